@@ -55,6 +55,12 @@ describe('TraceLines', () => {
     );
   });
 
+  it('reads the lines around one that is not UTF-8, and lines after a byte order mark', () => {
+    const bytes = Buffer.concat([Buffer.from(line(1, 1) + line(1, 2)), Buffer.from([0xff, 0x0a]), Buffer.from(line(1, 4))]);
+    expect(summarize(decode(bytes))).toEqual(['1/1', '1/2', 'gap 1/2: line 3 is not JSON', '1/4']);
+    expect(summarize(decode([1, 2, 3].map((seq) => `\uFEFF${line(1, seq)}`).join('')))).toEqual(['1/1', '1/2', '1/3']);
+  });
+
   it('copies an unfinished line, even from a Buffer', () => {
     const text = line(1, 1) + line(1, 2);
     const lines = new TraceLines('n1');

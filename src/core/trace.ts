@@ -1,6 +1,6 @@
 import { joinBytes } from './collections.ts';
 import { orUndefined } from './error.ts';
-import { isJsonObject, type Json } from './json.ts';
+import { isJsonObject, type Json, parseJson } from './json.ts';
 import type { NodeId } from './operation.ts';
 import type { Ms } from './time.ts';
 
@@ -77,7 +77,7 @@ export const TRACE_LINE_BYTES_MAX: number = 64 * 1024 * 1024;
  */
 export class TraceLines {
   readonly #node: NodeId;
-  readonly #decoder = new TextDecoder('utf-8', { fatal: true });
+  readonly #decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
   /** The bytes of the unfinished line. */
   #rest: Uint8Array[] = [];
   #restBytes = 0;
@@ -95,12 +95,12 @@ export class TraceLines {
   feed(bytes: Uint8Array): TraceItem[] {
     const items: TraceItem[] = [];
     let from = 0;
-    for (;;) {
-      const end = bytes.indexOf(newline, from);
-      if (end === -1) break;
+    for (let end = bytes.indexOf(newline); end !== -1; end = bytes.indexOf(newline, from)) {
+      const isFirst = from === 0;
       this.#keep(bytes.subarray(from, end));
       this.#line(items);
       from = end + 1;
+      if (isFirst) from += this.#wholeLines(bytes.subarray(from), items);
     }
     // Not `slice`: on a Buffer it returns a view of the same memory.
     if (from < bytes.length) this.#keep(Uint8Array.from(bytes.subarray(from)));
@@ -123,25 +123,41 @@ export class TraceLines {
     else this.#rest = [];
   }
 
+  /** Decodes all complete lines at once, which is faster. Returns their length, or 0 if they must be read one by one. */
+  #wholeLines(bytes: Uint8Array, items: TraceItem[]): number {
+    const end = bytes.lastIndexOf(newline);
+    const text = end === -1 || end > TRACE_LINE_BYTES_MAX ? undefined : this.#decode(bytes.subarray(0, end));
+    if (text === undefined) return 0;
+    for (const line of text.split('\n')) this.#text(line, items);
+    return end + 1;
+  }
+
   #line(items: TraceItem[]): void {
-    this.#lineNumber += 1;
     const tooLong = this.#restBytes > TRACE_LINE_BYTES_MAX;
     const bytes = joinBytes(this.#rest);
     this.#rest = [];
     this.#restBytes = 0;
-    if (tooLong) {
-      this.#unread.push({ line: this.#lineNumber, why: `is longer than ${TRACE_LINE_BYTES_MAX} bytes` });
-      return;
-    }
+    if (!tooLong) return this.#text(this.#decode(bytes), items);
+    this.#lineNumber += 1;
+    this.#unread.push({ line: this.#lineNumber, why: `is longer than ${TRACE_LINE_BYTES_MAX} bytes` });
+  }
+
+  #decode(bytes: Uint8Array): string | undefined {
+    return orUndefined(() => this.#decoder.decode(bytes));
+  }
+
+  /** `line` is undefined if its bytes are not UTF-8. */
+  #text(line: string | undefined, items: TraceItem[]): void {
+    this.#lineNumber += 1;
     // A boot after a torn line begins with an empty line.
-    if (bytes.length === 0) return;
-    const event = this.#parse(bytes);
+    if (line === '') return;
+    const event = this.#parse(line ?? '');
     if (typeof event === 'string') this.#unread.push({ line: this.#lineNumber, why: event });
     else this.#event(event, items);
   }
 
-  #parse(bytes: Uint8Array): TraceEvent | string {
-    const value = orUndefined((): unknown => JSON.parse(this.#decoder.decode(bytes)));
+  #parse(line: string): TraceEvent | string {
+    const value = parseJson(line.startsWith(byteOrderMark) ? line.slice(1) : line);
     if (value === undefined) return 'is not JSON';
     if (!isTraceEvent(value)) return 'is not a trace event (node, boot, seq, at, event)';
     return value.node === this.#node ? value : `is an event of ${value.node}`;
@@ -177,6 +193,7 @@ export class TraceLines {
 }
 
 const newline = 0x0a;
+const byteOrderMark = '\uFEFF';
 
 function isTraceEvent(value: unknown): value is TraceEvent {
   if (!isJsonObject(value)) return false;

@@ -187,7 +187,11 @@ function parseHead(bytes: Buffer): Head | 'more' | undefined {
   const [startLine = '', ...lines] = bytes.toString('latin1', 0, end).split('\r\n');
   const start = parseStartLine(startLine);
   const headers = start === undefined ? undefined : parseHeaders(lines);
-  return start === undefined || headers === undefined ? undefined : { ...start, ...headers, headBytes: end + 4 };
+  if (start === undefined || headers === undefined) return undefined;
+  // No spread: V8 would give each head a hidden class of its own.
+  const { kind, method, path, status } = start;
+  const { contentLength, chunked, closes } = headers;
+  return { kind, method, path, status, contentLength, chunked, closes, headBytes: end + 4 };
 }
 
 /** Recognizes other data by its first bytes, so that it does not wait for the end of a head that never comes. */

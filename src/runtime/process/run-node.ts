@@ -160,10 +160,17 @@ function die(code: number, reason: string): never {
 
 /** Writes synchronously and ignores errors: a full or closed pipe is no reason to fail. */
 function writeText(fd: 1 | 2, text: string): void {
-  const bytes = Buffer.from(text);
   try {
-    for (let offset = 0; offset < bytes.length; ) offset += writeSync(fd, bytes, offset);
+    writeAll(fd, text);
   } catch {}
+}
+
+/** Makes a buffer only if the first write was partial. */
+function writeAll(fd: number, text: string): void {
+  let offset = writeSync(fd, text);
+  if (offset === Buffer.byteLength(text)) return;
+  const bytes = Buffer.from(text);
+  while (offset < bytes.length) offset += writeSync(fd, bytes, offset);
 }
 
 interface RealTimer extends Timer {
@@ -199,8 +206,9 @@ function openTraceFile(path: string): TraceFile {
   if (!endsOnFreshLine(fd)) writeSync(fd, '\n');
   return {
     write(events) {
-      const bytes = Buffer.from(events.map((event) => `${JSON.stringify(event)}\n`).join(''));
-      for (let offset = 0; offset < bytes.length; ) offset += writeSync(fd, bytes, offset);
+      let text = '';
+      for (const event of events) text += `${JSON.stringify(event)}\n`;
+      writeAll(fd, text);
     },
     close: () => closeSync(fd),
   };
