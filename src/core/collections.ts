@@ -14,6 +14,19 @@ export function addTo<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item):
   getOrInsert(lists, key, () => []).push(item);
 }
 
+/**
+ * If the map has more than `sizeMax` entries, removes the oldest tenth, and returns the newest key among them. Removing one at a time would
+ * be slow: to find the first key, V8 passes all entries that were deleted before it.
+ */
+export function evictOldest<Key>(map: Map<Key, unknown>, sizeMax: number): Key | undefined {
+  if (map.size <= sizeMax) return undefined;
+  for (const key of map.keys()) {
+    map.delete(key);
+    if (map.size <= 0.9 * sizeMax) return key;
+  }
+  return undefined;
+}
+
 /** Binary search: the first index for which `holds` is true, or `length` if there is none. `holds` must be true for all later indexes. */
 export function firstIndex(length: number, holds: (index: number) => boolean): number {
   let low = 0;

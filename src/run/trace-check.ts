@@ -1,5 +1,6 @@
 import {
   type CheckerResult,
+  evictOldest,
   type Finding,
   getOrInsert,
   isJsonObject,
@@ -83,7 +84,7 @@ export class TraceCheck {
       this.#compare(node, message, event);
     } else if (name === 'send' && event['routed'] === undefined) {
       node.sends.set(number, event);
-      if (node.sends.size > WAITING_MAX) node.givenUp = deleteFirst(node.sends);
+      node.givenUp = evictOldest(node.sends, WAITING_MAX) ?? node.givenUp;
     }
   }
 
@@ -95,7 +96,7 @@ export class TraceCheck {
     const number = numberOf(sentAs);
     if (sentAs.seq > 0 && number > node.read) {
       node.messages.set(number, message);
-      if (node.messages.size > WAITING_MAX) deleteFirst(node.messages);
+      evictOldest(node.messages, WAITING_MAX);
       return;
     }
     const event = node.sends.get(number);
@@ -215,12 +216,6 @@ function numberOf({ boot, seq }: { readonly boot: number; readonly seq: number }
 }
 
 /** Deletes the oldest item and returns its key. */
-function deleteFirst(items: Map<number, unknown>): number {
-  const [first = 0] = items.keys();
-  items.delete(first);
-  return first;
-}
-
 function isAbout(event: TraceEvent, { link, type, fields }: Message): boolean {
   if (event.event !== 'send' || event['to'] !== link.to || event['type'] !== type) return false;
   return Object.entries(fields).every(([name, value]) => {

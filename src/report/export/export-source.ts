@@ -1,5 +1,6 @@
 import {
   type ClientEvent,
+  evictOldest,
   type HistoryEvent,
   isClientEvent,
   type JsonObject,
@@ -126,18 +127,12 @@ class SentMessages {
       return;
     }
     this.#first.set(key, message);
-    if (this.#first.size > REMEMBERED_MAX) this.#forget();
+    if (evictOldest(this.#first, REMEMBERED_MAX) !== undefined) this.forgotten = true;
   }
 
   /** Undefined if no such message is known, or if several nodes may have sent it. */
   find(key: string): SentMessage | undefined {
     return this.#first.get(key);
-  }
-
-  #forget(): void {
-    const [oldest] = this.#first.keys();
-    if (oldest !== undefined) this.#first.delete(oldest);
-    this.forgotten = true;
   }
 }
 
@@ -156,10 +151,7 @@ class TracedReceipts {
 
   sent(message: SentMessage, { node, boot, seq }: TraceEvent): void {
     this.#sent.set(`${node}/${boot}/${seq}`, message);
-    if (this.#sent.size <= REMEMBERED_MAX) return;
-    const [oldest] = this.#sent.keys();
-    if (oldest !== undefined) this.#sent.delete(oldest);
-    this.forgotten = true;
+    if (evictOldest(this.#sent, REMEMBERED_MAX) !== undefined) this.forgotten = true;
   }
 
   /** The message whose arrival this event records. A message may arrive more than once. */
