@@ -1,3 +1,4 @@
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -8,7 +9,7 @@ import { createClientConnection } from '../dist/src/network/index.js';
 import { openThreads } from '../dist/src/run/client-thread.js';
 import { expandEntry } from '../dist/src/run/index.js';
 import { Recorder } from '../dist/src/run/recorder.js';
-import { interrupted, onInterrupt, removeAtExit, removeFolder } from './interrupts.mjs';
+import { interrupted, killAtExit, onInterrupt, removeAtExit, removeFolder } from './interrupts.mjs';
 import { benchEntry, openWindow, WARM_UP_SECONDS } from './load.mjs';
 import { startNode, stopNode } from './raft-node.mjs';
 
@@ -19,14 +20,13 @@ const LEADER_WITHIN_MS = 20_000;
  * Operations per second without the harness: the same clients and the same load, but clients and nodes connect directly, and nothing is
  * recorded or checked. `traced`: the nodes write the trace and the notes about durable data, as they do for the harness.
  */
-export async function measureDirect({ nodes, seconds, concurrency, traced }) {
+export async function measureDirect({ system: name = 'raft', nodes, seconds, concurrency, traced }) {
   const folder = mkdtempSync(join(results, '.bench-'));
   removeAtExit(folder);
-  const { plan, system, workload } = expandEntry(benchEntry({ nodes, concurrency, safetyMs: 0 }), 1);
+  const { plan, system, workload } = expandEntry(benchEntry({ system: name, nodes, concurrency, safetyMs: 0 }), 1);
   const running = [];
   try {
-    const addresses = await startNodes({ plan, folder, traced, running });
-    await waitForLeader(addresses);
+    const addresses = await { raft: startRaft, etcd: startEtcd }[name]({ plan, system, folder, traced, running });
     return { perSecond: await load({ plan, system, workload, addresses, seconds }) };
   } finally {
     await Promise.all(running.map(stopNode));
@@ -34,7 +34,7 @@ export async function measureDirect({ nodes, seconds, concurrency, traced }) {
   }
 }
 
-async function startNodes({ plan, folder, traced, running }) {
+async function startRaft({ plan, folder, traced, running }) {
   const { nodes } = plan.system;
   const ports = await freePorts(nodes.length);
   const { heartbeatMs, electionTimeoutMs } = plan.system.config;
@@ -49,6 +49,25 @@ async function startNodes({ plan, folder, traced, running }) {
       addresses.set(node, { host: '127.0.0.1', port: await port });
     }),
   );
+  await waitForLeader(addresses, '/status', ({ leader, appliedIndex }) => leader !== null && appliedIndex > 0);
+  return addresses;
+}
+
+/** With the command that the harness would use. */
+async function startEtcd({ plan, system, folder, running }) {
+  const { nodes, config } = plan.system;
+  const free = await freePorts(2 * nodes.length);
+  const ports = new Map(nodes.map((node, i) => [node, { client: free[2 * i], peer: free[2 * i + 1] }]));
+  const peers = Object.fromEntries(nodes.map((node) => [node, `127.0.0.1:${ports.get(node).peer}`]));
+  for (const node of nodes) {
+    const launch = { node, addresses: peers, ports: ports.get(node), dataFolder: join(folder, node), config, args: [] };
+    const { file, args } = system.launch(launch);
+    const child = spawn(file, args, { detached: true, stdio: 'ignore' });
+    killAtExit(child);
+    running.push(child);
+  }
+  const addresses = new Map(nodes.map((node) => [node, { host: '127.0.0.1', port: ports.get(node).client }]));
+  await waitForLeader(addresses, '/health', ({ health }) => health === 'true');
   return addresses;
 }
 
@@ -61,12 +80,12 @@ export async function freePorts(count) {
   return ports;
 }
 
-async function waitForLeader(addresses) {
+async function waitForLeader(addresses, path, hasLeader) {
   const deadline = Date.now() + LEADER_WITHIN_MS;
   const [{ port }] = addresses.values();
   for (;;) {
-    const { leader, appliedIndex } = await (await fetch(`http://127.0.0.1:${port}/status`)).json();
-    if (leader !== null && appliedIndex > 0) return;
+    const response = await fetch(`http://127.0.0.1:${port}${path}`).catch(() => undefined);
+    if (response?.ok && hasLeader(await response.json())) return;
     if (interrupted()) throw new Error('interrupted');
     if (Date.now() > deadline) throw new Error(`no leader within ${LEADER_WITHIN_MS} ms`);
     await new Promise((resolve) => setTimeout(resolve, 50));

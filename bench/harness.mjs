@@ -11,12 +11,12 @@ const results = fileURLToPath(new URL('../results', import.meta.url));
 const partition = { id: 'f1', kind: 'partition', shape: 'isolate', target: 'follower', when: { atMs: 0 }, forMs: 100 };
 
 /** Operations per second with the complete harness (proxies, recorder, live checkers), like `faultline run --rate 0`. */
-export async function measureHarness({ nodes, seconds, concurrency, world = 'local' }) {
+export async function measureHarness({ system, nodes, seconds, concurrency, world = 'local' }) {
   const root = mkdtempSync(join(results, '.bench-'));
   removeAtExit(root);
   let removeListener = () => {};
   try {
-    const entry = benchEntry({ nodes, concurrency, safetyMs: (seconds + WARM_UP_SECONDS) * 1000 });
+    const entry = benchEntry({ system, nodes, concurrency, safetyMs: (seconds + WARM_UP_SECONDS) * 1000 });
     const verdict = await runLocally({
       ...expandEntry(
         { ...entry, limits: { minOkDuringFaults: 0, maxIdleFaults: 1 }, nemesis: { kind: 'schedule', steps: [partition] } },

@@ -1,7 +1,7 @@
 #!/usr/bin/env zx
 /**
- * npm run bench [-- --seconds 8 --concurrency 10 --nodes 3,5 --pairs 1]: the cost of the harness, and the speed of its node.
- *   1. client operations per second without the harness, and with nodes that write their trace
+ * npm run bench [-- --seconds 8 --concurrency 10 --nodes 3,5 --rounds 1 --pairs 1]: the cost of the harness, and the speed of its node.
+ *   1. client operations per second of our Raft and of etcd without the harness, and with Raft nodes that write their trace
  *   2. the same clients and load with the complete harness (proxies, recorder, live checkers), and in the world `namespaces`,
  *      where partitions need no proxies; the time to start five nodes in both worlds (`--starts 5`)
  *   3. writes per second of a single node with fsync, without the harness, and fsyncs per second of the disk
@@ -14,13 +14,13 @@ import { canUseNamespaces } from '../dist/src/cluster/namespaces/index.js';
 import { measureDirect } from './direct.mjs';
 import { measureEtcdWrites } from './disk-runs.mjs';
 import { hasEtcd, measureCluster } from './etcd.mjs';
-import { measureHarness } from './harness.mjs';
 import { interrupted } from './interrupts.mjs';
 import { measureCommand, measureIn } from './namespaces.mjs';
 import { measureNode } from './node-writes.mjs';
 
 const seconds = Number(argv.seconds ?? 8);
 const concurrency = Number(argv.concurrency ?? 10);
+const rounds = Number(argv.rounds ?? 1);
 const sizes = String(argv.nodes ?? '3,5')
   .split(',')
   .map(Number);
@@ -31,7 +31,8 @@ const hasNamespaces = canUseNamespaces();
 const cpus = os.cpus();
 echo(`${cpus.length} cores, ${cpus[0]?.model ?? 'unknown'}, Node ${process.version}; ${seconds} s each, ratio to the first of its group`);
 try {
-  for (const nodes of sizes) await compare(nodes);
+  for (const nodes of sizes) await compare('raft', nodes);
+  if (hasEtcd() !== undefined) await compare('etcd', 3);
   await compareStarts(Number(argv.starts ?? 5));
   await measureSingleNode();
   await compareWithEtcd(Number(argv.pairs ?? 1));
@@ -42,22 +43,31 @@ try {
 // Interrupted measurements are not printed.
 if (interrupted()) process.exitCode = 130;
 
-async function compare(nodes) {
-  const load = { nodes, seconds, concurrency };
-  const direct = await measureDirect({ ...load, traced: false });
-  print(direct.perSecond, 1, `${nodes} nodes, ${concurrency} clients, no harness`);
-  const traced = await measureDirect({ ...load, traced: true });
-  print(
-    traced.perSecond,
-    traced.perSecond / direct.perSecond,
-    `${nodes} nodes, ${concurrency} clients, no harness, nodes write their trace`,
-  );
-  const { perSecond, outcome } = await measureHarness(load);
-  print(perSecond, perSecond / direct.perSecond, `${nodes} nodes, ${concurrency} clients, with the harness (${outcome})`);
-  if (hasNamespaces !== true || interrupted()) return;
-  const inside = await measureIn('namespaces', 'harness', load);
-  const what = `${nodes} nodes, ${concurrency} clients, with the harness in namespaces (${inside.outcome})`;
-  print(inside.perSecond, inside.perSecond / direct.perSecond, what);
+/** Medians of `rounds` rounds. Each ratio is taken within its round, because the speed of a shared machine drifts. */
+async function compare(system, nodes) {
+  const load = { system, nodes, seconds, concurrency };
+  const ways = {
+    'no harness': () => measureDirect({ ...load, traced: false }),
+    ...(system === 'raft' ? { 'no harness, nodes write their trace': () => measureDirect({ ...load, traced: true }) } : {}),
+    'with the harness': () => measureIn('local', 'harness', load),
+    ...(hasNamespaces === true ? { 'with the harness in namespaces': () => measureIn('namespaces', 'harness', load) } : {}),
+  };
+  const samples = new Map(Object.keys(ways).map((way) => [way, []]));
+  for (let round = 0; round < rounds; round += 1)
+    for (const [way, measure] of Object.entries(ways)) if (!interrupted()) samples.get(way).push(await measure());
+  if (interrupted()) return;
+  for (const [way, measured] of samples) {
+    const ratios = measured.map(({ perSecond }, round) => perSecond / samples.get('no harness')[round].perSecond);
+    const outcomes = new Set(measured.flatMap(({ outcome }) => outcome ?? []));
+    const range = way === 'no harness' || rounds === 1 ? [] : [`${Math.min(...ratios).toFixed(2)} to ${Math.max(...ratios).toFixed(2)}`];
+    const remarks = [...range, ...outcomes].join(', ');
+    const what = `${nodes} ${system} nodes, ${concurrency} clients, ${way}${remarks === '' ? '' : ` (${remarks})`}`;
+    print(median(measured.map(({ perSecond }) => perSecond)), median(ratios), what);
+  }
+}
+
+function median(values) {
+  return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)];
 }
 
 /** Medians of alternating starts. */
@@ -71,8 +81,8 @@ async function compareStarts(times) {
     const samples = { local: [], namespaces: [] };
     for (let i = 0; i < times; i += 1)
       for (const [world, list] of Object.entries(samples)) if (!interrupted()) list.push((await measure(world)).ms);
-    const median = (world) => samples[world].toSorted((a, b) => a - b)[Math.floor(times / 2)];
-    for (const world of Object.keys(samples)) print(median(world), median(world) / median('local'), `${what}, ${world}`, 'ms');
+    for (const [world, list] of Object.entries(samples))
+      print(median(list), median(list) / median(samples.local), `${what}, ${world}`, 'ms');
   }
 }
 

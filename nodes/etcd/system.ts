@@ -1,5 +1,7 @@
 import { createHash } from 'node:crypto';
+import { type IncomingMessage, request } from 'node:http';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { isJsonObject, type Json, type JsonObject, type NodeId, type System } from '../../src/core/index.ts';
 import { defineSystem, majority, type ProbeFunction } from '../../src/system/index.ts';
 import { createEtcdClient } from './client.ts';
@@ -93,14 +95,19 @@ export const etcd: System = defineSystem({
 type ProbedNode = Parameters<ProbeFunction>[0];
 
 function post(node: ProbedNode, path: string, body: JsonObject = {}): Promise<JsonObject> {
-  return ask(node, path, { method: 'POST', body: JSON.stringify(body) });
+  return ask(node, path, JSON.stringify(body));
 }
 
-async function ask({ host, ports, signal }: ProbedNode, path: string, request: RequestInit = {}): Promise<JsonObject> {
-  const response = await fetch(`http://${host}:${ports.client}${path}`, { ...request, signal });
-  const { ok, status } = response;
-  if (!ok) throw Object.assign(new Error(`${path} was answered with status ${status}`), { status });
-  return (await response.json()) as JsonObject;
+/** Not `fetch`: a run reads 15 statuses a second, and `fetch` would take a quarter of the controller's time. */
+async function ask({ host, ports, signal }: ProbedNode, path: string, body?: string): Promise<JsonObject> {
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    const method = body === undefined ? 'GET' : 'POST';
+    request({ host, port: ports.client, method, path, signal }, resolve).on('error', reject).end(body);
+  });
+  const answer = await text(response);
+  const { statusCode: status } = response;
+  if (status !== 200) throw Object.assign(new Error(`${path} was answered with status ${status}`), { status });
+  return JSON.parse(answer) as JsonObject;
 }
 
 /** The first keys in their order, from the node's own copy. A zero byte as both ends means all keys. */
