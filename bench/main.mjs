@@ -11,7 +11,6 @@
  */
 import { canMountFuse } from '../dist/src/cluster/fuse/index.js';
 import { canUseNamespaces } from '../dist/src/cluster/namespaces/index.js';
-import { measureDirect } from './direct.mjs';
 import { measureEtcdWrites } from './disk-runs.mjs';
 import { hasEtcd, measureCluster } from './etcd.mjs';
 import { interrupted } from './interrupts.mjs';
@@ -43,12 +42,15 @@ try {
 // Interrupted measurements are not printed.
 if (interrupted()) process.exitCode = 130;
 
-/** Medians of `rounds` rounds. Each ratio is taken within its round, because the speed of a shared machine drifts. */
+/**
+ * Medians of `rounds` rounds. Each ratio is taken within its round, because the speed of a shared machine drifts. Each measurement has a new
+ * process, so that none finds its clients already compiled.
+ */
 async function compare(system, nodes) {
   const load = { system, nodes, seconds, concurrency };
   const ways = {
-    'no harness': () => measureDirect({ ...load, traced: false }),
-    ...(system === 'raft' ? { 'no harness, nodes write their trace': () => measureDirect({ ...load, traced: true }) } : {}),
+    'no harness': () => measureIn('local', 'direct', { ...load, traced: false }),
+    ...(system === 'raft' ? { 'no harness, nodes write their trace': () => measureIn('local', 'direct', { ...load, traced: true }) } : {}),
     'with the harness': () => measureIn('local', 'harness', load),
     ...(hasNamespaces === true ? { 'with the harness in namespaces': () => measureIn('namespaces', 'harness', load) } : {}),
   };

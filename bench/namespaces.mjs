@@ -8,20 +8,23 @@ import { promisify } from 'node:util';
 import { createLocalCluster } from '../dist/src/cluster/local/index.js';
 import { commandInNamespaces, namespaceMachines, trafficOf } from '../dist/src/cluster/namespaces/index.js';
 import { expandEntry } from '../dist/src/run/index.js';
+import { measureDirect } from './direct.mjs';
 import { measureHarness } from './harness.mjs';
-import { killAtExit, onInterrupt, removeAtExit, removeFolder } from './interrupts.mjs';
+import { interrupted, killAtExit, onInterrupt, removeAtExit, removeFolder } from './interrupts.mjs';
 import { benchEntry } from './load.mjs';
 
 const self = fileURLToPath(import.meta.url);
 const program = fileURLToPath(new URL('../dist/src/cli/main.js', import.meta.url));
 const results = fileURLToPath(new URL('../results', import.meta.url));
-const measurements = { harness: measureHarness, start: measureStart };
+const measurements = { direct: measureDirect, harness: measureHarness, start: measureStart };
 
 /** Runs one of `measurements` in a new process in this world. */
 export async function measureIn(world, name, settings) {
   const command = [process.execPath, self, name, JSON.stringify({ ...settings, world })];
   const { file, args } = world === 'namespaces' ? commandInNamespaces(command) : { file: command[0], args: command.slice(1) };
-  return JSON.parse(await outputOf(file, args));
+  const output = await outputOf(file, args);
+  if (interrupted()) throw new Error('interrupted');
+  return JSON.parse(output);
 }
 
 /** Milliseconds from the start of `faultline run` until its load begins. This includes the second start inside the namespaces. */
