@@ -6,6 +6,7 @@ export { formatBugs, renderBugsMarkdown } from './bugs.ts';
 export { type CampaignPage, collectCampaign, FaultCounts, RunList } from './campaign/index.ts';
 export {
   collectReport,
+  describeRemovedFrom,
   type MessageColumns,
   type MessageOutcome,
   messageOutcomeCodes,
@@ -59,6 +60,7 @@ export {
   formatDuration,
   formatFigure,
   formatMs,
+  formatSeconds,
   groupBy,
   levelLines,
   nameAssertions,

@@ -3,30 +3,21 @@
  * themselves is true, and whether anything was tested.
  */
 
-import type { NodeDeath } from '../cluster/index.ts';
-import type { CrashEvidence } from '../core/index.ts';
 import {
   type About,
   type CheckerResult,
   type ClientEvent,
-  describeExit,
-  explainLog,
-  type FailedNode,
   type FaultReport,
   type FaultStep,
-  type Finding,
   faultKindOf,
   type HistoryEvent,
   isClientEvent,
-  isFaultlinesKind,
   isJsonObject,
   type Json,
-  type NodeId,
   type Plan,
   sameJson,
   type Workload,
 } from '../core/index.ts';
-import { describeFailedNode } from '../findings/index.ts';
 import { provesNothing } from '../report/index.ts';
 
 /** A checker that belongs to every run, in addition to those of its plan. It cannot be named in a plan or left out of a run. */
@@ -109,39 +100,6 @@ export function checkLiveness(liveness: CheckerResult, history: readonly History
   if (lags.length === 0) return liveness;
   const reason = `the nodes did not serve or come together in time, but the harness itself stood still ${lags.length} times meanwhile (events of kind lag): give it a quieter machine`;
   return { verdict: 'unknown', reason, findings: [] };
-}
-
-/**
- * A node must not end by itself. The finding contains the last lines of its log, because the log may be gone when somebody reads the
- * result.
- */
-export function checkCrashes(deaths: readonly NodeDeath[], faults: readonly FaultReport[] = []): CheckerResult {
-  const failed = deaths.map(
-    ({ node, how, lastLines, logFile }): FailedNode => ({
-      node,
-      what: describeExit(how),
-      ...explainLog(lastLines),
-      ...(logFile === undefined ? {} : { logFile }),
-    }),
-  );
-  const findings = failed.map(
-    (each, i): Finding => ({
-      rule: 'node-died',
-      about: { title: 'a node crashed' },
-      message: `${blamed(each.node, faults)} had stopped ${each.node}${(deaths[i]?.boot ?? 1) > 1 ? `, which had been started ${deaths[i]?.boot} times` : ''}.`,
-      evidence: { type: 'crash', ...each } satisfies CrashEvidence,
-    }),
-  );
-  if (findings.length === 0) return { verdict: 'valid', findings };
-  return { verdict: 'invalid', reason: `${failed.map(describeFailedNode).join('. ')}.`, findings };
-}
-
-/** A fault that a user's module defines may do anything to a node, so the finding names it. */
-function blamed(node: NodeId, faults: readonly FaultReport[]): string {
-  const own = new Set(faults.flatMap(({ kind, target }) => (isFaultlinesKind(kind) || !target.includes(node) ? [] : [kind])));
-  return own.size === 0
-    ? 'Nothing in this run'
-    : `Nothing in this run but perhaps ${[...own].join(' or ')}, a fault of the system's own module,`;
 }
 
 /**

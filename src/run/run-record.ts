@@ -18,8 +18,9 @@ import {
 } from '../core/index.ts';
 import { openRun, type RunWriter } from '../store/index.ts';
 import { AssertionCheck } from './assertion-check.ts';
-import { checkCrashes, checkLiveness, checkVacuity, FaultCoverage } from './built-in-checks.ts';
+import { checkLiveness, checkVacuity, FaultCoverage } from './built-in-checks.ts';
 import { isUnavailable } from './core-phase.ts';
+import { checkCrashes } from './crash-check.ts';
 import { openCheckers, type RunCheckers } from './open-checkers.ts';
 import type { RunPhasesResult } from './run-phases.ts';
 import type { Secrets } from './secrets.ts';
@@ -127,7 +128,7 @@ export class RunRecord {
     return {
       ...this.checkerResults(),
       liveness: checkLiveness(liveness, this.history),
-      crashes: checkCrashes(deaths, faults),
+      crashes: checkCrashes(deaths, faults, this.history),
       ...defined({ trace: this.#traceCheck?.result(), assertions: this.assertions.result() }),
       vacuity: checkVacuity(this.#options.plan, faults, this.coverage, isUnavailable(liveness)),
     };

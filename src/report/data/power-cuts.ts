@@ -1,5 +1,5 @@
 /** What a power cut removed, in sentences. Only the FUSE disk records files and names. */
-import { brief, isJsonObject, type Json, type JsonObject } from '../../core/index.ts';
+import { brief, isJsonObject, type Json, type JsonObject, type NodeId } from '../../core/index.ts';
 import { formatCount, plural } from '../words/index.ts';
 import type { Removed } from './report-data.ts';
 
@@ -15,10 +15,14 @@ export function splitRemoved(effect: Json | undefined): { effect?: Json; removed
   return { effect: rest, removed: { all, briefly: describeRemoved(effect, BRIEFLY_MAX) } };
 }
 
+/** The brief sentences about one node. */
+export function describeRemovedFrom(node: NodeId, effect: Json | undefined): string[] {
+  return describeRemoved({ loss: { [node]: lossesOf(effect)[node] ?? null } }, BRIEFLY_MAX);
+}
+
 /** One sentence for the bytes of each node, and one for its names. Each lists at most `listedMax` items. */
 function describeRemoved(effect: Json | undefined, listedMax: number): string[] {
-  const losses = isJsonObject(effect) && isJsonObject(effect['loss']) ? effect['loss'] : {};
-  return Object.entries(losses).flatMap(([node, loss]) => {
+  return Object.entries(lossesOf(effect)).flatMap(([node, loss]) => {
     if (!isJsonObject(loss)) return [];
     const files = itemsOf(loss['files']).filter(isJsonObject).map(describeFile);
     const undone = itemsOf(loss['undone']).map((change) => brief(String(change), 2 * NAME_CHARS_MAX));
@@ -27,6 +31,10 @@ function describeRemoved(effect: Json | undefined, listedMax: number): string[] 
       ...(undone.length === 0 ? [] : [`Undone on ${node}: ${list(undone, loss['undoneOmitted'], listedMax)}.`]),
     ];
   });
+}
+
+function lossesOf(effect: Json | undefined): JsonObject {
+  return isJsonObject(effect) && isJsonObject(effect['loss']) ? effect['loss'] : {};
 }
 
 function describeFile({ file, lostBytes, offset, torn, isBack }: JsonObject): string {

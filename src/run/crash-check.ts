@@ -1,0 +1,82 @@
+/** A node must not end by itself. */
+import type { NodeDeath } from '../cluster/index.ts';
+import {
+  type CheckerResult,
+  type CrashEvidence,
+  describeExit,
+  explainLog,
+  type FailedNode,
+  type FaultKind,
+  type FaultReport,
+  type Finding,
+  type HistoryEvent,
+  isFaultlinesKind,
+  isJsonObject,
+  type Ms,
+  type NodeId,
+} from '../core/index.ts';
+import { describeFailedNode } from '../findings/index.ts';
+import { describeRemovedFrom, formatSeconds } from '../report/index.ts';
+
+/** The faults that may leave files which a node cannot read. */
+const changingFiles: readonly FaultKind[] = [
+  'power-cut',
+  'failed-fsync',
+  'skipped-fsync',
+  'full-disk',
+  'bit-rot',
+  'truncated-file',
+  'misdirected-write',
+];
+const FAULTS_NAMED_MAX = 3;
+
+/** One finding for each death, in their order. It contains the last lines of the log, which may be gone when somebody reads the result. */
+export function checkCrashes(
+  deaths: readonly NodeDeath[],
+  faults: readonly FaultReport[],
+  history: readonly HistoryEvent[],
+): CheckerResult {
+  const described = new Set<string>();
+  const findings = deaths.map((death): Finding => {
+    const { node, boot, how, lastLines, logFile } = death;
+    const failed: FailedNode = { node, what: describeExit(how), ...explainLog(lastLines), ...(logFile === undefined ? {} : { logFile }) };
+    const description = describeFailedNode(failed);
+    const onDisk = described.has(description) ? [] : whatStruckDisk(node, faults, timeOf(death, history));
+    described.add(description);
+    const stopped = `${blamed(node, faults)} had stopped ${node}${boot > 1 ? `, which had been started ${boot} times` : ''}.`;
+    return {
+      rule: 'node-died',
+      about: { title: 'a node crashed' },
+      message: [stopped, ...onDisk].join(' '),
+      evidence: { type: 'crash', ...failed } satisfies CrashEvidence,
+    };
+  });
+  if (findings.length === 0) return { verdict: 'valid', findings };
+  return { verdict: 'invalid', reason: `${[...described].join('. ')}.`, findings };
+}
+
+/** A fault that a user's module defines may do anything to a node, so the finding names it. */
+function blamed(node: NodeId, faults: readonly FaultReport[]): string {
+  const own = new Set(faults.flatMap(({ kind, target }) => (isFaultlinesKind(kind) || !target.includes(node) ? [] : [kind])));
+  return own.size === 0
+    ? 'Nothing in this run'
+    : `Nothing in this run but perhaps ${[...own].join(' or ')}, a fault of the system's own module,`;
+}
+
+function timeOf({ node, boot }: NodeDeath, history: readonly HistoryEvent[]): Ms {
+  const died = history.find(({ f, value }) => f === 'node-died' && isJsonObject(value) && value['node'] === node && value['boot'] === boot);
+  return (died?.time ?? 0) / 1e6;
+}
+
+/** Sentences about the latest faults that changed the node's files before this time, and about what the last power cut removed. */
+function whatStruckDisk(node: NodeId, faults: readonly FaultReport[], beforeMs: Ms): string[] {
+  const earlier = faults
+    .filter(({ kind, target, state }) => changingFiles.includes(kind) && target.includes(node) && state === 'in-force')
+    .flatMap(({ beganAtMs, ...fault }) => (beganAtMs === undefined || beganAtMs > beforeMs ? [] : [{ ...fault, beganAtMs }]))
+    .sort((a, b) => a.beganAtMs - b.beganAtMs)
+    .slice(-FAULTS_NAMED_MAX);
+  if (earlier.length === 0) return [];
+  const named = earlier.map(({ kind, id, beganAtMs }) => `${kind} at ${formatSeconds(beganAtMs)} (${id})`);
+  const removed = describeRemovedFrom(node, earlier.findLast(({ kind }) => kind === 'power-cut')?.effect);
+  return [`The last ${named.length === 1 ? 'fault' : 'faults'} on its disk before the crash: ${named.join(', ')}.`, ...removed];
+}
