@@ -119,7 +119,7 @@ export async function runCommandLine(argv: readonly string[]): Promise<number> {
 export async function createProgram(argv: readonly string[]): Promise<Command> {
   const { version } = JSON.parse(readFileSync(packageUrl('package.json'), 'utf8')) as { version: string };
   const program = new Command('faultline')
-    .description('Breaks a replicated system on purpose, records what its clients saw, and proves or refutes that it was linearizable.')
+    .description('Breaks a replicated system on purpose, records what its clients saw, and checks the guarantees that it claims.')
     .version(version)
     .exitOverride()
     .configureHelp({ showGlobalOptions: true, subcommandTerm: (command) => `${command.name()} ${command.usage()}` })
