@@ -1,7 +1,7 @@
-import { existsSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import type { HistoryEvent } from '../core/index.ts';
+import { type HistoryEvent, orUndefined } from '../core/index.ts';
 import { latestRun, makeFolder, processesOf, runCli, startCli, until } from './test-cli.ts';
 import { guardOf, listeningSockets, nodeProcess, stateOf, stillListening } from './test-leftovers.ts';
 
@@ -63,6 +63,33 @@ describe('a run that is ended early', () => {
     await ended;
     await until('the guard to end every process', () => processesOf(folder.path).length === 0);
     expect((await runCli(folder.path, 'check', 'results/latest')).code).toBe(1);
+  });
+
+  it('does not wait after Ctrl-C for a node that never becomes ready again', async () => {
+    const cwd = mkdtempSync(join(folder.path, 'unready-'));
+    await runCli(cwd, 'init', '--own');
+    const module = join(cwd, 'faultline', 'system.mjs');
+    const library = new URL('../../dist/src/system/index.js', import.meta.url).href;
+    writeFileSync(module, readFileSync(module, 'utf8').replace("'faultline/system'", JSON.stringify(library)));
+    const server = join(cwd, 'faultline', 'server.mjs');
+    const hangsInSecondBoot = `
+      import * as files from 'node:fs';
+      const mark = process.argv[process.argv.indexOf('--data') + 1] + '/started';
+      if (files.existsSync(mark)) await new Promise(() => setInterval(() => {}, 1000));
+      files.writeFileSync(mark, '');`;
+    writeFileSync(server, `${hangsInSecondBoot}\n${readFileSync(server, 'utf8')}`);
+    const nemesis = { schedule: [{ kind: 'kill', target: 'n1', at: '100ms', for: '9m' }] };
+    const settings = { system: './faultline/system.mjs', nodes: 1, workload: 'register', timeLimit: '10m', readyTimeout: '1h', nemesis };
+    writeFileSync(join(cwd, 'suite.yaml'), JSON.stringify({ name: 'unready', ...settings }));
+    const { child, ended } = startCli(cwd, ['run', 'suite.yaml']);
+    await until(
+      'the kill',
+      () => orUndefined(() => readFileSync(join(latestRun(cwd), 'history.jsonl'), 'utf8'))?.includes('fault-begin') === true,
+    );
+    child.kill('SIGINT');
+    const { code, stdout, stderr } = await ended;
+    expect(code, stdout + stderr).toBe(2);
+    expect(processesOf(cwd)).toEqual([]);
   });
 
   it('is inconclusive after Ctrl-C, with a verdict and a report, and leaves no process or socket', async () => {

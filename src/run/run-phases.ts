@@ -92,6 +92,8 @@ export interface RunPhases {
 
 /** Time between two status requests. */
 const STATUS_INTERVAL_MS = 200;
+/** An interrupted run waits at most this long for its faults to end. A node that restarts may not be ready for minutes. */
+const INTERRUPTED_HEAL_MAX_MS = 15_000;
 
 /** The result of a run that the harness could not carry out. `reason` says what is not known of the system because of that. */
 export function brokenResult(error: unknown, reason: string): RunPhasesResult {
@@ -380,6 +382,7 @@ export function runPhases(options: RunPhasesOptions, done: (result: RunPhasesRes
       if (phase === 'set-up') finish();
       else if (endSafety !== undefined) endSafety();
       else if (phase !== 'heal') finish();
+      if (!over) clock.timer(INTERRUPTED_HEAL_MAX_MS, () => finish());
     },
     fail: (error) => finish(error),
     lagged({ fromMs, toMs }) {
