@@ -58,7 +58,8 @@ export const builtInChecks: readonly BuiltInCheck[] = [
     description: 'No node ends by itself.',
     about: {
       property: 'No process of a node ends unless the harness ended it.',
-      broken: "A crash. The finding has the exit code or signal, the last lines of the node's log, and the last faults that changed its files.",
+      broken:
+        "A crash. The finding has the exit code or signal, the last lines of the node's log, and the last faults that changed its files.",
       cannotSee:
         'A node that found its disk damaged and refused to go on, or that ended after a fault had made a disk call fail, is no crash: that is what it must do. A process that hangs is seen by `liveness` only.',
       from: "Jepsen's log-file-pattern checkers, which look for panics in the logs.",
