@@ -98,7 +98,7 @@ function post(node: ProbedNode, path: string, body: JsonObject = {}): Promise<Js
   return ask(node, path, JSON.stringify(body));
 }
 
-/** Not `fetch`: a run reads 15 statuses a second, and `fetch` would take a quarter of the controller's time. */
+/** Uses `node:http`, because polling the status with `fetch` takes about a quarter of the CPU time of the controller. */
 async function ask({ host, ports, signal }: ProbedNode, path: string, body?: string): Promise<JsonObject> {
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     const method = body === undefined ? 'GET' : 'POST';
