@@ -34,6 +34,13 @@ describe('set-full', () => {
     expect(outcome('set-full', ['add', 1], final('n1', []), final('n2', [1]), final('n1', [1]))).toBe('valid');
   });
 
+  it('calls an element lost only if no final read has it, whichever came last', () => {
+    const { findings, data } = check('set-full', ['add', 1], final('n1', [1]), final('n2', []));
+    expect(findings.map(({ rule }) => rule)).toEqual(['missing-element']);
+    expect(JSON.stringify(data)).toContain('1 missing on a node), 0 lost');
+    expect(outcome('set-full', ['add', 1], final('n1', []), final('n2', []))).toBe('lost-element');
+  });
+
   it('is unknown if a node has no successful final read, unless it refers readers to the leader', () => {
     expect(check('set-full', ['add', 1], final('n1', [1]), final('n2', null, { type: 'fail' })).reason).toBe(
       'no final read succeeded at n2',

@@ -10,7 +10,7 @@ import { counted, elementIn, itemsOf, shown, unknownOperation, ValueMap } from '
 
 const rules = {
   'lost-element': {
-    holds: 'An element that was acknowledged or read is in the last read.',
+    holds: 'An element that was acknowledged or read is in a final read, or without those in the last read.',
     title: 'an element was lost',
     why: 'Clients were told that the element was stored, and in the end a client does not find it.',
   },
@@ -93,6 +93,7 @@ interface Element {
   /** How many reads in a row show it, counted from the last read backwards; the same for final reads. */
   streak: number;
   finalStreak: number;
+  isInFinalRead: boolean;
   isDuplicated: boolean;
 }
 
@@ -101,6 +102,8 @@ class Tally {
   attempts = 0;
   reads = 0;
   finalReads = 0;
+  /** Elements that Jepsen counts as lost, because the last read lacks them, although another final read shows them. */
+  keptCount = 0;
   readonly stableMs: number[] = [];
   readonly lostMs: number[] = [];
   readonly lost: Json[] = [];
@@ -175,6 +178,7 @@ class SetCheck {
       examined: undefined,
       streak: 0,
       finalStreak: 0,
+      isInFinalRead: false,
       isDuplicated: false,
     };
     this.byValue.set(value, element);
@@ -203,6 +207,7 @@ class SetCheck {
       element.firstShown = firstToComplete(element.firstShown, read);
       if (element.streak === rank) element.streak += 1;
       if (element.finalStreak === finalRank) element.finalStreak += 1;
+      if (finalRank !== undefined) element.isInFinalRead = true;
     }
   }
 
@@ -232,6 +237,7 @@ class SetCheck {
       if (Number.isNaN(ms) ? isLackedLater : ms > 0) tally.stale.push(value);
     } else {
       tally.lost.push(value);
+      if (log.declaresFinalReads && element.isInFinalRead) tally.keptCount += 1;
       tally.lostMs.push(latencyMs(log, known, lastShown));
     }
     if (known !== undefined && add.outcome !== 'fail') this.checkEnd(element, known);
@@ -250,7 +256,8 @@ class SetCheck {
   /** Where final reads are declared, the last read before them is merely stale. Elsewhere the last read takes their place, as in Jepsen. */
   private checkEnd(element: Element, known: Operation): void {
     const { value, lastShown } = element;
-    const isLost = element.streak === 0;
+    // The order of the final reads means nothing: an element that one of them shows is not lost.
+    const isLost = element.streak === 0 && !(this.log.declaresFinalReads && element.isInFinalRead);
     const lacking = isLost && !this.log.declaresFinalReads ? this.reads[0] : this.finals[element.finalStreak];
     if (lacking === undefined || lacking.invoke < known.complete) return;
     if (!isLost && lacking.finalAt === undefined) {
@@ -307,8 +314,8 @@ function conclude(tally: Tally, violations: Violations<Rule>): Conclusion<Rule> 
   const [stableLatencies, lostLatencies] = [quantilesOf(tally.stableMs), quantilesOf(tally.lostMs)];
   const missingCount = violations.count('missing-element');
   const outcomes = [
-    `${stableCount} stable (${stale.length} stale${missingCount === 0 ? '' : `, ${missingCount} missing on a node`})`,
-    `${lost.length} lost`,
+    `${stableCount + tally.keptCount} stable (${stale.length} stale${missingCount === 0 ? '' : `, ${missingCount} missing on a node`})`,
+    `${lost.length - tally.keptCount} lost`,
     `${neverRead.length} never read`,
     `${duplicated.length} duplicated`,
   ];
