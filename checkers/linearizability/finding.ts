@@ -28,6 +28,7 @@ import { explainKey } from './explain.ts';
 import { isRegister, KeyOperations, NumberMap, never, positionsOfKeys } from './key-operations.ts';
 import { findLostWrite, type LostWrite, missedBy, TEXT_OPERATIONS_MAX, ValueOrigins } from './lost-write.ts';
 import { viewOf } from './operation-view.ts';
+import { completeProof } from './proof.ts';
 
 /** Maximum number of findings of one check; the reason says how many more keys are invalid. */
 const findingsLimit = 10;
@@ -221,10 +222,15 @@ export function asFinding(
   const { part, register } = examined;
   const { key } = part;
   const contradiction = contradictionOf(evidence, source);
-  const anomaly: Anomaly =
+  const classified: Anomaly =
     register === undefined
       ? { kind: 'unexplained', missed: null, wrote: null, witness: null }
       : anomalyOf(evidence, register.operations, register.origins, register.lost);
+  const further =
+    register === undefined || classified.kind === 'unexplained'
+      ? []
+      : completeProof(model, source, register.operations, classified, classified.answer ?? contradiction.operation);
+  const anomaly = further?.length === 0 ? classified : { ...classified, further: further ?? null };
   const { whyNot, failedCas } = examineOperations(model, { examined, evidence, leftOut }, source);
   const { message, cited } = explainKey({
     model,

@@ -38,6 +38,8 @@ export type CrashEvidence = {
   readonly node: NodeId;
   readonly what: string;
   readonly lastLines: readonly string[];
+  /** The index in the history at which it happened. */
+  readonly event?: number;
 };
 
 /** What a quorum of healthy nodes did not achieve in time, and the status of each node then. */
@@ -179,6 +181,11 @@ export type Anomaly = {
   readonly witness: OperationView | null;
   /** For a lost write: the first answer without it, if the contradiction is about another one. The key then had an earlier error too. */
   readonly answer?: OperationView;
+  /**
+   * The further operations without which the ones above do not contradict each other, in the order of their calls. Absent if they need
+   * none. Null if they do, and no few were found.
+   */
+  readonly further?: readonly OperationView[] | null;
 };
 
 /**

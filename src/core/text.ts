@@ -2,11 +2,11 @@ import type { Json } from './json.ts';
 
 /**
  * Makes text safe to display. Text from clients can contain control characters that steer a terminal, marks that reverse the direction of
- * the line, and lone surrogates: each is written as an escape such as `\u001b`. Line ends are kept if `lines` is set.
+ * the line, and lone surrogates: each is written as an escape such as `\u001b`. Line ends and tabs are kept if `lines` is set.
  */
 export function readable(text: string, options: { readonly lines?: boolean } = {}): string {
   return text.replace(unreadable, (character) => {
-    if (options.lines === true && character === '\n') return character;
+    if (options.lines === true && (character === '\n' || character === '\t')) return character;
     return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
   });
 }
@@ -19,6 +19,11 @@ export function readableJson(value: Json): string {
 /** The text, shortened to this many characters. */
 export function brief(text: string, chars: number): string {
   return text.length <= chars ? text : `${text.slice(0, chars - 1)}…`;
+}
+
+/** A key for a sentence. One that is a number would be read as a value, so it becomes `key 3`. */
+export function nameKey(key: string): string {
+  return /^-?\d+$/.test(key) ? `key ${key}` : key;
 }
 
 /** The text with a capital first letter, unless it begins with a name: a word with a digit, such as `n3`. */

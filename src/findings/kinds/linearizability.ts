@@ -1,5 +1,5 @@
 /** An answer that no order of the operations explains, and the anomaly that it shows. */
-import { type AnomalyKind, anomalyKinds, brief, type Json, readableJson, sameJson } from '../../core/index.ts';
+import { type AnomalyKind, anomalyKinds, brief, type Json, nameKey, readableJson, sameJson } from '../../core/index.ts';
 import { type CitedOperation, type EvidenceKind, readAs, type WithEvidence } from './kind.ts';
 import { type Call, parseWrongAnswer, type WrongAnswer } from './parse-linearizability.ts';
 
@@ -39,8 +39,8 @@ function describeAnomaly(kind: AnomalyKind, wrong: WrongAnswer, key: string | un
   const { answer, wrote } = wrong;
   const node = nodeOf(wrong);
   const from = node === undefined ? '' : ` from ${brief(node, KEY_CHARS_MAX)}`;
-  const of = key === undefined ? '' : ` of ${brief(key, KEY_CHARS_MAX)}`;
-  const to = key === undefined ? '' : ` to ${brief(key, KEY_CHARS_MAX)}`;
+  const of = key === undefined ? '' : ` of ${nameKey(brief(key, KEY_CHARS_MAX))}`;
+  const to = key === undefined ? '' : ` to ${nameKey(brief(key, KEY_CHARS_MAX))}`;
   const it = key === undefined ? 'the history' : `key ${brief(key, KEY_CHARS_MAX)}`;
   const read = `${nameOperation(answer?.f)}${of}${from}`;
   switch (kind) {
@@ -81,7 +81,7 @@ export function describeLoss(finding: WithEvidence): string {
 
 /** Names the answer that no order explains. No node is named, because an earlier answer of another node may be the wrong one. */
 function describeUnexplained(answer: Call, wholeKey: string | undefined): string {
-  const key = wholeKey === undefined ? undefined : brief(wholeKey, KEY_CHARS_MAX);
+  const key = wholeKey === undefined ? undefined : nameKey(brief(wholeKey, KEY_CHARS_MAX));
   if (isSecondHolder(answer)) return `two clients held ${key ?? 'the lock'} at the same time`;
   return `${nameOperation(answer.f)}${key === undefined ? '' : ` of ${key}`} ${describeAnswer(answer)}, which contradicts other answers`;
 }
@@ -116,11 +116,12 @@ export function nodeOf({ kind, isOlder, missed, answer }: WrongAnswer): string |
 
 const rolesOfOrigin: Partial<Record<AnomalyKind, string>> = { 'applied-twice': 'applied twice', 'failed-write-seen': 'reported as failed' };
 
-function citedOperations({ kind, events }: WrongAnswer): CitedOperation[] {
+function citedOperations({ kind, events, further = [] }: WrongAnswer): CitedOperation[] {
   if (kind === undefined) return [];
   const cite = (event: number | undefined, role: string): CitedOperation[] => (event === undefined ? [] : [{ event, role }]);
   const isLost = kind === 'lost-write';
   return [
+    ...further.map((event) => ({ event, role: 'shows the order' })),
     ...cite(events.wrote, rolesOfOrigin[kind] ?? 'the older value'),
     ...cite(events.missed, isLost ? 'acknowledged, then lost' : 'acknowledged'),
     ...cite(events.witness, isLost ? 'the write is gone' : kind === 'value-returned' ? 'seen before' : 'the write is there'),

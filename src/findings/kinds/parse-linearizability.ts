@@ -9,6 +9,8 @@ export interface WrongAnswer {
   readonly kind: AnomalyKind | undefined;
   /** `stuck` is the operation that fits into no order, and the others are those of `Anomaly`. `answer` is `stuck` by default. */
   readonly events: Readonly<Record<'stuck' | 'answer' | 'missed' | 'wrote' | 'witness', number | undefined>>;
+  /** The events of the further operations that the proof needs; undefined if it needs some that are not known. */
+  readonly further: readonly number[] | undefined;
   readonly answer: Call | undefined;
   readonly missed: Call | undefined;
   readonly wrote: Call | undefined;
@@ -59,13 +61,14 @@ export function parseWrongAnswer(fields: JsonObject, rule: string | undefined): 
   const { operation, anomaly, order, smallest } = fields;
   const isOwnRule = rule === 'not-linearizable';
   if (!isOwnRule && [operation, anomaly, order, smallest].every((field) => field === undefined)) return undefined;
-  const { kind, answer, missed, wrote, witness } = objectOf(anomaly);
+  const { kind, answer, missed, wrote, witness, further } = objectOf(anomaly);
   const stuck = eventOf(fields['stuck'] ?? operation ?? fields['event']);
   const [writtenAt, missedAt] = [numberOf(objectOf(wrote)['complete']), numberOf(objectOf(missed)['invoke'])];
   return {
     isOwnRule,
     kind: anomalyKinds.find((each) => each === kind),
     events: { stuck, answer: eventOf(answer) ?? stuck, missed: eventOf(missed), wrote: eventOf(wrote), witness: eventOf(witness) },
+    further: further === null ? undefined : eventsOf(further),
     answer: callOf(answer ?? operation),
     missed: callOf(missed),
     wrote: callOf(wrote),

@@ -90,7 +90,7 @@ export class OperationCollector {
     columns.completionIndex[row] = event.index;
     if (event.node !== undefined) columns.node[row] = this.#nodes.index(event.node);
     if (event.error !== undefined) columns.error[row] = this.#errors.index(shorten(event.error, NAME_CHARS_MAX));
-    const output = this.#value(event.seen ?? event.value);
+    const output = this.#value(event.seen === undefined ? event.value : event.seen);
     if (output !== columns.input[row]) columns.output[row] = output;
   }
 

@@ -197,7 +197,7 @@ function describeOperation({ operations }: ReportData, row: number, thread: numb
     call: `${name}${key === undefined ? '' : ` ${key}`}${argument === undefined ? '' : ` ${argument}`}`,
     f: name,
     argument,
-    result: resultOf(outcome, output ?? (argument === undefined && name !== 'delete' ? input : undefined), error),
+    result: resultOf(outcome, output ?? (outcome === 'ok' && argument === undefined && name !== 'delete' ? input : undefined), error),
     outcome,
     client: `client ${thread}`,
     process: operations.process[row] ?? 0,
@@ -232,8 +232,10 @@ function resultOf(outcome: OperationText['outcome'], output: string | undefined,
   switch (outcome) {
     case 'ok':
       return output ?? 'ok';
-    case 'fail':
-      return `failed${error === undefined ? '' : `: ${error}`}${output === undefined || output === 'null' ? '' : ` (saw ${output})`}`;
+    case 'fail': {
+      const seen = output === undefined ? '' : output === 'null' ? ' (the key was absent)' : ` (saw ${output})`;
+      return `failed${error === undefined ? '' : `: ${error}`}${seen}`;
+    }
     case 'info':
       return `unknown${error === undefined ? '' : `: ${error}`}`;
     case 'open':

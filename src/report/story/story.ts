@@ -1,4 +1,4 @@
-import type { AnomalyKind, Finding, Json, TransactionView } from '../../core/index.ts';
+import { type AnomalyKind, type Finding, type Json, nameKey, type TransactionView } from '../../core/index.ts';
 import { anomalyKindOf, describeFinding, nodeToBlame, operationsOf, transactionsOf, wrongAnswerOf } from '../../findings/index.ts';
 import type { FaultInterval, ReportData, TraceLine } from '../data/index.ts';
 import {
@@ -66,7 +66,8 @@ function buildStory(run: Run, finding: Finding): Story | undefined {
 }
 
 function clientStory(run: Run, finding: Finding, kind: AnomalyKind, stuck: number): Story {
-  const { answer, missed, wrote, witness } = wrongAnswerOf(finding)?.events ?? {};
+  const { events, further } = wrongAnswerOf(finding) ?? {};
+  const { answer, missed, wrote, witness } = events ?? {};
   const faults = finding.cause?.faults ?? [];
   const rows = {
     kind,
@@ -74,6 +75,7 @@ function clientStory(run: Run, finding: Finding, kind: AnomalyKind, stuck: numbe
     missed: rowOf(run, missed),
     wrote: rowOf(run, wrote),
     witness: rowOf(run, witness),
+    further: further?.flatMap((event) => rowOf(run, event) ?? []),
     faults,
   };
   const mistake = mistakeBehind(run, rows);
@@ -111,7 +113,12 @@ function sentencesOf(run: Run, rows: FindingRows): string[] {
       ? [origin, []]
       : missed === undefined
         ? [[], origin]
-        : [[`${describeCall(run, missed)}; this was acknowledged at ${formatSeconds(run.endMs(missed), 3)}.`], origin];
+        : [
+            [
+              `${describeCall(run, missed)}, called at ${formatSeconds(run.startMs(missed), 3)}; this was acknowledged at ${formatSeconds(run.endMs(missed), 3)}.`,
+            ],
+            origin,
+          ];
   const seen = seenSentence(run, rows);
   const causes = faultSentences(run, rows);
   const gone = kind === 'lost-write' && witness !== undefined && witness !== stuck;
@@ -141,6 +148,7 @@ function sentencesOf(run: Run, rows: FindingRows): string[] {
   return [
     ...(kind === 'lost-write' ? [...written, ...causes, seen] : [...written, seen]),
     ...older,
+    ...furtherSentences(run, rows),
     ...after,
     ...(kind === 'lost-write' ? [] : causes),
     ...(atNode === undefined ? [] : [atNode]),
@@ -155,7 +163,25 @@ function originSentences(run: Run, { kind, missed }: FindingRows, wrote: number)
   if (kind === 'applied-twice') return [`${call} once, at ${at}; the answer contains it twice.`];
   if (kind === 'failed-write-seen') return [`${call} at ${at}, and was told that it failed.`];
   if (kind === 'value-returned') return [`${call} at ${at}.`];
-  return missed === undefined || run.startMs(wrote) < run.endMs(missed) ? [`What was seen is older: ${lower(call)} at ${at}.`] : [];
+  const isAcknowledged = run.describe(wrote).outcome === 'ok';
+  const isOlder = missed === undefined || (isAcknowledged && run.endMs(wrote) <= run.startMs(missed));
+  const ended = isAcknowledged ? `acknowledged at ${formatSeconds(run.endMs(wrote), 3)}` : 'without an acknowledgement';
+  return [`What was seen ${isOlder ? 'is older' : 'comes from another write'}: ${lower(call)} at ${at}, ${ended}.`];
+}
+
+/** The operations without which the others could be put into an order. */
+function furtherSentences(run: Run, { further }: FindingRows): string[] {
+  if (further === undefined)
+    return [
+      "These operations alone could be put into an order. Together with the key's other operations they cannot; the checker's message says why.",
+    ];
+  const sentences = further.map(
+    (row) =>
+      `${describeCall(run, row)}, called at ${formatSeconds(run.startMs(row), 3)}, and ${describeAnswer(run, row)} at ${formatSeconds(run.endMs(row), 3)}.`,
+  );
+  return sentences.map((sentence, i) =>
+    i < further.length - 1 ? sentence : `${sentence} No order of these operations explains all their answers.`,
+  );
 }
 
 function seenSentence(run: Run, { kind, stuck, missed }: FindingRows): string {
@@ -224,6 +250,8 @@ interface FindingRows {
   readonly missed: number | undefined;
   readonly wrote: number | undefined;
   readonly witness: number | undefined;
+  /** Undefined if the proof needs more operations than a story can tell. */
+  readonly further: readonly number[] | undefined;
   /** Ids of the faults that are known to have caused the finding. */
   readonly faults: readonly string[];
 }
@@ -301,7 +329,7 @@ export function describeCall(run: Run, row: number): string {
   const { client, f, key, argument, node } = run.describe(row);
   const who = capitalize(client);
   const what = brief(argument ?? '', VALUE_CHARS_MAX);
-  const where = key === undefined ? '' : ` ${brief(key, VALUE_CHARS_MAX)}`;
+  const where = key === undefined ? '' : ` ${nameKey(brief(key, VALUE_CHARS_MAX))}`;
   const at = node === '' ? '' : ` at ${node}`;
   switch (f) {
     case 'get':
@@ -330,8 +358,15 @@ function describeAnswer(run: Run, row: number): string {
   const { f, result, outcome } = run.describe(row);
   const shown = brief(result, VALUE_CHARS_MAX);
   if (outcome === 'ok')
-    return f === 'get' || f === 'read' ? `saw ${shown}` : f === 'cas' ? 'was told that it succeeded' : `was answered ${shown}`;
-  return outcome === 'fail' ? `was refused: ${shown.replace(/^failed: /, '')}` : `got no clear answer (${shown})`;
+    return f === 'get' || f === 'read'
+      ? `saw ${shown}`
+      : f === 'cas' || result === 'ok'
+        ? 'was told that it succeeded'
+        : `was answered ${shown}`;
+  // A refusal has its error before the value that it saw.
+  return outcome === 'fail'
+    ? `was refused: ${brief(result.replace(/^failed: /, ''), 2 * VALUE_CHARS_MAX)}`
+    : `got no clear answer (${shown})`;
 }
 
 function pairOf(argument: string | undefined): readonly [string, string] | undefined {

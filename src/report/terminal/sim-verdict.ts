@@ -95,7 +95,7 @@ export function formatCampaign(report: CampaignReport, options: TerminalOptions 
       '',
       `  ${colors.red(`seed ${first.run.seed}, ${readable(by)}`)}`,
       ...(steps ?? brief(readable(first.message, { lines: true }), MESSAGE_CHARS_MAX).split('\n')).map((line) => `    ${line}`),
-      ...failedNodeLines(first.run).map((line) => `    ${readable(line)}`),
+      ...failedNodeLines(first.run).map((line) => `    ${readable(line, { lines: true })}`),
       '',
       ...(first.run.dir === undefined || first.run.noReport === true
         ? []

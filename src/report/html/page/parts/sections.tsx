@@ -59,7 +59,7 @@ export function Outcome({ run }: { readonly run: Run }): VNode {
       <p class="word">{isExpected ? 'violation, expected by the suite' : verdict.outcome}</p>
       <h1>{(isViolation ? storyOf(run, first.finding)?.headline : undefined) ?? readable(headline)}</h1>
       {isViolation ? <Answers run={run} finding={first.finding} /> : <p class="lede">{readable(lede, { lines: true })}</p>}
-      {log.length === 0 ? null : <pre class="log">{log.map((line) => readable(line)).join('\n')}</pre>}
+      {log.length === 0 ? null : <pre class="log">{log.map((line) => readable(line, { lines: true })).join('\n')}</pre>}
       {isExpected ? <p class="note">The suite expects this violation, so the run counts as a pass.</p> : null}
       <Note verdict={verdict} />
       <ul class="chips" aria-label="Coverage">
@@ -292,7 +292,7 @@ export function LogTails({ run }: { readonly run: Run }): VNode | null {
                   : plural(lines.length, 'line')}
               </span>
             </summary>
-            <pre class="log">{lines.map((line) => readable(line)).join('\n')}</pre>
+            <pre class="log">{lines.map((line) => readable(line, { lines: true })).join('\n')}</pre>
           </details>
         ))}
       </div>
