@@ -12,6 +12,7 @@ export interface Parcel {
   readonly isBetweenNodes: boolean;
   /** Undefined if the message is not traced. */
   readonly sent: SendEvent | undefined;
+  readonly sentAtMs?: Ms;
 }
 
 interface LinkState {

@@ -6,6 +6,7 @@ import {
   type Clock,
   type Connection,
   FaultlineError,
+  isClient,
   type Json,
   type JsonObject,
   type Ms,
@@ -262,7 +263,7 @@ export class StdioRouter {
     if (isBetweenNodes && sender.early !== undefined) this.#admit(sender);
     const sent = isBetweenNodes && this.#options.isTraced ? this.#trace.sent(message, this.#nowMs) : undefined;
     const transitMs = this.#options.transitMs?.(message) ?? 0;
-    this.#links.send({ message, isBetweenNodes, sent }, (message.latencyMs ?? 0) + transitMs, this.#nowMs);
+    this.#links.send({ message, isBetweenNodes, sent, sentAtMs: this.#nowMs }, (message.latencyMs ?? 0) + transitMs, this.#nowMs);
   }
 
   #arrive(parcel: Parcel): void {
@@ -277,7 +278,16 @@ export class StdioRouter {
     this.#options.carried?.(message, true);
     if (member !== undefined) this.#write(member, message.line);
     if (sent !== undefined) this.#trace.received(message.to, sent, this.#nowMs);
+    if (!parcel.isBetweenNodes && this.#options.isTraced) this.#traceService(parcel);
     this.#protocol.arrived(message);
+  }
+
+  /** A service is any other name that the protocol answers for. Its messages are in the trace of the node, as long as that runs. */
+  #traceService({ message, sentAtMs = this.#nowMs }: Parcel): void {
+    const isReply = this.#members.has(message.to);
+    const [node, service] = isReply ? [message.to, message.from] : [message.from, message.to];
+    if (isClient(service) || this.#members.get(node)?.process === undefined) return;
+    this.#trace.exchanged(node, message, sentAtMs, this.#nowMs);
   }
 
   #write(member: Member, line: string): void {

@@ -6,6 +6,7 @@ import {
   type Ms,
   type NodeId,
   orUndefined,
+  roundMs,
   type StdioMessage,
   type TraceEvent,
 } from '../core/index.ts';
@@ -50,18 +51,25 @@ export class StdioTrace {
 
   /** Undefined if the message is not traced. */
   sent({ from, to, type, fields, line }: StdioMessage, nowMs: Ms): SendEvent | undefined {
-    this.#allowance = Math.min(TRACED_BURST, this.#allowance + ((nowMs - this.#allowedAtMs) * TRACED_PER_SECOND) / 1000);
-    this.#allowedAtMs = nowMs;
-    this.#allowance = Math.max(-TRACED_PER_SECOND, this.#allowance - 1);
-    if (this.#allowance < 0) {
-      this.skippedCount += 1;
-      return undefined;
-    }
+    if (!this.#mayTrace(nowMs)) return undefined;
     return this.#add(from, nowMs, { event: 'send', to, type, routed: true }, line.length > WHOLE_CHARS_MAX ? shortened(fields) : fields);
   }
 
   received(node: NodeId, sent: SendEvent, nowMs: Ms): void {
     this.#add(node, nowMs, { event: 'receive', from: sent.node, fromBoot: sent.boot, fromSeq: sent.seq });
+  }
+
+  /** A message between the node and a service has arrived. A service has no trace, so this one event stands for both ends. */
+  exchanged(node: NodeId, { from, to, type, fields, line }: StdioMessage, sentAtMs: Ms, nowMs: Ms): void {
+    if (!this.#mayTrace(nowMs)) return;
+    const own = {
+      event: 'service-message',
+      service: to === node ? from : to,
+      isReply: to === node,
+      type,
+      tookMs: roundMs(nowMs - sentAtMs),
+    };
+    this.#add(node, nowMs, own, line.length > WHOLE_CHARS_MAX ? shortened(fields) : fields);
   }
 
   /** Takes a line of standard error. Returns false if it has the marker, but no event. */
@@ -74,6 +82,14 @@ export class StdioTrace {
     // The report draws the router's event of this message.
     this.#add(node, nowMs, event === 'send' ? { event, routed: false } : { event }, fields);
     return true;
+  }
+
+  #mayTrace(nowMs: Ms): boolean {
+    this.#allowance = Math.min(TRACED_BURST, this.#allowance + ((nowMs - this.#allowedAtMs) * TRACED_PER_SECOND) / 1000);
+    this.#allowedAtMs = nowMs;
+    this.#allowance = Math.max(-TRACED_PER_SECOND, this.#allowance - 1);
+    if (this.#allowance < 0) this.skippedCount += 1;
+    return this.#allowance >= 0;
   }
 
   #add(node: NodeId, nowMs: Ms, own: JsonObject & { readonly event: string }, fields: JsonObject = {}): SendEvent | undefined {

@@ -278,3 +278,15 @@ describe('clocks of a report', () => {
     ]);
   });
 });
+
+it('a message to or from a service is drawn to a line of its own, with its content', () => {
+  const exchanged = (seq: number, at: number, fields: object): TraceEvent => {
+    return { node: 'n2', boot: 1, seq, at, event: 'service-message', service: 'seq-kv', tookMs: 2, ...fields };
+  };
+  const trace = [exchanged(1, 12, { type: 'cas', isReply: false, from: 3, to: 4 }), exchanged(2, 14, { type: 'cas_ok', isReply: true })];
+  const { services, from, to, atUs, untilUs, details, exact } = messagesOf({ sent: [], trace });
+  expect({ services, from, to, atUs, untilUs, details, exact }).toEqual({
+    ...{ services: ['seq-kv'], from: [1, nodes.length], to: [nodes.length, 1] },
+    ...{ atUs: [10_000, 12_000], untilUs: [12_000, 14_000], details: ['from 3, to 4', ''], exact: true },
+  });
+});

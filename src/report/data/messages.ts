@@ -33,6 +33,8 @@ const WINDOW_AFTER_MS = 600;
 const WINDOWS_MAX = 24;
 const fieldBounds = { chars: 60, items: 10, depth: 2 };
 const envelope: readonly string[] = ['node', 'boot', 'seq', 'at', 'event', 'to', 'type', 'routed'];
+const envelopeOfService: readonly string[] = ['node', 'boot', 'seq', 'at', 'event', 'type', 'service', 'isReply', 'tookMs'];
+const SERVICES_MAX = 8;
 
 /** One message as recorded in its sender's trace. */
 interface SentMessage {
@@ -41,6 +43,8 @@ interface SentMessage {
   readonly to: NodeId;
   readonly type: string;
   readonly event: TraceEvent;
+  /** Only for a message to or from a service, which no fault strikes. */
+  readonly arrivedMs?: number;
 }
 
 /** What became of a message, and which fault explains it. */
@@ -58,6 +62,7 @@ export class MessageCollector {
   readonly #receipts = new Receipts();
   readonly #nodes: ReadonlySet<NodeId>;
   readonly #windows: number[];
+  readonly #services = new Set<string>();
   #omitted = 0;
   #isFull = false;
 
@@ -76,19 +81,17 @@ export class MessageCollector {
   }
 
   add(event: TraceEvent, atMs: number): void {
-    const { to, type } = event;
     this.#receipts.add(event, atMs);
-    if (event.event !== 'send' || typeof to !== 'string' || !this.#nodes.has(to) || !this.#nodes.has(event.node)) return;
-    // A node's own event about a message that the router has traced too.
-    if (event['routed'] === false) return;
+    const message = this.#messageOf(event, atMs);
+    if (message === undefined) return;
     if (this.#isFull && !this.#isWanted(atMs, 1)) {
       this.#omitted += 1;
       return;
     }
-    this.#sent.push({ atMs, from: event.node, to, type: typeof type === 'string' ? type : 'message', event });
+    this.#sent.push(message);
     if (this.#sent.length < BUFFERED_MAX) return;
     this.#isFull = true;
-    this.#keep((message) => this.#isWanted(message.atMs, 1));
+    this.#keep((each) => this.#isWanted(each.atMs, 1));
     if (this.#sent.length >= BUFFERED_MAX) this.#keep(() => false);
   }
 
@@ -97,8 +100,29 @@ export class MessageCollector {
     this.#sent.sort((a, b) => a.atMs - b.atMs);
     const linkFaults = new LinkFaults(plan, nodes, faults);
     const received = this.#receipts.any ? new RecordedResults(this.#receipts, linkFaults, endMs) : undefined;
-    const results = this.#sent.map((message) => received?.of(message) ?? resultByFaults(message, linkFaults));
-    return { ...columnsOf(this.#sent, results, nodes, this.#epochName), exact: received !== undefined, omitted: this.#omitted };
+    const results = this.#sent.map(
+      (message): MessageResult =>
+        message.arrivedMs === undefined
+          ? (received?.of(message) ?? resultByFaults(message, linkFaults))
+          : { outcome: 'arrived', untilMs: message.arrivedMs },
+    );
+    const services = [...this.#services].sort();
+    const ends = [...nodes.map(({ node }) => node), ...services];
+    const exact = received !== undefined || (services.length > 0 && this.#sent.every(({ arrivedMs }) => arrivedMs !== undefined));
+    return { ...columnsOf(this.#sent, results, ends, this.#epochName), services, exact, omitted: this.#omitted };
+  }
+
+  #messageOf(event: TraceEvent, atMs: number): SentMessage | undefined {
+    const { node, to, service, tookMs } = event;
+    if ((event.event !== 'send' && event.event !== 'service-message') || !this.#nodes.has(node)) return undefined;
+    const type = typeof event['type'] === 'string' ? event['type'] : 'message';
+    // With `routed: false`, it is a node's own event about a message that the router has traced too.
+    if (event.event === 'send')
+      return typeof to === 'string' && this.#nodes.has(to) && event['routed'] !== false ? { atMs, from: node, to, type, event } : undefined;
+    if (typeof service !== 'string' || typeof tookMs !== 'number') return undefined;
+    if (this.#services.size < SERVICES_MAX) this.#services.add(service);
+    const ends = event['isReply'] === true ? { from: service, to: node } : { from: node, to: service };
+    return this.#services.has(service) ? { atMs: atMs - tookMs, arrivedMs: atMs, ...ends, type, event } : undefined;
   }
 
   #isWanted(atMs: number, scale: number): boolean {
@@ -115,10 +139,10 @@ export class MessageCollector {
 function columnsOf(
   sent: readonly SentMessage[],
   results: readonly MessageResult[],
-  nodes: readonly NodeTimeline[],
+  ends: readonly string[],
   epochName: string,
-): Omit<MessageColumns, 'exact' | 'omitted'> {
-  const nodeIndexes = new Map(nodes.map(({ node }, i) => [node, i]));
+): Omit<MessageColumns, 'exact' | 'omitted' | 'services'> {
+  const nodeIndexes = new Map(ends.map((name, i) => [name, i]));
   const columns = Object.fromEntries(messageColumnNames.map((name) => [name, [] as number[]])) as Record<
     (typeof messageColumnNames)[number],
     number[]
@@ -142,8 +166,9 @@ function columnsOf(
 }
 
 function detailOf(event: TraceEvent, epochName: string): string {
+  const own = event.event === 'send' ? envelope : envelopeOfService;
   const fields = Object.fromEntries(
-    Object.entries(event).filter(([name, value]) => !envelope.includes(name) && name !== epochName && value !== null),
+    Object.entries(event).filter(([name, value]) => !own.includes(name) && name !== epochName && value !== null),
   ) as JsonObject;
   return Object.entries(boundFields(fields, fieldBounds))
     .map(

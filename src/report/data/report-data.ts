@@ -115,7 +115,7 @@ export type MessageOutcome = keyof typeof messageOutcomeCodes;
 export const messageColumnNames = ['atUs', 'untilUs', 'from', 'to', 'type', 'epoch', 'fate', 'fault', 'detail'] as const;
 
 /**
- * One row per message, in order of sending. `from` and `to` are indexes into the report's nodes. `untilUs` is when the message first
+ * One row per message, in order of sending. `from` and `to` are indexes into the report's nodes, followed by `services`. `untilUs` is when the message first
  * arrived or, if arrivals are not recorded, when its hold ended; else `absent`. `fate` is the code of the outcome, and
  * `fault` the index of the fault that caused it, or may have.
  */
@@ -125,6 +125,8 @@ export interface MessageColumns extends Readonly<Record<(typeof messageColumnNam
   readonly exact: boolean;
   /** Messages left out because of the report's limit; those around findings are kept. */
   readonly omitted: number;
+  /** The services that nodes on standard streams have talked to. */
+  readonly services: readonly string[];
   readonly types: readonly string[];
   /** The other fields of messages, as text. */
   readonly details: readonly string[];

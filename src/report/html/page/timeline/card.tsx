@@ -3,7 +3,7 @@ import { absent } from '../../../data/index.ts';
 import { describeAttempts, epochText, type Run, valueAt } from '../../../story/run.ts';
 import { faultClause, faultsDuring, leadersAt } from '../../../story/story.ts';
 import { brief, describeStruck, formatMs, formatSeconds, readable } from '../../../words/index.ts';
-import { outcomeSentence, sentMs } from './draw-messages.ts';
+import { messageEnds, outcomeSentence, sentMs } from './draw-messages.ts';
 import { offsetAt } from './draw-nodes.ts';
 import { conditionOf, type Hit } from './hit.ts';
 
@@ -125,7 +125,7 @@ function Node({ run, node, atMs }: { readonly run: Run; readonly node: number; r
 
 function Message({ run, message }: { readonly run: Run; readonly message: number }): VNode {
   const { types, type, from, to, epoch, details, detail, fault } = run.data.messages;
-  const name = (node: ArrayLike<number>) => readable(run.data.nodes[node[message] ?? absent]?.node ?? '');
+  const name = (node: ArrayLike<number>) => readable(messageEnds(run)[node[message] ?? absent] ?? '');
   const causingFault = run.data.faults[fault[message] ?? absent];
   return (
     <>

@@ -17,7 +17,7 @@ export function drawMessages(stage: Stage): void {
   const { context, layout, run, theme, view } = stage;
   const { top, height, lane } = layout.panels.messages;
   if (height === 0) return;
-  for (const [i, { node }] of run.data.nodes.entries()) {
+  for (const [i, node] of messageEnds(run).entries()) {
     const y = yOfNode(stage, i);
     label(
       stage,
@@ -46,6 +46,11 @@ export function drawMessages(stage: Stage): void {
         ? 'no messages kept here: the report has those around findings'
         : '';
   if (note !== '') noteOver(stage, note, top + height - 3);
+}
+
+/** The names of the lines: the nodes, and then the services. */
+export function messageEnds({ data }: Run): string[] {
+  return [...data.nodes.map(({ node }) => node), ...data.messages.services];
 }
 
 export function yOfNode({ layout }: Pick<Stage, 'layout'>, node: number): number {

@@ -62,16 +62,17 @@ export function layoutFor(run: Run, width: number): Layout {
   const axis = AXIS_HEIGHT + (run.findings.length > 0 ? FLAGS_HEIGHT : 0);
   const applied = data.nodes.some(({ applied: { value } }) => value.length > 0) ? APPLIED_HEIGHT : 0;
   const clocks = data.nodes.some(({ clock: { value } }) => value.length > 0) ? CLOCKS_HEIGHT : 0;
+  const messageLaneCount = data.nodes.length + data.messages.services.length;
   const messageLane =
     data.messages.count + data.messages.omitted === 0
       ? 0
-      : Math.min(MESSAGE_LANE_HEIGHT, Math.floor(MESSAGES_HEIGHT_MAX / Math.max(1, data.nodes.length)) || 1);
+      : Math.min(MESSAGE_LANE_HEIGHT, Math.floor(MESSAGES_HEIGHT_MAX / Math.max(1, messageLaneCount)) || 1);
   const heights: readonly (readonly [PanelName, number, number])[] = [
     ['axis', axis, axis],
     ['phases', data.phases.length > 0 ? PHASE_HEIGHT : 0, PHASE_HEIGHT],
     ['faults', faultLaneCount * FAULT_LANE_HEIGHT, FAULT_LANE_HEIGHT],
     ['nodes', data.nodes.length * NODE_HEIGHT, NODE_HEIGHT],
-    ['messages', messageLane * data.nodes.length, messageLane],
+    ['messages', messageLane * messageLaneCount, messageLane],
     ['clients', Math.ceil(laneCount * client), client],
     ['latency', LATENCY_HEIGHT, LATENCY_HEIGHT],
     ['service', SERVICE_HEIGHT, SERVICE_HEIGHT],
