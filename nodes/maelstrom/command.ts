@@ -17,7 +17,8 @@ const SECONDS_MAX = 86_400;
 const LATENCY_MAX_MS = 60_000;
 const KEYS_MAX = 10_000;
 const STEPS_MAX = 1000;
-const WRITES_MAX = 1_000_000;
+/** Maelstrom has no limit. No run writes this often. */
+const WRITES_MAX = 10 ** 9;
 /** The share of the operations of `kafka` that send a message. */
 const SEND_SHARE = 0.4;
 const INIT_TIMEOUT_MS = 10_000;
@@ -91,7 +92,7 @@ function plan(context: TestContext): TestPlan {
   const safetyMs = options.milliseconds('time-limit');
   const ratePerSecond = options.number('rate', 0, RATE_MAX);
   const concurrency = concurrencyOf(options, nodes.length);
-  const maxWritesPerKey = options.whole('max-writes-per-key', 1, WRITES_MAX);
+  const maxWritesPerKey = Math.min(WRITES_MAX, options.whole('max-writes-per-key', 1, Number.MAX_VALUE, 'a whole number from 1'));
   // A client of lin-kv gives up sooner, so that it is not idle for most of a partition.
   const timeoutMs = workload === 'lin-kv' ? Math.max(10 * latencyMs, 1000) : REQUEST_TIMEOUT_MS;
   const names = [...new Set(options.list('nemesis'))].filter((name) => name !== 'none');
@@ -226,8 +227,7 @@ class Options {
     return value >= from && value <= to ? value : this.refuse(name, expected);
   }
 
-  whole(name: string, from: number, to: number): number {
-    const expected = `a whole number from ${from} to ${to}`;
+  whole(name: string, from: number, to: number, expected = `a whole number from ${from} to ${to}`): number {
     const value = this.number(name, from, to, expected);
     return Number.isInteger(value) ? value : this.refuse(name, expected);
   }

@@ -260,3 +260,14 @@ describe('mistakes', () => {
     expect(failures[0]?.message).toMatch(/^n1 is part of a message storm: n2 has not read 33 MiB.*2 of the 3 messages .* "gossip"/s);
   });
 });
+
+it('a second reply to init is only late, even while the node owes the reply to topology', () => {
+  const { start, failures } = openNetwork({}, [{ type: 'topology' }]);
+  const node = start('n1');
+  const id = node.got[0]?.body['msg_id'] ?? null;
+  node.reply();
+  node.send('c0', { type: 'init_ok', in_reply_to: id });
+  expect([node.isReady, failures]).toEqual([false, []]);
+  node.reply();
+  expect([node.isReady, failures]).toEqual([true, []]);
+});

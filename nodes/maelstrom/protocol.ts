@@ -70,6 +70,8 @@ export class MaelstromProtocol implements StdioProtocol {
   readonly #clients = new Map<ThreadId, ClientState>();
   readonly #setUpRequests: SetUpRequests;
   readonly #handshakes = new Map<NodeId, Handshake>();
+  /** The node that has answered each request of a handshake. */
+  readonly #greeted = new Map<Json, NodeId>();
   /** Nodes that have written nothing since their first handshake, each with the type of a request that timed out there. */
   readonly #silent = new Map<NodeId, Json | undefined>();
   /** Requests that timed out although their client got a message. */
@@ -215,6 +217,9 @@ export class MaelstromProtocol implements StdioProtocol {
     const { from: node, to, type, fields } = message;
     const isReply = to === INIT_CLIENT && fields['in_reply_to'] === id;
     const isOk = type === `${asked}_ok`;
+    const answered = this.#clientOf(INIT_CLIENT).abandoned;
+    // As in Maelstrom, a second reply is only late. Its Go library answers `init`, and so do many handlers that users add to it.
+    if (to === INIT_CLIENT && this.#greeted.get(fields['in_reply_to'] ?? null) === node) return void this.#send(message);
     // A restarted node may answer requests that it had stored.
     if (!isReply && !isOk && this.boots.get(node) !== 1) return void this.#send(message);
     const remedy = `Send ${INIT_CLIENT} the body {"type":"${asked}_ok","in_reply_to":${id}}: "in_reply_to" is the "msg_id" of the request.`;
@@ -222,6 +227,8 @@ export class MaelstromProtocol implements StdioProtocol {
     if (!isReply) return { what: `answered ${asked} ${describeReplyId(fields)}`, remedy };
     this.#countSent(message);
     this.#countReceived(message);
+    answered.add(id);
+    this.#greeted.set(id, node);
     this.#greet(node, rest);
     return undefined;
   }

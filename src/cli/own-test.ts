@@ -27,6 +27,7 @@ import { collect, environmentOption, resultsOption, wholeNumber, worldOption } f
 import { type PlannedCampaign, readEnvironment } from './plan-runs.ts';
 import { campaignReporters, outputForPeople, parseReporters, reporterOption } from './reporters.ts';
 import { runPlanned } from './run-campaign.ts';
+import { serveCommand } from './serve.ts';
 
 /** Random seeds are short, so that they are easy to type. */
 const DRAWN_SEED_MAX = 1_000_000;
@@ -79,6 +80,7 @@ export function addTestCommand(parent: Command, subject: Subject): void {
     .action(async (args: string[], flags: TestFlags) => {
       process.exitCode = await runTest(subject, { args, flags, ...ownOptions(command, own) });
     });
+  parent.addCommand(serveCommand(results).copyInheritedSettings(parent).description(`show the runs in ${results} in a browser`));
 }
 
 const figureLimit = /^([A-Za-z][\w.-]*)=(-?(?:\d+\.?\d*|\.\d+))$/;

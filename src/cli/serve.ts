@@ -17,10 +17,10 @@ interface ServeFlags {
 }
 
 /** `faultline serve`: the results folder in a browser, until Ctrl-C. */
-export function serveCommand(): Command {
+export function serveCommand(results?: string): Command {
   return new Command('serve')
-    .option('--port <n>', `port on 127.0.0.1; 0: any free port; default: ${DEFAULT_PORT}, or any free port`, wholeNumber(0, PORT_MAX))
-    .addOption(resultsOption())
+    .option('-p, --port <n>', `port on 127.0.0.1; 0: any free port; default: ${DEFAULT_PORT}, or any free port`, wholeNumber(0, PORT_MAX))
+    .addOption(results === undefined ? resultsOption() : resultsOption().default(results))
     .option('--open', 'open the page in a browser')
     .action(async (flags: ServeFlags) => {
       const server = await start(flags);
