@@ -26,6 +26,7 @@ const integrationClusters = [
   'src/cli/{ci-recipes,installed,own-protocol,own-queue,own-system,releases}.test.ts',
   // Many runs.
   'src/api/real-runs.test.ts',
+  'src/cli/node-words.integration.test.ts',
   'src/cli/{environment,false-trace,leaving,node-output,outcomes,serve-live,sim,tls}.test.ts',
   'src/cluster/local/{local-cluster,readiness}.test.ts',
 ];

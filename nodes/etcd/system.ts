@@ -26,6 +26,7 @@ const defaultConfig: EtcdConfig = { binary: 'etcd', heartbeatMs: 100, electionMs
 export const etcd: System = defineSystem({
   name: 'etcd',
   description: 'etcd, the key-value store of Kubernetes: the unmodified program `etcd` in your PATH.',
+  logPatterns: [/^(?:panic|fatal error): /],
   config: { ...defaultConfig },
   version: (settings) => ({ file: { ...defaultConfig, ...settings }.binary, args: ['--version'] }),
   launch({ node, addresses, ports, dataFolder, config, args }) {

@@ -2,7 +2,7 @@
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { makeFolder, runCli } from '../../src/cli/test-cli.ts';
+import { makeFolder, runBuilt, runCli, startCli, until } from '../../src/cli/test-cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
@@ -49,6 +49,12 @@ describe('the options', () => {
     expect((await command('-w echo --bin echo.mjs --rate 0')).code).toBe(2);
     expect(history().filter(({ type }) => type === 'invoke')).toEqual([]);
     expect(stored('results.edn')).toMatch(/\n :valid\? :unknown}\n$/);
+  });
+
+  it('take any number of writes per key', async () => {
+    expect(
+      (await command('-w txn-list-append --bin txn-list-append.mjs --time-limit 3 --max-writes-per-key 9223372036854775807')).code,
+    ).toBe(0);
   });
 
   it('warn of an en dash', async () => {
@@ -121,12 +127,46 @@ describe('the folder of a run', () => {
   });
 });
 
+it('`maelstrom serve` serves the folder store', async () => {
+  const { child, ended } = startCli(folder.path, ['maelstrom', 'serve', '-p', '0']);
+  let output = '';
+  child.stderr?.on('data', (bytes) => {
+    output += bytes;
+  });
+  await until('the server', () => output.includes('serving store,'));
+  child.kill('SIGTERM');
+  expect(await ended).toMatchObject({ code: 0, stdout: expect.stringMatching(/^http:\/\/127\.0\.0\.1:\d+/) });
+});
+
 describe('replies', () => {
   const proxy = (types: string) => `for (const type of ${types}) on(type, (body) => request('lin-kv', body));`;
 
   it('with error 20 are wrong if the key was written', async () => {
     const handlers = `${proxy("['write', 'cas']")} on('read', () => { throw new Failure(20, 'no such key'); });`;
-    expect(await testNode(handlers, '-w lin-kv')).toMatchObject({ code: 1, stdout: expect.stringContaining('✗ linearizability') });
+    const { code, stdout } = await testNode(handlers, '-w lin-kv');
+    expect({ code, stdout }).toMatchObject({ code: 1, stdout: expect.stringContaining('✗ linearizability') });
+    expect(stdout).toMatch(/Client \d wrote \d+ to key \d+ at n\d/);
+    expect(stdout).toContain('This rule is stricter than Maelstrom, which draws no conclusion from the errors 20');
+  });
+
+  it('that stop coming give liveness no tick', async () => {
+    const handlers = `let count = 0;
+      for (const type of ['read', 'write', 'cas']) on(type, (body) => (node.id === 'n1' && ++count > 10 ? new Promise(() => {}) : request('lin-kv', body)));`;
+    const { code, stdout } = await testNode(handlers, '-w lin-kv --time-limit 20');
+    expect(stdout).toMatch(/\? liveness +unknown +n1 answered none of its last \d+ requests/);
+    expect(code).toBe(2);
+  });
+
+  it('of services are in the trace of the node', async () => {
+    await testNode(proxy("['read', 'write', 'cas']"), '-w lin-kv --latency 10');
+    const events = stored('trace/n0.jsonl')
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line));
+    expect(events).toContainEqual(expect.objectContaining({ event: 'service-message', service: 'lin-kv', isReply: false, type: 'write' }));
+    expect(events).toContainEqual(
+      expect.objectContaining({ service: 'lin-kv', isReply: true, type: 'read_ok', value: expect.any(Number) }),
+    );
   });
 
   it('that are always malformed are a violation, and single ones a warning', async () => {
@@ -138,6 +178,9 @@ describe('replies', () => {
       code: 0,
       stdout: expect.stringContaining('replies were malformed'),
     });
+    // A process prints each warning once, so this needs a new one.
+    const [, again = ''] = /again +npx faultline (.*)/.exec((await testNode(withExtra("node.id === 'n1'"), '-w lin-kv')).stdout) ?? [];
+    expect((await runBuilt(folder.path, ...again.split(' '))).stderr).toContain(`n1 ${mistake}`);
   });
 
   it('prove nothing if a kind of request never succeeds', async () => {

@@ -8,6 +8,7 @@ import { net } from './net.ts';
 import { commandOf } from './program.ts';
 import { MaelstromProtocol } from './protocol.ts';
 import { defaultSettings, settingsOf } from './settings.ts';
+import { noteOn } from './stricter-rules.ts';
 import { setUpRequests, workloadNames } from './wire.ts';
 import { workloadDefaults } from './workload-settings.ts';
 import { workloads } from './workloads.ts';
@@ -29,6 +30,7 @@ export const maelstrom: System = defineSystem({
   onlyWorkloads: workloadNames,
   defaultWorkload: 'lin-kv',
   errors,
+  noteOn,
   singleAttempt: true,
   client: maelstromClient,
   test,

@@ -72,6 +72,7 @@ const plans: Readonly<Record<string, DirectedPlan>> = {
 export const mariadb: System = defineSystem({
   name: 'mariadb',
   description: 'A single MariaDB server with InnoDB: the unmodified program `mariadbd` of your distribution.',
+  logPatterns: [/ got signal \d+/, /InnoDB: Assertion failure/],
   ...database,
   config: { ...defaultConfig, ...database.config },
   consistency(settings) {

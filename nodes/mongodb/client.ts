@@ -60,7 +60,7 @@ export function createClient(context: ClientContext): Client {
     async attempt({ driver, node }, operation) {
       if (primary === undefined) return error('no-leader');
       if (primary !== node) return error('not-leader', { hint: primary });
-      return attempt(driver.db(databaseName).collection(collectionName), operation);
+      return { ...(await attempt(driver.db(databaseName).collection(collectionName), operation)), node };
     },
     // The driver's pool never gives a connection to a second operation while the first one waits.
     close() {},

@@ -36,6 +36,7 @@ const plans: Readonly<Record<string, DirectedPlan>> = {
 export const mongodb: System = defineSystem({
   name: 'mongodb',
   description: 'A MongoDB replica set: the unmodified program `mongod` in your PATH, and the official driver.',
+  logPatterns: [/Invariant failure/, /Got signal: (?:4|6|7|8|11) /],
   config: defaultConfig,
   ports: { client: port, peer: port },
   // A replica set has at most seven voting members.

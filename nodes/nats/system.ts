@@ -63,6 +63,7 @@ export const nats: System = defineSystem({
   name: 'nats',
   description:
     'The key-value store of NATS JetStream: the unmodified program `nats-server` in your PATH. It does not promise fresh reads, even from the leader.',
+  logPatterns: [/^(?:panic|fatal error): /],
   config: { ...defaultConfig },
   version: (settings) => ({ file: { ...defaultConfig, ...settings }.binary, args: ['--version'] }),
   launch({ node, addresses, ports, dataFolder, config, args }) {

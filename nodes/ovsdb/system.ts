@@ -47,6 +47,7 @@ const schema = {
 export const ovsdb: System = defineSystem({
   name: 'ovsdb',
   description: 'OVSDB, the database of Open vSwitch and OVN: the unmodified program `ovsdb-server` in your PATH.',
+  logPatterns: [/assertion .* failed in /],
   config: { ...defaultConfig },
   version: (settings) => ({ file: { ...defaultConfig, ...settings }.binary, args: ['--version'] }),
   sidecars: ['relay'],

@@ -18,6 +18,7 @@ const status = `
 export const postgres: System = defineSystem({
   name: 'postgres',
   description: 'PostgreSQL, alone or with synchronous streaming standbys: the unmodified program `postgres` of your distribution.',
+  logPatterns: [/\b(?:PANIC|TRAP): /, /was terminated by signal (?:4|6|7|8|11):/],
   config: { ...defaultConfig, ...database.config },
   consistency(settings) {
     const level = database.consistency(settings);

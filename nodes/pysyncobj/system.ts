@@ -41,6 +41,7 @@ function stop(id: string, kind: 'kill' | 'power-cut', target: string, atMs: Ms, 
 export const pysyncobj: System = defineSystem({
   name: 'pysyncobj',
   description: 'A dictionary replicated by PySyncObj, a Raft library for Python.',
+  logPatterns: [/^Exception in thread /],
   config: { ...defaultConfig },
   version: (settings) => ({
     file: { ...defaultConfig, ...settings }.python,

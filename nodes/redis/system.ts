@@ -30,6 +30,7 @@ const defaultConfig: RedisConfig = {
 export const redis: System = defineSystem({
   name: 'redis',
   description: 'Redis with replicas and Sentinel: the unmodified program `redis-server` in your PATH.',
+  logPatterns: [/ BUG REPORT START/],
   config: { ...defaultConfig },
   version: (settings) => ({ file: { ...defaultConfig, ...settings }.binary, args: ['--version'] }),
   sidecars: ['sentinel'],

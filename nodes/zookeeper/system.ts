@@ -27,6 +27,7 @@ const javaOptions = ['-Xmx128m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', 
 export const zookeeper: System = defineSystem({
   name: 'zookeeper',
   description: 'Apache ZooKeeper: the unmodified server of your distribution, with a znode for each key.',
+  logPatterns: [/java\.lang\.(?:Assertion|StackOverflow)Error/],
   config: defaultConfig,
   ports,
   version: (settings) => java(settings, [], 'org.apache.zookeeper.version.VersionInfoMain'),

@@ -17,6 +17,7 @@ import {
   catchingUncaught,
   inOwnTask,
   type LocalRunOptions,
+  printWarning,
   type RunProgress,
   requireEnvironment,
   runLocally,
@@ -175,7 +176,7 @@ async function carryOutRun(
   const isExpected = (run: RunSummary): boolean => gate.isExpected(run);
   if (!worldNamed(expansion.plan.world).realProcesses) {
     observer.started(expansion, undefined, position);
-    return await inOwnTask(expansion.system, () => simulateRun({ expansion, root, reproduce, isExpected }).verdict);
+    return await inOwnTask(expansion.system, () => simulateRun({ expansion, root, reproduce, isExpected, warn: printWarning }).verdict);
   }
   return await runLocally({
     ...expansion,

@@ -25,7 +25,7 @@ import type { SuiteEntry } from '../suite/index.ts';
 import { readInputFile } from '../suite/index.ts';
 import { recordViolation, standardOutput, watchSignals } from './ending.ts';
 import { enterWorld } from './enter-world.ts';
-import { openLiveLine } from './job-log.ts';
+import { escapeDocument, escapeForLog, openLiveLine } from './job-log.ts';
 import { type SystemBug, selectBugs } from './list.ts';
 import type { BugSearchFlags, SubjectFlags } from './options.ts';
 import { writeReport } from './reporters.ts';
@@ -60,7 +60,7 @@ export async function runBugs(names: readonly string[], flags: BugSearchFlags): 
   writeReport(join(folder, 'bugs.md'), renderBugsMarkdown(table));
   writeReport(join(folder, 'bugs.html'), renderBugs(table));
   const files = `\n${join(folder, 'bugs.html')}, also as bugs.md and bugs.json\n`;
-  standardOutput.write(flags.json === true ? json : `${formatBugs(table)}${files}`);
+  standardOutput.write(flags.json === true ? escapeDocument('json', json) : escapeForLog(`${formatBugs(table)}${files}`));
   const isInterrupted = view.signal.aborted;
   if (baseline !== undefined) {
     const slower = findSlowerBugs(table, baseline);

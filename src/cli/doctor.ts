@@ -1,14 +1,14 @@
 import { accessSync, constants, existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { Command } from 'commander';
 import { localCapabilities, realCapabilities } from '../cluster/local/index.ts';
 import { canUseNamespaces } from '../cluster/namespaces/index.ts';
-import { defined, exitCodes, faultKinds, type WorldName, worldNamed, worldNames } from '../core/index.ts';
-import { quote } from '../report/index.ts';
+import { badInput, defined, exitCodes, faultKinds, type WorldName, worldNamed, worldNames } from '../core/index.ts';
 import type { TriedStep } from '../run/index.ts';
 import { standardOutput } from './ending.ts';
 import { enterWorld } from './enter-world.ts';
 import { escapeForLog } from './job-log.ts';
-import { MAX_NODES, wholeNumber, worldOption } from './options.ts';
+import { MAX_NODES, resultsOption, wholeNumber, worldOption } from './options.ts';
 
 const DEFAULT_NODES = 3;
 const realWorlds = worldNames.filter((name) => worldNamed(name).realProcesses);
@@ -18,46 +18,66 @@ interface DoctorFlags {
   readonly nodes?: number;
   readonly binary?: string;
   readonly world?: WorldName;
+  readonly workload?: string;
+  readonly readyTimeout?: string;
+  readonly results: string;
 }
 
-/** `faultline doctor`: shows what this machine supports, which faults are not possible, and why. With a system, it tries that system instead. */
+/** `faultline doctor`: shows what this machine supports, which faults are not possible, and why. With a system or a suite, it tries that system instead. */
 export function doctorCommand(): Command {
   return new Command('doctor')
+    .argument('[suite]', 'try the first entry of this suite, with its settings, like --system')
     .option(
       '--system <name|./module.mjs>',
       'try this system step by step: does it start, answer, find its peers and come back after a kill, and do faults strike it?',
     )
     .option('--nodes <count>', 'number of nodes for --system (default: 3)', wholeNumber(1, MAX_NODES))
+    .option('--workload <name>', 'the operations to try (faultline list workloads)')
+    .option(
+      '--ready-timeout <duration>',
+      "how long a node may take to start, like 90s; default: the suite's or the module's readyTimeout, or 20s",
+    )
     .option('--binary <path>', 'the program to try, for a system with the setting `binary`')
     .addOption(worldOption('where to try --system; default: local, unless the system declares its ports').choices(realWorlds))
-    .action(async ({ system, ...flags }: DoctorFlags) => {
-      if (system === undefined) showMachine();
-      else process.exitCode = await tryNamed(system, flags);
+    .addOption(resultsOption())
+    .action(async (suite: string | undefined, flags: DoctorFlags) => {
+      if (suite !== undefined || flags.system !== undefined) process.exitCode = await tryNamed(suite, flags);
+      else if (flags.workload === undefined && flags.readyTimeout === undefined) showMachine();
+      else throw badInput('unused-option', '--workload and --ready-timeout: expected --system or a suite too, got neither');
     });
 }
 
 /** Tries a system as `run --system` would start it, and prints each step. Returns the exit code. */
-async function tryNamed(system: string, { nodes: wanted, binary, world: chosen }: DoctorFlags): Promise<number> {
+async function tryNamed(suite: string | undefined, flags: DoctorFlags): Promise<number> {
+  const { system, nodes: wanted, binary, workload, world: chosen } = flags;
   // Loading systems takes time.
-  const [{ subjectOf, worldOf }, { expandEntry, systemOf, trySimulation, trySystem }] = await Promise.all([
-    import('./subject.ts'),
-    import('../run/index.ts'),
-  ]);
+  const [{ parsePositiveDuration, sameArguments, subjectOf, worldOf }, { expandEntry, systemOf, trySimulation, trySystem }] =
+    await Promise.all([import('./subject.ts'), import('../run/index.ts')]);
+  const readyTimeoutMs = flags.readyTimeout === undefined ? undefined : parsePositiveDuration(flags.readyTimeout, '--ready-timeout');
+  const subjectFlags = (nodes: number | undefined) => ({ bug: [], ...defined({ system, workload, nodes, binary }) });
   const open = async (count: number | undefined) => {
-    const { entries, systems } = await subjectOf(undefined, { system, bug: [], ...defined({ nodes: count, binary }) }, chosen ?? 'local');
-    const [entry] = entries;
-    if (entry === undefined) throw new Error('the built-in suite has no entry');
-    return { entry, systems };
+    const { entries, systems } = await subjectOf(suite, subjectFlags(count), chosen ?? 'local');
+    const [first] = entries;
+    if (first === undefined) throw new Error('the suite has no entry');
+    return { entry: { ...first, phases: { ...first.phases, ...defined({ readyTimeoutMs }) } }, systems };
   };
   const usual = await open(wanted);
-  const nodes = wanted ?? Math.min(DEFAULT_NODES, systemOf(usual.systems, usual.entry.system).maxNodes ?? DEFAULT_NODES);
-  const { entry, systems } = await open(nodes);
+  const { maxNodes = DEFAULT_NODES } = systemOf(usual.systems, usual.entry.system);
+  const nodes = wanted ?? (suite === undefined ? Math.min(DEFAULT_NODES, maxNodes) : undefined);
+  const { entry, systems } = nodes === wanted ? usual : await open(nodes);
   const world = worldOf({ entries: [entry], systems }, chosen);
   await enterWorld(world);
-  const works = await trySystem(expandEntry(entry, 1, systems, world), printStep);
-  if (works && entry.system.from !== undefined) printSimulation(system, await trySimulation(entry, systems));
-  const next = `npx faultline run --system ${quote(system)} --nodes ${nodes}${binary === undefined ? '' : ` --binary ${quote(binary)}`}${chosen === undefined ? '' : ` --world ${chosen}`}`;
-  standardOutput.write(works ? `\nFaultline can test it: ${next}\n` : '\nChange this first; nothing was tested yet.\n');
+  const logFolder = join(flags.results, 'doctor', 'logs');
+  const works = await trySystem(expandEntry(entry, 1, systems, world), printStep, logFolder);
+  const simulated = sameArguments(suite, { bug: [], ...defined({ system, workload }) }, []);
+  if (works && entry.system.from !== undefined) printSimulation(simulated, await trySimulation(entry, systems));
+  const next = `npx faultline run ${sameArguments(suite, subjectFlags(nodes), [['--world', chosen]])}`;
+  const lines = [
+    ...(existsSync(logFolder) ? [`The logs of the nodes are in ${logFolder}.`] : []),
+    ...(works && readyTimeoutMs !== undefined ? [`For runs, put readyTimeout: '${flags.readyTimeout}' into the module or the suite.`] : []),
+    works ? `Faultline can test it: ${next}` : 'Change this first; nothing was tested yet.',
+  ];
+  standardOutput.write(`\n${lines.join('\n')}\n`);
   return exitCodes[works ? 'pass' : 'broken'];
 }
 
@@ -67,8 +87,8 @@ function printStep({ what, works, advice }: TriedStep): void {
 }
 
 /** A system that cannot be simulated can still be tested, so this is no failed step. */
-function printSimulation(system: string, obstacle: string | undefined): void {
-  if (obstacle === undefined) return printStep({ what: `it can be simulated: npx faultline sim --system ${quote(system)}`, works: true });
+function printSimulation(args: string, obstacle: string | undefined): void {
+  if (obstacle === undefined) return printStep({ what: `it can be simulated: npx faultline sim ${args}`, works: true });
   const lines = ['--    it cannot be simulated', ...obstacle.split('\n').map((line) => `      ${line}`)];
   standardOutput.write(escapeForLog(`${lines.join('\n')}\n`));
 }

@@ -38,7 +38,7 @@ export function folded(title: string, body: string): string {
   const log = foldingLog();
   switch (log) {
     case 'github':
-      return `::group::${title.replaceAll('%', '%25')}\n${body}::endgroup::\n`;
+      return `::group::${escapeForLog(title).replaceAll('%', '%25')}\n${body}::endgroup::\n`;
     case 'gitlab': {
       foldedCount += 1;
       const name = `faultline_${process.pid}_${foldedCount}`;
@@ -75,6 +75,31 @@ export function escapeForLog(text: string): string {
       return text;
   }
 }
+
+let isOwnWrite = false;
+
+/**
+ * From now on, all that is written to standard error passes `escapeForLog`: warnings that quote a node, the output of `--log-stderr`, and
+ * whatever a user's module prints.
+ */
+export function escapeStandardError(): void {
+  if (foldingLog() === undefined) return;
+  const write = process.stderr.write.bind(process.stderr) as (chunk: string | Uint8Array, ...rest: unknown[]) => boolean;
+  process.stderr.write = (chunk: string | Uint8Array, ...rest: unknown[]): boolean =>
+    write(isOwnWrite ? chunk : escapeForLog(typeof chunk === 'string' ? chunk : Buffer.from(chunk).toString()), ...rest);
+}
+
+/** For text with our own commands, whose other parts have been escaped. */
+export const standardError = {
+  write(text: string): void {
+    isOwnWrite = true;
+    try {
+      process.stderr.write(text);
+    } finally {
+      isOwnWrite = false;
+    }
+  },
+};
 
 /** For the runner, U+0085 is a blank too. */
 const leadingColons = /^((?:[^\S\r\n]|\u0085)*)::/gm;

@@ -2,6 +2,7 @@
 /** The `faultline` program as a process: its streams, its signals, and how it ends. */
 import { exitCodes, FaultlineError, messageOf } from '../core/index.ts';
 import { allWritten, endWith, leave, watchEnd } from './ending.ts';
+import { escapeStandardError } from './job-log.ts';
 import { runCommandLine } from './program.ts';
 
 // If the reader of standard output goes away (`faultline list | head`), that is no error. A full disk is an error, but it does not hide a
@@ -16,6 +17,7 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
 
 // Progress output is optional: a run continues if stderr is closed (`faultline run 2>&1 | head`), and the exit code has its result.
 process.stderr.on('error', () => {});
+escapeStandardError();
 
 // Reporting a failure needs most of the program, and cannot wait for it to load. `--version` and `--help` run no command, and do without it.
 const runsCommand = process.argv.slice(2).some((arg) => !['--version', '-V', '--help', '-h'].includes(arg));

@@ -8,7 +8,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { defaultConfig as galeraConfig } from '../../nodes/galera/server.ts';
 import { hasProgram, reportMissing } from '../../nodes/test-programs.ts';
 import { canUseNamespaces } from '../cluster/namespaces/index.ts';
-import type { CampaignSummary, RunVerdict } from '../core/index.ts';
+import { type CampaignSummary, packageUrl, type RunVerdict } from '../core/index.ts';
 import { makeFolder, runBuilt } from './test-cli.ts';
 
 const folder = makeFolder();
@@ -31,6 +31,60 @@ function runSuite(suite: object) {
 const namespaces = canUseNamespaces();
 if (namespaces !== true) reportMissing(`the world namespaces (${namespaces})`);
 const hasNamespaces = namespaces === true;
+
+describe.skipIf(!hasNamespaces)('a driver that sends everything to n2, which forgets every fifth write', () => {
+  function runDriver(more: string, suite: object = {}) {
+    const server = `let value = null, count = 0;
+      require('http').createServer((request, response) => {
+        const [, f, text] = request.url.split('/');
+        if (f === 'write' && (++count % 5 > 0 || process.argv[1])) value = text;
+        response.end(JSON.stringify(value));
+      }).listen(4000)`;
+    const module = `
+      import { asyncClient, defineSystem, ok } from '${packageUrl('dist/src/system/index.js')}';
+      export default defineSystem({
+        name: 'routed',
+        ports: { client: 4000, peer: 4000 },
+        operations: ['read', 'write'],
+        converged: () => true,
+        launch: ({ args }) => ({ file: process.execPath, args: ['-e', ${JSON.stringify(server)}, ...args] }),
+        client: (context) => asyncClient({
+          open: async () => ({}),
+          close() {},
+          attempt: async (_, { f, value }) => ok(await (await fetch('http://n2:4000/' + f + '/' + value)).json(), ${more}),
+        })(context),
+      });`;
+    writeFileSync(join(folder.path, 'routed.mjs'), module);
+    return runSuite({
+      system: './routed.mjs',
+      workload: { name: 'register', keys: 1, operationsPerRotation: 9999 },
+      timeLimit: '1s',
+      nemesis: 'none',
+      ...suite,
+    });
+  }
+
+  it('gets a finding that names no node', async () => {
+    const { outcome, headline, note, results } = await runDriver('{}');
+    expect(outcome).toBe('violation');
+    expect(`${headline} ${results['linearizability']?.findings[0]?.message}`).not.toMatch(/\bn[13]\b/);
+    expect(note).toContain('the client chooses nodes itself');
+  });
+
+  it('gets a finding that names n2 if its results have the address', async () => {
+    const { results } = await runDriver("{ node: context.hosts.n2 + ':4000' }");
+    expect(new Set(results['linearizability']?.findings[0]?.message.match(/\bn\d\b/g))).toEqual(new Set(['n2']));
+  });
+
+  it('has not tested the other nodes', async () => {
+    const nemesis = { schedule: [{ kind: 'pause', target: 'n3', at: '200ms', for: '500ms' }] };
+    const { checkers } = await runDriver("{ node: 'n2' }", { args: ['correct'], nemesis, limits: { minOkDuringFaults: 1 } });
+    expect(checkers['vacuity']).toEqual({
+      verdict: 'unknown',
+      reason: expect.stringContaining('no client reached n1 during most of the faults'),
+    });
+  });
+});
 
 describe.for([
   { system: 'mongodb', control: 'write-concern-1', checker: 'linearizability', needs: ['mongod', '--version'] },

@@ -86,6 +86,7 @@ const commands: readonly CommandEntry[] = [
   },
   {
     name: 'doctor',
+    arguments: '[suite]',
     description: 'show which faults this machine supports, or try a system step by step',
     load: async () => (await import('./doctor.ts')).doctorCommand,
   },

@@ -8,6 +8,7 @@ import { buildId, inOwnTask, resolvePlan } from '../run/index.ts';
 import { findRun, openRun } from '../store/index.ts';
 import { isPlanFile, parsePlan } from '../suite/index.ts';
 import { enterWorld } from './enter-world.ts';
+import { standardError } from './job-log.ts';
 import { resultsOption, wholeNumber, worldOption } from './options.ts';
 import { emitShown, parseReporters, plainReporterOption } from './reporters.ts';
 import { createRunView, listLeftOut, reportLeftOut } from './run-view.ts';
@@ -93,7 +94,7 @@ async function replayLocally(recorded: Plan, world: WorldName, systems: Systems,
   reportLeftOut(left);
   const expansion = resolvePlan(plan, systems);
   const reproduce = (): string => `npx faultline run ${quote(file)} --world ${world}`;
-  const view = createRunView({ verdicts: process.stderr, keepRunning: false, isSummarized: false });
+  const view = createRunView({ verdicts: standardError, keepRunning: false, isSummarized: false });
   try {
     const { summary } = await runCampaign({
       runs: Array.from({ length: times }, () => ({ expansion, reproduce })),

@@ -1,4 +1,4 @@
-import { closeSync, mkdirSync, openSync, renameSync, rmSync, statSync, writeSync } from 'node:fs';
+import { closeSync, fstatSync, mkdirSync, openSync, renameSync, rmSync, statSync, writeSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { Command, Option } from 'commander';
 import { rebuildCampaignPage } from '../campaign/index.ts';
@@ -8,6 +8,7 @@ import { exportRun, rebuildReport } from '../run/index.ts';
 import { findCampaign, findRun, temporaryBeside } from '../store/index.ts';
 import { parseDuration } from '../suite/index.ts';
 import { standardOutput } from './ending.ts';
+import { escapeDocument, escapeForLog } from './job-log.ts';
 import { resultsOption } from './options.ts';
 import { openBrowser } from './reporters.ts';
 import { orUnwritable } from './write-file.ts';
@@ -74,7 +75,7 @@ async function exportRuns(folders: readonly string[], name: string, flags: Expor
     const [only, another] = folders;
     if (only === undefined || another !== undefined)
       throw badInput('one-output', 'report: --output - takes one run; several are written to a folder');
-    return toStandardOutput(pieces(only));
+    return toStandardOutput(pieces(only), format.fileName.endsWith('.csv'));
   }
   for (const [dir, file] of outputFilesOf(folders, format, flags.output)) {
     writeAtomically(file, pieces(dir));
@@ -130,10 +131,13 @@ function writeAtomically(file: string, pieces: Iterable<string>): void {
   orUnwritable('export-unwritable', file, () => renameSync(unfinished, file));
 }
 
-/** Waits for a slow reader, and stops if the reader goes away. */
-async function toStandardOutput(pieces: Iterable<string>): Promise<void> {
-  for (const text of inLargeChunks(pieces)) {
+/** Waits for a slow reader, and stops if the reader goes away. Unless the output is a file, it may be the log of a CI job. */
+async function toStandardOutput(pieces: Iterable<string>, isTable: boolean): Promise<void> {
+  const isFile = fstatSync(1).isFile();
+  for (const chunk of inLargeChunks(pieces)) {
     if (process.stdout.destroyed) return;
+    // EDN has the escapes of JSON.
+    const text = isFile ? chunk : isTable ? escapeForLog(chunk) : escapeDocument('json', chunk);
     if (!standardOutput.write(text))
       await new Promise<void>((resolve) => {
         const resume = (): void => {

@@ -19,7 +19,7 @@ import {
 import { stepsOf } from '../run/index.ts';
 import { runFiles } from '../store/index.ts';
 import { standardOutput } from './ending.ts';
-import { canFold, escapeDocument, escapeForLog, folded, unfolded, withRelativeDir } from './job-log.ts';
+import { canFold, escapeDocument, escapeForLog, folded, standardError, unfolded, withRelativeDir } from './job-log.ts';
 import { collect } from './options.ts';
 import { writeFile } from './write-file.ts';
 
@@ -87,7 +87,7 @@ function listed(names: readonly string[]): string {
 
 /** Where text for people goes: standard output, unless a document is written there. */
 export function outputForPeople(reporters: readonly Reporter[]): { write(text: string): void } {
-  return isOnOutput(reporters, 'text') ? standardOutput : process.stderr;
+  return isOnOutput(reporters, 'text') ? standardOutput : standardError;
 }
 
 /** The summary of several runs, for the end of a job's log (`summary`) and for a file (`fileText`). */
@@ -147,7 +147,7 @@ function writeOne({ name, file }: Reporter, document: CampaignDocument, texts: C
       // GitHub also shows each command as a line of the log, so the commands are folded. It also finds them in folded lines.
       const text = canFold() ? folded('Annotations', commands) : commands;
       // GitHub also reads commands on standard error, so a document stays alone on standard output.
-      if (all.some((other) => other.file === undefined && !canShareOutput.includes(other.name))) return void process.stderr.write(text);
+      if (all.some((other) => other.file === undefined && !canShareOutput.includes(other.name))) return standardError.write(text);
       return void standardOutput.write(text);
     }
     default:

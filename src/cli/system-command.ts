@@ -22,6 +22,7 @@ import { readable } from '../report/index.ts';
 import { builtInSystems, openSystems, type SystemRef, systemOf } from '../run/index.ts';
 import { isModulePath, moduleFrom } from '../suite/index.ts';
 import { standardOutput } from './ending.ts';
+import { escapeDocument, escapeForLog } from './job-log.ts';
 import { addTestCommand } from './own-test.ts';
 
 /** Time limits of one request. A change takes longer than a question, because nodes answer when it is done. */
@@ -81,7 +82,8 @@ function addCommandsOf(program: Command, name: string, ref: SystemRef, systems: 
     command.action(async () => {
       const { nodes, tlsCa: caFile, clientTokenFile: tokenFile, json = false } = ofSystem.opts<SharedOptions>();
       const credentials = readCredentials(defined({ caFile, tokenFile }));
-      const print = (value: Json) => void standardOutput.write(`${json ? JSON.stringify(value, null, 2) : formatValue(value)}\n`);
+      const print = (value: Json) =>
+        void standardOutput.write(`${json ? escapeDocument('json', JSON.stringify(value, null, 2)) : escapeForLog(formatValue(value))}\n`);
       try {
         await run({ nodes, options: givenOptions(command), ask: (node, request) => askNode(node, request, credentials), print });
       } catch (error) {

@@ -70,7 +70,7 @@ export interface Cluster {
   client?(thread: ThreadId, context: ClientContext, make: (context: ClientContext) => Client): Client;
   /**
    * Asks a node directly, without its links. Convergence, the report and some faults use this; the load never does. The error has the code
-   * `refusedNow` if the node answered that it cannot do this now, and `tooLate` if it did not answer in time.
+   * `refusedNow` if the node answered that it cannot do this now, `tooLate` if it did not answer in time, and `probeThrew`.
    */
   ask(node: NodeId, probe: Probe, done: (error: Error | undefined, answer?: Json) => void): void;
   /** The observer gets trace items as the harness reads them, nodes that ended by themselves, and late starts. */
@@ -99,6 +99,8 @@ export interface ClusterObserver {
   sent?(link: Link, frame: SentFrame): void;
   /** Bytes of a node for a client thread have arrived at their proxy. Only for real processes. */
   heard?(thread: ThreadId, node: NodeId): void;
+  /** The code of a thread's client has opened a connection to the node's own address. Only for a system that declares its ports. */
+  dialled?(thread: ThreadId, node: NodeId): void;
   /**
    * All nodes have ended, and no trace item follows. `read` returns what a node's disk has under this name: nothing if there is no such file,
    * undefined if a fault has damaged the disk or the file is too large. `dataFolder` is undefined for a damaged disk, and in the simulation.
@@ -125,6 +127,12 @@ export function isRefusal(status: number): boolean {
   return status === 409 || status === 429 || status === 503;
 }
 
+/** Why a probe gave no answer. `isException`: see `probeThrew`. */
+export interface ProbeFailure {
+  readonly reason: string;
+  readonly isException: boolean;
+}
+
 export interface LateStart {
   readonly node: NodeId;
   readonly boot: number;
@@ -134,6 +142,8 @@ export interface LateStart {
   readonly waitedMs: Ms;
   /** False if the harness stopped waiting and ended the node. */
   readonly isReady: boolean;
+  /** Why the last probe of a node that is not ready failed. */
+  readonly lastFailure?: ProbeFailure | undefined;
   /** The node's last output, at most 32 lines. */
   readonly lastLines: readonly string[];
   /** Only for real processes. */

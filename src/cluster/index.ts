@@ -10,6 +10,7 @@ export type {
   NodeLoss,
   NodeState,
   PowerCutLoss,
+  ProbeFailure,
   StartOptions,
 } from './cluster.ts';
 export { notBack, refusedNow, tooLate } from './cluster.ts';

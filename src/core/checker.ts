@@ -127,6 +127,8 @@ export interface Finding {
   readonly trace?: readonly { readonly node: NodeId; readonly boot: number; readonly seq: number; readonly at?: number }[];
   /** What caused the violation. Absent if the record does not prove a cause: a fault that was merely in force at that time is not one. */
   readonly cause?: FindingCause;
+  /** What the system says about it: see its `noteOn`. */
+  readonly note?: string;
   /** Other data for the report: the order reached, the states, the logs side by side. */
   readonly evidence?: JsonObject;
 }

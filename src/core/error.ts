@@ -30,6 +30,9 @@ export class FaultlineError extends Error {
   }
 }
 
+/** The code of an exception in a module's `status` or `ready`. It says nothing about the node. */
+export const probeThrew = 'probe-threw';
+
 /** The user gave something that cannot be used: exit 254. */
 export function badInput(code: string, message: string, place?: SourceLocation): FaultlineError {
   return new FaultlineError(code, message, place === undefined ? { exitCode: 254 } : { exitCode: 254, place });

@@ -1,3 +1,4 @@
+import { fatalReport, rubyError, TRACEBACK, withoutColors } from './error-lines.ts';
 import type { NodeId } from './operation.ts';
 
 /**
@@ -24,6 +25,9 @@ const FRAMES_MAX = 4;
 /** Maximum of other lines after an error at the end of a log: other threads write until the process has ended. */
 const OTHER_LINES_MAX = 3;
 
+/** The report of a sanitizer or a virtual machine is taken to have at most this many lines. */
+const REPORT_LINES_MAX = 150;
+
 /** Describes `exit code 1` or `SIGSEGV`, as stored in the run's history, to be placed after a node's name. */
 export function describeExit(how: string): string {
   const [, code] = /^exit code (\d+)$/.exec(how) ?? [];
@@ -32,7 +36,7 @@ export function describeExit(how: string): string {
 
 /** Reads from the end of a node's log why the node failed. */
 export function explainLog(log: readonly string[]): Pick<FailedNode, 'why' | 'lastLines'> {
-  const lines = log.map((line) => line.replace(colors, '').trimEnd()).filter((line) => !empty.test(line));
+  const lines = log.map((line) => withoutColors(line).trimEnd()).filter((line) => !empty.test(line));
   const error = findError(lines);
   if (error === undefined) return { lastLines: lines.slice(-USEFUL_LINES_MAX) };
   const line = lines[error.at] ?? '';
@@ -49,14 +53,14 @@ export function findError(lines: readonly string[]): { readonly from: number; re
   const traceback = lines.findLastIndex((line) => line.startsWith(TRACEBACK));
   // Python's error is the first line after the frames, whatever its class is called.
   const raised = traceback < 0 ? -1 : lines.findIndex((line, i) => i > traceback && /^\S/.test(line));
-  const other = lines.findLastIndex((line) => errorLine.test(line));
+  const other = lines.findLastIndex((line) => errorLine.test(line) || rubyError.test(line));
   const at = Math.max(raised, other);
-  if (at < 0) return undefined;
   const others = lines.slice(at + 1).filter((line) => !stackLine.test(line));
-  return others.length > OTHER_LINES_MAX ? undefined : { from: at === raised ? traceback : at, at };
+  if (at >= 0 && others.length <= OTHER_LINES_MAX) return { from: at === raised ? traceback : at, at };
+  // A report may be followed by others that it has caused, such as a shell's `Aborted`.
+  const report = lines.findIndex((line, i) => i >= lines.length - REPORT_LINES_MAX && fatalReport.test(line));
+  return report < 0 ? undefined : { from: report, at: report };
 }
-
-const TRACEBACK = 'Traceback (most recent call last)';
 
 /** The first line of an error that ends a process: of Node, Java, Go and Rust. */
 const errorLine =
@@ -70,10 +74,6 @@ const stackLine =
 const empty = /^$|^Node\.js v\d|^\s+at (?:.*\()?node:internal\//;
 
 const frame = /^\s+at |^\s*\.\.\. \d+ more/;
-
-/** Colour codes, which only a terminal can show. */
-const escapeCharacter = '\u001b';
-const colors = new RegExp(`${escapeCharacter}\\[[\\d;]*m`, 'g');
 
 /** Node, Java, Go and Rust write the error first: its first frames show the location, and each cause has its own frames. */
 function beginningOfStack(lines: readonly string[]): string[] {

@@ -8,6 +8,7 @@ export * from './collections.ts';
 export * from './consistency.ts';
 export * from './edn.ts';
 export * from './error.ts';
+export { ErrorScanner, withoutColors } from './error-lines.ts';
 export * from './evidence.ts';
 export * from './failed-node.ts';
 export * from './fault.ts';

@@ -25,10 +25,13 @@ export type Completion =
   | { readonly type: 'fail'; readonly error: OperationError; readonly seen?: Json }
   | { readonly type: 'info'; readonly error: OperationError };
 
-/** How one attempt ended, as the system reports it. `hint` is the node that the system names as leader. */
+/**
+ * How one attempt ended, as the system reports it. `hint` is the node that the system names as leader. `node` is the node that answered, for
+ * a driver that chooses nodes itself.
+ */
 export type AttemptResult =
-  | { readonly type: 'ok'; readonly value: Json }
-  | { readonly type: 'error'; readonly error: OperationError; readonly seen?: Json; readonly hint?: NodeId };
+  | { readonly type: 'ok'; readonly value: Json; readonly node?: NodeId }
+  | { readonly type: 'error'; readonly error: OperationError; readonly seen?: Json; readonly hint?: NodeId; readonly node?: NodeId };
 
 /**
  * All client errors. `definite`: the attempt certainly had no effect. `retry`: another attempt of the same operation makes sense. An
@@ -103,7 +106,7 @@ export interface ClientEvent {
   readonly key?: string;
   /** The value of the invocation, except that a read has the value that it returned. */
   readonly value: Json;
-  /** The node of the attempt that completed the operation (or of the first attempt). */
+  /** The node of the attempt that completed the operation (or of the first attempt). Absent if a driver chose the node and did not say which. */
   readonly node?: NodeId;
   readonly error?: string;
   /** The value that a failed compare-and-swap found. */

@@ -205,6 +205,8 @@ export interface LimitsPlan {
   readonly minOkDuringFaults: number;
   /** The run is vacuous if a larger share of its faults has no effect. Default: 0.5. */
   readonly maxIdleFaults?: number;
+  /** The run is vacuous if no client reached more running nodes than this during most faults, unless `minOkDuringFaults` is 0. Default: 0. */
+  readonly maxUnreachedNodes?: number;
   readonly checkerBudgetMs: Ms;
   readonly checkerMemoryBytes: number;
   /** Event-loop lag of the harness above this limit is shaded in the report and makes liveness findings inconclusive. */

@@ -1,4 +1,4 @@
-import type { Checker } from './checker.ts';
+import type { Checker, Finding } from './checker.ts';
 import type { ConsistencyLevel } from './consistency.ts';
 import type { ServiceFault } from './faults/description.ts';
 import { faultKindOf } from './faults/kinds.ts';
@@ -181,7 +181,8 @@ export interface ProbeCommand {
 }
 
 /**
- * An error that it throws is reported as the reason why there is no answer; `false` means no answer too. An error whose `status` is 409, 429 or
+ * `false` means that there is no answer, and so does an error of the network or one with an HTTP `status`. Any other error that it throws may
+ * be a mistake of the function, and is never held against the node. An error whose `status` is 409, 429 or
  * 503 means that the node cannot do this now. `signal` is aborted when the answer is no longer needed.
  */
 export type ProbeFunction = (node: {
@@ -372,6 +373,15 @@ export interface System {
   bootstrap?(cluster: RunningCluster): unknown;
   /** If Faultline runs as root, the nodes run as this user, who owns their data folders. Otherwise they run as Faultline's user. */
   readonly user?: string;
+  /** The default of a suite's `readyTimeout`, for a program that starts slowly: a duration like `'90s'`, or milliseconds. Default: 20 s. */
+  readonly readyTimeout?: string | Ms;
+  /**
+   * A line of a node's log that matches one of these is a violation, even if the node goes on: `[/PANIC:/]`. A line that follows a fault which
+   * made the node's disk fail, or that comes while the nodes are stopped at the end, is only mentioned.
+   */
+  readonly logPatterns?: readonly RegExp[];
+  /** Names of variables in the `env` of its commands whose values are no secrets, so that logs keep them readable. */
+  readonly publicEnv?: readonly string[];
   /** The signal that lets a node end in an orderly way. Default: SIGTERM. */
   readonly stopSignal?: StopSignal;
   /** The command that prints the version of the program. The first line of its output is stored in the verdict. */
@@ -463,6 +473,8 @@ export interface System {
    * evidence.
    */
   describeStatus?(body: Json): string;
+  /** A sentence to be shown with a finding, such as that the system's own documentation allows less or more. Undefined: none. */
+  noteOn?(finding: Finding): string | undefined;
   /** Describes the difference if `converged` returns false, as the end of a sentence; undefined if it returns true. */
   describeApart?(bodies: ReadonlyMap<NodeId, Json>): string | undefined;
   /**

@@ -22,17 +22,41 @@ export interface ReportedFinding {
 
 /**
  * Every finding of a run, the worst first. All outputs (terminal, page, JUnit, annotations, campaigns) use this order, so that they all
- * begin with the same finding. Findings that prove a violation come first, then the more severe (`weightOf`: a lost write before a stale
+ * begin with the same finding. Findings that prove a violation come first, then a crash before its possible consequences, then the more severe (`weightOf`: a lost write before a stale
  * read). Among equally severe findings the checker's order decides: `run` puts findings with a known cause first, since a reader looks for
  * a cause, and then those with a small proof.
  */
 export function findingsInOrder(results: Results): ReportedFinding[] {
+  const crashedAt = firstCrash(results);
   return Object.entries(results)
     .flatMap(([checker, { verdict, findings }]) =>
-      findings.map((finding) => ({ found: { checker, finding }, proves: verdict === 'invalid' ? 0 : 1, weight: weightOf(finding) })),
+      findings.map((finding) => ({
+        found: { checker, finding },
+        proves: verdict === 'invalid' ? 0 : 1,
+        follows: Number(checker !== 'crashes' && mayFollow(finding, crashedAt)),
+        weight: weightOf(finding),
+      })),
     )
-    .sort((a, b) => a.proves - b.proves || a.weight - b.weight || Number(isLiveness(a.found)) - Number(isLiveness(b.found)))
+    .sort(
+      (a, b) =>
+        a.proves - b.proves || a.follows - b.follows || a.weight - b.weight || Number(isLiveness(a.found)) - Number(isLiveness(b.found)),
+    )
     .map(({ found }) => found);
+}
+
+/** The index in the history at which the first node crashed; undefined if none did. */
+function firstCrash({ crashes }: Results): number | undefined {
+  const events = (crashes?.findings ?? []).flatMap(({ evidence }) => (typeof evidence?.['event'] === 'number' ? [evidence['event']] : []));
+  return events.length === 0 ? undefined : Math.min(...events);
+}
+
+/**
+ * Whether the finding may be a consequence of the crash: clients saw it afterwards, or it is about missing answers. A rule that a trace shows
+ * broken is more likely the cause of a crash than its consequence.
+ */
+function mayFollow({ events = [], trace, rule }: Finding, crashedAt: number | undefined): boolean {
+  if (crashedAt === undefined || trace !== undefined || rule === 'assertion-failed') return false;
+  return events.length === 0 || events.some((index) => index > crashedAt);
 }
 
 /** `liveness` comes after equally severe findings: nodes that do not answer may only be a consequence of another finding, such as a crash. */

@@ -135,7 +135,8 @@ export class AssertionCheck {
   }
 }
 
-function* linesOf(path: string): Generator<{ readonly line: string; readonly isLast: boolean }> {
+/** The lines of a log. Only the beginning of a very long one is kept. */
+export function* linesOf(path: string): Generator<{ readonly line: string; readonly isLast: boolean }> {
   const fd = openSync(path, 'r');
   const chunk = new Uint8Array(CHUNK_BYTES);
   const decoder = new TextDecoder();

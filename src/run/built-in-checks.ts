@@ -19,6 +19,7 @@ import {
   type Workload,
 } from '../core/index.ts';
 import { provesNothing } from '../report/index.ts';
+import { whyNodesUntested } from './node-reach.ts';
 
 /** A checker that belongs to every run, in addition to those of its plan. It cannot be named in a plan or left out of a run. */
 export interface BuiltInCheck {
@@ -33,7 +34,7 @@ export const builtInChecks: readonly BuiltInCheck[] = [
     description: 'Enough happened to prove something: every fault was in force, and operations succeeded meanwhile.',
     about: {
       property:
-        'Every fault was in force, as its proof shows; at most half of them had no effect; enough operations succeeded while faults were in force (`minOkDuringFaults`), and at least one in the safety phase; something was changed, and somebody saw a value that was written.',
+        'Every fault was in force, as its proof shows; at most half of them had no effect; enough operations succeeded while faults were in force (`minOkDuringFaults`), and at least one in the safety phase; clients reached every running node during at least half of the faults (`maxUnreachedNodes`); something was changed, and somebody saw a value that was written.',
       broken: 'A run that proves nothing is never a pass: the verdict is `unknown`, with the reason, and the run is inconclusive.',
       cannotSee:
         'Whether the faults were the ones that matter. Where service was impossible in theory (too many disks lost for a majority), fewer operations are required.',
@@ -49,19 +50,19 @@ export const builtInChecks: readonly BuiltInCheck[] = [
       broken:
         'A node that was killed and never becomes ready again, no leader, nodes that stay apart, a node that is up and answers nothing, a majority that does not serve.',
       cannotSee:
-        'What happens after the bounds. With real processes, a missed bound is a violation only if three times the bound is missed too; otherwise the run passes, and the report says `slow`. If the harness itself was late, a finding is inconclusive.',
+        "What happens after the bounds. With real processes, a missed bound is a violation only if three times the bound is missed too; otherwise the run passes, and the report says `slow`. If the harness itself was late, a finding is inconclusive, and so is an exception in a module's `status`. A run without final reads is inconclusive if a node has stopped answering for 10 s without a fault.",
       from: "TigerBeetle's VOPR, which heals a core only and asks it to converge: a livelock under a lasting one-way partition does not show where every fault ends.",
     },
   },
   {
     name: 'crashes',
-    description: 'No node ends by itself.',
+    description: 'No node ends by itself, or logs a line that its system declares fatal.',
     about: {
-      property: 'No process of a node ends unless the harness ended it.',
+      property: "No process of a node ends unless the harness ended it, and no line of a log matches one of the system's `logPatterns`.",
       broken:
         "A crash. The finding has the exit code or signal, the last lines of the node's log, and the last faults that changed its files.",
       cannotSee:
-        'A node that found its disk damaged and refused to go on, or that ended after a fault had made a disk call fail, is no crash: that is what it must do. A process that hangs is seen by `liveness` only.',
+        'A node that found its disk damaged and refused to go on, or that ended after a fault had made a disk call fail, is no crash: that is what it must do. Lines after such faults, and during the stop at the end, are only mentioned, like panics and stack traces that no pattern matches. A process that hangs is seen by `liveness` only.',
       from: "Jepsen's log-file-pattern checkers, which look for panics in the logs.",
     },
   },
@@ -108,6 +109,7 @@ export function checkLiveness(liveness: CheckerResult, history: readonly History
  * - A fault could not be put in force, or more than half of the faults had no effect.
  * - Too few operations succeeded while faults were in force, or none in the safety phase. Later ones (probes, final reads) say nothing
  *   about the load.
+ * - No client reached a running node during most of the faults.
  * - Nothing was changed, or no client saw a change: if each read finds nothing, nearly every order explains it.
  *
  * A vacuous run is `unknown`, never a pass. The stops of the core phase come after the load: they can be missing, but their traffic is not
@@ -118,6 +120,7 @@ export function checkVacuity(
   faults: readonly FaultReport[],
   { okDuringFaults, okInSafety, okChanges, sights, canSee = true }: Coverage,
   unavailable = false,
+  history: readonly HistoryEvent[] = [],
 ): CheckerResult {
   const reasons: string[] = [];
   const missing = faults.filter((fault) => fault.state === 'missing');
@@ -140,6 +143,8 @@ export function checkVacuity(
   if (okInSafety > 0 && !unavailable) {
     if (okChanges === 0) reasons.push('not one operation that changes something succeeded');
     if (sights === 0 && canSee) reasons.push('no read ever found anything but the initial value');
+    const untested = history.length === 0 ? undefined : whyNodesUntested(plan, faults, history);
+    if (untested !== undefined) reasons.push(untested);
   }
   const counts = { faults: faults.length, missing: missing.length, idle: idle.length, okDuringFaults };
   if (reasons.length === 0) return { verdict: 'valid', findings: [], counts };

@@ -26,6 +26,7 @@ import {
   type Workload,
   type WorkloadPlan,
 } from '../core/index.ts';
+import { ClientRoutes } from './client-routes.ts';
 import type { Recorder } from './recorder.ts';
 
 interface ThreadsOptions {
@@ -45,6 +46,7 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, w
   const { nodes, config } = plan.system;
   const errors = { ...operationErrors, ...system.errors };
   const ofRun = { ...workload, ...workload.forRun?.(plan) };
+  const routes = new ClientRoutes(cluster);
   return Array.from({ length: plan.load.concurrency }, (_, thread) => {
     const name = `c${thread}`;
     const context: ClientContext = {
@@ -72,6 +74,8 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, w
       singleAttempt: system.singleAttempt === true,
       errors,
       note,
+      routes,
+      mayDiscover: system.ports !== undefined,
     });
   });
 }
@@ -82,6 +86,11 @@ const MAX_RETRY_BACKOFF_MS = 200;
 /** Rounds after which attempts leave a loop between nodes. A hint to a dead leader usually corrects itself with the next election. */
 const LOOP_ROUNDS = 2;
 const HINTED_LOOP_ROUNDS = 6;
+/**
+ * After its home node has turned a write down, a client writes elsewhere for this long, and then tries its home again. Otherwise each fault
+ * would drive more clients to one node, and the other nodes would get no write during later faults.
+ */
+export const AWAY_MS: Ms = 1000;
 /** An error code without a description may mean anything. */
 const unknownError = operationErrors.internal;
 /** Number of keys whose last seen value a client remembers. */
@@ -105,7 +114,14 @@ interface ThreadOptions {
   readonly errors: Readonly<Record<string, ErrorMeaning>>;
   /** Writes an attempt that was not answered `ok` to notes.jsonl. */
   readonly note: (note: { readonly [field: string]: Json }) => void;
+  /** Absent: every attempt goes to the node that it names, unless its result says otherwise. */
+  readonly routes?: ClientRoutes;
+  /** Whether the client can find the nodes by itself. Its first invocation then names no node. */
+  readonly mayDiscover?: boolean;
 }
+
+/** `node`: where the operation ended; undefined if that is not known. */
+type Completed = (completion: Completion, node: NodeId | undefined) => void;
 
 /** One client thread. It has one operation open at a time, which may take several attempts. */
 export class ClientThread {
@@ -120,6 +136,12 @@ export class ClientThread {
   #sequence = 0;
   /** The node that last accepted a write or was named as leader. */
   #leader: NodeId | undefined;
+  /** Until then, writes begin at `#leader`. */
+  #awayUntilMs: Ms = 0;
+  /** Who decides where an attempt goes, as far as the answers so far show. */
+  #router: 'thread' | 'driver' | undefined;
+  /** Whether results say which node answered. */
+  #namesNodes = false;
   #generating = false;
   #busy = false;
   #whenIdle: (() => void) | undefined;
@@ -127,6 +149,7 @@ export class ClientThread {
   constructor(options: ThreadOptions) {
     this.#options = options;
     this.#process = options.thread;
+    this.#router = options.mayDiscover === true ? undefined : 'thread';
     this.home = homeOf(options.thread, options.nodes);
     this.#source = openLoad({ ...options, lastSeen: (key) => this.#lastSeen.get(key), memory: () => this.#memory });
   }
@@ -146,11 +169,16 @@ export class ClientThread {
   }
 
   /**
-   * Performs one operation outside the load: a final read or a probe. A read stays at the node; a write starts there and follows hints.
-   * Without a node, the operation goes where one of the load would.
+   * Performs a probe. A read stays at the node; a write starts there and follows hints. Without a node, the operation goes where one of the
+   * load would.
    */
-  perform(operation: Operation, node: NodeId | undefined, done: (completion: Completion) => void): void {
-    this.#run(operation, node, done);
+  perform(operation: Operation, node: NodeId | undefined, done: Completed): void {
+    this.#run(operation, node, node !== undefined && operation.readOnly, done);
+  }
+
+  /** Performs a final read. It stays at the node even if it changes something, as a dequeue does: it is to show what this node holds. */
+  performFinal(operation: Operation, node: NodeId, done: Completed): void {
+    this.#run(operation, node, true, done);
   }
 
   /** A write for `perform` that no other operation of the run repeats; undefined if the workload has none. */
@@ -170,22 +198,25 @@ export class ClientThread {
     if (nextAtMs === undefined) return;
     clock.timer(roundMs(Math.max(0, nextAtMs - clock.now())), () => {
       if (!this.#generating) return;
-      this.#run(this.#source.take(), undefined, () => {
+      this.#run(this.#source.take(), undefined, false, () => {
         this.#source.ended(clock.now());
         if (this.#generating) this.#waitForNext();
       });
     });
   }
 
-  #run(operation: Operation, at: NodeId | undefined, done: (completion: Completion) => void): void {
+  #run(operation: Operation, at: NodeId | undefined, stays: boolean, done: Completed): void {
     const { recorder, clock, load } = this.#options;
     const process = this.#process;
     this.#busy = true;
     this.#sequence += 1;
-    const first = at ?? (operation.readOnly ? this.home : (this.#leader ?? this.home));
-    const invocation = recorder.invoke(process, operation, first, otherKeys(this.#options.workload, operation));
+    const isAway = !operation.readOnly && clock.now() < this.#awayUntilMs;
+    const first = at ?? (isAway ? this.#leader : undefined) ?? this.home;
+    // A final read names the node that it is meant for, unless nothing will show whether that node has answered.
+    const isNamed = this.#router === 'thread' || (stays && (this.#router === undefined || this.#namesNodes));
+    const invocation = recorder.invoke(process, operation, isNamed ? first : undefined, otherKeys(this.#options.workload, operation));
     const deadline = clock.now() + load.operationTimeoutMs;
-    this.#attempts({ operation, process, invocation, at, deadline }, first, (completion, node) => {
+    this.#attempts({ operation, process, invocation, stays, deadline }, first, (completion, node) => {
       recorder.complete(process, operation, completion, node);
       this.#rememberValue(operation, completion);
       this.#memory = this.#options.workload.remember?.(this.#memory, operation, completion);
@@ -193,11 +224,11 @@ export class ClientThread {
       this.#busy = false;
       this.#whenIdle?.();
       this.#whenIdle = undefined;
-      done(completion);
+      done(completion, node);
     });
   }
 
-  #attempts(call: OpenCall, first: NodeId, done: (completion: Completion, node: NodeId) => void): void {
+  #attempts(call: OpenCall, first: NodeId, done: Completed): void {
     const { clock, load, note, appliesOnce, singleAttempt = false } = this.#options;
     const repeatable = call.operation.readOnly || appliesOnce;
     let attempt = 0;
@@ -209,7 +240,9 @@ export class ClientThread {
       tried.push(node);
       const left = call.deadline - clock.now();
       this.#attempt(call.operation, node, Math.min(load.attemptTimeoutMs, left), (result) => {
-        if (result.type === 'ok') return done(result, node);
+        const answerer = this.#answererOf(node, result);
+        if (result.type === 'ok') return done({ type: 'ok', value: result.value }, answerer);
+        if (node === this.home && !call.operation.readOnly) this.#awayUntilMs = clock.now() + AWAY_MS;
         const { error, hint } = result;
         const { invocation, process } = call;
         const atMs = clock.now();
@@ -222,16 +255,16 @@ export class ClientThread {
         if (!definite) indefinite = true;
         if (hint !== undefined) wasHinted = true;
         const backoff = hint !== undefined && attempt === 1 ? 0 : Math.min(MAX_RETRY_BACKOFF_MS, RETRY_BACKOFF_MS * attempt);
-        // If a read must be answered by this node, `not-leader` is the node's final answer.
-        const refusedForGood = call.operation.readOnly && call.at !== undefined && error === 'not-leader';
+        // If the operation must be answered by this node, `not-leader` is the node's final answer.
+        const refusedForGood = call.stays && error === 'not-leader';
         if (retry && !singleAttempt && !refusedForGood && (!indefinite || repeatable) && clock.now() + backoff < call.deadline) {
           clock.timer(backoff, () => next(withoutLoop(this.#nextNode(call, node, result), tried, this.#options.nodes, wasHinted)));
           return;
         }
         const seen = result.seen === undefined ? {} : { seen: result.seen };
         // A read has no effect, however it ended. Any other operation that may have had an effect stays unknown for good.
-        if (indefinite && !call.operation.readOnly) done({ type: 'info', error }, node);
-        else done({ type: 'fail', error, ...seen }, node);
+        if (indefinite && !call.operation.readOnly) done({ type: 'info', error }, answerer);
+        else done({ type: 'fail', error, ...seen }, answerer);
       });
     };
     next(first);
@@ -252,7 +285,18 @@ export class ClientThread {
       client.abandon();
       finish({ type: 'error', error: 'timeout' });
     });
+    this.#options.routes?.ask(`c${this.#options.thread}`, node);
     client.attempt(node, operation, { session: `p${this.#process}`, sequence: this.#sequence }, finish);
+  }
+
+  /** The node that gave this result to an attempt for `asked`; undefined if a driver chose it and does not say which. */
+  #answererOf(asked: NodeId, { type, node }: AttemptResult): NodeId | undefined {
+    if (node !== undefined) this.#namesNodes = true;
+    if (type === 'ok' && this.#router !== 'driver') {
+      const isElsewhere = node === undefined ? this.#options.routes?.isInDoubt(asked) === true : node !== asked;
+      this.#router = isElsewhere ? 'driver' : 'thread';
+    }
+    return node ?? (this.#router === 'driver' ? undefined : asked);
   }
 
   /**
@@ -261,8 +305,8 @@ export class ClientThread {
    */
   #nextNode(call: OpenCall, node: NodeId, result: { readonly hint?: NodeId; readonly error: string }): NodeId {
     const { nodes, load } = this.#options;
-    if (result.error === 'timeout' && load.staysAfterTimeout === true) return node;
-    if (call.operation.readOnly && (call.at !== undefined || result.error !== 'not-leader')) return call.at ?? this.home;
+    if (call.stays || (result.error === 'timeout' && load.staysAfterTimeout === true)) return node;
+    if (call.operation.readOnly && result.error !== 'not-leader') return this.home;
     if (result.hint !== undefined && nodes.includes(result.hint)) {
       this.#leader = result.hint;
       return result.hint;
@@ -295,8 +339,8 @@ interface OpenCall {
   readonly process: number;
   /** Index of the invocation in the history. */
   readonly invocation: number;
-  /** Set for operations outside the load: a read stays at this node, a write starts there. */
-  readonly at: NodeId | undefined;
+  /** Whether all attempts go to the node of the first. */
+  readonly stays: boolean;
   readonly deadline: Ms;
 }
 

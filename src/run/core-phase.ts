@@ -6,7 +6,6 @@
 import type { Cluster } from '../cluster/index.ts';
 import {
   type CheckerResult,
-  type Clock,
   type Completion,
   type CorePlan,
   defined,
@@ -16,8 +15,6 @@ import {
   type Ms,
   majority,
   type NodeId,
-  type Operation,
-  type OperationError,
   otherKeys,
   type Plan,
   type System,
@@ -30,6 +27,7 @@ import {
 import { formatDuration } from '../report/index.ts';
 import { Backlog } from './backlog.ts';
 import type { ClientThread } from './client-thread.ts';
+import { askNodes, type StatusResponses } from './statuses.ts';
 
 /** The core is held for this many times the longest failover. */
 const HELD_FAILOVERS = 3;
@@ -341,23 +339,6 @@ export function patienceOf(plan: Plan, violationFound: boolean): number {
   return worldNamed(plan.world).virtualTime || violationFound ? 1 : LOCAL_PATIENCE;
 }
 
-/** Status responses by node, in the order of the requests; undefined for nodes that did not answer. */
-export type StatusResponses = ReadonlyMap<NodeId, Json | undefined>;
-
-/** Asks these nodes for their status. The requests bypass all links. */
-export function askNodes(cluster: Cluster, system: System, nodes: readonly NodeId[], done: (bodies: StatusResponses) => void): void {
-  const bodies = new Map<NodeId, Json | undefined>(nodes.map((node) => [node, undefined]));
-  let left = nodes.length;
-  if (left === 0) done(bodies);
-  for (const node of nodes) {
-    cluster.ask(node, system.status, (_error, answer) => {
-      bodies.set(node, answer);
-      left -= 1;
-      if (left === 0) done(bodies);
-    });
-  }
-}
-
 /** Whether all of these nodes answered and hold the same data. */
 function holdTheSame(system: System, nodes: readonly NodeId[], bodies: StatusResponses): boolean {
   const known = new Map<NodeId, Json>();
@@ -369,10 +350,6 @@ function holdTheSame(system: System, nodes: readonly NodeId[], bodies: StatusRes
   return system.converged(known);
 }
 
-export function describeStatuses(bodies: StatusResponses): string[] {
-  return [...bodies].map(([node, body]) => `${node}: ${body === undefined ? 'no answer' : JSON.stringify(body)}`);
-}
-
 /** Maps each node that can never start again to the reason. */
 export function lostNodes(cluster: Cluster, nodes: readonly NodeId[]): ReadonlyMap<NodeId, string> {
   const lost = new Map<NodeId, string>();
@@ -381,97 +358,4 @@ export function lostNodes(cluster: Cluster, nodes: readonly NodeId[]): ReadonlyM
     if (why !== undefined) lost.set(node, why);
   }
   return lost;
-}
-
-interface FinalReads {
-  readonly threads: readonly ClientThread[];
-  /** Nodes that can answer. */
-  readonly nodes: readonly NodeId[];
-  readonly operations: readonly Operation[];
-  /** The read that continues a completed one at the same node, if any. */
-  readonly again?: (operation: Operation, completion: Completion) => Operation | undefined;
-  readonly clock: Clock;
-  readonly boundMs: Ms;
-}
-
-/** Results of the reads that were tried at one node. Reads that the bound left out do not count. */
-export interface NodeAnswers {
-  readonly okCount: number;
-  /** Errors of the reads that were not answered `ok`, in order. */
-  readonly errors: readonly OperationError[];
-}
-
-interface FinalReadsResult {
-  /** Number of reads that the bound left out. */
-  readonly undone: number;
-  /** By node, in the order of `nodes`. */
-  readonly answers: ReadonlyMap<NodeId, NodeAnswers>;
-}
-
-/**
- * A node is reported only if at least this many of its final reads failed and none was answered: a single failure may be bad luck on a
- * network that loses messages.
- */
-export const FAILED_READS_MIN = 2;
-/** How many more reads a node gets that answered none of its final reads in time. */
-const READS_AGAIN = 3;
-
-/**
- * Reads every key at every node, because nothing else detects a write that was lost on one node only. A node is read by the threads whose
- * home it is, or by all threads in turn if there are none. So many reads at once may be too much for a slow cluster: a node that answered
- * none of them in time is asked again by one client alone. Reports the results and how many reads the bound left out.
- */
-export function readEverywhere(reads: FinalReads, done: (result: FinalReadsResult) => void): void {
-  const { threads, nodes, clock } = reads;
-  const queues = threads.map((): { operation: Operation; node: NodeId }[] => []);
-  let turn = 0;
-  for (const node of nodes) {
-    const atHome = queues.filter((_, thread) => threads[thread]?.home === node);
-    const candidates = atHome.length > 0 ? atHome : queues;
-    for (const operation of reads.operations) {
-      candidates[turn % candidates.length]?.push({ operation, node });
-      turn += 1;
-    }
-  }
-  const answers = new Map(nodes.map((node) => [node, { okCount: 0, errors: [] as OperationError[] }]));
-  /** The reads that each node referred to another one. A node of a sharded store does that for some keys only. */
-  const referred = new Map(nodes.map((node) => [node, new Set<Operation>()]));
-  const count = (node: NodeId, operation: Operation, completion: Completion) => {
-    if (completion.type !== 'ok' && completion.error === 'not-leader') referred.get(node)?.add(operation);
-    const results = answers.get(node);
-    if (results === undefined) return;
-    if (completion.type === 'ok') results.okCount += 1;
-    else results.errors.push(completion.error);
-  };
-  const deadline = clock.now() + reads.boundMs;
-  let running = threads.length;
-  const next = (thread: number) => {
-    const job = clock.now() < deadline ? queues[thread]?.shift() : undefined;
-    if (job !== undefined) {
-      threads[thread]?.perform(job.operation, job.node, (completion) => {
-        count(job.node, job.operation, completion);
-        const operation = reads.again?.(job.operation, completion);
-        if (operation !== undefined) queues[thread]?.unshift({ operation, node: job.node });
-        next(thread);
-      });
-      return;
-    }
-    running -= 1;
-    if (running === 0) askAgain(nodes.flatMap((node) => Array.from({ length: READS_AGAIN }, () => node)));
-  };
-  const askAgain = ([node, ...others]: readonly NodeId[]): void => {
-    const { okCount, errors } = (node === undefined ? undefined : answers.get(node)) ?? { okCount: 0, errors: [] };
-    if (node === undefined || clock.now() >= deadline)
-      return done({ undone: queues.reduce((sum, queue) => sum + queue.length, 0), answers });
-    const operation = reads.operations.find((each) => referred.get(node)?.has(each) !== true);
-    const failures = errors.filter((error) => error !== 'not-leader');
-    const isOverloaded = okCount === 0 && failures.length >= FAILED_READS_MIN && failures.every((error) => error === 'timeout');
-    if (operation === undefined || !isOverloaded) return askAgain(others);
-    const thread = threads.find(({ home }) => home === node) ?? threads[0];
-    thread?.perform(operation, node, (completion) => {
-      count(node, operation, completion);
-      askAgain(others);
-    });
-  };
-  for (const thread of threads.keys()) next(thread);
 }

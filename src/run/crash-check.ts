@@ -3,6 +3,7 @@ import type { NodeDeath } from '../cluster/index.ts';
 import {
   type CheckerResult,
   type CrashEvidence,
+  defined,
   describeExit,
   explainLog,
   type FailedNode,
@@ -30,29 +31,32 @@ const changingFiles: readonly FaultKind[] = [
 ];
 const FAULTS_NAMED_MAX = 3;
 
-/** One finding for each death, in their order. It contains the last lines of the log, which may be gone when somebody reads the result. */
+/** One finding for each death, in their order. It contains the last lines of the log, which may be gone when somebody reads the result. `logged`: the findings of `LogCheck`, which follow. */
 export function checkCrashes(
   deaths: readonly NodeDeath[],
   faults: readonly FaultReport[],
   history: readonly HistoryEvent[],
+  logged: readonly Finding[] = [],
 ): CheckerResult {
   const described = new Set<string>();
   const findings = deaths.map((death): Finding => {
     const { node, boot, how, lastLines, logFile } = death;
     const failed: FailedNode = { node, what: describeExit(how), ...explainLog(lastLines), ...(logFile === undefined ? {} : { logFile }) };
     const description = describeFailedNode(failed);
-    const onDisk = described.has(description) ? [] : whatStruckDisk(node, faults, timeOf(death, history));
+    const died = eventOf(death, history);
+    const onDisk = described.has(description) ? [] : whatStruckDisk(node, faults, (died?.time ?? 0) / 1e6);
     described.add(description);
     const stopped = `${blamed(node, faults)} had stopped ${node}${boot > 1 ? `, which had been started ${boot} times` : ''}.`;
     return {
       rule: 'node-died',
       about: { title: 'a node crashed' },
       message: [stopped, ...onDisk].join(' '),
-      evidence: { type: 'crash', ...failed } satisfies CrashEvidence,
+      evidence: { type: 'crash', ...failed, ...defined({ event: died?.index }) } satisfies CrashEvidence,
     };
   });
-  if (findings.length === 0) return { verdict: 'valid', findings };
-  return { verdict: 'invalid', reason: `${[...described].join('. ')}.`, findings };
+  if (findings.length + logged.length === 0) return { verdict: 'valid', findings };
+  const reasons = [...[...described].map((description) => `${description}.`), ...logged.slice(0, 1).map(({ message }) => message)];
+  return { verdict: 'invalid', reason: reasons.join(' '), findings: [...findings, ...logged] };
 }
 
 /** A fault that a user's module defines may do anything to a node, so the finding names it. */
@@ -63,9 +67,8 @@ function blamed(node: NodeId, faults: readonly FaultReport[]): string {
     : `Nothing in this run but perhaps ${[...own].join(' or ')}, a fault of the system's own module,`;
 }
 
-function timeOf({ node, boot }: NodeDeath, history: readonly HistoryEvent[]): Ms {
-  const died = history.find(({ f, value }) => f === 'node-died' && isJsonObject(value) && value['node'] === node && value['boot'] === boot);
-  return (died?.time ?? 0) / 1e6;
+function eventOf({ node, boot }: NodeDeath, history: readonly HistoryEvent[]): HistoryEvent | undefined {
+  return history.find(({ f, value }) => f === 'node-died' && isJsonObject(value) && value['node'] === node && value['boot'] === boot);
 }
 
 /** Sentences about the latest faults that changed the node's files before this time, and about what the last power cut removed. */

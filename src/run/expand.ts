@@ -28,7 +28,7 @@ import {
   worldNamed,
 } from '../core/index.ts';
 import { checkSchedule, drawSchedule, type FaultSupport, supportOf, type UnmetNeed, unmetByFlavour, unmetNeed } from '../nemesis/index.ts';
-import { didYouMean, type SuiteEntry } from '../suite/index.ts';
+import { didYouMean, parseDuration, type SuiteEntry } from '../suite/index.ts';
 import { buildId } from './build-id.ts';
 import { withCore } from './draw-core.ts';
 import { runsPrograms, whyNoProgramSimulation } from './programs.ts';
@@ -108,7 +108,7 @@ export function impossibleFaults(entry: SuiteEntry, systems: Systems, world: Wor
  */
 export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world: WorldName = 'local'): Plan {
   const { system, workload } = subjectsOf(entry, systems);
-  const phases = { ...defaultPhases, ...defined({ settleMs: workload.settleMs }), ...entry.phases };
+  const phases = { ...defaultPhases, ...defined({ settleMs: workload.settleMs, readyTimeoutMs: readyTimeoutOf(system) }), ...entry.phases };
   const config = { ...system.config, ...entry.system.config };
   const lies = liesIn(system.faults);
   if (system.traceContains !== undefined) {
@@ -144,6 +144,10 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
     limits: { ...defaultLimits, ...entry.limits },
   };
   return withCore(plan, system);
+}
+
+function readyTimeoutOf({ name, readyTimeout }: System): Ms | undefined {
+  return typeof readyTimeout === 'string' ? parseDuration(readyTimeout, `${name}: readyTimeout`) : readyTimeout;
 }
 
 /** The system and the workload that an entry names. */

@@ -111,9 +111,9 @@ describe('a node that answers no client once every fault has ended', () => {
     expect(livenessOfRun(oneKey, silentOnceRestarted).findings).toEqual([]);
   });
 
-  it('is not found without final reads', () => {
+  it('leaves liveness unknown without final reads', () => {
     const plan: Plan = { ...killed('n2'), phases: { ...simulatedPlan.phases, finalReadsMs: 0 } };
-    expect(livenessOfRun(plan, silentOnceRestarted)).toMatchObject({ liveness: 'valid', finalReads: [] });
+    expect(livenessOfRun(plan, silentOnceRestarted)).toMatchObject({ liveness: 'unknown', finalReads: [] });
   });
 
   it('does not exist in a correct system, with any seed', () => {

@@ -29,6 +29,7 @@ export { type LocalRunOptions, type RunProgress, runLocally } from './local-run.
 export { openCheckers, withRules } from './open-checkers.ts';
 export { inOwnTask, prepareWorkers, runsPrograms } from './programs.ts';
 export { rebuildReport, recheckRun, watchRun } from './recheck-run.ts';
+export { printWarning } from './run-phases.ts';
 export { environmentNamePattern, MASKED_CHARS_MIN, type NodeEnvironment, requireEnvironment, Secrets } from './secrets.ts';
 export { type SimulatedRun, simulateRun } from './simulated-run.ts';
 export {

@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { raft } from '../../nodes/raft/system.ts';
 import type { Json, Plan } from '../core/index.ts';
 import type { CoreResult } from './core-phase.ts';
-import { LOCAL_PATIENCE, type NodeAnswers, patienceOf } from './core-phase.ts';
+import { LOCAL_PATIENCE, patienceOf } from './core-phase.ts';
+import type { NodeAnswers } from './final-reads.ts';
 import { type LivenessEvidence, livenessOf, livenessRemarks } from './liveness.ts';
 import { raftSmokePlan } from './test-plan.ts';
 
@@ -149,10 +150,10 @@ describe('the liveness result', () => {
     }
   });
 
-  it('has a general message if the system does not describe its statuses', () => {
+  it('names the values that differ if the system does not describe its statuses', () => {
     const { describeStatus: _status, describeApart: _apart, ...plain } = raft;
     expect(livenessOf({ convergence: apart }, plan, plain).findings[0]?.message).toBe(
-      'With every fault ended and every node running, the nodes did not converge within 2.0 s of virtual time: their data differs.',
+      'With every fault ended and every node running, the nodes did not converge within 2.0 s of virtual time: node is "n1" on n1, "n2" on n2; role is "follower" on n1, "leader" on n2; appliedIndex is 0 on n1, 82 on n2.',
     );
     expect(livenessOf({ convergence: apart }, { ...plan, world: 'local' }, plain).findings[0]?.message).toContain(
       'within the 2.0 s that are allowed: ',

@@ -19,17 +19,9 @@ import {
   worldNamed,
 } from '../core/index.ts';
 import { formatDuration } from '../report/index.ts';
-import {
-  type Convergence,
-  type CoreResult,
-  coreNodes,
-  describeBound,
-  describeStatuses,
-  FAILED_READS_MIN,
-  type NodeAnswers,
-  type StatusResponses,
-  unavailableResult,
-} from './core-phase.ts';
+import { type Convergence, type CoreResult, coreNodes, describeBound, unavailableResult } from './core-phase.ts';
+import { FAILED_READS_MIN, type NodeAnswers } from './final-reads.ts';
+import { describeException, describeStatuses, describeValues, quoteFailure, type StatusResponses, silentNodes } from './statuses.ts';
 
 /** What the phases after safety have shown so far. A field is absent if its phase did not begin or did not finish. */
 export interface LivenessEvidence {
@@ -37,8 +29,12 @@ export interface LivenessEvidence {
   convergence?: Convergence | { readonly state: 'unavailable'; readonly why: string };
   /** Results of the final reads, for nodes that are up. */
   answers?: ReadonlyMap<NodeId, NodeAnswers>;
+  /** The nodes whose final reads a driver has sent where it liked. */
+  bypassed?: readonly NodeId[];
   /** Whether all nodes held the same data before there was any load or fault. */
   togetherAtStart?: boolean;
+  /** The first mistake of the system's `status` during the load. */
+  statusException?: string | undefined;
   /** Starts that took too long, and how they ended. */
   late?: readonly LateEvidence[];
   /** Number of operations in the whole run that were answered `ok`. */
@@ -72,6 +68,11 @@ export function livenessOf(evidence: LivenessEvidence, plan: Plan, system: Syste
   ];
   const [first] = findings;
   if (first !== undefined) return { verdict: 'invalid', reason: findings.map(({ message }) => message).join(' '), findings };
+  const exception = exceptionIn(evidence);
+  if (exception !== undefined) {
+    const reason = `${exception}. That may be a mistake in ${plan.system.from}, so it is not held against the node. To say that a node gives no answer, return false`;
+    return { verdict: 'unknown', reason, findings: [] };
+  }
   if (convergence === undefined) return { verdict: 'unknown', reason: 'the run ended before convergence was checked', findings: [] };
   if (convergence.state === 'unavailable') return unavailableResult(convergence.why);
   if (neverConverged(evidence, plan)) {
@@ -86,20 +87,39 @@ export function livenessOf(evidence: LivenessEvidence, plan: Plan, system: Syste
     const reason = `not one operation of the run was answered ok: nothing shows that the client of ${plan.system.from} can talk to the system`;
     return { verdict: 'unknown', reason, findings: [] };
   }
+  // Nodes that need time to settle may differ, and only their own final reads show that they no longer do.
+  if (plan.phases.settleMs !== undefined && (evidence.bypassed ?? []).length > 0)
+    return { verdict: 'unknown', reason: `${describeBypass(evidence)}, and this workload must read every node`, findings: [] };
   const data: JsonObject =
     convergence.state === 'apart' ? {} : { afterMs: Math.round(convergence.afterMs), state: convergence.state, ...coreData(core) };
   return { verdict: 'valid', findings: [], data };
 }
 
 /** Notes on these phases for readers of the verdict, although nothing is wrong. */
-export function livenessRemarks({ core, convergence, late }: LivenessEvidence): string[] {
+export function livenessRemarks(evidence: LivenessEvidence): string[] {
+  const { core, convergence, late, bypassed = [] } = evidence;
   const remarks = lateRemarks(late);
+  if (evidence.statusException !== undefined && exceptionIn(evidence) === undefined) remarks.push(evidence.statusException);
+  if (bypassed.length > 0)
+    remarks.push(`${describeBypass(evidence)}. Findings name a node only if results say which one answered: ok(value, { node })`);
   if (core?.state === 'slow') remarks.push(`slow: the core served only after ${formatDuration(Math.max(core.afterMs, core.againMs))}`);
   if (core?.state === 'unavailable') remarks.push(core.why);
   if (convergence?.state === 'unavailable') remarks.push(convergence.why);
   if (convergence?.state === 'slow')
     remarks.push(`slow: the nodes converged only ${formatDuration(convergence.afterMs)} after the faults were healed`);
   return remarks;
+}
+
+/** The exception of a probe that kept a phase from being decided. */
+function exceptionIn({ core, convergence, late = [] }: LivenessEvidence): string | undefined {
+  const { node, lastFailure } = late.find((each) => isFinding(each) && each.start.lastFailure?.isException === true)?.start ?? {};
+  if (lastFailure !== undefined) return `after a restart of ${node}, ${quoteFailure(lastFailure)}`;
+  const ofCore = core?.state === 'stuck' && core.waitedFor === 'agreement' ? describeException(core.bodies) : undefined;
+  return ofCore ?? (convergence?.state === 'apart' ? describeException(convergence.bodies) : undefined);
+}
+
+function describeBypass({ bypassed = [] }: LivenessEvidence): string {
+  return `the client chooses nodes itself, so the final reads for ${bypassed.join(', ')} may have gone to other nodes`;
 }
 
 function coreFindings(evidence: LivenessEvidence, plan: Plan, system: System): Finding[] {
@@ -114,7 +134,7 @@ function coreFindings(evidence: LivenessEvidence, plan: Plan, system: System): F
     const title = `a healthy majority elected ${core.elections} leaders, though nothing changed around it`;
     return [{ rule: 'core-restless', title, message, about: coreRestless }];
   }
-  if (core.state !== 'stuck') return [];
+  if (core.state !== 'stuck' || (core.waitedFor === 'agreement' && describeException(core.bodies) !== undefined)) return [];
   // If there is no `converged`, or it was false before there was any data, it is unknown which values must be equal.
   if (core.waitedFor === 'agreement' && plan.system.from !== undefined && (togetherAtStart === false || system.comparesAll === true))
     return [];
@@ -155,6 +175,7 @@ function convergenceFindings(evidence: LivenessEvidence, plan: Plan, system: Sys
   if (convergence?.state !== 'apart' || neverConverged(evidence, plan)) return [];
   if (onlyDiffers(evidence, system) || didNotComeBack(evidence.late)) return [];
   const { waitedMs, bodies } = convergence;
+  if (describeException(bodies) !== undefined && silentNodes(bodies).length === 0) return [];
   const within = bound(waitedMs, plan.phases.convergenceMs, plan);
   const what = `With every fault ended and every node running, the nodes did not converge ${within}`;
   const difference = describeDifference(system, bodies);
@@ -291,13 +312,15 @@ const notReadyAgain: RuleExplanation = {
 };
 
 function lateFindings(late: readonly LateEvidence[] = [], plan: Plan): Finding[] {
-  return late.filter(isFinding).map(({ start, why }) => {
-    const { node, boot, fromMs, waitedMs, allowedMs, lastLines, logFile } = start;
+  const counted = late.filter((each) => isFinding(each) && each.start.lastFailure?.isException !== true);
+  return counted.map(({ start, why }) => {
+    const { node, boot, fromMs, waitedMs, allowedMs, lastLines, logFile, lastFailure } = start;
     const shown = lastLines.slice(-LOG_LINES_MAX).map((line) => JSON.stringify(line.slice(0, LOG_LINE_CHARS_MAX)));
     const log = shown.length === 0 ? 'It wrote nothing.' : `Its log ends: ${shown.join(', ')}.`;
     const within = bound(waitedMs, allowedMs, plan);
     const again = `was started again at ${formatDuration(fromMs)}, when every fault had ended, and did not become ready`;
-    const message = `${node} ${why}, ${again} ${within}. ${logFile === undefined ? '' : log}`.trimEnd();
+    const probe = lastFailure === undefined ? '' : ` Its last probe: ${quoteFailure(lastFailure)}.`;
+    const message = `${node} ${why}, ${again} ${within}.${probe} ${logFile === undefined ? '' : log}`.trimEnd();
     const evidence = { node, boot, fromMs, waitedMs, lastLines: [...lastLines], ...defined({ logFile }) };
     return { rule: 'did-not-come-back', title: `${node} did not come back`, node, message, about: notReadyAgain, evidence };
   });
@@ -327,17 +350,21 @@ function isFinding({ start, isHealed }: LateEvidence): boolean {
 
 /** Maximum length of a message. A longer one ends with the number of nodes that it leaves out; the evidence has them all. */
 const MESSAGE_CHARS_MAX = 300;
+const LAST_PROBE = 'The last probe of';
 
 /** The sentence, followed by what each node reports about itself, as far as there is room. */
 function describeNodes(sentence: string, system: System, bodies: StatusResponses): string {
-  const statuses = [...bodies].flatMap(([node, body]) => {
-    if (body === undefined) return [`${node} does not answer`];
+  const silentFirst = [...bodies].sort(([a], [b]) => Number(bodies.failures?.has(b) === true) - Number(bodies.failures?.has(a) === true));
+  const statuses = silentFirst.flatMap(([node, body]) => {
+    const failure = bodies.failures?.get(node);
+    if (body === undefined) return [failure === undefined ? `${node} does not answer` : `${LAST_PROBE} ${node}: ${quoteFailure(failure)}`];
     return system.describeStatus === undefined ? [] : [system.describeStatus(body)];
   });
   let message = sentence;
   for (const [i, each] of statuses.entries()) {
     const longer = `${message}${i === 0 ? ' ' : '; '}${each}`;
-    if (longer.length > MESSAGE_CHARS_MAX) return `${message}${i === 0 ? ' ' : '; '}${statuses.length - i} more in the evidence.`;
+    if (longer.length > MESSAGE_CHARS_MAX && (i > 0 || !each.startsWith(LAST_PROBE)))
+      return `${message}${i === 0 ? ' ' : '; '}${statuses.length - i} more in the evidence.`;
     message = longer;
   }
   return statuses.length === 0 ? message : `${message}.`;
@@ -346,14 +373,11 @@ function describeNodes(sentence: string, system: System, bodies: StatusResponses
 /** What differs between the nodes, as the end of a sentence. */
 function describeDifference(system: System, bodies: StatusResponses): string {
   const known = new Map<NodeId, Json>();
-  const silent: NodeId[] = [];
-  for (const [node, body] of bodies) {
-    if (body === undefined) silent.push(node);
-    else known.set(node, body);
-  }
+  for (const [node, body] of bodies) if (body !== undefined) known.set(node, body);
+  const silent = silentNodes(bodies);
   if (silent.length > 0) return `${silent.join(', ')} ${silent.length === 1 ? 'does' : 'do'} not answer`;
   if (system.converged(known)) return 'they held the same data only after the time was over';
-  return system.describeApart?.(known) ?? 'their data differs';
+  return system.describeApart?.(known) ?? describeValues(known) ?? 'their statuses are equal, but `converged` does not accept them';
 }
 
 /** What differs between the nodes of a core. If links inside it are cut, only the first group of nodes that could serve is compared. */

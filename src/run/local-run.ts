@@ -140,6 +140,7 @@ class LocalRun {
     this.#exhaustion.inspectNodes();
     const closeError = cluster === undefined ? undefined : await closed(cluster);
     this.#record.assertions.logs(this.#writer.dir, this.#options.plan.system.nodes);
+    this.#record.logs.read(this.#writer.dir, this.#options.plan.system.nodes, (node, line) => cluster?.logTimeOf(node, line));
     const outcome = this.#system.withFailure(result);
     const checked = {
       outcome: { ...outcome, ...defined({ broken: outcome.broken ?? closeError }) },

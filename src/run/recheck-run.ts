@@ -87,7 +87,7 @@ export function recheckRun(dir: string, options: RecheckOptions = {}): RunVerdic
   const unavailable = isUnavailable(earlier?.results['liveness']);
   // Only the module knows which answers of its workload carry values, so without the module the recorded result is kept.
   const recorded = plan.workload.readOnly === undefined || system !== undefined ? undefined : earlier?.results['vacuity'];
-  const vacuity = brokenOff?.vacuity ?? recorded ?? checkVacuity(plan, faults, record.coverage, unavailable);
+  const vacuity = brokenOff?.vacuity ?? recorded ?? checkVacuity(plan, faults, record.coverage, unavailable, record.history);
   // Only the run itself knew what its system declares, and which findings a failed fault discounts.
   if (earlier === undefined) record.assertions.logs(reader.dir, plan.system.nodes);
   const assertions = earlier === undefined ? record.assertions.result() : earlier.results['assertions'];

@@ -36,7 +36,7 @@ export class Recorder {
   }
 
   /** Must be called before the first byte is sent. Returns the event's index. */
-  invoke(process: number, operation: Operation, node: NodeId, otherKeys: readonly string[] = []): number {
+  invoke(process: number, operation: Operation, node: NodeId | undefined, otherKeys: readonly string[] = []): number {
     if (operation.key !== undefined) this.#keys.add(operation.key);
     for (const key of otherKeys) this.#otherKeys.add(key);
     const event = this.#client(process, 'invoke', operation, operation.value, node);
@@ -45,7 +45,7 @@ export class Recorder {
   }
 
   /** Must be called when the client knows the completion. */
-  complete(process: number, operation: Operation, completion: Completion, node: NodeId): void {
+  complete(process: number, operation: Operation, completion: Completion, node: NodeId | undefined): void {
     this.#tally[completion.type] += 1;
     const value = completion.type === 'ok' && (operation.readOnly || operation.answers === true) ? completion.value : operation.value;
     const event = this.#client(process, completion.type, operation, value, node);
@@ -58,9 +58,10 @@ export class Recorder {
     this.#emit({ index: this.#nextIndex(), time: this.#now(), process: 'nemesis', type: 'info', f, value });
   }
 
-  #client(process: number, type: ClientEvent['type'], { f, key }: Operation, value: Json, node: NodeId): NewEvent {
+  #client(process: number, type: ClientEvent['type'], { f, key }: Operation, value: Json, node: NodeId | undefined): NewEvent {
     const index = this.#nextIndex();
     const time = this.#now();
+    if (node === undefined) return { index, time, process, type, f, ...(key === undefined ? {} : { key }), value };
     return key === undefined ? { index, time, process, type, f, value, node } : { index, time, process, type, f, key, value, node };
   }
 

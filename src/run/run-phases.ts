@@ -25,18 +25,11 @@ import { createNemesis, type Nemesis } from '../nemesis/index.ts';
 import { readable } from '../report/index.ts';
 import { guardSystem, guardWorkload } from '../system/index.ts';
 import { openThreads } from './client-thread.ts';
-import {
-  askNodes,
-  awaitConvergence,
-  checkCoreAvailability,
-  coreNodes,
-  lostNodes,
-  patienceOf,
-  readEverywhere,
-  whyNoRecovery,
-} from './core-phase.ts';
+import { awaitConvergence, checkCoreAvailability, coreNodes, lostNodes, patienceOf, whyNoRecovery } from './core-phase.ts';
+import { readEverywhere } from './final-reads.ts';
 import { LateStarts, type LivenessEvidence, livenessOf, livenessRemarks } from './liveness.ts';
 import type { Recorder } from './recorder.ts';
+import { askNodes, describeException } from './statuses.ts';
 import { catchingUncaught } from './uncaught.ts';
 
 export interface RunPhasesOptions {
@@ -195,6 +188,9 @@ export function runPhases(options: RunPhasesOptions, done: (result: RunPhasesRes
     const boots = new Map(fitNodes().map((node) => [node, cluster.boot(node)]));
     askNodes(cluster, system, [...boots.keys()], (bodies) => {
       if (over) return;
+      // A driver has its own errors for a node that a fault has struck. These classes are those of mistakes in code.
+      const exception = describeException(bodies);
+      if (/ threw (?:Type|Reference|Range)Error/.test(exception ?? '')) evidence.statusException ??= exception;
       for (const [node, body] of bodies) {
         const boot = cluster.boot(node);
         const polled = boot === boots.get(node) ? { askedAtMs, boot } : { askedAtMs };
@@ -334,8 +330,9 @@ export function runPhases(options: RunPhasesOptions, done: (result: RunPhasesRes
     enter('final-reads');
     const operations = finalOperations(workload, recorder.keys);
     const again = continuation.bind(undefined, workload);
-    readEverywhere({ threads, nodes: fitNodes(), operations, again, clock, boundMs: finalReadsMs }, ({ undone, answers }) => {
+    readEverywhere({ threads, nodes: fitNodes(), operations, again, clock, boundMs: finalReadsMs }, ({ undone, answers, bypassed }) => {
       if (over) return;
+      evidence.bypassed = bypassed;
       // A node that ended in the meantime is reported for that instead.
       evidence.answers = new Map([...answers].filter(([node]) => cluster.state(node) === 'up' && cluster.lost(node) === undefined));
       if (undone > 0) remarks.push(`${undone} final reads were left out when finalReadsMs (${finalReadsMs}) had passed`);
@@ -447,7 +444,7 @@ export class RunSystem {
 }
 
 /** A process prints at most this many different warnings. */
-const WARNINGS_MAX = 3;
+export const WARNINGS_MAX = 3;
 const printedWarnings = new Set<string>();
 
 /** Prints a message of a user's client on standard error: one line, without anything that a terminal or GitHub interprets. */

@@ -4,6 +4,7 @@ import {
   type CheckerResult,
   type CpuUse,
   defined,
+  FaultlineError,
   type Finding,
   type HistoryEvent,
   type Ms,
@@ -21,9 +22,11 @@ import { AssertionCheck } from './assertion-check.ts';
 import { checkLiveness, checkVacuity, FaultCoverage } from './built-in-checks.ts';
 import { isUnavailable } from './core-phase.ts';
 import { checkCrashes } from './crash-check.ts';
+import { LogCheck } from './log-check.ts';
 import { openCheckers, type RunCheckers } from './open-checkers.ts';
 import type { RunPhasesResult } from './run-phases.ts';
 import type { Secrets } from './secrets.ts';
+import { withSilentNodes } from './silent-nodes.ts';
 import { readOnlyOperations } from './systems.ts';
 import { TraceCheck } from './trace-check.ts';
 import { buildVerdict, withExpectation } from './verdict.ts';
@@ -70,11 +73,14 @@ export class RunRecord {
   readonly history: HistoryEvent[] = [];
   readonly coverage: FaultCoverage;
   readonly assertions: AssertionCheck;
+  readonly logs: LogCheck;
   readonly #options: RunRecordOptions;
   readonly #checkers: RunCheckers;
   readonly #traceCheck: TraceCheck | undefined;
   readonly #startedAt = new Date();
   #canWrite: boolean;
+  /** Errors in the logs that are no findings. */
+  #logRemarks: readonly string[] = [];
 
   constructor(options: RunRecordOptions) {
     const { plan, workload, traced, checkers, found = () => undefined } = options;
@@ -83,6 +89,7 @@ export class RunRecord {
     this.coverage = new FaultCoverage(readOnlyOperations(plan, workload), workload.operations);
     this.#checkers = openCheckers({ plan, model: workload.model, traced, checkers, found });
     this.assertions = new AssertionCheck(options.system?.sometimes ?? [], (finding) => found('assertions', finding));
+    this.logs = new LogCheck(options.system ?? {});
     if (options.system === undefined || !traced) return;
     this.#traceCheck = new TraceCheck({ plan, system: options.system, found: (finding) => found('trace', finding) });
   }
@@ -120,17 +127,24 @@ export class RunRecord {
 
   /** Ends the checkers of the plan, and returns their results. */
   checkerResults(): Record<string, CheckerResult> {
-    return this.#checkers.finish();
+    const { system } = this.#options;
+    const results = this.#checkers.finish();
+    if (system?.noteOn === undefined) return results;
+    const noted = (finding: Finding): Finding => ({ ...finding, ...defined({ note: system.noteOn?.(finding) }) });
+    return Object.fromEntries(Object.entries(results).map(([name, result]) => [name, { ...result, findings: result.findings.map(noted) }]));
   }
 
   /** The results of all checks. Called once, after the phases. */
-  results({ liveness, deaths, faults }: RunPhasesResult): Record<string, CheckerResult> {
+  results({ liveness, deaths, faults, broken }: RunPhasesResult): Record<string, CheckerResult> {
+    const failed = [...deaths, ...(broken instanceof FaultlineError && broken.failedNode !== undefined ? [broken.failedNode] : [])];
+    const logged = this.logs.conclude({ faults, history: this.history, failed, dir: this.#options.writer?.dir });
+    this.#logRemarks = logged.remarks;
     return {
       ...this.checkerResults(),
-      liveness: checkLiveness(liveness, this.history),
-      crashes: checkCrashes(deaths, faults, this.history),
+      liveness: withSilentNodes(checkLiveness(liveness, this.history), this.#options.plan, faults, this.history),
+      crashes: checkCrashes(deaths, faults, this.history, logged.findings),
       ...defined({ trace: this.#traceCheck?.result(), assertions: this.assertions.result() }),
-      vacuity: checkVacuity(this.#options.plan, faults, this.coverage, isUnavailable(liveness)),
+      vacuity: checkVacuity(this.#options.plan, faults, this.coverage, isUnavailable(liveness), this.history),
     };
   }
 
@@ -140,7 +154,8 @@ export class RunRecord {
    */
   conclude({ outcome, isExpected, ...ended }: EndedRun): RunVerdict {
     const { plan, writer, secrets } = this.#options;
-    const { faults, remarks, interrupted } = outcome;
+    const { faults, interrupted } = outcome;
+    const remarks = [...outcome.remarks, ...this.#logRemarks];
     const verdictWith = (broken: Error | undefined): RunVerdict => {
       const verdict = buildVerdict({
         ...{ plan, startedAt: this.#startedAt, history: this.history, faults, remarks, ...ended },

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { unescape as percentDecoded } from 'node:querystring';
 import type { NodeSecrets } from '../cluster/local/index.ts';
-import { badInput, isJsonObject, type Json, type Plan, parseJson, type System, worldNamed } from '../core/index.ts';
+import { badInput, isJsonObject, type Json, type NodeLaunch, type Plan, parseJson, type System, worldNamed } from '../core/index.ts';
 
 const MASK = '***';
 
@@ -25,6 +25,9 @@ const valueFields: ReadonlySet<string> = new Set(['value', 'seen', 'input', 'out
 export class Secrets {
   #forms: readonly string[] = [];
   readonly #ownWords: ReadonlySet<string>;
+  /** The names, addresses and folders of the nodes. */
+  readonly #places = new Set<string>();
+  #publicNames: readonly string[] = [];
 
   /** `ownWords`: a string or field name in JSON that equals one of these words is not masked. */
   constructor(environment: NodeEnvironment, ownWords: ReadonlySet<string> = new Set()) {
@@ -34,9 +37,18 @@ export class Secrets {
 
   /** The same system. The secrets in the environment of each command that it launches are masked from then on. */
   watch(system: System): System {
+    const { setUp, publicEnv = [] } = system;
+    this.#publicNames = publicEnv;
     return {
       ...system,
+      ...(setUp && {
+        setUp: (launch, cluster) => {
+          this.#notePlaces(launch);
+          return setUp.call(system, launch, cluster);
+        },
+      }),
       launch: (launch) => {
+        this.#notePlaces(launch);
         const command = system.launch(launch);
         for (const { env = {} } of [command, ...Object.values(command.sidecars ?? {})]) this.learn(env);
         return command;
@@ -51,7 +63,13 @@ export class Secrets {
 
   /** Adds the secrets among variables that a module sets. */
   learn(environment: NodeEnvironment): void {
-    this.#add(Object.entries(environment).flatMap(([name, value]) => secretsInVariable(name, String(value ?? ''), this.#ownWords)));
+    const isPlain = (value: string): boolean => this.#ownWords.has(value) || isMadeOf(value, this.#places);
+    const variables = Object.entries(environment).filter(([name]) => !this.#publicNames.includes(name));
+    this.#add(variables.flatMap(([name, value]) => secretsInVariable(name, String(value ?? ''), isPlain)));
+  }
+
+  #notePlaces({ node, hosts = {}, dataFolder }: NodeLaunch): void {
+    for (const place of [node, dataFolder, ...Object.entries(hosts).flat()]) this.#places.add(place);
   }
 
   #add(values: readonly string[]): void {
@@ -126,15 +144,26 @@ const plainSetting = /^-{1,2}\w|^[\d.,: -]+$|127\.0\.0\.1|localhost/;
  * A module's variables also hold paths, ports and switches, and masking those would hide why a node failed. So a value counts as a secret if
  * its name says so, or if it is long and not recognisable as such a setting.
  */
-function secretsInVariable(name: string, value: string, ownWords: ReadonlySet<string>): string[] {
+function secretsInVariable(name: string, value: string, isPlain: (value: string) => boolean): string[] {
   const embedded = [...value.matchAll(embeddedSecret)]
     .map((match) => match.slice(1).join(''))
     .flatMap((text) => [text, percentDecoded(text)]);
   const [topFolder] = /^\.{0,2}\/[^/:]+/.exec(value) ?? [];
   const isPath = topFolder !== undefined && existsSync(topFolder);
   if (isPath || /^(?:true|false|none)$/i.test(value)) return embedded;
-  const isSecret = secretName.test(name) || (value.length >= PART_CHARS_MIN && !ownWords.has(value) && !plainSetting.test(value));
+  const isSecret = secretName.test(name) || (value.length >= PART_CHARS_MIN && !isPlain(value) && !plainSetting.test(value));
   return isSecret ? [value, ...embedded] : embedded;
+}
+
+/** A word in lower case, in capitals or capitalized, or a number like a port. Random tokens are longer, or mix these. */
+const plainPart = /^(?:[A-Z]?[a-z]{0,14}|[A-Z]{1,14}|\d{1,5})$/;
+
+/** Whether the value consists of some of these names, addresses and folders, and otherwise only of words and ports: `rabbit@n1`. */
+function isMadeOf(value: string, places: ReadonlySet<string>): boolean {
+  const escaped = [...places].sort((a, b) => b.length - a.length).map((place) => place.replace(/\W/g, '\\$&'));
+  const rest =
+    escaped.length === 0 ? value : value.replace(new RegExp(`(?<![A-Za-z\\d])(?:${escaped.join('|')})(?![A-Za-z\\d])`, 'g'), ' ');
+  return rest !== value && rest.split(/[^A-Za-z\d]+/).every((part) => plainPart.test(part));
 }
 
 /** Shorter parts of base64 occur in ordinary words and hashes. */

@@ -18,7 +18,15 @@ import type { Expansion } from './expand.ts';
 import { ownWords } from './own-words.ts';
 import { programSimulator, providedModules, runsPrograms } from './programs.ts';
 import { Recorder } from './recorder.ts';
-import { brokenResult, drivePhases, type RunPhases, type RunPhasesOptions, type RunPhasesResult, RunSystem } from './run-phases.ts';
+import {
+  brokenResult,
+  drivePhases,
+  type RunPhases,
+  type RunPhasesOptions,
+  type RunPhasesResult,
+  RunSystem,
+  WARNINGS_MAX,
+} from './run-phases.ts';
 import { RunRecord } from './run-record.ts';
 import { Secrets } from './secrets.ts';
 
@@ -40,6 +48,8 @@ export interface SimulatedRunOptions {
   readonly note?: string;
   /** Whether the suite expects the violation of this run. Called when the run has been checked. */
   readonly isExpected?: (run: RunSummary) => boolean;
+  /** Receives the warnings of the system's client, when the run has ended. */
+  readonly warn?: (message: string) => void;
   /** Ends the run in good order at the first certain finding. */
   readonly stopOnViolation?: boolean;
 }
@@ -86,6 +96,7 @@ class Simulation {
   readonly #wallStart = performance.now();
   #phases: RunPhases | undefined;
   #findingCount = 0;
+  readonly #warnings = new Set<string>();
 
   constructor(options: SimulatedRunOptions, writer: RunWriter | undefined) {
     const { plan, workload, system, checkers } = options.expansion;
@@ -122,6 +133,7 @@ class Simulation {
       ? createSimulatedCluster(options)
       : programSimulator().createProgramCluster({ ...options, module, onLog: (node, atMs, text) => this.#log(node, atMs, text) });
     const outcome = this.#system.withFailure(this.#phasesIn(cluster));
+    for (const message of this.#warnings) this.#options.warn?.(this.#secrets?.mask(message) ?? message);
     const results = this.#record.results(outcome);
     for (const [name, { verdict, findings }] of Object.entries(results)) {
       const rules = [...new Set(findings.map(({ rule }) => rule))];
@@ -160,6 +172,7 @@ class Simulation {
         onObservation?.(observation);
       },
       note: (note) => record.note(note),
+      warn: (message) => void (this.#warnings.size < WARNINGS_MAX && this.#warnings.add(message)),
       violationFound: () => this.#findingCount > 0,
       hold: (release) => release(),
     };
@@ -183,6 +196,7 @@ class Simulation {
   #log(node: NodeId, atMs: Ms, line: string): void {
     this.#writer?.log(node, `[${atMs.toFixed(3)} ms] ${this.#secrets?.maskLine(line) ?? line}`);
     this.#record.assertions.logLine(node, line, `the output of ${node}`);
+    this.#record.logs.logLine(node, this.#secrets?.maskLine(line) ?? line, atMs);
   }
 
   #found(): void {

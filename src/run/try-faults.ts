@@ -16,10 +16,11 @@ import {
 } from '../core/index.ts';
 import { createNemesis, type Nemesis, unmetNeed } from '../nemesis/index.ts';
 import { openThreads } from './client-thread.ts';
-import { askNodes, awaitConvergence } from './core-phase.ts';
+import { awaitConvergence } from './core-phase.ts';
 import { type Expansion, faultSupport } from './expand.ts';
 import { FaultCheck } from './fault-check.ts';
 import { Recorder } from './recorder.ts';
+import { askNodes } from './statuses.ts';
 import type { TriedStep } from './try-system.ts';
 
 /**

@@ -1,6 +1,7 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { inspect } from 'node:util';
 import type { StartOptions } from '../cluster/index.ts';
 import {
   canSetClocks,
@@ -12,6 +13,7 @@ import {
 } from '../cluster/local/index.ts';
 import { allProxied, namespaceMachines } from '../cluster/namespaces/index.ts';
 import {
+  type CommonError,
   type Completion,
   type Done,
   defined,
@@ -55,8 +57,9 @@ const OTHER_LINKS_MS: Ms = 1000;
 /**
  * Tries a system on real processes, one step after the other: its nodes start, answer a client, reach each other through their links, agree,
  * come back after a kill, and are struck by each fault. `tried` gets each step at once. Returns whether all of them work; after a failure that the others depend on, it stops.
+ * `logFolder`: where the nodes' logs are kept afterwards, in place of those of an earlier trial.
  */
-export async function trySystem(expansion: Expansion, tried: (step: TriedStep) => void): Promise<boolean> {
+export async function trySystem(expansion: Expansion, tried: (step: TriedStep) => void, logFolder?: string): Promise<boolean> {
   const { plan } = expansion;
   const runSystem = new RunSystem(plan, expansion.system, expansion.workload);
   const runFolder = mkdtempSync(join(tmpdir(), 'faultline-doctor-'));
@@ -65,7 +68,9 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
   let works = true;
   const report = (step: TriedStep): void => {
     works &&= step.works;
-    tried(secrets.maskValue(step));
+    // The temporary folder is gone when somebody reads this.
+    const advice = logFolder === undefined ? step.advice : step.advice?.replaceAll(join(runFolder, 'logs'), logFolder);
+    tried(secrets.maskValue({ ...step, ...defined({ advice }) }));
   };
   try {
     await runSystem.during(async () => {
@@ -101,14 +106,24 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
       if (works) await tryFaults({ ...expansion, system, workload: runSystem.workload }, cluster, ownDisks, report);
     });
   } catch (error) {
-    if (!(error instanceof Stopped)) report({ what: 'the harness', works: false, advice: messageOf(error) });
+    if (!(error instanceof Stopped)) report({ what: 'the harness', works: false, advice: messageOf(error) || inspect(error) });
   } finally {
     await new Promise((resolve) => (state.cluster === undefined ? resolve(undefined) : state.cluster.close(resolve)));
+    try {
+      if (logFolder !== undefined) keepLogs(join(runFolder, 'logs'), logFolder);
+    } catch (error) {
+      tried({ what: 'the logs could not be kept', works: true, advice: messageOf(error) });
+    }
     rmSync(runFolder, { recursive: true, force: true });
   }
   const { failure } = runSystem;
   if (failure !== undefined) report({ what: 'the functions of the module', works: false, advice: failure.message });
   return works;
+}
+
+function keepLogs(from: string, to: string): void {
+  rmSync(to, { recursive: true, force: true });
+  if (existsSync(from)) cpSync(from, to, { recursive: true });
 }
 
 /** What a client has written, and read again. */
@@ -117,7 +132,7 @@ interface Written {
   readonly value: Json;
 }
 
-/** The node's own last words. Its log is removed with the cluster. */
+/** The node's own last words. */
 function describeFailure(error: Error): string {
   const failed = error instanceof FaultlineError ? error.failedNode : undefined;
   if (failed === undefined) return error.message;
@@ -137,6 +152,8 @@ class Trial {
   readonly #cluster: LocalCluster;
   readonly #report: (step: TriedStep) => void;
   readonly #warnings: string[] = [];
+  /** How the attempts of the current operation have failed. */
+  readonly #attempts = new Set<string>();
   readonly #nodes: readonly NodeId[];
   readonly #pairs: readonly Link[];
 
@@ -189,7 +206,7 @@ class Trial {
     const recorder = new Recorder(this.#cluster.clock, []);
     const [thread] = openThreads({
       ...{ plan: patient, cluster: this.#cluster, system, workload, recorder },
-      note: () => {},
+      note: ({ node, error }) => this.#attempts.add(`${node}: ${error}`),
       warn: (text) => void this.#warnings.push(text),
     });
     if (thread === undefined) throw new Error('no client thread was opened');
@@ -213,7 +230,9 @@ class Trial {
       else if (change !== undefined) done.push(change);
     }
     const what = `a client changes something: ${done.map(({ f }) => f).join(', ')}`;
-    if (done.length === 0) this.#stop('a client changes something', failed.join('\n'));
+    const none = `The workload ${workload.name} draws no operation that changes something and that the client supports.`;
+    const other = `The workload was ${workload.name}; --workload or a suite chooses another.`;
+    if (done.length === 0) this.#stop('a client changes something', [...(failed.length === 0 ? [none] : failed), other].join('\n'));
     const names = [...Object.keys(workload.operations).filter((f) => workload.operations[f]?.readOnly === true), ...done.map(({ f }) => f)];
     const advice = `${failed.join('\n')}\nIf your program has no such operation, say so in the module: operations: [${names.map((f) => `'${f}'`).join(', ')}].`;
     this.#report({ what, works: true, ...(failed.length === 0 ? {} : { advice }) });
@@ -261,6 +280,7 @@ class Trial {
   /** Retries and redirects as in a run. Returns the answer, or why there is none. */
   async #perform(thread: ClientThread, operation: Operation): Promise<{ readonly value: Json } | string> {
     this.#warnings.length = 0;
+    this.#attempts.clear();
     let completion: Completion;
     try {
       completion = await new Promise<Completion>((resolve) => thread.perform(operation, undefined, resolve));
@@ -272,8 +292,9 @@ class Trial {
     const { error } = completion;
     // A compare-and-swap that found another value was carried out as well.
     if (error === 'precondition-failed') return { value: null };
-    const meaning = error in operationErrors ? operationErrors[error as keyof typeof operationErrors].meaning : 'an error of the system';
-    return [`failed with the error \`${error}\` (${meaning}).`, ...new Set(this.#warnings)].join(' ');
+    const { meaning = 'an error of the system' } = { ...operationErrors, ...this.#expansion.system.errors }[error as CommonError] ?? {};
+    const attempts = this.#attempts.size > 1 ? [`Its attempts ended with ${[...this.#attempts].join(', ')}.`] : [];
+    return [`failed with the error \`${error}\` (${meaning}).`, ...attempts, ...new Set(this.#warnings)].join(' ');
   }
 
   /** Whether a partition stops any packet. Only the kernel sees what passes no proxy. */

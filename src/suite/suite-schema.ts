@@ -107,6 +107,9 @@ const knobs = {
       maxIdleFaults: z.exactOptional(
         z.number().min(0).max(1).describe('If a larger share of the faults has no effect, the run is inconclusive; default 0.5'),
       ),
+      maxUnreachedNodes: z.exactOptional(
+        z.int().min(0).describe('If more running nodes get no request during most faults, the run is inconclusive; default 0'),
+      ),
       checkerBudget: z.exactOptional(duration('Time limit for each checker')),
       checkerMemoryMiB: z.exactOptional(z.int().min(1).describe('Memory limit for each checker')),
       harnessLag: z.exactOptional(

@@ -193,6 +193,7 @@ interface FileWorkload {
 export interface FileLimits {
   readonly minOkDuringFaults?: number;
   readonly maxIdleFaults?: number;
+  readonly maxUnreachedNodes?: number;
   readonly checkerBudget?: Duration;
   readonly checkerMemoryMiB?: number;
   readonly harnessLag?: Duration;

@@ -1,5 +1,5 @@
 /** Finds the mistakes in the description of a system. Each is a sentence with the field, the expected value and the actual one. */
-import { inspect } from 'node:util';
+import { inspect, types } from 'node:util';
 import {
   FaultlineError,
   isAssertionName,
@@ -203,6 +203,12 @@ const systemShape: Shape = {
     user: (value) => (isText(value) && value !== '' ? undefined : 'the name of a user'),
     stopSignal: (value) => (stopSignals.some((signal) => signal === value) ? undefined : `one of ${stopSignals.join(', ')}`),
     version: aFunction,
+    readyTimeout: (value) => (isText(value) || (Number.isFinite(value) && Number(value) > 0) ? undefined : "a duration like '90s'"),
+    logPatterns: (value) =>
+      isList(value, (pattern) => types.isRegExp(pattern) && ''.search(pattern) < 0)
+        ? undefined
+        : 'a list of regular expressions like /PANIC:/, none of which matches an empty line',
+    publicEnv: names,
     defaultFaults: names,
     protocol: (value) =>
       problemsIn(value, { what: 'a protocol', required: { create: aFunction }, optional: { clocks: aFunction, codec: aCodec } }),
@@ -282,6 +288,7 @@ const systemShape: Shape = {
     drawSettings: aFunction,
     describeStatus: aFunction,
     describeApart: aFunction,
+    noteOn: aFunction,
     backlog: aFunction,
     simulate: aFunction,
   },

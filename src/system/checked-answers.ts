@@ -212,10 +212,13 @@ function textOr(otherwise: string, describe: () => unknown): string {
 
 /**
  * The operation succeeded. For a read, `value` is the value that was read (null: the key has no value); for other operations it is ignored.
- * A read without a value, for example because of a misspelt field, is reported as a mistake of the module.
+ * A read without a value, for example because of a misspelt field, is reported as a mistake of the module. `node` is the node that answered, by its name or its
+ * address, for a driver that chooses nodes itself.
  */
-export function ok(...values: readonly [value?: Json]): AttemptResult {
-  return { type: 'ok', value: values[0] as Json };
+export function ok(...values: readonly [value?: Json, more?: { readonly node?: NodeId | undefined } | number]): AttemptResult {
+  // As the callback of `map`, the function gets an index in second place.
+  const { node }: { readonly node?: NodeId } = Object(values[1]);
+  return { type: 'ok', value: values[0] as Json, ...(node === undefined ? {} : { node }) };
 }
 
 /**
@@ -226,7 +229,7 @@ export function ok(...values: readonly [value?: Json]): AttemptResult {
  */
 export function error<Own extends string = never>(
   code: CommonError | NoInfer<Own>,
-  more: { readonly hint?: NodeId; readonly seen?: Json } = {},
+  more: { readonly hint?: NodeId; readonly seen?: Json; readonly node?: NodeId } = {},
 ): AttemptResult {
   return { type: 'error', error: code, ...more };
 }

@@ -16,6 +16,7 @@ import {
   type OperationKind,
   type Probe,
   type ProgramCommand,
+  probeThrew,
   type StdioProtocol,
   type System,
   timingOf,
@@ -47,12 +48,12 @@ export function guardSystem(system: System, from: string, failed: (error: Faultl
   const portOwners = new Map<number, NodeId>();
   const { describeFile, describeStatus, describeApart, observe, readStatus, simulate, status, ready, timing, tolerates, whoServes } =
     system;
-  const { backlog, readLog, setUp, bootstrap, version } = system;
+  const { backlog, noteOn, readLog, setUp, bootstrap, version } = system;
   const client = (context: ClientContext): Client => {
     const made = guard.call('client', undefined, () =>
       expectClient(system.client(guardContext(context, (act) => guard.call('client', undefined, act)))),
     );
-    return made === undefined ? silentClient : guardClient(made, guard, system.errors, context.address === undefined);
+    return made === undefined ? silentClient : guardClient(made, guard, system.errors, context);
   };
   return {
     ...system,
@@ -122,6 +123,10 @@ export function guardSystem(system: System, from: string, failed: (error: Faultl
               expectOrNothing(describeApart.call(system, bodies), isText, 'a string or nothing'),
             ),
         }),
+    ...(noteOn && {
+      noteOn: (finding) =>
+        guard.call('noteOn', undefined, () => expectOrNothing(noteOn.call(system, finding), isText, 'a string or nothing')),
+    }),
     ...(backlog === undefined
       ? {}
       : {
@@ -267,7 +272,8 @@ function guardStdio(protocol: StdioProtocol, guard: Guard): StdioProtocol {
 
 const commandFields: readonly string[] = ['file', 'args', 'env', 'listens', 'sidecars'] satisfies (keyof LaunchCommand)[];
 
-function guardClient(client: Client, guard: Guard, errors: System['errors'], isSimulated: boolean): Client {
+function guardClient(client: Client, guard: Guard, errors: System['errors'], context: ClientContext): Client {
+  const isSimulated = context.address === undefined;
   return {
     attempt(node, operation, identity, done) {
       let over = false;
@@ -275,7 +281,7 @@ function guardClient(client: Client, guard: Guard, errors: System['errors'], isS
       const once = (result: AttemptResult): void => {
         if (over) return;
         over = true;
-        const checked = guard.call('client.attempt', undefined, () => expectResult(result, operation, errors));
+        const checked = guard.call('client.attempt', undefined, () => withNode(expectResult(result, operation, errors), result, context));
         if (checked !== undefined) done(checked);
       };
       const failed = (error: unknown): void =>
@@ -300,16 +306,33 @@ function guardClient(client: Client, guard: Guard, errors: System['errors'], isS
   };
 }
 
-/** An error that the function throws means that the node gave no answer. An answer that JSON cannot hold is a mistake of the module. */
+/** An error that the function throws means that there is no answer. An answer that JSON cannot hold is a mistake of the module. */
 function guardProbe(name: string, probe: Probe, guard: Guard): Probe {
   if (typeof probe !== 'function') return probe;
   return async (node) => {
-    const answer: unknown = await probe(node);
+    let answer: unknown;
+    try {
+      answer = await probe(node);
+    } catch (error) {
+      if (isOfNode(error)) throw error;
+      const [place] = /^ +at .*/m.exec(String(Object(error).stack)) ?? [''];
+      const what = isText(Object(error).message) ? String(error) : shown(error);
+      throw new FaultlineError(probeThrew, `${name} threw ${what} ${place.trim().replace(/file:\/\/\S*\//, '')}`.trimEnd());
+    }
     // A `ready` function may return nothing. A `status` may not: statuses are compared, and two empty ones would count as equal.
     if ((answer === undefined && name === 'ready') || isJson(answer)) return answer;
     guard.fail(name, new Unexpected(`expected a JSON value, got ${shown(answer)}`));
     throw new Unexpected(`${name} gave no JSON value`);
   };
+}
+
+/** Whether a probe's error shows that the node did not answer: the connection failed, the time ran out, or an HTTP status says so. */
+function isOfNode(error: unknown, depthLeft = 4): boolean {
+  const { code, name, status, cause, errors } = Object(error);
+  const ofNetwork =
+    /^(?:ECONN|EPIPE|ETIMEDOUT|EHOST|ENET|UND_ERR_(?:SOCKET|\w+_TIMEOUT)|ERR_STREAM_PREMATURE_CLOSE|PROTOCOL_CONNECTION_LOST)/;
+  if (ofNetwork.test(code) || name === 'AbortError' || name === 'TimeoutError' || status >= 400) return true;
+  return depthLeft > 0 && [cause, errors].flat().some((inner) => inner !== undefined && isOfNode(inner, depthLeft - 1));
 }
 
 const silentClient: Client = { attempt: () => {}, abandon: () => {}, close: () => {} };
@@ -365,6 +388,16 @@ function expectResult(result: AttemptResult, { readOnly, answers }: Operation, e
     throw new Unexpected(`expected a code of operationErrors, or of the system (errors), got ${shown(error)}`);
   if (seen !== undefined && !isJson(seen)) throw new Unexpected(`seen: expected a JSON value, got ${shown(seen)}`);
   return { type: 'error', error, ...defined({ seen }), ...(isText(hint) ? { hint } : {}) };
+}
+
+/** Drivers know a server by its address, so `n2`, `n2:5000` and its IP address with or without a port all stand for n2. */
+function withNode(checked: AttemptResult, { node: given }: AttemptResult, { nodes, hosts = {} }: ClientContext): AttemptResult {
+  if (given === undefined) return checked;
+  const host = isText(given) ? given.replace(/:\d+$/, '') : undefined;
+  const [node, ...others] = nodes.filter((each) => host !== undefined && (each === host || hosts[each] === host));
+  if (node === undefined || others.length > 0)
+    throw new Unexpected(`node: expected one of ${nodes.join(', ')}, or an address that only this node has, got ${shown(given)}`);
+  return { ...checked, node };
 }
 
 /** For each field of an observation: what is expected, as text for a message, and the check. */

@@ -86,6 +86,8 @@ export interface LocalCluster extends Cluster {
   bypasses(): Link[];
   /** Undefined while the node may run. */
   outageOf(node: NodeId): Outage | undefined;
+  /** When this line of the node's log, counted from 1, was written. Undefined if that is not known. */
+  logTimeOf(node: NodeId, line: number): Ms | undefined;
   /** Set if the nodes' disks have stopped working although no fault asked for that. */
   diskFailure(): Error | undefined;
 }
@@ -139,7 +141,10 @@ function openWorld(options: LocalClusterOptions, guard: Guard, opened: (error: E
   try {
     user = findNodeUser(system.user);
     workFolder = createWorkFolder(runFolder, runId, user);
-    machines = options.machines?.({ nodes, system, table, user, folder: workFolder, failed });
+    const dialled = (thread: ThreadId, node: NodeId): void => {
+      for (const observer of observers) observer.dialled?.(thread, node);
+    };
+    machines = options.machines?.({ nodes, system, table, user, folder: workFolder, dialled, failed });
     if (options.ownClocks === true) {
       const isRunning = (node: NodeId): boolean => localNodes.get(node)?.state() === 'up';
       clocks = createNodeClocks(
@@ -323,6 +328,7 @@ function openWorld(options: LocalClusterOptions, guard: Guard, opened: (error: E
         return others.map((to) => ({ from, to }));
       }),
     outageOf: (node) => outages.of(node),
+    logTimeOf: (node, line) => outputs.of(node).lines?.timeOf(line),
     diskFailure: disks.failure,
     runState,
     ...(stdio && { endMessages: () => stdio.router.finish() }),
@@ -526,7 +532,7 @@ function alreadyDown(node: NodeId): FaultlineError {
 }
 
 function notAnswered(code: string, node: NodeId, got: string): FaultlineError {
-  return new FaultlineError(code, `Expected an answer of ${node}; got: ${got}. Its log may show why.`);
+  return new FaultlineError(code, `Expected an answer of ${node}; got: ${got}. Its log may show why.`, { cause: got });
 }
 
 function isClosed(): FaultlineError {

@@ -1,5 +1,6 @@
 import {
   type Done,
+  defined,
   FaultlineError,
   type LaunchCommand,
   type Listening,
@@ -8,7 +9,7 @@ import {
   type NodeLaunch,
   toError,
 } from '../../core/index.ts';
-import { type LateStart, type NodeDeath, type NodeState, notBack, type StartOptions, tooLate } from '../cluster.ts';
+import { type LateStart, type NodeDeath, type NodeState, notBack, type ProbeFailure, type StartOptions, tooLate } from '../cluster.ts';
 import { checkFree } from './ports.ts';
 import type { ProcessExit } from './process.ts';
 import { type NamedTree, type ProcessTree, stopTrees } from './process-tree.ts';
@@ -181,10 +182,10 @@ export function createLocalNode(node: NodeId, surroundings: NodeSurroundings): L
     const allowedMs = surroundings.readyTimeoutMs;
     const timeoutMs = allowedMs * (wasReady ? patience : 1);
     const fromMs = clock.now();
-    const concluded = (error: Error | undefined, listening?: Required<Listening>): void => {
+    const concluded = (error: Error | undefined, listening?: Required<Listening>, lastFailure?: ProbeFailure): void => {
       const waitedMs = clock.now() - fromMs;
       const common = { node, boot: ownBoot, fromMs, allowedMs, waitedMs, logFile: shownLogFile };
-      const late = (isReady: boolean): LateStart => ({ ...common, isReady, lastLines: process.lastLines() });
+      const late = (isReady: boolean): LateStart => ({ ...common, isReady, lastLines: process.lastLines(), ...defined({ lastFailure }) });
       if (listening !== undefined) {
         ports = listening;
         state = 'up';

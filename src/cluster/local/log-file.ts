@@ -2,6 +2,7 @@ import { closeSync, existsSync, fstatSync, mkdirSync, openSync, readSync, unlink
 import { dirname, join } from 'node:path';
 import {
   type Clock,
+  defined,
   FaultlineError,
   findError,
   type Ms,
@@ -11,6 +12,7 @@ import {
   TraceLines,
   toError,
 } from '../../core/index.ts';
+import { LogLines } from './log-pipe.ts';
 import type { Machines } from './machines.ts';
 
 /** How many of a node's last lines are shown. */
@@ -20,7 +22,7 @@ export const LAST_LINE_LENGTH_MAX = 500;
 const TAIL_BYTES_MAX = 64 * 1024;
 const LONG_LINE_NOTICE = `[a line of more than ${TAIL_BYTES_MAX} bytes: the log has it]`;
 
-/** One boot's part of a node's log. The node writes to this descriptor itself, so a kill of the controller loses nothing. */
+/** One boot's part of a node's log. */
 interface LogPart {
   readonly file: string;
   readonly fd: number;
@@ -28,11 +30,13 @@ interface LogPart {
   readonly offset: number;
 }
 
-/** Opens the log for appending and writes the heading of the new part. The caller closes the descriptor once the node has it. */
-export function openLogPart(file: string, heading: string): LogPart {
+/** Opens the log for appending and writes the heading of the new part. The caller closes the descriptor. */
+export function openLogPart(file: string, heading: string, lines?: LogLines): LogPart {
   mkdirSync(dirname(file), { recursive: true });
   const fd = openSync(file, 'a');
-  writeSync(fd, `--- ${heading} ---\n`);
+  const bytes = Buffer.from(`--- ${heading} ---\n`);
+  writeSync(fd, bytes);
+  lines?.add(bytes);
   return { file, fd, offset: fstatSync(fd).size };
 }
 
@@ -278,6 +282,7 @@ export interface NodeOutput {
   readonly traceFile: string;
   /** Path of the log after the run. */
   readonly shownLogFile: string;
+  readonly lines?: LogLines;
 }
 
 export interface NodeOutputs {
@@ -299,17 +304,24 @@ interface NodeOutputsOptions {
 }
 
 /**
- * Nodes write their logs and traces directly to files, not through the controller: neither waits for the other, and a kill of the
- * controller loses nothing. If the output may contain secrets, it goes to files without a name, and only filtered copies are kept. So
+ * Nodes write their traces directly to files, not through the controller: neither waits for the other, and a kill of the
+ * controller loses nothing. Their logs pass a `LogPipe`. If the output may contain secrets, it goes to files without a name, and only filtered copies are kept. So
  * no secret stays on disk, whichever process is killed.
  */
 export function openNodeOutputs(options: NodeOutputsOptions): NodeOutputs {
   const { runFolder, nodes, clock, filter, isEmpty = () => false } = options;
+  const logLines = new Map(nodes.map((node) => [node, new LogLines(clock)]));
+  const notWritten = (): Error | undefined => [...logLines.values()].find(({ failure }) => failure !== undefined)?.failure;
   const plain = (node: NodeId): NodeOutput => {
     const logFile = join(runFolder, 'logs', `${node}.log`);
-    return { logFile, shownLogFile: logFile, traceFile: join(runFolder, 'trace', `${node}.jsonl`) };
+    return {
+      logFile,
+      shownLogFile: logFile,
+      traceFile: join(runFolder, 'trace', `${node}.jsonl`),
+      ...defined({ lines: logLines.get(node) }),
+    };
   };
-  if (filter === undefined) return { of: plain, close: () => undefined };
+  if (filter === undefined) return { of: plain, close: notWritten };
 
   const files: UnnamedFile[] = [];
   const copies: FilteredCopy[] = [];
@@ -321,8 +333,7 @@ export function openNodeOutputs(options: NodeOutputsOptions): NodeOutputs {
   };
   const outputs = new Map(
     nodes.map((node): [NodeId, NodeOutput] => {
-      const { logFile, traceFile } = plain(node);
-      const shown = { shownLogFile: logFile };
+      const { logFile, traceFile, ...shown } = plain(node);
       if (!isEmpty())
         return [node, { ...shown, logFile: hidden(logFile, `${node}.log`), traceFile: hidden(traceFile, `${node}.jsonl`, options.expose) }];
       // A launch command may still bring a secret. By then it has been given the path of the trace, so only the log can be filtered.
@@ -361,7 +372,7 @@ export function openNodeOutputs(options: NodeOutputsOptions): NodeOutputs {
       clock.cancel(timer);
       for (const copy of copies) attempt(() => copy.finish());
       for (const file of files) file.close();
-      return failure;
+      return failure ?? notWritten();
     },
   };
 }

@@ -3,7 +3,7 @@
  * share the controller's loopback interface, and all their traffic passes the proxies.
  */
 import type { Socket } from 'node:net';
-import type { Address, Done, Endpoint, Listening, NodeId, ProgramCommand, System } from '../../core/index.ts';
+import type { Address, Done, Endpoint, Listening, NodeId, ProgramCommand, System, ThreadId } from '../../core/index.ts';
 import type { LinkTable } from '../../network/index.ts';
 import type { Cluster } from '../cluster.ts';
 import type { NodeUser } from './node-user.ts';
@@ -42,6 +42,8 @@ export interface MachinesOptions {
   readonly user: NodeUser | undefined;
   /** A temporary folder of the run. */
   readonly folder: string;
+  /** See `ClusterObserver`. */
+  dialled?(thread: ThreadId, node: NodeId): void;
   /** Called when the network or a machine fails. The run cannot continue then. */
   failed(error: Error): void;
 }

@@ -31,7 +31,12 @@ describe('the output of nodes', () => {
   it('goes directly to its files if there are no secrets', () => {
     const outputs = openNodeOutputs({ runFolder: folder, nodes: ['n1'], clock });
     const logFile = join(folder, 'logs', 'n1.log');
-    expect(outputs.of('n1')).toEqual({ logFile, shownLogFile: logFile, traceFile: join(folder, 'trace', 'n1.jsonl') });
+    expect(outputs.of('n1')).toEqual({
+      logFile,
+      lines: expect.anything(),
+      shownLogFile: logFile,
+      traceFile: join(folder, 'trace', 'n1.jsonl'),
+    });
     expect(outputs.close()).toBeUndefined();
   });
 

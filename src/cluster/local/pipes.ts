@@ -24,12 +24,9 @@ interface OpenedPipes extends Pipes {
 
 /** Their names exist in `folder` only during this call. Undefined if the platform or the file system has no named pipes that Node can poll. */
 export function openPipes(folder: string, name: string, user: NodeUser | undefined): OpenedPipes | undefined {
-  if (process.platform !== 'linux') return undefined;
   const inputPath = join(folder, `${name}.input`);
   const outputPath = join(folder, `${name}.output`);
-  try {
-    if (spawnSync('mkfifo', ['-m', '600', inputPath, outputPath]).status !== 0) return undefined;
-    if (user !== undefined) for (const path of [inputPath, outputPath]) chownSync(path, user.uid, user.gid);
+  return withNamedPipes([inputPath, outputPath], user, () => {
     // An end can be opened for writing only while another is open for reading.
     const reader = openSync(inputPath, O_RDONLY | O_NONBLOCK);
     const input = new Socket({ fd: openSync(inputPath, O_WRONLY), readable: false, writable: true });
@@ -37,7 +34,17 @@ export function openPipes(folder: string, name: string, user: NodeUser | undefin
     const descriptors = [openSync(inputPath, O_RDONLY), openSync(outputPath, O_WRONLY)] as const;
     closeSync(reader);
     return { input, output, descriptors };
+  });
+}
+
+/** Makes pipes that exist at these paths while `open` runs. They belong to the user, who can then open them again through /proc. */
+export function withNamedPipes<Opened>(paths: readonly string[], user: NodeUser | undefined, open: () => Opened): Opened | undefined {
+  if (process.platform !== 'linux') return undefined;
+  try {
+    if (spawnSync('mkfifo', ['-m', '600', ...paths]).status !== 0) return undefined;
+    if (user !== undefined) for (const path of paths) chownSync(path, user.uid, user.gid);
+    return open();
   } finally {
-    for (const path of [inputPath, outputPath]) rmSync(path, { force: true });
+    for (const path of paths) rmSync(path, { force: true });
   }
 }

@@ -12,6 +12,7 @@ import {
   type System,
 } from '../../core/index.ts';
 import { openLogPart, readLastLines } from './log-file.ts';
+import { type LogLines, openLogPipe } from './log-pipe.ts';
 import type { NodeUser } from './node-user.ts';
 import { openPipes, type Pipes } from './pipes.ts';
 import { hasMark, isOfRun, MARK_VARIABLE, NODE_VARIABLE, newMark, ProcessTree, RUN_VARIABLE, send, withLimitMark } from './process-tree.ts';
@@ -36,6 +37,8 @@ export interface NodeProcess {
   readonly logOffset: number;
   /** Its standard input and output, if it was spawned with a `pipeFolder`. */
   readonly pipes?: Pipes | undefined;
+  /** Makes sure that the log has all that the process has written so far. */
+  flushLog(): void;
   /** The last lines of its log, filtered. */
   lastLines(): string[];
   /** Undefined while any of its processes lives. */
@@ -62,6 +65,8 @@ export interface SpawnOptions {
   readonly logFile: string;
   /** Default: `logFile`. */
   readonly shownLogFile?: string;
+  /** Where the pipe to the log is made, and what notes its lines. Absent: the process writes to the log itself. */
+  readonly logPipe?: { readonly folder: string; readonly lines: LogLines } | undefined;
   /** Overrides the variables of the launch command. */
   readonly environment?: Readonly<Record<string, string>>;
   /** Masks secrets in a line of the log. */
@@ -84,7 +89,7 @@ export interface SpawnOptions {
 }
 
 /**
- * Spawns a node in its own session, so that Ctrl-C reaches only the controller. The node writes its output directly to its log.
+ * Spawns a node in its own session, so that Ctrl-C reaches only the controller.
  *
  * When the first process ends, the node no longer serves, and the rest is killed. The exception is a daemon: if the first process ends with
  * code 0 while the node starts or while a descendant listens, the node lives as long as any descendant.
@@ -94,9 +99,10 @@ export function spawnProcess(options: SpawnOptions): NodeProcess {
   const mark = newMark(runId);
   const program = { file: programOf(node, command), args: command.args };
   const { file, args } = withLimitMark(options.wrap?.(program) ?? program, mark);
-  const log = openLogPart(logFile, heading);
+  const log = openLogPart(logFile, heading, options.logPipe?.lines);
+  const logPipe = options.logPipe && openLogPipe({ ...options.logPipe, name: node, user, log: log.fd });
   // execa accepts any descriptor, but its types list only the first few.
-  const descriptor = log.fd as 3;
+  const descriptor = (logPipe?.fd ?? log.fd) as 3;
   const { pipeFolder } = options;
   const pipes = pipeFolder === undefined ? undefined : openPipes(pipeFolder, node, user);
   const [stdin, stdout] =
@@ -121,9 +127,12 @@ export function spawnProcess(options: SpawnOptions): NodeProcess {
     },
     extendEnv: false,
   });
-  for (const fd of [log.fd, ...(pipes?.descriptors ?? [])]) closeSync(fd);
+  for (const fd of [descriptor, ...(pipes?.descriptors ?? [])]) closeSync(fd);
   const { pid } = child;
-  if (pid === undefined) throw cannotSpawn(node, command, 'the operating system refused to start it');
+  if (pid === undefined) {
+    logPipe?.close();
+    throw cannotSpawn(node, command, 'the operating system refused to start it');
+  }
   // This is read before the event loop can reap the process. Until then, /proc lists the process even if it has already ended.
   const startTime = readStartTime(pid) ?? null;
 
@@ -153,6 +162,7 @@ export function spawnProcess(options: SpawnOptions): NodeProcess {
 
   child.once('exit', (code, signal) => {
     const exit = { signal: signal ?? undefined, how: signal ?? `exit code ${code}` };
+    logPipe?.drain();
     options.firstExited?.(exit);
     const rest = code === 0 && ending === undefined ? tree.pids() : [];
     const isDaemon = rest.length > 0 && (options.isStarting?.() === true || isListening(rest));
@@ -169,6 +179,7 @@ export function spawnProcess(options: SpawnOptions): NodeProcess {
         return void clock.timer(LEFTOVERS_POLL_MS, look);
       }
       sharedMemory?.note([pid]);
+      logPipe?.close();
       // The exit status of a daemon goes to init.
       exited = isDaemon ? { signal: ending, how: ending ?? 'the exit of its daemon' } : exit;
       for (const listener of listeners.splice(0)) listener(exited);
@@ -184,7 +195,11 @@ export function spawnProcess(options: SpawnOptions): NodeProcess {
     shownLogFile,
     logOffset: log.offset,
     pipes: pipes ?? (pipeFolder === undefined ? undefined : { input: child.stdin, output: child.stdout }),
-    lastLines: () => readLastLines(logFile, log.offset, filter),
+    flushLog: () => logPipe?.drain(),
+    lastLines() {
+      logPipe?.drain();
+      return readLastLines(logFile, log.offset, filter);
+    },
     exit: () => exited,
     kill() {
       if (exited === undefined) kill();

@@ -51,6 +51,7 @@ export function spawnPrograms({ command, name, guard, ...options }: ProgramsOpti
     shownLogFile: own.shownLogFile,
     listens: command.listens,
     logOffset: own.logOffset,
+    flushLog: own.flushLog,
     lastLines: own.lastLines,
     pipes: own.pipes,
     trees,

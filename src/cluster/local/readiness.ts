@@ -4,6 +4,7 @@ import { connect } from 'node:net';
 import {
   type Clock,
   describeExit,
+  errorCode,
   explainLog,
   FaultlineError,
   type Json,
@@ -14,11 +15,12 @@ import {
   type NodeId,
   type Probe,
   type ProbeCommand,
+  probeThrew,
   type Request,
   type RunState,
 } from '../../core/index.ts';
 import { authorizationOf, type Credentials } from '../../network/index.ts';
-import { isRefusal, type NodeState, refusedNow, tooLate } from '../cluster.ts';
+import { isRefusal, type NodeState, type ProbeFailure, refusedNow, tooLate } from '../cluster.ts';
 import { parseReadyLine } from '../index.ts';
 import { openGrowingFile } from './log-file.ts';
 import { loadExeca } from './process.ts';
@@ -59,7 +61,10 @@ interface ReadyWait {
  * connections on its client and peer ports. Calls back once, with an error if the node exits first or the time is over. It never ends
  * the process.
  */
-export function awaitReady(wait: ReadyWait, done: (error: Error | undefined, ports?: Required<Listening>) => void): void {
+export function awaitReady(
+  wait: ReadyWait,
+  done: (error: Error | undefined, ports?: Required<Listening>, lastFailure?: ProbeFailure) => void,
+): void {
   const { node, runId, credentials, runState, process, sidecarPorts, clock, timeoutMs, ready, host = LOOPBACK } = wait;
   const deadline = clock.now() + timeoutMs;
   const output = openGrowingFile(process.logFile, process.logOffset);
@@ -69,6 +74,7 @@ export function awaitReady(wait: ReadyWait, done: (error: Error | undefined, por
   let ports = process.listens === undefined ? undefined : withStatus(process.listens);
   let isReady = false;
   let reason = 'nothing listens there yet';
+  let lastFailure: ProbeFailure | undefined;
   let cancelQuestion: (() => void) | undefined;
   let isOver = false;
   if (ports !== undefined) found(ports);
@@ -103,7 +109,7 @@ export function awaitReady(wait: ReadyWait, done: (error: Error | undefined, por
       clock,
       (result) => {
         if ('answer' in result) return dial([['clients', known.client], ['peers', known.peer], ...sidecarPorts], known, probe);
-        again(result.reason, known, probe);
+        again(result.reason, known, probe, result.code === probeThrew);
       },
     );
   }
@@ -126,8 +132,9 @@ export function awaitReady(wait: ReadyWait, done: (error: Error | undefined, por
     });
   }
 
-  function again(why: string, known: Required<Listening>, probe: Probe): void {
+  function again(why: string, known: Required<Listening>, probe: Probe, isException = false): void {
     reason = why;
+    lastFailure = { reason, isException };
     const timer = clock.timer(ASK_AGAIN_MS, () => ask(known, probe));
     cancelQuestion = () => clock.cancel(timer);
   }
@@ -148,7 +155,7 @@ export function awaitReady(wait: ReadyWait, done: (error: Error | undefined, por
     output.close();
     cancelQuestion?.();
     if (error === undefined) done(undefined, ports);
-    else done(error);
+    else done(error, undefined, lastFailure);
   }
 }
 
@@ -182,7 +189,7 @@ function notReady({ node, host, process, ready, refusals, timeoutMs }: ReadyWait
   // If the node ended, its log explains more than the step that it did not reach.
   if (exit !== undefined && log.lastLines.length > 0)
     return new FaultlineError('node-not-ready', message.join('\n'), { failedNode: failed });
-  const patience = exit === undefined ? ['A slow machine may need a longer readyTimeout.'] : [];
+  const patience = exit === undefined ? ['A slow machine may need a longer readyTimeout, in the module or the suite.'] : [];
   const expected = [`To be ready, ${node} must ${must} ${when}.`, ...refused, ...patience].join(' ');
   return new FaultlineError('node-not-ready', message.join('\n'), { failedNode: { ...failed, expected } });
 }
@@ -229,8 +236,12 @@ export function probeNode(probe: Probe, node: ProbedNode, clock: Clock, done: (r
   );
   ask(probe, node, controller.signal).then(conclude, (error: unknown) => {
     const message = messageOf(error);
+    if (errorCode(error) === probeThrew) return conclude({ reason: message, code: probeThrew });
     const code = isRefusal(statusOf(error)) ? { code: refusedNow } : {};
-    conclude({ reason: isRefused(error) ? 'nothing listens there yet' : `${describeProbe(probe, node)}: ${message}`, ...code });
+    conclude({
+      reason: isRefused(error) ? 'nothing listens there yet' : `${describeProbe(probe, node)}: ${message}${causeOf(error)}`,
+      ...code,
+    });
   });
   return () => {
     isOver = true;
@@ -331,6 +342,11 @@ function fillIn(arg: string, { node = '{node}', host = LOOPBACK, ports }: Partia
 /** The status of the response that a function could not use; 0 if its error has none. */
 export function statusOf(error: unknown): number {
   return error instanceof Error && 'status' in error ? Number(error.status) : 0;
+}
+
+/** `fetch` says only that it failed, and leaves the reason to its cause. */
+function causeOf(error: unknown): string {
+  return error instanceof Error && error.cause instanceof Error ? ` (${error.cause.message})` : '';
 }
 
 function isRefused(error: unknown): boolean {

@@ -103,15 +103,18 @@ export class StdioNodes {
 class LogReader {
   readonly #file: ReturnType<typeof openGrowingFile>;
   readonly #streams: StdioStreams;
+  readonly #flush: () => void;
   readonly #decoder = new TextDecoder();
   #unfinished = '';
 
-  constructor({ logFile, logOffset }: NodePrograms, streams: StdioStreams) {
+  constructor({ logFile, logOffset, flushLog }: NodePrograms, streams: StdioStreams) {
+    this.#flush = flushLog;
     this.#file = openGrowingFile(logFile, logOffset);
     this.#streams = streams;
   }
 
   read(bytesMax: number): void {
+    this.#flush();
     this.#file.read(bytesMax, (bytes) => {
       const lines = this.#decoder.decode(bytes, { stream: true }).split('\n');
       lines[0] = this.#unfinished.length > STDIO_LINE_CHARS_MAX ? this.#unfinished : this.#unfinished + lines[0];

@@ -121,6 +121,7 @@ export function spawnOptionsOf(node: NodeId, surroundings: NodeSurroundings): Om
   return {
     ...{ node, clock, runId, sharedMemory, user, logFile: output.logFile, shownLogFile: output.shownLogFile },
     ...defined({ filter: secrets?.filter }),
+    logPipe: output.lines && { folder: surroundings.workFolder, lines: output.lines },
     wrap: machines && ((command) => machines.wrap(node, command)),
     environment: { ...surroundings.variables?.(node), ...secrets?.environment },
   };

@@ -1,11 +1,11 @@
 /**
  * A driver that discovers the cluster dials the nodes itself, so the network must see from the source address which client thread it serves.
  * Few drivers can be told their local address. So each client's code runs in an asynchronous context, and Node's `Socket.connect` is
- * replaced, for the duration of a run, by one that binds the thread's address.
+ * replaced, for the duration of a run, by one that binds the thread's address, and reports which node the thread dials.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { Socket } from 'node:net';
-import type { Client, ClientContext, ThreadId } from '../../core/index.ts';
+import type { Client, ClientContext, NodeId, ThreadId } from '../../core/index.ts';
 import type { Addresses } from './addresses.ts';
 
 export interface ClientAddresses {
@@ -14,13 +14,17 @@ export interface ClientAddresses {
   close(): void;
 }
 
-export function bindClients(addresses: Addresses): ClientAddresses {
-  const current = new AsyncLocalStorage<string | undefined>();
-  const hosts = new Set(addresses.nodes.flatMap((node) => [node, addresses.node(node)]));
+/** `binds`: false if no fault strikes the links of clients, which then need no addresses. */
+export function bindClients(addresses: Addresses, binds: boolean, dialled?: (thread: ThreadId, node: NodeId) => void): ClientAddresses {
+  const current = new AsyncLocalStorage<ThreadId | undefined>();
+  const hosts = new Map<unknown, NodeId>(addresses.nodes.flatMap((node) => [node, addresses.node(node)].map((host) => [host, node])));
   const { connect } = Socket.prototype;
   Socket.prototype.connect = function (this: Socket, ...args: unknown[]): Socket {
-    const localAddress = current.getStore();
-    return Reflect.apply(connect, this, localAddress === undefined ? args : withLocalAddress(args, localAddress, hosts));
+    const thread = current.getStore();
+    const node = hosts.get(hostIn(args));
+    if (thread === undefined || node === undefined) return Reflect.apply(connect, this, args);
+    dialled?.(thread, node);
+    return Reflect.apply(connect, this, binds ? withLocalAddress(args, addresses.client(thread)) : args);
   };
 
   /** The harness shares its timers between all threads and the probes, so a client's context must not leak into it. */
@@ -28,8 +32,7 @@ export function bindClients(addresses: Addresses): ClientAddresses {
 
   return {
     client(thread, context, make) {
-      const own = addresses.client(thread);
-      const inside = <Result>(act: () => Result): Result => current.run(own, act);
+      const inside = <Result>(act: () => Result): Result => current.run(thread, act);
       const { clock, address } = context;
       const bound: ClientContext = {
         ...context,
@@ -59,13 +62,18 @@ export function bindClients(addresses: Addresses): ClientAddresses {
 }
 
 /** The arguments of `connect` are options, or a port and a host. `net.connect` passes its options in a marked list, which must stay. */
-function withLocalAddress(args: readonly unknown[], localAddress: string, hosts: ReadonlySet<unknown>): readonly unknown[] {
+function hostIn([first, second]: readonly unknown[]): unknown {
+  if (Array.isArray(first)) return hostIn(first);
+  return typeof second === 'string' ? second : Object(first).host;
+}
+
+function withLocalAddress(args: readonly unknown[], localAddress: string): readonly unknown[] {
   const [first, ...rest] = args;
   if (Array.isArray(first)) {
-    first[0] = withLocalAddress(first, localAddress, hosts)[0];
+    first[0] = withLocalAddress(first, localAddress)[0];
     return args;
   }
-  if (hosts.has(rest[0])) return [{ port: first, host: rest[0], localAddress }, ...rest.slice(1)];
-  const options: { readonly host?: unknown; readonly localAddress?: unknown } = Object(first);
-  return hosts.has(options.host) && !options.localAddress ? [{ ...options, localAddress }, ...rest] : args;
+  if (typeof rest[0] === 'string') return [{ port: first, host: rest[0], localAddress }, ...rest.slice(1)];
+  const options: { readonly localAddress?: unknown } = Object(first);
+  return options.localAddress ? args : [{ ...options, localAddress }, ...rest];
 }

@@ -42,7 +42,7 @@ function createMachines(options: MachinesOptions, traffic: Traffic): Machines {
   const failed = (error: unknown): void => void setImmediate(options.failed, toError(error));
   const addresses = new Addresses(nodes);
   const network = createNetwork(options, addresses, traffic, failed);
-  const clients = declared !== undefined && traffic.proxiesClients ? bindClients(addresses) : undefined;
+  const clients = declared === undefined ? undefined : bindClients(addresses, traffic.proxiesClients, options.dialled);
   const boots = new Map<NodeId, Boot>();
   const ending: Promise<void>[] = [];
   let isClosed = false;

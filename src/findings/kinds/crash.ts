@@ -42,7 +42,9 @@ export function collectFailedNodes(
   results: Readonly<Record<string, CheckerResult>>,
   notStarted: readonly FailedNode[] = [],
 ): readonly FailedNode[] {
-  const died = Object.values(results).flatMap(({ findings }) => findings.flatMap((finding) => readAs(crash, finding) ?? []));
+  const died = Object.values(results).flatMap(({ findings }) =>
+    findings.flatMap((finding) => (finding.rule === 'log-pattern' ? [] : (readAs(crash, finding) ?? []))),
+  );
   const byName = new Map([...notStarted, ...died].map((failed) => [`${failed.node} ${failed.what} ${failed.why}`, failed]));
   return [...byName.values()].slice(0, FAILED_NODES_MAX);
 }

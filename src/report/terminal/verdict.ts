@@ -71,7 +71,7 @@ export function formatRunDetails(verdict: RunVerdict, options: VerdictOptions = 
     ...(findings.length > 0 || verdict.outcome === 'pass' || verdict.reason === undefined
       ? []
       : [indented(readable(verdict.outcome === 'broken' ? lede : verdict.reason, { lines: true }), '  ')]),
-    ...failedNodeLines(verdict).map((line) => `  ${readable(line)}`),
+    ...failedNodeLines(verdict).map((line) => `  ${readable(line, { lines: true })}`),
     '',
     ...names.flatMap((name) => [
       checkerLine(titleOfChecker(name).padEnd(nameWidth), verdict.results[name], reasonOf(verdict, name), colors),
@@ -93,6 +93,7 @@ export function formatRunDetails(verdict: RunVerdict, options: VerdictOptions = 
       '',
       `  ${colors.red(readable(describeFinding(finding)))}`,
       indented((stepLines(steps?.[i]) ?? transactionLines(finding))?.join('\n') ?? messageOf(finding), '    '),
+      ...(finding.note === undefined ? [] : [`    ${readable(finding.note)}`]),
     ]),
     ...(more > 0 ? ['', `  and ${formatCount(more)} more in the report`] : []),
     '',

@@ -1,6 +1,7 @@
 import {
   defined,
   describeExit,
+  errorCode,
   explainLog,
   FaultlineError,
   type Json,
@@ -8,10 +9,11 @@ import {
   type NodeId,
   type NodeLaunch,
   type Probe,
+  probeThrew,
   type System,
 } from '../../../core/index.ts';
 import type { StdioRouter, StdioStreams } from '../../../network/index.ts';
-import { type LateStart, type NodeDeath, type NodeState, notBack, type StartOptions } from '../../cluster.ts';
+import { type LateStart, type NodeDeath, type NodeState, notBack, type ProbeFailure, type StartOptions } from '../../cluster.ts';
 import { parseReadyLine } from '../../index.ts';
 import type { ProgramWorld } from './boot.ts';
 import type { ProgramClock } from './clocks.ts';
@@ -67,6 +69,7 @@ export class ProgramNode {
   #stopped: (() => void) | undefined;
   #lastLines: string[] = [];
   #lastAnswer = '';
+  #lastFailure: ProbeFailure | undefined;
   #streams: StdioStreams | undefined;
   /** The process ran ahead of the world until then, so the next one cannot begin earlier. */
   #freeUs = 0;
@@ -115,6 +118,7 @@ export class ProgramNode {
     this.#started = done;
     this.#lastLines = [];
     this.#lastAnswer = 'it has not printed its ready line';
+    this.#lastFailure = undefined;
     loop.at(Math.max(loop.nowUs, this.#freeUs) + START_US[0] + Math.round(START_US[1] * process.draws('start')()), () => {
       if (!process.alive) return;
       journal.record(loop.nowUs, 'start', node, number, options.variant ?? '');
@@ -192,6 +196,7 @@ export class ProgramNode {
       const silent = probe && [this.ports?.client, this.ports?.peer].find((port) => !network.isBound(port ?? 0));
       if (error === undefined && silent === undefined) return this.#ready();
       this.#lastAnswer = error?.message ?? `it answers, but nothing listens on port ${silent}`;
+      this.#lastFailure = { reason: this.#lastAnswer, isException: errorCode(error) === probeThrew };
       world.loop.after(ASK_AGAIN_US, () => this.#probe(process, probe));
     };
     if (probe === undefined) answered(undefined);
@@ -214,7 +219,8 @@ export class ProgramNode {
       const started = this.#started;
       if (boot !== this.#boot || started === undefined) return;
       this.kill();
-      if (this.#wasReady) late({ node, boot, fromMs, allowedMs, waitedMs: allowedMs, isReady: false, lastLines: this.#lastLines });
+      const last = { lastLines: this.#lastLines, lastFailure: this.#lastFailure };
+      if (this.#wasReady) late({ node, boot, fromMs, allowedMs, waitedMs: allowedMs, isReady: false, ...last });
       const what = `was not ready within ${allowedMs} ms of virtual time`;
       const why = this.#streams?.whyNotReady() ?? `The last attempt to ask it: ${this.#lastAnswer}`;
       started(this.#startError(this.#wasReady ? notBack : 'node-not-ready', what, why));

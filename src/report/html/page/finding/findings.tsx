@@ -87,6 +87,7 @@ function FindingPanel({ run, found, number, isOpen, show }: FindingPanelProps): 
           show {formatSeconds(anchor.atMs)} on the time axis
         </button>
       )}
+      {typeof finding.note === 'string' ? <p class="message">{readable(finding.note)}</p> : null}
       {story === undefined || story.sentences.length === 0 ? (
         <>
           <p>{readable(finding.about?.why ?? '')}</p>
