@@ -21,13 +21,28 @@ interface Found {
   readonly witness?: number | undefined;
 }
 
-/** The kind of error in a key of a register, as far as its history proves one. `lost`: the result of `findLostWrite` for the key. */
-export function anomalyOf(evidence: Evidence, operations: KeyOperations, origins: ValueOrigins, lost: LostWrite | undefined): Anomaly {
+/** The operations that an explanation names. */
+export interface NamedOperations extends Found {
+  readonly answer: number;
+}
+
+/** The kind of error in a key of a register, as far as its history proves one. `lost`: the result of `findLostWrite` for the key. `complete`: see `completeProof`. */
+export function anomalyOf(
+  evidence: Evidence,
+  operations: KeyOperations,
+  origins: ValueOrigins,
+  lost: LostWrite | undefined,
+  complete: (named: NamedOperations) => readonly number[] | undefined,
+): Anomaly {
   const found: Found = lost === undefined ? classify(evidence, operations, origins) : { kind: 'lost-write', ...lost };
   const view = (operation: number | undefined): OperationView | null => (operation === undefined ? null : operations.view(operation));
-  const anomaly = { kind: found.kind, missed: view(found.missed), wrote: view(found.wrote), witness: view(found.witness) };
-  if (lost === undefined || isAbout(evidence, operations, origins, lost)) return anomaly;
-  return { ...anomaly, answer: operations.view(lost.answer) };
+  const other = lost === undefined || isAbout(evidence, operations, origins, lost) ? undefined : lost.answer;
+  const further = found.kind === 'unexplained' ? [] : complete({ ...found, answer: other ?? operations.at(evidence.operation.invoke) });
+  return {
+    ...{ kind: found.kind, missed: view(found.missed), wrote: view(found.wrote), witness: view(found.witness) },
+    ...(other === undefined ? {} : { answer: operations.view(other) }),
+    ...(further?.length === 0 ? {} : { further: further?.map((each) => operations.view(each)) ?? null }),
+  };
 }
 
 /** Whether the lost write is missing in the answer that the evidence is about. */

@@ -222,15 +222,12 @@ export function asFinding(
   const { part, register } = examined;
   const { key } = part;
   const contradiction = contradictionOf(evidence, source);
-  const classified: Anomaly =
+  const anomaly: Anomaly =
     register === undefined
       ? { kind: 'unexplained', missed: null, wrote: null, witness: null }
-      : anomalyOf(evidence, register.operations, register.origins, register.lost);
-  const further =
-    register === undefined || classified.kind === 'unexplained'
-      ? []
-      : completeProof(model, source, register.operations, classified, classified.answer ?? contradiction.operation);
-  const anomaly = further?.length === 0 ? classified : { ...classified, further: further ?? null };
+      : anomalyOf(evidence, register.operations, register.origins, register.lost, (named) =>
+          completeProof(model, source, register.operations, named),
+        );
   const { whyNot, failedCas } = examineOperations(model, { examined, evidence, leftOut }, source);
   const { message, cited } = explainKey({
     model,

@@ -3,12 +3,13 @@
  * write overlaps the missed one, for example, only a third operation shows which came first. This finds such further operations.
  */
 import { check, type Model } from 'porcupine-wasm';
-import type { Anomaly, ClientEvent, OperationView } from '../../src/core/index.ts';
+import type { ClientEvent } from '../../src/core/index.ts';
+import type { NamedOperations } from './anomaly.ts';
 import type { EventSource } from './event-source.ts';
 import { type KeyOperations, never } from './key-operations.ts';
 import { TEXT_OPERATIONS_MAX } from './lost-write.ts';
 
-/** The further operations are sought among this many that ended last before the wrong answer; then among the next number. */
+/** The further operations are sought among this many that began last before the wrong answer; then among the next number. */
 const CANDIDATE_COUNTS = [8, 32, 128];
 /** The search must not depend on time, so each of its checks is bounded in this way. A check that is not decided proves nothing. */
 const CONFIGURATIONS_MAX = 5000;
@@ -20,30 +21,23 @@ export function completeProof(
   model: Model,
   source: EventSource,
   operations: KeyOperations,
-  anomaly: Anomaly,
-  answer: OperationView,
-): OperationView[] | undefined {
-  const named = [answer, anomaly.missed, anomaly.wrote, anomaly.witness].flatMap((view) =>
-    view === null ? [] : operations.at(view.invoke),
-  );
-  const proof = new Proof(model, source, operations, anomaly.missed?.invoke ?? 0);
+  { kind, answer, missed, wrote, witness }: NamedOperations,
+): readonly number[] | undefined {
+  const named = [answer, missed, wrote, witness].filter((each) => each !== undefined);
+  const proof = new Proof(model, source, operations, missed === undefined ? 0 : operations.invoke(missed));
   if (proof.holds(named)) return [];
   // What is seen after a stale read does not prove it.
-  const last = anomaly.kind === 'lost-write' ? (anomaly.witness ?? answer) : answer;
+  const last = kind === 'lost-write' ? (witness ?? answer) : answer;
   const earlier: number[] = [];
   const most = Math.max(...CANDIDATE_COUNTS);
-  for (
-    let each = operations.at(Math.max(last.complete ?? never, answer.complete ?? never)) - 1;
-    each >= 0 && earlier.length < most;
-    each -= 1
-  )
-    if (!named.includes(each) && operations.complete(each) !== never && (operations.isOk(each) || operations.sees(each)))
-      earlier.push(each);
+  const end = operations.at(Math.max(operations.complete(last), operations.complete(answer)));
+  for (let each = end - 1; each >= 0 && earlier.length < most; each -= 1)
+    if (!named.includes(each) && (operations.isOk(each) || operations.sees(each))) earlier.push(each);
   for (const count of CANDIDATE_COUNTS) {
     const candidates = earlier.slice(0, count);
     if (!proof.holds([...named, ...candidates])) continue;
     const further = fewest(candidates.reverse(), (kept) => proof.holds([...named, ...kept]));
-    return further.length > FURTHER_MAX ? undefined : further.map((each) => operations.view(each));
+    return further.length > FURTHER_MAX ? undefined : further;
   }
   return undefined;
 }

@@ -13,8 +13,8 @@ const SEEDS = 150;
 const base = makeRun({ operationCount: 10, outcome: 'pass' });
 
 function explain(recorded: readonly ClientEvent[]) {
-  // Each event has a millisecond of its own, so that a printed time names one operation.
-  const history = recorded.map((event) => ({ ...event, time: (event.index + 1) * 1e6 }));
+  // Each event has a millisecond of its own, so that a printed time names one operation. Events of the nemesis take indexes too.
+  const history = recorded.map((event) => ({ ...event, index: 2 * event.index + 5, time: (event.index + 1) * 1e6 }));
   const finding: Finding | undefined = checkHistory(history, 'kv').findings[0];
   if (finding === undefined) return undefined;
   const run = openRun(collectReport({ ...base, verdict: { ...base.verdict, faults: [] }, history, trace: [], observations: [] }));
