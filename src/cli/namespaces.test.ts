@@ -70,7 +70,7 @@ describe.skipIf(possible !== true)('the world namespaces', () => {
         },
         routerDestinations: new Array(6).fill(expect.stringMatching(/640A$/)),
         ...{ whole: answered, itself: answered, cut: silent, beside: answered, oneWay: silent, restarted: answered },
-        ...{ escapedWhilePaused: ['T'], escapedAfterKill: [] },
+        ...{ escapedWhilePaused: ['T'], escapedAfterKill: [], unreachables: 0 },
         ...{ countedAtFirst: 0, keptWhileCut: 'silence', keptAfterHeal: 'n1', killed: 'ECONNREFUSED', isRestored: true },
         ...(traffic === 'direct' ? {} : { held: ['silence', 'silence'], undeclaredWhileHeld: 'n1', keptAfterReset: 'broken' }),
       });

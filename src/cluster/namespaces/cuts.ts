@@ -1,6 +1,7 @@
 /**
  * Makes the router follow the link table: nftables drops every packet on a cut link, whatever its port and protocol, and counts it for the
- * fault. A TCP connection stalls in both directions while either of its links is cut, as in the proxies.
+ * fault. A TCP connection stalls in both directions while either of its links is cut, as in the proxies. The sender gets no
+ * error: a client could take "unreachable" for proof that its request was never sent.
  */
 import { getOrInsert, type Link } from '../../core/index.ts';
 import type { LinkTable } from '../../network/index.ts';
@@ -11,8 +12,8 @@ import { runNft } from './tools.ts';
 export const cutChains = `
   chain cuts {}
   chain forwarded { type filter hook forward priority 0; jump cuts; }
-  chain received { type filter hook input priority 0; icmp type destination-unreachable accept; jump cuts; }
-  chain sent { type filter hook output priority 0; icmp type destination-unreachable accept; jump cuts; }`;
+  chain received { type filter hook input priority 0; jump cuts; }
+  chain sent { type filter hook output priority 0; jump cuts; }`;
 
 /** `rules`: the name of the nftables table. Returns a function that ends it. */
 export function followCuts(table: LinkTable, rules: string, addresses: Addresses, failed: (error: unknown) => void): () => void {
@@ -59,14 +60,7 @@ export function followCuts(table: LinkTable, rules: string, addresses: Addresses
         ...rule(onlyReversed(links), `meta l4proto tcp counter name ${counter}`),
       ];
     });
-    const next = [
-      ...counting,
-      // A sender that hears "unreachable" does not back off (RFC 6069), so its connection resumes soon after the heal, however long the cut
-      // was. The program sees no error, unless it is still connecting: so SYN gets no answer.
-      ...rule([...all, ...onlyReversed(all)], 'tcp flags & syn == 0 reject with icmp type host-unreachable'),
-      ...rule(onlyReversed(all), 'meta l4proto tcp drop'),
-      ...rule(all, 'drop'),
-    ].join('\n');
+    const next = [...counting, ...rule(onlyReversed(all), 'meta l4proto tcp drop'), ...rule(all, 'drop')].join('\n');
     if (next === inForce) return;
     runNft(`flush chain ip ${rules} cuts\n${next}\n`);
     inForce = next;

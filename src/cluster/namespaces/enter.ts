@@ -47,8 +47,8 @@ export function tryInNamespaces(command: readonly string[]): true | string {
 const trials: readonly (readonly [script: string, advice: string])[] = [
   ['ip link add name one type veth peer name other', 'The kernel needs the module veth: modprobe veth'],
   [
-    "nft 'add table ip t; add chain ip t n { type nat hook output priority -100; }; add rule ip t n tcp dport 1 dnat to 127.0.0.1:2; add chain ip t f { type filter hook output priority 0; }; add counter ip t c; add rule ip t f counter name c reject'",
-    'The kernel needs nftables with NAT: modprobe -a nf_tables nft_chain_nat nft_nat nft_reject_ipv4',
+    "nft 'add table ip t; add chain ip t n { type nat hook output priority -100; }; add rule ip t n tcp dport 1 dnat to 127.0.0.1:2; add chain ip t f { type filter hook output priority 0; }; add counter ip t c; add rule ip t f counter name c drop'",
+    'The kernel needs nftables with NAT: modprobe -a nf_tables nft_chain_nat nft_nat',
   ],
   [
     'echo 1 > /proc/sys/net/ipv4/ip_forward; unshare --uts --ipc --pid --fork --mount-proc hostname n1',

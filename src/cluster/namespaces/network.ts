@@ -38,6 +38,11 @@ const commonSettings = {
 const optionalSettings = {
   // A dial during a partition is repeated each second, without backing off.
   'ipv4/tcp_syn_linear_timeouts': 127,
+  // Linux 6.15: a stalled connection retransmits each second too, so it resumes soon after the heal, however long the partition was.
+  'ipv4/tcp_rto_max_ms': 1000,
+  // The times after which a connection gives up are then about this many seconds: as long as possible, and as usual once it is closed.
+  'ipv4/tcp_retries2': 255,
+  'ipv4/tcp_orphan_retries': 100,
   // After a partition, NAT must not take the packets of a connection for invalid.
   'netfilter/nf_conntrack_tcp_be_liberal': 1,
 };
@@ -81,7 +86,7 @@ export function createNetwork(options: MachinesOptions, addresses: Addresses, tr
       wired = wiring;
       if (sharesLoopback) await reserveClientPorts(wiring);
       // The nodes' interfaces get the router's defaults when they are created.
-      configure({ ...commonSettings, 'ipv4/ip_forward': 1, 'ipv4/icmp_ratemask': 0, 'ipv4/ip_local_port_range': ROUTER_PORTS.join(' ') });
+      configure({ ...commonSettings, 'ipv4/ip_forward': 1, 'ipv4/ip_local_port_range': ROUTER_PORTS.join(' ') });
       for (const node of nodes) holders.set(node, startNode(node, wiring));
       const started = Promise.all([...holders.values()].map(({ ready }) => ready));
       started.catch(() => {});
