@@ -15,6 +15,13 @@ while IFS= read -r argument; do
 done <<< "${FAULTLINE_ARGS:-}"
 arguments+=(--results "$results" --reporter "text,github" --reporter "junit=$junit" --reporter "json=$document")
 
+# The world `namespaces` needs nftables, and user namespaces, which Ubuntu restricts since 24.04. Only GitHub's own runners are changed,
+# because they end with the job. If this fails, a run that needs that world says what is missing.
+if [ "${RUNNER_ENVIRONMENT:-}" = github-hosted ] && [ "${RUNNER_OS:-}" = Linux ]; then
+  sudo -n sysctl -e -w kernel.apparmor_restrict_unprivileged_userns=0 >&2
+  PATH=$PATH:/usr/sbin command -v nft > /dev/null || { sudo -n apt-get update && sudo -n apt-get install -y nftables; } >&2
+fi
+
 # The Faultline that the project has installed, or else the one that this action is part of, built on its first use. The package is not
 # published, so there is nothing to fetch.
 status=0

@@ -20,6 +20,7 @@ afterAll(() => {
 
 /** The shortest possible suite. */
 const suite = 'name: tiny\nsystem: raft\nnodes: 1\nworkload: kv\nnemesis: none\ntimeLimit: 500ms\nseeds: 1..3\ngate: { minOk: 1 }\n';
+const allowsNamespaces = /sysctl .*kernel\.apparmor_restrict_unprivileged_userns=0$/m;
 let project = '';
 
 beforeEach(() => {
@@ -29,6 +30,7 @@ beforeEach(() => {
   writeFileSync(join(project, 'faultline.yaml'), suite);
   // `npm ci` does nothing here, and `npx` starts this build. installed.test.ts uses the packed file.
   program('npm', '[ "$*" = ci ] || [ "$*" = "run build --if-present" ]');
+  program('sudo', 'echo "$*" >> sudo.log');
   const inSimulation = 'if [ "$1" = run ]; then set -- "$@" --world simulated; fi';
   program('npx', `[ "$1" = faultline ] && shift; ${inSimulation}; exec "${process.execPath}" ${optimizeLater} "${main}" "$@"`);
 });
@@ -136,6 +138,7 @@ describe('the action', () => {
   /** Runs the step like GitHub, with these inputs. */
   async function act(
     inputs: Readonly<Record<string, string>>,
+    runner = 'self-hosted',
   ): Promise<{ status: number | null; output: string; outputs: string; summary: string }> {
     const values: Record<string, string> = Object.fromEntries(Object.entries(action.inputs).map(([name, input]) => [name, input.default]));
     const env = Object.fromEntries(
@@ -146,7 +149,13 @@ describe('the action', () => {
     );
     const files = { GITHUB_OUTPUT: join(project, 'outputs'), GITHUB_STEP_SUMMARY: join(project, 'summary') };
     for (const file of Object.values(files)) writeFileSync(file, '');
-    const done = await shell(step?.run ?? '', { ...env, ...files, GITHUB_ACTION_PATH: root });
+    const done = await shell(step?.run ?? '', {
+      ...env,
+      ...files,
+      GITHUB_ACTION_PATH: root,
+      RUNNER_OS: 'Linux',
+      RUNNER_ENVIRONMENT: runner,
+    });
     return { ...done, outputs: readFileSync(files.GITHUB_OUTPUT, 'utf8'), summary: readFileSync(files.GITHUB_STEP_SUMMARY, 'utf8') };
   }
 
@@ -161,6 +170,13 @@ describe('the action', () => {
     expect(output).toMatch(/^::notice file=faultline\.yaml,title=/m);
     expect(summary).toContain('tiny seed 2');
     expect(readdirSync(join(project, 'results'))).toEqual(expect.arrayContaining(['tiny', 'junit.xml']));
+  });
+
+  it("allows user namespaces on GitHub's runners, and changes no other machine", async () => {
+    await act({ suite: 'missing.yaml' });
+    expect(existsSync(join(project, 'sudo.log'))).toBe(false);
+    await act({ suite: 'missing.yaml' }, 'github-hosted');
+    expect(readFileSync(join(project, 'sudo.log'), 'utf8')).toMatch(allowsNamespaces);
   });
 
   it('accepts the deprecated input `version`, and warns if another version runs', async () => {
@@ -204,6 +220,7 @@ describe('faultline init', () => {
     writeFileSync(join(project, 'faultline.yaml'), suite);
     expect(await shell(commands(workflow.jobs['faultline']))).toMatchObject({ status: 0, output: expect.stringMatching(/^::notice /m) });
     expect(existsSync(join(project, 'results', 'junit.xml'))).toBe(true);
+    expect(readFileSync(join(project, 'sudo.log'), 'utf8')).toMatch(allowsNamespaces);
   });
 
   it('creates a suite that passes without changes', async () => {

@@ -30,6 +30,7 @@ describe('faultline init --own', () => {
     const workflow = readFileSync(join(project, '.github', 'workflows', 'faultline.yml'), 'utf8');
     const commands = [...workflow.matchAll(/^ +run: (.*)$/gm)].map(([, command]) => command);
     expect(commands).toEqual([
+      '|',
       'npm ci',
       expect.stringMatching(/^echo "::error title=No Faultline baseline::.* && exit 1$/),
       'npx faultline run faultline/suite.yaml --repeat 5 --update-baseline',

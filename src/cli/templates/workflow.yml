@@ -16,6 +16,11 @@ jobs:
       - uses: actions/setup-node@v6
         with:
           node-version: 20
+      - name: Allow --world namespaces
+        if: runner.environment == 'github-hosted' && runner.os == 'Linux'
+        run: |
+          sudo sysctl -e -w kernel.apparmor_restrict_unprivileged_userns=0
+          command -v nft || { sudo apt-get update && sudo apt-get install -y nftables; }
       - name: Install Faultline and the other dependencies
         run: npm ci
 @@baselineSteps@@      - name: Run the suite
