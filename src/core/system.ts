@@ -317,8 +317,9 @@ export interface System {
    */
   readonly notesDurable?: boolean;
   /**
-   * On the FUSE disk: which changes of names the fsync of a file makes durable. `ext4`: those up to its own. `posix`: none, so even a new
-   * file needs an fsync of its directory. Default: like `ext4`, except for renames that have replaced other files.
+   * On the FUSE disk: which changes of names the fsync of a file makes durable. `posix`: none, so even a new file needs an fsync of its
+   * directory. Default: those up to its own, except renames that have replaced other files. `ext4`: a power cut keeps all that ext4 keeps,
+   * also in a simulated Node program.
    */
   readonly fileSystem?: 'ext4' | 'posix';
   /** Checkers that only make sense for this system, in addition to the workload's: names of Faultline's checkers, or your own checkers. */

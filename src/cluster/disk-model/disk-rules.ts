@@ -31,6 +31,10 @@ export class DiskRules {
     return this.#tallies;
   }
 
+  get isFull(): boolean {
+    return this.#rules.size > 0 && [...this.#rules.values()].some((rule) => rule.kind === 'fail' && rule.error === 'ENOSPC');
+  }
+
   /** Undefined removes the fault's rule. */
   set(fault: string, rule: LastingDiskRule | undefined): void {
     if (rule === undefined) this.#rules.delete(fault);
@@ -41,7 +45,7 @@ export class DiskRules {
     return getOrInsert(this.#tallies, fault, () => ({ calls: 0, damaged: [] }));
   }
 
-  /** The error with which a fault makes this call fail. A full disk fails every write; an I/O error fails one sync. */
+  /** The error with which a fault makes this call fail. A full disk fails each write that needs space; an I/O error fails one sync. */
   failure(call: 'write' | 'fsync' | 'replace'): DiskError | undefined {
     for (const [fault, rule] of this.#rules) {
       if (rule.kind !== 'fail' || call === (rule.error === 'EIO' ? 'write' : 'fsync')) continue;

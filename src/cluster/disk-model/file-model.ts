@@ -1,4 +1,5 @@
-import { drawUnit, type NodeId } from '../../core/index.ts';
+import { drawUnit, type Ms, type NodeId } from '../../core/index.ts';
+import { Blocks, type Space } from './blocks.ts';
 
 /** Returns a number in [0, 1) for each question about one power cut. */
 export type CutDraw = (what: string) => number;
@@ -19,16 +20,25 @@ export interface FileBytes {
   setLength(length: number): void;
 }
 
+/** What the files of one disk share. */
+export interface Device {
+  readonly space: Space;
+  now(): Ms;
+}
+
 /** Probabilities that a power cut loses all changes that were not synced, or keeps all of them. Otherwise it keeps the earlier ones. */
 const LOSE_TAIL_PROBABILITY = 0.5;
 const KEEP_TAIL_PROBABILITY = 0.15;
 /** If changes that are not synced have replaced more bytes than this, the oldest become durable, as when a kernel writes back. */
 export const REPLACED_BYTES_MAX: number = 4 * 1024 * 1024;
+/** Changes of this age are durable without a sync: the default of Linux's `vm.dirty_expire_centisecs`. */
+export const WRITE_BACK_MS: Ms = 30_000;
 
 const noBytes = new Uint8Array();
 
 /** A write or truncation that is not durable yet, with all that is needed to undo it. */
 interface Change {
+  readonly atMs: Ms;
   readonly offset: number;
   /** Number of bytes that were written; 0 for a truncation. */
   readonly size: number;
@@ -41,13 +51,19 @@ interface Change {
 export class FileModel {
   readonly #bytes: FileBytes;
   readonly #sectorBytes: number;
+  readonly #device: Device;
+  /** The blocks that have space on the disk, and those of them that were written. */
+  readonly #allocated = new Blocks();
+  readonly #written = new Blocks();
   /** Oldest first. */
   #changes: Change[] = [];
   #changeCount = 0;
   #replacedBytes = 0;
+  #keptMarkMax = Number.POSITIVE_INFINITY;
 
   /** A write is torn only at a multiple of `sectorBytes`. */
-  constructor(bytes: FileBytes, sectorBytes: number) {
+  constructor(bytes: FileBytes, sectorBytes: number, device: Device) {
+    this.#device = device;
     this.#bytes = bytes;
     this.#sectorBytes = sectorBytes;
   }
@@ -65,6 +81,11 @@ export class FileModel {
     return this.#changeCount;
   }
 
+  /** Stands for the changes that are durable. */
+  get durableMark(): number {
+    return this.#changeCount - this.#changes.length;
+  }
+
   /** Number of changes that are not durable. */
   get unsyncedCount(): number {
     return this.#changes.length;
@@ -80,14 +101,48 @@ export class FileModel {
     return this.#bytes.read(from, to);
   }
 
+  /** How many of these bytes, from the first one on, fit on the disk. */
+  roomAt(offset: number, size: number): number {
+    if (this.#device.space.freeCount > size) return size;
+    return Math.min(size, this.#allocated.endFrom(offset, this.#device.space.freeCount) - offset);
+  }
+
+  /** Whether this write would change only bytes that were written before. */
+  overwrites(offset: number, size: number): boolean {
+    return offset + size <= Math.min(this.length, this.#written.endFrom(offset));
+  }
+
   /** A write beyond the end leaves zeros in between. */
   write(offset: number, bytes: Uint8Array): void {
     this.#remember(offset, bytes.length, offset + bytes.length);
     this.#bytes.write(offset, bytes);
+    this.occupy(offset, offset + bytes.length);
+  }
+
+  /** Notes that this range has space on the disk. `isWritten`: it has data too, unlike after `fallocate`. */
+  occupy(from: number, to: number, isWritten = true): void {
+    const { count } = this.#allocated;
+    this.#allocated.add(from, to);
+    this.#device.space.give(count - this.#allocated.count);
+    if (isWritten) this.#written.add(from, to);
+  }
+
+  /** Gives up the space of the blocks that are wholly in this range. */
+  free(from: number, to: number = Number.POSITIVE_INFINITY): void {
+    const { count } = this.#allocated;
+    this.#allocated.remove(from, to);
+    this.#written.remove(from, to);
+    this.#device.space.give(count - this.#allocated.count);
+  }
+
+  /** The file has lost its last name, so other files can use its space. It keeps its blocks, because a power cut may bring it back. */
+  unlinked(): void {
+    this.#device.space.give(this.#allocated.count);
   }
 
   /** Cuts the file off, or extends it with zeros. */
   resize(length: number): void {
+    if (length <= this.length) this.free(length);
     if (length === this.length) return;
     this.#remember(length, 0, this.length);
     this.#bytes.setLength(length);
@@ -96,6 +151,8 @@ export class FileModel {
   /** The end of the file is gone for good. */
   truncate(length: number): void {
     this.#bytes.setLength(length);
+    this.free(length);
+    this.#changeCount += 1;
     this.synced(this.mark);
   }
 
@@ -104,12 +161,29 @@ export class FileModel {
     if (count > 0) for (const { replaced } of this.#changes.splice(0, count)) this.#replacedBytes -= replaced.length;
   }
 
+  /** Makes the changes durable that the kernel has written back because of their age. Returns whether there were any. */
+  writeBackOld(): boolean {
+    const dueMs = this.#device.now() - WRITE_BACK_MS;
+    const count = this.#changes.findLastIndex(({ atMs }) => atMs <= dueMs) + 1;
+    this.synced(this.durableMark + count);
+    return count > 0;
+  }
+
+  /** The next call of `loseUnsynced` keeps no change after this mark. */
+  keepAtMost(mark: number): void {
+    this.#keptMarkMax = Math.min(this.#keptMarkMax, mark);
+  }
+
   /**
    * Loses all changes that were not synced, or the later ones. Those that remain are durable. `offset` is where the first lost change
    * began, or where it was torn; undefined if nothing was lost.
    */
   loseUnsynced(draw: CutDraw, tornProbability: number): Loss & { readonly offset: number | undefined } {
-    const { whole, tornBytes } = this.#drawKept(draw, tornProbability);
+    this.writeBackOld();
+    const drawn = this.#drawKept(draw, tornProbability);
+    const wholeMax = Math.max(0, this.#keptMarkMax - this.durableMark);
+    const { whole, tornBytes } = drawn.whole < wholeMax ? drawn : { whole: wholeMax, tornBytes: 0 };
+    this.#keptMarkMax = Number.POSITIVE_INFINITY;
     const lost = this.#changes.slice(whole);
     const tornAt = lost[0]?.offset ?? 0;
     for (const change of lost.slice(1).reverse()) this.#undo(change);
@@ -122,6 +196,7 @@ export class FileModel {
 
   /** Loses the unsynced writes since the last change of the length by `resize`. Earlier changes are durable. */
   dropWrites(): void {
+    this.writeBackOld();
     const kept = this.#changes.findLastIndex(({ size }) => size === 0) + 1;
     for (const change of this.#changes.slice(kept).reverse()) this.#undo(change);
     this.synced(this.mark);
@@ -147,14 +222,16 @@ export class FileModel {
   #remember(offset: number, size: number, replacedEnd: number): void {
     const replaced = offset < this.length ? this.content(offset, replacedEnd) : noBytes;
     while (this.#replacedBytes > REPLACED_BYTES_MAX) this.synced(this.#changeCount - this.#changes.length + 1);
-    this.#changes.push({ offset, size, lengthBefore: this.length, replaced });
+    this.#changes.push({ atMs: this.#device.now(), offset, size, lengthBefore: this.length, replaced });
     this.#changeCount += 1;
     this.#replacedBytes += replaced.length;
   }
 
   #undo({ offset, lengthBefore, replaced }: Change): void {
+    if (lengthBefore < this.length) this.#written.remove(lengthBefore, Number.POSITIVE_INFINITY);
     this.#bytes.setLength(lengthBefore);
     if (replaced.length > 0) this.#bytes.write(offset, replaced);
+    this.occupy(offset, offset + replaced.length);
   }
 }
 

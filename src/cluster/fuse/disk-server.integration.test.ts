@@ -6,19 +6,21 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, describe, expect, it } from 'vitest';
 import { packageUrl } from '../../core/index.ts';
+import { canMountImages } from '../local/disk-image.ts';
 import { canMountFuse } from './mount.ts';
 
 const parent = mkdtempSync(join(tmpdir(), 'faultline-fuse-'));
 afterAll(() => rmSync(parent, { recursive: true }));
 
 /** Runs the body of an async function in the folder of a new disk, and returns its result. Its first power cut loses all unsynced names. */
-async function onDisk<Result>(body: string): Promise<Result> {
+async function onDisk<Result>(body: string, fileSystem?: 'ext4'): Promise<Result> {
   const program = `
     import fs from 'node:fs';
     import { execFileSync, spawn } from 'node:child_process';
     import { once } from 'node:events';
+    import { createInterface } from 'node:readline';
     import { DiskServer } from ${JSON.stringify(packageUrl('dist/src/cluster/fuse/index.js').href)};
-    const base = process.cwd(), server = new DiskServer({ seed: 2 }, 1);
+    const base = process.cwd(), server = new DiskServer(${JSON.stringify({ seed: 2, fileSystem })}, 1);
     await server.mount('n1', base + '/data', base + '/storage');
     process.chdir('data');
     const python = (code) => execFileSync('python3', ['-c', 'import os, mmap, fcntl\\n' + code], { encoding: 'utf8' });
@@ -52,6 +54,31 @@ describe.skipIf(canMountFuse() !== true && process.env['FAULTLINE_REQUIRE_PROGRA
       return counts;`);
     const neverSucceeded = Object.keys(counts[0] ?? {}).filter((name) => counts.every((each) => each[name] === 0));
     expect([counts.length, neverSucceeded]).toEqual([seeds, []]);
+  });
+
+  // FUZZ_ROUNDS=10 makes 300 sequences.
+  it.skipIf(canMountImages() !== true)('keeps what ext4 guarantees through a power cut, and fails like ext4 when it is full', async () => {
+    const script = fileURLToPath(new URL('./test-ext4.py', import.meta.url));
+    const count = Number(process.env['FUZZ_ROUNDS'] ?? 1) * 30;
+    const body = `
+      const env = { PATH: process.env.PATH + ':/usr/sbin:/sbin' };
+      const child = spawn('python3', [${JSON.stringify(script)}, base, base + '/data', '1', '${count}'], { cwd: base, env, stdio: ['pipe', 'pipe', 2] });
+      const commands = {
+        sync: () => server.sync('n1'),
+        cut: () => server.cutPower('n1'),
+        full: () => server.setRule('n1', 'f1', { kind: 'fail', error: 'ENOSPC' }),
+        free: () => server.setRule('n1', 'f1', undefined),
+      };
+      for await (const line of createInterface(child.stdout)) {
+        if (line.startsWith('{')) return JSON.parse(line);
+        await commands[line]?.();
+        if (line in commands) child.stdin.write('\\n');
+      }
+      throw new Error('the disks differ');`;
+    const counts: Record<string, number> = await onDisk(body, 'ext4');
+    for (const side of ['ext4', 'the model']) expect(counts[`${side} lost something`]).toBeGreaterThan(count / 5);
+    const failing = ['pwrite', 'append', 'fallocate', 'mkdir', 'symlink'].map((call) => `${call} ENOSPC`);
+    expect(Object.keys(counts)).toEqual(expect.arrayContaining([...failing, 'O_TMPFILE ok', 'O_DIRECT ok', 'msync ok']));
   });
 
   it('keeps what was synced in any way through power cuts, and loses the rest although the kernel had cached it', async () => {
@@ -128,13 +155,41 @@ os._exit(0)\`);
 
   it('is full until the fault ends', async () => {
     const result = await onDisk(`
-      fs.writeFileSync('old', 'a');
+      fs.writeFileSync('old', '');
       const attempt = () => [codeOf(() => fs.appendFileSync('old', 'b')), codeOf(() => fs.mkdirSync('new')), fs.statfsSync('.').bavail > 0];
       await server.setRule('n1', 'f1', { kind: 'fail', error: 'ENOSPC' });
       const full = attempt();
       await server.setRule('n1', 'f1', undefined);
       return [full, attempt(), text('old'), server.calls('f1')];`);
-    expect(result).toEqual([['ENOSPC', 'ENOSPC', false], ['ok', 'ok', true], 'ab', 2]);
+    expect(result).toEqual([['ENOSPC', 'ENOSPC', false], ['ok', 'ok', true], 'b', 2]);
+  });
+
+  it('writes into allocated blocks when it is full, and shows no byte of a write that has failed', async () => {
+    const result = await onDisk(`
+      fs.writeFileSync('file', 'a'.repeat(4096));
+      fs.truncateSync('file', 4 * 4096);
+      const fd = fs.openSync('file', 'r+');
+      await server.setRule('n1', 'f1', { kind: 'fail', error: 'ENOSPC' });
+      const write = (size, at) => codeOf(() => fs.writeSync(fd, 'x'.repeat(size), at));
+      const uncached = write(10, 8200);
+      text('file');
+      const results = [uncached, fs.writeSync(fd, 'b'.repeat(6000), 4000), write(10, 8200), write(8192, 8192), write(8192, 4 * 4096)];
+      await server.setRule('n1', 'f1', undefined);
+      fs.writeSync(fd, 'c', 8 * 4096);
+      return [results, text('file').replaceAll('\\0', '')];`);
+    expect(result).toEqual([['ENOSPC', 96, 'ENOSPC', 'ENOSPC', 'ENOSPC'], `${'a'.repeat(4000)}${'b'.repeat(96)}c`]);
+  });
+
+  it('learns of a write to a mapping while the mapping lasts, so that the write can age', async () => {
+    const result = await onDisk(`
+      fs.writeFileSync('file', 'old');
+      const code = "import os, mmap, sys; memory = mmap.mmap(os.open('file', os.O_RDWR), 3); memory[:] = b'new'; sys.stdin.read()";
+      const child = spawn('python3', ['-c', code]);
+      const stored = () => text(base + '/storage/' + fs.statSync('file').ino);
+      await until(() => stored() !== 'old');
+      child.stdin.end();
+      return stored();`);
+    expect(result).toBe('new');
   });
 
   it.each([

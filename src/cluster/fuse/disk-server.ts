@@ -40,7 +40,7 @@ export class DiskServer {
     this.#child = spawn(process.execPath, [program], {
       detached: true,
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
-      env: { PATH: process.env['PATH'], UV_THREADPOOL_SIZE: `${nodeCount + 1}`, UV_USE_IO_URING: '0' },
+      env: { PATH: process.env['PATH'], UV_THREADPOOL_SIZE: `${2 * nodeCount + 1}`, UV_USE_IO_URING: '0' },
     });
     this.#child.stderr?.on('data', (bytes: Buffer) => {
       this.#lastWords = (this.#lastWords + bytes.toString()).slice(-LAST_WORDS_MAX);

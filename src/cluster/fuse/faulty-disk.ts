@@ -2,7 +2,7 @@
 import type { LastingDiskRule, Ms, NodeId } from '../../core/index.ts';
 import type { NodeLoss } from '../cluster.ts';
 import { DiskRules } from '../disk-model/index.ts';
-import { type Inode, refuse } from './inode.ts';
+import type { Inode } from './inode.ts';
 import type { SyncMark, Volume } from './volume.ts';
 
 /** If no power cut follows within this time, the disk works again: the controller itself may be waiting for a sync. */
@@ -47,10 +47,6 @@ export class FaultyDisk {
     this.#report = report;
   }
 
-  get isFull(): boolean {
-    return [...this.#rules.inForce.values()].some((rule) => rule.kind === 'fail' && rule.error === 'ENOSPC');
-  }
-
   /** Whether a sync has failed, so that the kernel may have pages that the disk has not. */
   get hasDroppedWrites(): boolean {
     return this.#failed.size > 0;
@@ -58,6 +54,7 @@ export class FaultyDisk {
 
   setRule(fault: string, rule: LastingDiskRule | undefined): void {
     this.#rules.set(fault, rule);
+    this.#volume.space.setFull(this.#rules.isFull);
     // A delay that outlasted its fault would look like a system that does not recover.
     if ([...this.#rules.inForce.values()].every(({ kind }) => kind !== 'slow'))
       for (const request of this.#waiting.keys()) this.hurry(request);
@@ -68,19 +65,19 @@ export class FaultyDisk {
     return this.#lastHandle;
   }
 
-  /** Refuses the request if the disk is full. */
-  needSpace(): void {
-    if (this.isExempt || this.#rules.failure('write') === undefined) return;
+  /** Whether a request that finds no free block fails. */
+  deniesSpace(): boolean {
+    if (this.isExempt || this.#rules.failure('write') === undefined) return false;
     this.#failureCount += 1;
     this.#reportEffects();
-    refuse('ENOSPC');
+    return true;
   }
 
-  sync(request: bigint, inode: Inode, handle: number, done: WaitingSync['done']): void {
+  sync(request: bigint, inode: Inode, handle: number, isDataOnly: boolean, done: WaitingSync['done']): void {
     this.#syncCount += 1;
     const delayMs = this.isExempt ? 0 : this.#rules.slowed(0, this.#syncCount);
     const delay = delayMs === 0 ? undefined : setTimeout(() => this.hurry(request), delayMs);
-    this.#waiting.set(request, { inode, handle, mark: this.#volume.mark(inode), done, delay });
+    this.#waiting.set(request, { inode, handle, mark: this.#volume.mark(inode, isDataOnly), done, delay });
     if (delay === undefined) this.hurry(request);
     else this.#reportEffects();
   }

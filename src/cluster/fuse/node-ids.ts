@@ -21,7 +21,12 @@ export class NodeIds {
   }
 
   inode(id: number): Inode {
-    return id === ROOT_ID ? this.#volume.root : (this.#byId.get(id)?.inode ?? refuse('ESTALE'));
+    return this.find(id) ?? refuse('ESTALE');
+  }
+
+  /** Undefined for an id from before a power cut. */
+  find(id: number): Inode | undefined {
+    return id === ROOT_ID ? this.#volume.root : this.#byId.get(id)?.inode;
   }
 
   lookUp(inode: Inode): number {

@@ -32,11 +32,12 @@ export const opcodes = {
   batchForget: 42,
   fallocate: 43,
   rename2: 45,
+  tmpfile: 51,
 } as const;
 
 export const ROOT_ID = 1;
 const MINOR_VERSION = 31;
-const PAGE_BYTES = 4096;
+export const PAGE_BYTES = 4096;
 const WRITE_BYTES_MAX = 1024 * 1024;
 export const REQUEST_BYTES_MAX: number = WRITE_BYTES_MAX + PAGE_BYTES;
 const REQUEST_HEADER_BYTES = 40;
@@ -107,6 +108,13 @@ export function encodeStaleAttributes(nodeId: number): Uint8Array[] {
   return encodeReply(0n, NOTIFY_INVALIDATE_INODE, [body]);
 }
 
+/** Tells the kernel to drop the pages of this range. The kernel waits for the lock of each. */
+export function encodeStalePages(nodeId: number, from: number, to: number): Uint8Array[] {
+  const body = zeroed(24);
+  for (const [i, value] of [nodeId, from, to - from].entries()) writeU64(body, 8 * i, value);
+  return encodeReply(0n, NOTIFY_INVALIDATE_INODE, [body]);
+}
+
 /** Tells the kernel to forget a name, and all names below it. The kernel waits for the lock of the directory. */
 export function encodeStaleEntry(directoryId: number, name: string): Uint8Array[] {
   const body = zeroed(16 + name.length + 1);
@@ -127,11 +135,12 @@ export function encodeInit(request: Request): Buffer {
   return body;
 }
 
+/** A new file of `O_TMPFILE` must have one link here, which the kernel then takes away. */
 export function encodeEntry(nodeId: number, inode: Inode): Buffer {
   const body = encodeNoEntry();
   writeU64(body, 0, nodeId);
   writeU64(body, 24, VALID_SECONDS);
-  writeAttributes(body.subarray(40), inode);
+  writeAttributes(body.subarray(40), inode, Math.max(1, inode.linkCount));
   return body;
 }
 
@@ -145,7 +154,7 @@ export function encodeNoEntry(): Buffer {
 export function encodeAttributes(inode: Inode): Buffer {
   const body = zeroed(104);
   writeU64(body, 0, VALID_SECONDS);
-  writeAttributes(body.subarray(16), inode);
+  writeAttributes(body.subarray(16), inode, inode.linkCount);
   return body;
 }
 
@@ -187,7 +196,7 @@ export function encodeListing(entries: readonly (readonly [string, Inode])[], fr
   return body.subarray(0, at);
 }
 
-function writeAttributes(body: Buffer, inode: Inode): void {
+function writeAttributes(body: Buffer, inode: Inode, linkCount: number): void {
   writeU64(body, 0, inode.number);
   writeU64(body, 8, inode.size);
   writeU64(body, 16, Math.ceil(inode.size / PAGE_BYTES) * (PAGE_BYTES / 512));
@@ -196,8 +205,7 @@ function writeAttributes(body: Buffer, inode: Inode): void {
     body.writeBigInt64LE((ns - fraction) / NS_PER_SECOND, 24 + 8 * i);
     body.writeUInt32LE(Number(fraction), 48 + 4 * i);
   }
-  for (const [i, value] of [inode.mode, inode.linkCount, inode.uid, inode.gid, 0, PAGE_BYTES].entries())
-    body.writeUInt32LE(value, 60 + 4 * i);
+  for (const [i, value] of [inode.mode, linkCount, inode.uid, inode.gid, 0, PAGE_BYTES].entries()) body.writeUInt32LE(value, 60 + 4 * i);
 }
 
 function writeU64(body: Buffer, offset: number, value: number): void {

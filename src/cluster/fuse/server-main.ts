@@ -1,11 +1,15 @@
 /** The process that serves the disks of all nodes. It ends with the controller. */
+import { spawn } from 'node:child_process';
 import { renameSync, statSync, writeFileSync, writeSync } from 'node:fs';
-import { messageOf, type NodeId } from '../../core/index.ts';
+import { type Ms, messageOf, type NodeId } from '../../core/index.ts';
 import { type AnswerMessage, type CommandMessage, type DiskCommand, effectsFileIn } from './commands.ts';
 import { FaultyDisk } from './faulty-disk.ts';
 import { mountFuse } from './mount.ts';
 import { Session } from './session.ts';
 import { Volume } from './volume.ts';
+
+/** The default of Linux's `vm.dirty_writeback_centisecs`. */
+const FLUSH_MS: Ms = 5000;
 
 interface Mounted {
   readonly volume: Volume;
@@ -41,6 +45,7 @@ async function carryOut({ node, command }: CommandMessage): Promise<AnswerMessag
   switch (command.type) {
     case 'mount':
       session.serve();
+      flushMappings(command.folder);
       return {};
     case 'rule':
       disk.setRule(command.fault, command.rule);
@@ -67,10 +72,22 @@ async function carryOut({ node, command }: CommandMessage): Promise<AnswerMessag
   }
 }
 
+/**
+ * The disk learns of a write to a shared mapping only when the kernel writes the page back, which the host may put off until the process is
+ * killed. The write would then count as new, however old it is. `syncfs` makes the kernel send such pages, and makes nothing durable.
+ */
+function flushMappings(folder: string): void {
+  const env = { PATH: `${process.env['PATH'] ?? ''}:/usr/bin:/bin` };
+  setTimeout(() => {
+    const child = spawn('sync', ['-f', folder], { stdio: 'ignore', env });
+    child.on('error', () => {}).on('exit', () => flushMappings(folder));
+  }, FLUSH_MS);
+}
+
 /** The root of the disk gets the owner and mode of the folder. */
 function mount(node: NodeId, { folder, storage, settings }: Extract<DiskCommand, { type: 'mount' }>): Mounted {
   const { uid, gid, mode } = statSync(folder);
-  const volume = new Volume({ ...settings, node, storage, uid, gid, mode });
+  const volume = new Volume({ ...settings, node, storage, uid, gid, mode, now: () => performance.now() });
   const effectsFile = effectsFileIn(storage);
   const disk = new FaultyDisk(volume, settings.seed, node, (effects) => {
     writeFileSync(`${effectsFile}.new`, JSON.stringify(effects));

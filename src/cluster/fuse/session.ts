@@ -4,9 +4,12 @@
  */
 import { constants, read, statfsSync, writev, writevSync } from 'node:fs';
 import { constants as system } from 'node:os';
+import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import type { Ms } from '../../core/index.ts';
+import { BLOCK_BYTES, needsBlock } from '../disk-model/index.ts';
 import type { FaultyDisk } from './faulty-disk.ts';
-import { type Inode, nowNs, type Place, Refusal, refuse } from './inode.ts';
+import { type Inode, type Place, Refusal, refuse } from './inode.ts';
 import { NodeIds } from './node-ids.ts';
 import {
   encodeAttributes,
@@ -19,20 +22,25 @@ import {
   encodeSpace,
   encodeStaleAttributes,
   encodeStaleEntry,
+  encodeStalePages,
   encodeWritten,
   opcodes,
+  PAGE_BYTES,
   REQUEST_BYTES_MAX,
   Request,
   ROOT_ID,
 } from './protocol.ts';
 import { INODES_MAX, NAME_BYTES_MAX, type Volume } from './volume.ts';
 
-const { S_IFDIR, S_IFLNK } = constants;
+const { S_IFDIR, S_IFLNK, O_DIRECT } = constants;
 const setFlags = { mode: 1, uid: 2, gid: 4, size: 8, accessed: 16, modified: 32 } as const;
 const renameFlags = { noReplace: 1, exchange: 2 } as const;
 const allocateFlags = { keepSize: 1, punchHole: 2, zeroRange: 16 } as const;
 /** The write comes from the page cache: a program has changed a shared mapping. */
 const WRITE_FROM_CACHE = 1;
+const SYNC_DATA_ONLY = 1;
+/** How long the reply to a failed write waits for the kernel to drop a page that the writer may have locked. */
+const LOCKED_PAGE_MS: Ms = 100;
 
 export class Session {
   readonly #device: number;
@@ -42,6 +50,8 @@ export class Session {
   readonly #ids: NodeIds;
   /** By handle: the entries that a directory had when its reading began. */
   readonly #listings = new Map<number, (readonly [string, Inode])[]>();
+  /** Failed writes are answered one after the other, so that they occupy one thread of Node's pool. */
+  #failedWrites = Promise.resolve();
 
   /** `device`: the descriptor of /dev/fuse that was mounted. */
   constructor(device: number, volume: Volume, disk: FaultyDisk, storage: string) {
@@ -113,7 +123,11 @@ export class Session {
       case opcodes.releasedir:
         this.#listings.delete(request.u64(0));
         return [];
-      case opcodes.release:
+      case opcodes.release: {
+        const closed = this.#ids.find(request.nodeId);
+        if (closed !== undefined) this.#volume.close(closed);
+        return [];
+      }
       case opcodes.destroy:
         return [];
       default:
@@ -138,17 +152,16 @@ export class Session {
         return [encodeAttributes(inode)];
       case opcodes.readlink:
         return [Buffer.from(inode.target, 'latin1')];
-      case opcodes.symlink: {
-        const link = this.#create(placeAt(0), S_IFLNK | 0o777, request);
-        link.target = request.names(0)[1] ?? '';
-        return [this.#entry(link)];
-      }
+      case opcodes.symlink:
+        return [this.#entry(this.#create(placeAt(0), S_IFLNK | 0o777, request, request.names(0)[1]))];
       case opcodes.mknod:
         return [this.#entry(this.#create(placeAt(16), request.u32(0), request))];
       case opcodes.mkdir:
         return [this.#entry(this.#create(placeAt(8), S_IFDIR | request.u32(0), request))];
       case opcodes.create:
         return [this.#entry(this.#create(placeAt(16), request.u32(4), request)), encodeOpened(this.#disk.newHandle())];
+      case opcodes.tmpfile:
+        return [this.#entry(volume.createUnnamed(request.u32(4), request)), encodeOpened(this.#disk.newHandle())];
       case opcodes.link: {
         const linked = this.#ids.inode(request.u64(0));
         volume.link(placeAt(8), linked);
@@ -168,10 +181,7 @@ export class Session {
       case opcodes.read:
         return [volume.read(inode, request.u64(8), request.u32(16))];
       case opcodes.write:
-        // A program could not notice that the write-back of its mapping has failed.
-        if ((request.u32(20) & WRITE_FROM_CACHE) === 0) this.#disk.needSpace();
-        volume.write(inode, request.u64(8), request.body.subarray(40));
-        return [encodeWritten(request.u32(16))];
+        return this.#write(inode, request);
       case opcodes.fallocate:
         return this.#allocate(inode, request);
       case opcodes.readdir:
@@ -179,7 +189,7 @@ export class Session {
       case opcodes.fsync:
       case opcodes.fsyncdir: {
         const { unique } = request;
-        this.#disk.sync(unique, inode, request.u64(0), (error) =>
+        this.#disk.sync(unique, inode, request.u64(0), (request.u32(8) & SYNC_DATA_ONLY) !== 0, (error) =>
           this.#send(encodeReply(unique, error === undefined ? 0 : -system.errno[error], [])),
         );
         return undefined;
@@ -194,9 +204,46 @@ export class Session {
     return encodeEntry(this.#ids.lookUp(inode), inode);
   }
 
-  #create(place: Place, mode: number, request: Request): Inode {
-    this.#disk.needSpace();
-    return this.#volume.create(place, mode, request);
+  #create(place: Place, mode: number, request: Request, target = ''): Inode {
+    const hasBlock = needsBlock(mode, target);
+    if (hasBlock && this.#volume.space.freeCount === 0 && this.#disk.deniesSpace()) refuse('ENOSPC');
+    const inode = this.#volume.create(place, mode, request);
+    inode.target = target;
+    if (hasBlock) inode.file.occupy(0, 1);
+    return inode;
+  }
+
+  /** On a full disk, a write ends at the first block for which there is no space. */
+  #write(inode: Inode, request: Request): Uint8Array[] | undefined {
+    const { unique, nodeId } = request;
+    const [offset, size] = [request.u64(8), request.u32(16)];
+    const room = inode.file.roomAt(offset, size);
+    // A program could not notice that the write-back of its mapping has failed.
+    const fails = room < size && (request.u32(20) & WRITE_FROM_CACHE) === 0 && this.#disk.deniesSpace();
+    const count = fails ? room : size;
+    if (count > 0) this.#volume.write(inode, offset, request.body.subarray(40, 40 + count), (request.u32(32) & O_DIRECT) !== 0);
+    if (!fails) return [encodeWritten(size)];
+    const reply = count > 0 ? encodeReply(unique, 0, [encodeWritten(count)]) : encodeReply(unique, -system.errno.ENOSPC, []);
+    this.#failedWrites = this.#failedWrites.then(() => this.#failWrite(nodeId, offset + count, offset + size, inode.size, reply));
+    return undefined;
+  }
+
+  /**
+   * The kernel copies the bytes of a write into its cache before it asks, and some versions leave them there if the write fails. So these
+   * pages are dropped before the reply. The exception is a last page that was not cached and is written only in part. That page is not
+   * readable, and the writer keeps it locked until the reply. Only the wait shows whether a page inside the file is such a page.
+   */
+  async #failWrite(nodeId: number, from: number, to: number, fileSize: number, reply: Uint8Array[]): Promise<void> {
+    const drop = (start: number, end: number): Promise<unknown> =>
+      promisify(writev)(this.#device, encodeStalePages(nodeId, start, end)).catch(throwUnlessGone);
+    const lastPage = Math.floor((to - 1) / PAGE_BYTES) * PAGE_BYTES;
+    const isWhole = from <= lastPage && to === lastPage + PAGE_BYTES;
+    const unlockedEnd = isWhole ? to : lastPage;
+    if (from < unlockedEnd) await drop(from, unlockedEnd);
+    const last = isWhole || lastPage >= fileSize ? undefined : drop(lastPage, to);
+    if (last !== undefined) await Promise.race([last, delay(LOCKED_PAGE_MS)]);
+    this.#send(reply);
+    await last;
   }
 
   #setAttributes(inode: Inode, request: Request): void {
@@ -207,7 +254,7 @@ export class Session {
     if (has(setFlags.gid)) inode.gid = request.u32(80);
     if (has(setFlags.accessed)) inode.accessedNs = request.timeNs(32, 56);
     if (has(setFlags.modified)) inode.modifiedNs = request.timeNs(40, 60);
-    inode.changedNs = nowNs();
+    this.#volume.touch(inode);
   }
 
   #rename(directory: Inode, request: Request, [name = '', newName = '']: readonly string[], flags: number): [] {
@@ -226,9 +273,9 @@ export class Session {
     const to = from + request.u64(16);
     const flags = request.u32(24);
     if ((flags & ~(keepSize | punchHole | zeroRange)) !== 0) refuse('ENOTSUP');
-    if ((flags & punchHole) === 0) this.#disk.needSpace();
-    if ((flags & (punchHole | zeroRange)) !== 0) this.#volume.clear(inode, from, to);
-    if ((flags & keepSize) === 0 && to > inode.size) this.#volume.resize(inode, to);
+    const frees = (flags & punchHole) !== 0;
+    if (!frees && inode.file.roomAt(from, to - from) < to - from && this.#disk.deniesSpace()) refuse('ENOSPC');
+    this.#volume.allocate(inode, from, to, { clears: frees || (flags & zeroRange) !== 0, frees, extend: (flags & keepSize) === 0 });
     return [];
   }
 
@@ -246,7 +293,8 @@ export class Session {
   /** The space is that of the real file system. */
   #space(): Buffer {
     const real = statfsSync(this.#storage);
-    const free = this.#disk.isFull ? { bfree: 0, bavail: 0 } : {};
+    const leftCount = Math.floor((this.#volume.space.freeCount * BLOCK_BYTES) / real.bsize);
+    const free = { bfree: Math.min(real.bfree, leftCount), bavail: Math.min(real.bavail, leftCount) };
     return encodeSpace({ ...real, ...free, files: INODES_MAX, ffree: INODES_MAX - this.#volume.inodeCount }, NAME_BYTES_MAX);
   }
 }

@@ -13,10 +13,11 @@ const owner = { uid: 0, gid: 0 };
 
 function open(seed: number, fileSystem?: 'ext4' | 'posix') {
   const storage = mkdtempSync(join(parent, 'disk-'));
-  const volume = new Volume({ seed, fileSystem, node: 'n1', storage, mode: 0o755, ...owner });
+  const clock = { nowMs: 0 };
+  const volume = new Volume({ seed, fileSystem, node: 'n1', storage, mode: 0o755, now: () => clock.nowMs, ...owner });
   const at = (name: string) => ({ directory: volume.root, name });
   return {
-    ...{ volume, storage, at },
+    ...{ volume, storage, at, clock },
     file: (name: string) => volume.find(at(name)) ?? volume.create(at(name), constants.S_IFREG, owner),
     sync: (inode: Inode) => volume.sync(inode, volume.mark(inode)),
     text: (inode: Inode) => Buffer.from(volume.read(inode, 0, inode.size)).toString('latin1'),
@@ -147,6 +148,80 @@ it.each([undefined, 'ext4', 'posix'] as const)('keeps a name that was synced as 
     }
   });
   fc.assert(property, { seed: 1, numRuns: 100 });
+});
+
+/** The states that a power cut leaves after these steps, if the file `old` was durable before. */
+function afterPowerCut(fileSystem: 'ext4' | 'posix' | undefined, steps: (disk: ReturnType<typeof open>) => void): string[] {
+  const states = new Set<string>();
+  for (let seed = 1; seed <= 240; seed += 1) {
+    const disk = open(seed, fileSystem);
+    const { volume, file, text } = disk;
+    volume.write(file('old'), 0, Buffer.from('1'));
+    volume.syncAll();
+    // The first power cut never keeps everything.
+    volume.cutPower();
+    steps(disk);
+    volume.cutPower();
+    const files = [...volume.root.entries].map(([name, inode]) => `${name}=${text(inode)}`);
+    states.add(files.sort().join(' '));
+  }
+  return [...states].sort();
+}
+
+it.each([
+  [undefined, 4999, ['new= old=1', 'new=2 old=1', 'old=1']],
+  [undefined, 5000, ['new= old=1', 'new=2 old=1']],
+  ['posix', 29_999, ['new= old=1', 'new=2 old=1', 'old=1']],
+  ['posix', 30_000, ['new=2 old=1']],
+] as const)('on the file system %s, a new file of the age %d ms leaves %j', (fileSystem, ageMs, expected) => {
+  const states = afterPowerCut(fileSystem, ({ volume, file, clock }) => {
+    volume.write(file('new'), 0, Buffer.from('2'));
+    clock.nowMs += ageMs;
+  });
+  expect(states).toEqual(expected);
+});
+
+it('on ext4, keeps a truncation or an append only with the earlier changes of names', () => {
+  const states = (change: (volume: Volume, old: Inode) => void) =>
+    afterPowerCut('ext4', ({ volume, file }) => {
+      file('new');
+      change(volume, file('old'));
+    });
+  expect(states((volume, old) => volume.resize(old, 0))).toEqual(['new= old=', 'new= old=1', 'old=1']);
+  expect(states((volume, old) => volume.write(old, 1, Buffer.from('2')))).toEqual(['new= old=1', 'new= old=12', 'old=1']);
+  expect(states((volume, old) => volume.write(old, 0, Buffer.from('2')))).toEqual(['new= old=1', 'new= old=2', 'old=1', 'old=2']);
+});
+
+it('on ext4, commits the journal for the fsync of an overwritten file, but not for its fdatasync', () => {
+  const states = (isDataOnly: boolean) =>
+    afterPowerCut('ext4', ({ volume, file, sync }) => {
+      sync(file('old'));
+      file('new');
+      volume.write(file('old'), 0, Buffer.from('2'));
+      volume.sync(file('old'), volume.mark(file('old'), isDataOnly));
+    });
+  expect([states(false), states(true)]).toEqual([['new= old=2'], ['new= old=2', 'old=2']]);
+});
+
+it('only on ext4, never replaces a file by an empty one', () => {
+  const states = (fileSystem?: 'ext4') =>
+    afterPowerCut(fileSystem, ({ volume, file, at }) => {
+      volume.write(file('new'), 0, Buffer.from('2'));
+      volume.rename(at('new'), at('old'));
+    });
+  expect(states('ext4')).toEqual(['new= old=1', 'new=2 old=1', 'old=1', 'old=2']);
+  expect(states()).toContain('old=');
+});
+
+it('has room on a full disk in the blocks that a file has reserved, and in those that were freed since', () => {
+  const { volume, file, at } = open(1);
+  volume.allocate(file('log'), 0, 5000, { clears: false, frees: false, extend: false });
+  volume.write(file('ballast'), 0, Buffer.alloc(3 * 4096));
+  volume.space.setFull(true);
+  const room = () => file('log').file.roomAt(100, 100_000) + 100;
+  expect(room()).toBe(2 * 4096);
+  volume.remove(at('ballast'));
+  expect(room()).toBe(5 * 4096);
 });
 
 it('bounds the memory for unsynced changes, however many files have some', () => {

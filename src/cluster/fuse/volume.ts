@@ -1,5 +1,5 @@
 /**
- * One node's file system on the disk model. The bytes of a file become durable by its own sync. Changes of names become durable in order,
+ * One node's file system on the disk model. The bytes of a file become durable by its own sync or with age. Changes of names become durable in order,
  * as in a journal: the sync of a file or directory commits those that concern it, and all earlier ones.
  *
  * That order hides a missing directory sync after a rename, because the next temporary file's sync commits the rename. So by default a rename
@@ -8,9 +8,18 @@
  * The kernel has checked types and permissions before it asks for a change.
  */
 import { constants } from 'node:fs';
-import type { NodeId, System } from '../../core/index.ts';
+import type { Ms, NodeId, System } from '../../core/index.ts';
 import type { NodeLoss } from '../cluster.ts';
-import { alwaysLosing, type CutDraw, drawsOfCut, FileModel, NameJournal, REPLACED_BYTES_MAX } from '../disk-model/index.ts';
+import {
+  alwaysLosing,
+  type CutDraw,
+  drawsOfCut,
+  Ext4Journal,
+  FileModel,
+  NameJournal,
+  REPLACED_BYTES_MAX,
+  Space,
+} from '../disk-model/index.ts';
 import { BackedBytes, BackingFiles } from './backing-files.ts';
 import { Inode, nowNs, type Owner, type Place, pathOf, refuse } from './inode.ts';
 
@@ -38,12 +47,23 @@ export interface VolumeOptions extends Owner {
   readonly fileSystem?: System['fileSystem'] | undefined;
   /** Of the root. */
   readonly mode: number;
+  readonly now: () => Ms;
 }
 
 /** What a sync that is requested now will make durable. */
 export interface SyncMark {
   readonly bytes: number;
   readonly names: number;
+  readonly isDataOnly: boolean;
+}
+
+export interface Allocation {
+  /** The range gets zeros. */
+  readonly clears: boolean;
+  /** The range becomes a hole. */
+  readonly frees: boolean;
+  /** A shorter file grows to the end of the range. */
+  readonly extend: boolean;
 }
 
 interface NameChange {
@@ -57,10 +77,12 @@ interface NameChange {
 
 export class Volume {
   readonly root: Inode;
+  readonly space: Space = new Space();
   readonly #options: VolumeOptions;
   readonly #backing: BackingFiles;
   readonly #inodes = new Set<Inode>();
-  readonly #names = new NameJournal<NameChange>((change) => this.#letGo(change));
+  readonly #names: NameJournal<NameChange>;
+  readonly #ext4: Ext4Journal<NameChange> | undefined;
   /** The files with unsynced changes, in the order of their first one, and the memory that each needs. */
   readonly #dirty = new Map<Inode, number>();
   /** The changes of names up to this one are durable, except those that need their own sync. */
@@ -71,6 +93,9 @@ export class Volume {
 
   constructor(options: VolumeOptions) {
     this.#options = options;
+    this.#names = new NameJournal((change) => this.#letGo(change), options.now, options.fileSystem);
+    const blank = { description: '', mark: 0, needsOwnSync: false, entries: [] };
+    this.#ext4 = options.fileSystem === 'ext4' ? new Ext4Journal(this.#names, blank) : undefined;
     this.#backing = new BackingFiles(options.storage);
     this.root = this.#newInode(constants.S_IFDIR | (options.mode & 0o7777), options);
     this.root.links = 1;
@@ -92,10 +117,15 @@ export class Volume {
 
   create(place: Place, mode: number, owner: Owner): Inode {
     if (this.find(place) !== undefined) refuse('EEXIST');
-    if (this.#inodes.size >= INODES_MAX) refuse('ENOSPC');
-    const inode = this.#newInode(mode, owner);
+    const inode = this.createUnnamed(mode, owner);
     this.#changeNames(`create ${pathOf(place)}`, [place, inode]);
     return inode;
+  }
+
+  /** The caller holds the file, or gives it a name. */
+  createUnnamed(mode: number, owner: Owner): Inode {
+    if (this.#inodes.size >= INODES_MAX) refuse('ENOSPC');
+    return this.#newInode(mode, owner);
   }
 
   link(place: Place, inode: Inode): void {
@@ -127,35 +157,59 @@ export class Volume {
     return bytes.length >= expected ? bytes : Buffer.concat([bytes], expected);
   }
 
-  write(inode: Inode, offset: number, bytes: Uint8Array): void {
+  /** `isDirect`: with `O_DIRECT`. */
+  write(inode: Inode, offset: number, bytes: Uint8Array, isDirect = false): void {
     if (offset + bytes.length > FILE_BYTES_MAX) refuse('EFBIG');
+    this.#ext4?.write(inode.file, offset, bytes.length);
     inode.file.write(offset, bytes);
+    if (isDirect) this.#ext4?.flush(inode.file);
     this.#changed(inode);
   }
 
   resize(inode: Inode, length: number): void {
     if (length > FILE_BYTES_MAX) refuse('EFBIG');
-    if (inode.file.length - length > REPLACED_BYTES_MAX) inode.file.truncate(length);
-    else inode.file.resize(length);
+    const { file } = inode;
+    this.#changeBlocks(inode, () => (file.length - length > REPLACED_BYTES_MAX ? file.truncate(length) : file.resize(length)));
     inode.cachedLength = 0;
-    this.#changed(inode);
   }
 
-  /** Overwrites the bytes that the file has in this range with zeros. */
-  clear(inode: Inode, from: number, to: number): void {
-    const end = Math.min(to, inode.file.length);
-    for (let at = from; at < end; at += zeros.length) {
-      const part = zeros.subarray(0, end - at);
-      if (!part.equals(inode.file.content(at, at + part.length))) this.write(inode, at, part);
-    }
+  /** `fallocate`: gives a range space on the disk, or takes it away. */
+  allocate(inode: Inode, from: number, to: number, { clears, frees, extend }: Allocation): void {
+    if (!frees && to > FILE_BYTES_MAX) refuse('EFBIG');
+    const { file } = inode;
+    this.#changeBlocks(inode, () => {
+      const end = clears ? Math.min(to, file.length) : from;
+      for (let at = from; at < end; at += zeros.length) {
+        const part = zeros.subarray(0, end - at);
+        if (!part.equals(file.content(at, at + part.length))) file.write(at, part);
+      }
+      if (clears) file.free(from, to);
+      if (extend && to > inode.size) file.resize(to);
+      if (!frees) file.occupy(from, to, false);
+    });
   }
 
-  mark(inode: Inode): SyncMark {
-    return { bytes: inode.file.mark, names: inode.nameMark };
+  /** The file's permissions, owner or times were changed. */
+  touch(inode: Inode): void {
+    inode.changedNs = nowNs();
+    this.#ext4?.touch(inode.file);
+  }
+
+  /** The last descriptor of one `open` was closed. */
+  close(inode: Inode): void {
+    this.#ext4?.close(inode.file);
+    if (inode.place === undefined) inode.file.unlinked();
+  }
+
+  /** `isDataOnly`: for `fdatasync`. */
+  mark(inode: Inode, isDataOnly = false): SyncMark {
+    const commits = this.#ext4 !== undefined && (inode.isDirectory || this.#ext4.commits(inode.file, isDataOnly));
+    return { bytes: inode.file.mark, names: commits ? this.#names.mark : inode.nameMark, isDataOnly };
   }
 
   sync(inode: Inode, mark: SyncMark): void {
     inode.file.synced(mark.bytes);
+    this.#ext4?.synced(inode.file, mark.isDataOnly);
     this.#account(inode);
     if (inode.isDirectory) return this.#names.commit(mark.names);
     if (this.#options.fileSystem === 'posix') return;
@@ -180,7 +234,7 @@ export class Volume {
   /** Keeps what was durable, plus a part of the rest that the seed chooses. */
   cutPower(): NodeLoss {
     this.#cutCount += 1;
-    const late = this.#names.takeLost(this.#drawsOf('/'));
+    const late = (this.#ext4 ?? this.#names).takeLost(this.#drawsOf('/'));
     const isSynced = ({ mark, needsOwnSync }: NameChange): boolean => mark <= this.#syncedMark && !needsOwnSync;
     const renamed = late.flatMap(({ entries }) => entries.flatMap(({ after }) => after ?? []));
     const affected = new Set([...this.#dirty.keys(), ...renamed]);
@@ -219,7 +273,10 @@ export class Volume {
 
   #newInode(mode: number, owner: Owner): Inode {
     this.#lastNumber += 1;
-    const file = new FileModel(new BackedBytes(this.#backing, this.#lastNumber), SECTOR_BYTES);
+    const file = new FileModel(new BackedBytes(this.#backing, this.#lastNumber), SECTOR_BYTES, {
+      space: this.space,
+      now: this.#options.now,
+    });
     const inode = new Inode(this.#lastNumber, file, mode, owner);
     this.#inodes.add(inode);
     return inode;
@@ -227,6 +284,11 @@ export class Volume {
 
   /** Gives each place its new inode, or removes its name. A power cut undoes all of these changes or none. */
   #changeNames(description: string, ...changes: readonly (readonly [Place, Inode | undefined])[]): void {
+    for (const [place, inode] of changes) {
+      const before = this.find(place);
+      if (before !== undefined) this.#ext4?.touch(before.file);
+      if (inode !== undefined) this.#ext4?.name(inode.file, before !== undefined && changes[0]?.[1] === undefined);
+    }
     const mark = this.#names.mark + 1;
     const entries = changes.map(([place, inode]) => {
       const before = setEntry(place, inode);
@@ -239,6 +301,7 @@ export class Volume {
       }
       return { place, before, after: inode };
     });
+    for (const { before } of entries) if (before?.links === 0) before.file.unlinked();
     const replacesFile = entries.length === 2 && entries.every(({ before }) => before?.type === constants.S_IFREG);
     this.#names.add({ description, mark, entries, needsOwnSync: replacesFile && this.#options.fileSystem !== 'ext4' });
   }
@@ -251,6 +314,12 @@ export class Volume {
     if (inode.links > 0 || inode.holds > 0 || !this.#inodes.delete(inode)) return;
     this.#writeBack(inode);
     this.#backing.remove(inode.number);
+  }
+
+  #changeBlocks(inode: Inode, change: () => void): void {
+    if (this.#ext4 === undefined) change();
+    else this.#ext4.resize(inode.file, change);
+    this.#changed(inode);
   }
 
   #changed(inode: Inode): void {

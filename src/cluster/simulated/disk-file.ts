@@ -1,4 +1,4 @@
-import { type CutDraw, type FileBytes, FileModel, type Loss } from '../disk-model/index.ts';
+import { type CutDraw, type Device, type FileBytes, FileModel, type Loss } from '../disk-model/index.ts';
 
 /** Probability that a new file that was never synced still exists after a power cut. */
 const KEEP_NAME_PROBABILITY = 0.2;
@@ -15,9 +15,9 @@ export class DiskFile extends FileModel {
   busyUntilUs = 0;
   readonly #memory: MemoryBytes;
 
-  constructor(name: string) {
+  constructor(name: string, device: Device) {
     const memory = new MemoryBytes();
-    super(memory, 1);
+    super(memory, 1, device);
     this.#memory = memory;
     this.name = name;
   }
@@ -44,6 +44,8 @@ export class DiskFile extends FileModel {
     this.#memory.array = new Uint8Array(bytes);
     this.#memory.length = bytes.length;
     this.#memory.starts = [0];
+    this.free(0);
+    this.occupy(0, bytes.length);
     this.exists = true;
     this.isNamed = true;
     this.synced(this.mark);
@@ -51,6 +53,7 @@ export class DiskFile extends FileModel {
 
   /** Loses all changes that were not synced, or the later ones. Those that remain are durable. */
   cut(draw: CutDraw, tornProbability: number): Loss {
+    if (this.writeBackOld()) this.isNamed = true;
     if (!this.isNamed && draw('name') >= KEEP_NAME_PROBABILITY) {
       const lostBytes = this.length;
       this.truncate(0);

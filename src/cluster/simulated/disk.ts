@@ -1,6 +1,14 @@
-import { DrawSequence, drawInteger, getOrInsert, type NodeId, type SimulatedDiskPlan, type StoragePort } from '../../core/index.ts';
+import {
+  DrawSequence,
+  drawInteger,
+  getOrInsert,
+  type Ms,
+  type NodeId,
+  type SimulatedDiskPlan,
+  type StoragePort,
+} from '../../core/index.ts';
 import { type DiskRule, isLasting } from '../cluster.ts';
-import { type CutDraw, type DiskError, DiskRules, type DiskTally, drawsOfCut, type Loss } from '../disk-model/index.ts';
+import { type CutDraw, type DiskError, DiskRules, type DiskTally, drawsOfCut, type Loss, Space } from '../disk-model/index.ts';
 import { DiskFile } from './disk-file.ts';
 import type { EventLoop } from './event-loop.ts';
 import type { Journal } from './journal.ts';
@@ -14,12 +22,13 @@ interface SimulatedDiskOptions {
 }
 
 /**
- * One node's disk. Written bytes become durable only with a sync. The seed determines how long each call takes; calls for one file end in
+ * One node's disk. Written bytes become durable with a sync, or with age. The seed determines how long each call takes; calls for one file end in
  * the order in which they were made. A kill loses calls that have not ended. A power cut also loses writes that were not synced.
  *
  * `Env` uses it through `port`. A file system uses `write`, `resize` and `sync`, and keeps the names of its files itself.
  */
 export class SimulatedDisk {
+  readonly space: Space = new Space();
   readonly #options: SimulatedDiskOptions;
   readonly #files = new Set<DiskFile>();
   /** The files of `port`. */
@@ -42,6 +51,8 @@ export class SimulatedDisk {
     this.#latency = new DrawSequence(options.seed, 'disk', options.node);
   }
 
+  readonly now = (): Ms => this.#options.loop.nowUs / 1000;
+
   /** The disk as one boot uses it. `enter` runs a callback in the node. If the boot is over, its calls have no effect and no callback. */
   port(alive: () => boolean, enter: (step: () => void) => void): StoragePort {
     const { plan } = this.#options;
@@ -62,8 +73,9 @@ export class SimulatedDisk {
         }),
       append: (name, bytes, done) =>
         call(name, plan.writeMs, (file) => {
-          const error = this.write(file, file.length, bytes);
+          const error = this.needSpace(file);
           if (error !== undefined) return () => done(errorOf(error, 'write'));
+          this.write(file, file.length, bytes);
           file.exists = true;
           return () => done();
         }),
@@ -90,14 +102,16 @@ export class SimulatedDisk {
     };
   }
 
-  write(file: DiskFile, offset: number, bytes: Uint8Array): DiskError | undefined {
-    const error = this.#failure('write', file);
-    if (error !== undefined) return error;
+  /** The error of a call that finds no space, if the disk is full. */
+  needSpace(file: DiskFile): DiskError | undefined {
+    return this.#failure('write', file);
+  }
+
+  write(file: DiskFile, offset: number, bytes: Uint8Array): void {
     this.#files.add(file);
     this.#record('append', file.name, offset, bytes);
     if (offset === file.length) this.#append(file, bytes);
     else file.write(offset, bytes);
-    return undefined;
   }
 
   resize(file: DiskFile, length: number): void {
@@ -138,9 +152,10 @@ export class SimulatedDisk {
     this.hasFailed = false;
   }
 
-  /** Each file keeps its durable bytes, plus a part of the rest that the seed chooses. */
-  cutPower(): Loss {
+  /** Each file keeps its durable bytes, plus a part of the rest that the seed chooses. `begun` is called before any file loses bytes. */
+  cutPower(begun?: () => void): Loss {
     this.#cutCount += 1;
+    begun?.();
     const loss = { lostBytes: 0, torn: false };
     for (const file of this.#files.values()) {
       const { lostBytes, torn } = this.#loseUnsynced(file);
@@ -154,6 +169,7 @@ export class SimulatedDisk {
   apply(fault: string, rule: DiskRule | undefined): void {
     if (rule === undefined || isLasting(rule)) this.#rules.set(fault, rule);
     else this.#harm(fault, rule.kind);
+    this.space.setFull(this.#rules.isFull);
   }
 
   tally(fault: string): DiskTally {
@@ -238,7 +254,7 @@ export class SimulatedDisk {
 
   #file(name: string): DiskFile {
     return getOrInsert(this.#byName, name, () => {
-      const file = new DiskFile(name);
+      const file = new DiskFile(name, this);
       this.#files.add(file);
       return file;
     });

@@ -95,7 +95,7 @@ export const skippedFsync: FaultDescription<NodeFault<'skipped-fsync'>> = {
 
 export const fullDisk: FaultDescription<NodeFault<'full-disk'>> = {
   family: workingDisks,
-  does: 'lets every write fail until the fault ends; a node that ends itself restarts then',
+  does: 'lets every write that needs space fail until the fault ends; a node that ends itself restarts then',
   fields: onNodes,
   acts: { on: 'disks', rule: () => ({ kind: 'fail', error: 'ENOSPC' }) },
   needsOwnDisk: true,

@@ -1,7 +1,7 @@
 import { constants } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { defaultSimulation, drawInteger } from '../../../core/index.ts';
-import { EventLoop } from '../event-loop.ts';
+import type { EventLoop } from '../event-loop.ts';
 import { Journal } from '../journal.ts';
 import type { Boot } from './boot.ts';
 import { FileSystem } from './file-system.ts';
@@ -9,8 +9,10 @@ import { SystemCalls } from './system-calls.ts';
 
 const { O_CREAT, O_RDWR, O_TRUNC, O_APPEND } = constants;
 
-function open(seed: number) {
-  const files = new FileSystem({ seed, plan: defaultSimulation, loop: new EventLoop(), journal: new Journal() }, 'n1', '/faultline/data');
+function open(seed: number, fileSystem?: 'ext4') {
+  const loop = { nowUs: 0 };
+  const world = { seed, plan: defaultSimulation, loop: loop as EventLoop, journal: new Journal() };
+  const files = new FileSystem(world, 'n1', '/faultline/data', fileSystem);
   const calls = new SystemCalls({ disk: files, cwd: '/faultline/data', wallMs: () => 0 } as unknown as Boot);
   const sync = (path: string) => {
     const fd = calls.open(path, 0, 0);
@@ -19,14 +21,14 @@ function open(seed: number) {
   const write = (path: string, text: string, flags = O_TRUNC, at?: number) =>
     calls.write(calls.open(path, O_CREAT | O_RDWR | flags, 0o666), Buffer.from(text), at);
   const state = () => calls.list('.').map(([name]) => `${name}=${Buffer.from(files.read(name))}`);
-  return { files, calls, sync, write, state: () => state().join(' ') };
+  return { loop, files, calls, sync, write, state: () => state().join(' ') };
 }
 
 /** The states of the data folder that a power cut leaves after these steps. */
-function afterPowerCut(steps: (disk: ReturnType<typeof open>) => void): string[] {
+function afterPowerCut(steps: (disk: ReturnType<typeof open>) => void, fileSystem?: 'ext4'): string[] {
   const states = new Set<string>();
   for (let seed = 1; seed <= 80; seed += 1) {
-    const disk = open(seed);
+    const disk = open(seed, fileSystem);
     disk.write('a', 'old');
     disk.sync('a');
     steps(disk);
@@ -59,6 +61,28 @@ describe('a power cut of a file system', () => {
     };
     expect(afterPowerCut(replace)).toEqual(['a=N', 'a=old b=N']);
     expect(afterPowerCut((disk) => [replace(disk), disk.sync('.')])).toEqual(['a=N']);
+  });
+
+  it('keeps names after 5 s, and bytes after 30 s', () => {
+    const aged = (ms: number) =>
+      afterPowerCut(({ write, loop }) => {
+        write('b', 'N');
+        loop.nowUs += ms * 1000;
+      });
+    expect([4999, 5000, 30_000].map(aged)).toEqual([['a=old', 'a=old b=', 'a=old b=N'], ['a=old b=', 'a=old b=N'], ['a=old b=N']]);
+  });
+
+  it("keeps what ext4 keeps with fileSystem: 'ext4'", () => {
+    const replace = ({ write, calls, sync }: ReturnType<typeof open>) => {
+      write('b', 'N');
+      calls.rename('b', 'c');
+      write('a', '+', O_APPEND);
+      write('d', 'D');
+      calls.rename('d', 'c');
+      sync('a');
+    };
+    expect(afterPowerCut(replace, 'ext4')).toEqual(['a=old+ c=D']);
+    expect(afterPowerCut(replace)).toContain('a=old+');
   });
 
   it('undoes changes of names only from the latest one back', () => {
@@ -104,6 +128,17 @@ describe('faults of a disk reach a file system', () => {
     files.apply('f1', undefined);
     write('a', 'y');
     expect([state(), files.tally('f1').calls, files.hasFailed]).toEqual(['a=y', 1, true]);
+  });
+
+  it('writes as far as a file has blocks while the disk is full', () => {
+    const { files, calls, write } = open(1);
+    write('a', 'x'.repeat(4000));
+    files.apply('f1', { kind: 'fail', error: 'ENOSPC' });
+    expect([write('a', 'y', 0, 5), write('a', 'z'.repeat(100), O_APPEND)]).toEqual([1, 96]);
+    for (const call of [() => write('a', 'z', O_APPEND), () => calls.mkdir('b', 0o777)])
+      expect(call).toThrow(expect.objectContaining({ code: 'ENOSPC' }));
+    calls.unlink('a');
+    expect(write('b', 'x')).toBe(1);
   });
 
   it.each(['rot', 'truncate', 'misdirect'] as const)('damages a file that has a name: %s', (kind) => {

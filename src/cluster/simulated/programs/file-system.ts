@@ -3,13 +3,14 @@
  * reaches them.
  *
  * Changes of names (creating, linking, renaming, removing) become durable in order, as in a journal. The fsync of a file or directory makes
- * those durable that concern it, and all earlier ones. The bytes of a file become durable only by its own fsync, not by a rename.
+ * those durable that concern it, and all earlier ones. The bytes of a file become durable by its own fsync or with age, not by a rename.
+ * With `fileSystem: 'ext4'`, the rules of `Ext4Journal` keep more.
  */
 import { constants, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { posix } from 'node:path';
-import type { NodeId } from '../../../core/index.ts';
+import type { NodeId, System } from '../../../core/index.ts';
 import type { DiskRule } from '../../cluster.ts';
-import { type DiskTally, type Loss, NameJournal } from '../../disk-model/index.ts';
+import { type DiskTally, Ext4Journal, type Loss, NameJournal, needsBlock } from '../../disk-model/index.ts';
 import { SimulatedDisk } from '../disk.ts';
 import { DiskFile } from '../disk-file.ts';
 import type { ProgramWorld } from './boot.ts';
@@ -65,14 +66,14 @@ export class Inode {
   /** The real directory whose entries show through, or the real file whose bytes have not been read yet. */
   real: { readonly path: string; readonly size: number } | undefined;
 
-  constructor(number: number, mode: number, name: string, nowMs: number) {
+  constructor(number: number, mode: number, file: DiskFile, nowMs: number) {
     this.number = number;
     this.mode = mode;
     this.accessedMs = nowMs;
     this.modifiedMs = nowMs;
     this.changedMs = nowMs;
     this.bornMs = nowMs;
-    this.file = new DiskFile(name);
+    this.file = file;
     this.file.isNamed = true;
   }
 
@@ -105,6 +106,7 @@ export interface Place {
 export interface SyncMark {
   readonly bytes: number;
   readonly names: number;
+  readonly isDataOnly: boolean;
 }
 
 interface EntryChange {
@@ -129,14 +131,18 @@ export class FileSystem {
   #root: Inode;
   #inodeCount = 0;
   /** A rename changes two entries at once. */
-  readonly #names = new NameJournal<readonly EntryChange[]>((changes) => {
-    for (const change of changes) this.#release(change);
-  });
+  readonly #names: NameJournal<readonly EntryChange[]>;
+  readonly #ext4: Ext4Journal<readonly EntryChange[]> | undefined;
   #writesThrough = false;
 
-  constructor(world: ProgramWorld, node: NodeId, dataFolder: string) {
+  constructor(world: ProgramWorld, node: NodeId, dataFolder: string, fileSystem?: System['fileSystem']) {
     const { seed, plan, loop, journal } = world;
     this.disk = new SimulatedDisk({ node, seed, plan: plan.disk, loop, journal });
+    const committed = (changes: readonly EntryChange[]): void => {
+      for (const change of changes) this.#release(change);
+    };
+    this.#names = new NameJournal(committed, this.disk.now, fileSystem);
+    this.#ext4 = fileSystem === 'ext4' ? new Ext4Journal(this.#names, []) : undefined;
     this.#world = world;
     this.#node = node;
     this.#dataFolder = dataFolder;
@@ -158,8 +164,10 @@ export class FileSystem {
   }
 
   cutPower(): Loss {
-    const loss = this.disk.cutPower();
-    const lost = this.#names.takeLost(this.disk.drawsOfCut('/')).flat();
+    let lost: EntryChange[] = [];
+    const loss = this.disk.cutPower(() => {
+      lost = (this.#ext4 ?? this.#names).takeLost(this.disk.drawsOfCut('/')).flat();
+    });
     this.#world.journal.record(this.#world.loop.nowUs, 'loss', this.#node, lost.length);
     const undone = lost.reverse().map(({ directory, name, before }) => setEntry(directory, name, before));
     this.#names.commit(this.#names.mark);
@@ -235,6 +243,10 @@ export class FileSystem {
 
   create(place: Place, mode: number, nowMs: number, target = ''): Inode {
     const inode = this.#inode(mode, place.path, nowMs);
+    if (needsBlock(mode, target)) {
+      if (this.disk.space.freeCount === 0) this.#needSpace(inode.file);
+      inode.file.occupy(0, 1);
+    }
     inode.target = target;
     this.changeNames(nowMs, [place, inode]);
     return inode;
@@ -243,6 +255,10 @@ export class FileSystem {
   /** Gives each place its new inode, or removes its name. A power cut undoes all of these changes or none. */
   changeNames(nowMs: number, ...changes: readonly (readonly [Place, Inode | undefined])[]): void {
     const { journal, loop } = this.#world;
+    for (const [place, inode] of changes) {
+      if (place.inode !== undefined) this.#ext4?.touch(place.inode.file);
+      if (inode !== undefined) this.#ext4?.name(inode.file, place.inode !== undefined);
+    }
     const mark = this.#names.mark + 1;
     for (const [{ directory, path }, inode] of changes) {
       journal.record(loop.nowUs, 'replace', this.#node, inode === undefined ? 0 : 1, path);
@@ -253,7 +269,9 @@ export class FileSystem {
       inode.changedMs = nowMs;
       inode.file.name = this.#shownName(path);
     }
-    this.#names.add(changes.map(([{ directory, name }, inode]) => setEntry(directory, name, inode)));
+    const entries = changes.map(([{ directory, name }, inode]) => setEntry(directory, name, inode));
+    for (const { before } of entries) if (before?.links === 0) before.file.unlinked();
+    this.#names.add(entries);
   }
 
   /** The bytes of a regular file. */
@@ -266,27 +284,48 @@ export class FileSystem {
     return file;
   }
 
-  write(inode: Inode, offset: number, bytes: Uint8Array, nowMs: number): void {
+  /** Returns how many bytes were written: on a full disk, those for which the file has space. */
+  write(inode: Inode, offset: number, bytes: Uint8Array, nowMs: number): number {
     expectSize(offset + bytes.length);
-    const error = this.disk.write(this.fileOf(inode), offset, bytes);
-    if (error !== undefined) fail(error);
+    const file = this.fileOf(inode);
+    const size = file.roomAt(offset, bytes.length);
+    if (size === 0) this.#needSpace(file);
+    else if (size < bytes.length) this.disk.needSpace(file);
+    this.#ext4?.write(file, offset, size);
+    this.disk.write(file, offset, bytes.subarray(0, size));
     this.#modified(inode, nowMs);
+    return size;
   }
 
   resize(inode: Inode, length: number, nowMs: number): void {
     expectSize(length);
-    this.disk.resize(this.fileOf(inode), length);
+    const file = this.fileOf(inode);
+    if (this.#ext4 === undefined) this.disk.resize(file, length);
+    else this.#ext4.resize(file, () => this.disk.resize(file, length));
     this.#modified(inode, nowMs);
   }
 
-  mark(inode: Inode): SyncMark {
-    return { bytes: inode.file.mark, names: inode.nameMark };
+  /** A descriptor of the file was closed. */
+  close(inode: Inode): void {
+    this.#ext4?.close(inode.file);
+  }
+
+  mark(inode: Inode, isDataOnly: boolean): SyncMark {
+    const commits = this.#ext4 !== undefined && (inode.type === S_IFDIR || this.#ext4.commits(inode.file, isDataOnly));
+    return { bytes: inode.file.mark, names: commits ? this.#names.mark : inode.nameMark, isDataOnly };
   }
 
   sync(inode: Inode, mark: SyncMark): void {
     const result = this.disk.sync(inode.file, mark.bytes);
-    if (result === 'done') this.#names.commit(mark.names);
-    else if (result !== 'skipped') fail(result);
+    if (result === 'skipped') return;
+    if (result !== 'done') fail(result);
+    this.#names.commit(mark.names);
+    this.#ext4?.synced(inode.file, mark.isDataOnly);
+  }
+
+  #needSpace(file: DiskFile): void {
+    const error = this.disk.needSpace(file);
+    if (error !== undefined) fail(error);
   }
 
   #modified(inode: Inode, nowMs: number): void {
@@ -335,7 +374,7 @@ export class FileSystem {
 
   #inode(mode: number, path: string, nowMs = UNCHANGED_MS): Inode {
     this.#inodeCount += 1;
-    return new Inode(this.#inodeCount, mode, this.#shownName(path), nowMs);
+    return new Inode(this.#inodeCount, mode, new DiskFile(this.#shownName(path), this.disk), nowMs);
   }
 
   #shownName(path: string): string {

@@ -191,8 +191,8 @@ export class FileOperations {
   *statfs(file: unknown, given?: unknown): Steps<object> {
     const [path, { bigint }] = [this.#path(file), optionsOf(given)];
     yield* this.#call('look', 'statfs', [path], () => this.#calls.inode(path));
-    const [blocks, free] = [2 * FREE_BLOCKS, FREE_BLOCKS];
-    const figures = { type: 0xef53, bsize: 4096, blocks, bfree: free, bavail: free, files: blocks, ffree: free };
+    const [blocks, free] = [2 * FREE_BLOCKS, Math.min(FREE_BLOCKS, this.#calls.files.disk.space.freeCount)];
+    const figures = { type: 0xef53, bsize: 4096, blocks, bfree: free, bavail: free, files: blocks, ffree: FREE_BLOCKS };
     return bigint === true ? asBigints(figures) : figures;
   }
 
@@ -344,7 +344,8 @@ export class FileOperations {
   }
 
   *#writeAll(descriptor: number, bytes: Uint8Array, { flush }: Options): Steps<void> {
-    yield* this.write(descriptor, bytes);
+    let count = yield* this.write(descriptor, bytes);
+    while (count < bytes.length) count += yield* this.write(descriptor, bytes.subarray(count));
     if (flush === true) yield* this.fsync(descriptor);
   }
 
@@ -360,7 +361,7 @@ export class FileOperations {
   }
 
   #sync(descriptor: number, syscall: string): Steps<void> {
-    const mark = this.#calls.mark(descriptor);
+    const mark = this.#calls.mark(descriptor, syscall === 'fdatasync');
     return this.#call('sync', syscall, [], () => this.#calls.sync(descriptor, mark));
   }
 

@@ -164,7 +164,7 @@ export function createProgramCluster({ plan, system, module, onEvent, onLog }: P
       ...{ world, network, node, system, router, failed: finish },
       firstPid: 1000 * (nodes.indexOf(node) + 1),
       readyTimeoutMs: plan.phases.readyTimeoutMs,
-      disk: new FileSystem(world, node, dataFolderOf(node)),
+      disk: new FileSystem(world, node, dataFolderOf(node), system.fileSystem),
       clock: new ProgramClock(loop, world.plan.clocks[node]),
       launchOf: (boot, options) => launchOf(plan, node, { ...options, boot, state }),
       ask: (probe, done) => ask(node, probe, done),

@@ -72,7 +72,8 @@ export class SystemCalls {
   }
 
   close(descriptor: number): void {
-    if (!this.#open.delete(descriptor)) fail('EBADF');
+    this.files.close(this.#opened(descriptor).inode);
+    this.#open.delete(descriptor);
   }
 
   /** Without a position, reads at the position of the descriptor and advances it. */
@@ -94,9 +95,9 @@ export class SystemCalls {
     if (device === 1 || device === 2) this.boot.print(device, Buffer.from(bytes).toString());
     if (device !== undefined || bytes.length === 0) return bytes.length;
     const offset = (flags & O_APPEND) === 0 ? (position ?? open.position) : inode.size;
-    this.files.write(inode, offset, bytes, this.boot.wallMs());
-    if (position === undefined) open.position = offset + bytes.length;
-    return bytes.length;
+    const count = this.files.write(inode, offset, bytes, this.boot.wallMs());
+    if (position === undefined) open.position = offset + count;
+    return count;
   }
 
   /** How a write to this descriptor reaches the disk. */
@@ -113,9 +114,9 @@ export class SystemCalls {
   }
 
   /** Undefined for a descriptor that is not open. */
-  mark(descriptor: number): SyncMark | undefined {
+  mark(descriptor: number, isDataOnly = false): SyncMark | undefined {
     const open = this.#open.get(descriptor);
-    return open === undefined ? undefined : this.files.mark(open.inode);
+    return open === undefined ? undefined : this.files.mark(open.inode, isDataOnly);
   }
 
   sync(descriptor: number, mark: SyncMark | undefined): void {
