@@ -15,17 +15,17 @@ import {
   truncateSync,
   writeFileSync,
 } from 'node:fs';
+import { open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { FaultlineError } from '../../core/index.ts';
+import { FaultlineError, type Ms, type System } from '../../core/index.ts';
 import { loadExeca } from './process.ts';
 
 /** The file is sparse: it takes only the space of what nodes write. */
 const IMAGE_BYTES = 4 * 1024 ** 3;
-/**
- * By default ext4 saves data that nobody synced: with a journal commit every five seconds (`commit`), and when a file is replaced by a
- * rename or a truncation (`auto_da_alloc`). That would hide a missing fsync. `noinit_itable` stops background writes to the image.
- */
-const MOUNT_OPTIONS = 'loop,noatime,commit=3600,noauto_da_alloc,noinit_itable';
+/** ext4's own timer could commit the journal while the image is copied, and `noinit_itable` stops other background writes. */
+const MOUNT_OPTIONS = 'loop,noatime,commit=3600,noinit_itable';
+/** The harness commits the journal as often as ext4 would. */
+const COMMIT_MS: Ms = 5000;
 const PROBE_MAX_MS = 30_000;
 
 /**
@@ -42,6 +42,8 @@ export interface DiskImage {
   /** Leaves no free space, until `empty` is called. */
   fill(): Promise<void>;
   empty(): void;
+  /** Stops the commits of the journal. */
+  close(): Promise<void>;
 }
 
 /** The result of `tryToMount`: privileges do not change while this process lives. */
@@ -70,7 +72,11 @@ function tryToMount(): true | string {
 }
 
 /** Mounts an empty disk on the folder. `image`: the file that holds it. */
-export async function openDiskImage(folder: string, image: string): Promise<DiskImage> {
+export async function openDiskImage(folder: string, image: string, fileSystem?: System['fileSystem']): Promise<DiskImage> {
+  // ext4 saves the bytes of a file that replaces another, which would hide a missing fsync.
+  const options = fileSystem === 'ext4' ? MOUNT_OPTIONS : `${MOUNT_OPTIONS},noauto_da_alloc`;
+  let commits: NodeJS.Timeout | undefined;
+  let committed = Promise.resolve();
   const frozen = `${image}.frozen`;
   const filler = join(folder, '.full');
   let bytesBefore = 0;
@@ -85,7 +91,9 @@ export async function openDiskImage(folder: string, image: string): Promise<Disk
   await sync();
   return {
     sync,
+    close,
     async freeze() {
+      await close();
       bytesBefore = sizeOf(folder);
       await command('cp', ['--sparse=auto', '--reflink=auto', image, frozen]);
     },
@@ -108,9 +116,22 @@ export async function openDiskImage(folder: string, image: string): Promise<Disk
 
   /** The folder keeps its owner and mode, for a node of another user. They are part of the set-up, so no power cut undoes them. */
   async function mount({ uid, gid, mode }: Stats): Promise<void> {
-    await command('mount', ['-o', MOUNT_OPTIONS, image, folder]);
+    await command('mount', ['-o', options, image, folder]);
     chownSync(folder, uid, gid);
     chmodSync(folder, mode);
+    commits = setInterval(() => (committed = committed.then(commit)), COMMIT_MS).unref();
+  }
+
+  /** The fsync of any directory commits the journal. A failure only leaves changes unsynced. */
+  async function commit(): Promise<void> {
+    const directory = await open(folder).catch(() => undefined);
+    await directory?.sync().catch(() => {});
+    await directory?.close();
+  }
+
+  function close(): Promise<void> {
+    clearInterval(commits);
+    return committed;
   }
 }
 

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Clock, type Done, deriveSeed, FaultlineError, messageOf, type NodeId, toError } from '../../core/index.ts';
+import { type Clock, type Done, deriveSeed, FaultlineError, messageOf, type NodeId, type System, toError } from '../../core/index.ts';
 import { areNotesKept, restoreDurable } from '../../runtime/process/index.ts';
 import { type DiskEffect, type DiskRule, isLasting, type PowerCutLoss } from '../cluster.ts';
 import { damageFile } from './damage-file.ts';
@@ -63,11 +63,12 @@ interface NodeDisksOptions {
   readonly clock: Clock;
   /** Whether each node gets a disk of its own. */
   readonly ownDisks: boolean;
+  readonly fileSystem?: System['fileSystem'];
   /** All processes of a node. */
   readonly pids: (node: NodeId) => readonly number[];
 }
 
-export function createNodeDisks({ runId, runFolder, seed, clock, ownDisks, pids }: NodeDisksOptions): NodeDisks {
+export function createNodeDisks({ runId, runFolder, seed, clock, ownDisks, fileSystem, pids }: NodeDisksOptions): NodeDisks {
   const images = new Map<NodeId, DiskImage>();
   const damaged: { readonly fault: string; readonly node: NodeId; readonly file: string; readonly offset: number }[] = [];
   const lost = new Map<NodeId, string>();
@@ -86,7 +87,7 @@ export function createNodeDisks({ runId, runFolder, seed, clock, ownDisks, pids 
       if (reason !== undefined) return void setImmediate(() => done(isLost(node, reason)));
       if (![...full.values()].includes(node)) failed.delete(node);
       if (!ownDisks || images.has(node)) return done();
-      openDiskImage(dataFolder, join(runFolder, 'work', `${node}.disk`)).then(
+      openDiskImage(dataFolder, join(runFolder, 'work', `${node}.disk`), fileSystem).then(
         (image) => {
           images.set(node, image);
           setImmediate(done);
@@ -124,7 +125,10 @@ export function createNodeDisks({ runId, runFolder, seed, clock, ownDisks, pids 
     },
     hasFailed: (node) => failed.has(node) || damageOf(node) !== undefined,
     failure: () => undefined,
-    close: (done) => done(),
+    close(done) {
+      if (images.size === 0) done();
+      else void Promise.all([...images.values()].map((image) => image.close())).then(() => setImmediate(done));
+    },
   };
 
   /** No free space is left: the harness has tried to write itself. */
