@@ -31,6 +31,30 @@ function headlines(findings: readonly Finding[], faults: readonly FaultReport[] 
   return (results['checker']?.findings ?? []).map((finding) => describeFinding(finding));
 }
 
+describe('of several power cuts', () => {
+  const cut = (id: string, atMs: number, loss: object): FaultReport =>
+    ({
+      ...fault('power-cut', ['n2'], [atMs, atMs + 5]),
+      id,
+      effect: { loss: { n2: { lostBytes: 0, torn: false, ...loss } } },
+    }) as FaultReport;
+  const blamed = (finding: Finding, faults: readonly FaultReport[], history: readonly HistoryEvent[] = []) =>
+    withCauses({ checker: { verdict: 'invalid', findings: [finding] } }, { plan, faults, history })['checker']?.findings[0]?.cause?.faults;
+
+  it.each(['lost-write', 'missed-write'] as const)('a %s is explained by the one that removed something', (kind) => {
+    for (const loss of [{ lostBytes: 9 }, { undone: ['create log'] }])
+      expect(blamed(missed(kind, 'k1', 'n2'), [cut('f1', 110, {}), cut('f2', 130, loss), cut('f3', 150, {})])).toEqual(['f2']);
+  });
+
+  it('none is blamed that the write has survived', () => {
+    const anomaly = { kind: 'lost-write', missed: { ...operation('n2', 100), f: 'write', input: 7 }, wrote: null, witness: null };
+    const finding = { ...missed('lost-write'), evidence: { anomaly, operation: operation('n2', 200) } };
+    const read = { index: 0, process: 0, time: 120e6, type: 'ok', f: 'read', key: 'k1', node: 'n2', value: 7 } as const;
+    const cuts = [cut('f1', 110, { lostBytes: 1 }), cut('f2', 130, { lostBytes: 1 })];
+    expect([blamed(finding, cuts), blamed(finding, cuts, [read])]).toEqual([['f1'], ['f2']]);
+  });
+});
+
 describe('an answer that misses a write', () => {
   const plain = 'n5 answered a read of k1 with an old value';
 

@@ -5,7 +5,8 @@
  * - _An answer that misses an acknowledged write_ is explained by what kept its node from learning of the write: the node was cut off from
  *   the one that acknowledged it, was paused or down at that moment, or was killed afterwards and came back without the write.
  * - _A lost write_ is explained by what happened to the node that acknowledged it: it was cut off from a majority at that time, or it was
- *   killed or lost power or its disk before the first answer without the write.
+ *   killed or lost power or its disk before the first answer without the write. Of several power cuts, it is the one that
+ *   removed something, after the node had last shown the write.
  * - _A mistake of a node after a restart_ is explained by the fault that stopped the node.
  * - If a checker found an earlier mistake that explains the finding (`Finding.harm`: two nodes led at once, a node lost what it had
  *   accepted, the key was damaged), that mistake takes precedence.
@@ -23,6 +24,9 @@ import {
   type FindingCause,
   faultKindOf,
   type HistoryEvent,
+  isJsonObject,
+  type Json,
+  type JsonObject,
   type Link,
   linksCutBy,
   majorityOf,
@@ -58,6 +62,23 @@ export function withCauses(results: Results, record: CauseInput): Results {
   );
 }
 
+/** What to know about a violation after a power cut of a FUSE disk, which alone lists files and names. Empty if another fault is the cause. */
+export function unseenSyncRemarks(finding: Finding | undefined, faults: readonly FaultReport[]): string[] {
+  const blamed = finding?.cause?.faults ?? [];
+  const isSuspect = ({ id, target, effect }: FaultReport): boolean =>
+    (blamed.length === 0 || blamed.includes(id)) && target.some((node) => ['files', 'undone'].some((list) => list in lossOf(effect, node)));
+  if (finding === undefined || !faults.some(isSuspect)) return [];
+  return [
+    'the FUSE disk cannot see sync, syncfs and sync_file_range. If the program relies on one of them, confirm this on real ext4: run it again as root with FAULTLINE_DISK=image',
+  ];
+}
+
+function lossOf(effect: Json | undefined, node: NodeId): JsonObject {
+  const losses = isJsonObject(effect) ? effect['loss'] : undefined;
+  const loss = isJsonObject(losses) ? losses[node] : undefined;
+  return isJsonObject(loss) ? loss : {};
+}
+
 /** A fault that was in force, and when. */
 interface FaultInForce {
   readonly id: string;
@@ -66,6 +87,7 @@ interface FaultInForce {
   readonly fromMs: number;
   readonly toMs: number;
   readonly cut: readonly Link[];
+  readonly effect: Json | undefined;
 }
 
 /** An operation as a checker's evidence holds it. */
@@ -80,6 +102,9 @@ interface MissedWrite {
   readonly isLost: boolean;
   readonly write: Operation;
   readonly read: Operation;
+  readonly key: string | undefined;
+  /** What was written. */
+  readonly value: Json | undefined;
 }
 
 /** A finding that nodes' traces prove, with its nodes and the times of its first and last event. */
@@ -93,6 +118,7 @@ interface Mistake {
 class Causes {
   readonly #nodes: readonly NodeId[];
   readonly #faults: readonly FaultInForce[];
+  readonly #history: readonly HistoryEvent[];
   readonly #traceStartMs: number;
   readonly #mistakes: readonly Mistake[];
   /** Whether writes were lost, and whether answers were out of date, at nodes that no fault had affected. */
@@ -100,10 +126,11 @@ class Causes {
 
   constructor(results: Results, { plan, history, faults }: CauseInput) {
     this.#nodes = plan.system.nodes;
+    this.#history = history;
     this.#faults = faults.flatMap((fault) => {
-      const { id, kind, target, state, beganAtMs, endedAtMs } = fault;
+      const { id, kind, target, state, beganAtMs, endedAtMs, effect } = fault;
       if (state !== 'in-force' || beganAtMs === undefined) return [];
-      return [{ id, kind, target, fromMs: beganAtMs, toMs: endedAtMs ?? Number.POSITIVE_INFINITY, cut: linksCutBy(plan, fault) }];
+      return [{ id, kind, target, effect, fromMs: beganAtMs, toMs: endedAtMs ?? Number.POSITIVE_INFINITY, cut: linksCutBy(plan, fault) }];
     });
     this.#traceStartMs = monotonicStartOf(history);
     this.#mistakes = Object.values(results)
@@ -127,7 +154,7 @@ class Causes {
     const earlier = this.#twoLeaders([write.node, read.node], write.toMs, read.toMs);
     if (earlier !== undefined) return earlier;
     if (!isLost) return this.#needsNoFault.stale ? undefined : this.#causeOfStaleAnswer(write, read);
-    return (this.#needsNoFault.lost ? undefined : this.#causeOfLoss(write, read)) ?? this.#earlierLoss(this.#nodes, write.toMs, read.toMs);
+    return (this.#needsNoFault.lost ? undefined : this.#causeOfLoss(miss)) ?? this.#earlierLoss(this.#nodes, write.toMs, read.toMs);
   }
 
   /** The first mistake that damaged the key of a wrong answer before that answer was given. */
@@ -164,20 +191,30 @@ class Causes {
       // Of several faults, the one that ended last is the closest to the answer.
       .sort((a, b) => b.toMs - a.toMs);
     if (kept !== undefined) return causeBy(kept, kept.toMs >= read.toMs ? 'while' : 'after', this.#effectOn(kept, node, write.node));
-    const stopped = this.#faults.findLast((fault) => isRestarted(fault, node) && fault.fromMs >= write.toMs && fault.fromMs <= read.toMs);
+    const restarts = this.#faults.filter((fault) => isRestarted(fault, node) && fault.fromMs >= write.toMs && fault.fromMs <= read.toMs);
+    const stopped = restarts.find((fault) => hasRemoved(fault, node)) ?? restarts.at(-1);
     return stopped === undefined ? undefined : causeBy(stopped, 'after', this.#effectOn(stopped, node));
   }
 
   /** The fault by which the node that had acknowledged the write lost it. */
-  #causeOfLoss(write: Operation, read: Operation): FindingCause | undefined {
+  #causeOfLoss({ write, read, key, value }: MissedWrite): FindingCause | undefined {
     const { node } = write;
     const isolation = this.#faults.find(
       (fault) => fault.fromMs <= write.fromMs && fault.toMs >= write.toMs && this.#isInMinority(fault, node),
     );
     if (isolation !== undefined) return causeBy(isolation, 'while', this.#effectOn(isolation, node));
-    const [taken] = this.#faults
-      .filter((fault) => isRestarted(fault, node) && fault.fromMs >= write.fromMs && fault.fromMs <= read.toMs)
-      .sort((a, b) => lossRank(a) - lossRank(b) || a.fromMs - b.fromMs);
+    const restarts = this.#faults.filter((fault) => isRestarted(fault, node) && fault.fromMs >= write.fromMs && fault.fromMs <= read.toMs);
+    const showsWrite = (event: HistoryEvent): boolean =>
+      event.type === 'ok' && event.node === node && event.key === key && event.time / 1e6 < read.fromMs && event.value === value;
+    const shownMs = restarts.length < 2 ? 0 : (this.#history.findLast(showsWrite)?.time ?? 0) / 1e6;
+    const byTrait = (has: (fault: FaultInForce) => boolean, a: FaultInForce, b: FaultInForce): number => Number(has(b)) - Number(has(a));
+    const [taken] = restarts.sort(
+      (a, b) =>
+        byTrait(({ toMs }) => toMs >= shownMs, a, b) ||
+        lossRank(a) - lossRank(b) ||
+        byTrait((fault) => hasRemoved(fault, node), a, b) ||
+        a.fromMs - b.fromMs,
+    );
     return taken === undefined ? undefined : causeBy(taken, 'before', this.#effectOn(taken, node));
   }
 
@@ -190,7 +227,8 @@ class Causes {
     const [node] = nodes;
     const boots = new Set(finding.trace?.map(({ boot }) => boot));
     if (nodes.length !== 1 || node === undefined || boots.size < 2) return undefined;
-    const stopped = this.#faults.findLast((fault) => isRestarted(fault, node) && fault.fromMs >= fromMs && fault.fromMs <= toMs);
+    const restarts = this.#faults.filter((fault) => isRestarted(fault, node) && fault.fromMs >= fromMs && fault.fromMs <= toMs);
+    const stopped = restarts.findLast((fault) => hasRemoved(fault, node)) ?? restarts.at(-1);
     return stopped === undefined ? undefined : causeBy(stopped, 'after', `it ${describeEffect(stopped.kind)}`);
   }
 
@@ -271,6 +309,12 @@ function isRestarted({ kind, target }: FaultInForce, node: NodeId): boolean {
   return stateUnder(kind) === 'down' && target.includes(node);
 }
 
+/** Whether the fault is a power cut that has removed bytes or names from the node's disk. */
+function hasRemoved({ effect }: FaultInForce, node: NodeId): boolean {
+  const loss = lossOf(effect, node);
+  return Number(loss['lostBytes'] ?? 0) > 0 || 'files' in loss || 'undone' in loss;
+}
+
 function isStopped({ kind, target }: FaultInForce, node: NodeId): boolean {
   return stateUnder(kind) !== undefined && target.includes(node);
 }
@@ -284,7 +328,10 @@ function missedWriteOf(finding: Finding): MissedWrite | undefined {
   const wrong = wrongAnswerOf(finding);
   if (wrong?.kind === undefined || nodeOf(wrong) === undefined) return undefined;
   const [write, read] = [operationOf(wrong.missed), operationOf(wrong.answer)];
-  return write === undefined || read === undefined ? undefined : { isLost: wrong.kind === 'lost-write', write, read };
+  if (write === undefined || read === undefined) return undefined;
+  const input = wrong.missed?.input;
+  const value = wrong.missed?.f === 'cas' && Array.isArray(input) ? input[1] : input;
+  return { isLost: wrong.kind === 'lost-write', write, read, key: finding.key, value };
 }
 
 /** Undefined if the operation has no node or no end: it is then unknown which node answered, or when. */
