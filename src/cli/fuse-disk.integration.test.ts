@@ -55,6 +55,7 @@ describe.skipIf(missing !== undefined)('a run on FUSE disks', () => {
     const { code, stdout, stderr } = await runUntilProven(cwd, args);
     expect(code, stdout + stderr).toBe(1);
     expect(JSON.stringify(JSON.parse(read(cwd, 'verdict.json')).faults)).toMatch(removed);
+    expect(stdout).toMatch(/cannot see sync, syncfs .* FAULTLINE_DISK=image/);
   });
 
   it('finds a retried fsync', async () => {

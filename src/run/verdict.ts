@@ -21,7 +21,15 @@ import {
   withGate,
   worstOutcome,
 } from '../core/index.ts';
-import { anomalyKindOf, collectFailedNodes, describeClientLoss, leadingFinding, orderFindings, withCauses } from '../findings/index.ts';
+import {
+  anomalyKindOf,
+  collectFailedNodes,
+  describeClientLoss,
+  leadingFinding,
+  orderFindings,
+  unseenSyncRemarks,
+  withCauses,
+} from '../findings/index.ts';
 import { checkerFigures, explainOutcome } from '../report/index.ts';
 import { measureRun } from './figures.ts';
 
@@ -61,6 +69,9 @@ export function buildVerdict(input: VerdictInput): RunVerdict {
   const reason = broken === undefined ? interrupted : `${broken.message}`;
   const notStarted = broken instanceof FaultlineError && broken.failedNode !== undefined ? [broken.failedNode] : [];
   const failedNodes = collectFailedNodes(results, notStarted);
+  // The remarks of a run that is checked again have it already.
+  const unseen = unseenSyncRemarks(leadingFinding(results)?.finding, input.faults).filter((text) => !input.remarks.join().includes(text));
+  const remarks = [...input.remarks, ...unseen];
   return {
     format: 1,
     plan: plan.name,
@@ -80,7 +91,7 @@ export function buildVerdict(input: VerdictInput): RunVerdict {
     ...defined({ reason }),
     ...(broken === undefined ? {} : { code: broken instanceof FaultlineError ? broken.code : 'harness-failed' }),
     ...(failedNodes.length === 0 ? {} : { failedNodes }),
-    ...(input.remarks.length === 0 ? {} : { note: input.remarks.join('; ') }),
+    ...(remarks.length === 0 ? {} : { note: remarks.join('; ') }),
     // An interrupted load is incomplete, so it has no figures.
     ...(reason === undefined ? { figures: figuresOf(input, results) } : {}),
     ...defined({ digest: input.digest, systemVersion: input.systemVersion, sometimes: input.sometimes }),

@@ -245,9 +245,10 @@ function openWorld(options: LocalClusterOptions, guard: Guard, opened: (error: E
   const ports = (node: NodeId): Required<Listening> | undefined => localNodes.get(node)?.ports();
   const peerPort = (node: NodeId): number | undefined => localNodes.get(node)?.peerPort();
   const pids = (node: NodeId): number[] => (localNodes.get(node)?.trees() ?? []).flatMap((tree) => tree.pids());
-  const onFuse = options.ownDisks === true && machines !== undefined;
-  const folders = createNodeDisks({ runId, runFolder, seed, clock: ownClock, ownDisks: options.ownDisks === true && !onFuse, pids });
-  const disks = onFuse ? withFuseDisks(folders, { runFolder, nodes, seed, fileSystem: system.fileSystem }) : folders;
+  const onFuse = options.ownDisks === true && machines !== undefined && process.env['FAULTLINE_DISK'] !== 'image';
+  const ofDisks = { runFolder, seed, fileSystem: system.fileSystem };
+  const folders = createNodeDisks({ ...ofDisks, runId, clock: ownClock, ownDisks: options.ownDisks === true && !onFuse, pids });
+  const disks = onFuse ? withFuseDisks(folders, { ...ofDisks, nodes }) : folders;
   const calls = createModuleCalls({
     ...{ nodes, guard, clock: ownClock, state: runState, hosts, machines },
     ports: (node) => ports(node) ?? surroundingsOf(node).ports(node),
