@@ -183,6 +183,8 @@ export function isLasting(rule: DiskRule): rule is LastingDiskRule {
 export interface DiskEffect {
   /** Number of disk calls that were delayed or skipped, or that failed. */
   readonly calls: number;
+  /** Of a full disk: whether a write has succeeded on it, in space that its file had. */
+  readonly hasFitted?: boolean;
   /** Bytes that differ from what the node wrote. */
   readonly damaged: readonly { readonly node: NodeId; readonly file: string; readonly offset: number }[];
 }

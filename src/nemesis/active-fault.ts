@@ -285,12 +285,12 @@ function createRuleFault(nodes: readonly NodeId[], disks: Disks, rule: NodeRule)
   };
 }
 
-function proveDiskRule({ kind }: LastingDiskRule, strikes: Strikes, { calls, damaged }: DiskEffect): Proof {
+function proveDiskRule({ kind }: LastingDiskRule, strikes: Strikes, { calls, damaged, hasFitted }: DiskEffect): Proof {
   const done = { slow: 'delayed', fail: 'failed', skip: 'skipped' } as const;
   const effect: JsonObject = kind === 'misdirect' ? { damaged: damaged.map((damage) => ({ ...damage })) } : { [done[kind]]: calls };
   const proof = proveStrikes(strikes, inForce(strikes).length > 0 ? effect : {});
   if (proof.state !== 'in-force') return proof;
-  return calls + damaged.length > 0 ? proof : { state: 'idle', effect };
+  return calls + damaged.length > 0 || hasFitted === true ? proof : { state: 'idle', effect };
 }
 
 /**

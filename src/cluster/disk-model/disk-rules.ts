@@ -4,6 +4,8 @@ import { drawUnit, getOrInsert, type LastingDiskRule, type Ms, type NodeId } fro
 export interface DiskTally {
   /** Number of calls that were delayed or skipped, or that failed. */
   calls: number;
+  /** Set once a write has succeeded although the fault had filled the disk. */
+  hasFitted?: true;
   readonly damaged: { readonly file: string; readonly offset: number }[];
 }
 
@@ -32,7 +34,7 @@ export class DiskRules {
   }
 
   get isFull(): boolean {
-    return this.#rules.size > 0 && [...this.#rules.values()].some((rule) => rule.kind === 'fail' && rule.error === 'ENOSPC');
+    return [...this.#rules.values()].some(fills);
   }
 
   /** Undefined removes the fault's rule. */
@@ -56,6 +58,17 @@ export class DiskRules {
     return undefined;
   }
 
+  /** Notes that a write has found room. Returns whether that is news for a fault that has filled the disk. */
+  fitted(): boolean {
+    let isNews = false;
+    for (const [fault, rule] of this.#rules) {
+      if (!fills(rule)) continue;
+      isNews ||= this.tally(fault).hasFitted === undefined;
+      this.tally(fault).hasFitted = true;
+    }
+    return isNews;
+  }
+
   /** Whether the disk only pretends to do this sync. */
   skips(): boolean {
     if (this.#rules.size === 0) return false;
@@ -74,4 +87,8 @@ export class DiskRules {
     }
     return ms;
   }
+}
+
+function fills(rule: LastingDiskRule): boolean {
+  return rule.kind === 'fail' && rule.error === 'ENOSPC';
 }

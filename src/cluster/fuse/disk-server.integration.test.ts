@@ -171,13 +171,18 @@ os._exit(0)\`);
       const fd = fs.openSync('file', 'r+');
       await server.setRule('n1', 'f1', { kind: 'fail', error: 'ENOSPC' });
       const write = (size, at) => codeOf(() => fs.writeSync(fd, 'x'.repeat(size), at));
+      const proof = [server.hasFitted('f1'), write(10, 0), server.hasFitted('f1'), server.calls('f1')];
       const uncached = write(10, 8200);
       text('file');
       const results = [uncached, fs.writeSync(fd, 'b'.repeat(6000), 4000), write(10, 8200), write(8192, 8192), write(8192, 4 * 4096)];
       await server.setRule('n1', 'f1', undefined);
       fs.writeSync(fd, 'c', 8 * 4096);
-      return [results, text('file').replaceAll('\\0', '')];`);
-    expect(result).toEqual([['ENOSPC', 96, 'ENOSPC', 'ENOSPC', 'ENOSPC'], `${'a'.repeat(4000)}${'b'.repeat(96)}c`]);
+      return [proof, results, text('file').replaceAll('\\0', '')];`);
+    expect(result).toEqual([
+      [false, 'ok', true, 0],
+      ['ENOSPC', 96, 'ENOSPC', 'ENOSPC', 'ENOSPC'],
+      `${'x'.repeat(10)}${'a'.repeat(3990)}${'b'.repeat(96)}c`,
+    ]);
   });
 
   it('learns of a write to a mapping while the mapping lasts, so that the write can age', async () => {

@@ -131,6 +131,11 @@ export class DiskServer {
     return all.reduce((sum, [name, count]) => sum + (name === fault ? count : 0), 0);
   }
 
+  /** Whether a write has succeeded on a disk that the fault had filled. */
+  hasFitted(fault: string): boolean {
+    return [...this.#storages.keys()].some((node) => this.#effectsOf(node).fitted.includes(fault));
+  }
+
   /** Whether a fault has made a call fail since the node's start. */
   hasFailed(node: NodeId): boolean {
     return this.#effectsOf(node).failureCount > (this.#earlierFailures.get(node) ?? 0);
@@ -145,7 +150,7 @@ export class DiskServer {
 
   #effectsOf(node: NodeId): DiskEffects {
     const storage = this.#storages.get(node);
-    if (storage === undefined || !existsSync(effectsFileIn(storage))) return { calls: [], failureCount: 0 };
+    if (storage === undefined || !existsSync(effectsFileIn(storage))) return { calls: [], fitted: [], failureCount: 0 };
     return JSON.parse(readFileSync(effectsFileIn(storage), 'utf8')) as DiskEffects;
   }
 

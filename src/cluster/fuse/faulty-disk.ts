@@ -11,6 +11,8 @@ const STALL_MAX_MS: Ms = 10_000;
 export interface DiskEffects {
   /** By fault: the number of calls that it has changed. */
   readonly calls: readonly (readonly [string, number])[];
+  /** The faults under which a write has succeeded on the full disk. */
+  readonly fitted: readonly string[];
   /** Number of calls that faults have made fail. */
   readonly failureCount: number;
 }
@@ -71,6 +73,11 @@ export class FaultyDisk {
     this.#failureCount += 1;
     this.#reportEffects();
     return true;
+  }
+
+  /** A write has succeeded. */
+  wrote(): void {
+    if (!this.isExempt && this.#rules.fitted()) this.#reportEffects();
   }
 
   sync(request: bigint, inode: Inode, handle: number, isDataOnly: boolean, done: WaitingSync['done']): void {
@@ -148,6 +155,8 @@ export class FaultyDisk {
   }
 
   #reportEffects(): void {
-    this.#report({ calls: [...this.#rules.tallies].map(([fault, { calls }]) => [fault, calls]), failureCount: this.#failureCount });
+    const tallies = [...this.#rules.tallies];
+    const fitted = tallies.flatMap(([fault, { hasFitted }]) => (hasFitted ? [fault] : []));
+    this.#report({ calls: tallies.map(([fault, { calls }]) => [fault, calls]), fitted, failureCount: this.#failureCount });
   }
 }

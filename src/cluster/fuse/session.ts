@@ -222,7 +222,10 @@ export class Session {
     const fails = room < size && (request.u32(20) & WRITE_FROM_CACHE) === 0 && this.#disk.deniesSpace();
     const count = fails ? room : size;
     if (count > 0) this.#volume.write(inode, offset, request.body.subarray(40, 40 + count), (request.u32(32) & O_DIRECT) !== 0);
-    if (!fails) return [encodeWritten(size)];
+    if (!fails) {
+      this.#disk.wrote();
+      return [encodeWritten(size)];
+    }
     const reply = count > 0 ? encodeReply(unique, 0, [encodeWritten(count)]) : encodeReply(unique, -system.errno.ENOSPC, []);
     this.#failedWrites = this.#failedWrites.then(() => this.#failWrite(nodeId, offset + count, offset + size, inode.size, reply));
     return undefined;

@@ -157,7 +157,11 @@ class Sequence:
         expected, got = (step(root, self.seed, len(self.steps) + 1, is_full) for root in self.roots)
         self.steps.append(expected)
         self.expect(expected == got, f'got {got}')
-        self.states.append(look(self.roots[1]))
+        names, contents = look(self.roots[1])
+        if got[0] == 'O_TRUNC':
+            before = self.states[-1][1]
+            self.states.append((names, {file: content if content == before.get(file) else b'' for file, content in contents.items()}))
+        self.states.append((names, contents))
         self.expect(look(self.roots[0]) == self.states[-1], 'the files differ')
         counts[f'{got[0]} {got[1]}'] += 1
 

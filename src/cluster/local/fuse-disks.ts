@@ -37,7 +37,7 @@ export function withFuseDisks(folders: NodeDisks, { runFolder, nodes, ...setting
         // The damage is done within the call.
         await server.withoutRules(owner.node, () => folders.set(owner, fault, rule, () => {}));
       }),
-    effect: (fault) => ({ ...folders.effect(fault), calls: server.calls(fault) }),
+    effect: (fault) => ({ ...folders.effect(fault), calls: server.calls(fault), hasFitted: server.hasFitted(fault) }),
     sync: async (node) => (server.has(node) ? server.sync(node) : undefined),
     erase(owner) {
       try {

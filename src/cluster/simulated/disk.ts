@@ -108,6 +108,7 @@ export class SimulatedDisk {
   }
 
   write(file: DiskFile, offset: number, bytes: Uint8Array): void {
+    this.#rules.fitted();
     this.#files.add(file);
     this.#record('append', file.name, offset, bytes);
     if (offset === file.length) this.#append(file, bytes);

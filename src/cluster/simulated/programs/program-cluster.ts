@@ -122,6 +122,7 @@ export function createProgramCluster({ plan, system, module, onEvent, onLog }: P
       const tallies = nodes.map((node) => ({ node, ...at(node).disk.tally(fault) }));
       return {
         calls: tallies.reduce((sum, { calls }) => sum + calls, 0),
+        hasFitted: tallies.some(({ hasFitted }) => hasFitted),
         damaged: tallies.flatMap(({ node, damaged }) => damaged.map((place) => ({ node, ...place }))),
       };
     },
