@@ -12,6 +12,7 @@ import type { Ms, NodeId, System } from '../../core/index.ts';
 import type { NodeLoss } from '../cluster.ts';
 import {
   alwaysLosing,
+  BLOCK_BYTES,
   type CutDraw,
   drawsOfCut,
   Ext4Journal,
@@ -183,7 +184,8 @@ export class Volume {
         const part = zeros.subarray(0, end - at);
         if (!part.equals(file.content(at, at + part.length))) file.write(at, part);
       }
-      if (clears) file.free(from, to);
+      // As on ext4, a hole that reaches beyond the end of the file ends with the file's last block.
+      if (clears) file.free(from, frees && to > file.length ? Math.ceil(file.length / BLOCK_BYTES) * BLOCK_BYTES : to);
       if (extend && to > inode.size) file.resize(to);
       if (!frees) file.occupy(from, to, false);
     });
