@@ -6,8 +6,11 @@
  *
  * Sources: fs/ext4/fsync.c and Documentation/admin-guide/ext4.rst of Linux.
  */
+import { BLOCK_BYTES } from './blocks.ts';
 import type { CutDraw, FileModel } from './file-model.ts';
 import type { NameJournal } from './name-journal.ts';
+
+const EDGES_MAX = 64;
 
 /** Relates the changes of a file up to the mark `bytes` to the entry of the journal with the mark `entry`. */
 interface Tie {
@@ -16,7 +19,6 @@ interface Tie {
   readonly bytes: number;
 }
 
-/** Each method is called before the change that it describes. */
 export class Ext4Journal<Change> {
   readonly #names: NameJournal<Change>;
   readonly #blank: Change;
@@ -32,6 +34,9 @@ export class Ext4Journal<Change> {
   /** The files that were truncated to zero, and not closed since. */
   readonly #emptied = new WeakSet<FileModel>();
 
+  /** By file: the offsets at which entries up to this one have zeroed a part of a block. Their commit writes these blocks as they are then. */
+  readonly #edges = new WeakMap<FileModel, { readonly entry: number; readonly offsets: readonly number[] }>();
+
   /** `blank`: an entry of the journal that changes no name. */
   constructor(names: NameJournal<Change>, blank: Change) {
     this.#names = names;
@@ -43,26 +48,32 @@ export class Ext4Journal<Change> {
     this.#modified.add(file);
   }
 
-  /** The file gets a name. If that replaces another file, its bytes reach the disk first. */
+  /** The file is about to get a name. If that replaces another file, its bytes reach the disk first. */
   name(file: FileModel, replaces: boolean): void {
     this.#modified.add(file);
     this.#allocated.add(file);
     if (replaces) this.flush(file);
   }
 
-  /** A write that makes the file longer, or is the first to a block, is visible only after a commit. */
-  write(file: FileModel, offset: number, size: number): void {
+  /** Calls `change`, which writes. A write that makes the file longer, or is the first to a block, survives only with a commit. */
+  write(file: FileModel, offset: number, size: number, change: () => void): void {
     this.#modified.add(file);
     if (!file.overwrites(offset, size)) this.#follow(file);
+    change();
+    const isWritten = (block: number): boolean => block < offset + size && offset < block + BLOCK_BYTES;
+    if (this.#edgesOf(file).some((edge) => isWritten(edge - (edge % BLOCK_BYTES)))) this.flush(file);
   }
 
-  /** Calls `change`, which truncates the file or allocates or frees its blocks. That is an entry of the journal. */
-  resize(file: FileModel, change: () => void): void {
+  /** Calls `change`, which truncates the file or allocates or frees its blocks. That is an entry of the journal. `cleared`: the ends of a range that gets zeros. */
+  resize(file: FileModel, change: () => void, cleared: readonly number[] = []): void {
+    const { length } = file;
     this.#names.add(this.#blank);
     this.#modified.add(file);
     this.#follow(file);
     change();
     this.#flushed.push({ entry: this.#names.mark, file, bytes: file.mark });
+    const edges = [...cleared, Math.min(length, file.length)].filter((offset) => offset % BLOCK_BYTES !== 0);
+    this.#edges.set(file, { entry: this.#names.mark, offsets: [...this.#edgesOf(file), ...edges].slice(-EDGES_MAX) });
     if (file.length === 0) this.#emptied.add(file);
   }
 
@@ -101,6 +112,11 @@ export class Ext4Journal<Change> {
     this.#flushed = [];
     this.#followers = [];
     return lost.filter((change) => change !== this.#blank);
+  }
+
+  #edgesOf(file: FileModel): readonly number[] {
+    const edges = this.#edges.get(file);
+    return edges !== undefined && edges.entry > this.#names.durableMark ? edges.offsets : [];
   }
 
   #follow(file: FileModel): void {

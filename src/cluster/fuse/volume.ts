@@ -161,8 +161,8 @@ export class Volume {
   /** `isDirect`: with `O_DIRECT`. */
   write(inode: Inode, offset: number, bytes: Uint8Array, isDirect = false): void {
     if (offset + bytes.length > FILE_BYTES_MAX) refuse('EFBIG');
-    this.#ext4?.write(inode.file, offset, bytes.length);
-    inode.file.write(offset, bytes);
+    if (this.#ext4 === undefined) inode.file.write(offset, bytes);
+    else this.#ext4.write(inode.file, offset, bytes.length, () => inode.file.write(offset, bytes));
     if (isDirect) this.#ext4?.flush(inode.file);
     this.#changed(inode);
   }
@@ -170,7 +170,7 @@ export class Volume {
   resize(inode: Inode, length: number): void {
     if (length > FILE_BYTES_MAX) refuse('EFBIG');
     const { file } = inode;
-    this.#changeBlocks(inode, () => (file.length - length > REPLACED_BYTES_MAX ? file.truncate(length) : file.resize(length)));
+    this.#changeBlocks(inode, [], () => (file.length - length > REPLACED_BYTES_MAX ? file.truncate(length) : file.resize(length)));
     inode.cachedLength = 0;
   }
 
@@ -178,7 +178,7 @@ export class Volume {
   allocate(inode: Inode, from: number, to: number, { clears, frees, extend }: Allocation): void {
     if (!frees && to > FILE_BYTES_MAX) refuse('EFBIG');
     const { file } = inode;
-    this.#changeBlocks(inode, () => {
+    this.#changeBlocks(inode, clears ? [from, to] : [], () => {
       const end = clears ? Math.min(to, file.length) : from;
       for (let at = from; at < end; at += zeros.length) {
         const part = zeros.subarray(0, end - at);
@@ -318,9 +318,9 @@ export class Volume {
     this.#backing.remove(inode.number);
   }
 
-  #changeBlocks(inode: Inode, change: () => void): void {
+  #changeBlocks(inode: Inode, cleared: readonly number[], change: () => void): void {
     if (this.#ext4 === undefined) change();
-    else this.#ext4.resize(inode.file, change);
+    else this.#ext4.resize(inode.file, change, cleared);
     this.#changed(inode);
   }
 

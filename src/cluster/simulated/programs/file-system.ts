@@ -291,8 +291,9 @@ export class FileSystem {
     const size = file.roomAt(offset, bytes.length);
     if (size === 0) this.#needSpace(file);
     else if (size < bytes.length) this.disk.needSpace(file);
-    this.#ext4?.write(file, offset, size);
-    this.disk.write(file, offset, bytes.subarray(0, size));
+    const write = (): void => this.disk.write(file, offset, bytes.subarray(0, size));
+    if (this.#ext4 === undefined) write();
+    else this.#ext4.write(file, offset, size, write);
     this.#modified(inode, nowMs);
     return size;
   }
