@@ -31,6 +31,11 @@ it('names the faults that changed the files of a node before it crashed, once fo
   ]);
 });
 
+it('says which of several power cuts removed the bytes', () => {
+  const cuts = [fault('f1', 'power-cut', 1000, { effect: { loss: { n1: lossOf('log') } } }), fault('f2', 'power-cut', 2000)];
+  expect(checkCrashes([death(3)], cuts, [died(3, 3000)]).findings[0]?.message).toContain('(f2). f1: n1 lost 15 bytes of log');
+});
+
 it('says nothing about a disk that no fault has struck', () => {
   const { findings } = checkCrashes([death(1)], [fault('f1', 'kill', 100)], [died(1, 3000)]);
   expect(findings.map(({ message }) => message)).toEqual(['Nothing in this run had stopped n1.']);

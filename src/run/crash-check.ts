@@ -71,7 +71,7 @@ function eventOf({ node, boot }: NodeDeath, history: readonly HistoryEvent[]): H
   return history.find(({ f, value }) => f === 'node-died' && isJsonObject(value) && value['node'] === node && value['boot'] === boot);
 }
 
-/** Sentences about the latest faults that changed the node's files before this time, and about what each of them removed. */
+/** Sentences about the latest faults that changed the node's files before this time, and about what each power cut removed. */
 function whatStruckDisk(node: NodeId, faults: readonly FaultReport[], beforeMs: Ms): string[] {
   const earlier = faults
     .filter(({ kind, target, state }) => changingFiles.includes(kind) && target.includes(node) && state === 'in-force')
@@ -80,8 +80,9 @@ function whatStruckDisk(node: NodeId, faults: readonly FaultReport[], beforeMs: 
     .slice(-FAULTS_NAMED_MAX);
   if (earlier.length === 0) return [];
   const named = earlier.map(({ kind, id, beganAtMs }) => `${kind} at ${formatSeconds(beganAtMs)} (${id})`);
-  const removed = earlier.flatMap(({ id, effect }) =>
-    describeRemovedFrom(node, effect).map((text) => (earlier.length > 1 ? `${id}: ${text}` : text)),
+  const cuts = earlier.filter(({ kind }) => kind === 'power-cut');
+  const removed = cuts.flatMap(({ id, effect }) =>
+    describeRemovedFrom(node, effect).map((text) => (cuts.length > 1 ? `${id}: ${text}` : text)),
   );
   return [`The last ${named.length === 1 ? 'fault' : 'faults'} on its disk before the crash: ${named.join(', ')}.`, ...removed];
 }
