@@ -172,7 +172,8 @@ os._exit(0)\`);
       await server.setRule('n1', 'f1', { kind: 'fail', error: 'ENOSPC' });
       const write = (size, at) => codeOf(() => fs.writeSync(fd, 'x'.repeat(size), at));
       const proof = [server.hasFitted('f1'), write(10, 0), server.hasFitted('f1'), server.calls('f1')];
-      const uncached = write(10, 8200);
+      // The retry locks the page again, which the disk may still be waiting to drop.
+      const uncached = [write(10, 8200), write(10, 8200)].join();
       text('file');
       const results = [uncached, fs.writeSync(fd, 'b'.repeat(6000), 4000), write(10, 8200), write(8192, 8192), write(8192, 4 * 4096)];
       await server.setRule('n1', 'f1', undefined);
@@ -180,7 +181,7 @@ os._exit(0)\`);
       return [proof, results, text('file').replaceAll('\\0', '')];`);
     expect(result).toEqual([
       [false, 'ok', true, 0],
-      ['ENOSPC', 96, 'ENOSPC', 'ENOSPC', 'ENOSPC'],
+      ['ENOSPC,ENOSPC', 96, 'ENOSPC', 'ENOSPC', 'ENOSPC'],
       `${'x'.repeat(10)}${'a'.repeat(3990)}${'b'.repeat(96)}c`,
     ]);
   });

@@ -40,7 +40,7 @@ const allocateFlags = { keepSize: 1, punchHole: 2, zeroRange: 16 } as const;
 const WRITE_FROM_CACHE = 1;
 const SYNC_DATA_ONLY = 1;
 /** How long the reply to a failed write waits for the kernel to drop a page that the writer may have locked. */
-const LOCKED_PAGE_MS: Ms = 100;
+const LOCKED_PAGE_MS: Ms = 250;
 
 export class Session {
   readonly #device: number;
@@ -50,8 +50,8 @@ export class Session {
   readonly #ids: NodeIds;
   /** By handle: the entries that a directory had when its reading began. */
   readonly #listings = new Map<number, (readonly [string, Inode])[]>();
-  /** Failed writes are answered one after the other, so that they occupy one thread of Node's pool. */
-  #failedWrites = Promise.resolve();
+  /** Pages are dropped one range after the other, so that this occupies one thread of Node's pool. */
+  #drops: Promise<unknown> = Promise.resolve();
 
   /** `device`: the descriptor of /dev/fuse that was mounted. */
   constructor(device: number, volume: Volume, disk: FaultyDisk, storage: string) {
@@ -227,26 +227,24 @@ export class Session {
       return [encodeWritten(size)];
     }
     const reply = count > 0 ? encodeReply(unique, 0, [encodeWritten(count)]) : encodeReply(unique, -system.errno.ENOSPC, []);
-    this.#failedWrites = this.#failedWrites.then(() => this.#failWrite(nodeId, offset + count, offset + size, inode.size, reply));
+    void this.#failWrite(nodeId, offset + count, offset + size, inode.size, reply);
     return undefined;
   }
 
   /**
    * The kernel copies the bytes of a write into its cache before it asks, and some versions leave them there if the write fails. So these
-   * pages are dropped before the reply. The exception is a last page that was not cached and is written only in part. That page is not
-   * readable, and the writer keeps it locked until the reply. Only the wait shows whether a page inside the file is such a page.
+   * pages are dropped before the reply. A last page that was not cached and is written only in part is not readable, and the writer keeps
+   * it locked until the reply. So such a page is left out beyond the end of the file, and the wait is bounded.
    */
   async #failWrite(nodeId: number, from: number, to: number, fileSize: number, reply: Uint8Array[]): Promise<void> {
-    const drop = (start: number, end: number): Promise<unknown> =>
-      promisify(writev)(this.#device, encodeStalePages(nodeId, start, end)).catch(throwUnlessGone);
-    const lastPage = Math.floor((to - 1) / PAGE_BYTES) * PAGE_BYTES;
-    const isWhole = from <= lastPage && to === lastPage + PAGE_BYTES;
-    const unlockedEnd = isWhole ? to : lastPage;
-    if (from < unlockedEnd) await drop(from, unlockedEnd);
-    const last = isWhole || lastPage >= fileSize ? undefined : drop(lastPage, to);
-    if (last !== undefined) await Promise.race([last, delay(LOCKED_PAGE_MS)]);
+    const lastPage = to - (to % PAGE_BYTES);
+    const end = lastPage < fileSize ? to : lastPage;
+    if (from < end) {
+      const drop = () => promisify(writev)(this.#device, encodeStalePages(nodeId, from, end)).catch(throwUnlessGone);
+      this.#drops = this.#drops.then(drop);
+      await Promise.race([this.#drops, delay(LOCKED_PAGE_MS)]);
+    }
     this.#send(reply);
-    await last;
   }
 
   #setAttributes(inode: Inode, request: Request): void {

@@ -22,7 +22,7 @@ libc = ctypes.CDLL(None, use_errno=True)
 BLOCK = 4096
 NAMES = ['a', 'b', 'c', 'sub/a', 'sub/b']
 SYNCS = ['fsync', 'fdatasync', 'fsync directory', 'O_DSYNC', 'msync']
-AT_FDCWD, AT_SYMLINK_FOLLOW, RENAME_EXCHANGE = -100, 0x400, 2
+AT_FDCWD, AT_SYMLINK_FOLLOW, RENAME_EXCHANGE, WAIT_BEFORE = -100, 0x400, 2, 1
 
 
 def checked(result):
@@ -186,6 +186,10 @@ class Sequence:
         synced = [number for number, (name, result, _) in enumerate(self.steps, 1) if name in SYNCS and result == 'ok']
         for number in range(1, max(synced, default=0) + 1):
             step(root, self.seed, number, False)
+            # A write-back that ext4 has begun must end before the next step, or it would take some of that step's bytes along.
+            for path in filter(os.path.exists, (f'{root}/{name}' for name in NAMES)):
+                with open(path, 'rb') as file:
+                    checked(libc.sync_file_range(file.fileno(), ctypes.c_int64(0), ctypes.c_int64(0), WAIT_BEFORE))
         run('cp', f'{work}/image', f'{work}/copy')
         run('mount', '-o', 'loop', f'{work}/copy', f'{work}/after')
         guaranteed = look(f'{work}/after/{self.seed}')
