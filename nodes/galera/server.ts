@@ -64,7 +64,10 @@ export function launch(launch: NodeLaunch): LaunchCommand {
     ...['--wsrep-sst-method=rsync', '--wsrep-sync-wait=1'],
   ];
   const server = [mariadb.programOf(config), ...mariadb.argumentsOf({ ...launch, args: [...galeraArgs, ...args] })];
-  return { file: 'bash', args: ['-c', supervisor, 'galera', isFounder ? '--wsrep-new-cluster' : '', `${Object.keys(hosts).length}`, ...server] };
+  return {
+    file: 'bash',
+    args: ['-c', supervisor, 'galera', isFounder ? '--wsrep-new-cluster' : '', `${Object.keys(hosts).length}`, ...server],
+  };
 }
 
 function providerOf(settings: JsonObject): string {
