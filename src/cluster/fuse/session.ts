@@ -7,7 +7,7 @@ import { constants as system } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import type { Ms } from '../../core/index.ts';
-import { BLOCK_BYTES, needsBlock } from '../disk-model/index.ts';
+import { BLOCK_BYTES, Blocks, needsBlock } from '../disk-model/index.ts';
 import type { FaultyDisk } from './faulty-disk.ts';
 import { type Inode, type Place, Refusal, refuse } from './inode.ts';
 import { NodeIds } from './node-ids.ts';
@@ -52,6 +52,8 @@ export class Session {
   readonly #listings = new Map<number, (readonly [string, Inode])[]>();
   /** Pages are dropped one range after the other, so that this occupies one thread of Node's pool. */
   #drops: Promise<unknown> = Promise.resolve();
+  /** The pages that the kernel has read, and may have in its cache. */
+  #readPages = new WeakMap<Inode, Blocks>();
 
   /** `device`: the descriptor of /dev/fuse that was mounted. */
   constructor(device: number, volume: Volume, disk: FaultyDisk, storage: string) {
@@ -80,6 +82,7 @@ export class Session {
     const names = [...this.#volume.root.entries.keys()];
     const result = change();
     this.#ids.renew();
+    this.#readPages = new WeakMap();
     this.#send(encodeStaleAttributes(ROOT_ID));
     // Not in this thread: the holder of the root's lock may be waiting for an answer.
     for (const name of names) await promisify(writev)(this.#device, encodeStaleEntry(ROOT_ID, name)).catch(throwUnlessGone);
@@ -179,6 +182,7 @@ export class Session {
       case opcodes.opendir:
         return [encodeOpened(this.#disk.newHandle())];
       case opcodes.read:
+        this.#pagesOf(inode).add(request.u64(8), request.u64(8) + request.u32(16));
         return [volume.read(inode, request.u64(8), request.u32(16))];
       case opcodes.write:
         return this.#write(inode, request);
@@ -227,24 +231,32 @@ export class Session {
       return [encodeWritten(size)];
     }
     const reply = count > 0 ? encodeReply(unique, 0, [encodeWritten(count)]) : encodeReply(unique, -system.errno.ENOSPC, []);
-    void this.#failWrite(nodeId, offset + count, offset + size, inode.size, reply);
+    void this.#failWrite(nodeId, offset + count, offset + size, inode, reply);
     return undefined;
   }
 
   /**
    * The kernel copies the bytes of a write into its cache before it asks, and some versions leave them there if the write fails. So these
    * pages are dropped before the reply. A last page that was not cached and is written only in part is not readable, and the writer keeps
-   * it locked until the reply. So such a page is left out beyond the end of the file, and the wait is bounded.
+   * it locked until the reply. So that page is left out unless the kernel has read it. It may have been evicted since, so the wait is
+   * bounded.
    */
-  async #failWrite(nodeId: number, from: number, to: number, fileSize: number, reply: Uint8Array[]): Promise<void> {
+  async #failWrite(nodeId: number, from: number, to: number, inode: Inode, reply: Uint8Array[]): Promise<void> {
     const lastPage = to - (to % PAGE_BYTES);
-    const end = lastPage < fileSize ? to : lastPage;
+    const end = lastPage < inode.size && this.#pagesOf(inode).endFrom(lastPage) > lastPage ? to : lastPage;
     if (from < end) {
+      this.#pagesOf(inode).remove(from - (from % PAGE_BYTES), Math.ceil(end / PAGE_BYTES) * PAGE_BYTES);
       const drop = () => promisify(writev)(this.#device, encodeStalePages(nodeId, from, end)).catch(throwUnlessGone);
       this.#drops = this.#drops.then(drop);
       await Promise.race([this.#drops, delay(LOCKED_PAGE_MS)]);
     }
     this.#send(reply);
+  }
+
+  #pagesOf(inode: Inode): Blocks {
+    const pages = this.#readPages.get(inode) ?? new Blocks();
+    this.#readPages.set(inode, pages);
+    return pages;
   }
 
   #setAttributes(inode: Inode, request: Request): void {
