@@ -15,7 +15,9 @@ import {
 
 export const fileModelNames: readonly string[] = [...new Set([...objects.fileModelNames, ...transactionModels, ...eventualModels])];
 
-export interface HistoryFileOptions extends objects.HistoryFileOptions, Pick<TransactionOptions, 'consistency' | 'allowNegativeBalances'> {}
+export interface HistoryFileOptions
+  extends objects.HistoryFileOptions,
+    Pick<TransactionOptions, 'consistency' | 'allowNegativeBalances' | 'acceptUndecided'> {}
 
 /** The fields of `Isolation` are present for lists and registers of transactions, and `data` for the eventual models. */
 export interface HistoryCheck extends objects.HistoryCheck, Partial<Isolation>, Partial<Pick<CheckedOperations, 'data'>> {}

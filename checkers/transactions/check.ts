@@ -38,15 +38,26 @@ export interface TransactionCheck extends Isolation {
   readonly counts: Readonly<Record<'transactions' | 'committed' | 'reads' | 'writes', number>>;
 }
 
+/** The limits of the search for an order of the writes that reads leave open. */
+export interface SearchOptions {
+  /** Default: a minute. */
+  readonly budgetMs?: number;
+  /** Default: 1 GiB. */
+  readonly memoryBytes?: number;
+  /** A search that reaches a limit gives `valid` with `isComplete: false`, as in Elle, instead of `unknown`. */
+  readonly acceptUndecided?: boolean;
+}
+
 export interface Inference extends Dependencies, Explaining {
   readonly level: ConsistencyLevel;
+  readonly options: SearchOptions;
   /** The anomalies that the level forbids, the worst first. */
   readonly forbidden: readonly Anomaly[];
   /** Levels whose check ran out of its budget. */
   readonly undecided: readonly ConsistencyLevel[];
 }
 
-export function infer(history: TransactionHistory, level: ConsistencyLevel): Inference {
+export function infer(history: TransactionHistory, level: ConsistencyLevel, options: SearchOptions = {}): Inference {
   const analysis = { history, words: new Words(history), anomalies: new Anomalies() };
   const reads = examineReads(analysis);
   const stepCount = history.steps.key.length;
@@ -63,7 +74,7 @@ export function infer(history: TransactionHistory, level: ConsistencyLevel): Inf
   const dependencies = { ...analysis, reads, graph, cycles, lists };
   const undecided = [...checkVisibility(dependencies, level), ...(cycles.isSingleDecided ? [] : (['consistent-view'] as const))];
   const forbidden = withoutRepetitions(analysis.anomalies.sorted().filter((anomaly) => impliesAny(level, forbiddenBy(anomaly))));
-  return { ...dependencies, registers, level, forbidden, undecided };
+  return { ...dependencies, registers, level, options, forbidden, undecided };
 }
 
 export function conclude(inference: Inference): TransactionCheck {

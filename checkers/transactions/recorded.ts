@@ -3,14 +3,14 @@ import { type FieldMap, hasSeveralLines, ParseError, type RecordedHistory, readR
 import { FileError, fileFormats, historyInStore, readHistoryFile, streamPlainLines } from 'porcupine-wasm/files';
 import { badInput, defaultConsistency, defined, isJsonObject, type Json, parseConsistency, type Verdict } from '../../src/core/index.ts';
 import { Bank } from './bank.ts';
-import { conclude, type Isolation, infer, isolationOf } from './check.ts';
+import { conclude, type Isolation, infer, isolationOf, type SearchOptions } from './check.ts';
 import type { TransactionFinding } from './explain.ts';
 import { excerpt, RuleError, type TransactionEvent, TransactionHistory } from './history.ts';
 import { type MinimalTransactions, minimize } from './minimize.ts';
 
 export const transactionModels = ['list-append', 'rw-register', 'long-fork', 'bank'] as const;
 
-export interface TransactionOptions {
+export interface TransactionOptions extends SearchOptions {
   /** `long-fork` is `rw-register` at snapshot isolation, and its history may lack the writes. */
   readonly model: (typeof transactionModels)[number];
   /** The promised level. Default: `strict-serializable`. */
@@ -18,9 +18,8 @@ export interface TransactionOptions {
   /** For registers, the value of a key that was never written. For a bank, the total or the balances; default: those of the first read. */
   readonly init?: Json;
   readonly allowNegativeBalances?: boolean;
-  /** Also find a minimal history with the worst anomaly, within `budgetMs` (default: a minute). The verdict has no time limit. */
+  /** Also find a minimal history with the worst anomaly, within `budgetMs`. */
   readonly minimize?: boolean;
-  readonly budgetMs?: number;
   /** How to read the records, as for `faultline check`. With `independent`, each key of the test has its own lists or registers. */
   readonly format?: string;
   readonly fields?: FieldMap;
@@ -143,7 +142,7 @@ function openSession(options: TransactionOptions): Session {
     throw badInput('bad-init', `expected no initial value, because lists start empty, got ${excerpt(init)}`);
   const history = model === 'list-append' ? new TransactionHistory(model) : new TransactionHistory('rw-register', init);
   const finish = (): Checked => {
-    const inference = infer(history, consistency ?? (model === 'long-fork' ? 'snapshot-isolation' : defaultConsistency));
+    const inference = infer(history, consistency ?? (model === 'long-fork' ? 'snapshot-isolation' : defaultConsistency), options);
     const checked = conclude(inference);
     const { verdict, reason, findings } = checked;
     const minimum = options.minimize === true ? minimize(inference, budgetMs) : undefined;

@@ -33,6 +33,8 @@ export interface CheckOptions {
   readonly model: string;
   /** For transactions: the promised level, like `snapshot-isolation`. Default: `strict-serializable`. */
   readonly consistency?: string;
+  /** For transactions: a search for an order that ends at the budget passes, instead of being inconclusive. */
+  readonly acceptUndecided?: boolean;
   /** For the model `bank`: accounts may be overdrawn. */
   readonly allowNegativeBalances?: boolean;
   /** The value of every key at the start, instead of the model's own. */
@@ -80,6 +82,7 @@ export async function check(
     independent,
     consistency,
     allowNegativeBalances,
+    acceptUndecided,
   } = options;
   if (typeof history !== 'string' && !Array.isArray(history))
     throw badInput(
@@ -91,7 +94,7 @@ export async function check(
   const rules = {
     budgetMs: parseDuration(budget, 'check: budget'),
     memoryBytes: MEMORY_BYTES,
-    ...defined({ init, minimize, failedCas, nil, format, fields, order, independent, consistency, allowNegativeBalances }),
+    ...defined({ init, minimize, failedCas, nil, format, fields, order, independent, consistency, allowNegativeBalances, acceptUndecided }),
   };
   const checked = typeof history === 'string' ? checkHistoryFile(history, model, rules) : checkRecords(history, model, rules);
   return { ...checked, outcome: outcomeOf([checked]), problem: checked.verdict === 'valid' ? undefined : explain(checked) };

@@ -38,6 +38,7 @@ export interface FileFlags {
   readonly model?: string;
   readonly consistency?: string;
   readonly allowNegativeBalances?: boolean;
+  readonly acceptUndecided?: boolean;
   readonly system?: string;
   readonly budget: string;
   readonly init?: string;
@@ -139,6 +140,7 @@ function optionsOf({
   independent,
   consistency,
   allowNegativeBalances,
+  acceptUndecided,
 }: FileFlags): HistoryFileOptions {
   if (format !== undefined && !fileFormats.some((name) => name === format))
     throw badInput('unknown-format', `check: --format: expected ${fileFormats.join(', ')}, got "${format}"`);
@@ -147,6 +149,7 @@ function optionsOf({
     memoryBytes: parseMemorySize(memory, 'check: --memory'),
     consistency: consistency === undefined ? undefined : parseConsistency(consistency, 'check: --consistency'),
     allowNegativeBalances,
+    acceptUndecided,
     minimize,
     format,
     init: init === undefined ? undefined : parseInit(init),

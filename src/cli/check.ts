@@ -29,6 +29,7 @@ export function checkCommand(): Command {
       '--consistency <level>',
       `level that transactions must have, like snapshot-isolation; default: that of the run, or ${defaultConsistency}`,
     )
+    .option('--accept-undecided', 'transactions in history files pass if the search for an order ends at --budget or --memory')
     .option('--allow-negative-balances', 'accounts of the model bank may be overdrawn')
     .option('--init <json>', 'initial value of every key in the history files')
     .option('--format <name>', `format of the history files: ${fileFormats.join(', ')}; default: detected`)
