@@ -1,9 +1,9 @@
 /**
- * The rows `transactions` of bench:checker: the CPU time and memory of `faultline check FILE --model list-append`, as a whole process,
- * against a process that only reads the same file and calls `JSON.parse` on each line.
+ * The rows `transactions` of bench:checker: the CPU time and memory of `faultline check FILE --model list-append` or `rw-register`, as a
+ * whole process, against a process that only reads the same file and calls `JSON.parse` on each line.
  */
 import { spawnSync } from 'node:child_process';
-import { closeSync, openSync, statSync, writeSync } from 'node:fs';
+import { closeSync, openSync, statSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -64,6 +64,36 @@ export function printTransactions(folder, count, isChosen) {
   if (valid && clients) console.log(`1,000 clients instead of 10: ${(clients / valid).toFixed(2)} times the CPU time (goal: 2)`);
 }
 
+/** The rows `registers`. `count`: the number of transactions; concatenated logs have a tenth of it. */
+export function printRegisters(folder, count, isChosen) {
+  const short = { count: Math.ceil(count / 10), isConcatenated: true };
+  const rows = [
+    ['valid', 'valid', {}],
+    ['planted', 'one long fork that needs two case splits', { isPlanted: true }],
+    ['keys', 'valid, 1,000 keys', { keyCount: 1000 }],
+    ['lagging', 'valid, reads from lagging replicas', { lag: 50 }],
+    ['concatenated', "valid, a tenth of the length, clients' logs concatenated", short],
+    ['concatenated-planted', 'the same with the long fork', { ...short, isPlanted: true }],
+  ].filter(([id]) => isChosen(`registers-${id}`));
+  if (rows.length === 0) return;
+  console.log(`\n${count.toLocaleString('en')} rw-register transactions of 10 clients, half of the writes blind; CPU seconds\n`);
+  console.log('| history | store and level | only parsing | check | ratio (goal: 10) | memory | result |\n|---|---|---|---|---|---|---|');
+  for (const [, what, shape] of rows)
+    for (const level of ['serializable', 'snapshot-isolation']) {
+      const path = join(folder, 'registers.jsonl');
+      const events = registerHistory({ count, hasSnapshots: level !== 'serializable', ...shape });
+      writeFileSync(path, events.map((event, index) => `${JSON.stringify({ index, ...event })}\n`).join(''));
+      const parsing = measure(['-e', onlyParsing, path]);
+      const checking = measure([program, 'check', path, '--model', 'rw-register', '--consistency', level, '--reporter', 'json']);
+      const [{ verdict, anomalies }] = JSON.parse(checking.stdout).histories;
+      const isRight = verdict === (shape.isPlanted ? 'invalid' : 'valid');
+      if (!isRight) process.exitCode = 1;
+      const figures = [parsing.seconds, checking.seconds, checking.seconds / parsing.seconds].map((figure) => figure.toFixed(2));
+      const result = isRight ? (anomalies[0] ?? verdict) : `wrong verdict: ${verdict}`;
+      console.log(`| ${[what, level, ...figures, megabytes(checking.bytes), result].join(' | ')} |`);
+    }
+}
+
 export function measure(args) {
   const { stdout, stderr } = spawnSync(process.execPath, ['--import', printUsage, ...args], { encoding: 'utf8', maxBuffer: 2 ** 28 });
   const { userCPUTime, systemCPUTime, maxRSS } = JSON.parse(stderr.trim().split('\n').at(-1));
@@ -76,11 +106,7 @@ export function megabytes(bytes) {
 
 /** Transactions have 1 to 4 steps, and their appends take effect at their completion. `store` decides what their reads see. */
 export function writeHistory(path, { count, clients, store, hasTexts = false }) {
-  let state = 1;
-  const draw = (bound) => {
-    state = (Math.imul(state, 1664525) + 1013904223) >>> 0;
-    return Math.floor((state / 2 ** 32) * bound);
-  };
+  const draw = draws(1);
   let [keyCount, index, invoked, text] = [0, 0, 0, ''];
   const newKey = () => ({ name: hasTexts ? `k${keyCount++}` : keyCount++, drawn: 0, list: [], commits: [] });
   const keys = Array.from({ length: liveKeys }, newKey);
@@ -145,4 +171,71 @@ export function writeHistory(path, { count, clients, store, hasTexts = false }) 
 
 function stepsAsJson(steps) {
   return steps.map(({ key, value }) => (value === undefined ? ['r', key.name, null] : ['append', key.name, value]));
+}
+
+/**
+ * A transaction accesses 1 to 4 keys: half of them it reads, a quarter it reads and writes, and a quarter it only writes. It starts and
+ * commits at random moments between its two events, so their order does not give away that of the writes. With `hasSnapshots` it reads at
+ * its start, and the first committer wins. A transaction without writes sees the store as it was up to `lag` commits ago.
+ */
+export function registerHistory({ count, clients = 10, keyCount = liveKeys, hasSnapshots, lag = 0, isPlanted, isConcatenated, seed = 1 }) {
+  const draw = draws(seed);
+  const versions = Array.from({ length: keyCount }, () => [{ commit: 0, value: null }]);
+  const [events, open] = [[], new Map()];
+  let [invoked, commits, written, mustPlant] = [0, 0, 0, isPlanted];
+  const emit = (process, type, steps) => {
+    const value = steps.map(([f, key, known]) => [f, key, f === 'r' && type !== 'ok' ? null : known]);
+    events.push({ process, type, f: 'txn', value });
+  };
+  const access = () => {
+    const key = draw(keyCount);
+    return [['r'], ['r'], ['r', 'w'], ['w']][draw(4)].map((f) => [f, key, f === 'w' ? ++written : null]);
+  };
+  const commit = ({ steps, start }) => {
+    const snapshot = Math.max(0, (hasSnapshots ? start : commits) - (steps.some(([f]) => f === 'w') ? 0 : draw(lag + 1)));
+    if (steps.some(([f, key]) => f === 'w' && versions[key].at(-1).commit > snapshot)) return 'fail';
+    commits += 1;
+    for (const step of steps) {
+      const [f, key, value] = step;
+      if (f === 'w') versions[key].push({ commit: commits, value });
+      else step[2] = versions[key].findLast((version) => version.commit <= snapshot || version.commit === commits).value;
+    }
+    return 'ok';
+  };
+  while (invoked < count || open.size > 0) {
+    const process = draw(clients);
+    const running = open.get(process);
+    if (running === undefined && mustPlant && invoked >= count / 2) {
+      if (open.size > 0) continue;
+      const planted = longFork.map((steps, key) => [...steps, ['r', key, versions[key].at(-1).value]]);
+      for (const type of ['invoke', 'ok']) for (const [client, steps] of planted.entries()) emit(client, type, steps);
+      mustPlant = false;
+    } else if (running === undefined && invoked < count) {
+      const steps = Array.from({ length: 1 + draw(4) }, access).flat();
+      invoked += 1;
+      emit(process, 'invoke', steps);
+      open.set(process, { steps });
+    } else if (running?.outcome !== undefined) {
+      emit(process, running.outcome, running.steps);
+      open.delete(process);
+    } else if (running?.start !== undefined) running.outcome = commit(running);
+    else if (running !== undefined) running.start = commits;
+  }
+  return isConcatenated ? events.sort((a, b) => a.process - b.process) : events;
+}
+
+/** Two writers of x, two of y, and a reader of each write that has seen both writers of the other key. No single order is forced. */
+const longFork = ['x', 'y'].flatMap((key, i, keys) =>
+  [1, 2].flatMap((value) => [
+    [key, `${key}${value}`].map((name) => ['w', name, value]),
+    [['r', key, value], ...[1, 2].map((other) => ['r', `${keys[1 - i]}${other}`, other])],
+  ]),
+);
+
+function draws(seed) {
+  let state = seed;
+  return (bound) => {
+    state = (Math.imul(state, 1664525) + 1013904223) >>> 0;
+    return Math.floor((state / 2 ** 32) * bound);
+  };
 }

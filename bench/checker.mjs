@@ -1,5 +1,5 @@
 /**
- * npm run bench:checker [-- --histories DIR --only ID,files,transactions,eventual,table,start --scale 0.01]: measures the checker, each row in its own process.
+ * npm run bench:checker [-- --histories DIR --only ID,files,transactions,registers,eventual,table,start --scale 0.01]: measures the checker, each row in its own process.
  * DIR has the test data of Porcupine (etcd_NNN.log, cNN-ok.txt, cNN-bad.txt), possibly in a subfolder `porcupine`. Without it, those rows
  * are skipped with a note. All other histories are generated; `--scale` multiplies their length and the number of repetitions.
  * The figures are medians of the check alone, unless a row says otherwise.
@@ -15,7 +15,7 @@ import { parseArgs } from 'node:util';
 import { printEventual } from './checker-eventual.mjs';
 import { hardRows } from './checker-hard-rows.mjs';
 import { unknownWrites, writeJsonl } from './checker-histories.mjs';
-import { printTransactions } from './checker-transactions.mjs';
+import { printRegisters, printTransactions } from './checker-transactions.mjs';
 
 const here = fileURLToPath(import.meta.url);
 const oneRowTimeoutMs = 120_000;
@@ -54,6 +54,7 @@ async function report() {
     for (const row of rows(folder)) if (isChosen(row.id)) printRow(row);
     if (isChosen('files')) printFiles(folder);
     printTransactions(folder, scaled(1_000_000), isChosen);
+    printRegisters(folder, scaled(100_000), isChosen);
     printEventual(folder, scaled(1_000_000), isChosen);
     if (isChosen('table')) printTable();
     if (isChosen('start')) await printStart();

@@ -40,6 +40,7 @@ export type Rule =
   | 'non-monotonic-read'
   | 'fractured-read'
   | 'causality-violation'
+  | 'write-conflict'
   | 'g-nonadjacent-item'
   | 'g2-item';
 
@@ -137,7 +138,7 @@ export const anomalyKinds: Readonly<Record<Rule, AnomalyKind>> = {
   'lost-update': {
     name: 'lost-update',
     commonName: 'lost update',
-    holds: 'No two transactions read one version of a key and then both write it.',
+    holds: 'No other write to a key comes between the version that a transaction read and its own write.',
     title: 'two transactions updated the same version',
     forbiddenBy: { data: ['cursor-stability', 'update-atomic'] },
   },
@@ -178,6 +179,13 @@ export const anomalyKinds: Readonly<Record<Rule, AnomalyKind>> = {
     title: 'a transaction missed a write that it causally depends on',
     forbiddenBy: { data: ['causal-cerone', 'consistent-view', 'repeatable-read'], process: ['causal'] },
   },
+  'write-conflict': {
+    name: 'G-single-item',
+    commonName: 'write conflict',
+    holds: 'Of two transactions that write one key, the later reads nothing older than the writes of the earlier.',
+    title: 'a transaction overwrote one whose writes it had missed',
+    forbiddenBy: { data: ['update-atomic', 'consistent-view', 'repeatable-read'] },
+  },
   'g-nonadjacent-item': {
     name: 'G-nonadjacent-item',
     commonName: 'long fork',
@@ -203,10 +211,21 @@ export interface Witness {
   readonly links?: readonly Link[];
   /** The links are a cycle. */
   readonly isCycle?: boolean;
+  /** In place of links, if the cycle depends on an order of writes that is unknown. */
+  readonly cases?: readonly Case[];
   /** Transactions that the proof needs, although it does not show them. */
   readonly support?: readonly number[];
   /** Absent for a cycle, whose conclusion is always the same. */
   readonly conclusion?: string;
+}
+
+/** One order of two writes to a key. See `CaseView`. */
+export interface Case {
+  readonly label: string;
+  readonly earlier: number;
+  readonly later: number;
+  readonly assumption: string;
+  readonly links: readonly Link[];
 }
 
 export interface Anomaly extends Witness {
@@ -264,11 +283,16 @@ export function rankOf({ rule, order }: Pick<Anomaly, 'rule' | 'order'>): number
   return orders.indexOf(order) * (rules.length + 1) + place;
 }
 
-/** A violation of visibility is a special case of G-single-item. Beside that, it only tells which further levels are refuted. */
+/**
+ * A violation of visibility is a special case of G-single-item. Beside that, it only tells which further levels are refuted. And a cycle that
+ * needs an order of time adds nothing to the same anomaly of the same transactions without it.
+ */
 export function withoutRepetitions(sorted: readonly Anomaly[]): Anomaly[] {
   const single = sorted.findIndex(({ rule }) => rule === 'g-single-item');
-  const special: readonly Rule[] = ['non-monotonic-read', 'fractured-read', 'causality-violation'];
-  return sorted.filter(({ rule }, i) => single === -1 || i < single || !special.includes(rule));
+  const special: readonly Rule[] = ['non-monotonic-read', 'fractured-read', 'causality-violation', 'write-conflict'];
+  const isRepeated = ({ rule, links }: Anomaly, i: number): boolean =>
+    sorted.slice(0, i).some((worse) => worse.rule === rule && links?.every(({ from }) => worse.support?.includes(from)));
+  return sorted.filter((anomaly, i) => (single === -1 || i < single || !special.includes(anomaly.rule)) && !isRepeated(anomaly, i));
 }
 
 function lengthOf({ links = [] }: Witness): number {

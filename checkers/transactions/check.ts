@@ -1,5 +1,5 @@
 /** The check of a stored history: infers dependencies, finds anomalies, and says what they mean for the promised level and for the others. */
-import { type ConsistencyLevel, consistencyLevels, type Verdict } from '../../src/core/index.ts';
+import { type ConsistencyLevel, consistencyLevels, defined, type Verdict } from '../../src/core/index.ts';
 import { Anomalies, type Anomaly, forbiddenBy, nameOfAnomaly, withoutRepetitions } from './anomalies.ts';
 import { NONE } from './columns.ts';
 import { findCycles } from './cycles.ts';
@@ -10,6 +10,7 @@ import { implies, impliesAny, strongest, weakest } from './levels.ts';
 import { addListDependencies } from './list-order.ts';
 import { examineReads } from './reads.ts';
 import { RegisterOrder } from './register-order.ts';
+import { Decisions, isSearched, type Limit, type SearchLimits } from './search/index.ts';
 import { checkVisibility, type Dependencies } from './visibility.ts';
 import { Words } from './words.ts';
 
@@ -17,15 +18,17 @@ import { Words } from './words.ts';
 export type Isolation = {
   /** The promised level, which the verdict is about. */
   readonly consistency: ConsistencyLevel;
-  /** The formal names of the anomalies that the promised level forbids, the worst first, and of those that it allows. */
+  /** The formal names of the anomalies that the promised level forbids, the worst first, and of those that it provably allows. */
   readonly anomalies: readonly string[];
   readonly allowed: readonly string[];
   /** The weakest levels that an anomaly refutes, and the strongest that none does. */
   readonly refuted: readonly ConsistencyLevel[];
   readonly notRefuted: readonly ConsistencyLevel[];
-  /** Whether `valid` proves that this history satisfies the promised level. If not, `notes` says why. */
+  /** Whether the promised level was proven or refuted. If not, `notes` says why. */
   readonly isComplete: boolean;
   readonly notes: readonly string[];
+  /** If `valid` needed a search: the committed transactions, by the index of their invocation, in the order that it found and replayed. */
+  readonly commitOrder?: readonly number[];
 };
 
 export interface TransactionCheck extends Isolation {
@@ -53,11 +56,24 @@ export interface Inference extends Dependencies, Explaining {
   readonly options: SearchOptions;
   /** The anomalies that the level forbids, the worst first. */
   readonly forbidden: readonly Anomaly[];
-  /** Levels whose check ran out of its budget. */
+  readonly decisions: Decisions;
+  /** Levels of visibility whose check ended at its bound. */
   readonly undecided: readonly ConsistencyLevel[];
 }
 
-export function infer(history: TransactionHistory, level: ConsistencyLevel, options: SearchOptions = {}): Inference {
+const BUDGET_MS = 60_000;
+const MEMORY_BYTES = 2 ** 30;
+/** Converts a time budget to steps, for results that must not depend on time. */
+const STEPS_PER_MS = 50_000;
+
+/** `isDeterministic`: the budget counts steps, so that the result is the same on every machine. */
+export function infer(
+  history: TransactionHistory,
+  level: ConsistencyLevel,
+  options: SearchOptions = {},
+  isDeterministic = false,
+): Inference {
+  const limits = limitsOf(options, isDeterministic);
   const analysis = { history, words: new Words(history), anomalies: new Anomalies() };
   const reads = examineReads(analysis);
   const stepCount = history.steps.key.length;
@@ -69,62 +85,94 @@ export function infer(history: TransactionHistory, level: ConsistencyLevel, opti
     if (reads.source.get(read) !== NONE) addDependency(graph, history, WR, reads.source.get(read), read);
   addTimeEdges(graph, history, reads.isCommitted);
 
-  const allowsLongFork = implies(level, 'consistent-view') && !implies(level, 'snapshot-isolation');
-  const cycles = findCycles(graph, history, analysis.anomalies, allowsLongFork);
+  const cycles = findCycles(graph, history, analysis.anomalies);
   const dependencies = { ...analysis, reads, graph, cycles, lists };
-  const undecided = [...checkVisibility(dependencies, level), ...(cycles.isSingleDecided ? [] : (['consistent-view'] as const))];
+  const proven = consistencyLevels.filter((each) => isShownByLists(dependencies, each) && !analysis.anomalies.refutes(each));
+  // An order that is found makes the checks of visibility unnecessary.
+  let undecided: ConsistencyLevel[] | undefined;
+  const checkVisibilityOnce = (): ConsistencyLevel[] => {
+    undecided ??= checkVisibility(dependencies, level, (each) => decisions.isProven(each));
+    return undecided;
+  };
+  const decisions: Decisions = new Decisions(dependencies, limits, proven, checkVisibilityOnce);
+  if (isSearched(level)) decisions.decide(level);
+  decisions.survey();
+  undecided = checkVisibilityOnce();
   const forbidden = withoutRepetitions(analysis.anomalies.sorted().filter((anomaly) => impliesAny(level, forbiddenBy(anomaly))));
-  return { ...dependencies, registers, level, options, forbidden, undecided };
+  return { ...dependencies, registers, level, options, forbidden, decisions, undecided };
+}
+
+function limitsOf({ budgetMs = BUDGET_MS, memoryBytes = MEMORY_BYTES }: SearchOptions, isDeterministic: boolean): SearchLimits {
+  if (isDeterministic) return { steps: budgetMs * STEPS_PER_MS, memoryBytes };
+  return { steps: Number.POSITIVE_INFINITY, deadline: performance.now() + budgetMs, memoryBytes };
+}
+
+/** Whether the cycles of lists decide a level that registers need a search for. Unread appends fit into any serial order. */
+function isShownByLists({ lists, cycles }: Dependencies, level: ConsistencyLevel): boolean {
+  if (lists === undefined) return false;
+  if (implies(level, 'repeatable-read')) return true;
+  return lists.unorderedKeys === 0 && implies(level, 'consistent-view') && (cycles.isSingleDecided || implies(level, 'snapshot-isolation'));
 }
 
 export function conclude(inference: Inference): TransactionCheck {
-  const { history, anomalies, reads, level, forbidden } = inference;
+  const { history, anomalies, reads, level, forbidden, decisions, options } = inference;
   const namesOf = (found: readonly Anomaly[]): string[] => [...new Set(found.map(nameOfAnomaly))];
   const names = namesOf(forbidden);
   const refuted = consistencyLevels.filter((each) => anomalies.refutes(each));
   const notRefuted = strongest(consistencyLevels.filter((each) => !refuted.includes(each)));
-  const gap = gapOf(inference, level);
+  const gap = forbidden.length > 0 || decisions.limit === undefined ? undefined : describeGap(level, decisions.limit);
+  // Where the order of writes is open, a cycle that the level allows may be part of one that it forbids.
+  const knowsAllowed = !isSearched(level) || decisions.isProven(level) || isShownByLists(inference, level);
+  const allowed = knowsAllowed ? anomalies.sorted().filter((anomaly) => !impliesAny(level, forbiddenBy(anomaly))) : [];
+  const { invocation } = history.transactions;
+  const commitOrder = decisions.commitOrder?.map((transaction) => history.events.index[invocation.get(transaction)] as number);
   const result = {
     consistency: level,
     anomalies: names,
-    allowed: namesOf(withoutRepetitions(anomalies.sorted().filter((anomaly) => !impliesAny(level, forbiddenBy(anomaly))))),
+    allowed: namesOf(withoutRepetitions(allowed)),
     refuted: weakest(refuted),
     notRefuted,
     isComplete: gap === undefined,
-    notes: notesOf(inference, notRefuted),
+    notes: gap === undefined ? notesOf(inference, notRefuted) : [`Not proven: ${gap}.`],
     findings: forbidden.map((anomaly) => findingOf(inference, anomaly, level)),
     counts: { transactions: history.size, ...reads.counts },
   };
   if (forbidden.length > 0) return { verdict: 'invalid', reason: `not ${level}: ${names.join(', ')}`, ...result };
-  if (reads.counts.reads > 0 && reads.counts.writes > 0) return { verdict: 'valid', ...result };
-  const missing =
-    reads.counts.reads === 0 ? 'no committed transaction read anything' : 'no transaction that may have committed wrote anything';
-  return { verdict: 'unknown', reason: `${missing}, so there was nothing to check`, ...result, notRefuted: [], notes: [] };
+  if (reads.counts.reads === 0 || reads.counts.writes === 0) {
+    const missing =
+      reads.counts.reads === 0 ? 'no committed transaction read anything' : 'no transaction that may have committed wrote anything';
+    return { verdict: 'unknown', reason: `${missing}, so there was nothing to check`, ...result, notRefuted: [], notes: [] };
+  }
+  if (gap === undefined || options.acceptUndecided === true) return { verdict: 'valid', ...result, ...defined({ commitOrder }) };
+  const [flag, key] = decisions.limit === 'memory' ? ['--memory', 'checkerMemoryMiB'] : ['--budget', 'checkerBudget'];
+  return {
+    verdict: 'unknown',
+    reason: `${gap}; raise ${flag} (in a suite, limits.${key}), or give a history file --accept-undecided`,
+    ...result,
+  };
 }
 
-/** What is incomplete about the promised level, unless that is refuted, and about the strongest levels that are not refuted. */
-function notesOf(inference: Inference, notRefuted: readonly ConsistencyLevel[]): string[] {
-  const { anomalies, level, undecided } = inference;
-  const levels = anomalies.refutes(level) ? notRefuted : [level, ...notRefuted];
-  const skipped = undecided.filter((each) => !anomalies.refutes(each) && !implies(level, each));
-  return [
-    ...new Set(levels.flatMap((each) => gapOf(inference, each) ?? [])),
-    ...skipped.map((each) => `The check of ${each} ended early, because the history is long; promise that level to complete it.`),
-  ];
+function describeGap(level: ConsistencyLevel, limit: Limit): string {
+  const end = limit === 'memory' ? 'memory limit' : 'budget';
+  return `no anomaly was found, but the search for an order of the writes that satisfies ${level} ended at its ${end}`;
 }
 
-/** Why the history may violate the level although no anomaly was found; undefined if it cannot. */
-function gapOf({ lists }: Inference, level: ConsistencyLevel): string | undefined {
-  if (level === 'cursor-stability' || level === 'update-atomic')
-    return 'The check of cursor-stability and update-atomic is incomplete: it finds a lost update only if both transactions read the key first.';
-  if (!impliesAny(level, ['consistent-view', 'repeatable-read'])) return undefined;
-  if (lists === undefined)
-    return 'The check of registers is incomplete above causal consistency: reads show only a part of the order of writes. Lists show all of it.';
-  if (lists.unorderedKeys === 0 || implies(level, 'repeatable-read')) return undefined;
-  const keys = lists.unorderedKeys === 1 ? 'one key' : `${lists.unorderedKeys} keys`;
-  return `The check of snapshots is incomplete: the last appends to ${keys} were never read, so their order is unknown. Read every key at the end.`;
+/** Says which of the strongest levels that are not refuted are not proven either. */
+function notesOf({ decisions, undecided }: Inference, notRefuted: readonly ConsistencyLevel[]): string[] {
+  return notRefuted
+    .filter((each) => !decisions.isProven(each) && (isSearched(each) || undecided.includes(each)))
+    .map((each) => `The check of ${each} ended early; promise that level to complete it.`);
 }
 
-export function isolationOf({ consistency, anomalies, allowed, refuted, notRefuted, isComplete, notes }: Isolation): Isolation {
-  return { consistency, anomalies, allowed, refuted, notRefuted, isComplete, notes };
+export function isolationOf({
+  consistency,
+  anomalies,
+  allowed,
+  refuted,
+  notRefuted,
+  isComplete,
+  notes,
+  commitOrder,
+}: Isolation): Isolation {
+  return { consistency, anomalies, allowed, refuted, notRefuted, isComplete, notes, ...defined({ commitOrder }) };
 }

@@ -6,6 +6,7 @@ import {
   type CheckerSession,
   defaultConsistency,
   defined,
+  worldNamed,
 } from '../../src/core/index.ts';
 import { anomalyKinds, type Rule, rules } from './anomalies.ts';
 import { Bank, bankRules } from './bank.ts';
@@ -35,10 +36,9 @@ export const rwRegister: Checker = {
   name: 'rw-register',
   description: 'Transactions that read and write registers have the promised isolation level.',
   about: {
-    property: 'No anomaly occurs that the promised level forbids.',
+    property: 'Some order of the writes has no anomaly that the promised level forbids. A search that ends at its budget is inconclusive.',
     broken: 'A cycle of dependencies, such as write skew (G2-item), or a read that is wrong by itself, such as an aborted read (G1a).',
-    cannotSee:
-      'Above causal consistency, cycles that depend on the order of writes that overwrote without reading. Anomalies of predicates.',
+    cannotSee: 'Anomalies that another order of the writes would explain, since a write hides the one before it. Anomalies of predicates.',
     from,
   },
   ...checkerOf(
@@ -73,7 +73,10 @@ function checkerOf(model: TransactionModel, own: readonly Rule[]): Pick<Checker,
     open({ plan }) {
       const history = new TransactionHistory(model);
       return sessionOf(history, () => {
-        const checked = conclude(infer(history, plan.workload.consistency ?? defaultConsistency));
+        const limits = { budgetMs: plan.limits.checkerBudgetMs, memoryBytes: plan.limits.checkerMemoryBytes };
+        const level = plan.workload.consistency ?? defaultConsistency;
+        // The order is as long as the history, so a verdict does not store it.
+        const { commitOrder: _, ...checked } = conclude(infer(history, level, limits, worldNamed(plan.world).deterministic));
         const { verdict, reason, findings, counts } = checked;
         const evaluations = (rule: Rule): number =>
           rule === 'acknowledged-write-lost' && history.finalReadsFrom === NONE ? 0 : counts.committed;

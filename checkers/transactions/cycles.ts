@@ -29,7 +29,7 @@ const kindsOfOrder: Readonly<Record<Order, number>> = {
   realtime: ANY_WW | WR | ANY_RW | PROCESS | REALTIME,
 };
 
-/** Edges that the search for a cycle with one anti-dependency looks at, if the verdict does not depend on it. */
+/** Edges that the search for a cycle with one anti-dependency looks at. After that, the search for an order decides. */
 const SINGLE_BUDGET = 3_000_000;
 
 /** The components of one order. */
@@ -43,8 +43,7 @@ export interface Cycles {
   readonly isSingleDecided: boolean;
 }
 
-/** `mustDecideSingle`: the promised level forbids G-single-item, but allows G-nonadjacent-item. */
-export function findCycles(graph: Graph, history: TransactionHistory, anomalies: Anomalies, mustDecideSingle: boolean): Cycles {
+export function findCycles(graph: Graph, history: TransactionHistory, anomalies: Anomalies): Cycles {
   const realtime = nestedComponents(graph, 'realtime');
   const process = nestedComponents(graph, 'process', realtime);
   const data = nestedComponents(graph, 'data', process);
@@ -66,7 +65,7 @@ export function findCycles(graph: Graph, history: TransactionHistory, anomalies:
     }
     const hasSingle = [...weakerOrders, order].some((each) => anomalies.has('g-single-item', each));
     if (hasSingle || nested.flows.hasCycle || !nested.snapshots.hasCycle) continue;
-    const single = findSingle(graph, finder, nested, order === 'data' && mustDecideSingle ? Number.POSITIVE_INFINITY : SINGLE_BUDGET);
+    const single = findSingle(graph, finder, nested);
     if (Array.isArray(single)) report(single);
     if (single === 'undecided' && order === 'data') isSingleDecided = false;
   }
@@ -88,10 +87,10 @@ function nestedComponents(graph: Graph, order: Order, wider?: Nested): Nested {
  * Looks for an anti-dependency whose target reaches its source by other dependencies. Components cannot decide that. But those other
  * dependencies have no cycle, so each search ends where their topological order passes the source.
  */
-function findSingle(graph: Graph, finder: PathFinder, { all, flows, snapshots }: Nested, budget: number): Link[] | 'none' | 'undecided' {
+function findSingle(graph: Graph, finder: PathFinder, { all, flows, snapshots }: Nested): Link[] | 'none' | 'undecided' {
   const topological = new Components(graph, flows.paths, all);
   const first = { kinds: all.paths.kinds & ANY_RW, alternates: false };
-  const limit = finder.work + budget;
+  const limit = finder.work + SINGLE_BUDGET;
   for (let source = 0; source < graph.size; source += 1) {
     if (snapshots.cycleOf(2 * source) === 0) continue;
     if (finder.work > limit) return 'undecided';
@@ -120,7 +119,7 @@ function simplified(walk: readonly Link[], graph: Graph, history: TransactionHis
  * A path that passes a transaction twice consists of two cycles. If the inner one has consecutive anti-dependencies at that transaction,
  * the outer one has none there.
  */
-function simpleCycle(walk: readonly Link[]): readonly Link[] {
+export function simpleCycle(walk: readonly Link[]): readonly Link[] {
   const kept: Link[] = [];
   const positions = new Map<number, number>();
   for (const link of walk) {
@@ -168,14 +167,14 @@ function named(links: readonly Link[]): Anomaly {
   return { rule, order, presumesCommit: rule === 'g0' && has(WW_PRESUMED), links, isCycle: true };
 }
 
-function ruleOf(links: readonly Link[]): Rule {
+export function ruleOf(links: readonly Link[]): Rule {
   const count = links.filter(isAntiDependency).length;
   if (count === 0) return links.some(({ kind }) => kind === WR) ? 'g1c' : 'g0';
   if (count === 1) return 'g-single-item';
   return links.some((link, i) => isAntiDependency(link) && isAntiDependency(links.at(i - 1))) ? 'g2-item' : 'g-nonadjacent-item';
 }
 
-function isAntiDependency(link: Link | undefined): boolean {
+export function isAntiDependency(link: Link | undefined): boolean {
   return link !== undefined && (link.kind & ANY_RW) !== 0;
 }
 

@@ -1,5 +1,6 @@
 /** Turns the witness of an anomaly into a finding: transactions with their steps, and one sentence for each dependency. */
 import type {
+  CaseView,
   ConsistencyLevel,
   DependencyView,
   Finding,
@@ -20,6 +21,7 @@ import type { RegisterOrder } from './register-order.ts';
 const STEPS_SHOWN = 12;
 /** Of a longer cycle, only the beginning is shown. */
 const LINKS_SHOWN = 100;
+const CASES_SHOWN = 30;
 const NAMES_SHOWN = 12;
 
 export interface TransactionFinding extends Finding {
@@ -42,7 +44,9 @@ export function findingOf(explaining: Explaining, anomaly: Anomaly, level: Consi
   const names = name === commonName.replaceAll(' ', '-') ? commonName : `${name}, ${commonName}`;
   const from = levels.find((each) => implies(level, each));
   const verdict = from === 'read-uncommitted' ? 'No level allows this.' : `The level ${level} forbids this.`;
-  const what = anomaly.isCycle === true ? `${listed(proof.transactions)} form a cycle of dependencies.` : proof.conclusion;
+  const whichever = anomaly.cases === undefined ? '' : ', whatever the order of their writes';
+  const hasCycle = anomaly.isCycle === true || anomaly.cases !== undefined;
+  const what = hasCycle ? `${listed(proof.transactions)} form a cycle of dependencies${whichever}.` : proof.conclusion;
   const events = proof.transactions.flatMap(({ invoke, complete }) => (complete === null ? [invoke] : [invoke, complete]));
   return {
     rule,
@@ -62,29 +66,57 @@ export function citedSteps({ steps = [], links = [] }: Pick<Anomaly, 'steps' | '
 function proofOf(
   explaining: Explaining,
   anomaly: Anomaly,
-): Pick<TransactionsEvidence, 'transactions' | 'edges' | 'isCycle' | 'conclusion'> {
+): Pick<TransactionsEvidence, 'transactions' | 'edges' | 'cases' | 'isCycle' | 'conclusion'> {
   const { history, words } = explaining;
   const { steps = [], links: all = [] } = anomaly;
   const links = all.slice(0, LINKS_SHOWN);
-  const cited = new Set(citedSteps({ steps: steps.slice(0, 2 * LINKS_SHOWN), links }));
+  const cases = anomaly.cases?.slice(0, CASES_SHOWN);
+  const inCases = cases?.flatMap((each) => each.links) ?? [];
+  const assumed = cases?.flatMap(({ earlier, later }) => [earlier, later]) ?? [];
+  const cited = new Set(citedSteps({ steps: [...steps.slice(0, 2 * LINKS_SHOWN), ...assumed], links: [...links, ...inCases] }));
   const transactions = [
-    ...new Set([...links.flatMap(({ from, to }) => [from, to]), ...[...cited].map((step) => history.steps.transaction.get(step))]),
+    ...new Set([
+      ...[...links, ...inCases].flatMap(({ from, to }) => [from, to]),
+      ...[...cited].map((step) => history.steps.transaction.get(step)),
+    ]),
   ];
+  if (cases !== undefined) transactions.sort((a, b) => a - b);
   const shown = transactions.map((transaction) => history.stepsOf(transaction).filter((step, i) => i < STEPS_SHOWN || cited.has(step)));
   const endOf = (transaction: number, step: number): DependencyView['from'] => {
     const position = transactions.indexOf(transaction);
     return { transaction: position, step: step === NONE ? null : (shown[position]?.indexOf(step) ?? null) };
   };
+  const edgeOf = (link: Link): DependencyView => ({
+    kind: kindOf(link),
+    from: endOf(link.from, link.fromStep),
+    to: endOf(link.to, link.toStep),
+    sentence: link.sentence ?? sentenceOf(explaining, link),
+  });
+  const views = transactions.map((transaction, i) => viewOf(explaining, transaction, shown[i] ?? [], cited));
+  if (cases !== undefined) {
+    const writeOf = (step: number): DependencyView['from'] => endOf(history.steps.transaction.get(step), step);
+    const omitted = (anomaly.cases?.length ?? 0) - cases.length;
+    return {
+      transactions: views,
+      edges: [],
+      cases: cases.map(
+        ({ label, assumption, earlier, later, links: cycle }): CaseView => ({
+          label,
+          assumption,
+          earlier: writeOf(earlier),
+          later: writeOf(later),
+          edges: cycle.map(edgeOf),
+        }),
+      ),
+      isCycle: false,
+      conclusion: `${omitted > 0 ? `${omitted} more cases are not shown. ` : ''}Every order of these writes gives a cycle that the level forbids.`,
+    };
+  }
   const first = words.transaction(transactions[0] ?? 0);
   const rest = all.length > links.length ? `${all.length - links.length} more dependencies are not shown. ` : '';
   return {
-    transactions: transactions.map((transaction, i) => viewOf(explaining, transaction, shown[i] ?? [], cited)),
-    edges: links.map((link) => ({
-      kind: kindOf(link),
-      from: endOf(link.from, link.fromStep),
-      to: endOf(link.to, link.toStep),
-      sentence: link.sentence ?? sentenceOf(explaining, link),
-    })),
+    transactions: views,
+    edges: links.map(edgeOf),
     isCycle: anomaly.isCycle === true && rest === '',
     conclusion:
       rest + (anomaly.conclusion ?? `Each of these transactions must come before the next, so ${first} would come before itself.`),

@@ -288,7 +288,7 @@ export class TransactionHistory {
       const key = steps.key.get(step);
       const element = steps.element.get(step);
       const isSame = this.isWrite(item) === (element !== NONE) && (item[1] === this.keyNames[key] || this.keyOf(item[1]) === key);
-      if (!isSame || item.length !== 3) this.refuseAnswer(transaction, value);
+      if (!isSame) this.refuseAnswer(transaction, value);
       if (element === NONE) steps.version.set(step, this.versionOf(step, key, item[2]));
       else if (this.codes.of(item[2] ?? null) !== this.elementTable.second.get(element)) this.refuseAnswer(transaction, value);
     }

@@ -1,5 +1,6 @@
 /** `import { checkTransactions } from 'faultline/transactions'`: the checker alone, without clusters and faults. */
 export {
+  type CaseView,
   type ConsistencyLevel,
   consistencyLevels,
   type DependencyView,

@@ -8,6 +8,7 @@ import { type Inference, infer } from './check.ts';
 import { NONE } from './columns.ts';
 import { citedSteps, stepAsJson } from './explain.ts';
 import { OK, OPEN, outcomes, type TransactionEvent, TransactionHistory } from './history.ts';
+import { reduce } from './reduce.ts';
 import { Words } from './words.ts';
 
 export interface MinimalEvent extends TransactionEvent {
@@ -34,19 +35,20 @@ export interface MinimalTransactions {
 
 /** Minimizes the worst forbidden anomaly; undefined if there is none. */
 export function minimize(inference: Inference, budgetMs: number): MinimalTransactions | undefined {
-  const { history, level, forbidden } = inference;
+  const { history, level, forbidden, options } = inference;
   const [anomaly] = forbidden;
   if (anomaly === undefined) return undefined;
   const deadline = performance.now() + budgetMs;
+  const isLate = (): boolean => performance.now() >= deadline;
   const remains = (steps: readonly number[]): boolean =>
-    infer(stored(history, project(history, steps)), level).forbidden.some(
+    infer(stored(history, project(history, steps)), level, { ...options, budgetMs: deadline - performance.now() }).forbidden.some(
       ({ rule, order }) => rule === anomaly.rule && order === anomaly.order,
     );
   const witness = transactionsOf(inference, anomaly).map((transaction) => history.stepsOf(transaction));
   const all = (): number[][] => Array.from({ length: history.size }, (_, transaction) => history.stepsOf(transaction));
-  const transactions = reduce(remains(witness.flat()) ? witness : all(), (kept) => remains(kept.flat()), deadline);
-  const steps = reduce(transactions.flat(), remains, deadline);
-  return describe(history, project(history, steps), nameOfAnomaly(anomaly), performance.now() < deadline);
+  const transactions = reduce(remains(witness.flat()) ? witness : all(), (kept) => remains(kept.flat()), isLate);
+  const steps = reduce(transactions.flat(), remains, isLate);
+  return describe(history, project(history, steps), nameOfAnomaly(anomaly), !isLate());
 }
 
 /** The transactions of the witness, and those whose reads show the order of its writes or that they committed. */
@@ -65,22 +67,6 @@ function transactionsOf({ history, reads, lists, registers }: Inference, anomaly
       return [reads.source.get(step), version === NONE ? NONE : versions.read.get(version), longest];
     });
   return [...new Set([...shown, ...owners(related)])].sort((a, b) => a - b);
-}
-
-/** Delta debugging: removes ever smaller parts, until no single item can be removed. */
-function reduce<Item>(items: readonly Item[], remains: (kept: readonly Item[]) => boolean, deadline: number): readonly Item[] {
-  let kept = items;
-  for (let size = Math.ceil(kept.length / 2); size > 0; ) {
-    const before = kept.length;
-    for (let start = 0; start < kept.length; ) {
-      if (performance.now() >= deadline) return kept;
-      const rest = [...kept.slice(0, start), ...kept.slice(start + size)];
-      if (remains(rest)) kept = rest;
-      else start += size;
-    }
-    size = size === 1 && kept.length < before ? 1 : Math.floor(size / 2);
-  }
-  return kept;
 }
 
 interface Located {

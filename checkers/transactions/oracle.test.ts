@@ -4,6 +4,8 @@ import { consistencyLevels } from '../../src/core/index.ts';
 import { compareWithOracle } from './test-histories.ts';
 
 const count = Number(process.env['FAULTLINE_ORACLE_HISTORIES'] ?? 2000);
+/** Otherwise the verdict is compared at two levels, and the others are compared by `refuted`. */
+const promised = process.env['FAULTLINE_ORACLE_LEVELS'] === 'all' ? consistencyLevels : undefined;
 const ofBoth = [
   'G1a',
   'G1b',
@@ -26,18 +28,20 @@ it.each([
     const mistakes: string[] = [];
     const seen: Record<string, number> = {};
     const holds: Record<string, number> = {};
-    let edges = 0;
+    let [edges, cases] = [0, 0];
     for (let seed = 1; seed <= count && mistakes.length < 5; seed += 1) {
-      const compared = compareWithOracle(seed, model);
+      const compared = compareWithOracle(seed, model, promised);
       mistakes.push(...compared.mistakes.slice(0, 1));
       for (const name of compared.anomalies) seen[name] = (seen[name] ?? 0) + 1;
       for (const level of compared.holding) holds[level] = (holds[level] ?? 0) + 1;
       edges += compared.edgeCount;
+      cases += compared.caseCount;
     }
     expect(mistakes).toEqual([]);
+    expect(cases).toBeGreaterThan(0);
     expect([...ofBoth, ...alsoOfBoth, ...own].filter((name) => seen[name] === undefined)).toEqual([]);
     for (const level of consistencyLevels) expect([holds[level] === undefined, holds[level] === count], level).toEqual([false, false]);
-    if ('FAULTLINE_ORACLE_HISTORIES' in process.env) console.log({ model, count, edges, seen, holds });
+    if ('FAULTLINE_ORACLE_HISTORIES' in process.env) console.log({ model, count, edges, cases, seen, holds });
   },
-  60_000 + count * 30,
+  60_000 + count * 100,
 );

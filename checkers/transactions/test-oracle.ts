@@ -49,10 +49,6 @@ export function levelsThatHold(history: readonly Transaction[], isList: boolean)
   const levels = Object.keys(allowedLevels(history[0] as Transaction, [], [], [], new Map())) as ConsistencyLevel[];
   for (let subset = 0; subset < 2 ** unknown.length; subset += 1)
     extend([], [...ok, ...unknown.filter((_, i) => subset & (1 << i))], new Map(), levels);
-  if (!hasLostUpdate(ok)) {
-    if (holding.has('read-committed')) holding.add('cursor-stability');
-    if (holding.has('read-atomic')) holding.add('update-atomic');
-  }
   return holding;
 }
 
@@ -126,6 +122,11 @@ function allowedLevels(
     'strong-read-committed': realTime,
     'monotonic-atomic-view': monotonic,
     'biswas-enea-read-committed': monotonic && session,
+    'cursor-stability': sees(
+      order,
+      reads.filter(({ key }) => writes(next, key)),
+    ),
+    'update-atomic': sees(order.filter((each) => wasRead(each, next) || conflict(each, next))),
     'read-atomic': sees(order.filter((each) => wasRead(each, next))),
     'biswas-enea-read-atomic': session && sees(order.filter((each) => wasRead(each, next) || inSession(each, next))),
     'causal-cerone': sees(past(wasRead)),
@@ -169,16 +170,4 @@ function uncommittedLevels(history: readonly Transaction[], isList: boolean): Co
     'strong-session-read-uncommitted',
     ...(hasOrder([], inRealTime) ? (['strong-read-uncommitted'] as const) : []),
   ];
-}
-
-function hasLostUpdate(ok: readonly Transaction[]): boolean {
-  const updated = ok.flatMap((transaction) => [
-    ...new Set(
-      transaction.steps.flatMap(([f, key, value], i) => {
-        const firstWrite = transaction.steps.findIndex(([g, k]) => g !== 'r' && k === key);
-        return f === 'r' && i < firstWrite ? [`${key} ${value ?? ''}`] : [];
-      }),
-    ),
-  ]);
-  return new Set(updated).size < updated.length;
 }

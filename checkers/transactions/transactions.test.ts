@@ -85,17 +85,6 @@ describe('a result', () => {
     });
   });
 
-  it('says where the check is incomplete', () => {
-    expect(registers('serializable', 'x=1', 'x?1')).toMatchObject({
-      verdict: 'valid',
-      isComplete: false,
-      notes: [expect.stringMatching(/incomplete/)],
-    });
-    expect(registers('causal', 'x=1', 'x?1').isComplete).toBe(true);
-    expect(lists('snapshot-isolation', 'x?', 'x+1', 'x+2').isComplete).toBe(false);
-    expect(lists('snapshot-isolation', 'x+1', 'x+2', 'x?1,2')).toMatchObject({ isComplete: true, notes: [] });
-  });
-
   it('is unknown if nothing was read, or nothing was written', () => {
     expect(lists('serializable', 'x+1', 'info x?').verdict).toBe('unknown');
     expect(lists('serializable', 'fail x+1', 'x?').verdict).toBe('unknown');
@@ -137,7 +126,7 @@ describe('large histories', () => {
     for (const writer of [0, 999]) {
       const skewed = writers.with(writer, `y? x+${writer}`);
       const history = [...readers, ...skewed.slice(0, 500), 'x? x+5000 y+1', ...skewed.slice(500)];
-      expect(conclude(inferred('serializable', history)).anomalies).toEqual(['G2-item']);
+      expect(conclude(inferred('serializable', history)).anomalies).toEqual(['G-single-item', 'G2-item']);
     }
   });
 
@@ -233,8 +222,9 @@ describe('input', () => {
 
 describe('in a run', () => {
   const finalReads = { process: 'nemesis', type: 'info', f: 'phase', value: { name: 'final-reads' } };
-  function run(checker: Checker, consistency: string | undefined, events: readonly object[]) {
-    const session = checker.open({ plan: { workload: { consistency } } as Plan, model: undefined, traced: false, found: () => {} });
+  function run(checker: Checker, consistency: string | undefined, events: readonly object[], checkerBudgetMs = 1000) {
+    const plan = { workload: { consistency }, world: 'simulated', limits: { checkerBudgetMs, checkerMemoryBytes: 2 ** 30 } } as Plan;
+    const session = checker.open({ plan, model: undefined, traced: false, found: () => {} });
     for (const [index, event] of events.entries()) session.history({ ...event, index, time: index } as HistoryEvent);
     return session.finish();
   }

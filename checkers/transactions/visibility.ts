@@ -48,14 +48,18 @@ export interface Dependencies extends Analysis {
 /** Takes a write that is visible to a read of its key. Returns true to end the search. */
 export type Visit = (write: number, read: number) => boolean;
 
-/** Checks the levels that nothing has refuted so far. Returns those that remain undecided; the promised one never does. */
-export function checkVisibility(dependencies: Dependencies, promised: ConsistencyLevel): ConsistencyLevel[] {
+/** Checks the levels that nothing has refuted or proven so far. Returns those that remain undecided; the promised one never does. */
+export function checkVisibility(
+  dependencies: Dependencies,
+  promised: ConsistencyLevel,
+  isProven: (level: ConsistencyLevel) => boolean,
+): ConsistencyLevel[] {
   const { anomalies, cycles, lists } = dependencies;
   const undecided: ConsistencyLevel[] = [];
   for (const visibility of visibilities) {
     const { rule, order } = visibility;
     const levels = anomalyKinds[rule].forbiddenBy[order] ?? [];
-    if (levels.every((level) => anomalies.refutes(level))) continue;
+    if (levels.some(isProven) || levels.every((level) => anomalies.refutes(level))) continue;
     // In lists, each violation is also a cycle with one anti-dependency. A monotonic read does not depend on the order of clients there.
     if (lists !== undefined && (!cycles.snapshots[order].hasCycle || (rule === 'non-monotonic-read' && order === 'process'))) continue;
     const result = check(dependencies, visibility, levels[0] === promised ? Number.POSITIVE_INFINITY : CAUSAL_BUDGET);

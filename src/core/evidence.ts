@@ -63,10 +63,24 @@ export type TransactionsEvidence = {
   /** In a cycle, edge i leads from transaction i to transaction i + 1, and the last edge to the first transaction. */
   readonly edges: readonly DependencyView[];
   readonly isCycle: boolean;
+  /** In place of `edges`, if the cycle depends on an order of writes that no read shows. */
+  readonly cases?: readonly CaseView[];
   /** One sentence that follows the edges: why this is impossible. */
   readonly conclusion: string;
   /** Set if this is the view of an `OperationsEvidence`: each transaction is a single operation. */
   readonly areOperations?: true;
+};
+
+/** One order of two writes to a key. Cases come in pairs, one for each order. */
+export type CaseView = {
+  /** `1`, `2`, `2.1`. A case also makes the assumptions of those that its label begins with. */
+  readonly label: string;
+  /** A sentence, and the two writes that it orders. The order holds for all keys that both transactions wrote. */
+  readonly assumption: string;
+  readonly earlier: DependencyView['from'];
+  readonly later: DependencyView['from'];
+  /** A cycle among some of the transactions. Empty if the cases that follow divide this one. */
+  readonly edges: readonly DependencyView[];
 };
 
 /** The few operations that break a rule about a set, a counter, a queue or a log. */

@@ -19,8 +19,8 @@ export const transactions: EvidenceKind<TransactionsEvidence> = {
   // Clients saw it, so it comes before broken rules of nodes. The checker has put the worst one first.
   rank: () => anomalyKinds.length,
   operations: (evidence) => evidence.transactions.map(({ invoke, name }) => ({ event: invoke, role: name })),
-  effect: ({ isCycle, conclusion, transactions: { length } }) =>
-    isCycle ? `Isolation: no order of ${length} transactions explains what they read and wrote.` : conclusion,
+  effect: ({ isCycle, cases, conclusion, transactions: { length } }) =>
+    isCycle || cases !== undefined ? `Isolation: no order of ${length} transactions explains what they read and wrote.` : conclusion,
 };
 
 /** Also for a finding that cites single operations, which has the same view. */
@@ -50,7 +50,7 @@ export function levelsOf({ data }: Pick<CheckerResult, 'data'>): Levels | undefi
 }
 
 function isEvidence(fields: JsonObject): fields is JsonObject & TransactionsEvidence {
-  const { type, kind, commonName, conclusion, level = '', forbiddenBy = [], transactions: all, edges } = fields;
+  const { type, kind, commonName, conclusion, level = '', forbiddenBy = [], transactions: all, edges, cases = [] } = fields;
   if (type !== 'transactions' || ![kind, commonName, conclusion, level].every(isText) || !isTexts(forbiddenBy)) return false;
   if (!Array.isArray(all) || !all.every(isTransaction) || !Array.isArray(edges)) return false;
   const isEnd = (end: Json | undefined): boolean => {
@@ -58,9 +58,13 @@ function isEvidence(fields: JsonObject): fields is JsonObject & TransactionsEvid
     const steps = typeof transaction === 'number' ? all[transaction]?.steps : undefined;
     return steps !== undefined && (step === null || (typeof step === 'number' && steps[step] !== undefined));
   };
-  return edges.every(
-    (edge) => isJsonObject(edge) && isText(edge['kind']) && isText(edge['sentence']) && isEnd(edge['from']) && isEnd(edge['to']),
-  );
+  const isEdge = (edge: Json): boolean =>
+    isJsonObject(edge) && isText(edge['kind']) && isText(edge['sentence']) && isEnd(edge['from']) && isEnd(edge['to']);
+  const isCase = (each: Json): boolean => {
+    const { label, assumption, earlier, later, edges: cycle } = isJsonObject(each) ? each : {};
+    return [label, assumption].every(isText) && [earlier, later].every(isEnd) && Array.isArray(cycle) && cycle.every(isEdge);
+  };
+  return edges.every(isEdge) && Array.isArray(cases) && cases.every(isCase);
 }
 
 function isTransaction(value: Json): value is TransactionView {

@@ -66,6 +66,7 @@ export { type SearchTerm, searchTerms } from './search.ts';
 export { describeSometimes, nameAssertions } from './sometimes.ts';
 export { describeStruck, describeTarget } from './target.ts';
 export {
+  describeCase,
   describeOmitted,
   describeOrigin,
   describeOutcome,

@@ -1,5 +1,12 @@
 /** What the page and the terminal say about transactions and levels. All texts are safe to display. */
-import { type CheckerResult, readable, type TransactionsEvidence, type TransactionView } from '../../core/index.ts';
+import {
+  type CaseView,
+  type CheckerResult,
+  type DependencyView,
+  readable,
+  type TransactionsEvidence,
+  type TransactionView,
+} from '../../core/index.ts';
 import { levelsOf, summaryOf } from '../../findings/index.ts';
 
 /** A numbered step of a finding, or a line between such steps. */
@@ -7,7 +14,7 @@ export type Step = string | { readonly unnumbered: string };
 
 /** Each transaction with its steps, each dependency, and the conclusion. `who` says where a transaction ran. */
 export function stepsOfTransactions(
-  { transactions, edges, conclusion, areOperations }: TransactionsEvidence,
+  { transactions, edges, cases = [], conclusion, areOperations }: TransactionsEvidence,
   who: (transaction: TransactionView) => string = describeOrigin,
 ): Step[] {
   const nameOf = (position: number): string => transactions[position]?.name ?? '';
@@ -17,13 +24,19 @@ export function stepsOfTransactions(
       .join(', ');
     return `${transaction.name} (${about}): ${transaction.steps.map(({ text }) => text).join('; ')}`;
   });
+  const describeEdge = ({ kind, from, to, sentence }: DependencyView): string =>
+    readable(`${nameOf(from.transaction)} -${kind}-> ${nameOf(to.transaction)}: ${sentence}`);
   return [
     ...described.map((line) => ({ unnumbered: readable(line) })),
-    ...edges.map(({ kind, from, to, sentence }) =>
-      readable(`${nameOf(from.transaction)} -${kind}-> ${nameOf(to.transaction)}: ${sentence}`),
-    ),
+    ...edges.map(describeEdge),
+    ...cases.flatMap((each) => [{ unnumbered: describeCase(each) }, ...each.edges.map(describeEdge)]),
     { unnumbered: readable(conclusion) },
   ];
+}
+
+/** The assumption of a case, and what comes next. */
+export function describeCase({ label, assumption, edges }: CaseView): string {
+  return readable(`Case ${label}: ${assumption} ${edges.length === 0 ? 'That leaves two cases.' : 'Then this is a cycle:'}`);
 }
 
 /** `process 3, line 17`: what a history alone says about a transaction. */

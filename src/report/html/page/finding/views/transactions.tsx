@@ -5,8 +5,8 @@
  */
 import { Fragment, type VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { DependencyView, TransactionsEvidence, TransactionView } from '../../../../../core/index.ts';
-import { capitalize, describeOmitted, describeOrigin, describeOutcome, readable } from '../../../../words/index.ts';
+import type { CaseView, DependencyView, TransactionsEvidence, TransactionView } from '../../../../../core/index.ts';
+import { capitalize, describeCase, describeOmitted, describeOrigin, describeOutcome, readable } from '../../../../words/index.ts';
 import './transactions.css';
 
 /** What a run knows about a transaction, beyond its history. */
@@ -21,7 +21,7 @@ export interface Placement {
 
 interface Props {
   readonly evidence: TransactionsEvidence;
-  readonly place?: (transaction: TransactionView) => Placement | undefined;
+  readonly place?: ((transaction: TransactionView) => Placement | undefined) | undefined;
 }
 
 const meanings: Readonly<Record<DependencyView['kind'], string>> = {
@@ -33,12 +33,9 @@ const meanings: Readonly<Record<DependencyView['kind'], string>> = {
 };
 
 export function Transactions({ evidence, place }: Props): VNode {
-  const { kind, commonName, level, forbiddenBy = [], transactions, edges, conclusion, areOperations } = evidence;
-  const [active, setActive] = useState<DependencyView | undefined>(undefined);
-  const layout = layOut(evidence);
-  const placements = transactions.map((transaction) => place?.(transaction));
-  const spans = spansOf(transactions, placements);
-  const kinds = Object.entries(meanings).filter(([name]) => edges.some((edge) => edge.kind === name));
+  const { kind, commonName, level, forbiddenBy = [], transactions, edges, cases = [], conclusion, areOperations } = evidence;
+  const all = [...edges, ...cases.flatMap((each) => each.edges)];
+  const kinds = Object.entries(meanings).filter(([name]) => all.some((edge) => edge.kind === name));
   return (
     <figure class="transactions">
       <figcaption>
@@ -49,26 +46,15 @@ export function Transactions({ evidence, place }: Props): VNode {
         {level === undefined ? null : <span>promised: {readable(level)}</span>}
         {forbiddenBy.length === 0 ? null : <span>forbidden from {readable(forbiddenBy.join(' or '))} upwards</span>}
       </figcaption>
-      <div class={edges.length === 0 ? 'cycle without-edges' : 'cycle'} style={{ '--lanes': layout.laneCount }}>
-        {layout.cards.map((card, i) => (
-          <Fragment key={card.row}>
-            <Card
-              card={card}
-              isOperation={areOperations === true}
-              position={i}
-              edges={edges}
-              active={active}
-              placement={placements[i]}
-              span={spans[i]}
-            />
-            {layout.routes
-              .filter(({ edge }) => edge.from.transaction === i)
-              .map((route) => (
-                <Edge key={route.number} route={route} active={active} setActive={setActive} />
-              ))}
-          </Fragment>
-        ))}
-      </div>
+      {cases.length === 0 ? <Cycle evidence={evidence} place={place} firstNumber={1} /> : null}
+      {cases.map((each) => (
+        <section key={each.label} class="case">
+          <p class="assumption">{describeCase(each)}</p>
+          {each.edges[0] === undefined ? null : (
+            <Cycle evidence={cycleOf(evidence, each)} place={place} firstNumber={all.indexOf(each.edges[0]) + 1} />
+          )}
+        </section>
+      ))}
       <p class="conclusion">{capitalize(readable(conclusion))}</p>
       <ul class="legend">
         {kinds.map(([name, meaning]) => (
@@ -79,6 +65,53 @@ export function Transactions({ evidence, place }: Props): VNode {
         {transactions.length < 2 ? null : <li>Bars show when {areOperations ? 'each operation' : 'each transaction'} ran.</li>}
       </ul>
     </figure>
+  );
+}
+
+/** The transactions of one case in the order of its cycle, with the steps that this cycle cites. */
+function cycleOf(evidence: TransactionsEvidence, { edges }: CaseView): TransactionsEvidence {
+  const positions = [...new Set(edges.flatMap(({ from, to }) => [from.transaction, to.transaction]))];
+  const moved = (end: DependencyView['from']): DependencyView['from'] => ({ ...end, transaction: positions.indexOf(end.transaction) });
+  return {
+    ...evidence,
+    transactions: positions
+      .flatMap((position) => evidence.transactions[position] ?? [])
+      .map((transaction) => ({ ...transaction, steps: transaction.steps.map((step) => ({ ...step, isCited: false })) })),
+    edges: edges.map((edge) => ({ ...edge, from: moved(edge.from), to: moved(edge.to) })),
+  };
+}
+
+/** `firstNumber`: that of its first edge. The edges of all cases are numbered through, as in the terminal. */
+function Cycle({ evidence, place, firstNumber }: Props & { readonly firstNumber: number }): VNode {
+  const { transactions, edges, areOperations } = evidence;
+  // A position, because the edges of a case are made anew whenever the figure is drawn.
+  const [position, setPosition] = useState(-1);
+  const active = edges[position];
+  const setActive = (edge: DependencyView | undefined): void => setPosition(edge === undefined ? -1 : edges.indexOf(edge));
+  const layout = layOut(evidence, firstNumber);
+  const placements = transactions.map((transaction) => place?.(transaction));
+  const spans = spansOf(transactions, placements);
+  return (
+    <div class={edges.length === 0 ? 'cycle without-edges' : 'cycle'} style={{ '--lanes': layout.laneCount }}>
+      {layout.cards.map((card, i) => (
+        <Fragment key={card.row}>
+          <Card
+            card={card}
+            isOperation={areOperations === true}
+            position={i}
+            edges={edges}
+            active={active}
+            placement={placements[i]}
+            span={spans[i]}
+          />
+          {layout.routes
+            .filter(({ edge }) => edge.from.transaction === i)
+            .map((route) => (
+              <Edge key={route.number} route={route} active={active} setActive={setActive} />
+            ))}
+        </Fragment>
+      ))}
+    </div>
   );
 }
 
@@ -102,7 +135,10 @@ interface Route {
   readonly entryLane: number;
 }
 
-function layOut({ transactions, edges }: TransactionsEvidence): { cards: CardLayout[]; routes: Route[]; laneCount: number } {
+function layOut(
+  { transactions, edges }: TransactionsEvidence,
+  firstNumber: number,
+): { cards: CardLayout[]; routes: Route[]; laneCount: number } {
   const leaving = (position: number): DependencyView[] => edges.filter(({ from }) => from.transaction === position);
   let nextRow = 1;
   const cards = transactions.map((transaction, i) => {
@@ -120,7 +156,7 @@ function layOut({ transactions, edges }: TransactionsEvidence): { cards: CardLay
     const lastRow = rowOf({ ...from, step: (transactions[from.transaction]?.steps.length ?? 0) - 1 });
     return {
       edge,
-      number: i + 1,
+      number: firstNumber + i,
       fromRow: rowOf(from),
       row: lastRow + 1 + exitLane,
       toRow: rowOf(to),

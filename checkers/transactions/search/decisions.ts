@@ -1,0 +1,172 @@
+/**
+ * Chooses which levels to search, and how long. An order for a stronger level proves the promised one too, and is easier to find, because
+ * the order of clients and real time leave few choices. So the strongest level goes first, and each gets a share that grows in rounds.
+ */
+import type { ConsistencyLevel } from '../../../src/core/index.ts';
+import { NONE } from '../columns.ts';
+import { implies } from '../levels.ts';
+import type { Analysis } from '../reads.ts';
+import { reduce } from '../reduce.ts';
+import { Accesses, likelyOrder, type Observed } from './accesses.ts';
+import { explainCore } from './cases.ts';
+import { Effort, type Limit, type Limits, within } from './effort.ts';
+import { findOrder } from './find-order.ts';
+import type { Demands } from './precedence.ts';
+import { replays } from './replay.ts';
+
+export type SearchLimits = Limits;
+
+/** No level comes before a weaker one. Without predicates, consistent view is the third of them, and repeatable read is serializable. */
+const demandsOf: ReadonlyMap<ConsistencyLevel, Demands> = new Map<ConsistencyLevel, Demands>([
+  ['cursor-stability', { visibility: 'cursor', order: 'data' }],
+  ['update-atomic', { visibility: 'update', order: 'data' }],
+  ['parallel-snapshot-isolation', { visibility: 'parallel', order: 'data' }],
+  ['snapshot-isolation', { visibility: 'snapshot', order: 'data' }],
+  ['strong-session-snapshot-isolation', { visibility: 'snapshot', order: 'process' }],
+  ['strong-snapshot-isolation', { visibility: 'snapshot', order: 'realtime' }],
+  ['serializable', { visibility: 'serial', order: 'data' }],
+  ['strong-session-serializable', { visibility: 'serial', order: 'process' }],
+  ['strict-serializable', { visibility: 'serial', order: 'realtime' }],
+]);
+const strongestFirst = [...demandsOf].reverse();
+
+/** The share of a level in the first round: this many steps, and more for each transaction, read and write. */
+const FIRST_SHARE_STEPS = 50_000_000;
+const FIRST_SHARE_STEPS_PER_ACCESS = 1000;
+const SHARE_GROWTH = 4;
+/** For all levels that the verdict does not depend on. A search is not begun unless it can have the second number for each access. */
+const OTHER_LEVELS_STEPS = 20_000_000;
+const STEPS_PER_ACCESS_MIN = 100;
+/** For each of the three parts of an explanation: finding the weakest level, the fewest transactions, and the cases. */
+const EXPLANATION_STEPS = 30_000_000;
+/** A violation is also looked for at weaker levels among this many transactions on each side of those that showed it. */
+const NEIGHBOURS = 24;
+
+/** Whether the level can depend on a search. */
+export function isSearched(level: ConsistencyLevel): boolean {
+  return implies(level, 'cursor-stability') || implies(level, 'update-atomic');
+}
+
+export class Decisions {
+  /** The limit that ended the search for the promised level. */
+  limit: Limit | undefined;
+  /** The transactions in an order of commits that was found for the promised level, or for a stronger one. */
+  commitOrder: number[] | undefined;
+  private readonly analysis: Analysis & Observed;
+  private readonly limits: Limits;
+  private readonly proven: ConsistencyLevel[];
+  private readonly beforeExplaining: () => void;
+  private spent = 0;
+  private all: Accesses | undefined;
+
+  /** `proven`: levels that need no search. `beforeExplaining` may add anomalies that say more than a search can. */
+  constructor(analysis: Analysis & Observed, limits: Limits, proven: readonly ConsistencyLevel[], beforeExplaining: () => void) {
+    this.analysis = analysis;
+    this.limits = limits;
+    this.proven = [...proven];
+    this.beforeExplaining = beforeExplaining;
+  }
+
+  isProven(level: ConsistencyLevel): boolean {
+    return this.proven.some((each) => implies(each, level));
+  }
+
+  /** Ends when the level is proven, an anomaly refutes it, or `limit` is set. */
+  decide(promised: ConsistencyLevel): void {
+    const tooLarge = new Set<ConsistencyLevel>();
+    for (let thoroughness = 1; this.isOpen(promised); thoroughness *= SHARE_GROWTH) {
+      const candidates = strongestFirst.filter(([level]) => implies(level, promised) && this.isOpen(level) && !tooLarge.has(level));
+      if (candidates.length === 0) this.limit = 'memory';
+      for (const [level, demands] of candidates) {
+        if (!this.isOpen(promised) || !this.isOpen(level) || this.limit !== undefined) continue;
+        const share = (FIRST_SHARE_STEPS + FIRST_SHARE_STEPS_PER_ACCESS * this.accesses().weight) * thoroughness;
+        const result = this.search(level, demands, share, thoroughness);
+        if (result === 'memory') tooLarge.add(level);
+        else if (result === 'time' || (result === 'steps' && this.spent >= this.limits.steps)) this.limit = result;
+        else if (Array.isArray(result)) this.commitOrder = result;
+      }
+      if (this.limit !== undefined) return;
+    }
+  }
+
+  /** Decides the other levels too, as far as that takes little work. */
+  survey(): void {
+    const { history, reads } = this.analysis;
+    const end = this.spent + OTHER_LEVELS_STEPS;
+    const needed = STEPS_PER_ACCESS_MIN * (history.size + reads.counts.reads + reads.counts.writes);
+    for (const [level, demands] of strongestFirst)
+      if (this.isOpen(level) && end - this.spent >= needed) this.search(level, demands, Math.max(needed, (end - this.spent) / 2), 1);
+  }
+
+  private isOpen(level: ConsistencyLevel): boolean {
+    return !this.isProven(level) && !this.analysis.anomalies.refutes(level);
+  }
+
+  private accesses(): Accesses {
+    this.all ??= new Accesses(this.analysis, likelyOrder(this.analysis));
+    return this.all;
+  }
+
+  /** Returns the order of commits if there is one. */
+  private search(level: ConsistencyLevel, demands: Demands, steps: number, thoroughness: number): number[] | 'refuted' | Limit {
+    const effort = new Effort({ ...this.limits, steps: Math.min(steps, this.limits.steps - this.spent) });
+    const found = within(() => findOrder(this.accesses(), demands, effort, thoroughness));
+    this.spent += effort.steps;
+    if (typeof found === 'string') return found;
+    if ('core' in found) {
+      this.refute(level, found.core);
+      return 'refuted';
+    }
+    if (!replays(this.analysis, demands, found.schedule))
+      throw new Error(`the order that was found for ${level} does not explain the history; this is a bug in Faultline's checker`);
+    this.proven.push(level);
+    return found.schedule.filter((event) => event >= 0);
+  }
+
+  /** Adds an anomaly for each of the weakest levels that the transactions around the core violate. */
+  private refute(level: ConsistencyLevel, core: readonly number[]): void {
+    this.beforeExplaining();
+    const { transactions } = this.accesses();
+    const ranks = new Int32Array(this.analysis.history.size);
+    for (let rank = 0; rank < transactions.length; rank += 1) ranks[transactions[rank] as number] = rank;
+    const sorted = (some: Iterable<number>): number[] => [...some].sort((a, b) => (ranks[a] as number) - (ranks[b] as number));
+    const near = new Set<number>();
+    for (const rank of core.map((transaction) => ranks[transaction] as number))
+      for (const each of transactions.slice(Math.max(0, rank - NEIGHBOURS), rank + NEIGHBOURS + 1)) near.add(each);
+    const around = new Accesses(this.analysis, sorted(this.withSources(near)));
+    const effort = explanationEffort();
+    for (const [other, its] of demandsOf) {
+      if (!this.isOpen(other)) continue;
+      const found = other === level ? { core } : within(() => findOrder(around, its, effort));
+      if (typeof found !== 'string' && 'core' in found) this.report(its, sorted(found.core));
+    }
+    if (this.isOpen(level)) throw new Error(`no anomaly refutes ${level}; this is a bug in Faultline's checker`);
+  }
+
+  private withSources(transactions: ReadonlySet<number>): Set<number> {
+    const { history, reads } = this.analysis;
+    const all = new Set(transactions);
+    for (const transaction of transactions)
+      for (const step of history.stepsOf(transaction))
+        if (reads.source.get(step) !== NONE) all.add(history.steps.transaction.get(reads.source.get(step)));
+    return all;
+  }
+
+  private report(demands: Demands, core: readonly number[]): void {
+    const { analysis } = this;
+    const effort = explanationEffort();
+    let isSpent = false;
+    const violates = (some: readonly number[]): boolean => {
+      const found = within(() => findOrder(new Accesses(analysis, some), demands, effort));
+      isSpent = typeof found === 'string';
+      return typeof found !== 'string' && 'core' in found;
+    };
+    const fewest = reduce(core, violates, () => isSpent).toSorted((a, b) => a - b);
+    analysis.anomalies.add(explainCore(new Accesses(analysis, fewest), analysis.words, demands, explanationEffort()));
+  }
+}
+
+/** A violation is certain by now, so its explanation does not depend on the clock. Its steps bound its memory. */
+function explanationEffort(): Effort {
+  return new Effort({ steps: EXPLANATION_STEPS, memoryBytes: Number.POSITIVE_INFINITY });
+}
