@@ -31,11 +31,15 @@ export class RegisterOrder {
   private readonly order: Graph;
   /** The pairs of elements, numbered like the edges. */
   private readonly pairs = new PairTable();
+  /** For each step: see `findElement`. */
+  private readonly elements: Column;
 
   constructor(analysis: Analysis, reads: Reads) {
     this.analysis = analysis;
     this.reads = reads;
-    this.order = new Graph(analysis.history.elements.write.length);
+    this.order = new Graph(analysis.history.elements.write.length, 2 * analysis.history.steps.key.length);
+    this.elements = new Column(analysis.history.steps.key.length);
+    for (let step = 0; step < this.elements.length; step += 1) this.elements.set(step, this.findElement(step));
     // The weakest assumption comes first, because only the first reason for a pair is kept.
     this.orderWithinTransactions();
     this.orderByProcess();
@@ -45,36 +49,51 @@ export class RegisterOrder {
 
   addDependencies(graph: Graph): void {
     const { history } = this.analysis;
-    const { steps, elements, roots } = history;
+    const { steps, elements, versions, roots } = history;
     const { order, reads } = this;
-    const readsOfVersion = new Map<number, number[]>();
-    const writesOfKey = new Map<number, number[]>();
-    for (let step = 0; step < steps.key.length; step += 1) {
-      if (reads.seen.get(step) !== NONE) addTo(readsOfVersion, reads.seen.get(step), step);
-      else if (this.elementAt(step) !== NONE) addTo(writesOfKey, steps.key.get(step), step);
+    /** The reads of each version are a linked list. */
+    const firstRead = new Column(versions.parent.length, NONE);
+    const nextRead = new Column(steps.key.length);
+    for (let read = steps.key.length - 1; read >= 0; read -= 1) {
+      if (reads.seen.get(read) === NONE) continue;
+      nextRead.set(read, firstRead.get(reads.seen.get(read)));
+      firstRead.set(reads.seen.get(read), read);
     }
-    for (const [key, writes] of writesOfKey) connectAll(graph, history, RW, readsOfVersion.get(roots.get(key)) ?? [], writes);
+    const readsOf = (version: number): number[] => {
+      const found: number[] = [];
+      for (let read = firstRead.get(version); read !== NONE; read = nextRead.get(read)) found.push(read);
+      return found;
+    };
+    const writesOfKey = new Map<number, number[]>();
+    for (let step = 0; step < steps.key.length; step += 1)
+      if (steps.element.get(step) !== NONE && this.elements.get(step) !== NONE) addTo(writesOfKey, steps.key.get(step), step);
+    for (const [key, writes] of writesOfKey) connectAll(graph, history, RW, readsOf(roots.get(key)), writes);
     for (let element = 0; element < order.size; element += 1) {
-      const readers = readsOfVersion.get(elements.version.get(element));
-      if (readers === undefined) continue;
-      const laterWrites = new Map<number, number[]>();
-      for (let edge = order.firstEdge.get(element); edge !== NONE; edge = order.nextEdge.get(edge))
-        addTo(laterWrites, order.kind.get(edge), elements.write.get(order.target.get(edge)));
-      for (const [reason, writes] of laterWrites) connectAll(graph, history, antiDependencies.get(reason) ?? RW, readers, writes);
+      const version = elements.version.get(element);
+      if (version === NONE) continue;
+      const readers = readsOf(version);
+      // The edges of one reason follow each other.
+      for (let edge = order.firstEdge.get(element); edge !== NONE; ) {
+        const reason = order.kind.get(edge);
+        const writes: number[] = [];
+        for (; edge !== NONE && order.kind.get(edge) === reason; edge = order.nextEdge.get(edge))
+          writes.push(elements.write.get(order.target.get(edge)));
+        connectAll(graph, history, antiDependencies.get(reason) ?? RW, readers, writes);
+      }
     }
   }
 
   /** Why the value that was read comes before the written one: a clause, and the steps that show it. Undefined for the empty state. */
   reasonFor(read: number, write: number): { readonly clause: string; readonly steps: readonly number[] } | undefined {
     const { order } = this;
-    const edge = this.pairs.find(this.elementAt(read), this.elementAt(write));
+    const edge = this.pairs.find(this.elements.get(read), this.elements.get(write));
     if (edge === NONE) return undefined;
     const steps = [order.fromStep.get(edge), order.toStep.get(edge)] as const;
     return { clause: this.clauseOf(order.kind.get(edge), ...steps), steps };
   }
 
   /** The element that a step shows to other transactions or has from them: a committed transaction's last write to the key. Or NONE. */
-  private elementAt(step: number): number {
+  private findElement(step: number): number {
     const { steps } = this.analysis.history;
     const { source, nextWrite, isCommitted } = this.reads;
     const write = steps.element.get(step) === NONE ? source.get(step) : step;
@@ -84,7 +103,8 @@ export class RegisterOrder {
   }
 
   private addOrder(earlier: number, later: number, reason: number): void {
-    const [from, to] = [this.elementAt(earlier), this.elementAt(later)];
+    const from = this.elements.get(earlier);
+    const to = this.elements.get(later);
     if (from === NONE || from === to || this.pairs.add(from, to) < this.order.target.length) return;
     this.order.add(from, to, reason, earlier, later);
   }
@@ -92,7 +112,7 @@ export class RegisterOrder {
   private orderWithinTransactions(): void {
     const { steps } = this.analysis.history;
     for (let write = 0; write < steps.key.length; write += 1) {
-      if (steps.element.get(write) === NONE || this.elementAt(write) === NONE) continue;
+      if (steps.element.get(write) === NONE || this.elements.get(write) === NONE) continue;
       for (let step = steps.previous.get(write); step !== NONE; step = steps.previous.get(step)) this.addOrder(step, write, WR);
     }
   }
@@ -104,7 +124,7 @@ export class RegisterOrder {
     const lastStep = new Column();
     for (let transaction = 0; transaction < history.size; transaction += 1) {
       for (let step = transactions.firstStep.get(transaction); step < transactions.endStep.get(transaction); step += 1) {
-        if (this.elementAt(step) === NONE) continue;
+        if (this.elements.get(step) === NONE) continue;
         const pair = clientKeys.add(transactions.client.get(transaction), steps.key.get(step));
         if (pair === lastStep.length) lastStep.push(NONE);
         const last = lastStep.get(pair);
@@ -123,14 +143,14 @@ export class RegisterOrder {
       const invocation = transactions.invocation.get(transaction);
       if (invocation !== position && transactions.outcome.get(transaction) !== OK) continue;
       for (let step = transactions.firstStep.get(transaction); step < transactions.endStep.get(transaction); step += 1) {
-        if (this.elementAt(step) === NONE) continue;
+        if (this.elements.get(step) === NONE) continue;
         const earlier = latest.get(steps.key.get(step)) ?? [];
         if (invocation === position) {
           for (const each of earlier) this.addOrder(each, step, REALTIME);
           continue;
         }
         const concurrent = earlier.filter((each) => transactions.completion.get(steps.transaction.get(each)) > invocation);
-        if (!concurrent.some((each) => this.elementAt(each) === this.elementAt(step))) concurrent.push(step);
+        if (!concurrent.some((each) => this.elements.get(each) === this.elements.get(step))) concurrent.push(step);
         if (concurrent.length > CONCURRENT_VALUES_MAX) concurrent.shift();
         latest.set(steps.key.get(step), concurrent);
       }

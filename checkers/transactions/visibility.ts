@@ -56,20 +56,35 @@ export function checkVisibility(
 ): ConsistencyLevel[] {
   const { anomalies, cycles, lists } = dependencies;
   const undecided: ConsistencyLevel[] = [];
+  const levelOf = ({ rule, order }: Visibility): ConsistencyLevel => anomalyKinds[rule].forbiddenBy[order]?.[0] as ConsistencyLevel;
+  const results = new Map<Visibility, Result>();
+  const resultOf = (visibility: Visibility): Result => {
+    const budget = levelOf(visibility) === promised ? Number.POSITIVE_INFINITY : CAUSAL_BUDGET;
+    const result = results.get(visibility) ?? check(dependencies, visibility, budget);
+    results.set(visibility, result);
+    return result;
+  };
   for (const visibility of visibilities) {
     const { rule, order } = visibility;
-    const levels = anomalyKinds[rule].forbiddenBy[order] ?? [];
-    if (levels.some(isProven) || levels.every((level) => anomalies.refutes(level))) continue;
+    const level = levelOf(visibility);
+    if (isProven(level) || anomalyKinds[rule].forbiddenBy[order]?.every((each) => anomalies.refutes(each))) continue;
     // In lists, each violation is also a cycle with one anti-dependency. A monotonic read does not depend on the order of clients there.
     if (lists !== undefined && (!cycles.snapshots[order].hasCycle || (rule === 'non-monotonic-read' && order === 'process'))) continue;
-    const result = check(dependencies, visibility, levels[0] === promised ? Number.POSITIVE_INFINITY : CAUSAL_BUDGET);
-    if (result === 'undecided') undecided.push(...levels.slice(0, 1));
+    // With the order of clients, a check costs no more and demands more. So it often saves this one, or shows that it would not end.
+    const withClients = visibilities.find(
+      (each) => each.order === 'process' && each.rule === (rule === 'non-monotonic-read' ? 'fractured-read' : rule),
+    );
+    const stronger = withClients === undefined || anomalies.refutes(levelOf(withClients)) ? undefined : resultOf(withClients);
+    const result = stronger === 'holds' || (stronger === 'undecided' && level !== promised) ? stronger : resultOf(visibility);
+    if (result === 'undecided') undecided.push(level);
     else if (result !== 'holds') anomalies.add({ rule, order, presumesCommit: false, ...result });
   }
   return undecided;
 }
 
-function check(dependencies: Dependencies, { rule, order }: Visibility, budget: number): Witness | 'holds' | 'undecided' {
+type Result = Witness | 'holds' | 'undecided';
+
+function check(dependencies: Dependencies, { rule, order }: Visibility, budget: number): Result {
   const { reads, lists, cycles } = dependencies;
   const kinds = order === 'process' ? WR | PROCESS : WR;
   const constraints = new Constraints(dependencies, kinds);
