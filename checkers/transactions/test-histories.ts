@@ -6,7 +6,7 @@ import { impliesAny } from './levels.ts';
 import { inRealTime, inSession, levelsThatHold, type Step, type Transaction, valuesIn } from './test-oracle.ts';
 
 /** A number from 0 to `bound - 1`. */
-type Draw = (bound: number) => number;
+export type Draw = (bound: number) => number;
 
 export function drawsOf(seed: number): Draw {
   let state = Math.imul(seed, 0x2c1b3c6d) | 0;

@@ -61,6 +61,53 @@ describe('each anomaly is named at the weakest level that forbids it', () => {
   });
 });
 
+describe('an anomaly that needs the order of blind writes', () => {
+  it.each([
+    ['G2-item', 'serializable', 'snapshot-isolation', ['a=1 b=1', 'a?1 b=2', 'b?1 a=2']],
+    ['G-single-item', 'update-atomic', 'cursor-stability', ['a? b=1 c=1', 'b? a=1 c=2']],
+    ['G-single-item', 'consistent-view', 'update-atomic', ['a=1 c=1', 'b=1 c=2', 'a?1 b?', 'b?1 a?']],
+    [
+      'G-nonadjacent-item',
+      'snapshot-isolation',
+      'parallel-snapshot-isolation',
+      ['a=1 b=1 c=1', 'c?1 a=2', 'c?1 b=2', 'a?2 b?1', 'a?1 b?2'],
+    ],
+    ['lost-update', 'cursor-stability', 'monotonic-atomic-view', ['a=1 b=1', 'b?1 a=2 c=1', 'a?1 c?1 a=3']],
+  ])('is %s at %s', (name, forbidding, allowing, transactions) => {
+    expect(registers(forbidding, ...transactions)).toMatchObject({ verdict: 'invalid', anomalies: expect.arrayContaining([name]) });
+    expect(registers(allowing, ...transactions)).toMatchObject({ verdict: 'valid', isComplete: true });
+  });
+
+  it('is found in lists whose last appends nobody read, and a blind append can be lost to a cursor', () => {
+    expect(lists('snapshot-isolation', 'a? b+1 c+1', 'b? a+1 c+2')).toMatchObject({ anomalies: ['G-single-item'], allowed: [] });
+    expect(lists('snapshot-isolation', 'a? b+1 c+1', 'b? a+1 d+2')).toMatchObject({
+      verdict: 'valid',
+      allowed: ['G2-item', 'G-single-item-realtime'],
+    });
+    expect(lists('cursor-stability', 'a+1', 'a? a+2', 'a?1,2').anomalies).toEqual(['lost-update']);
+  });
+
+  it('is explained by cases, on the transactions that it needs', () => {
+    const [finding] = registers('snapshot-isolation', 'z=1', 'a? b=1 c=1 z?1', 'z?1 z=2', 'b? a=1 c=2').findings;
+    expect(finding?.evidence).toMatchObject({
+      transactions: [{ name: 'T2' }, { name: 'T6' }],
+      edges: [],
+      cases: [
+        { label: '1', assumption: 'Suppose that T2 wrote c before T6 did.', edges: [{ kind: 'ww' }, { kind: 'rw' }] },
+        { label: '2', assumption: 'Otherwise, T6 wrote c before T2 did.', edges: [{ kind: 'rw' }, { kind: 'ww' }] },
+      ],
+    });
+  });
+
+  it('says which other levels were left open', () => {
+    const events = serial('rw-register', 'x=1', 'x?1');
+    expect(checkTransactions(events, { model: 'rw-register', consistency: 'read-committed', budgetMs: 0 })).toMatchObject({
+      verdict: 'valid',
+      notes: [expect.stringContaining('The check of strict-serializable ended early')],
+    });
+  });
+});
+
 describe('a result', () => {
   it('has the cycle from step to step, and the levels on both sides', () => {
     const result = lists('serializable', 'x? y+1', 'y? x+1');
@@ -190,6 +237,16 @@ describe('input', () => {
     expect(() => checkTransactions(events, { model: 'list-append', ...options })).toThrow(message);
   });
 
+  it('may leave out the value of a read of nil, as Elle does', () => {
+    const steps = [
+      ['r', 'x'],
+      ['append', 'x', 1],
+    ];
+    const events = [invoke(steps), ok(steps), invoke([['r', 'x']]), ok([['r', 'x']])];
+    expect(checkTransactions(events, { model: 'list-append', consistency: 'serializable' }).verdict).toBe('valid');
+    expect(checkTransactions(events, { model: 'list-append' }).anomalies).toEqual(['G-single-item-process']);
+  });
+
   it('may have any JSON as keys and values', () => {
     const written = [{ a: 1, b: 2 }, '1', 1, -1, 1.5, 2n ** 60n, 2n ** 60n + 1n];
     const events = (read: unknown[]) => [
@@ -236,6 +293,13 @@ describe('in a run', () => {
       findings: [{ rule: 'g-single-item', events: [0, 1, 2, 3] }],
     });
     expect(run(listAppend, 'serializable', stale)).toMatchObject({ verdict: 'valid', data: { allowed: ['G-single-item-realtime'] } });
+  });
+
+  it('counts its budget in steps if it is simulated, and stores no order', () => {
+    const events = serial('rw-register', ...Array.from({ length: 2000 }, (_, i) => `x=${i}`), 'x?1999');
+    expect(run(rwRegister, undefined, events, 1)).toMatchObject({ verdict: 'unknown', reason: expect.stringContaining('checkerBudget') });
+    const { verdict, data } = run(rwRegister, undefined, events, 20);
+    expect([verdict, Object.keys(data as object).includes('commitOrder')]).toEqual(['valid', false]);
   });
 
   it('reports a committed write that all final reads lack, at any level', () => {
