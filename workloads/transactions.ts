@@ -8,7 +8,7 @@ type Step = readonly [f: 'r' | 'append' | 'w', key: string, value: Json];
 
 const STEPS_MAX = 4;
 const KEYS_PER_FINAL_READ = 8;
-/** A register shows the order of two writes only if the later writer has read the earlier value. */
+/** A read before a write shows lost updates. Blind writes test the store's detection of write conflicts by itself. */
 const READ_BEFORE_WRITE_SHARE = 0.75;
 
 export const listAppend: Workload = {
@@ -35,7 +35,7 @@ export const rwRegister: Workload = {
       'The transactions show no anomaly that the promised consistency level forbids. Their steps are `["r", key, null]` and `["w", key, value]`. Most writes follow a read of their key.',
     broken: 'A cycle of dependencies, such as write skew or read skew; a lost update; a read of an aborted or unfinished transaction.',
     cannotSee:
-      'A write hides the writes before it, so their order is often unknown and some anomalies stay hidden. Prefer `list-append` if the system can append.',
+      'A write hides the writes before it, so a history passes if any order of its writes has the level, even if the system used another. `list-append` shows the real order, so prefer it if the system can append.',
     from: 'Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from Experimental Observations" (2020); Jepsen\'s rw-register workload.',
   },
   checkers: ['rw-register', 'statistics', 'performance'],

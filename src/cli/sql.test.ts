@@ -31,6 +31,13 @@ describe.skipIf(!hasProgram(orUndefined(() => postgresProgram({}, 'postgres')) ?
     expect(stronger).toMatchObject({ code: 1, stdout: expect.stringMatching(/G2-item[\s\S]*1\. T\d+ -\w+-> T\d+: /) });
   });
 
+  it('has an order for the blind writes of registers at repeatable read, but no serial one', async () => {
+    const { outcome, explanation, dir } = await run('postgres', ...load, '--workload', 'rw-register', '--isolation', 'repeatable-read');
+    expect(outcome, explanation).toBe('pass');
+    const stronger = await runBuilt(folder.path, 'check', dir, '--consistency', 'serializable');
+    expect(stronger).toMatchObject({ code: 1, stdout: expect.stringContaining('G2-item') });
+  });
+
   it('loses money at read committed', async () => {
     const args = ['--workload', 'bank', '--isolation', 'read-committed', '--consistency', 'snapshot-isolation'];
     const { rules, reproduce } = await run('postgres', ...load, ...args);

@@ -22,18 +22,16 @@ export interface Observed {
 const EARLY_READS_SHARE = 0.05;
 
 /**
- * The committed transactions, each at the latest point at which it probably took effect: searches only move them to earlier ones. That is
- * the order of completions. If the clients' logs were merely concatenated, the clients are assumed to have advanced at the same pace.
+ * The committed transactions in the order of their completions; one of unknown outcome stands at its invocation. If the clients' logs were
+ * merely concatenated, the clients are assumed to have advanced at the same pace.
  */
-export function likelyOrder({ history, reads }: Observed): number[] {
+export function likelyOrder({ history, reads }: Observed): { readonly likely: number[]; readonly isConcatenated: boolean } {
   const { events, steps, transactions } = history;
-  const completed: number[] = [];
-  const unknown: number[] = [];
+  const likely: number[] = [];
   for (let position = 0; position < events.transaction.length; position += 1) {
     const transaction = events.transaction.get(position);
-    if (transactions.outcome.get(transaction) === OK) {
-      if (transactions.completion.get(transaction) === position) completed.push(transaction);
-    } else if (reads.isCommitted[transaction] === 1 && transactions.invocation.get(transaction) === position) unknown.push(transaction);
+    const event = transactions.outcome.get(transaction) === OK ? transactions.completion : transactions.invocation;
+    if (reads.isCommitted[transaction] === 1 && event.get(transaction) === position) likely.push(transaction);
   }
   let [sourced, early] = [0, 0];
   for (let read = 0; read < steps.key.length; read += 1) {
@@ -42,13 +40,13 @@ export function likelyOrder({ history, reads }: Observed): number[] {
     sourced += 1;
     if (transactions.completion.get(steps.transaction.get(read)) < transactions.invocation.get(steps.transaction.get(source))) early += 1;
   }
-  if (early <= EARLY_READS_SHARE * sourced) return completed.concat(unknown);
+  if (early <= EARLY_READS_SHARE * sourced) return { likely, isConcatenated: false };
   const counts = new Int32Array(history.processes.length);
   const ordinals = new Int32Array(history.size);
-  for (const transaction of completed) ordinals[transaction] = ++(counts[transactions.client.get(transaction)] as number);
+  for (const transaction of likely) ordinals[transaction] = ++(counts[transactions.client.get(transaction)] as number);
   const progress = (transaction: number): number =>
     (ordinals[transaction] as number) / (counts[transactions.client.get(transaction)] as number);
-  return completed.sort((a, b) => progress(a) - progress(b)).concat(unknown);
+  return { likely: likely.sort((a, b) => progress(a) - progress(b)), isConcatenated: true };
 }
 
 export class Accesses {

@@ -10,7 +10,7 @@ import { reduce } from '../reduce.ts';
 import { Accesses, likelyOrder, type Observed } from './accesses.ts';
 import { explainCore } from './cases.ts';
 import { Effort, type Limit, type Limits, within } from './effort.ts';
-import { findOrder } from './find-order.ts';
+import { type Found, findOrder } from './find-order.ts';
 import type { Demands } from './precedence.ts';
 import { replays } from './replay.ts';
 
@@ -58,6 +58,7 @@ export class Decisions {
   private readonly beforeExplaining: () => void;
   private spent = 0;
   private all: Accesses | undefined;
+  private isConcatenated = false;
 
   /** `proven`: levels that need no search. `beforeExplaining` may add anomalies that say more than a search can. */
   constructor(analysis: Analysis & Observed, limits: Limits, proven: readonly ConsistencyLevel[], beforeExplaining: () => void) {
@@ -103,18 +104,31 @@ export class Decisions {
   }
 
   private accesses(): Accesses {
-    this.all ??= new Accesses(this.analysis, likelyOrder(this.analysis));
+    if (this.all !== undefined) return this.all;
+    const { likely, isConcatenated } = likelyOrder(this.analysis);
+    this.isConcatenated = isConcatenated;
+    this.all = new Accesses(this.analysis, likely);
     return this.all;
   }
 
   /** Returns the order of commits if there is one. */
   private search(level: ConsistencyLevel, demands: Demands, steps: number, thoroughness: number): number[] | 'refuted' | Limit {
-    const effort = new Effort({ ...this.limits, steps: Math.min(steps, this.limits.steps - this.spent) });
-    const found = within(() => findOrder(this.accesses(), demands, effort, thoroughness));
-    this.spent += effort.steps;
+    const accesses = this.accesses();
+    const attempt = (demanded: Demands): Found | Limit => {
+      const effort = new Effort({ ...this.limits, steps: Math.min(steps, this.limits.steps - this.spent) });
+      const result = within(() => findOrder(accesses, demanded, effort, thoroughness));
+      this.spent += effort.steps;
+      return result;
+    };
+    // Without the order of completions as a guide, a guess narrows the choices. If it is wrong, that proves nothing, but shows where to look.
+    let found = this.isConcatenated && demands.order === 'data' ? attempt({ ...demands, writersInOrder: true }) : undefined;
+    if (typeof found === 'object' && 'core' in found) this.refuteAround(found.core, undefined);
+    if (!this.isOpen(level)) return 'refuted';
+    if (typeof found !== 'object' || 'core' in found) found = attempt(demands);
     if (typeof found === 'string') return found;
     if ('core' in found) {
-      this.refute(level, found.core);
+      this.refuteAround(found.core, level);
+      if (this.isOpen(level)) throw new Error(`no anomaly refutes ${level}; this is a bug in Faultline's checker`);
       return 'refuted';
     }
     if (!replays(this.analysis, demands, found.schedule))
@@ -123,8 +137,8 @@ export class Decisions {
     return found.schedule.filter((event) => event >= 0);
   }
 
-  /** Adds an anomaly for each of the weakest levels that the transactions around the core violate. */
-  private refute(level: ConsistencyLevel, core: readonly number[]): void {
+  /** Adds an anomaly for each of the weakest levels that the transactions around the core violate. The core itself violates `level`. */
+  private refuteAround(core: readonly number[], level: ConsistencyLevel | undefined): void {
     this.beforeExplaining();
     const { transactions } = this.accesses();
     const ranks = new Int32Array(this.analysis.history.size);
@@ -140,7 +154,6 @@ export class Decisions {
       const found = other === level ? { core } : within(() => findOrder(around, its, effort));
       if (typeof found !== 'string' && 'core' in found) this.report(its, sorted(found.core));
     }
-    if (this.isOpen(level)) throw new Error(`no anomaly refutes ${level}; this is a bug in Faultline's checker`);
   }
 
   private withSources(transactions: ReadonlySet<number>): Set<number> {

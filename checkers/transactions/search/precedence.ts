@@ -19,6 +19,8 @@ export type Visibility = 'cursor' | 'update' | 'parallel' | 'snapshot' | 'serial
 export interface Demands {
   readonly visibility: Visibility;
   readonly order: Order;
+  /** The writers of each client commit in its order, however stale their reads are. No level demands that, but most stores do it. */
+  readonly writersInOrder?: true;
 }
 
 const ACCESS_BYTES = 64;
@@ -34,7 +36,7 @@ export class Precedence {
   private vertexCount: number;
 
   /** Adds the edges that need no inference. */
-  constructor(accesses: Accesses, { visibility, order }: Demands, effort: Effort) {
+  constructor(accesses: Accesses, { visibility, order, writersInOrder }: Demands, effort: Effort) {
     effort.allocate(accesses.weight * ACCESS_BYTES);
     effort.spend(accesses.weight * 8);
     this.accesses = accesses;
@@ -48,6 +50,7 @@ export class Precedence {
     };
     if (this.shift === 1) for (let each = 0; each < accesses.size; each += 1) connect(this.start(each), this.commit(each));
     if (order !== 'data') this.connectByTime(order, connect);
+    if (writersInOrder) this.connectWriters(connect);
     this.timeEdgeCount = ends.length / 2;
     this.connectByData(connect);
     this.graph = new OrderGraph(this.vertexCount, effort);
@@ -100,6 +103,19 @@ export class Precedence {
         hasSuccessor = false;
         connect(this.commit(each), junction);
       } else lastOfClient.set(client.get(transaction), this.commit(each));
+    }
+  }
+
+  /** The transactions are in their likely order, which agrees with that of each client. */
+  private connectWriters(connect: Connect): void {
+    const { transactions, writes, observed } = this.accesses;
+    const { outcome, client } = observed.history.transactions;
+    const lastOfClient = new Map<number, number>();
+    for (const [each, transaction] of transactions.entries()) {
+      if (writes.first.get(each) === writes.first.get(each + 1)) continue;
+      const last = lastOfClient.get(client.get(transaction));
+      if (last !== undefined) connect(last, this.commit(each));
+      if (outcome.get(transaction) === OK) lastOfClient.set(client.get(transaction), this.commit(each));
     }
   }
 

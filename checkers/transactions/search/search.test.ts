@@ -24,6 +24,11 @@ describe('the history of a store that keeps its level', () => {
     }
   });
 
+  it('is proven in few steps from concatenated logs with stale reads of many keys', () => {
+    const history = concatenated(runStore(drawsOf(1), 'cursor-stability', { count: 5000, clients: 10, keys: 500 }));
+    expect(check(history, 'cursor-stability', { budgetMs: 100 }).verdict).toBe('valid');
+  });
+
   it.each(stores.slice(1))('of %s refutes the next level, with true edges', (store) => {
     const history = runStore(drawsOf(1), store, { count: 600, clients: 10, keys: 20 });
     const { verdict, findings } = check(history, stores[stores.indexOf(store) - 1] as Store);

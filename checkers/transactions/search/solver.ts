@@ -115,12 +115,12 @@ export class Solver {
     return undefined;
   }
 
-  /** Satisfies the clause with the pair that moves the fewest vertices. If no pair is possible, returns the paths that prevent it. */
+  /** Satisfies the clause with the pair whose vertices are closest. If no pair is possible, returns the paths that prevent it. */
   private repair(clause: Clause): number[] | undefined {
     const { graph, levels } = this;
     const { pairs } = clause;
     const reasons: number[] = [];
-    let [possible, best, fewest] = [0, 0, Number.POSITIVE_INFINITY];
+    let [possible, best, shortest] = [0, 0, Number.POSITIVE_INFINITY];
     for (let i = 0; i < pairs.length; i += 2) {
       const path = graph.path(pairs[i + 1] as number, pairs[i] as number);
       if (path !== undefined) {
@@ -128,7 +128,8 @@ export class Solver {
         continue;
       }
       possible += 1;
-      if (graph.reached.length < fewest) [best, fewest] = [i, graph.reached.length];
+      const distance = (graph.positions[pairs[i] as number] as number) - (graph.positions[pairs[i + 1] as number] as number);
+      if (distance < shortest) [best, shortest] = [i, distance];
     }
     this.effort.spend(CHOICE_STEPS);
     if (possible === 0) return reasons;

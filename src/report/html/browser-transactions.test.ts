@@ -1,12 +1,13 @@
 import type { Page } from 'playwright-core';
 import { describe, expect, it } from 'vitest';
 import { checkers } from '../../../checkers/index.ts';
+import { checkTransactions } from '../../../checkers/transactions/index.ts';
 import type { Checker, CheckerResult, DependencyView, TransactionsEvidence } from '../../core/index.ts';
 import { openCheckers } from '../../run/open-checkers.ts';
 import { hasBrowser } from '../../test-browser.ts';
 import { collectReport, type ReportData } from '../data/index.ts';
 import { stepsOfFindings } from '../story/story.ts';
-import { formatVerdict } from '../terminal/index.ts';
+import { findingLines, formatVerdict } from '../terminal/index.ts';
 import { makeRun } from '../test-runs/index.ts';
 import { renderHistories, renderReport } from './render.ts';
 import { type Opening, usePages } from './test-browser.ts';
@@ -35,21 +36,24 @@ function writeSkew(count: number, keyOf = (i: number) => `k${i}`) {
 }
 
 /** For each edge, the texts of the steps at which its line begins and its arrow ends, by their positions on the screen. */
-function endsOfEdges(page: Page) {
-  return page.locator('.cycle').evaluate((cycle) => {
-    const stepAt = (y: number, side: 'left' | 'right', x: number) =>
-      [...cycle.querySelectorAll('.step')].find((step) => {
-        const box = step.getBoundingClientRect();
-        return box.top < y && y < box.bottom && Math.abs(box[side] - x) < 1;
-      })?.textContent;
-    return [...cycle.querySelectorAll('.edge')].map((edge) => {
-      const boxOf = (part: string) => (edge.querySelector(part) as Element).getBoundingClientRect();
-      const [exit, passage, entry] = [boxOf('.exit'), boxOf('.passage'), boxOf('.entry')];
-      const [joint, tip] = edge.querySelector('.upwards') === null ? [entry.top, entry.bottom] : [entry.bottom - 2, entry.top];
-      const isJoined = Math.abs(exit.bottom - 2 - passage.top) < 1 && Math.abs(joint - passage.top) < 1;
-      return { from: stepAt(exit.top, 'right', exit.left), to: stepAt(tip, 'left', entry.right), isJoined };
+function endsOfEdges(page: Page, position = 0) {
+  return page
+    .locator('.cycle')
+    .nth(position)
+    .evaluate((cycle) => {
+      const stepAt = (y: number, side: 'left' | 'right', x: number) =>
+        [...cycle.querySelectorAll('.step')].find((step) => {
+          const box = step.getBoundingClientRect();
+          return box.top < y && y < box.bottom && Math.abs(box[side] - x) < 1;
+        })?.textContent;
+      return [...cycle.querySelectorAll('.edge')].map((edge) => {
+        const boxOf = (part: string) => (edge.querySelector(part) as Element).getBoundingClientRect();
+        const [exit, passage, entry] = [boxOf('.exit'), boxOf('.passage'), boxOf('.entry')];
+        const [joint, tip] = edge.querySelector('.upwards') === null ? [entry.top, entry.bottom] : [entry.bottom - 2, entry.top];
+        const isJoined = Math.abs(exit.bottom - 2 - passage.top) < 1 && Math.abs(joint - passage.top) < 1;
+        return { from: stepAt(exit.top, 'right', exit.left), to: stepAt(tip, 'left', entry.right), isJoined };
+      });
     });
-  });
 }
 
 function expectedEnds({ transactions, edges }: TransactionsEvidence) {
@@ -112,6 +116,28 @@ describe.skipIf(!hasBrowser())('a cycle in the report of a run', () => {
 
 describe.skipIf(!hasBrowser())('a cycle on the page of a history file', () => {
   const open = usePages('histories');
+
+  it('has a cycle for each case, numbered as in the terminal', async () => {
+    const steps = (own: string, other: string) => [
+      ['r', other, null],
+      ['w', own, 1],
+      ['w', 'both', own],
+    ];
+    const events = ['invoke', 'ok'].flatMap((type) =>
+      [steps('a', 'b'), steps('b', 'a')].map((value, process) => ({ process, type, value })),
+    );
+    const { verdict, findings } = checkTransactions(events, { model: 'rw-register', consistency: 'snapshot-isolation' });
+    const histories = [{ file: 'blind.edn', model: 'rw-register', result: { verdict, findings } }];
+    const { page, complaints } = await open('file.html', (template) => renderHistories({ format: 1, histories }, { template }));
+    const { cases = [], ...evidence } = findings[0]?.evidence as TransactionsEvidence;
+    expect(cases).toHaveLength(2);
+    for (const [i, { edges }] of cases.entries()) expect(await endsOfEdges(page, i)).toEqual(expectedEnds({ ...evidence, edges }));
+    const printed = findings.flatMap(findingLines).map((line) => line.trim().replace(/T\d -\w+-> T\d: /, ''));
+    expect(await page.locator('.assumption, .cycle .sentence, .conclusion').allTextContents()).toEqual(printed.slice(3));
+    await page.locator('.cycle .sentence').last().hover();
+    await expect.poll(() => page.locator('.step.lit').allTextContents()).toEqual(['write both = a', 'write both = b']);
+    expect(complaints).toEqual([]);
+  });
 
   it('is drawn too, and its keys stay text', async () => {
     const data = writeSkew(2, (i) => `<img src=x>${i}`);
