@@ -1,6 +1,6 @@
 /**
  * Checks the isolation of transactions, as Elle does: infers their dependencies from unique values, and looks for the cycles and other
- * anomalies that the promised level forbids. docs/transactions.md describes the levels, the anomalies and what is incomplete.
+ * anomalies that the promised level forbids. Where reads leave the order of writes open, it searches for one. See docs/transactions.md.
  */
 
 export { hasNamedAccounts } from './bank.ts';

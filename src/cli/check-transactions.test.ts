@@ -56,6 +56,35 @@ describe('faultline check FILE --model list-append', () => {
   });
 });
 
+describe('faultline check FILE --model rw-register', () => {
+  const steps = ['[["r","b",null],["w","a",1],["w","c",1]]', '[["r","a",null],["w","b",2],["w","c",2]]'];
+  const lines = (all: readonly string[]) =>
+    ['invoke', 'ok'].flatMap((type) => all.map((value, process) => `{"process":${process},"type":"${type}","value":${value}}`));
+  const checkFile = (name: string, ...more: string[]) =>
+    runCli(folder.path, 'check', name, '--model', 'rw-register', '--consistency', 'snapshot-isolation', ...more);
+
+  it('prints the cases that the manual shows, and calls nothing allowed', async () => {
+    const { code, stdout } = await checkFile(saved('conflict.jsonl', lines(steps)));
+    expect([code, stdout.includes('allowed')]).toEqual([1, false]);
+    const finding = stdout
+      .split('\n')
+      .slice(2, 12)
+      .map((line) => line.slice(9));
+    expect(finding.at(-1)).toContain('Every order');
+    expect(readFileSync(new URL('../../docs/transactions.md', import.meta.url), 'utf8')).toContain(finding.join('\n'));
+  });
+
+  it('is inconclusive at its memory limit, unless that is accepted', async () => {
+    const file = saved('skew.jsonl', lines(steps.map((each) => each.replace(/,\["w","c",\d\]/, ''))));
+    expect(await checkFile(file)).toMatchObject({ code: 0, stdout: expect.stringContaining('allowed at this level: G2-item') });
+    expect(await checkFile(file, '--memory', '100')).toMatchObject({ code: 2, stdout: expect.stringContaining('raise --memory') });
+    expect(await checkFile(file, '--memory', '100', '--accept-undecided')).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('Not proven'),
+    });
+  });
+});
+
 it('faultline check RUN refuses a level for a run without transactions', async () => {
   await runCli(folder.path, 'run', '--world', 'simulated', '--time-limit', '1s', '--seed', '1');
   const { code, stderr } = await runCli(folder.path, 'check', 'results/latest', '--consistency', 'serializable');

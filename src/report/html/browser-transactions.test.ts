@@ -129,7 +129,8 @@ describe.skipIf(!hasBrowser())('a cycle on the page of a history file', () => {
     const { verdict, findings } = checkTransactions(events, { model: 'rw-register', consistency: 'snapshot-isolation' });
     const histories = [{ file: 'blind.edn', model: 'rw-register', result: { verdict, findings } }];
     const { page, complaints } = await open('file.html', (template) => renderHistories({ format: 1, histories }, { template }));
-    const { cases = [], ...evidence } = findings[0]?.evidence as TransactionsEvidence;
+    const evidence = findings[0]?.evidence as TransactionsEvidence;
+    const { cases = [] } = evidence;
     expect(cases).toHaveLength(2);
     for (const [i, { edges }] of cases.entries()) expect(await endsOfEdges(page, i)).toEqual(expectedEnds({ ...evidence, edges }));
     const printed = findings.flatMap(findingLines).map((line) => line.trim().replace(/T\d -\w+-> T\d: /, ''));
