@@ -77,7 +77,9 @@ export function printRegisters(folder, count, isChosen) {
   ].filter(([id]) => isChosen(`registers-${id}`));
   if (rows.length === 0) return;
   console.log(`\n${count.toLocaleString('en')} rw-register transactions of 10 clients, half of the writes blind; CPU seconds\n`);
-  console.log('| history | store and level | only parsing | check | ratio (goal at full length: 10) | memory | result |\n|---|---|---|---|---|---|---|');
+  console.log(
+    '| history | store and level | only parsing | check | ratio (goal at full length: 10) | memory | result |\n|---|---|---|---|---|---|---|',
+  );
   for (const [, what, shape] of rows)
     for (const level of ['serializable', 'snapshot-isolation']) {
       const path = join(folder, 'registers.jsonl');
