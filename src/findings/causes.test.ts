@@ -55,6 +55,30 @@ describe('of several power cuts', () => {
   });
 });
 
+it('an element that never reached a node is explained by the partition in which it was added', () => {
+  const cited = (invoke: number, f: string, node: string) => ({
+    invoke,
+    complete: invoke + 1,
+    process: 0,
+    outcome: 'ok',
+    text: f,
+    f,
+    node,
+    isWrong: f === 'read',
+  });
+  const evidence = {
+    type: 'operations',
+    kind: 'missing-element',
+    conclusion: '',
+    operations: [cited(0, 'add', 'n2'), cited(2, 'read', 'n5')],
+  };
+  const history = [100, 101, 900, 901].map((ms, index) => ({ index, time: ms * 1e6, process: 0, type: 'ok', f: '', value: null }) as const);
+  const headline = (fault: FaultReport) =>
+    headlines([{ rule: 'missing-element', title: 'missing', message: '', evidence }], [fault], history)[0];
+  expect(headline(isolating('n5', [50, 150]))).toMatch(/after .*n5/);
+  expect([headline(isolating('n4', [50, 150])), headline(isolating('n5', [200, 300]))]).toEqual(['Missing', 'Missing']);
+});
+
 describe('an answer that misses a write', () => {
   const plain = 'n5 answered a read of k1 with an old value';
 

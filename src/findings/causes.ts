@@ -2,7 +2,7 @@
  * Finds what led to each finding. A finding's sentence names a fault, or an earlier mistake of the nodes, only if the record shows that it
  * was involved. A fault that was in force at the time proves nothing: it may have affected other nodes, and the same may happen without it.
  *
- * - _An answer that misses an acknowledged write_ is explained by what kept its node from learning of the write: the node was cut off from
+ * - _An answer that misses an acknowledged write or element_ is explained by what kept its node from learning of the write: the node was cut off from
  *   the one that acknowledged it, was paused or down at that moment, or was killed afterwards and came back without the write.
  * - _A lost write_ is explained by what happened to the node that acknowledged it: it was cut off from a majority at that time, or it was
  *   killed or lost power or its disk before the first answer without the write. Of several power cuts, it is the one that
@@ -18,6 +18,7 @@
  */
 import {
   type CheckerResult,
+  type CitedOperationView,
   type FaultKind,
   type FaultReport,
   type Finding,
@@ -37,6 +38,7 @@ import {
 } from '../core/index.ts';
 import { titleOfFinding } from './headline.ts';
 import { nodeOf, wrongAnswerOf } from './kinds/linearizability.ts';
+import { operations } from './kinds/operations.ts';
 import type { Call } from './kinds/parse-linearizability.ts';
 
 type Results = Readonly<Record<string, CheckerResult>>;
@@ -145,6 +147,8 @@ class Causes {
   of(finding: Finding): FindingCause | undefined {
     const damage = this.#damageOfKey(finding);
     if (damage !== undefined) return damage;
+    const absent = finding.rule === 'missing-element' ? this.#missedAddOf(finding) : undefined;
+    if (absent !== undefined) return this.#causeOfStaleAnswer(absent.add, absent.read);
     const miss = missedWriteOf(finding);
     if (miss === undefined) {
       const mistake = this.#mistakeOf(finding);
@@ -155,6 +159,18 @@ class Causes {
     if (earlier !== undefined) return earlier;
     if (!isLost) return this.#needsNoFault.stale ? undefined : this.#causeOfStaleAnswer(write, read);
     return (this.#needsNoFault.lost ? undefined : this.#causeOfLoss(miss)) ?? this.#earlierLoss(this.#nodes, write.toMs, read.toMs);
+  }
+
+  /** The acknowledged add of an element, and the final read that lacks it. */
+  #missedAddOf({ evidence = {}, rule }: Finding): { readonly add: Operation; readonly read: Operation } | undefined {
+    const cited = operations.parse(evidence, rule)?.operations ?? [];
+    const timed = (view: CitedOperationView | undefined): Operation | undefined => {
+      const [from, to] = [view?.invoke, view?.complete].map((wanted) => this.#history.find(({ index }) => index === wanted));
+      return view?.node === undefined || !from || !to ? undefined : { node: view.node, fromMs: from.time / 1e6, toMs: to.time / 1e6 };
+    };
+    const add = timed(cited.find(({ f, outcome }) => f !== 'read' && outcome === 'ok'));
+    const read = timed(cited.find(({ isWrong }) => isWrong));
+    return add && read && { add, read };
   }
 
   /** The first mistake that damaged the key of a wrong answer before that answer was given. */
