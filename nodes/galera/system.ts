@@ -1,7 +1,7 @@
 import type { Connection } from 'mysql2/promise';
 import type { DirectedPlan, System } from '../../src/core/index.ts';
 import { defineSystem, error, sqlDatabase } from '../../src/system/index.ts';
-import { driver, programOf } from '../mariadb/system.ts';
+import { driver, logPatterns, programOf } from '../mariadb/system.ts';
 import { defaultConfig, launch, setUp } from './server.ts';
 
 const database = sqlDatabase<Connection>({
@@ -41,6 +41,7 @@ export const galera: System = defineSystem({
   ports: { client: 3306, peer: 4567, incrementalTransfer: 4568, snapshotTransfer: 4444 },
   version: (settings) => ({ file: programOf(settings), args: ['--version'] }),
   user: 'nobody',
+  logPatterns,
   setUp,
   launch,
   async ready({ node, host, ports }) {

@@ -20,6 +20,8 @@ export interface MariadbConfig {
 
 export const defaultConfig: MariadbConfig = { binary: 'mariadbd', snapshotIsolation: false };
 
+export const logPatterns: readonly RegExp[] = [/ got signal \d+/, /InnoDB: Assertion failure/];
+
 export const driver: SqlDatabaseOptions<Connection> = {
   dialect: 'mysql',
   async open({ host, port }) {
@@ -72,7 +74,7 @@ const plans: Readonly<Record<string, DirectedPlan>> = {
 export const mariadb: System = defineSystem({
   name: 'mariadb',
   description: 'A single MariaDB server with InnoDB: the unmodified program `mariadbd` of your distribution.',
-  logPatterns: [/ got signal \d+/, /InnoDB: Assertion failure/],
+  logPatterns,
   ...database,
   config: { ...defaultConfig, ...database.config },
   consistency(settings) {
