@@ -55,7 +55,7 @@ describe('of several power cuts', () => {
   });
 });
 
-it('an element that never reached a node is explained by the partition in which it was added', () => {
+it('an element that is missing or lost is explained by the partition in which it was added, or the power cut after it', () => {
   const cited = (invoke: number, f: string, node: string) => ({
     invoke,
     complete: invoke + 1,
@@ -73,10 +73,15 @@ it('an element that never reached a node is explained by the partition in which 
     operations: [cited(0, 'add', 'n2'), cited(2, 'read', 'n5')],
   };
   const history = [100, 101, 900, 901].map((ms, index) => ({ index, time: ms * 1e6, process: 0, type: 'ok', f: '', value: null }) as const);
-  const headline = (fault: FaultReport) =>
-    headlines([{ rule: 'missing-element', title: 'missing', message: '', evidence }], [fault], history)[0];
+  const headline = (fault: FaultReport, rule = 'missing-element') =>
+    headlines([{ rule, title: 'missing', message: '', evidence }], [fault], history)[0];
   expect(headline(isolating('n5', [50, 150]))).toMatch(/after .*n5/);
   expect([headline(isolating('n4', [50, 150])), headline(isolating('n5', [200, 300]))]).toEqual(['Missing', 'Missing']);
+  const cut = (lostBytes: number) => ({ ...fault('power-cut', ['n2'], [200, 300]), effect: { loss: { n2: { lostBytes } } } });
+  expect([headline(cut(9), 'lost-element'), headline(cut(0), 'lost-element')]).toEqual([
+    expect.stringMatching(/n2.*power|power.*n2/),
+    'Missing',
+  ]);
 });
 
 describe('an answer that misses a write', () => {

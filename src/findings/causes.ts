@@ -147,8 +147,9 @@ class Causes {
   of(finding: Finding): FindingCause | undefined {
     const damage = this.#damageOfKey(finding);
     if (damage !== undefined) return damage;
-    const absent = finding.rule === 'missing-element' ? this.#missedAddOf(finding) : undefined;
-    if (absent !== undefined) return this.#causeOfStaleAnswer(absent.add, absent.read);
+    const absent = /^(missing|lost)-element$/.test(finding.rule) ? this.#missedAddOf(finding) : undefined;
+    if (absent !== undefined)
+      return finding.rule === 'lost-element' ? this.#causeOfLostElement(absent.add) : this.#causeOfStaleAnswer(absent.add, absent.read);
     const miss = missedWriteOf(finding);
     if (miss === undefined) {
       const mistake = this.#mistakeOf(finding);
@@ -171,6 +172,14 @@ class Causes {
     const add = timed(cited.find(({ f, outcome }) => f !== 'read' && outcome === 'ok'));
     const read = timed(cited.find(({ isWrong }) => isWrong));
     return add && read && { add, read };
+  }
+
+  /** Only the last reads show that an element is lost, long after most faults. So only what struck at the add, or first after it, counts. */
+  #causeOfLostElement({ node, fromMs, toMs }: Operation): FindingCause | undefined {
+    const isolation = this.#faults.find((fault) => fault.fromMs <= fromMs && fault.toMs >= toMs && this.#isInMinority(fault, node));
+    if (isolation !== undefined) return causeBy(isolation, 'while', this.#effectOn(isolation, node));
+    const [next] = this.#faults.filter((fault) => isRestarted(fault, node) && fault.fromMs >= fromMs).sort((a, b) => a.fromMs - b.fromMs);
+    return next !== undefined && hasRemoved(next, node) ? causeBy(next, 'before', this.#effectOn(next, node)) : undefined;
   }
 
   /** The first mistake that damaged the key of a wrong answer before that answer was given. */
