@@ -75,6 +75,12 @@ describe("a module's status", () => {
     expect(code, output).toBe(2);
   });
 
+  it('is the mistake of the module if it throws from the start', async () => {
+    const { code, output } = await run('typo', { fields: 'status: async () => undefined.index' }, { readyTimeout: '2s' });
+    expect(output).toMatch(/Your system's module made a mistake: .*TypeError/);
+    expect(code, output).toBe(255);
+  });
+
   it('shows a silent node if the connection fails, and the finding quotes the error', async () => {
     const { code, output } = await run('silent', statusThat(refused), { convergence: '200ms', limits: { harnessLag: '1m' } });
     expect(output).toMatch(/The last probe of n1: .*fetch failed \(read ECONNRESET\)/);

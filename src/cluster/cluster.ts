@@ -20,6 +20,7 @@ import type {
   ThreadId,
   TraceItem,
 } from '../core/index.ts';
+import { FaultlineError } from '../core/index.ts';
 
 /**
  * Runs the nodes, and does to them everything that a run needs. It uses callbacks, because promises would hide the order of events in
@@ -125,6 +126,11 @@ export const tooLate = 'node-too-slow';
 /** Whether a response with this status says so: conflict, too many requests, or unavailable. */
 export function isRefusal(status: number): boolean {
   return status === 409 || status === 429 || status === 503;
+}
+
+/** The error of a first start in which the node ran, and the module's function that asks it kept throwing. */
+export function probeNeverWorked(node: NodeId, { reason }: ProbeFailure): FaultlineError {
+  return new FaultlineError('system-module-failed', `${reason}\n${node} was running, but this function never said that it is ready.`);
 }
 
 /** Why a probe gave no answer. `isException`: see `probeThrew`. */

@@ -175,7 +175,10 @@ function levelOf(entry: SuiteEntry, system: System, settings: JsonObject, checke
 function supported(system: System, { operations: kinds, checkers }: Workload, workload: WorkloadPlan): WorkloadPlan {
   const { name, operations, onlyWorkloads } = system;
   if (onlyWorkloads?.includes(workload.name) === false)
-    throw badInput('unsupported-workload', `expected a workload of "${name}" (${onlyWorkloads.join(', ')}), got "${workload.name}"`);
+    throw badInput(
+      'unsupported-workload',
+      `expected a workload of "${name}" (${onlyWorkloads.join(', ')}), got "${workload.name}". --workload or a suite chooses it.`,
+    );
   if (operations === undefined) return workload;
   const mix = Object.fromEntries(Object.entries(workload.mix).filter(([f]) => operations.includes(f)));
   const drawn = (weights: WorkloadPlan['mix']): string[] => Object.keys(weights).filter((f) => (weights[f] ?? 0) > 0);

@@ -130,6 +130,7 @@ export function runPhases(options: RunPhasesOptions, done: (result: RunPhasesRes
   const deaths: NodeDeath[] = [];
   const evidence: LivenessEvidence = {};
   const remarks: string[] = [];
+  const excused: NodeId[] = [];
   let phase: PhaseProgress['phase'] = 'set-up';
   let safetyEndsAt: number | undefined;
   let interrupted: string | undefined;
@@ -172,6 +173,7 @@ export function runPhases(options: RunPhasesOptions, done: (result: RunPhasesRes
     },
     died(death) {
       if (cluster.lost(death.node) === undefined && death.diskFailed !== true) deaths.push(death);
+      else excused.push(death.node);
       recorder.nemesis('node-died', { node: death.node, boot: death.boot, how: death.how });
       nemesis.died(death.node, death.diskFailed);
     },
@@ -345,6 +347,10 @@ export function runPhases(options: RunPhasesOptions, done: (result: RunPhasesRes
     over = true;
     const { counts, remarks: ofMessages = [] } = cluster.endMessages?.() ?? {};
     remarks.push(...ofMessages);
+    if (excused.length > 0) {
+      const often = excused.length === 1 ? 'once' : `${excused.length} times`;
+      remarks.push(`${[...new Set(excused)].join(', ')} exited ${often} after a fault had made the disk fail, which is no violation`);
+    }
     enter('stop', defined({ counts }));
     for (const thread of threads) thread.close();
     evidence.okCount = recorder.tally.ok;

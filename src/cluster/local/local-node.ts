@@ -9,7 +9,16 @@ import {
   type NodeLaunch,
   toError,
 } from '../../core/index.ts';
-import { type LateStart, type NodeDeath, type NodeState, notBack, type ProbeFailure, type StartOptions, tooLate } from '../cluster.ts';
+import {
+  type LateStart,
+  type NodeDeath,
+  type NodeState,
+  notBack,
+  type ProbeFailure,
+  probeNeverWorked,
+  type StartOptions,
+  tooLate,
+} from '../cluster.ts';
 import { checkFree } from './ports.ts';
 import type { ProcessExit } from './process.ts';
 import { type NamedTree, type ProcessTree, stopTrees } from './process-tree.ts';
@@ -196,7 +205,8 @@ export function createLocalNode(node: NodeId, surroundings: NodeSurroundings): L
         done(undefined, { boot: ownBoot });
       } else if (process.exit() === undefined)
         endProcess(process, (stuck) => {
-          if (stuck !== undefined || !wasReady || waitedMs < timeoutMs) done(stuck ?? error);
+          if (stuck === undefined && !wasReady && lastFailure?.isException === true) done(probeNeverWorked(node, lastFailure));
+          else if (stuck !== undefined || !wasReady || waitedMs < timeoutMs) done(stuck ?? error);
           else notReadyAgain(late(false), listens, error, done);
         });
       else if (listens === undefined) done(error);

@@ -13,7 +13,15 @@ import {
   type System,
 } from '../../../core/index.ts';
 import type { StdioRouter, StdioStreams } from '../../../network/index.ts';
-import { type LateStart, type NodeDeath, type NodeState, notBack, type ProbeFailure, type StartOptions } from '../../cluster.ts';
+import {
+  type LateStart,
+  type NodeDeath,
+  type NodeState,
+  notBack,
+  type ProbeFailure,
+  probeNeverWorked,
+  type StartOptions,
+} from '../../cluster.ts';
 import { parseReadyLine } from '../../index.ts';
 import type { ProgramWorld } from './boot.ts';
 import type { ProgramClock } from './clocks.ts';
@@ -221,6 +229,7 @@ export class ProgramNode {
       this.kill();
       const last = { lastLines: this.#lastLines, lastFailure: this.#lastFailure };
       if (this.#wasReady) late({ node, boot, fromMs, allowedMs, waitedMs: allowedMs, isReady: false, ...last });
+      else if (this.#lastFailure?.isException === true) return started(probeNeverWorked(node, this.#lastFailure));
       const what = `was not ready within ${allowedMs} ms of virtual time`;
       const why = this.#streams?.whyNotReady() ?? `The last attempt to ask it: ${this.#lastAnswer}`;
       started(this.#startError(this.#wasReady ? notBack : 'node-not-ready', what, why));

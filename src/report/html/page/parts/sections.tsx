@@ -155,7 +155,7 @@ export function Checkers({ run }: { readonly run: Run }): VNode {
                   <span class={`verdict ${result.verdict}`}>{result.verdict}</span>
                   {result.findings.length === 0 ? null : <span class="dim"> {findingsOf(run, name, result.findings.length)}</span>}
                   <Reason text={reasonOf(run.data.verdict, name)} />
-                  <Counts counts={result.counts ?? {}} />
+                  <Counts {...result} />
                   <RulesNotEvaluated result={result} />
                 </td>
               </tr>
@@ -193,12 +193,13 @@ function RulesNotEvaluated({ result }: { readonly result: CheckerResult }): VNod
   );
 }
 
-function Counts({ counts }: { readonly counts: NonNullable<CheckerResult['counts']> }): VNode | null {
+function Counts({ counts = {}, rules }: Pick<CheckerResult, 'counts' | 'rules'>): VNode | null {
   const entries = Object.entries(counts);
   if (entries.length === 0) return null;
   const items = entries.map(([name, count]) => (
     <li key={name}>
       {name === 'info' ? 'unknown' : readable(spaced(name))} <b>{formatNumber(count)}</b>
+      {rules?.[name] === undefined ? null : ' checks'}
     </li>
   ));
   if (entries.length <= COUNTS_SHOWN_MAX) return <ul class="counts">{items}</ul>;
