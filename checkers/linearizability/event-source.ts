@@ -6,6 +6,7 @@ import {
   type FormatName,
   formats,
   HistoryReader,
+  hasSeveralLines,
   nothing,
   type ParsedEvent,
   type ParsedHistory,
@@ -75,9 +76,10 @@ export function sourceOf(events: readonly ClientEvent[]): EventSource {
 export function sourceOfColumns({ columns, nodes, indexes, lines }: ColumnHistory): EventSource {
   const { process, type, f, functions, key, keys = [''], value, values } = columns;
   const numbers = new Map(keys.map((name, number) => [name, number]));
+  const positionOf = (index: number): number => indexes?.indexOf(index) ?? index;
   return {
     length: process.length,
-    places: { unit: 'line', of: (index) => lines[indexes?.indexOf(index) ?? index] ?? 0 },
+    places: hasSeveralLines(lines) ? { unit: 'line', of: (index) => lines[positionOf(index)] ?? 0 } : { unit: 'event', of: positionOf },
     event(position) {
       const node = nodes?.names[nodes.of[position] ?? -1];
       return asEvent({ ...eventAt(columns, position), ...defined({ node }) }, indexes?.[position] ?? position) as ClientEvent;

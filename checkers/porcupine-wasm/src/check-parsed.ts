@@ -1,15 +1,11 @@
 /**
- * From a history that was read to its verdict, for `faultline check`, Faultline's `check()` and the command `porcupine-wasm`. Where a
- * file can be read in two ways, both are checked, and a verdict stands only if it does not depend on the choice.
+ * From a history that was read to its verdict, for `faultline check`, Faultline's `check()` and the command `porcupine-wasm`.
  */
 import { canonical } from './canonical.ts';
 import type { CheckOptions, CheckResult } from './check.ts';
 import { type ColumnHistory, eventAt } from './columns/index.ts';
 import { withoutDrains } from './drains.ts';
-import { inLines } from './formats/answers.ts';
-import { excerpt, linesDecide, ParseError } from './formats/event.ts';
-import type { Fields } from './formats/fields.ts';
-import { needsValue } from './formats/operations.ts';
+import { ParseError } from './formats/event.ts';
 import type { RecordedHistory } from './formats/records.ts';
 import type { Located } from './formats/times.ts';
 import { HistoryError, type HistoryEvent, partition } from './history.ts';
@@ -17,7 +13,8 @@ import type { Model } from './model.ts';
 import { fileModels, isBuiltIn } from './models/index.ts';
 import { withSeparateRegisters } from './models/multi-register.ts';
 import { withInit } from './models/operation.ts';
-import { checkRecorded, type NilReads, nilReadsOf, nilReadsWarning } from './recorded.ts';
+import { checkReadings } from './readings.ts';
+import { checkRecorded, handlesNil, type NilReads, nilReadsOf, nilReadsWarning } from './recorded.ts';
 
 export interface ParsedCheckOptions extends CheckOptions {
   /** The initial value, if the user gave one. The model has it already. */
@@ -49,7 +46,6 @@ const defaultTimeMs = 60_000;
 /** All readings share the time budget. Throws ParseError for a history that does not fit the model. */
 export function checkParsed(given: Model, parsed: RecordedHistory, options: ParsedCheckOptions = {}): ParsedCheck<Located> {
   const { init, nil, timeMs = defaultTimeMs, ...budgets } = options;
-  const { byTime, valuelessLines, keyFields = [], resultFields = [], incomplete } = parsed.doubts ?? {};
   const model = modelFor(given, parsed, init);
   let spentMs = 0;
   let check: Check = ({ events, lines }) => {
@@ -65,13 +61,9 @@ export function checkParsed(given: Model, parsed: RecordedHistory, options: Pars
   };
   if (isBuiltIn(model) && (model.collection ?? 'set') !== 'set')
     check = withDrains(check, model.collection === 'stack' ? 'pop' : 'dequeue');
-  if (valuelessLines !== undefined && nil !== 'value') check = withValuelessReads(check, valuelessLines, nil);
-  for (const field of resultFields) check = withResultField(check, field);
-  for (const field of keyFields) check = withKeyField(check, field);
-  let reading = byTime === undefined ? check(parsed) : inBothOrders(check(byTime), check(parsed));
-  if (incomplete !== undefined && reading.result.verdict !== 'invalid') reading = undecided(reading, incomplete);
+  const rules = { check, verdictOf: (reading: Reading) => reading.result.verdict, undecided, nil, handlesNil: handlesNil(model) };
+  const { result: reading, warnings: remarks } = checkReadings(parsed, rules);
   const { events, lines, result, ignored } = reading;
-  const remarks = parsed.warnings.map((text) => (byTime === undefined ? text : text.replace(linesDecide, 'both orders were checked')));
   return {
     model,
     history: { events, lines },
@@ -84,12 +76,14 @@ export function checkParsed(given: Model, parsed: RecordedHistory, options: Pars
 
 /** The same for the result of `readLongFile`. Undefined if the history must be read as events, also to report an error. */
 export function checkParsedColumns(
-  model: Model,
+  given: Model,
   read: ColumnHistory,
   options: ParsedCheckOptions = {},
 ): ParsedCheck<ColumnHistory> | undefined {
   const { init, nil, ...budgets } = options;
   const { columns, lines } = read;
+  const model = modelFor(given, { events: [], init: read.init }, init);
+  if (nil === 'nothing' && !handlesNil(model)) return undefined;
   try {
     const checked = checkRecorded(model, columns, { ...budgets, nil: nilReadsOf(init, nil) });
     if (checked === undefined) return undefined;
@@ -119,7 +113,7 @@ export function nameByLine(lines: ArrayLike<number>): (event: number) => string 
   return hasSeveralLines(lines) ? (event) => `line ${lines[event]}` : (event) => `event ${event}`;
 }
 
-function modelFor(model: Model, { events, init: formatInit }: RecordedHistory, init: unknown): Model {
+function modelFor(model: Model, { events, init: formatInit }: Pick<RecordedHistory, 'events' | 'init'>, init: unknown): Model {
   // The initial value of a format is that of each key, so it applies only to `kv`.
   if (model.name === 'kv' && init === undefined && formatInit !== undefined) return withInit(model, formatInit);
   // Transactions with keys come from a run, which checks each group of registers alone.
@@ -148,60 +142,6 @@ function withDrains(check: Check, take: string): Check {
     if (loose.result.verdict !== 'valid') return loose;
     return undecided(loose, `the verdict depends on when a drain took each element; record each ${take} as an operation`);
   };
-}
-
-/** JavaScript omits a value that is undefined, and Go one that is 0, so a read without a value proves no violation. */
-function withValuelessReads(check: Check, valuelessLines: readonly number[], nil: NilReads | undefined): Check {
-  const valueless = new Set<number | undefined>(valuelessLines);
-  return ({ events, lines }) => {
-    const asNull = check({ events, lines });
-    if (asNull.result.verdict !== 'invalid') return asNull;
-    const isValueless = ({ type, value }: HistoryEvent, i: number): boolean => type === 'ok' && value === null && valueless.has(lines[i]);
-    const without = check({ events: events.map((event, i) => (isValueless(event, i) ? { ...event, type: 'info' } : event)), lines });
-    if (without.result.verdict === 'invalid' || nil === 'nothing') return without;
-    return undecided(
-      asNull,
-      `the history is invalid only if a read without a value saw null (${inLines(valuelessLines)}); if it did, use --nil value`,
-    );
-  };
-}
-
-function withResultField(check: Check, field: string): Check {
-  return ({ events, lines }) => {
-    const asNull = check({ events, lines });
-    if (asNull.result.verdict !== 'invalid') return asNull;
-    const answered = events.map((event) =>
-      event.type === 'ok' && needsValue('ok', event.f) ? { ...event, value: (event as object as Fields)[field] ?? null } : event,
-    );
-    try {
-      if (check({ events: answered, lines }).result.verdict === 'invalid') return asNull;
-    } catch (error) {
-      // The model has no such results.
-      if (error instanceof ParseError) return asNull;
-      throw error;
-    }
-    const found = `every read has the value null, which is invalid, unless the field ${excerpt(field)} is the result`;
-    throw new ParseError('ambiguous-field', `${found}; use --field output=${field}, or --field output= if they saw null`, lines[0] ?? 1, 1);
-  };
-}
-
-function withKeyField(check: Check, field: string): Check {
-  return ({ events, lines }) => {
-    const merged = check({ events, lines });
-    const keyed = events.map((event) =>
-      event.type === 'invoke' ? { ...event, key: canonical((event as object as Fields)[field]) } : event,
-    );
-    const [one, several] = [merged.result.verdict, check({ events: keyed, lines }).result.verdict];
-    if (one === several || one === 'unknown' || several === 'unknown') return merged;
-    const found = `no call has a key: the history is ${one} as one object, and ${several} with the field ${excerpt(field)} as the key`;
-    throw new ParseError('ambiguous-field', `${found}; use --field key=${field}, or --field key= for one object`, lines[0] ?? 1, 1);
-  };
-}
-
-function inBothOrders(byTime: Reading, byLines: Reading): Reading {
-  if (byTime.result.verdict === byLines.result.verdict) return byTime;
-  const found = `the history is ${byLines.result.verdict} in the order of its lines, and ${byTime.result.verdict} in the order of its times`;
-  return undecided(byLines, `${found}; use --order time if the times come from one clock, as in joined client logs, or else --order lines`);
 }
 
 /** Suggestions are based on this many events. */

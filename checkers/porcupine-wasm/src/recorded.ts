@@ -69,7 +69,7 @@ export function withoutNilReads(
   model: Model,
   history: readonly HistoryEvent[] | Columns,
 ): WithoutNilReads<readonly HistoryEvent[] | Columns> | undefined {
-  if (!registerModels.has(model.name)) return { history, ignored: [] };
+  if (!handlesNil(model)) return { history, ignored: [] };
   return isColumns(history) ? inColumns(history) : inEvents(model, history);
 }
 
@@ -82,6 +82,11 @@ export function nilReadsWarning(ignored: readonly number[], name: (event: number
   return [
     `${what} ignored, because an initial value is given and no operation writes nil; --nil value treats nil as the value that was read`,
   ];
+}
+
+/** Whether `withoutNilReads` knows the reads of the model. */
+export function handlesNil({ name }: Model): boolean {
+  return registerModels.has(name);
 }
 
 /** Models whose reads may return nil if there is no value. */

@@ -6,10 +6,9 @@
 import { parseArgs } from 'node:util';
 import type { CheckOptions, CheckResult } from '../check.ts';
 import { checkParsed, checkParsedColumns, nameByLine, type ParsedCheck } from '../check-parsed.ts';
-import { readLongFile } from '../columns/index.ts';
 import type { Verdict } from '../evidence.ts';
 import { describe, type Explanation, explain, type NameEvent } from '../explain.ts';
-import { FileError, type FileOptions, fileFormats, historyInStore, longFileChunks, readHistoryFile } from '../files/index.ts';
+import { FileError, type FileOptions, fileFormats, historyInStore, readHistoryFile, readLongHistory } from '../files/index.ts';
 import { type FieldMap, ParseError, parseExactJson, parseFieldMap } from '../formats/index.ts';
 import { HistoryError, type HistoryEvent } from '../history.ts';
 import { describeMinimum, type Minimum, minimize } from '../minimize/index.ts';
@@ -266,7 +265,7 @@ interface CheckedFile {
 function checkFile(file: string, model: Model, line: CommandLine): CheckedFile {
   const options = { ...budgetsOf(line), init: line.init?.value, nil: line.nil };
   // `minimize` needs every event of an invalid history.
-  const long = model.plain === undefined || line.minimize ? undefined : readLongFile(longFileChunks(file, line.reading));
+  const long = model.plain === undefined || line.minimize ? undefined : readLongHistory(file, line.reading);
   let started = performance.now();
   const ofColumns = long === undefined ? undefined : checkParsedColumns(model, long, options);
   if (ofColumns !== undefined) return explained(file, ofColumns, performance.now() - started);

@@ -100,7 +100,8 @@ export class StringTable {
     // If several strings share a hash, only the first is found without decoding; the others are found by their text.
     if (known === undefined) {
       this.byHash.set(hash, id);
-      this.encoded[id] = bytes.slice(from, to);
+      // The `slice` of a Buffer would not copy.
+      this.encoded[id] = new Uint8Array(bytes.subarray(from, to));
     }
     return id;
   }

@@ -3,9 +3,9 @@
  * created; all others are converted to events and checked as usual. Depends on models, events and tier 1.
  */
 
-import { type ColumnHistory, readJsonlColumns, scanJsonl } from './read-jsonl.ts';
+import { type ColumnHistory, ColumnReader, readJsonlColumns, scanJsonl } from './read-jsonl.ts';
 
-export { type ColumnHistory, readJsonlColumns };
+export { type ColumnHistory, ColumnReader, readJsonlColumns };
 
 import { Numbering } from '../canonical.ts';
 import type { CheckOptions, CheckResult } from '../check.ts';

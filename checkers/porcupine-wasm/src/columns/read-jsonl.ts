@@ -5,6 +5,7 @@ import {
   errorAtField,
   isReadOfKey,
   isWrite,
+  mustBeShallow,
   mustFit,
   ParseError,
   parseJson,
@@ -27,6 +28,7 @@ import {
   missingField,
   roleOf,
 } from '../formats/fields.ts';
+import { pairOf } from '../formats/independent.ts';
 import type { ParsedEvent } from '../formats/index.ts';
 import { needsValue } from '../formats/operations.ts';
 import { hasOnlySmallSteps } from '../formats/times.ts';
@@ -55,7 +57,7 @@ interface Scanned {
 }
 
 export function scanJsonl(chunks: Iterable<Uint8Array>): Scanned {
-  const reader = new Reader();
+  const reader = new ColumnReader();
   const utf8 = new Utf8Check();
   // The pieces of a line that continues in the next chunk. Only such lines are copied.
   let pieces: Uint8Array[] = [];
@@ -81,7 +83,7 @@ export function scanJsonl(chunks: Iterable<Uint8Array>): Scanned {
 }
 
 /** Reads the complete lines from `start`, and returns the offset after them. */
-function readLines(reader: Reader, bytes: Uint8Array, start: number): number {
+function readLines(reader: ColumnReader, bytes: Uint8Array, start: number): number {
   let from = start;
   for (let end = bytes.indexOf(newline, from); end !== -1; end = bytes.indexOf(newline, from)) {
     reader.line(bytes, from, end > from && bytes[end - 1] === carriageReturn ? end - 1 : end);
@@ -162,7 +164,8 @@ function readsOnlyNull({ type, f, functions, value }: Columns): boolean {
   return hasRead;
 }
 
-class Reader {
+/** Takes one line after the other. Its methods throw ParseError. */
+export class ColumnReader {
   private readonly builder = new ColumnBuilder();
   private readonly scanner = new LineScanner(this.builder.functions, this.builder.keys, this.builder.strings, this.builder.nodes);
   private readonly open = new OpenCalls();
@@ -171,7 +174,16 @@ class Reader {
   /** For each operation, whether its invoke (bit 0) or its ok (bit 1) has been without a value. */
   private readonly valueless = new Uint8Array(functionsLimit);
   private hasUnclearResult = false;
+  private readonly isJepsen: boolean;
+  private readonly isEdn: boolean;
   lineNumber = 0;
+
+  /** `origin`: that of lines which were EDN. Jepsen's are one log, although they may lack indexes. `hasPairs`: values are `[key, value]`. */
+  constructor(origin?: 'jepsen' | 'porcupine', hasPairs = false) {
+    this.isEdn = origin !== undefined;
+    this.isJepsen = origin === 'jepsen';
+    this.scanner.hasPairs = hasPairs;
+  }
 
   line(bytes: Uint8Array, from: number, to: number): void {
     this.lineNumber += 1;
@@ -222,13 +234,17 @@ class Reader {
     const { process, functions, time } = columns;
     const lacksValue = (name: string, f: number): boolean =>
       eventTypes.some((type, bit) => ((this.valueless[f] as number) >> bit) & 1 && needsValue(type, name));
-    if (this.hasUnclearResult || functions.some(lacksValue)) return false;
-    if (this.times.decreases && !(isIndexed && time !== undefined && hasOnlySmallSteps(time, (event) => process[event] as number)))
+    if (this.hasUnclearResult || functions.some(lacksValue) || (this.scanner.hasNumberKey && this.scanner.hasStringKey)) return false;
+    if (
+      this.times.decreases &&
+      !((isIndexed || this.isJepsen) && time !== undefined && hasOnlySmallSteps(time, (event) => process[event] as number))
+    )
       return false;
     if (this.scanner.otherFields.strings.some(mayBeResult) && readsOnlyNull(columns)) return false;
     const keys = keysOfCalls(columns);
     const matters = (name: string): boolean => {
       const role = roleOf(name);
+      if (role === 'final') return false;
       if (time === undefined && mayBeTime(name)) return true;
       if (role === undefined) return isSuccessFlag(name) || (keys === 'none' && !isMetadata(name));
       if (role === 'type' && functions.some(isRefusable)) return true;
@@ -236,6 +252,20 @@ class Reader {
       return role !== 'process' && role !== 'type' && role !== 'f' && (role !== 'time' || time === undefined);
     };
     return keys !== 'irregular' && !this.scanner.otherFields.strings.some(matters);
+  }
+
+  /** An error in EDN may be any value. */
+  private inStandardForm(given: Fields, unit: Unit): Fields {
+    const { process, type, f, key, value, error } = given;
+    const isText = typeof (error ?? '') === 'string';
+    const record = isText || !this.isEdn ? given : { ...given, error: JSON.stringify(mustBeShallow(error, 'error', unit)) };
+    if (!this.scanner.hasPairs || typeof process !== 'number') return record;
+    const [name, item = null] = pairOf({ f: String(f), value }) ?? [];
+    if (key === undefined && name === undefined && (type === 'fail' || type === 'info')) return record;
+    if (key !== undefined || (typeof name !== 'string' && !Number.isSafeInteger(name)))
+      throw errorAtField(unit, 'value', 'not-a-tuple', 'expected a pair [key value] with a string or an integer as its key');
+    this.scanner[typeof name === 'string' ? 'hasStringKey' : 'hasNumberKey'] = true;
+    return { ...record, key: String(name), value: item };
   }
 
   /** Reads a line with the JSON parser, for lines that are rare or wrong. */
@@ -247,7 +277,7 @@ class Reader {
     const unit = { text, line: lineNumber, column: 1 };
     const record = parseJson(unit) as Fields;
     if (isFields(record) && record['f'] === undefined) throw missingField('f', 'f in every record', record, unit);
-    const event = parseJsonLine(unit, record);
+    const event = parseJsonLine(unit, isFields(record) ? this.inStandardForm(record, unit) : record);
     if (isReadOfKey(event))
       throw errorAtField(unit, 'value', 'independent-pairs', 'expected no pairs [key value]: parseHistory reads histories that have them');
     const f = builder.functions.of(event.f);
@@ -298,6 +328,8 @@ export interface ColumnHistory extends Partial<DeprecatedColumnFields> {
   /** The `index` field of each event. Absent if every index equals the event's position, or if some events have none. */
   readonly indexes?: Float64Array;
   readonly warnings: readonly string[];
+  /** The initial value of every key, if the format defines it. */
+  readonly init?: unknown;
 }
 
 /** Columns that grow event by event. Values are stored as numbers until one is not a number; then all become indexes into a table. */

@@ -21,6 +21,8 @@ const colon = 58;
 const backslash = 92;
 const openBrace = 123;
 const closeBrace = 125;
+const openBracket = 91;
+const closeBracket = 93;
 const minus = 45;
 /** Maximum number of digits of a number that is read here; all such numbers are exact. */
 const digitsLimit = 15;
@@ -46,6 +48,10 @@ export class LineScanner {
   index: number = absent;
   /** A position in `nodes`. */
   node: number = absent;
+  /** Whether values are pairs `[key, value]`. The kinds of keys are then noted, because 1 and "1" would get one name. */
+  hasPairs = false;
+  hasNumberKey = false;
+  hasStringKey = false;
   private readonly functions: StringTable;
   private readonly keys: StringTable;
   private readonly strings: StringTable;
@@ -84,7 +90,8 @@ export class LineScanner {
       if (field === fieldValue) this.hasValue = true;
       else if (field === absent) this.otherFields.ofBytes(bytes, start, this.at - 1, this.hash);
       if (!this.take(bytes, to, colon)) return false;
-      if (!this.readField(bytes, to, field)) return false;
+      if (this.hasPairs && field === fieldKey) return false;
+      if (!(this.hasPairs && field === fieldValue ? this.readPair(bytes, to) : this.readField(bytes, to, field))) return false;
       if (field === fieldError || field === fieldSeen) {
         hasDetails = true;
         // Go writes `"error": ""` into every line.
@@ -100,7 +107,7 @@ export class LineScanner {
     this.skipSpace(bytes, to);
     // `seen` or `error` of a failure may change what it proves, and those of a success may contradict it.
     if (hasDetails && (this.type === typeFail || (this.type === typeOk && hasFilledDetails))) return false;
-    return this.at === to && this.process >= 0 && this.type >= 0 && this.f >= 0;
+    return this.at === to && (!this.hasPairs || this.hasValue) && this.process >= 0 && this.type >= 0 && this.f >= 0;
   }
 
   private readField(bytes: Uint8Array, to: number, field: number): boolean {
@@ -115,6 +122,23 @@ export class LineScanner {
     }
     if (first === 110) return this.takeNull(bytes, to) && this.keepNull(field);
     return this.readNumber(bytes, to, first === minus, field);
+  }
+
+  private readPair(bytes: Uint8Array, to: number): boolean {
+    if (!this.take(bytes, to, openBracket)) return false;
+    if (bytes[this.at] === quote) {
+      this.hasStringKey = true;
+      if (!this.readField(bytes, to, fieldKey)) return false;
+    } else {
+      const start = this.at;
+      let hash = 0;
+      for (; this.at < to && (bytes[this.at] as number) >= 48 && (bytes[this.at] as number) <= 57; this.at += 1)
+        hash = (Math.imul(hash, 31) + (bytes[this.at] as number)) | 0;
+      if (this.at === start || this.at - start > digitsLimit) return false;
+      this.hasNumberKey = true;
+      this.key = this.keys.ofBytes(bytes, start, this.at, hash);
+    }
+    return this.take(bytes, to, comma) && this.readField(bytes, to, fieldValue) && this.take(bytes, to, closeBracket);
   }
 
   private keepString(bytes: Uint8Array, start: number, end: number, field: number): boolean {
@@ -161,7 +185,7 @@ export class LineScanner {
     if (digits === 0 || digits > digitsLimit || (digits > 1 && bytes[start] === 48)) return false;
     const next = bytes[this.at] as number;
     // A fraction or an exponent.
-    if (this.at < to && next !== comma && next !== closeBrace && next > 32) return false;
+    if (this.at < to && next !== comma && next !== closeBrace && next !== closeBracket && next > 32) return false;
     if (field === fieldValue) {
       this.value = negative ? -number : number;
       this.valueIsString = false;

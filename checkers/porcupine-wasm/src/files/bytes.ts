@@ -1,4 +1,5 @@
 /** From a path to text: standard input, Jepsen's store folders, gzip and encodings. */
+import { isAscii } from 'node:buffer';
 import { closeSync, openSync, readSync, type Stats, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
@@ -50,13 +51,17 @@ function statsOf(path: string): Stats | undefined {
 }
 
 /** The text of a file in pieces. Invalid bytes are refused, because replacing them could make two different values equal. */
-export function* textOf(path: string): Generator<string> {
+export function* textOf(path: string, pieceBytes: number = chunkBytes): Generator<string> {
   let decoder: TextDecoder | undefined;
   let endsLinesWithCr: boolean | undefined;
-  for (const chunk of unpacked(bytesOf(path))) {
+  let isAllAscii = true;
+  for (const chunk of unpacked(bytesOf(path, pieceBytes))) {
     decoder ??= new TextDecoder(encodingOf(chunk), { fatal: true });
+    // ASCII needs no decoding. The decoder gets all pieces from the first other one on, because a character may span two.
+    isAllAscii &&= decoder.encoding === 'utf-8' && isAscii(chunk);
+    const decoded = isAllAscii ? Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length).toString('latin1') : decode(decoder, chunk);
     // Each of several joined files may begin with a byte order mark.
-    const text = decode(decoder, chunk).replaceAll('\n\ufeff', '\n');
+    const text = decoded.replaceAll('\n\ufeff', '\n');
     endsLinesWithCr ??= !text.includes('\n') && /\r./.test(text);
     yield endsLinesWithCr ? text.replaceAll('\r', '\n') : text;
   }
@@ -64,12 +69,12 @@ export function* textOf(path: string): Generator<string> {
 }
 
 /** The bytes of a file, or of standard input for `-`. Each piece but the last is full, and is valid until the next one is read. */
-export function* bytesOf(path: string): Generator<Uint8Array> {
+export function* bytesOf(path: string, pieceBytes: number = chunkBytes): Generator<Uint8Array> {
   let descriptor = 0;
   try {
     if (path !== '-') descriptor = openSync(path, 'r');
-    const bytes = new Uint8Array(chunkBytes);
-    for (let count = chunkBytes; count === chunkBytes; ) {
+    const bytes = new Uint8Array(pieceBytes);
+    for (let count = pieceBytes; count === pieceBytes; ) {
       count = fill(descriptor, bytes);
       if (count > 0) yield bytes.subarray(0, count);
     }
@@ -106,7 +111,7 @@ function* unpacked(chunks: Iterable<Uint8Array>): Generator<Uint8Array> {
   for (const chunk of chunks) {
     isGzip ??= chunk[0] === 0x1f && chunk[1] === 0x8b;
     if (!isGzip) yield chunk;
-    else if (archive.push(chunk.slice()) * chunkBytes > wholeFileLimitBytes) throw archiveTooLarge();
+    else if (archive.push(chunk.slice()) * (archive[0]?.length ?? 0) > wholeFileLimitBytes) throw archiveTooLarge();
   }
   if (isGzip !== true) return;
   const bytes = gunzip(Buffer.concat(archive));

@@ -2,14 +2,15 @@
  * `porcupine-wasm/files`: reads history files in Node, for both command lines and for Faultline's `check()`. Adds to `parseHistory` what
  * needs a file system or a library: standard input, Jepsen's store folders, gzip, UTF-16 and CSV.
  */
-import { longFileBytes } from '../columns/index.ts';
+import { type ColumnHistory, longFileBytes, readLongFile } from '../columns/index.ts';
 import { type FormatName, formats, HistoryReader } from '../formats/index.ts';
 import { formatOf } from '../formats/reader.ts';
 import type { RecordedHistory, RecordOptions } from '../formats/records.ts';
 import { bytesOf, FileError, historyInStore, mustHaveMemory, sizeOf, textOf, wholeFileLimitBytes } from './bytes.ts';
 import { findHeader, readCsv } from './csv.ts';
+import { openLongEdn, readEdnColumns } from './long-edn.ts';
 
-export { streamPlainLines } from './plain-lines.ts';
+export { type StreamedHistory, streamEvents, streamPlainLines } from './plain-lines.ts';
 export { FileError, historyInStore, textOf };
 
 export type FileFormat = FormatName | 'csv';
@@ -41,6 +42,12 @@ export function readHistoryFile(path: string, { format, ...options }: FileOption
       );
   }
   return isTable === true ? readCsv(table, options, (line) => line % rowsAtOnce === 0 && mustHaveMemory()) : reader.end();
+}
+
+/** A long file of JSON lines or EDN as columns. Undefined if it is short, or needs `readHistoryFile`, also to report an error. */
+export function readLongHistory(path: string, options: FileOptions = {}): ColumnHistory | undefined {
+  const edn = openLongEdn(path, options, longFileBytes);
+  return edn === undefined ? readLongFile(longFileChunks(path, options)) : readEdnColumns(edn, options);
 }
 
 /** The bytes for `readLongFile`. Empty if the file is short or can be read only once, or if the options need `readHistoryFile`. */

@@ -10,7 +10,7 @@ const lines = [
 const pieces = [...'{}[],:" \\09-.en\té', '\r', 'null', '"f":', '00'];
 
 it('gives the result of parseExactJson, or none, for every line with up to two small changes', () => {
-  const parser = new LineParser((name) => name === 'node');
+  const parser = new LineParser();
   const parse = (line: string) => parser.parse(Buffer.from(`\n${line}\n${lines[0]}\n`), 1);
   let state = 1;
   const draw = (bound: number) => {

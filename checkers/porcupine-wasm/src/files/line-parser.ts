@@ -15,7 +15,6 @@ export interface EventFields {
   key: unknown;
   node: unknown;
   error: unknown;
-  /** `final` or `final?`, the mark of a final read. */
   final: unknown;
 }
 
@@ -49,8 +48,9 @@ const commonWords = [
 export class LineParser {
   /** After a line was parsed: the offset of the next one. */
   at = 0;
+  /** Whether that line has a field besides those of `EventFields`. */
+  hasFurtherField = false;
   private bytes: Buffer = Buffer.alloc(0);
-  private readonly mayIgnore: (name: string) => boolean;
   /** Recent strings by their hash. Histories repeat them, and making a string costs more than comparing one. */
   private readonly strings: string[] = new Array(cacheSlots).fill('');
   /** The items of the arrays that are open. An array that grew item by item would keep several times the memory that it needs. */
@@ -58,9 +58,7 @@ export class LineParser {
   private itemCount = 0;
   private readonly isPinned = new Uint8Array(cacheSlots);
 
-  /** `mayIgnore`: whether a line may have this further field. */
-  constructor(mayIgnore: (name: string) => boolean) {
-    this.mayIgnore = mayIgnore;
+  constructor() {
     for (const word of commonWords) {
       const slot = Buffer.from(word).reduce(nextHash, 0) & (cacheSlots - 1);
       this.strings[slot] = word;
@@ -73,6 +71,7 @@ export class LineParser {
     this.bytes = bytes;
     this.at = from;
     this.itemCount = 0;
+    this.hasFurtherField = false;
     const event: EventFields = {
       process: undefined,
       type: undefined,
@@ -99,8 +98,12 @@ export class LineParser {
       else if (name === 'key') event.key = value;
       else if (name === 'node') event.node = value;
       else if (name === 'error') event.error = value;
-      else if (name === 'final' || name === 'final?') event.final = value;
-      else if (!this.mayIgnore(name)) return undefined;
+      else if (name === 'final') event.final = value;
+      else if (name === '__proto__') return undefined;
+      else {
+        (event as object as Record<string, unknown>)[name] = value;
+        this.hasFurtherField = true;
+      }
     }
     const end = this.next();
     return (end === carriageReturn ? this.next() : end) === newline ? event : undefined;
@@ -147,6 +150,8 @@ export class LineParser {
     let [open, digits, isInString] = [1, 0, false];
     while (open > 0) {
       const byte = bytes[this.at++] as number;
+      // A number with an exponent may be an integer that is not exact.
+      if (digits > 0 && !isInString && (byte | 0x20) === 0x65) return undefined;
       digits = byte >= zero && byte <= zero + 9 ? digits + 1 : 0;
       if (!(byte >= space && byte < 0x80) || byte === backslash || digits > exactDigits || depth + open > depthLimit) return undefined;
       if (byte === quote) isInString = !isInString;

@@ -1,34 +1,64 @@
-/** Streams a long file of JSON lines to a caller that stores events in its own way, without keeping any of them. */
-import { mustFit, type ParsedEvent, TimeOrder, tornLine } from '../formats/event.ts';
-import { isFields, isStandardName, mayBeTime, roleOf } from '../formats/fields.ts';
+/** Streams a long file of JSON lines or EDN to a caller that stores events in its own way, without keeping any of them. */
+import { sortSet } from '../formats/edn-records.ts';
+import { mustFit, type ParsedEvent, ParseError, tornLine } from '../formats/event.ts';
 import { parseExactJson } from '../formats/json.ts';
 import type { RecordOptions } from '../formats/records.ts';
-import { hasOnlySmallSteps, type Time, timeOf } from '../formats/times.ts';
 import { bytesOf, mustHaveMemory, sizeOf, textOf } from './bytes.ts';
 import { LineParser } from './line-parser.ts';
+import { type LongEdn, NotPlain, openLongEdn } from './long-edn.ts';
+import { PlainEvents } from './plain-events.ts';
 
 /** A shorter file is read quickly enough as a whole. */
 const streamedFileBytes = 2 ** 20;
 /** Bytes between two looks at the heap, in which the caller may keep the events. */
 const bytesAtOnce = 2 ** 24;
 const newline = 0x0a;
-/** Further fields whose meaning is remembered. */
-const namesLimit = 1000;
+
+type StreamOptions = RecordOptions & { readonly format?: string };
+
+export interface StreamedHistory {
+  readonly warnings: string[];
+  /** Fields that may be the key, in a history without keys. */
+  readonly keyFields: readonly string[];
+}
 
 /**
- * Calls `take` with each event, and returns the warnings. Returns undefined, possibly after some calls, if the file is short or needs any
- * of the interpretation that `readHistoryFile` does, or has an error. A number with a point or an exponent may be rounded.
+ * Calls `take` with each event, and with its line if the file has several. Returns undefined, possibly after some calls, if the file is
+ * short or needs more of the interpretation that `readHistoryFile` does, or has an error. The EDN
+ * set that a `read` or `drain` returns is not sorted.
  */
+export function streamEvents(
+  path: string,
+  options: StreamOptions,
+  take: (event: ParsedEvent, line: number | undefined) => void,
+): StreamedHistory | undefined {
+  const { format = 'jsonl', fields = {}, order } = options;
+  if (path === '-' || Object.keys(fields).length > 0 || order === 'time' || sizeOf(path) < streamedFileBytes) return undefined;
+  const edn = openLongEdn(path, options, streamedFileBytes);
+  if (edn === undefined && format !== 'jsonl') return undefined;
+  const events = new PlainEvents(options, edn?.origin ?? 'other', edn?.hasLines === false ? (event) => take(event, undefined) : take);
+  try {
+    const remarks = edn === undefined ? streamJson(path, events) : streamEdn(edn, events);
+    const { warnings, keyFields } = events.end();
+    return { warnings: [...remarks, ...warnings], keyFields };
+  } catch (error) {
+    // A RangeError is about a value that is nested too deep, which the other reader refuses.
+    if (error instanceof NotPlain || error instanceof ParseError || error instanceof RangeError) return undefined;
+    throw error;
+  }
+}
+
+/** The warnings of `streamEvents`. Events of a file that is one line have the line 1. */
 export function streamPlainLines(
   path: string,
-  { format = 'jsonl', fields = {}, order, independent }: RecordOptions & { readonly format?: string },
+  options: StreamOptions,
   take: (event: ParsedEvent, line: number) => void,
 ): string[] | undefined {
-  const needsReader = format !== 'jsonl' || Object.keys(fields).length > 0 || order === 'time' || independent === true;
-  if (path === '-' || needsReader || sizeOf(path) < streamedFileBytes) return undefined;
-  const sequence = new PlainSequence(order === undefined);
-  const mayIgnore = ignorableNames();
-  const parser = new LineParser(mayIgnore);
+  return streamEvents(path, options, (event, line) => take(event, line ?? 1))?.warnings;
+}
+
+function streamJson(path: string, events: PlainEvents): string[] {
+  const parser = new LineParser();
   const torn: string[] = [];
   let [line, uncheckedBytes] = [0, 0];
   for (const { bytes, isUnended } of wholeLines(path, () => line + 1)) {
@@ -39,22 +69,31 @@ export function streamPlainLines(
     }
     for (let at = 0; at < bytes.length; ) {
       line += 1;
-      let record: unknown = parser.parse(bytes, at);
-      const next = record === undefined ? bytes.indexOf(newline, at) + 1 : parser.at;
+      const usual = parser.parse(bytes, at);
+      const next = usual === undefined ? bytes.indexOf(newline, at) + 1 : parser.at;
       mustFit(next - at - 1, line);
-      if (record === undefined) {
+      if (usual !== undefined) events.add(usual, line, parser.hasFurtherField);
+      else {
         const text = decoded(bytes.subarray(at, next));
-        if (text === undefined) return undefined;
-        record = text.trim() === '' ? blank : parsed(text);
-        if (isFields(record) && !Object.keys(record).every(mayIgnore)) return undefined;
+        const record = text.trim() === '' ? blank : parsed(text);
+        if (record === undefined && isUnended && line > 1) torn.push(tornLine(line));
+        else if (record !== blank) events.addUnusual(record, line);
       }
       at = next;
-      if (record === undefined && isUnended && line > 1) torn.push(tornLine(line));
-      else if (isPlainEvent(record) && sequence.add(record, line)) take(record, line);
-      else if (record !== blank) return undefined;
     }
   }
-  return sequence.isOneLog ? [...torn, ...sequence.timeOrder.warnings] : undefined;
+  return torn;
+}
+
+function streamEdn(edn: LongEdn, events: PlainEvents): string[] {
+  const parser = new LineParser();
+  return edn.forEach((bytes, length, line, setPlace) => {
+    const usual = parser.parse(bytes, 0);
+    const record = usual ?? (parseExactJson(decoded(bytes.subarray(0, length))) as { f?: unknown; value?: unknown });
+    if (record.f !== 'read' && record.f !== 'drain') sortSet(record, setPlace);
+    if (usual === undefined) events.addUnusual(record, line);
+    else events.add(usual, line, parser.hasFurtherField);
+  });
 }
 
 /** The file in UTF-8, in pieces that end with a newline. A last line without one gets it, and `isUnended`. */
@@ -85,11 +124,11 @@ function* utf8Of(path: string): Generator<Uint8Array> {
 const decoder = new TextDecoder('utf-8', { fatal: true });
 const blank = Symbol('blank line');
 
-function decoded(bytes: Uint8Array): string | undefined {
+function decoded(bytes: Uint8Array): string {
   try {
     return decoder.decode(bytes);
   } catch {
-    return undefined;
+    throw new NotPlain();
   }
 }
 
@@ -98,54 +137,5 @@ function parsed(text: string): unknown {
     return parseExactJson(text);
   } catch {
     return undefined;
-  }
-}
-
-/** Whether a field is a standard one, or could have no role. */
-function ignorableNames(): (name: string) => boolean {
-  const known = new Set<string>();
-  return (name) => {
-    if (known.has(name)) return true;
-    const isIgnorable = isStandardName(name) || (roleOf(name) === undefined && !mayBeTime(name));
-    if (isIgnorable && known.size < namesLimit) known.add(name);
-    return isIgnorable;
-  };
-}
-
-function isPlainEvent(record: unknown): record is ParsedEvent {
-  if (!isFields(record)) return false;
-  const { process, type, value } = record;
-  if (typeof process === 'string') return /nemesis/i.test(process);
-  if (!Number.isSafeInteger(process) || (process as number) < 0) return false;
-  return type === 'invoke' || type === 'ok' ? value !== undefined : type === 'fail' || type === 'info';
-}
-
-/** Whether the lines are in the order of the events, as far as indexes and times tell. */
-class PlainSequence {
-  readonly timeOrder: TimeOrder = new TimeOrder();
-  private readonly isChecked: boolean;
-  private readonly times: (Time | undefined)[] = [];
-  private readonly processes: number[] = [];
-  private lastIndex = -1;
-  private hasIndexes = true;
-
-  constructor(isChecked: boolean) {
-    this.isChecked = isChecked;
-  }
-
-  get isOneLog(): boolean {
-    const { timeOrder, times, processes } = this;
-    return !this.isChecked || !timeOrder.decreases || (this.hasIndexes && hasOnlySmallSteps(times, (event) => processes[event] ?? -1));
-  }
-
-  add({ index, time, process }: ParsedEvent, line: number): boolean {
-    if (index !== undefined && !(Number.isSafeInteger(index) && index > this.lastIndex)) return false;
-    this.lastIndex = index ?? this.lastIndex;
-    this.hasIndexes &&= index !== undefined;
-    const exactTime = timeOf(time);
-    this.timeOrder.addField(time, line, exactTime);
-    this.times.push(exactTime);
-    this.processes.push(typeof process === 'number' ? process : -1);
-    return true;
   }
 }

@@ -1,3 +1,4 @@
+import { EdnText, type EdnToJson } from './edn-to-json.ts';
 import { type Ending, errorAt, mustFit, nestingLimit, ParseError, type Splitter, tornLine, type Unit } from './event.ts';
 import { endOfString, exactInteger } from './json.ts';
 
@@ -235,7 +236,7 @@ function unreadableDepth(character: string, before: string | undefined): number 
 }
 
 /** Sorts the items of a set, because equal sets may be printed in different orders. */
-function inOrder(items: readonly unknown[]): unknown[] {
+export function inOrder(items: readonly unknown[]): unknown[] {
   const numbers = items.filter((item) => typeof item === 'number');
   if (numbers.length === items.length) return numbers.sort((a, b) => a - b);
   const texts = new Map(items.map((item) => [item, JSON.stringify(asJson(item)) ?? '']));
@@ -342,10 +343,31 @@ export class EdnForms implements Splitter {
   private start: { readonly at: number; readonly line: number; readonly column: number } | undefined;
   /** A complete form that waits for the newline after it. */
   private waiting: Unit | undefined;
+  private readonly translator: EdnToJson | undefined;
+  private readonly source = new EdnText();
+  /** The form that the translator holds. */
+  translated: Unit | undefined;
+
+  /** `translator` finds the end of a usual map several times faster, and then holds it as JSON. */
+  constructor(translator?: EdnToJson) {
+    this.translator = translator;
+  }
+
+  /** The characters of the form that is not complete yet. */
+  get openLength(): number {
+    return this.text.length;
+  }
 
   *push(chunk: string): Generator<Unit> {
-    this.text += chunk;
+    // Unlike `+`, this gives a flat string, which is sliced faster.
+    this.text = [this.text, chunk].join('');
+    if (this.translator !== undefined) this.source.set(this.text);
     while (this.at < this.text.length) {
+      const usual = this.usualMap();
+      if (usual !== undefined) {
+        yield usual;
+        continue;
+      }
       if (this.skipPlain()) continue;
       const unit = this.step(this.text[this.at] as string);
       if (unit !== undefined) yield unit;
@@ -375,10 +397,31 @@ export class EdnForms implements Splitter {
     return {};
   }
 
+  /** Takes the map that begins here, and the newline after it. Outside a vector, a map without that newline must wait, and is left to `step`. */
+  private usualMap(): Unit | undefined {
+    const { translator, text, at, line, column } = this;
+    if (translator === undefined || this.start !== undefined || this.waiting !== undefined) return undefined;
+    const { codes } = this.source;
+    if (this.within !== 'code' || this.closed || this.depth !== this.base || (codes[at] !== 0x7b && codes[at] !== 0x23)) return undefined;
+    const end = translator.translate(this.source, at);
+    if (end === -1) return undefined;
+    const next = codes[end] === 0x0d ? end + 1 : end;
+    const endsLine = codes[next] === 0x0a;
+    if (this.base === 0 && !endsLine) return undefined;
+    mustFit(end - at, line);
+    this.translated = { text: text.slice(at, end), line, column };
+    if (translator.hasNewline) while (this.at < end) this.advance();
+    this.column = endsLine ? 1 : this.column + next - this.at;
+    this.line += endsLine ? 1 : 0;
+    this.at = endsLine ? next + 1 : next;
+    return this.translated;
+  }
+
   /** Skips characters that end neither a form nor a line, which are nearly all; returns whether there were any. */
   private skipPlain(): boolean {
-    const plain = this.within === 'string' ? plainInString : plainInForm;
-    const isWithin = this.within === 'string' || (this.within === 'code' && this.start !== undefined && this.depth > (this.base ?? 0));
+    const isBetween = this.within === 'code' && this.start === undefined;
+    const plain = this.within === 'string' ? plainInString : isBetween ? spaces : plainInForm;
+    const isWithin = this.within === 'string' || (this.within === 'code' && (isBetween || this.depth > (this.base ?? 0)));
     if (!isWithin) return false;
     plain.lastIndex = this.at;
     if (!plain.test(this.text)) return false;
@@ -495,6 +538,7 @@ export class EdnForms implements Splitter {
   }
 }
 
+const spaces = / +/y;
 const plainInString = /[^"\\\n]+/y;
 const plainInForm = /[^"\\\n;#<()[\]{}]+/y;
 const closingOf: Readonly<Record<string, string>> = { '{': '}', '[': ']', '(': ')' };

@@ -6,6 +6,8 @@ import { beforeAll, type Time, timeOf } from './times.ts';
 export interface ParsedEvent extends HistoryEvent {
   readonly index?: number;
   readonly node?: string;
+  /** The mark of a final read, as it was written. */
+  readonly final?: unknown;
 }
 
 const types = ['invoke', 'ok', 'fail', 'info'] as const;
@@ -231,6 +233,9 @@ export function valueAfterCall(answer: unknown): string {
 export function isWrite(f: string): boolean {
   return f === 'write' || f === 'put';
 }
+
+export const pairsWarning =
+  'values are read as pairs [key value] of an independent test, because the value of the first call is such a pair';
 
 export const linesDecide = 'only the order of events matters';
 

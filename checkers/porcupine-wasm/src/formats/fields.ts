@@ -18,6 +18,7 @@ export const roles = [
   'node',
   'error',
   'seen',
+  'final',
 ] as const;
 export type Role = (typeof roles)[number];
 
@@ -42,10 +43,12 @@ const spellings: Readonly<Record<Role, RegExp>> = {
   node: /^node$/,
   error: /^(?:error|err)$/,
   seen: /^seen$/,
+  final: /^(?:is)?final(?:read)?$/,
 };
 
 /** Fields that say how an operation was carried out, and are neither its key nor its value. */
-const metadata = /^(?:attempts?|retries|host|server|replica|level|note|comment|final|(?:latency|duration|elapsed)(?:[mun]?s)?)$/;
+const metadata =
+  /^(?:attempts?|retries|host|server|replica|level|note|comment|(?:is)?final(?:read)?|(?:latency|duration|elapsed)(?:[mun]?s)?)$/;
 const successFlag = /^(?:ok|success|succeeded|swapped|applied|acquired)$/;
 /** Names that may hold a timestamp, but also a duration or a logical clock. */
 const timeLike = /time|stamp|^date|wall|mono|nanos|micros|millis|unix|^clock|^now|^epoch.|^[mun]s$|edat$/;
@@ -104,7 +107,19 @@ interface Layout {
   readonly others: readonly string[];
 }
 
-const standardNames: ReadonlySet<string> = new Set(['process', 'type', 'f', 'key', 'value', 'time', 'index', 'node', 'error', 'seen']);
+const standardNames: ReadonlySet<string> = new Set([
+  'process',
+  'type',
+  'f',
+  'key',
+  'value',
+  'time',
+  'index',
+  'node',
+  'error',
+  'seen',
+  'final',
+]);
 const none: readonly string[] = [];
 /** Maximum number of different sets of field names whose layout is cached. */
 const layoutsLimit = 1000;

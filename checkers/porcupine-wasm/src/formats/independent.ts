@@ -27,11 +27,14 @@ export function splitIndependent(history: Located, independent: boolean | undefi
   });
 }
 
+/** A reader that keeps no events decides by this many, and gives up if a later call contradicts them. */
+export const decidingEvents = 1000;
+
 /**
  * The first read decides: it is called with `[key nil]`, or with nothing. Without a read, the first call decides in Jepsen's own formats;
  * in the others, events can have a `key` and values are often arrays.
  */
-function isIndependent(events: readonly ParsedEvent[], isJepsen: boolean): boolean {
+export function isIndependent(events: readonly ParsedEvent[], isJepsen: boolean): boolean {
   let looksKeyed: boolean | undefined;
   for (const event of events) {
     if (typeof event.process !== 'number' || event.type !== 'invoke') continue;
@@ -47,7 +50,7 @@ function isIndependent(events: readonly ParsedEvent[], isJepsen: boolean): boole
 }
 
 /** A cas may be flat: `[key old new]`. */
-function pairOf({ f, value }: ParsedEvent): readonly [unknown, unknown] | undefined {
+export function pairOf({ f, value }: Pick<ParsedEvent, 'f' | 'value'>): readonly [unknown, unknown] | undefined {
   if (f === 'cas' && Array.isArray(value) && value.length === 3) return [value[0], value.slice(1)];
   return isPair(value) ? value : undefined;
 }

@@ -22,6 +22,11 @@ export function needsValue(type: unknown, f: unknown): boolean {
   return type === 'invoke' ? withArgument.has(f) : type === 'ok' && withResult.has(f);
 }
 
+/** Whether the value of a completion differs from the argument of its call. */
+export function hasAnswer(f: string): boolean {
+  return withResult.has(f) || f === 'txn' || f === 'send' || f === 'poll';
+}
+
 /** A name as people type it (`READ`, `:read`), in its standard spelling. */
 export function wordOf(name: unknown): unknown {
   return typeof name === 'string' ? name.trim().replace(/^:/, '').toLowerCase() : name;

@@ -1,7 +1,8 @@
 import { EdnForms } from './edn.ts';
+import { EdnRecords } from './edn-records.ts';
 import { Lines, ParseError, parseJson, type Splitter, tornLine, type Unit } from './event.ts';
 import { type Fields, isFields, listed, type Role, roleOf } from './fields.ts';
-import { isBareOperation, isJepsenLog, JepsenLog, mayBeCut, parseEdnRecord } from './jepsen-log.ts';
+import { isBareOperation, isJepsenLog, JepsenLog, mayBeCut } from './jepsen-log.ts';
 import { parseExactJson } from './json.ts';
 import { type RecordedHistory, type RecordOptions, RecordReader } from './records.ts';
 
@@ -29,8 +30,10 @@ function parserOf(format: FormatName, text: string): FormatParser {
     case 'jsonl':
       return { splitter: isSpread.test(start) ? new EdnForms() : new Lines(), parse: (unit) => parseJson(unit, parseExactJson) };
     case 'jepsen-edn':
-    case 'porcupine-kv':
-      return { splitter: new EdnForms(), parse: parseEdnRecord };
+    case 'porcupine-kv': {
+      const records = new EdnRecords();
+      return { splitter: records.splitter, parse: (unit) => records.parse(unit) };
+    }
     case 'jepsen-log': {
       const lines = start.split('\n');
       // No log begins with an operation, and errors in a history.txt may contain text that looks like a log line.

@@ -1,17 +1,18 @@
 /** Turns records into a history. A record is a JSON object, an EDN map, a row of a table or a line of a log: all formats end here. */
 
-import { canonical } from '../canonical.ts';
 import type { Model } from '../model.ts';
 import { isBuiltIn } from '../models/index.ts';
 import { denialIn, inLines, isFalse, isRefusable, reconcileAnswers } from './answers.ts';
 import {
   asEvent,
   errorAt,
+  errorAtField,
   excerpt,
   KeyKinds,
   mustBeShallow,
   type ParsedEvent,
   ParseError,
+  pairsWarning,
   SequenceRules,
   type Unit,
   unitAt,
@@ -19,7 +20,6 @@ import {
 import {
   type FieldMap,
   FieldMapper,
-  type Fields,
   isFields,
   isMetadata,
   isStandardName,
@@ -29,11 +29,11 @@ import {
   mayBeResult,
   mayBeTime,
   missingField,
-  roleOf,
 } from './fields.ts';
 import { asWritten, isData, mustBeData } from './in-memory.ts';
 import { splitIndependent } from './independent.ts';
-import { eventsOfOperation, isNested, isOperationRecord, needsValue, typeOf, wordOf } from './operations.ts';
+import { KeyFields, triedFieldsLimit } from './key-fields.ts';
+import { eventsOfOperation, hasAnswer, isNested, isOperationRecord, needsValue, typeOf, wordOf } from './operations.ts';
 import { contradictingTimes, hasOnlySmallSteps, type Located, sortByTime, type Time, timeOf } from './times.ts';
 
 export interface RecordOptions {
@@ -47,6 +47,12 @@ export interface RecordOptions {
   readonly model?: Model;
   /** The process and the operation of events that name none. */
   readonly defaults?: { readonly process?: number; readonly f?: string };
+  /** Whether the operations have the names and values of the built-in models, and so their rules. Default: whether `model` is built in. */
+  readonly isBuiltIn?: boolean;
+  /** Whether the values name their keys, so that no unknown field can be the key. */
+  readonly keysInValues?: boolean;
+  /** Whether the history may consist of completions alone, as in Elle. */
+  readonly mayLackInvocations?: boolean;
 }
 
 export interface RecordedHistory extends Located {
@@ -66,6 +72,8 @@ export interface Doubts {
   readonly keyFields?: readonly string[];
   /** Fields that may hold the results, in a history whose reads all have the value null. */
   readonly resultFields?: readonly string[];
+  /** The history has only completions. Each got an invocation immediately before it, which is the latest possible place. */
+  readonly lacksInvocations?: boolean;
   /** Why the history may hide a violation. */
   readonly incomplete?: string;
 }
@@ -78,15 +86,13 @@ export function readRecords(records: readonly unknown[], options: RecordOptions 
 }
 
 /** In `memory`, an absent value is JavaScript's `undefined`, which stands for null. */
-type Origin = 'jepsen' | 'porcupine' | 'memory' | 'other';
+export type Origin = 'jepsen' | 'porcupine' | 'memory' | 'other';
 
 const wholeOperations = ', or if a record is a whole operation, its times with --field call=NAME,return=NAME';
 const numberedOperation = (f: number): string =>
   `expected a record with call and return times to name its operation, got the number ${f}; replace each number by a name such as "get", "put" or "append"`;
 
 const required = ['process', 'type', 'f'] as const;
-/** Maximum number of fields that are tried as the key, and as the result. */
-const triedFieldsLimit = 3;
 
 export class RecordReader {
   readonly events: ParsedEvent[] = [];
@@ -104,6 +110,8 @@ export class RecordReader {
   /** The first record of a client, which decides whether records are events or whole operations. */
   private first: Mapped | undefined;
   private hasOperationRecords = false;
+  /** The place of the first record, if that is a completion and the history may consist of such. */
+  private firstCompletion: Unit | undefined;
   /** Whether any record has a field that can say how an operation ended. */
   private hasEnding = false;
 
@@ -111,7 +119,7 @@ export class RecordReader {
     this.options = options;
     this.origin = origin;
     this.mapper = new FieldMapper(options.fields);
-    this.isBuiltIn = options.model !== undefined && isBuiltIn(options.model);
+    this.isBuiltIn = options.isBuiltIn ?? (options.model !== undefined && isBuiltIn(options.model));
   }
 
   add(record: unknown, unit: Unit): void {
@@ -126,6 +134,7 @@ export class RecordReader {
     if (this.first === undefined && !isFault) {
       this.first = mapped;
       this.hasOperationRecords = isOperationRecord(mapped);
+      if (this.options.mayLackInvocations === true && !this.hasOperationRecords && typeOf(type) !== 'invoke') this.firstCompletion = unit;
     }
     if (isFault ? !isOperationRecord(mapped) : !this.hasOperationRecords) this.addEvent(mapped, isFault, unit);
     else if (!isFault) for (const event of eventsOfOperation(mapped, this.nestedMapper, unit)) this.addEvent(event, false, unit);
@@ -147,10 +156,9 @@ export class RecordReader {
     );
     const events = split ?? this.events;
     const warnings = [...reconcileAnswers(events, lines, this.isBuiltIn), ...this.clients.warnings];
-    if (split !== undefined && options.independent === undefined)
-      warnings.push('values are read as pairs [key value] of an independent test, because the value of the first call is such a pair');
+    if (split !== undefined && options.independent === undefined) warnings.push(pairsWarning);
     if (valuelessLines.length > 0) warnings.push(`a missing value is read as null (${inLines(valuelessLines)})`);
-    const keyFields = options.fields?.key === undefined ? this.examineKeys(events, warnings) : [];
+    const keyFields = options.fields?.key === undefined && options.keysInValues !== true ? this.examineKeys(events, warnings) : [];
     const ignored = this.hasOperationRecords ? (first?.others ?? []).filter((name) => !isMetadata(name) && !isSuccessFlag(name)) : [];
     if (ignored.length > 0) warnings.push(`the fields ${listed(ignored)} are ignored; --field ROLE=NAME gives a field a role`);
     const { byTime, ...ordered } = this.ordered({ events, lines }, warnings);
@@ -161,6 +169,7 @@ export class RecordReader {
       ...(byTime === undefined ? {} : { byTime }),
       ...(valuelessLines.length === 0 || origin === 'memory' ? {} : { valuelessLines }),
       ...(keyFields.length === 0 ? {} : { keyFields }),
+      ...(this.firstCompletion === undefined ? {} : { lacksInvocations: true }),
     };
     const isPorcupine = (origin === 'porcupine' || (first !== undefined && isNested(first))) && events.every(isOfPorcupine);
     return { ...ordered, warnings, ...(isPorcupine ? { init: '' } : {}), ...(Object.keys(doubts).length === 0 ? {} : { doubts }) };
@@ -170,7 +179,7 @@ export class RecordReader {
     const { record, fields, others } = mapped;
     const event: Record<string, unknown> = { ...this.options.defaults, ...fields };
     // Times alone order whole operations, so Porcupine's client is optional. Each operation is then a client of its own.
-    if (this.hasOperationRecords) event['process'] ??= Math.floor(this.events.length / 2);
+    if (this.hasOperationRecords || this.firstCompletion !== undefined) event['process'] ??= Math.floor(this.events.length / 2);
     for (const role of required)
       if (event[role] === undefined)
         throw missingField(role, `${role} in every record`, record, unit, role === 'type' ? wholeOperations : '');
@@ -193,12 +202,26 @@ export class RecordReader {
     // Each of several joined logs counts from 0, and a program's array is its own order.
     if (this.options.order !== undefined || this.origin === 'memory') delete event['index'];
     const parsed = asEvent(event, unit);
-    if (parsed.f === 'drain' && this.origin === 'jepsen' && this.isBuiltIn) mustBeOrdered(parsed, unit);
+    if (parsed.f === 'drain' && this.origin === 'jepsen' && this.isBuiltIn && this.options.model !== undefined) mustBeOrdered(parsed, unit);
+    if (this.firstCompletion !== undefined && !isFault) this.addInvocationOf(parsed, this.firstCompletion, unit, exactTime);
     this.rules.check(parsed, unit);
     this.rules.times.addField(time, unit.line, exactTime);
-    this.events.push(parsed);
+    this.events.push(this.firstCompletion === undefined ? parsed : { index: this.events.length >> 1, ...parsed });
     this.lines.push(unit.line);
     this.times.push(exactTime);
+  }
+
+  private addInvocationOf(completion: ParsedEvent, first: Unit, unit: Unit, time: Time | undefined): void {
+    if (completion.type === 'invoke') {
+      const message = `the first event of a client is a completion, but line ${unit.line} is an invoke; every completion needs an invoke before it, unless none has one`;
+      throw errorAtField(first, 'process', 'completion-without-invoke', message);
+    }
+    const { index = this.events.length >> 1, error: _, seen: __, ...call } = completion;
+    const invocation = { ...call, type: 'invoke' as const, value: hasAnswer(call.f) ? null : call.value };
+    this.rules.check(invocation, unit);
+    this.events.push({ ...invocation, index });
+    this.lines.push(unit.line);
+    this.times.push(time);
   }
 
   /** Jepsen's clients may add an error to an operation that took effect nevertheless. */
@@ -234,7 +257,9 @@ export class RecordReader {
 
   /** Throws if only some calls have a key. If none has, returns the fields that look like one: few values, and one in every call. */
   private examineKeys(events: readonly ParsedEvent[], warnings: string[]): string[] {
-    const isCall = ({ process, type, f }: ParsedEvent): boolean => type === 'invoke' && typeof process === 'number' && f !== 'txn';
+    // A transaction of `multi-register` names its registers in its steps.
+    const isCall = ({ process, type, f }: ParsedEvent): boolean =>
+      type === 'invoke' && typeof process === 'number' && (f !== 'txn' || this.options.model === undefined);
     const keyless = events.findIndex((event) => event.key === undefined && isCall(event));
     if (keyless === -1) return [];
     if (events.some((event) => event.key !== undefined && isCall(event))) {
@@ -245,18 +270,9 @@ export class RecordReader {
       warnings.push('only some calls have a key; the others share the key ""');
       return [];
     }
-    const names = (this.first?.others ?? []).filter(
-      (name) => !isMetadata(name) && !isSuccessFlag(name) && !mayBeTime(name) && roleOf(name) === undefined,
-    );
-    const calls = names.length === 0 ? [] : (events.filter(isCall) as readonly object[] as readonly Fields[]);
-    const found = names.filter((name) => {
-      const values = calls.map((call) => call[name] ?? null);
-      if (values.some((value) => value === null || typeof value === 'boolean' || !isData(value))) return false;
-      const { size } = new Set(values.map((value) => canonical(value)));
-      return size > 1 && size < Math.max(3, calls.length);
-    });
-    if (found.length > 0) warnings.push(`no call has a key; if the key is in ${listed(found)}, name it with --field key=NAME`);
-    return found.slice(0, triedFieldsLimit);
+    const fields = new KeyFields(this.first?.others ?? []);
+    for (const event of events) if (isCall(event)) fields.add(event);
+    return fields.found(warnings);
   }
 
   private ordered(history: Located, warnings: string[]): Located & { readonly byTime?: Located } {
@@ -273,7 +289,8 @@ export class RecordReader {
       }
     }
     const processAt = (i: number): number => (typeof events[i]?.process === 'number' ? events[i].process : -1);
-    const isOneLog = (): boolean => this.origin === 'jepsen' || events.every(({ index }) => index !== undefined);
+    const isOneLog = (): boolean =>
+      this.origin === 'jepsen' || (this.firstCompletion === undefined && events.every(({ index }) => index !== undefined));
     if (order === 'lines' || (order === undefined && (!rules.times.decreases || (isOneLog() && hasOnlySmallSteps(times, processAt))))) {
       warnings.unshift(...rules.times.warnings);
       return history;
