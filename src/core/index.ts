@@ -37,6 +37,7 @@ export * from './operation.ts';
 export * from './own-test.ts';
 export * from './package-url.ts';
 export * from './plan.ts';
+export * from './queue-promises.ts';
 export * from './random.ts';
 export * from './run.ts';
 export * from './running-cluster.ts';

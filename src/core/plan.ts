@@ -3,6 +3,7 @@ import type { FaultStep } from './fault.ts';
 import type { JsonObject } from './json.ts';
 import type { Link } from './links.ts';
 import type { NodeId, Operation } from './operation.ts';
+import type { QueuePromises } from './queue-promises.ts';
 import type { Ms } from './time.ts';
 import type { WorldName } from './worlds.ts';
 
@@ -167,6 +168,8 @@ export interface WorkloadPlan {
   readonly readOnly?: readonly string[];
   /** The level that the checkers of transactions hold the system to. Default: `defaultConsistency`. */
   readonly consistency?: ConsistencyLevel;
+  /** What the system declares about its queues, if a checker of the run needs that. */
+  readonly queue?: QueuePromises;
 }
 
 /** In the busy times of a load, clients send this many times as many operations. */

@@ -7,6 +7,7 @@ import { allTogether, type ClusterView, type FrameDescription, majority, type Se
 import type { AttemptResult, ErrorMeaning, NodeId, Operation } from './operation.ts';
 import type { TestCommand } from './own-test.ts';
 import type { DirectedPlan } from './plan.ts';
+import type { QueuePromises } from './queue-promises.ts';
 import type { RunningCluster, RunState } from './running-cluster.ts';
 import type { StdioNetwork, StdioProtocol } from './stdio.ts';
 import type { Clock, Ms } from './time.ts';
@@ -338,6 +339,8 @@ export interface System {
   readonly otherWorkloads?: readonly string[];
   /** The level that its transactions promise with these settings. `--consistency` replaces it. Default: `strict-serializable`. */
   consistency?(settings: JsonObject): ConsistencyLevel;
+  /** What its queues promise with these settings, for the workload `total-queue`. */
+  queue?(settings: JsonObject): QueuePromises;
   /** The most nodes that it can have: 1 for a single server. Default: any number. */
   readonly maxNodes?: number;
   /** Kinds of faults that only this system can suffer, by name. */

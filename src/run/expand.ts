@@ -116,6 +116,7 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
     requireDeclarations(system.traceContains, declarations, `${entry.system.from ?? system.name}: traceContains`);
   }
   const checkers = entry.checkers ?? [...new Set(checkerNames([...workload.checkers, ...system.checkers]))];
+  const checksQueues = checkers.some((name) => name === 'total-queue' || name === 'at-least-once-queue');
   const plan: Plan = {
     format: planFormat,
     build: buildId(),
@@ -135,6 +136,7 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
       ...(isOfSystem(workload, system) ? storedWorkload(workload) : {}),
       ...entry.workload,
       ...defined({ consistency: levelOf(entry, system, config, [...checkerNames(workload.checkers), ...checkers]) }),
+      ...defined({ queue: checksQueues ? system.queue?.(config) : undefined }),
     }),
     load: { ...defaultLoad, ...entry.load },
     phases,

@@ -4,6 +4,7 @@ import {
   type CorePlan,
   canServe,
   consistencyLevels,
+  deliveries,
   type FaultlineError,
   type FaultStep,
   faultKinds,
@@ -23,6 +24,7 @@ import {
   type SimulationPlan,
   type StepTiming,
   type Target,
+  unansweredDequeues,
   worldNames,
 } from '../core/index.ts';
 import { checkNames } from './check-steps.ts';
@@ -212,6 +214,9 @@ const plan = z.strictObject({
     model: z.exactOptional(name),
     readOnly: z.exactOptional(z.array(name)),
     consistency: z.exactOptional(z.enum(consistencyLevels)),
+    queue: z.exactOptional(
+      z.strictObject({ delivery: z.exactOptional(z.enum(deliveries)), unansweredDequeue: z.exactOptional(z.enum(unansweredDequeues)) }),
+    ),
   }),
   load: z.strictObject({
     concurrency: z.int().min(1).max(maxConcurrency),

@@ -241,6 +241,7 @@ const systemShape: Shape = {
     otherWorkloads: names,
     onlyWorkloads: names,
     consistency: aFunction,
+    queue: aFunction,
     maxNodes: aCount,
     test: (value) => problemsIn(value, testShape),
     commands: (value) => eachIn(value, commandShape, 'commands by name', words),

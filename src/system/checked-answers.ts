@@ -6,6 +6,7 @@ import {
   type ClusterView,
   type CommonError,
   consistencyLevels,
+  deliveries,
   type FaultRequest,
   type Json,
   majority,
@@ -15,6 +16,7 @@ import {
   type ServiceFault,
   type System,
   type Timing,
+  unansweredDequeues,
   type Workload,
 } from '../core/index.ts';
 import {
@@ -34,7 +36,7 @@ import {
  * functions that are called before a run and by checkers; `guardSystem` covers those that are called during a run.
  */
 export function withCheckedAnswers(system: System, from: string): System {
-  const { timing, whoServes, tolerates, drawSettings, consistency, workloads, faults } = system;
+  const { timing, whoServes, tolerates, drawSettings, consistency, queue, workloads, faults } = system;
   function ask<T>(name: string, answer: () => T, isRight: (value: unknown) => boolean, expected: string): T {
     try {
       return expectThat(answer(), isRight, expected);
@@ -99,11 +101,22 @@ export function withCheckedAnswers(system: System, from: string): System {
               `one of ${consistencyLevels.join(', ')}`,
             ),
         }),
+    ...(queue === undefined ? {} : { queue: (settings) => ask('queue', () => queue.call(system, settings), isQueuePromises, aboutQueues) }),
     ...(faults === undefined
       ? {}
       : { faults: Object.fromEntries(Object.entries(faults).map(([name, fault]) => [name, withCheckedProbes(fault)])) }),
     ...(workloads === undefined ? {} : { workloads: workloads.map((workload) => withCheckedModel(workload, from)) }),
   };
+}
+
+const queueWords = new Map<string, readonly unknown[]>([
+  ['delivery', deliveries],
+  ['unansweredDequeue', unansweredDequeues],
+]);
+const aboutQueues = `an object with any of ${[...queueWords].map(([name, words]) => `${name}: ${words.join(' or ')}`).join('; ')}`;
+
+function isQueuePromises(value: unknown): boolean {
+  return isPlainObject(value) && Object.entries(value).every(([name, word]) => queueWords.get(name)?.includes(word) === true);
 }
 
 function withCheckedProbes({ begin, end, ...fault }: ServiceFault): ServiceFault {

@@ -44,6 +44,7 @@ export type {
   ProbeFunction,
   Program,
   ProgramCommand,
+  QueuePromises,
   Reply,
   Request,
   Response,
