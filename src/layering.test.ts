@@ -77,7 +77,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   nodes: ['nodes/* (harness side)', 'src/core'],
   workloads: ['src/core'],
   checkers: ['checkers/*', 'src/core'],
-  'checkers/*': ['src/core'],
+  'checkers/*': ['src/core', 'checkers/recorded'],
 };
 
 /** Files of a node's folder that stand between it and the harness, or make a process of it. */
