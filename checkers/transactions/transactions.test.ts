@@ -230,7 +230,7 @@ describe('input', () => {
     [[invoke([['r', 'x', null]]), ok([['r', 'y', []]])], /steps that were invoked in event 0/],
     [[invoke([['r', 'x', null]]), ok(null)], /steps that were invoked/],
     [[invoke([['append', 'x', 1]]), ok([['append', 'x', 2]])], /steps that were invoked/],
-    [[ok([])], /^event 0: .*no open operation/],
+    [[invoke([]), ok([]), ok([])], /^event 2: .*no open operation/],
     [[], /expected one of read-uncommitted/, { consistency: 'eventual' }],
     [[], /lists start empty/, { init: [1] }],
   ])('is refused, case %#', (events, message, options) => {
@@ -355,7 +355,7 @@ it.each<[unknown[], string[], Partial<TransactionOptions>?]>([
   ],
   [[{ a: 6, b: 4 }], ['wrong-total'], { init: 100 }],
   [[{ a: 11, b: -1 }], ['negative-balance']],
-  [[{ a: 11, b: -1 }], [], { allowNegativeBalances: true }],
+  [[{ a: 11, b: -1 }], [], { allowNegativeBalances: true, init: 10 }],
   [[{ a: 10, b: 0 }, { a: 10 }], ['wrong-accounts']],
   [[{ a: 10, b: null }], ['wrong-accounts']],
 ])('a bank with the reads %j breaks %j', (reads, rules, options) => {
