@@ -1,72 +1,49 @@
 /** Checks a history without a run, with the checker that its model needs: that of linearizability, of transactions, or a weaker one. */
+import { type ParsedEvent, ParseError, type RecordedHistory } from 'porcupine-wasm';
 import { badInput } from '../src/core/index.ts';
-import { type CheckedOperations, checkEventualFile, checkEventualRecords, eventualModels } from './eventual/index.ts';
+import { type CheckedOperations, eventualChecker, eventualModels } from './eventual/index.ts';
 import * as objects from './linearizability/index.ts';
-import {
-  type CheckedTransactions,
-  checkRead,
-  checkTransactionFile,
-  checkTransactions,
-  hasNamedAccounts,
-  type Isolation,
-  type TransactionOptions,
-  transactionModels,
-} from './transactions/index.ts';
+import { checkSource, type HistoryChecker, type HistoryOptions, type Source } from './recorded/index.ts';
+import { type CheckedTransactions, type Isolation, isListOfBalances, transactionChecker, transactionModels } from './transactions/index.ts';
 
 export const fileModelNames: readonly string[] = [...new Set([...objects.fileModelNames, ...transactionModels, ...eventualModels])];
 
-export interface HistoryFileOptions
-  extends objects.HistoryFileOptions,
-    Pick<TransactionOptions, 'consistency' | 'allowNegativeBalances' | 'acceptUndecided'> {}
+export interface HistoryFileOptions extends objects.HistoryCheckOptions, HistoryOptions {}
 
 /** The fields of `Isolation` are present for lists and registers of transactions, and `data` for the eventual models. */
 export interface HistoryCheck extends objects.HistoryCheck, Partial<Isolation>, Partial<Pick<CheckedOperations, 'data'>> {}
 
 /** Checks a file, a Jepsen store folder or standard input (`-`). Throws FaultlineError for bad input. */
 export function checkHistoryFile(path: string, model: string | objects.Model, options: HistoryFileOptions = {}): HistoryCheck {
-  if (typeof model === 'string' && isEventual(model, options)) return { ...checkEventualFile(path, model, options), partitions: [] };
-  const ofTransactions = transactionOptions(model, options);
-  if (ofTransactions !== undefined) return asHistoryCheck(checkTransactionFile(path, ofTransactions));
-  return objects.checkHistoryFile(path, model, options, bankByShape(objects.historyInStore(path) ?? path, model, options));
+  return checkRecords(path, model, options);
 }
 
-/** Checks the records that a user's test holds in an array, by the rules for files. */
-export function checkRecords(records: readonly unknown[], model: string, options: HistoryFileOptions = {}): HistoryCheck {
-  if (isEventual(model, options)) return { ...checkEventualRecords(records, model, options), partitions: [] };
-  const ofTransactions = transactionOptions(model, options);
-  if (ofTransactions !== undefined) return asHistoryCheck(checkTransactions(records as readonly object[], ofTransactions));
-  return objects.checkRecords(records, model, options, bankByShape(undefined, model, options));
+/** Also checks the records that a user's test holds in an array, by the rules for files. */
+export function checkRecords(source: Source, model: string | objects.Model, options: HistoryFileOptions = {}): HistoryCheck {
+  return checkSource(source, checkerOf(model, options), options);
 }
 
-/** Throws for options that would change the verdict of another model, and that these would ignore. Their findings are always minimal. */
-function isEventual(model: string, { consistency, allowNegativeBalances, init, nil, failedCas }: HistoryFileOptions): boolean {
-  if (!eventualModels.includes(model)) return false;
-  const given = { consistency, 'allow-negative-balances': allowNegativeBalances || undefined, init, nil, 'failed-cas': failedCas };
-  const [unused] = Object.entries(given).find(([, value]) => value !== undefined) ?? [];
-  if (unused !== undefined) throw badInput('unused-option', `the model ${model} has no use for the option ${unused}; leave it out`);
-  return true;
-}
-
-/** Undefined if the history is to be checked for linearizability. Both checkers have a model `bank`; options or the reads tell them apart. */
-function transactionOptions(given: string | objects.Model, options: HistoryFileOptions): TransactionOptions | undefined {
-  const { consistency, allowNegativeBalances, init = [] } = options;
+function checkerOf(given: string | objects.Model, options: HistoryFileOptions): HistoryChecker<HistoryCheck> {
+  if (typeof given === 'object') return objects.objectChecker(given, options);
+  if (!fileModelNames.includes(given))
+    throw badInput('unknown-model', `expected a model out of ${fileModelNames.join(', ')}, got '${given}'`);
+  if (eventualModels.includes(given)) return converted(eventualChecker(given, options), (checked) => ({ ...checked, partitions: [] }));
   const model = transactionModels.find((name) => name === given);
-  if (allowNegativeBalances === true && model !== 'bank')
-    throw badInput('unused-option', 'only the model bank has balances that may be negative');
-  if (model === undefined && consistency !== undefined) {
-    const name = typeof given === 'string' ? given : given.name;
-    throw badInput(
-      'unused-option',
-      `a consistency level needs the model ${transactionModels.join(', ')}; ${name} is checked for linearizability`,
-    );
-  }
+  if (model === undefined) return objects.objectChecker(given, options);
+  const { consistency, allowNegativeBalances, init = [] } = options;
   const mayBeLinearizable = model === 'bank' && consistency === undefined && allowNegativeBalances !== true && Array.isArray(init);
-  return model === undefined || mayBeLinearizable ? undefined : { ...options, model };
+  return mayBeLinearizable ? bankByShape(options) : converted(transactionChecker({ ...options, model }), asHistoryCheck);
 }
 
-function bankByShape(file: string | undefined, model: string | objects.Model, options: HistoryFileOptions): objects.OtherCheck {
-  return (read) =>
-    model === 'bank' && hasNamedAccounts(read.events) ? asHistoryCheck(checkRead(file, { ...options, model }, () => read)) : undefined;
+function converted<Result>(checker: HistoryChecker<Result>, convert: (result: Result) => HistoryCheck): HistoryChecker<HistoryCheck> {
+  return {
+    ...checker,
+    checkLong(file, reading) {
+      const result = checker.checkLong(file, reading);
+      return result === undefined ? undefined : convert(result);
+    },
+    checkRead: (read, unit) => convert(checker.checkRead(read, unit)),
+  };
 }
 
 /** Transactions span keys, so there are no partitions. */
@@ -74,4 +51,40 @@ function asHistoryCheck({ minimum, ...checked }: CheckedTransactions): HistoryCh
   if (minimum === undefined) return { ...checked, partitions: [] };
   const operations = minimum.operations.map((operation) => ({ ...operation, weakened: 'none' as const, retold: true }));
   return { ...checked, partitions: [], minimum: { ...minimum, key: '', forgotten: [], operations } };
+}
+
+/** The linearizable model of the workload `transfers` is also called `bank`. It takes the histories whose reads return lists of numbers. */
+function bankByShape(options: HistoryFileOptions): HistoryChecker<HistoryCheck> {
+  const ofTotals = converted(transactionChecker({ ...options, model: 'bank' }, { refusesLists: true }), asHistoryCheck);
+  return {
+    ...ofTotals,
+    checkRead(read, unit) {
+      if (!read.events.some((event) => isAnsweredRead(event) && isListOfBalances(event.value))) return ofTotals.checkRead(read, unit);
+      const linearizable = objects.objectChecker('bank', options);
+      const { init = linearizable.init } = options;
+      if (options.init === undefined) mustStartWith(init as readonly number[], read);
+      const checked = linearizable.checkRead(read, unit);
+      const which = `the reads return lists, so the history is checked for linearizability, from the balances ${JSON.stringify(init)}`;
+      return { ...checked, warnings: [`${which}; --init TOTAL checks only the total`, ...checked.warnings] };
+    },
+  };
+}
+
+function isAnsweredRead({ process, type, f }: ParsedEvent): boolean {
+  return typeof process === 'number' && type === 'ok' && f === 'read';
+}
+
+/** Balances that the user did not give must not cause a violation. */
+function mustStartWith(assumed: readonly number[], { events, lines }: RecordedHistory): void {
+  const sumOf = (balances: readonly unknown[]): number => balances.reduce((sum: number, balance) => sum + Number(balance), 0);
+  const first = events.findIndex(isAnsweredRead);
+  const isInitial = !events.slice(0, first).some(({ f }) => f === 'transfer');
+  const fits = ({ value }: ParsedEvent): boolean =>
+    Array.isArray(value) && value.length === assumed.length && sumOf(value) === sumOf(assumed);
+  const firstBalances = JSON.stringify(events[first]?.value);
+  if (isInitial ? firstBalances === JSON.stringify(assumed) : events.some((event) => isAnsweredRead(event) && fits(event))) return;
+  const found = `expected reads that return lists to start from the balances ${JSON.stringify(assumed)}, got ${firstBalances.slice(0, 60)}`;
+  const remedy =
+    "give the initial balances to check linearizability, like --init '[60,40]', or the total to check only that, like --init 100";
+  throw new ParseError('bad-init', `${found}; ${remedy}`, lines[first] ?? 1, 1);
 }

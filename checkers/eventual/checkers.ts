@@ -1,5 +1,5 @@
 /** The models, and the checkers that runs use. */
-import type { Checker, CheckerResult } from '../../src/core/index.ts';
+import type { Checker, CheckerResult, QueuePromises } from '../../src/core/index.ts';
 import { gCounter, pnCounter } from './counters.ts';
 import { kafka } from './kafka.ts';
 import { checkLog, type Model } from './model.ts';
@@ -17,17 +17,17 @@ export const eventualCheckers: readonly Checker[] = models.map((model) => {
     description,
     about,
     rules,
-    open() {
+    open({ plan }) {
       const log = new OperationLog();
-      return { history: (event) => log.add(event), finish: () => checkRun(model, log) };
+      return { history: (event) => log.add(event), finish: () => checkRun(model, log, plan.workload.queue) };
     },
   };
 });
 
 /** A value that the model cannot interpret may be a mistake of the client, and so is no violation by the system. */
-function checkRun(model: Model, log: OperationLog): CheckerResult {
+function checkRun(model: Model, log: OperationLog, promises: QueuePromises | undefined): CheckerResult {
   try {
-    return checkLog(model, log);
+    return checkLog(model, log, promises);
   } catch (error) {
     if (!(error instanceof HistoryError)) throw error;
     const reason = `event ${log.indexAt(error.position)} breaks the rules of the workload: ${error.message}`;

@@ -37,7 +37,6 @@ export const gCounter: Model<Rule> = {
   about: { ...about, from: "Maelstrom's g-counter workload; the G-Counter of Shapiro et al. (2011)." },
   rules,
   detectsPairs: true,
-  readsLike: 'counter',
   check: (log, violations) => checkCounters(log, violations, false),
 };
 
@@ -47,13 +46,14 @@ export const pnCounter: Model<Rule> = {
   about: { ...about, from: "Maelstrom's pn-counter workload; the PN-Counter of Shapiro et al. (2011)." },
   rules,
   detectsPairs: true,
-  readsLike: 'counter',
   check: (log, violations) => checkCounters(log, violations, true),
 };
 
 /** Final reads and ranges that the result lists, and that a sentence names. */
 const LISTED_MAX = 1000;
 const NAMED_MAX = 5;
+/** Each group of final reads takes a pass over all adds. */
+const GROUPS_MAX = 64;
 
 interface Counter {
   readonly key: string | undefined;
@@ -73,10 +73,16 @@ function checkCounters(log: OperationLog, violations: Violations<Rule>, mayDecre
     const counter = counterOf(key, operations, mayDecrease);
     const answered = counter.reads.filter(({ outcome }) => outcome === 'ok');
     const finals = answered.filter(({ finalAt }) => finalAt !== undefined);
+    log.budget.spend(operations.length);
     checkBounds(counter, answered, violations);
-    const end = checkEnd(counter, finals, violations);
-    doubt ??= aboutKey(key, gapInFinalReads(log, counter.reads) ?? end.doubt);
-    acceptable = withoutGaps(end.acceptable, end.step);
+    log.budget.spend(operations.length);
+    const groups = groupsOf(counter, finals);
+    const ends = groups.slice(0, GROUPS_MAX).map((group) => checkEnd(counter, group, violations));
+    const unchecked =
+      groups.length > GROUPS_MAX ? `adds go on during more than ${GROUPS_MAX} final reads; stop the adds before those` : undefined;
+    doubt ??= aboutKey(key, gapInFinalReads(log, counter.reads) ?? ends.find((end) => end.doubt !== undefined)?.doubt ?? unchecked);
+    const end = ends.at(-1);
+    acceptable = end === undefined ? [] : withoutGaps(end.acceptable, end.step);
     for (const read of finals) finalReads.push(integerAsJson(countOf(read)));
     readCount += answered.length;
     for (const { outcome } of counter.adds) if (outcome === 'ok') acknowledgedCount += 1;
@@ -133,7 +139,23 @@ function checkBounds({ key, adds, deltas }: Counter, reads: readonly Operation[]
   }
 }
 
-/** An add that overlaps the final reads may be in some of them only, like one with an unknown outcome. */
+/** Final reads that have the same adds before them, and the same after them. Usually that is all of them. */
+function groupsOf({ adds }: Counter, finals: readonly Operation[]): Operation[][] {
+  const firstFinal = finals[0]?.invoke ?? 0;
+  const late = adds.filter(({ outcome, complete }) => outcome === 'ok' && complete > firstFinal);
+  const ends = late.map(({ complete }) => complete).sort((a, b) => a - b);
+  const groups = new Map<string, Operation[]>();
+  for (const read of finals) {
+    const ended = firstIndex(ends.length, (i) => (ends[i] ?? 0) > read.invoke);
+    const begun = firstIndex(adds.length, (i) => (adds[i]?.invoke ?? 0) > read.complete);
+    const group = groups.get(`${ended} ${begun}`) ?? [];
+    groups.set(`${ended} ${begun}`, group);
+    group.push(read);
+  }
+  return [...groups.values()];
+}
+
+/** Checks a group of final reads. An add that overlaps them may be in some of them only, like one with an unknown outcome. */
 function checkEnd(
   { key, adds, deltas }: Counter,
   finals: readonly Operation[],
@@ -147,7 +169,7 @@ function checkEnd(
   for (const [i, add] of adds.entries()) {
     const delta = deltas[i] ?? 0;
     if (isCertain(add)) sum = addIntegers(sum, delta);
-    else uncertain.push(BigInt(delta));
+    else if (add.invoke < first.complete) uncertain.push(BigInt(delta));
   }
   const certain = BigInt(sum);
   const sums = subsetSums(uncertain);
@@ -167,7 +189,7 @@ function checkEnd(
           ...citeLastAdd(adds.findLast(isCertain), 'the last acknowledged add'),
           ...(other === undefined ? [] : [citeRead(other)]),
         ],
-        conclusion: `The final read at ${read.finalAt} returned ${countOf(read)}, but the sum of ${counted(adds.length - uncertain.length, 'acknowledged add')} is ${certain}${orElse}.`,
+        conclusion: `The final read at ${read.finalAt} returned ${countOf(read)}, but the sum of ${counted(adds.filter(isCertain).length, 'acknowledged add')} is ${certain}${orElse}.`,
       };
     });
   const all = uncertain.reduce((total, delta) => total + delta, certain);

@@ -4,4 +4,4 @@
  */
 
 export { eventualCheckers } from './checkers.ts';
-export { type CheckedOperations, checkEventualFile, checkEventualRecords, eventualModels } from './recorded.ts';
+export { type CheckedOperations, eventualChecker, eventualModels } from './recorded.ts';

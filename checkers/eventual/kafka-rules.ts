@@ -26,9 +26,9 @@ export const kafkaRules = {
     why: 'Consumers would process it twice.',
   },
   'unexpected-poll': {
-    holds: 'A poll returns only messages whose send had begun and did not fail.',
+    holds: 'A poll returns only messages whose send had begun and did not fail, and whose transaction can have committed before.',
     title: 'a poll returned a message that was not sent',
-    why: 'The system invented data, or carried out a send that it had refused.',
+    why: 'The system invented data, or showed a send that it had refused or not yet committed.',
   },
   'poll-skip': {
     holds: 'A poll returns the messages from its offset on without leaving one out.',

@@ -6,8 +6,9 @@ import { addIntegers, firstIndex, type Integer, type Json, sameJson } from '../.
 import { checkCommits } from './kafka-commits.ts';
 import { isEmptyPoll, type KeyOperations, type Poll, readKafkaOperations, type Send } from './kafka-operations.ts';
 import { citePoll, citeSend, type KafkaRule, kafkaRules } from './kafka-rules.ts';
+import { checkDependencies, type Dependency } from './kafka-transactions.ts';
 import { aboutKey, type Citation, type Conclusion, type Model, type Violations } from './model.ts';
-import { gapInFinalReads, type OperationLog } from './operations.ts';
+import { gapInFinalReads, type Operation, type OperationLog } from './operations.ts';
 import { counted, shown, ValueMap } from './values.ts';
 
 export const kafka: Model<KafkaRule> = {
@@ -19,11 +20,13 @@ export const kafka: Model<KafkaRule> = {
     broken:
       'A message that is lost, duplicated, skipped or out of order; two messages at one offset; a committed offset that is lost or too high.',
     cannotSee:
-      'How stale polls and listed offsets are before the final reads, and whether a commit reaches other nodes. Transactions are not supported.',
+      'How stale polls and listed offsets are before the final reads, and whether a commit reaches other nodes. Whether a transaction of unknown outcome is atomic.',
     from: "Maelstrom's kafka workload, and Jepsen's tests of Kafka and Redpanda.",
   },
   rules: kafkaRules,
   detectsPairs: false,
+  keysInValues: true,
+  uses: [],
   check,
 };
 
@@ -36,6 +39,8 @@ interface Entry {
   poll: Poll | undefined;
   /** Its position among the key's entries in order of offset. */
   rank: number;
+  /** Whether a successful poll returned it, and whether a final one did. */
+  isPolled: boolean;
   isInFinalPoll: boolean;
   /** A loss or a skip of it has been reported. */
   isReported: boolean;
@@ -60,11 +65,15 @@ class Tally {
   listings = 0;
   finalListings = 0;
   doubt: string | undefined;
+  readonly dependencies = new Map<Operation, Dependency[]>();
 }
 
 function check(log: OperationLog, violations: Violations<KafkaRule>): Conclusion<KafkaRule> {
   const tally = new Tally();
-  for (const [key, operations] of readKafkaOperations(log)) new LogCheck(log, key, operations, violations, tally).run();
+  const { byKey, finalsWithoutOffsets } = readKafkaOperations(log);
+  for (const [key, operations] of byKey) new LogCheck(log, key, operations, violations, tally).run(finalsWithoutOffsets.length > 0);
+  checkDependencies(tally.dependencies, violations);
+  if (finalsWithoutOffsets.length > 0) tally.doubt ??= gapInFinalReads(log, finalsWithoutOffsets);
   const { sendCount, pollCount, polledCount, unseenCount, finalPolls, listings, finalListings } = tally;
   const lostCount = violations.count('lost-send');
   const errorTypes = (Object.keys(kafkaRules) as KafkaRule[]).filter((rule) => violations.count(rule) > 0);
@@ -81,16 +90,19 @@ function check(log: OperationLog, violations: Violations<KafkaRule>): Conclusion
       'committed-offset-ahead': listings,
       'committed-offset-lost': finalListings,
     },
-    doubt:
-      tally.doubt ?? (sendCount < 2 && polledCount === 0 ? 'no poll returned a message, and no two sends were acknowledged' : undefined),
+    doubt: tally.doubt ?? doubtAbout(tally),
     data: { sendCount, pollCount, polledCount, lostCount, unseenCount, errorTypes },
     summary: [
       `${counted(sendCount, 'acknowledged send')}: ${unseenCount.toLocaleString('en')} never polled, ${lostCount} lost. Polls returned ${counted(polledCount, 'message')}.`,
-      ...(polledCount + finalPolls === 0 && sendCount > 1
-        ? ['No poll returned a message, so only the offsets of sends were checked.']
-        : []),
     ],
   };
+}
+
+/** An empty poll may mean that the consumer lags, so only a final one proves that a message is lost. */
+function doubtAbout({ unseenCount, polledCount }: Tally): string | undefined {
+  if (unseenCount === 0) return polledCount === 0 ? 'no poll returned a message' : undefined;
+  const unseen = `no successful poll returned ${counted(unseenCount, 'acknowledged message')}, which may be lost`;
+  return `${unseen}; poll every log to its end, and mark those polls with :final? true or "final": true`;
 }
 
 /** The check of one key. */
@@ -113,7 +125,8 @@ class LogCheck {
     this.tally = tally;
   }
 
-  run(): void {
+  /** `sharesKeys`: the final polls name no offsets, so each may be for some of the keys only. */
+  run(sharesKeys: boolean): void {
     const { log, key, operations, entries, tally, violations } = this;
     const { sends, polls, listings } = operations;
     for (const send of sends) this.noteMessage(send);
@@ -122,8 +135,10 @@ class LogCheck {
     entries.sort((a, b) => (a.offset < b.offset ? -1 : 1));
     for (const [rank, entry] of entries.entries()) entry.rank = rank;
     for (const poll of polls) this.checkOrder(poll);
+    this.checkSends();
     this.checkUnpolled();
-    const doubt = log.declaresFinalReads ? this.checkFinalPolls() : undefined;
+    const ofFinals = log.declaresFinalReads ? this.checkFinalPolls() : undefined;
+    const doubt = sharesKeys ? undefined : ofFinals;
     const commits = checkCommits(log, key, operations, violations, (after) => {
       const entry = entries[after === undefined ? 0 : this.rankFrom(addIntegers(after, 1))];
       return entry === undefined ? undefined : { offset: entry.offset, cite: () => citeEntry(entry) };
@@ -157,22 +172,39 @@ class LogCheck {
   }
 
   private noteOffsets(sends: readonly Send[]): void {
-    const lastSends = new Map<number, Send>();
     for (const send of sends) {
-      const { offset, message, operation } = send;
+      const { offset, message } = send;
+      this.log.budget.spend(1);
       if (offset === undefined) continue;
-      this.tally.sendCount += 1;
       const other = this.byOffset.get(offset);
       if (other === undefined) this.addEntry(offset, message, send, undefined);
       else this.report('conflicting-offset', () => [`Two sends got the offset ${offset}.`, citeSend(send), citeEntry(other)]);
-      const last = lastSends.get(operation.process);
+    }
+  }
+
+  /** A send without an offset has the one at which it was polled. An operation of unknown outcome may take effect after later ones. */
+  private checkSends(): void {
+    const lastSends = new Map<number, Send>();
+    let previous: Send | undefined;
+    for (const given of this.operations.sends) {
+      const { operation, message } = given;
+      if (operation.outcome === 'fail') continue;
+      const known = given.offset === undefined ? this.messages.get(message) : undefined;
+      const entry = given.offset === undefined ? known?.entry : this.byOffset.get(given.offset);
+      if (operation.outcome === 'ok') this.tally.sendCount += 1;
+      if (operation.outcome === 'ok' && entry?.isPolled !== true) this.tally.unseenCount += 1;
+      const offset = known === undefined || (known.possible === 1 && known.stored === 1) ? entry?.offset : undefined;
+      if (offset === undefined) continue;
+      const send = known === undefined ? given : { ...given, offset };
+      const last = previous?.operation === operation ? previous : lastSends.get(operation.process);
       if (last?.offset !== undefined && offset < last.offset && last.operation.node === operation.node)
         this.report('nonmonotonic-send', () => [
-          `One client got the offset ${last.offset}, and for its next send the offset ${offset}.`,
+          `One client got the offset ${last.offset} for ${shown(last.message)}, and for its next send the offset ${offset}.`,
           citeSend(send),
           citeSend(last),
         ]);
-      lastSends.set(operation.process, send);
+      previous = send;
+      if (operation.outcome === 'ok') lastSends.set(operation.process, send);
     }
   }
 
@@ -180,6 +212,7 @@ class LogCheck {
     const { operation, messages } = poll;
     if (messages.length > 0) this.tally.pollCount += 1;
     this.tally.polledCount += messages.length;
+    this.log.budget.spend(messages.length);
     for (let i = 0; i < messages.length; i += 1) {
       const [offset, message] = messages[i] as Poll['messages'][number];
       const entry = this.byOffset.get(offset) ?? this.addEntry(offset, message, undefined, poll);
@@ -190,14 +223,24 @@ class LogCheck {
           citeEntry(entry),
         ]);
       entry.poll ??= poll;
+      entry.isPolled ||= operation.outcome === 'ok';
+      if (operation.f === 'txn') this.noteDependency(poll, i, message);
       entry.isInFinalPoll ||= operation.finalAt !== undefined;
       if (entry.send === undefined || entry.message !== message || operation.complete < entry.send.operation.invoke)
         this.checkOrigin(poll, i, message);
     }
   }
 
+  private noteDependency(poll: Poll, position: number, message: Json): void {
+    const { send, possible } = this.messages.get(message) ?? {};
+    if (send?.operation.f !== 'txn' || possible !== 1) return;
+    const known = this.tally.dependencies.get(poll.operation) ?? [];
+    if (known.at(-1)?.send.operation !== send.operation) known.push({ key: this.key, poll, position, send });
+    this.tally.dependencies.set(poll.operation, known);
+  }
+
   private addEntry(offset: Integer, message: Json, send: Send | undefined, poll: Poll | undefined): Entry {
-    const entry: Entry = { offset, message, send, poll, rank: 0, isInFinalPoll: false, isReported: false };
+    const entry: Entry = { offset, message, send, poll, rank: 0, isPolled: false, isInFinalPoll: false, isReported: false };
     this.byOffset.set(offset, entry);
     this.entries.push(entry);
     const known = this.messages.get(message);
@@ -269,12 +312,11 @@ class LogCheck {
   private checkUnpolled(): void {
     let highest: { readonly poll: Poll; readonly rank: number } | undefined;
     for (const poll of this.operations.polls) {
-      const rank = poll.from === undefined ? this.rankFrom(poll.messages[0]?.[0] ?? 0) : 0;
+      const rank = poll.from === undefined && poll.operation.outcome === 'ok' ? this.rankFrom(poll.messages[0]?.[0] ?? 0) : 0;
       if (rank > (highest?.rank ?? 0)) highest = { poll, rank };
     }
-    for (const { poll, rank, isReported } of this.entries) {
-      if (poll !== undefined) continue;
-      this.tally.unseenCount += 1;
+    for (const { send, isPolled, rank, isReported } of this.entries) {
+      if (isPolled || send === undefined) continue;
       const later = highest;
       if (later !== undefined && rank < later.rank && !isReported) this.reportSkip(rank, later.rank, () => [citePoll(later.poll)]);
     }

@@ -8,7 +8,10 @@ import {
   type Finding,
   type JsonObject,
   type OperationsEvidence,
+  type QueuePromises,
 } from '../../src/core/index.ts';
+import type { Limits, ModelOption } from '../recorded/index.ts';
+import { Budget, OutOfTime } from './budget.ts';
 import { NEVER, type Operation, type OperationLog } from './operations.ts';
 import { counted, shown } from './values.ts';
 
@@ -20,10 +23,12 @@ export interface Model<Rule extends string = string> {
   readonly rules: Readonly<Record<Rule, CheckerRule & { readonly title: string }>>;
   /** Whether Jepsen's pairs `[key value]` can be told from the model's own values. */
   readonly detectsPairs: boolean;
-  /** The model of porcupine-wasm with the same operations, whose rules for unclear records then apply to files. */
-  readonly readsLike?: 'set' | 'counter';
-  /** Throws HistoryError. */
-  check(log: OperationLog, violations: Violations<Rule>): Conclusion<Rule>;
+  /** Whether the values of its operations name their keys. */
+  readonly keysInValues?: boolean;
+  /** The options for files that apply to it. Default: `nil`. */
+  readonly uses?: readonly ModelOption[];
+  /** Throws HistoryError and OutOfTime. */
+  check(log: OperationLog, violations: Violations<Rule>, promises: QueuePromises): Conclusion<Rule>;
 }
 
 export interface Conclusion<Rule extends string> {
@@ -77,9 +82,14 @@ export function aboutKey(key: string | undefined, doubt: string | undefined): st
   return key === undefined || doubt === undefined ? doubt : `key ${shown(key)}: ${doubt}`;
 }
 
-export function checkLog(model: Model, log: OperationLog): CheckerResult & { readonly data: JsonObject } {
+export function checkLog(
+  model: Model,
+  log: OperationLog,
+  promises: QueuePromises = {},
+  limits: Limits = {},
+): CheckerResult & { readonly data: JsonObject } {
   const violations = new Violations<string>();
-  const { evaluated, doubt, data, figures, summary } = model.check(log, violations);
+  const { evaluated, doubt, data, figures, summary } = checkWithin(limits, log, () => model.check(log, violations, promises));
   const findings = Object.entries(model.rules).flatMap(([rule, { holds: _, ...about }]): Finding[] => {
     const found = violations.of(rule);
     return found === undefined ? [] : [{ rule, title: about.title, about, ...explain(log, rule, found.proof, found.count) }];
@@ -90,6 +100,24 @@ export function checkLog(model: Model, log: OperationLog): CheckerResult & { rea
   const reason = findings.length > 0 ? `violated: ${broken.join(', ')}` : doubt;
   const verdict = findings.length > 0 ? 'invalid' : doubt === undefined ? 'valid' : 'unknown';
   return { verdict, ...defined({ reason, figures }), findings, counts, data: { ...data, summary } };
+}
+
+/** The tables of a model, estimated. */
+const BYTES_PER_OPERATION = 100;
+
+/** The violations that were found until a limit was reached stand. */
+function checkWithin({ budgetMs, memoryBytes }: Limits, log: OperationLog, check: () => Conclusion<string>): Conclusion<string> {
+  const stopped = (doubt: string): Conclusion<string> => ({ evaluated: {}, doubt, data: {}, summary: [] });
+  const neededBytes = log.count * BYTES_PER_OPERATION;
+  if (memoryBytes !== undefined && neededBytes > memoryBytes)
+    return stopped(`the check of ${counted(log.count, 'operation')} needs about ${Math.ceil(neededBytes / 2 ** 20)} MiB; raise --memory`);
+  log.budget = new Budget(budgetMs);
+  try {
+    return check();
+  } catch (error) {
+    if (error instanceof OutOfTime) return stopped('the time budget ran out; raise --budget');
+    throw error;
+  }
 }
 
 function explain(log: OperationLog, rule: string, proof: Proof, count: number): Pick<Finding, 'message' | 'key' | 'events' | 'evidence'> {

@@ -1,5 +1,6 @@
 /** Pairs the events of a history into operations, and tells which of them are final reads. */
 import { integerOf, isJsonObject, type Json } from '../../src/core/index.ts';
+import { Budget } from './budget.ts';
 
 /** An event of a run or of a file. */
 export interface OperationEvent {
@@ -13,8 +14,7 @@ export interface OperationEvent {
   readonly value?: unknown;
   readonly node?: string;
   readonly error?: string;
-  /** Jepsen's mark of a final read, and its spelling without a question mark. */
-  readonly 'final?'?: unknown;
+  /** The mark of a final read. */
   readonly final?: unknown;
 }
 
@@ -59,6 +59,10 @@ export class OperationLog {
   declaresFinalReads = false;
   /** The nodes that were sent a final read. */
   readonly finalNodes: Set<string> = new Set();
+  /** Models spend it in their loops. */
+  budget: Budget = new Budget();
+  /** Events of the operations of consumers, which may have further fields. */
+  private readonly details = new Map<Operation, object>();
   private readonly open = new Map<number, Operation>();
   private readonly indexes: number[] = [];
   private readonly lines: (number | undefined)[] = [];
@@ -89,6 +93,14 @@ export class OperationLog {
     return this.times[position] ?? Number.NaN;
   }
 
+  /** A further field of an operation of a consumer. `name` matches the letters of its name in lower case. */
+  detailOf(operation: Operation, name: RegExp): unknown {
+    const event = this.details.get(operation);
+    return event === undefined
+      ? undefined
+      : Object.entries(event).find(([field]) => name.test(field.toLowerCase().replace(/[^a-z]/g, '')))?.[1];
+  }
+
   private notePhase({ f, value }: OperationEvent): void {
     if (f !== 'phase' || !isJsonObject(value)) return;
     this.declaresFinalReads = true;
@@ -112,7 +124,8 @@ export class OperationLog {
       error: undefined,
       finalAt: undefined,
     };
-    if (this.isFinalPhase || isMarkedFinal(event)) this.markFinal(operation);
+    if (this.isFinalPhase || isMarkedFinal(event, position)) this.markFinal(operation);
+    if (f === 'assign') this.details.set(operation, event);
     this.open.set(process, operation);
     this.count += 1;
     const ofKey = this.byKey.get(key);
@@ -130,7 +143,9 @@ export class OperationLog {
     operation.answer = (event.value ?? null) as Json;
     operation.node = event.node ?? operation.node;
     operation.error = event.error;
-    if (operation.finalAt === undefined && isMarkedFinal(event)) this.markFinal(operation);
+    if (operation.finalAt === undefined && isMarkedFinal(event, position)) this.markFinal(operation);
+    const mayHaveDetails = event.f === 'assign' || ((event.f === 'poll' || event.f === 'txn') && Object.keys(event).some(isAboutRebalance));
+    if (mayHaveDetails) this.details.set(operation, { ...this.details.get(operation), ...event });
   }
 
   private markFinal(operation: Operation): void {
@@ -140,10 +155,16 @@ export class OperationLog {
   }
 }
 
-function isMarkedFinal(event: OperationEvent): boolean {
-  const mark = event['final?'] ?? event.final;
-  // The cells of a table are texts.
-  return mark === true || (typeof mark === 'string' && mark.toLowerCase() === 'true');
+function isAboutRebalance(field: string): boolean {
+  return field.length >= 'rebalancelog'.length && /^rebalance/i.test(field);
+}
+
+/** Tables and languages without booleans have other spellings of true and false. */
+function isMarkedFinal({ final: mark = null }: OperationEvent, position: number): boolean {
+  if (mark === null || typeof mark === 'boolean') return mark === true;
+  const word = typeof mark === 'object' ? undefined : /^(?:(true|t|yes|y|1)|false|f|no|n|0|)$/i.exec(String(mark).trim());
+  if (word) return word[1] !== undefined;
+  throw new HistoryError('bad-field', `expected final to be true or false, got ${JSON.stringify(mark).slice(0, 60)}`, position);
 }
 
 /**

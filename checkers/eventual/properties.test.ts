@@ -1,15 +1,16 @@
 /** Seeded tests: correct stores pass, wrong ones are caught, and the fast algorithms agree with naive ones. */
 import { describe, expect, it } from 'vitest';
-import type { CheckContext, HistoryEvent, OperationsEvidence } from '../../src/core/index.ts';
+import type { CheckContext, HistoryEvent, OperationsEvidence, QueuePromises } from '../../src/core/index.ts';
 import { eventualCheckers } from './checkers.ts';
-import { checkEventualRecords } from './recorded.ts';
 import { includesSum, subsetSums } from './subset-sums.ts';
+import { checkOperations } from './test-records.ts';
 import { drawOf, simulatedHistory } from './test-stores.ts';
 
 const seeds = (count: number) => Array.from({ length: count }, (_, i) => i + 1);
 
-function checkRun(name: string, history: readonly HistoryEvent[]) {
-  const session = eventualCheckers.find((checker) => checker.name === name)?.open({} as CheckContext) ?? expect.fail();
+function checkRun(name: string, history: readonly HistoryEvent[], queue: QueuePromises = {}) {
+  const session =
+    eventualCheckers.find((checker) => checker.name === name)?.open({ plan: { workload: { queue } } } as CheckContext) ?? expect.fail();
   for (const event of history) session.history(event);
   return session.finish();
 }
@@ -56,7 +57,7 @@ const mistakes: Record<string, Record<string, string>> = {
 describe.each(Object.entries(mistakes))('%s', (name, rules) => {
   it('passes a correct store with stale reads, failures and unknown outcomes, and evaluates every rule', () => {
     for (const seed of seeds(20)) {
-      const { verdict, reason, counts = {} } = checkRun(name, simulatedHistory(name, seed));
+      const { verdict, reason, counts = {} } = checkRun(name, simulatedHistory(name, seed, 'redelivers'));
       expect({ seed, verdict, reason }).toEqual({ seed, verdict: 'valid', reason: undefined });
       for (const rule of Object.keys(eventualCheckers.find((checker) => checker.name === name)?.rules ?? {}))
         expect(counts[rule], rule).toBeGreaterThan(0);
@@ -84,6 +85,12 @@ describe.each(Object.entries(mistakes))('%s', (name, rules) => {
       }
     }
   });
+});
+
+it('a queue whose unanswered dequeues remove elements is inconclusive, and invalid if it declares that they do not', () => {
+  const history = simulatedHistory('total-queue', 1, undefined, 0.2);
+  expect(checkRun('total-queue', history)).toMatchObject({ verdict: 'unknown', reason: expect.stringContaining('may have taken') });
+  expect(checkRun('total-queue', history, { unansweredDequeue: 'removes-nothing' }).findings).toMatchObject([{ rule: 'lost-enqueue' }]);
 });
 
 it('the sums of subsets are those that trying every subset gives', () => {
@@ -139,7 +146,7 @@ it('set-full agrees with comparing every element with every read', () => {
       { process, f, type: 'invoke', value: f === 'read' ? null : value, time: invoke * 1e6 },
       { process, f, type: 'ok', value, time: complete * 1e6 },
     ]);
-    const { data, findings } = checkEventualRecords(
+    const { data, findings } = checkOperations(
       events.sort((a, b) => a.time - b.time),
       'set-full',
       {},

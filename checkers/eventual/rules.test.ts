@@ -1,6 +1,6 @@
 /** Short histories at the edges of the rules. */
 import { describe, expect, it } from 'vitest';
-import { checkEventualRecords } from './recorded.ts';
+import { checkOperations } from './test-records.ts';
 
 type Call = readonly [f: string, argument: unknown, answer?: unknown, more?: { type?: string; [field: string]: unknown }];
 
@@ -10,7 +10,7 @@ function check(model: string, ...calls: Call[]) {
     { process: 0, f, ...more, type: 'invoke', value },
     { process: 0, f, ...more, type, value: answer },
   ]);
-  return checkEventualRecords(events, model, {});
+  return checkOperations(events, model, {});
 }
 
 function outcome(model: string, ...calls: Call[]): string {
@@ -148,12 +148,12 @@ describe('total-queue', () => {
       expect(outcome('total-queue', ...start, end)).toBe('lost-enqueue');
   });
 
-  it('excuses one element for each dequeue of unknown outcome', () => {
+  it('is inconclusive about one element for each dequeue of unknown outcome', () => {
     const end: Call[] = [
       ['dequeue', null, null, unknown],
       ['drain', null, []],
     ];
-    expect(check('total-queue', ...start, ...end)).toMatchObject({ verdict: 'valid', data: { lostCount: 1, excusedCount: 1 } });
+    expect(check('total-queue', ...start, ...end)).toMatchObject({ verdict: 'unknown', data: { lostCount: 1, excusedCount: 1 } });
     expect(outcome('total-queue', ...start, ['enqueue', 3], ...end)).toBe('lost-enqueue');
     expect(outcome('total-queue', ...start, ['drain', null, null, unknown], ['drain', null, []])).toBe('unknown');
   });
@@ -177,23 +177,58 @@ describe('kafka', () => {
   const sends = [send(1), send(3), send(7)];
   const other = ([f, argument, answer]: Call): Call => [f, argument, answer, { process: 1 }];
 
-  it("follows a consumer in Jepsen's form from poll to poll, until it is assigned again", () => {
+  it("follows a consumer in Jepsen's form from poll to poll, until it gives up the key", () => {
     expect(outcome('kafka', ...sends, poll(1), poll(), poll(3, 7))).toBe('valid');
     expect(outcome('kafka', ...sends, other(poll(1, 3)), poll(1), poll(7))).toBe('poll-skip');
     expect(outcome('kafka', ...sends, poll(1, 3), poll(3))).toBe('nonmonotonic-poll');
-    expect(outcome('kafka', ...sends, poll(1, 3), ['assign', ['k']], poll(1))).toBe('valid');
+    expect(outcome('kafka', ...sends, poll(1, 3, 7), ['assign', ['j']], ['assign', ['k']], poll(1))).toBe('valid');
+    expect(outcome('kafka', ...sends, poll(1, 3, 7), ['assign', ['j', 'k']], poll(1))).toBe('nonmonotonic-poll');
+    const rewind: Call = ['assign', ['k'], ['k'], { 'seek-to-beginning?': true }];
+    expect(outcome('kafka', ...sends, poll(1, 3, 7), rewind, poll(1))).toBe('valid');
+    expect(outcome('kafka', ...sends, poll(1, 3, 7), rewind, poll(3))).toBe('poll-skip');
     expect(outcome('kafka', ...sends, poll(3, 1))).toContain('nonmonotonic-poll');
     expect(outcome('kafka', ...sends, poll(1), ['assign', ['k']], poll(7))).toBe('lost-send');
   });
 
   it('lets a poll with an offset begin anywhere', () => {
-    expect(outcome('kafka', ...sends, pollFrom(4, 7))).toBe('valid');
+    expect(outcome('kafka', ...sends, pollFrom(4, 7), pollFrom(0, 1, 3))).toBe('valid');
     expect(outcome('kafka', ...sends, pollFrom(2, 7))).toBe('lost-send');
   });
 
   it("needs increasing offsets for one client's sends to one node", () => {
     expect(outcome('kafka', send(3), send(1))).toBe('nonmonotonic-send');
-    expect(outcome('kafka', send(3), other(send(1)))).toBe('valid');
+    expect(outcome('kafka', send(3), other(send(1)), poll(1, 3))).toBe('valid');
+  });
+
+  it('is inconclusive about a message that no poll returned, unless a final poll ends before it', () => {
+    expect(check('kafka', ...sends, poll(1, 3), poll()).reason).toContain('no successful poll returned 1 acknowledged message');
+    const last: Call = ['poll', [['poll']], [['poll', {}]], { final: true }];
+    expect(outcome('kafka', ...sends, poll(1, 3), last)).toBe('lost-send');
+    expect(outcome('kafka', ...sends, poll(1, 3, 7), last)).toBe('valid');
+  });
+
+  it('lets a member of a group continue anywhere after an operation, and within one only after a rebalance', () => {
+    const start: Call[] = [...sends, other(poll(1, 3, 7)), ['subscribe', ['k']]];
+    const twice = (more = {}): Call => ['poll', [['poll'], ['poll']], [...polled([1]), ...polled([7])], more];
+    expect(outcome('kafka', ...start, poll(7), poll(1))).toBe('valid');
+    expect(outcome('kafka', ...start, twice())).toBe('poll-skip');
+    expect(outcome('kafka', ...start, twice({ 'rebalance-log': [{ type: 'revoked', keys: ['k'] }] }))).toBe('valid');
+  });
+
+  it('expects the polls of a failed transaction to be repeated', () => {
+    const aborted: Call = ['txn', [['poll']], polled([3]), { type: 'fail' }];
+    expect(outcome('kafka', ...sends, poll(1), aborted, poll(3, 7))).toBe('valid');
+    expect(outcome('kafka', ...sends, poll(1), aborted, poll(7))).toBe('poll-skip');
+  });
+
+  it('trusts the offsets of an operation of unknown outcome once one of its messages was polled', () => {
+    const both = (x: unknown, y: unknown) => [
+      ['send', 'j', x],
+      ['send', 'k', y],
+    ];
+    const start: Call[] = [['send', both('a', 'b'), both([0, 'a'], [1, 'b']), unknown], other(send(1)), other(poll(1))];
+    expect(outcome('kafka', ...start)).toBe('valid');
+    expect(outcome('kafka', ...start, ['poll', [['poll']], [['poll', { j: [[0, 'a']] }]]])).toBe('conflicting-offset');
   });
 
   it('allows the committed offset, the next one, and a lower one from a later commit', () => {

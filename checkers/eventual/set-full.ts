@@ -52,7 +52,6 @@ export const setFull: Model<Rule> = {
   },
   rules,
   detectsPairs: true,
-  readsLike: 'set',
   check: (log, violations) => checkSets(log, violations, ['add']),
 };
 
@@ -67,7 +66,6 @@ export const broadcast: Model<Rule> = {
   },
   rules,
   detectsPairs: true,
-  readsLike: 'set',
   check: (log, violations) => checkSets(log, violations, ['broadcast', 'add']),
 };
 
@@ -118,6 +116,7 @@ function checkSets(log: OperationLog, violations: Violations<Rule>, adds: readon
   for (const [key, operations] of log.byKey) {
     const stranger = operations.find(({ f }) => f !== 'read' && !adds.includes(f));
     if (stranger !== undefined) throw unknownOperation(stranger, [...adds, 'read']);
+    log.budget.spend(operations.length);
     new SetCheck(log, key, operations, violations, tally).run();
   }
   return conclude(tally, violations);
@@ -195,6 +194,7 @@ class SetCheck {
   private noteRead(read: Operation, rank: number, finalRank: number | undefined): void {
     let position = -1;
     const values = inOrderOfAdds(itemsOf(read));
+    this.log.budget.spend(values.length + 1);
     for (let i = 0; i < values.length; i += 1) {
       const value = values[i] ?? null;
       // A lookup in a large map is slow, so the next element is tried first.

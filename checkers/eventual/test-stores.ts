@@ -116,7 +116,7 @@ function storeOf(workload: string, context: Context, mistake: string | undefined
   return updates(context, workload.endsWith('counter') ? (deltas) => (deltas as number[]).reduce((a, b) => a + b, 0) : (all) => all);
 }
 
-/** A history as a run records it. `unknownShare` of the changes end unknown, and as many fail. */
+/** A history as a run records it. `unknownShare` of the changes end unknown, and as many fail. A queue that `redelivers` keeps the element of such a dequeue. */
 export function simulatedHistory(name: string, seed: number, mistake?: string, unknownShare = 0.05): HistoryEvent[] {
   const workload = workloads.get(name) as Workload;
   const draw = drawOf(seed);
@@ -141,7 +141,8 @@ export function simulatedHistory(name: string, seed: number, mistake?: string, u
     yield;
     const luck = isSettled ? 1 : draw.unit();
     const type = luck < 0.05 ? 'fail' : luck < 0.05 + unknownShare && !readOnly ? 'info' : 'ok';
-    const hasEffect = type === 'ok' || (type === 'info' ? draw.unit() < 0.5 : mistake === 'applies failures');
+    const staysQueued = f === 'dequeue' && mistake === 'redelivers';
+    const hasEffect = type === 'ok' || (type === 'info' ? draw.unit() < 0.5 && !staysQueued : mistake === 'applies failures');
     const answer = hasEffect ? store(node, operation) : null;
     yield;
     const completion: Completion =

@@ -1,8 +1,8 @@
 /**
  * Checks that what goes into a queue comes out, in any order, as Jepsen's `total-queue` does. Unlike Jepsen, it calls an element lost only
- * if the queue was drained, and if no dequeue with an unknown outcome can have taken the element.
+ * if the queue was drained, and if no dequeue with an unknown outcome can have taken the element. If one can, the verdict is unknown.
  */
-import type { Json } from '../../src/core/index.ts';
+import type { Json, QueuePromises } from '../../src/core/index.ts';
 import { aboutKey, type Citation, type Conclusion, citing, type Model, type Violations } from './model.ts';
 import { gapInFinalReads, type Operation, type OperationLog } from './operations.ts';
 import { counted, elementIn, itemsOf, shown, unknownOperation, ValueMap } from './values.ts';
@@ -25,11 +25,12 @@ const rules: Model<Rule>['rules'] = {
   'duplicate-dequeue': {
     holds: 'No element is dequeued more often than it was enqueued.',
     title: 'an element was dequeued twice',
-    why: 'Two consumers would process the same element. If the system promises only at-least-once delivery, check at-least-once-queue.',
+    why: 'Two consumers would process the same element. A system that promises only at-least-once delivery declares that; for a file, check at-least-once-queue.',
   },
 };
 
-const cannotSee = 'The order of elements. Each dequeue with an unknown outcome excuses one missing element, and such a drain excuses all.';
+const cannotSee =
+  'The order of elements. Each dequeue with an unknown outcome makes one missing element inconclusive, and such a drain all of them, unless the system declares that they remove nothing.';
 
 export const totalQueue: Model<Rule> = {
   name: 'total-queue',
@@ -42,7 +43,8 @@ export const totalQueue: Model<Rule> = {
   },
   rules,
   detectsPairs: true,
-  check: (log, violations) => checkQueues(log, violations),
+  uses: ['nil', 'unansweredDequeue'],
+  check: checkQueues,
 };
 
 /** Its rules lack `duplicate-dequeue`, so duplicates are counted without becoming a finding. */
@@ -59,20 +61,23 @@ export const atLeastOnceQueue: Model<keyof typeof atLeastOnce> = {
   rules: atLeastOnce,
 };
 
-/** Equal values may be enqueued several times, so an element has counts. */
-interface Element {
-  readonly value: Json;
+/**
+ * Equal values may be enqueued several times. The enqueues of an element that did not fail and that no dequeue has taken form three lists,
+ * in order of invocation: those acknowledged before the queue was emptied, other acknowledged ones, and those of unknown outcome.
+ */
+interface Element extends Record<Stock, number> {
   /** Its first enqueue that did not fail, or else a failed one. */
-  enqueue: Operation | undefined;
-  /** Its last acknowledged enqueue. */
-  acknowledgement: Operation | undefined;
+  enqueue: Operation;
   /** The operation that took it last. */
   taker: Operation | undefined;
-  /** Enqueues that did not fail. */
-  possible: number;
-  acknowledged: number;
   taken: number;
 }
+
+/** A dequeue is matched with the first of these that it can be, which leaves the fewest losses. */
+const stocks = ['due', 'late', 'unacknowledged'] as const;
+type Stock = (typeof stocks)[number];
+/** The end of a list. */
+const END = -1;
 
 class Tally {
   attemptCount = 0;
@@ -82,60 +87,161 @@ class Tally {
   recoveredCount = 0;
   /** Lost elements that a dequeue with an unknown outcome may have taken. */
   excusedCount = 0;
+  duplicatedCount = 0;
 }
 
-function checkQueues(log: OperationLog, violations: Violations<Rule>): Conclusion<Rule> {
+/** What the checks of all keys share. */
+interface Context {
+  readonly log: OperationLog;
+  readonly violations: Violations<Rule>;
+  readonly promises: QueuePromises;
+  readonly tally: Tally;
+}
+
+function checkQueues(log: OperationLog, violations: Violations<Rule>, promises: QueuePromises): Conclusion<Rule> {
   const tally = new Tally();
+  const context = { log, violations, promises, tally };
   let doubt: string | undefined;
   for (const [key, operations] of log.byKey) {
-    const takers = operations.filter(({ f }) => f !== 'enqueue');
-    const lacking = countElements(key, operations, takers, violations, tally).filter(({ acknowledged, taken }) => acknowledged > taken);
-    const ofKey = lacking.length === 0 ? undefined : checkLosses(log, key, takers, lacking, violations, tally);
+    const ofKey = new QueueCheck(context, key, operations).run();
     doubt ??= aboutKey(key, ofKey);
   }
-  const { acknowledgedCount, okCount, lostCount, recoveredCount, excusedCount } = tally;
-  const [unexpectedCount, duplicatedCount] = [violations.count('unexpected-dequeue'), violations.count('duplicate-dequeue')];
+  const { acknowledgedCount, okCount, lostCount, recoveredCount, excusedCount, duplicatedCount } = tally;
+  const unexpectedCount = violations.count('unexpected-dequeue');
   const excused = excusedCount === 0 ? '' : ` (${excusedCount} perhaps by a dequeue of unknown outcome)`;
   const takenCount = okCount + unexpectedCount + duplicatedCount;
   return {
-    evaluated: { 'lost-enqueue': acknowledgedCount, 'unexpected-dequeue': takenCount, 'duplicate-dequeue': takenCount },
+    evaluated: {
+      'lost-enqueue': acknowledgedCount,
+      'unexpected-dequeue': takenCount,
+      'duplicate-dequeue': promises.delivery === 'at-least-once' ? 0 : takenCount,
+    },
     doubt: doubt ?? (okCount === 0 ? 'no element was dequeued' : undefined),
-    data: { ...tally, unexpectedCount, duplicatedCount },
+    data: { ...tally, unexpectedCount },
     summary: [
       `${counted(acknowledgedCount, 'acknowledged enqueue')}: ${okCount} dequeued (${recoveredCount} without an acknowledgement), ${lostCount} lost${excused}, ${duplicatedCount} duplicated, ${unexpectedCount} unexpected.`,
     ],
   };
 }
 
-function countElements(
-  key: string | undefined,
-  operations: readonly Operation[],
-  takers: readonly Operation[],
-  violations: Violations<Rule>,
-  tally: Tally,
-): Element[] {
-  const byValue = new ValueMap<Element>();
-  const elements: Element[] = [];
-  for (const enqueue of operations) {
-    if (enqueue.f !== 'enqueue') continue;
+/** The check of one key. */
+class QueueCheck {
+  private readonly context: Context;
+  private readonly key: string | undefined;
+  private readonly enqueues: readonly Operation[];
+  private readonly takers: readonly Operation[];
+  private readonly emptied: Operation | undefined;
+  private readonly elements = new ValueMap<Element>();
+  /** For each enqueue, the position of the next one in its list, and whether a dequeue has taken it. */
+  private readonly next: Int32Array;
+  private readonly isTaken: Uint8Array;
+
+  constructor(context: Context, key: string | undefined, operations: readonly Operation[]) {
+    this.context = context;
+    this.key = key;
+    this.enqueues = operations.filter(({ f }) => f === 'enqueue');
+    this.takers = operations.filter(({ f }) => f !== 'enqueue');
+    this.emptied = emptying(context.log, this.takers);
+    this.next = new Int32Array(this.enqueues.length);
+    this.isTaken = new Uint8Array(this.enqueues.length);
+  }
+
+  /** Returns a doubt if elements may still be in the queue, or may have been taken by an operation of unknown outcome. */
+  run(): string | undefined {
+    for (let position = this.enqueues.length - 1; position >= 0; position -= 1) this.noteEnqueue(position);
+    for (const taker of this.takers.toSorted((a, b) => a.complete - b.complete)) {
+      this.context.log.budget.spend(1);
+      for (const value of takenBy(taker)) this.take(taker, value);
+    }
+    const lacking = this.enqueues.filter(({ outcome }, position) => outcome === 'ok' && this.isTaken[position] === 0);
+    return lacking.length === 0 ? undefined : this.checkLosses(lacking);
+  }
+
+  private stockOf({ outcome, complete }: Operation): Stock {
+    return outcome !== 'ok' ? 'unacknowledged' : complete < (this.emptied?.invoke ?? 0) ? 'due' : 'late';
+  }
+
+  private noteEnqueue(position: number): void {
+    const { log, tally } = this.context;
+    const enqueue = this.enqueues[position] as Operation;
     const value = elementIn(enqueue);
-    let element = byValue.get(value);
+    log.budget.spend(1);
+    let element = this.elements.get(value);
     if (element === undefined) {
-      element = { value, enqueue, acknowledgement: undefined, taker: undefined, possible: 0, acknowledged: 0, taken: 0 };
-      byValue.set(value, element);
-      elements.push(element);
+      element = { enqueue, taker: undefined, taken: 0, due: END, late: END, unacknowledged: END };
+      this.elements.set(value, element);
     }
     tally.attemptCount += 1;
-    if (enqueue.outcome === 'fail') continue;
-    if (element.possible === 0) element.enqueue = enqueue;
-    element.possible += 1;
-    if (enqueue.outcome !== 'ok') continue;
-    element.acknowledgement = enqueue;
-    element.acknowledged += 1;
-    tally.acknowledgedCount += 1;
+    if (enqueue.outcome === 'fail') return;
+    if (enqueue.outcome === 'ok') tally.acknowledgedCount += 1;
+    const stock = this.stockOf(enqueue);
+    element.enqueue = enqueue;
+    this.next[position] = element[stock];
+    element[stock] = position;
   }
-  for (const taker of takers) for (const value of takenBy(taker)) take(key, taker, value, byValue.get(value), violations, tally);
-  return elements;
+
+  /** Takers come in the order of their completions, and each needs an enqueue of its own that began before that. */
+  private take(taker: Operation, value: Json): void {
+    const { key, enqueues } = this;
+    const { violations, promises, tally } = this.context;
+    const element = this.elements.get(value);
+    if (element === undefined || element.enqueue.outcome === 'fail' || taker.complete < element.enqueue.invoke) {
+      const enqueue = element?.enqueue;
+      const why =
+        enqueue === undefined ? 'nobody enqueued it' : enqueue.outcome === 'fail' ? 'its enqueue failed' : 'its enqueue began later';
+      violations.add('unexpected-dequeue', () => ({
+        key,
+        operations: [citeTaker(taker, value), ...citeEnqueue(enqueue)],
+        conclusion: `The element ${shown(value)} was dequeued, although ${why}.`,
+      }));
+      return;
+    }
+    const { taker: earlier = taker, taken, enqueue } = element;
+    element.taker = taker;
+    const stock = stocks.find((each) => element[each] !== END && (enqueues[element[each]] as Operation).invoke < taker.complete);
+    if (stock !== undefined) {
+      this.isTaken[element[stock]] = 1;
+      element[stock] = this.next[element[stock]] ?? END;
+      element.taken += 1;
+      tally.okCount += 1;
+      if (stock === 'unacknowledged') tally.recoveredCount += 1;
+      return;
+    }
+    tally.duplicatedCount += 1;
+    if (promises.delivery === 'at-least-once') return;
+    const soFar = stocks.some((each) => element[each] !== END) ? ' so far' : '';
+    violations.add('duplicate-dequeue', () => ({
+      key,
+      operations: [citeTaker(taker, value), citeTaker(earlier, value), ...citeEnqueue(enqueue)],
+      conclusion: `The element ${shown(value)} was enqueued ${counted(taken, 'time')}${soFar}, and dequeued ${counted(taken + 1, 'time')}.`,
+    }));
+  }
+
+  private checkLosses(lacking: readonly Operation[]): string | undefined {
+    const { key, emptied } = this;
+    const { violations, promises, tally } = this.context;
+    tally.lostCount += lacking.length;
+    const gone = lacking.filter((enqueue) => this.stockOf(enqueue) === 'due');
+    const mayRemove = promises.unansweredDequeue !== 'removes-nothing';
+    const unknown = this.takers.filter(({ outcome }) => mayRemove && (outcome === 'info' || outcome === 'open'));
+    if (unknown.some(({ f }) => f === 'drain')) return `${counted(lacking.length, 'element')} may be in a drain of unknown outcome`;
+    if (emptied === undefined || gone.length === 0)
+      return `${counted(lacking.length, 'element')} may still be in the queue, because it was not drained at the end`;
+    const missing = `${counted(gone.length, 'element')} ${gone.length === 1 ? 'is' : 'are'} missing`;
+    if (gone.length <= unknown.length) {
+      tally.excusedCount += gone.length;
+      const remedy = "declare it with the system's `queue`, or for a file with --unanswered-dequeue removes-nothing";
+      return `${missing}, which ${counted(unknown.length, 'dequeue')} of unknown outcome may have taken; if those remove nothing, ${remedy}`;
+    }
+    const others = unknown.length === 0 ? '' : `: ${missing}, and dequeues of unknown outcome can have taken only ${unknown.length}`;
+    for (const enqueue of gone)
+      violations.add('lost-enqueue', () => ({
+        key,
+        operations: [[emptied, emptied.f === 'drain' ? `drain = ${shown(emptied.answer)}` : 'dequeue = nothing'], ...citeEnqueue(enqueue)],
+        conclusion: `The element ${shown(enqueue.argument)} was acknowledged and never dequeued, but the queue ended empty${others}.`,
+      }));
+    return undefined;
+  }
 }
 
 /** A drain returns a list, also the part of it that it got before its outcome became unknown. A dequeue returns null if there is nothing. */
@@ -146,84 +252,19 @@ function takenBy(taker: Operation): readonly Json[] {
   return outcome === 'ok' && answer !== null ? [answer] : [];
 }
 
-function take(
-  key: string | undefined,
-  taker: Operation,
-  value: Json,
-  element: Element | undefined,
-  violations: Violations<Rule>,
-  tally: Tally,
-): void {
-  const enqueue = element?.enqueue;
-  if (element === undefined || enqueue === undefined || element.possible === 0 || taker.complete < enqueue.invoke) {
-    const why =
-      enqueue === undefined ? 'nobody enqueued it' : enqueue.outcome === 'fail' ? 'its enqueue failed' : 'its enqueue began later';
-    violations.add('unexpected-dequeue', () => ({
-      key,
-      operations: [citeTaker(taker, value), ...citeEnqueue(enqueue)],
-      conclusion: `The element ${shown(value)} was dequeued, although ${why}.`,
-    }));
-    return;
-  }
-  const earlier = element.taker;
-  element.taker = taker;
-  element.taken += 1;
-  if (element.taken <= element.possible) {
-    tally.okCount += 1;
-    if (element.taken > element.acknowledged) tally.recoveredCount += 1;
-    return;
-  }
-  violations.add('duplicate-dequeue', () => ({
-    key,
-    operations: [citeTaker(taker, value), citeTaker(earlier ?? taker, value), ...citeEnqueue(enqueue)],
-    conclusion: `The element ${shown(value)} was enqueued ${counted(element.possible, 'time')}, and dequeued ${counted(element.taken, 'time')}.`,
-  }));
-}
-
-/** Returns a doubt if elements may still be in the queue. */
-function checkLosses(
-  log: OperationLog,
-  key: string | undefined,
-  takers: readonly Operation[],
-  lacking: readonly Element[],
-  violations: Violations<Rule>,
-  tally: Tally,
-): string | undefined {
-  const countOf = (elements: readonly Element[]): number =>
-    elements.reduce((sum, { acknowledged, taken }) => sum + acknowledged - taken, 0);
-  tally.lostCount += countOf(lacking);
-  const emptied = lastEmptying(log, takers);
-  const gone = lacking.filter(({ acknowledgement }) => emptied !== undefined && (acknowledgement?.complete ?? 0) < emptied.invoke);
-  const unknown = takers.filter(({ outcome }) => outcome === 'info' || outcome === 'open');
-  if (unknown.some(({ f }) => f === 'drain')) return `${counted(countOf(lacking), 'element')} may be in a drain of unknown outcome`;
-  if (emptied !== undefined && countOf(gone) > unknown.length) {
-    const others = `${counted(countOf(gone), 'element')} are missing, and dequeues of unknown outcome can have taken only ${unknown.length}`;
-    for (const { value, acknowledgement } of gone)
-      violations.add('lost-enqueue', () => ({
-        key,
-        operations: [
-          [emptied, emptied.f === 'drain' ? `drain = ${shown(emptied.answer)}` : 'dequeue = nothing'],
-          ...citeEnqueue(acknowledgement),
-        ],
-        conclusion: `The element ${shown(value)} was acknowledged and never dequeued, but the queue ended empty${unknown.length === 0 ? '' : `: ${others}`}.`,
-      }));
-    return undefined;
-  }
-  tally.excusedCount += countOf(gone);
-  const left = countOf(lacking) - countOf(gone);
-  return left === 0 ? undefined : `${counted(left, 'element')} may still be in the queue, because it was not drained at the end`;
-}
-
 /**
- * The operation that shows that the queue ended empty. Where final reads are declared, those of every node must have emptied it. Elsewhere
- * it is the last drain or empty dequeue, unless a later dequeue still got an element.
+ * The operation that shows that the queue ended empty: the last answered one, if it is a drain or an empty dequeue. Where final reads are
+ * declared, that must hold at every node, and the one that began first counts.
  */
-function lastEmptying(log: OperationLog, takers: readonly Operation[]): Operation | undefined {
-  const answered = takers.filter(({ outcome }) => outcome === 'ok');
-  if (takers.some(({ finalAt }) => finalAt !== undefined))
-    return gapInFinalReads(log, takers, isEmptying) === undefined ? answered.findLast(isEmptying) : undefined;
-  const last = takers.findLast((taker) => taker.outcome === 'ok' || isRefusedAsEmpty(taker));
-  return !log.declaresFinalReads && last !== undefined && (last.outcome === 'fail' || isEmptying(last)) ? last : undefined;
+function emptying(log: OperationLog, takers: readonly Operation[]): Operation | undefined {
+  const answered = takers.filter((taker) => taker.outcome === 'ok' || isRefusedAsEmpty(taker));
+  const isEnd = (taker: Operation): boolean => taker.outcome === 'fail' || isEmptying(taker);
+  if (!log.declaresFinalReads) return answered.slice(-1).find(isEnd);
+  const ends = new Map(answered.map((taker) => [taker.finalAt, taker]));
+  ends.delete(undefined);
+  const reads = takers.map((taker): Operation => (ends.get(taker.finalAt) === taker ? { ...taker, outcome: 'ok' } : taker));
+  if (![...ends.values()].every(isEnd) || gapInFinalReads(log, reads) !== undefined) return undefined;
+  return answered.find((taker) => ends.get(taker.finalAt) === taker);
 }
 
 function isEmptying({ f, answer }: Operation): boolean {

@@ -24,6 +24,7 @@ export const uniqueIds: Model<Rule> = {
   },
   rules,
   detectsPairs: false,
+  uses: [],
   check,
 };
 
@@ -42,6 +43,7 @@ function check(log: OperationLog, violations: Violations<Rule>): Conclusion<Rule
     for (const operation of operations) {
       const { f, outcome, answer: id, complete } = operation;
       if (f !== 'generate') throw unknownOperation(operation, ['generate']);
+      log.budget.spend(1);
       if (outcome !== 'ok') continue;
       if (id === null) throw badValue('an id as the result of generate', id, complete);
       acknowledgedCount += 1;

@@ -1,6 +1,7 @@
 import {
   type CheckOptions,
   type CheckResult,
+  type ColumnHistory,
   checkParsed,
   checkParsedColumns,
   describeMinimum,
@@ -14,17 +15,15 @@ import {
   type NilReads,
   type ParsedCheck,
   type ParsedCheckOptions,
-  ParseError,
   type RecordedHistory,
-  type RecordOptions,
   readLongFile,
-  readRecords,
   withFailedCas,
   withInit,
 } from 'porcupine-wasm';
-import { FileError, fileFormats, historyInStore, longFileChunks, readHistoryFile } from 'porcupine-wasm/files';
+import { readLongHistory } from 'porcupine-wasm/files';
 import type { SmallestProof } from '../../src/core/index.ts';
 import { badInput, type ClientEvent, defined, type Finding, type HistoryEvent, type Json, type Verdict } from '../../src/core/index.ts';
+import { asInputError, type HistoryChecker } from '../recorded/index.ts';
 import { type EventSource, formatNamed, numbered, sourceOf, sourceOfColumns } from './event-source.ts';
 import { asFinding, type ExplainedKey, explainWorst, worstKeys } from './finding.ts';
 
@@ -81,70 +80,39 @@ export interface MinimalHistory {
 
 type PartitionVerdict = { readonly key: string; readonly verdict: Verdict; readonly reason?: string };
 
-export interface HistoryFileOptions extends HistoryCheckOptions, Omit<RecordOptions, 'model'> {
-  readonly format?: string;
-}
+/** The models of these have no compare-and-swap, and those of the first two no read. */
+const locks = ['mutex', 'lease'];
+const withoutCas = [...locks, 'set', 'counter', 'queue', 'stack', 'priority-queue', 'log', 'bank'];
 
-/** Gets a history that was read, before it is checked. A result replaces that of this checker. */
-export type OtherCheck = (read: RecordedHistory) => HistoryCheck | undefined;
-
-/** Checks a file, a Jepsen store folder or standard input (`-`), like `check FILE --model NAME`. Throws FaultlineError for bad input. */
-export function checkHistoryFile(
-  path: string,
-  model: string | Model,
-  { format: name, ...options }: HistoryFileOptions = {},
-  other?: OtherCheck,
-): HistoryCheck {
-  const file = historyInStore(path) ?? path;
-  const format = fileFormats.find((known) => known === name);
-  if (format !== name) throw badInput('unknown-format', `expected a format out of ${fileFormats.join(', ')}, got '${name}'`);
-  const reading = { ...options, ...defined({ format }), model: configuredModel(model, options) };
-  return withInputErrors(file, () => {
+/** The checker of a model for the front end. `init` is the state in which each key starts. */
+export function objectChecker(
+  given: string | Model,
+  options: HistoryCheckOptions,
+): HistoryChecker<HistoryCheck> & { readonly init: unknown } {
+  const model = configuredModel(given, options);
+  const name = typeof given === 'string' ? given : '';
+  return {
+    name: model.name,
+    init: model.init,
+    uses: ['init', ...(locks.includes(name) ? [] : (['nil'] as const)), ...(withoutCas.includes(name) ? [] : (['failedCas'] as const))],
+    method: 'is checked for linearizability',
+    reading: { model },
     // `minimize` needs the events as objects.
-    const long = options.minimize === true ? undefined : checkLongHistory(() => longFileChunks(file, reading), model, undefined, options);
-    if (long !== undefined) return long;
-    const read = readHistoryFile(file, reading);
-    return other?.(read) ?? checkEvents(reading.model, read, options, 'line');
-  });
-}
-
-/** Checks the records that a user's test holds in an array, by the rules for files. Messages name positions in the array. */
-export function checkRecords(
-  records: readonly unknown[],
-  name: string,
-  options: HistoryFileOptions = {},
-  other?: OtherCheck,
-): HistoryCheck {
-  const model = configuredModel(name, options);
-  const checked = withInputErrors(undefined, () => {
-    const read = readRecords(records, { ...options, model });
-    return other?.(read) ?? checkEvents(model, read, options, 'event');
-  });
-  return { ...checked, warnings: checked.warnings.map(linesAsEvents) };
+    checkLong: (file, reading) =>
+      options.minimize === true ? undefined : checkColumns(model, () => readLongHistory(file, reading), options),
+    checkRead: (read, unit) => checkEvents(model, read, options, unit),
+  };
 }
 
 /** Checks events that are already in Faultline's own form. */
 export function checkHistory(events: readonly HistoryEvent[], model: string, options: HistoryCheckOptions = {}): HistoryCheck {
   const { file, lines = events.map((_, i) => i + 1) } = options.source ?? {};
   const unit = file === undefined ? undefined : 'line';
-  return withInputErrors(file, () => checkEvents(configuredModel(model, options), { events, lines, warnings: [] }, options, unit));
-}
-
-function withInputErrors(file: string | undefined, check: () => HistoryCheck): HistoryCheck {
   try {
-    return check();
+    return checkEvents(configuredModel(model, options), { events, lines, warnings: [] }, options, unit);
   } catch (error) {
-    if (error instanceof FileError && file !== undefined) throw badInput(error.code, error.message, { file });
-    if (!(error instanceof ParseError)) throw error;
-    const { code, message, line, column } = error;
-    if (file === undefined) throw badInput(code, linesAsEvents(`line ${line}: ${message}`));
-    throw badInput(code, message, code === 'bad-operation' ? { file, line } : { file, line, column });
+    throw asInputError(error, file);
   }
-}
-
-/** The reader counts the items of an array as lines from 1. */
-function linesAsEvents(message: string): string {
-  return message.replace(/\bline (\d+)/g, (_, line) => `event ${Number(line) - 1}`);
 }
 
 /** `unit`: how findings name an event; by its time if undefined. */
@@ -289,9 +257,16 @@ export function checkLongHistory(
   format: string | undefined,
   options: HistoryCheckOptions = {},
 ): HistoryCheck | undefined {
-  const configured = configuredModel(model, options);
-  if (configured.plain === undefined) return undefined;
-  const read = readLongFile(chunks(), format === undefined ? undefined : formatNamed(format));
+  const read = () => readLongFile(chunks(), format === undefined ? undefined : formatNamed(format));
+  return checkColumns(configuredModel(model, options), read, options);
+}
+
+function checkColumns(
+  configured: Model,
+  readColumns: () => ColumnHistory | undefined,
+  options: HistoryCheckOptions,
+): HistoryCheck | undefined {
+  const read = configured.plain === undefined ? undefined : readColumns();
   if (read === undefined) return undefined;
   const started = performance.now();
   const checked = checkParsedColumns(configured, read, rulesOf(options));

@@ -4,15 +4,13 @@ export { type FieldMap, type Model, parseExactJson, parseFieldMap } from 'porcup
 export { FileError, fileFormats, historyInStore, textOf } from 'porcupine-wasm/files';
 export {
   checkHistory,
-  checkHistoryFile,
   checkLongHistory,
-  checkRecords,
   fileModelNames,
   type HistoryCheck,
-  type HistoryFileOptions,
+  type HistoryCheckOptions,
   modelNamed,
   modelNames,
-  type OtherCheck,
+  objectChecker,
 } from './check-history.ts';
 export { linearizability } from './checker.ts';
 export { readHistory } from './event-source.ts';

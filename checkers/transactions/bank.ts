@@ -2,18 +2,32 @@
  * Jepsen's bank test. Transfers move money between accounts and never overdraw one, and a read returns all balances. So every read has the
  * same accounts, the same total, and no negative balance. The check is incomplete: a transfer that is lost as a whole keeps the total.
  */
-import { type ConsistencyLevel, isJsonObject, type Json, type TransactionView, type Verdict } from '../../src/core/index.ts';
+import { badInput, type ConsistencyLevel, type Json, type TransactionView, type Verdict } from '../../src/core/index.ts';
+import {
+  type Amount,
+  type Balances,
+  balancesOf,
+  compareSums,
+  isListOfBalances,
+  isNegative,
+  isPositive,
+  type Sum,
+  sumOf,
+  textOf,
+} from './balances.ts';
 import type { TransactionFinding } from './explain.ts';
 import { excerpt, RuleError, type TransactionEvent } from './history.ts';
 import { impliesAny } from './levels.ts';
 
 export interface BankOptions {
   /** The sum of all balances. Default: that of the first read. */
-  readonly total?: number;
+  readonly total?: Sum;
   /** Default: only if the total is 0 or less, since no money could move otherwise. */
   readonly allowNegativeBalances?: boolean;
   /** At a level that allows read skew, a wrong total makes the verdict `unknown`. */
   readonly consistency?: ConsistencyLevel;
+  /** Whether a list of numbers is refused, because another model takes such reads. */
+  readonly refusesLists?: boolean;
 }
 
 export interface BankCheck {
@@ -40,42 +54,47 @@ export const bankRules: Readonly<Record<BankRule, { readonly holds: string; read
   'negative-balance': { holds: 'No balance is negative.', title: 'an account was overdrawn', commonName: 'overdraft' },
 };
 
-/** Balances with fractions are added with rounding errors. */
-const TOLERANCE = 1e-9;
+/** The first read of a bank that has balances. */
+interface FirstRead {
+  readonly view: TransactionView;
+  readonly accounts: ReadonlySet<string>;
+  readonly total: Sum;
+}
 
+/** Each key of the events is a bank of its own. */
 export class Bank {
   private readonly options: BankOptions;
-  private readonly invocations = new Map<number, number>();
-  /** The first read with balances. */
-  private first: { readonly view: TransactionView; readonly accounts: readonly string[]; readonly total: number } | undefined;
+  private readonly invocations = new Map<number, { readonly index: number; readonly key: string | undefined }>();
+  private readonly firstReads = new Map<string | undefined, FirstRead>();
   private readonly wrong = new Map<BankRule, { count: number; readonly views: TransactionView[]; readonly sentence: string }>();
-  private readonly totals = { least: Number.POSITIVE_INFINITY, most: Number.NEGATIVE_INFINITY };
+  private totals: { least: Sum; most: Sum } | undefined;
   private readonly counts = { transactions: 0, reads: 0 };
   private eventCount = 0;
+  /** The first read whose total is off by no more than the rounding of floating-point numbers. */
+  private rounded: string | undefined;
 
   constructor(options: BankOptions = {}) {
     this.options = options;
   }
 
   /** Throws RuleError if a read returns anything but balances. */
-  add({ process, type, f, value, index = this.eventCount }: TransactionEvent, line?: number): void {
+  add({ process, type, f, key, value, index = this.eventCount }: TransactionEvent & { readonly key?: string }, line?: number): void {
     this.eventCount += 1;
     if (typeof process !== 'number') return;
     if (type === 'invoke') {
       this.counts.transactions += 1;
-      this.invocations.set(process, index);
+      this.invocations.set(process, { index, key });
     }
     if (type !== 'ok' || f !== 'read') return;
-    const balances = Object.entries((value ?? {}) as Record<string, unknown>);
-    if (typeof (value ?? {}) !== 'object' || balances.some(([, balance]) => balance !== null && typeof balance !== 'number'))
-      throw new RuleError('bad-operation', `expected a read to return balances like {"0": 60, "1": 40}, got ${excerpt(value)}`, {
-        line,
-        index,
-      });
+    const balances = this.options.refusesLists === true && isListOfBalances(value) ? undefined : balancesOf(value ?? null);
+    if (balances === undefined) {
+      const expected = 'expected a read to return balances like {"0": 60, "1": 40}, or rows like [[0, 60], [1, 40]]';
+      throw new RuleError('bad-operation', `${expected}, got ${excerpt(value)}`, { line, index });
+    }
+    const { index: invoke, key: bank } = this.invocations.get(process) ?? { index, key };
     // The accounts may not have been created yet.
-    if (balances.length === 0 && this.first === undefined) return;
-    const invoke = this.invocations.get(process) ?? index;
-    const view = (): TransactionView => ({
+    if (balances.accounts.length === 0 && !this.firstReads.has(bank)) return;
+    this.checkRead(bank, balances, () => ({
       name: `T${invoke}`,
       invoke,
       complete: index,
@@ -83,16 +102,16 @@ export class Bank {
       process,
       outcome: 'ok',
       steps: [{ f: 'read', key: null, value: (value ?? null) as Json, text: `read ${excerpt(value ?? null)}`, isCited: true }],
-    });
-    this.checkRead(new Map(balances.filter((entry): entry is [string, number] => entry[1] !== null)), balances.length, view);
+    }));
   }
 
   finish(): BankCheck {
     const { counts, options } = this;
-    if (counts.reads === 0)
-      return { verdict: 'unknown', reason: 'no read returned balances, so there was nothing to check', findings: [], counts };
     const findings = (Object.keys(bankRules) as BankRule[]).flatMap((rule, rank) => this.findingOf(rule, rank) ?? []);
-    if (findings.length === 0) return { verdict: 'valid', findings, counts };
+    if (findings.length === 0) {
+      const reason = this.doubt();
+      return reason === undefined ? { verdict: 'valid', findings, counts } : { verdict: 'unknown', reason, findings, counts };
+    }
     const reason = findings.map(({ rule }) => `${rule} in ${this.wrong.get(rule as BankRule)?.count} of ${counts.reads} reads`).join(', ');
     const { consistency } = options;
     if (consistency === undefined || impliesAny(consistency, ['consistent-view', 'repeatable-read']))
@@ -101,32 +120,48 @@ export class Bank {
     return { verdict: 'unknown', reason: `${reason}, but ${why}`, findings: [], counts };
   }
 
-  /** `listed`: the number of accounts, including those without a balance. */
-  private checkRead(balances: ReadonlyMap<string, number>, listed: number, view: () => TransactionView): void {
-    const { options, totals } = this;
+  /** Why a history without a wrong read is not valid. */
+  private doubt(): string | undefined {
+    const { counts, options, firstReads, rounded } = this;
+    if (counts.reads === 0) return 'no read returned balances, so there was nothing to check';
+    if (options.total === undefined && counts.reads === firstReads.size)
+      return 'the only read of a bank defines its total, so nothing was compared; give the total with --init';
+    return rounded === undefined ? undefined : `${rounded}, which may be floating-point rounding; record balances as decimals or in cents`;
+  }
+
+  private checkRead(bank: string | undefined, { accounts, amounts }: Balances, view: () => TransactionView): void {
+    const { options } = this;
     this.counts.reads += 1;
-    let total = 0;
-    for (const balance of balances.values()) total += balance;
-    this.first ??= { view: view(), accounts: [...balances.keys()], total };
-    const { first } = this;
-    if (listed !== balances.size) return this.note('wrong-accounts', view, 'an account without a balance');
-    if (listed !== first.accounts.length || first.accounts.some((account) => !balances.has(account)))
-      return this.note(
-        'wrong-accounts',
-        view,
-        `the accounts ${excerpt([...balances.keys()])}, but ${first.view.name} read others`,
-        first.view,
-      );
+    if (amounts.includes(null)) return this.note('wrong-accounts', view, 'an account without a balance');
+    const listed = new Set(accounts);
+    if (listed.size < accounts.length) return this.note('wrong-accounts', view, 'an account twice');
+    const total = sumOf(amounts as readonly Amount[]);
+    const first = this.firstReads.get(bank) ?? { view: view(), accounts: listed, total };
+    this.firstReads.set(bank, first);
+    if (listed.size !== first.accounts.size || accounts.some((account) => !first.accounts.has(account)))
+      return this.note('wrong-accounts', view, `the accounts ${excerpt(accounts)}, but ${first.view.name} read others`, first.view);
     const expected = options.total ?? first.total;
-    const isExact = Number.isInteger(total) && Number.isInteger(expected);
-    if (Math.abs(total - expected) > (isExact ? 0 : TOLERANCE * Math.max(1, Math.abs(expected)))) {
-      totals.least = Math.min(totals.least, total);
-      totals.most = Math.max(totals.most, total);
-      if (options.total !== undefined) this.note('wrong-total', view, `a total of ${total} instead of ${expected}`);
-      else this.note('wrong-total', view, `a total of ${total}, but ${first.view.name} read ${expected}`, first.view);
+    const { order, mayBeRounding } = compareSums(total, expected);
+    if (order !== 0) {
+      const other = options.total === undefined ? `, but ${first.view.name} read` : ' instead of';
+      const what = `a total of ${textOf(total)}${other} ${textOf(expected)}`;
+      if (mayBeRounding) this.rounded ??= `${view().name} read ${what}`;
+      else this.noteTotal(total, view, what, options.total === undefined ? [first.view] : []);
     }
-    const overdrawn = (options.allowNegativeBalances ?? expected <= 0) ? undefined : [...balances].find(([, balance]) => balance < 0);
-    if (overdrawn !== undefined) this.note('negative-balance', view, `a balance of ${overdrawn[1]} in account ${excerpt(overdrawn[0])}`);
+    const overdrawn = (options.allowNegativeBalances ?? !isPositive(expected)) ? -1 : (amounts as readonly Amount[]).findIndex(isNegative);
+    if (overdrawn !== -1)
+      this.note(
+        'negative-balance',
+        view,
+        `a balance of ${textOf(sumOf([amounts[overdrawn] ?? 0]))} in account ${excerpt(accounts[overdrawn])}`,
+      );
+  }
+
+  private noteTotal(total: Sum, view: () => TransactionView, what: string, earlier: readonly TransactionView[]): void {
+    this.totals ??= { least: total, most: total };
+    if (compareSums(total, this.totals.least).order < 0) this.totals.least = total;
+    if (compareSums(total, this.totals.most).order > 0) this.totals.most = total;
+    this.note('wrong-total', view, what, ...earlier);
   }
 
   private note(rule: BankRule, view: () => TransactionView, what: string, ...earlier: TransactionView[]): void {
@@ -140,7 +175,9 @@ export class Bank {
     if (found === undefined) return undefined;
     const { title, commonName } = bankRules[rule];
     const { count, views, sentence } = found;
-    const range = rule === 'wrong-total' ? `, with totals from ${this.totals.least} to ${this.totals.most}` : '';
+    const { totals } = this;
+    const range =
+      rule === 'wrong-total' && totals !== undefined ? `, with totals from ${textOf(totals.least)} to ${textOf(totals.most)}` : '';
     const conclusion = count === 1 ? sentence : `${sentence} In all, ${count} of ${this.counts.reads} reads are wrong in this way${range}.`;
     return {
       rule,
@@ -153,7 +190,9 @@ export class Bank {
   }
 }
 
-/** Whether the reads return balances by account, as in Jepsen's test. The linearizable model `bank` has them in a list. */
-export function hasNamedAccounts(events: readonly TransactionEvent[]): boolean {
-  return events.some(({ process, type, f, value }) => typeof process === 'number' && type === 'ok' && f === 'read' && isJsonObject(value));
+/** `init`: the total, or balances in any form of a read. */
+export function totalOf(init: Json): Sum {
+  const { amounts = [null] } = balancesOf(typeof init === 'object' && init !== null ? init : { total: init }) ?? {};
+  if (!amounts.includes(null)) return sumOf(amounts as readonly Amount[]);
+  throw badInput('bad-init', `expected the total of the bank, or its balances, got ${excerpt(init)}`);
 }

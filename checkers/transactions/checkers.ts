@@ -9,7 +9,7 @@ import {
   worldNamed,
 } from '../../src/core/index.ts';
 import { anomalyKinds, type Rule, rules } from './anomalies.ts';
-import { Bank, bankRules } from './bank.ts';
+import { Bank, bankRules, totalOf } from './bank.ts';
 import { conclude, infer, isolationOf } from './check.ts';
 import { NONE } from './columns.ts';
 import { RuleError, type TransactionEvent, TransactionHistory, type TransactionModel } from './history.ts';
@@ -58,7 +58,7 @@ export const bank: Checker = {
   },
   rules: Object.fromEntries(bankRulesOfRuns.map((rule) => [rule, { holds: bankRules[rule].holds, title: bankRules[rule].title }])),
   open({ plan }) {
-    const accounts = new Bank({ total: 0, consistency: plan.workload.consistency ?? defaultConsistency });
+    const accounts = new Bank({ total: totalOf(0), consistency: plan.workload.consistency ?? defaultConsistency });
     return sessionOf(accounts, () => {
       const result = accounts.finish();
       return { ...result, counts: Object.fromEntries(bankRulesOfRuns.map((rule) => [rule, result.counts.reads])) };

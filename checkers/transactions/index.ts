@@ -3,15 +3,15 @@
  * anomalies that the promised level forbids. Where reads leave the order of writes open, it searches for one. See docs/transactions.md.
  */
 
-export { hasNamedAccounts } from './bank.ts';
+export { isListOfBalances } from './balances.ts';
 export type { Isolation } from './check.ts';
 export { bank, listAppend, rwRegister } from './checkers.ts';
 export { strongest as strongestLevels } from './levels.ts';
 export {
   type CheckedTransactions,
-  checkRead,
   checkTransactionFile,
   checkTransactions,
   type TransactionOptions,
+  transactionChecker,
   transactionModels,
 } from './recorded.ts';

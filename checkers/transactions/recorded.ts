@@ -1,8 +1,8 @@
 /** Checks transactions that were recorded elsewhere: a history file in any format that `faultline check` reads, or records in memory. */
-import { type FieldMap, hasSeveralLines, ParseError, type RecordedHistory, readRecords } from 'porcupine-wasm';
-import { FileError, fileFormats, historyInStore, readHistoryFile, streamPlainLines } from 'porcupine-wasm/files';
-import { badInput, defaultConsistency, defined, isJsonObject, type Json, parseConsistency, type Verdict } from '../../src/core/index.ts';
-import { Bank } from './bank.ts';
+import type { ParsedEvent } from 'porcupine-wasm';
+import { badInput, defaultConsistency, defined, type Json, parseConsistency, type Verdict } from '../../src/core/index.ts';
+import { checkSource, type HistoryChecker, type HistoryOptions, RefusedEvent, type Session, sessionChecker } from '../recorded/index.ts';
+import { Bank, totalOf } from './bank.ts';
 import { conclude, type Isolation, infer, isolationOf, type SearchOptions } from './check.ts';
 import type { TransactionFinding } from './explain.ts';
 import { excerpt, RuleError, type TransactionEvent, TransactionHistory } from './history.ts';
@@ -10,7 +10,7 @@ import { type MinimalTransactions, minimize } from './minimize.ts';
 
 export const transactionModels = ['list-append', 'rw-register', 'long-fork', 'bank'] as const;
 
-export interface TransactionOptions extends SearchOptions {
+export interface TransactionOptions extends SearchOptions, Pick<HistoryOptions, 'format' | 'fields' | 'order' | 'independent' | 'nil'> {
   /** `long-fork` is `rw-register` at snapshot isolation, and its history may lack the writes. */
   readonly model: (typeof transactionModels)[number];
   /** The promised level. Default: `strict-serializable`. */
@@ -20,11 +20,6 @@ export interface TransactionOptions extends SearchOptions {
   readonly allowNegativeBalances?: boolean;
   /** Also find a minimal history with the worst anomaly, within `budgetMs`. */
   readonly minimize?: boolean;
-  /** How to read the records, as for `faultline check`. With `independent`, each key of the test has its own lists or registers. */
-  readonly format?: string;
-  readonly fields?: FieldMap;
-  readonly order?: 'lines' | 'time';
-  readonly independent?: boolean;
 }
 
 /** The fields of `Isolation` are absent for a bank. */
@@ -45,12 +40,7 @@ export interface CheckedTransactions extends Partial<Isolation> {
 
 type Checked = Omit<CheckedTransactions, 'model' | 'ms' | 'warnings'>;
 
-/** Takes the events of one history. */
-interface Session {
-  add(event: TransactionEvent, line?: number): void;
-  hasInexactNumber(): boolean;
-  finish(): Checked;
-}
+type Located = { readonly events: readonly ParsedEvent[]; readonly lines: readonly number[] };
 
 const MINIMIZE_MS = 60_000;
 
@@ -58,140 +48,130 @@ const MINIMIZE_MS = 60_000;
 export function checkTransactions(records: Iterable<object>, options: TransactionOptions): CheckedTransactions {
   if (typeof records !== 'object' || records === null || !(Symbol.iterator in records))
     throw badInput('bad-history', `expected an array of events, got ${excerpt(records)}`);
-  return checkRead(undefined, options, () => readRecords([...records], readingOf(options)));
+  return checkSource([...records], transactionChecker(options), options);
 }
 
 /** Checks a file, a Jepsen store folder, or standard input for `-`. Throws FaultlineError for bad input. */
 export function checkTransactionFile(path: string, options: TransactionOptions): CheckedTransactions {
-  const file = historyInStore(path) ?? path;
-  const format = fileFormats.find((known) => known === options.format);
-  if (format !== options.format)
-    throw badInput('unknown-format', `expected a format out of ${fileFormats.join(', ')}, got '${options.format}'`);
-  const reading = { ...readingOf(options), ...defined({ format }) };
-  return (
-    withInputErrors(file, () => checkStreamed(file, reading, options)) ?? checkRead(file, options, () => readHistoryFile(file, reading))
-  );
+  return checkSource(path, transactionChecker(options), options);
 }
 
-/** Checks a history that `read` returns. `file` is undefined for records in memory. */
-export function checkRead(file: string | undefined, options: TransactionOptions, read: () => RecordedHistory): CheckedTransactions {
-  const session = openSession(options);
-  return withInputErrors(file, () => {
-    const history = read();
-    const started = performance.now();
-    const { byTime, incomplete } = history.doubts ?? {};
-    const check = (into: Session, { events, lines }: Pick<RecordedHistory, 'events' | 'lines'>): Checked => {
-      const hasLines = file !== undefined && hasSeveralLines(lines);
-      const own = options.independent === true ? events.map(withSeparateKeys) : events;
-      if (options.model === 'long-fork') for (const event of impliedWrites(own)) into.add(event);
-      for (const [position, event] of own.entries()) into.add({ index: position, ...event }, hasLines ? lines[position] : undefined);
-      return into.finish();
-    };
-    let checked = check(session, history);
-    const timed = byTime === undefined ? checked : check(openSession(options), byTime);
-    if (timed.verdict !== checked.verdict)
-      checked = undecided(
-        checked,
-        `${checked.verdict} in the order of lines, but ${timed.verdict} in the order of times; choose with --order`,
-      );
-    if (incomplete !== undefined && checked.verdict === 'valid') checked = undecided(checked, incomplete);
-    return { model: options.model, ...checked, ms: msSince(started), warnings: history.warnings };
-  });
-}
-
-/** Undefined if the file must be read as a whole. */
-function checkStreamed(
-  file: string,
-  reading: Parameters<typeof streamPlainLines>[1],
+/** The checker of a model for the front end. `refusesLists`: a bank does not take a list of numbers for balances. */
+export function transactionChecker(
   options: TransactionOptions,
-): CheckedTransactions | undefined {
-  if (options.model !== 'list-append' && options.model !== 'rw-register') return undefined;
-  const session = openSession(options);
-  try {
-    const warnings = streamPlainLines(file, reading, (event, line) => session.add(event, line));
-    if (warnings === undefined || session.hasInexactNumber()) return undefined;
-    const started = performance.now();
-    return { model: options.model, ...session.finish(), ms: msSince(started), warnings };
-  } catch (error) {
-    // Two rounded numbers may look like a value that was written twice. And the reader refuses values that are nested too deep.
-    if (error instanceof RangeError || (error instanceof RuleError && session.hasInexactNumber())) return undefined;
-    throw error;
-  }
-}
-
-/** Elle's histories need not name the operation, and those of the long-fork test need no process. */
-function readingOf({ model, fields, order, independent = false }: TransactionOptions): Parameters<typeof readRecords>[1] & object {
-  const defaults = model === 'bank' ? {} : model === 'long-fork' ? { f: 'txn', process: 0 } : { f: 'txn' };
-  return { ...defined({ fields, order }), independent, defaults };
-}
-
-function openSession(options: TransactionOptions): Session {
-  const { model, init, allowNegativeBalances, budgetMs = MINIMIZE_MS } = options;
+  { refusesLists = false }: { readonly refusesLists?: boolean } = {},
+): HistoryChecker<CheckedTransactions> {
+  const { model, init, allowNegativeBalances, nil } = options;
   if (!transactionModels.includes(model))
     throw badInput('unknown-model', `expected a model out of ${transactionModels.join(', ')}, got '${model}'`);
   const consistency = options.consistency === undefined ? undefined : parseConsistency(options.consistency, 'consistency');
   if (model === 'bank') {
-    const bank = new Bank(defined({ total: init === undefined ? undefined : totalOf(init), allowNegativeBalances, consistency }));
-    const finish = (): Checked => {
-      const { counts, ...checked } = bank.finish();
-      return { ...checked, operations: counts.transactions };
-    };
-    return { add: (event, line) => bank.add(event, line), hasInexactNumber: () => false, finish };
+    const rules = defined({ total: init === undefined ? undefined : totalOf(init), allowNegativeBalances, consistency, refusesLists });
+    const uses = ['init', 'nil', 'consistency', 'allowNegativeBalances'] as const;
+    const reading = { isBuiltIn: true, mayLackInvocations: true };
+    return sessionChecker({ name: model, uses, reading, open: () => bankSession(new Bank(rules)) }, options);
   }
   if (model === 'list-append' && (init ?? null) !== null && excerpt(init) !== '[]')
     throw badInput('bad-init', `expected no initial value, because lists start empty, got ${excerpt(init)}`);
-  const history = model === 'list-append' ? new TransactionHistory(model) : new TransactionHistory('rw-register', init);
-  const finish = (): Checked => {
-    const inference = infer(history, consistency ?? (model === 'long-fork' ? 'snapshot-isolation' : defaultConsistency), options);
-    const checked = conclude(inference);
-    const { verdict, reason, findings } = checked;
-    const minimum = options.minimize === true ? minimize(inference, budgetMs) : undefined;
-    return { verdict, ...defined({ reason }), operations: history.size, ...isolationOf(checked), findings, ...defined({ minimum }) };
-  };
-  return { add: (event, line) => history.add(event, line), hasInexactNumber: () => history.hasInexactNumber, finish };
+  const level = consistency ?? (model === 'long-fork' ? 'snapshot-isolation' : defaultConsistency);
+  const steps = [...(nil === 'nothing' ? [withoutNilReads] : []), ...(model === 'long-fork' ? [withImpliedWrites] : [])];
+  return sessionChecker<Checked>(
+    {
+      name: model,
+      uses: ['init', 'nil', 'consistency', 'acceptUndecided'],
+      // Elle's histories need not name the operation, and those of the long-fork test need no process.
+      reading: { independent: false, mayLackInvocations: true, defaults: model === 'long-fork' ? { f: 'txn', process: 0 } : { f: 'txn' } },
+      open: () => transactionSession(options, level),
+      prepare: steps.length === 0 ? undefined : (history) => steps.reduce((changed: Located, step) => step(changed), history),
+      withoutVerdict: ({ verdict, operations, findings }) => ({ verdict, operations, findings }),
+      // Transactions often have a field such as their session, which would make a valid history invalid if it were the key.
+      trustsOneObject: true,
+    },
+    options,
+  );
 }
 
-function totalOf(init: Json): number {
-  const balances = Array.isArray(init) || isJsonObject(init) ? Object.values(init) : [init];
-  if (balances.every((balance) => typeof balance === 'number')) return balances.reduce((sum, balance) => sum + balance, 0);
-  throw badInput('bad-init', `expected the total of the bank, or its balances, got ${excerpt(init)}`);
+function bankSession(bank: Bank): Session<Checked> {
+  return {
+    add: refusing((event, line) => bank.add(event, line)),
+    finish() {
+      const { counts, ...checked } = bank.finish();
+      return { ...checked, operations: counts.transactions };
+    },
+  };
+}
+
+function transactionSession(options: TransactionOptions, level: Isolation['consistency']): Session<Checked> {
+  const { model, init } = options;
+  const history = model === 'list-append' ? new TransactionHistory(model) : new TransactionHistory('rw-register', init);
+  // Each key of the events has its own lists or registers. A completion need not repeat the key.
+  const keys = new Map<number | string, string | undefined>();
+  return {
+    add: refusing((event, line) => {
+      if (event.type === 'invoke' && (event.key !== undefined || keys.size > 0)) keys.set(event.process, event.key);
+      const key = keys.size === 0 ? undefined : keys.get(event.process);
+      history.add(key === undefined || key === '' ? event : withSeparateKeys(event, key), line);
+    }),
+    finish(limits) {
+      const inference = infer(history, level, { ...options, ...limits });
+      const checked = conclude(inference);
+      const { verdict, reason, findings } = checked;
+      const minimum = options.minimize === true ? minimize(inference, limits.budgetMs ?? MINIMIZE_MS) : undefined;
+      return { verdict, ...defined({ reason }), operations: history.size, ...isolationOf(checked), findings, ...defined({ minimum }) };
+    },
+  };
+}
+
+function refusing(add: Session<Checked>['add']): Session<Checked>['add'] {
+  return (event, line) => {
+    try {
+      add(event, line);
+    } catch (error) {
+      throw error instanceof RuleError ? new RefusedEvent(error, error.line, error.index) : error;
+    }
+  };
 }
 
 function stepsOf({ process, value }: TransactionEvent): unknown[][] {
   return typeof process === 'number' && Array.isArray(value) ? value.filter((step) => Array.isArray(step)) : [];
 }
 
-function withSeparateKeys(event: TransactionEvent & { readonly key?: string }): TransactionEvent {
-  if (typeof event.process !== 'number' || !Array.isArray(event.value)) return event;
-  return { ...event, value: event.value.map((step) => (Array.isArray(step) ? step.with(1, [event.key, step[1]]) : step)) };
+function withSeparateKeys(event: TransactionEvent, key: string): TransactionEvent {
+  if (!Array.isArray(event.value)) return event;
+  return { ...event, value: event.value.map((step) => (Array.isArray(step) && step.length > 1 ? step.with(1, [key, step[1]]) : step)) };
+}
+
+/** Removes each step that read nil from its completion and from its invocation. */
+function withoutNilReads({ events, lines }: Located): Located {
+  const changed = [...events];
+  const invocations = new Map<number | string, number>();
+  for (const [position, event] of events.entries()) {
+    const { process, type, value } = event;
+    if (type === 'invoke') invocations.set(process, position);
+    if (type !== 'ok' || !Array.isArray(value)) continue;
+    const isKept = (_: unknown, i: number): boolean => !['r', 'read'].includes(value[i]?.[0]) || (value[i][2] ?? null) !== null;
+    for (const at of [invocations.get(process) ?? position, position]) {
+      const { value: steps, ...rest } = events[at] ?? event;
+      if (Array.isArray(steps)) changed[at] = { ...rest, value: steps.filter(isKept) };
+    }
+  }
+  return { events: changed, lines };
 }
 
 /** If a history has only reads: for each value that was read, a write of unknown outcome that began before everything else. */
-function impliedWrites(events: readonly TransactionEvent[]): TransactionEvent[] {
-  if (events.some((event) => stepsOf(event).some(([f]) => f === 'w' || f === 'write'))) return [];
-  const read = events.flatMap((event) => (event.type === 'ok' ? stepsOf(event) : [])).filter(([, , value]) => (value ?? null) !== null);
-  const writes = new Map(read.map(([, key, value]) => [JSON.stringify([key, value]), ['w', key, value]]));
-  return [...writes.values()].map((write, i) => ({ index: -1 - i, process: -1 - i, type: 'invoke', value: [write] }));
-}
-
-function undecided({ operations }: Checked, reason: string): Checked {
-  return { verdict: 'unknown', reason, operations, findings: [] };
-}
-
-function withInputErrors<Result>(file: string | undefined, act: () => Result): Result {
-  try {
-    return act();
-  } catch (error) {
-    const place = file === undefined ? undefined : { file };
-    if (error instanceof FileError) throw badInput(error.code, error.message, place);
-    if (!(error instanceof RuleError || error instanceof ParseError)) throw error;
-    const { code, message, line } = error;
-    if (file !== undefined && line !== undefined)
-      throw badInput(code, message, error instanceof ParseError ? { file, line, column: error.column } : { file, line });
-    throw badInput(code, `event ${error instanceof RuleError ? error.index : error.line - 1}: ${message}`, place);
+function withImpliedWrites({ events, lines }: Located): Located {
+  if (events.some((event) => stepsOf(event).some(([f]) => f === 'w' || f === 'write'))) return { events, lines };
+  const writes = new Map<string, ParsedEvent>();
+  const keys = new Map<number | string, string | undefined>();
+  for (const event of events) {
+    if (event.type === 'invoke') keys.set(event.process, event.key);
+    const key = keys.get(event.process);
+    for (const [, register, value = null] of event.type === 'ok' ? stepsOf(event) : []) {
+      const [name, number] = [JSON.stringify([key, register, value]), -1 - writes.size];
+      if (value === null || writes.has(name)) continue;
+      writes.set(name, { index: number, process: number, type: 'invoke', f: 'txn', ...defined({ key }), value: [['w', register, value]] });
+    }
   }
-}
-
-function msSince(started: number): number {
-  return Math.round((performance.now() - started) * 1000) / 1000;
+  const numbered = events.map((event, index) => ({ index, ...event }));
+  return { events: [...writes.values(), ...numbered], lines: [...new Array<number>(writes.size), ...lines] };
 }

@@ -1,5 +1,5 @@
 import { badInput, defined, type Json, type Outcome, outcomeOf } from '../core/index.ts';
-import { checkHistoryFile, checkRecords, type FieldMap, type HistoryCheck } from '../registry/index.ts';
+import { checkRecords, type FieldMap, type HistoryCheck } from '../registry/index.ts';
 import { findingLines } from '../report/index.ts';
 import { parseDuration } from '../suite/index.ts';
 
@@ -25,6 +25,8 @@ export interface RecordedEvent {
   readonly error?: string;
   /** The value that a failed compare-and-swap found. */
   readonly seen?: Json;
+  /** Marks a read of a set, counter, queue or log that shows the state after all faults have ended. */
+  readonly final?: boolean;
 }
 
 /** Options have the same names as on the command line: `faultline check --help` explains them. */
@@ -43,6 +45,10 @@ export interface CheckOptions {
   readonly minimize?: boolean;
   /** The longest time that the search may take. Default: `60s`. */
   readonly budget?: string | number;
+  /** The most memory that the check may take, beyond the history. Default: 1 GiB. */
+  readonly memoryBytes?: number;
+  /** For `total-queue`: whether a dequeue of unknown outcome can have taken an element. Default: `may-remove`. */
+  readonly unansweredDequeue?: 'may-remove' | 'removes-nothing';
   readonly failedCas?: 'observe' | 'ignore';
   readonly nil?: 'value' | 'nothing';
   /** Format of the file. Default: detected from its content. */
@@ -69,21 +75,8 @@ export async function check(
   history: readonly (RecordedEvent | Readonly<Record<string, unknown>>)[] | string,
   options: CheckOptions,
 ): Promise<CheckedHistory> {
-  const {
-    model,
-    init,
-    minimize,
-    budget = BUDGET,
-    failedCas,
-    nil,
-    format,
-    fields,
-    order,
-    independent,
-    consistency,
-    allowNegativeBalances,
-    acceptUndecided,
-  } = options;
+  const { model, budget = BUDGET, memoryBytes = MEMORY_BYTES, ...others } = options;
+  const { order } = others;
   if (typeof history !== 'string' && !Array.isArray(history))
     throw badInput(
       'bad-history',
@@ -91,12 +84,8 @@ export async function check(
     );
   if (order !== undefined && order !== 'lines' && order !== 'time')
     throw badInput('bad-order', `check: order: expected lines or time, got "${order}"`);
-  const rules = {
-    budgetMs: parseDuration(budget, 'check: budget'),
-    memoryBytes: MEMORY_BYTES,
-    ...defined({ init, minimize, failedCas, nil, format, fields, order, independent, consistency, allowNegativeBalances, acceptUndecided }),
-  };
-  const checked = typeof history === 'string' ? checkHistoryFile(history, model, rules) : checkRecords(history, model, rules);
+  const rules = { ...defined(others), budgetMs: parseDuration(budget, 'check: budget'), memoryBytes };
+  const checked = checkRecords(history, model, rules);
   return { ...checked, outcome: outcomeOf([checked]), problem: checked.verdict === 'valid' ? undefined : explain(checked) };
 }
 

@@ -62,7 +62,7 @@ it('does not blame the system for values that the file lacks', () => {
   };
   expect(check(',"value":1', ',"value":null').verdict).toBe('invalid');
   expect(check(',"value":1', '')).toMatchObject({ verdict: 'unknown', reason: expect.stringContaining('line 4') });
-  expect(check(',"value":1', ',"value":null,"messages":[1]').reason).toContain('--field output=messages');
+  expect(() => check(',"value":1', ',"value":null,"messages":[1]')).toThrow('--field output=messages');
   expect(() => check(',"message":1', ',"value":[1]')).toThrow('--field value=NAME');
 });
 

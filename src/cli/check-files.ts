@@ -13,6 +13,7 @@ import {
   messageOf,
   type Outcome,
   parseConsistency,
+  unansweredDequeues,
   type Verdict,
   worstOutcome,
 } from '../core/index.ts';
@@ -39,6 +40,7 @@ export interface FileFlags {
   readonly consistency?: string;
   readonly allowNegativeBalances?: boolean;
   readonly acceptUndecided?: boolean;
+  readonly unansweredDequeue?: string;
   readonly system?: string;
   readonly budget: string;
   readonly init?: string;
@@ -141,6 +143,7 @@ function optionsOf({
   consistency,
   allowNegativeBalances,
   acceptUndecided,
+  unansweredDequeue,
 }: FileFlags): HistoryFileOptions {
   if (format !== undefined && !fileFormats.some((name) => name === format))
     throw badInput('unknown-format', `check: --format: expected ${fileFormats.join(', ')}, got "${format}"`);
@@ -150,6 +153,7 @@ function optionsOf({
     consistency: consistency === undefined ? undefined : parseConsistency(consistency, 'check: --consistency'),
     allowNegativeBalances,
     acceptUndecided,
+    unansweredDequeue: oneOf('unanswered-dequeue', unansweredDequeue, unansweredDequeues),
     minimize,
     format,
     init: init === undefined ? undefined : parseInit(init),

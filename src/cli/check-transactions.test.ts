@@ -105,7 +105,12 @@ describe('check()', () => {
 
   it("tells Jepsen's bank from the linearizable one by its reads", async () => {
     const read = (value: unknown) => ['invoke', 'ok'].map((type) => ({ process: 0, type, f: 'read', value: type === 'ok' ? value : null }));
-    expect(await check(read([100, 100, 100, 99]), { model: 'bank' })).toMatchObject({ findings: [{ rule: 'not-linearizable' }] });
+    expect(await check([...read([100, 100, 100, 100]), ...read([100, 100, 99, 101])], { model: 'bank' })).toMatchObject({
+      findings: [{ rule: 'not-linearizable' }],
+      warnings: [expect.stringContaining('checked for linearizability, from the balances [100,100,100,100]')],
+    });
+    await expect(check(read([60, 40]), { model: 'bank' })).rejects.toThrow('give the initial balances');
+    expect(await check(read([60, 40]), { model: 'bank', init: 100 })).toMatchObject({ outcome: 'pass' });
     expect(await check(read({ a: 101, b: -1 }), { model: 'bank' })).toMatchObject({ findings: [{ rule: 'negative-balance' }] });
   });
 });

@@ -31,6 +31,7 @@ export function checkCommand(): Command {
     )
     .option('--accept-undecided', 'transactions in history files pass if the search for an order ends at --budget or --memory')
     .option('--allow-negative-balances', 'accounts of the model bank may be overdrawn')
+    .option('--unanswered-dequeue <how>', 'a dequeue of unknown outcome in total-queue histories: may-remove (default) or removes-nothing')
     .option('--init <json>', 'initial value of every key in the history files')
     .option('--format <name>', `format of the history files: ${fileFormats.join(', ')}; default: detected`)
     .option(
@@ -68,11 +69,34 @@ export function checkCommand(): Command {
       const areTraces = folders.length === 0 && wantsTraces(options);
       if (options.contains !== undefined && !areTraces)
         throw badInput('bad-declaration', 'check: --contains is for trace files; a run has the `traceContains` of its system');
+      refuseUnused(options, folders.length > 0 ? 'run folders' : areTraces ? 'trace files' : undefined);
       if (areTraces) process.exitCode = checkTraces(files, options, parseReporters(options.reporter, plainReporters));
       else
         process.exitCode =
           folders.length > 0 ? await checkFolders(folders, options, reporters) : await checkFiles(files, options, reporters);
     });
+}
+
+const onlyForHistories = [
+  'acceptUndecided',
+  'allowNegativeBalances',
+  'unansweredDequeue',
+  'init',
+  'format',
+  'failedCas',
+  'nil',
+  'field',
+  'order',
+  'independent',
+] as const;
+
+/** `others`: the input, unless it is history files. Their models refuse the options that they have no use for. */
+function refuseUnused(options: CheckOptions, others: string | undefined): void {
+  if (others === undefined && options.checkers !== undefined)
+    throw badInput('unused-option', 'check: --checkers is for run folders and trace files; a history file is checked with --model alone');
+  const flag = onlyForHistories.find((name) => options[name] !== undefined)?.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+  if (others !== undefined && flag !== undefined)
+    throw badInput('unused-option', `check: --${flag} is for history files, and means nothing for ${others}; leave it out`);
 }
 
 async function checkFolders(

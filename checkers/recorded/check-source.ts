@@ -1,0 +1,106 @@
+import {
+  type FailedCas,
+  type FieldMap,
+  type NilReads,
+  ParseError,
+  type RecordedHistory,
+  type RecordOptions,
+  readRecords,
+} from 'porcupine-wasm';
+import { FileError, type FileOptions, fileFormats, historyInStore, readHistoryFile } from 'porcupine-wasm/files';
+import { badInput, defined, type Json, type QueuePromises } from '../../src/core/index.ts';
+import { RefusedEvent } from './sessions.ts';
+
+/** The path of a file or a Jepsen store folder, `-` for standard input, or the records themselves. */
+export type Source = string | readonly unknown[];
+
+/** The options of `faultline check`. */
+export interface HistoryOptions extends Pick<QueuePromises, 'unansweredDequeue'> {
+  /** The time and the memory that the check may take once the history is read. */
+  readonly budgetMs?: number;
+  readonly memoryBytes?: number;
+  readonly minimize?: boolean;
+  readonly format?: string;
+  readonly fields?: FieldMap;
+  readonly order?: 'lines' | 'time';
+  readonly independent?: boolean;
+  readonly init?: Json;
+  readonly nil?: NilReads;
+  readonly failedCas?: FailedCas;
+  readonly consistency?: string;
+  readonly acceptUndecided?: boolean;
+  readonly allowNegativeBalances?: boolean;
+}
+
+/** The options that only some models have, each with its flag and with what it is for. */
+const modelOptions = {
+  consistency: ['consistency', 'a consistency level needs the model list-append, rw-register, long-fork or bank'],
+  acceptUndecided: ['accept-undecided', 'it is for list-append, rw-register and long-fork'],
+  allowNegativeBalances: ['allow-negative-balances', 'only the model bank has balances that may be negative'],
+  unansweredDequeue: ['unanswered-dequeue', 'it is for total-queue and at-least-once-queue'],
+  init: ['init', 'its objects start empty'],
+  nil: ['nil', 'it has no read that returns nil'],
+  failedCas: ['failed-cas', 'it has no compare-and-swap'],
+} as const;
+export type ModelOption = keyof typeof modelOptions;
+
+/** A model, with the options of one check applied. */
+export interface HistoryChecker<Result> {
+  readonly name: string;
+  readonly uses: readonly ModelOption[];
+  /** How it differs from other models, for the message about an option. */
+  readonly method?: string;
+  /** How to read records, unless an option says otherwise. */
+  readonly reading: RecordOptions;
+  /** Checks a long file without keeping its events as objects. Undefined if it must be read as a whole, also to report an error. */
+  checkLong(file: string, reading: FileOptions): Result | undefined;
+  /** `unit`: what the lines of `read` count. Throws ParseError. */
+  checkRead(read: RecordedHistory, unit: 'line' | 'event'): Result;
+}
+
+/** Throws FaultlineError for bad input. */
+export function checkSource<Result extends { readonly warnings: readonly string[] }>(
+  source: Source,
+  checker: HistoryChecker<Result>,
+  options: HistoryOptions,
+): Result {
+  refuseUnused(checker, options);
+  const { fields, order, independent } = options;
+  const format = fileFormats.find((known) => known === options.format);
+  if (format !== options.format)
+    throw badInput('unknown-format', `expected a format out of ${fileFormats.join(', ')}, got '${options.format}'`);
+  const reading = { ...checker.reading, ...defined({ format, fields, order, independent }) };
+  const file = typeof source === 'string' ? (historyInStore(source) ?? source) : undefined;
+  try {
+    if (file !== undefined) return checker.checkLong(file, reading) ?? checker.checkRead(readHistoryFile(file, reading), 'line');
+    const checked = checker.checkRead(readRecords(source as readonly unknown[], reading), 'event');
+    return { ...checked, warnings: checked.warnings.map(linesAsEvents) };
+  } catch (error) {
+    throw asInputError(error, file);
+  }
+}
+
+function refuseUnused({ name, uses, method }: HistoryChecker<unknown>, options: HistoryOptions): void {
+  for (const [option, [flag, why]] of Object.entries(modelOptions) as [ModelOption, readonly [string, string]][]) {
+    const isGiven = options[option] !== undefined && (options[option] !== false || option === 'init');
+    if (!isGiven || uses.includes(option)) continue;
+    const more = option === 'consistency' && method !== undefined ? `, and ${name} ${method}` : '';
+    throw badInput('unused-option', `the model ${name} has no use for the option ${flag}: ${why}${more}; leave it out`);
+  }
+}
+
+/** An error of a reader or a model with its place, as a FaultlineError. Other errors stay as they are. */
+export function asInputError(error: unknown, file: string | undefined): unknown {
+  const place = file === undefined ? undefined : { file };
+  if (error instanceof FileError) return badInput(error.code, error.message, place);
+  if (!(error instanceof ParseError)) return error;
+  const { code, message, line, column } = error;
+  if (error instanceof RefusedEvent && !error.hasLine) return badInput(code, `event ${error.index}: ${message}`, place);
+  if (file === undefined) return badInput(code, linesAsEvents(`line ${line}: ${message}`));
+  return badInput(code, message, error instanceof RefusedEvent || code === 'bad-operation' ? { file, line } : { file, line, column });
+}
+
+/** The reader counts the items of an array as lines from 1. */
+function linesAsEvents(message: string): string {
+  return message.replace(/\bline (\d+)/g, (_, line) => `event ${Number(line) - 1}`);
+}
