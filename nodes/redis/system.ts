@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { Redis } from 'ioredis';
 import { type Address, isJsonObject, type Json, type NodeId, type NodeLaunch, type Operation, type System } from '../../src/core/index.ts';
 import { type AttemptResult, asyncClient, defineSystem, error, majority, ok, sameStatus, valueAfter } from '../../src/system/index.ts';
+import { carryOutOnList } from './commands.ts';
 
 interface RedisConfig {
   /** The program: a path, or a name that is searched in PATH. */
@@ -58,7 +59,7 @@ export const redis: System = defineSystem({
     const { downAfterMs } = { ...defaultConfig, ...settings };
     return { roundMs: 100, failoverMs: [downAfterMs, 2 * downAfterMs + 1000] };
   },
-  otherWorkloads: ['register', 'set'],
+  otherWorkloads: ['register', 'set', 'total-queue', 'kafka'],
   faults: {
     'log-rewrite': {
       description: 'makes a node replace its log of writes by a shorter one, in the background',
@@ -160,6 +161,8 @@ async function connect({ host, port }: Address): Promise<Redis> {
 }
 
 async function attempt(connection: Redis, operation: Operation, config: RedisConfig): Promise<AttemptResult> {
+  // The server closed the idle connection, so nothing would be sent.
+  if (connection.status === 'end') return error('refused');
   try {
     const result = await carryOut(connection, operation, config);
     if (result.type !== 'ok' || operation.readOnly === true || config.waitForReplicas === 0) return result;
@@ -176,6 +179,8 @@ async function attempt(connection: Redis, operation: Operation, config: RedisCon
 
 async function carryOut(connection: Redis, operation: Operation, { readsFromReplicas }: RedisConfig): Promise<AttemptResult> {
   const { f, key = '', value = null, readOnly } = operation;
+  const ofList = carryOutOnList(connection, operation);
+  if (ofList !== undefined) return ok(await ofList);
   // Without options GETEX reads like GET, but replicas refuse it.
   const read = async (): Promise<Json> => parse(await connection.call(readsFromReplicas && readOnly ? 'GET' : 'GETEX', key));
   if (readOnly === true) return ok(await read());
@@ -230,7 +235,9 @@ function readState(address: Address): Promise<State & Record<string, Json>> {
     const role = /^role:(\w+)/m.exec(information)?.[1] ?? '';
     const inSync = role === 'master' || information.includes('master_link_status:up');
     const keys = (await connection.keys('*')).sort();
-    const values = keys.length === 0 ? [] : await connection.mget(keys);
+    const texts = keys.length === 0 ? [] : await connection.mget(keys);
+    // MGET returns null for a list.
+    const values = await Promise.all(keys.map((key, i) => texts[i] ?? connection.lrange(key, 0, -1)));
     const data = createHash('sha256')
       .update(JSON.stringify([keys, values]))
       .digest('hex');

@@ -75,6 +75,25 @@ describe.skipIf(!programs.redis)('Redis with Sentinel, an unmodified program', (
     });
   });
 
+  it.concurrent.each([
+    ['total-queue', 'lost-enqueue'],
+    ['kafka', 'conflicting-offset'],
+  ])('passes %s while a replica is killed, and breaks %s in a failover', async (workload, rule) => {
+    const run = (name: string, ...args: string[]) =>
+      runBuilt(folder.path, 'run', ...args, '--seed', '1', '--results', `${workload}-${name}`, '--reporter', 'json');
+    const written = (name: string, timeLimit: string, fault: object) => {
+      const own = { name, ...suite, workload, nodes: 3, timeLimit, settle: '3s', nemesis: { schedule: [{ at: '1s', ...fault }] } };
+      writeFileSync(join(folder.path, `${workload}-${name}.yaml`), JSON.stringify(own));
+      return `${workload}-${name}.yaml`;
+    };
+    const [kept, cut] = await Promise.all([
+      run('kept', written('kept', '4s', { kind: 'kill', target: 'follower', for: '500ms' })),
+      run('cut', written('cut', '10s', { kind: 'partition', shape: 'isolate', target: 'leader', for: '8s' })),
+    ]);
+    expect(kept, kept.stdout + kept.stderr).toMatchObject({ code: 0 });
+    expect(cut, cut.stdout + cut.stderr).toMatchObject({ code: 1, stdout: expect.stringContaining(rule) });
+  });
+
   it.concurrent('loses nothing as a single instance that syncs each write', async () => {
     const kill = { kind: 'kill', target: 'one', at: '1s', for: '500ms' };
     writeFileSync(
