@@ -38,7 +38,7 @@ export function printEventual(folder, count, isChosen) {
   }
 }
 
-function seededDraw() {
+export function seededDraw() {
   let state = 1;
   return (bound) => {
     state = (Math.imul(state, 1664525) + 1013904223) >>> 0;
@@ -47,7 +47,7 @@ function seededDraw() {
 }
 
 /** The operations take effect in their order. Each overlaps those of the other clients, but the first final one waits for all. */
-function writeOperations(path, operations) {
+export function writeOperations(path, operations) {
   const file = openSync(path, 'w');
   const open = [];
   let [index, turn, text, isFinal] = [0, 0, '', false];
@@ -77,12 +77,12 @@ function* onEveryNode(operation) {
   for (let node = 0; node < nodes; node += 1) yield { ...operation, final: true };
 }
 
-function* manySets(draw, count, oneLostIn = 0) {
+export function* manySets(draw, count, oneLostIn = 0, lag = 8) {
   const sets = [];
   for (let i = 0; i < count; i += 1) {
     if (i % 100 === 0) sets.push([]);
     const [key, elements] = [`k${sets.length - 1}`, sets.at(-1)];
-    if (draw(2) === 0) yield { f: 'read', key, value: null, answer: elements.slice(0, Math.max(0, elements.length - draw(8))) };
+    if (draw(2) === 0) yield { f: 'read', key, value: null, answer: elements.slice(0, Math.max(0, elements.length - draw(lag))) };
     else {
       if (oneLostIn === 0 || draw(oneLostIn) > 0) elements.push(i);
       yield { f: 'add', key, value: i };
@@ -92,7 +92,7 @@ function* manySets(draw, count, oneLostIn = 0) {
 }
 
 /** A read lists the whole set, so a file can hold only few of them. */
-function* oneSet(count, read) {
+export function* oneSet(count, read) {
   const messages = [];
   for (let i = 1; i <= count; i += 1) {
     if (i % Math.ceil(count / 5) === 0) yield { f: 'read', value: null, answer: read(messages) };
@@ -111,7 +111,7 @@ function shuffled(draw, items) {
   return result;
 }
 
-function* counter(draw, count, lowest) {
+export function* counter(draw, count, lowest) {
   let sum = 0;
   for (let i = 0; i < count; i += 1) {
     const value = lowest + draw(5 - lowest);
@@ -125,11 +125,11 @@ function* counter(draw, count, lowest) {
   yield* onEveryNode({ f: 'read', value: null, answer: sum });
 }
 
-function* ids(count) {
+export function* ids(count) {
   for (let i = 0; i < count; i += 1) yield { f: 'generate', value: null, answer: `${2n ** 62n + BigInt(i) * 4099n}n` };
 }
 
-function* queue(draw, count) {
+export function* queue(draw, count) {
   let [enqueued, dequeued] = [0, 0];
   const dequeue = () => ({ f: 'dequeue', value: null, answer: dequeued < enqueued ? dequeued++ : null });
   for (let i = 0; i < count; i += 1) yield draw(2) === 0 ? { f: 'enqueue', value: enqueued++ } : dequeue();
@@ -138,7 +138,7 @@ function* queue(draw, count) {
 }
 
 /** Two consumers follow each key. A poll that returned messages is followed by a commit. */
-function* logs(draw, count) {
+export function* logs(draw, count) {
   const all = [];
   const poll = ({ key, messages }, from) => ({
     f: 'poll',

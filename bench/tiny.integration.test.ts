@@ -47,7 +47,7 @@ const tinyRuns: Readonly<Record<string, TinyRun>> = {
   'bench:sharding': { args: ['--keys=500', '--groups=3', '--seeds=1'], prints: /\| 2 to 3 \| \d+ \|.*seeds 1 to 1: /s },
   'bench:comparisons': { args: ['--seeds=1', `--svg=${folder}/waiting.svg`], prints: /dead for 8 s: participants wait for [\d.]+ s/ },
   'bench:checker': {
-    args: ['--scale=0.01', '--only=3a,3b,4a,7-5r,8-no,9-queue2k,files,transactions,registers,eventual,start'],
+    args: ['--scale=0.01', '--only=3a,3b,4a,7-5r,8-no,9-queue2k,files,transactions,registers,eventual,edn-bank,start'],
     prints: /\| 6b \| importing/,
   },
   'bench:router': {
