@@ -21,7 +21,11 @@ function* outcomes(workload: string, system: string, bug?: string, systems = bui
     limits: { minOkDuringFaults: 0 },
   } as const;
   const runner = new SeedRunner({ entries: [entry], strategy: 'swarm', fixed: { keepSuite: true, safetyMs: 4000 } }, systems);
-  for (const seed of seeds) yield runner.run({ position: seed - 1, seed, entry: 0 }).run.outcome;
+  for (const seed of seeds) {
+    const { run } = runner.run({ position: seed - 1, seed, entry: 0 });
+    const isExcused = run.outcome === 'inconclusive' && JSON.stringify(run).includes('of unknown outcome may have taken');
+    yield isExcused ? 'excused loss' : run.outcome;
+  }
 }
 
 /** Whether one of the seeds finds a violation. */
@@ -44,7 +48,9 @@ function withMistake(change: (request: Request) => Request): typeof builtInSyste
 
 describe.each([...workloads.keys()])('workload %s', (workload) => {
   it('passes on correct systems', () => {
-    expect(new Set([...outcomes(workload, 'raft'), ...outcomes(workload, 'primary-backup')])).toEqual(new Set(['pass']));
+    // These queues remove an element even if the answer to its dequeue is lost.
+    const expected = workload === 'total-queue' ? ['pass', 'excused loss'] : ['pass'];
+    expect(new Set([...outcomes(workload, 'raft'), ...outcomes(workload, 'primary-backup')])).toEqual(new Set(expected));
   });
 
   // A bank keeps its total if whole transfers are lost.
