@@ -91,7 +91,7 @@ describe.skipIf(!programs.redis)('Redis with Sentinel, an unmodified program', (
       run('cut', written('cut', '10s', { kind: 'partition', shape: 'isolate', target: 'leader', for: '8s' })),
     ]);
     expect(kept, kept.stdout + kept.stderr).toMatchObject({ code: 0 });
-    expect(cut, cut.stdout + cut.stderr).toMatchObject({ code: 1, stdout: expect.stringContaining(rule) });
+    expect(JSON.parse(cut.stdout).runs, cut.stdout).toMatchObject([{ outcome: 'violation', leading: { checker: workload, rule } }]);
   });
 
   it.concurrent('loses nothing as a single instance that syncs each write', async () => {
