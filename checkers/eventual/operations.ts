@@ -143,6 +143,8 @@ export class OperationLog {
     operation.answer = (event.value ?? null) as Json;
     operation.node = event.node ?? operation.node;
     operation.error = event.error;
+    // If another node has answered, the one that was asked has still not shown its state.
+    if (operation.finalAt !== undefined && event.type === 'ok') operation.finalAt = event.node ?? operation.finalAt;
     if (operation.finalAt === undefined && isMarkedFinal(event, position)) this.markFinal(operation);
     const mayHaveDetails = event.f === 'assign' || ((event.f === 'poll' || event.f === 'txn') && Object.keys(event).some(isAboutRebalance));
     if (mayHaveDetails) this.details.set(operation, { ...this.details.get(operation), ...event });

@@ -48,6 +48,15 @@ describe('set-full', () => {
     expect(outcome('set-full', ['add', 1], final('n1', [1]), final('n2', null, { type: 'fail', error: 'not-leader' }))).toBe('valid');
   });
 
+  it('is unknown if another node has answered the final read of a node', () => {
+    const pair = (f: string, asked: string, node: string, value: unknown) => [
+      { process: 0, f, type: 'invoke', value: f === 'add' ? value : null, node: asked, 'final?': f === 'read' },
+      { process: 0, f, type: 'ok', value, node },
+    ];
+    const events = [...pair('add', 'n1', 'n1', 1), ...pair('read', 'n1', 'n1', [1]), ...pair('read', 'n2', 'n1', [1])];
+    expect(checkOperations(events, 'set-full')).toMatchObject({ verdict: 'unknown', reason: 'no final read succeeded at n2' });
+  });
+
   it('takes the last read for the final one only if none is marked', () => {
     expect(outcome('set-full', ['add', 1], ['read', null, []])).toBe('lost-element');
     expect(outcome('set-full', ['add', 1], ['read', null, []], final('n1', null, { type: 'fail' }))).toBe('unknown');
