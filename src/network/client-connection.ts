@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { resolve } from 'node:path';
-import { connect as connectTls } from 'node:tls';
+import tls from 'node:tls';
 import {
   type Access,
   type Address,
@@ -117,7 +117,7 @@ class HttpConnection implements Connection {
   #dial(first: Buffer): Socket {
     const { address } = this.#endpoint;
     const { ca } = this.#credentials;
-    const socket = ca === undefined ? connect(address) : connectTls({ ...address, ca, rejectUnauthorized: true });
+    const socket = ca === undefined ? connect(address) : tls.connect({ ...address, ca, rejectUnauthorized: true });
     socket.setNoDelay();
     socket.on(ca === undefined ? 'connect' : 'secureConnect', () => {
       this.#localPort = socket.localPort;

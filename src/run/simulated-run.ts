@@ -133,7 +133,8 @@ class Simulation {
       ? createSimulatedCluster(options)
       : programSimulator().createProgramCluster({ ...options, module, onLog: (node, atMs, text) => this.#log(node, atMs, text) });
     const outcome = this.#system.withFailure(this.#phasesIn(cluster));
-    for (const message of this.#warnings) this.#options.warn?.(this.#secrets?.mask(message) ?? message);
+    for (const message of [...this.#warnings, ...(cluster.warnings?.() ?? [])])
+      this.#options.warn?.(this.#secrets?.mask(message) ?? message);
     const results = this.#record.results(outcome);
     for (const [name, { verdict, findings }] of Object.entries(results)) {
       const rules = [...new Set(findings.map(({ rule }) => rule))];

@@ -49,6 +49,8 @@ export interface SimulatedCluster extends Cluster {
   nowUs(): number;
   /** Number of events that have happened. */
   eventCount(): number;
+  /** What the user should know about the run, whatever its verdict. */
+  warnings?(): string[];
 }
 
 interface NodeSlot {

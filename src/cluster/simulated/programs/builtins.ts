@@ -1,23 +1,29 @@
 /** Node's built-in modules, as a simulated process gets them. All functions of a module that is not listed here are refused. */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { Console } from 'node:console';
+import { EventEmitter } from 'node:events';
 import http from 'node:http';
-import { builtinModules, isBuiltin } from 'node:module';
+import https from 'node:https';
 import path from 'node:path';
 import util from 'node:util';
+import v8 from 'node:v8';
+import { adoptingResults } from './adopt.ts';
+import { createChannels } from './channels.ts';
 import { createCrypto } from './crypto.ts';
 import { createDgram } from './dgram.ts';
 import { createDns } from './dns.ts';
 import { createFs } from './fs.ts';
-import { refused, refusing } from './refusals.ts';
+import { heapFacts, osFacts } from './machine.ts';
+import { createPerformanceHooks } from './performance.ts';
+import { completed, refused, refusing } from './refusals.ts';
 import { realModule, sharedModule } from './shared-objects.ts';
 import type { SimulatedProcess } from './simulated-process.ts';
-
-const GIB = 1024 ** 3;
+import { createTls } from './tls.ts';
+import { createWorkerThreads } from './workers.ts';
 
 /** Modules that only compute, or whose access to the world is replaced by `host-patches.ts`. */
 const shared = [
-  ...['buffer', 'constants', 'events', 'net', 'path/win32', 'punycode', 'querystring', 'readline'],
+  ...['constants', 'events', 'net', 'path/win32', 'punycode', 'querystring', 'readline'],
   ...['readline/promises', 'stream', 'stream/consumers', 'stream/promises', 'string_decoder', 'url', 'util/types', 'zlib'],
 ];
 
@@ -35,18 +41,18 @@ const simulated: Readonly<Record<string, (boot: SimulatedProcess) => unknown>> =
   assert: (boot) => createAssert(boot, sharedModule('assert')),
   'assert/strict': (boot) => createAssert(boot, sharedModule('assert/strict')),
   console: createConsole,
-  os: createOs,
+  buffer: createBuffer,
+  os: (boot) =>
+    partly(
+      boot,
+      'os',
+      ['arch', 'platform', 'type', 'endianness', 'machine'],
+      osFacts(() => boot.monotonicUs()),
+    ),
   util: createUtil,
   sys: (boot) => boot.builtin('util'),
   async_hooks: createAsyncHooks,
-  module: (boot) =>
-    partly(boot, 'module', [], {
-      createRequire: (from: string | URL) => boot.loader.createRequire(from),
-      builtinModules,
-      isBuiltin,
-      enableCompileCache: () => ({ status: 0 }),
-      syncBuiltinESMExports() {},
-    }),
+  module: (boot) => boot.loader.commonJs.asBuiltin(),
   path: (boot) =>
     sharedModule('path', {
       resolve: (...parts: string[]) => path.resolve(boot.cwd, ...parts),
@@ -54,24 +60,63 @@ const simulated: Readonly<Record<string, (boot: SimulatedProcess) => unknown>> =
     }),
   'path/posix': (boot) => boot.builtin('path'),
   'stream/web': (boot) => sharedModule('stream/web', refusals(boot, 'stream/web', ['CompressionStream', 'DecompressionStream'])),
-  diagnostics_channel: (boot) => sharedModule('diagnostics_channel', refusals(boot, 'diagnostics_channel', ['subscribe'])),
-  perf_hooks: (boot) => partly(boot, 'perf_hooks', [], { performance: boot.global.performance }),
+  diagnostics_channel: createChannels,
+  perf_hooks: createPerformanceHooks,
   tty: (boot) => partly(boot, 'tty', [], { isatty: () => false }),
-  v8: (boot) => partly(boot, 'v8', ['serialize', 'deserialize', 'Serializer', 'Deserializer', 'DefaultSerializer', 'DefaultDeserializer']),
-  // Libraries create an agent for HTTPS in case they need one. Its connections are refused.
-  https: (boot) => partly(boot, 'https', ['Agent']),
-  worker_threads: (boot) =>
-    partly(boot, 'worker_threads', ['markAsUncloneable'], { isMainThread: true, threadId: 0, parentPort: null, workerData: null }),
-  cluster: (boot) => ({
-    ...{ isPrimary: true, isMaster: true, isWorker: false, workers: {} },
-    ...refusals(boot, 'cluster', ['fork', 'setupPrimary', 'setupMaster', 'disconnect', 'on', 'once']),
-  }),
+  v8: (boot) =>
+    partly(boot, 'v8', ['serialize', 'deserialize', 'Serializer', 'Deserializer', 'DefaultSerializer', 'DefaultDeserializer'], {
+      ...heapFacts(v8),
+      startupSnapshot: { ...refusing(boot, 'v8.startupSnapshot', v8.startupSnapshot), isBuildingSnapshot: () => false },
+      promiseHooks: refusing(boot, 'v8.promiseHooks', v8.promiseHooks),
+    }),
+  tls: createTls,
+  https: createHttps,
+  worker_threads: createWorkerThreads,
+  cluster: (boot) => {
+    const own = {
+      isPrimary: true,
+      isMaster: true,
+      isWorker: false,
+      workers: {},
+      settings: {},
+      SCHED_NONE: 1,
+      SCHED_RR: 2,
+      schedulingPolicy: 2,
+    };
+    return completed(boot, 'cluster', realModule('cluster'), Object.assign(new EventEmitter(), own));
+  },
+  http2: (boot) => {
+    const advice = "Node's HTTP/2 runs on the real event loop. Use HTTP/1.1 in simulation, or test on real processes with `faultline run`.";
+    return refusing({ refuse: (api) => boot.refuse(api, advice) }, 'http2', realModule('http2'));
+  },
+  inspector: (boot) => partly(boot, 'inspector', [], { url: () => undefined }),
 };
 
 /** Modules that are refused as a whole, because loading them already has an effect, or they hold objects with access to the world. */
 const unloadable = /^(_|test|sqlite|sea|wasi|repl|domain|trace_events|inspector\/|quic)/;
 
+/** Modules whose functions return plain data. */
+const withPlainResults = ['fs', 'dns', 'os', 'path', 'url', 'querystring', 'util', 'v8', 'stream/consumers'];
+
 export function createBuiltin(boot: SimulatedProcess, name: string): unknown {
+  const module = createModule(boot, name);
+  if (Object.hasOwn(simulated, name) && name !== 'process') completeModule(boot, name, module as object);
+  if (withPlainResults.includes(name)) adoptingResults(boot, module as object, name === 'fs' || name === 'dns');
+  return module;
+}
+
+/** Whatever the running Node has in this module or in its classes, and the simulation does not know, is refused. */
+function completeModule(boot: SimulatedProcess, name: string, module: object): void {
+  const real = realModule(name);
+  completed(boot, name, real, module);
+  for (const key of Object.keys(real).filter((each) => /^[A-Z][a-z]/.test(each))) {
+    const own = Object.getOwnPropertyDescriptor(module, key)?.value;
+    const original = own?.prototype && Reflect.get(real, key);
+    if (original?.prototype !== undefined && original !== own) completed(boot, `${name}.${key}`, original.prototype, own.prototype);
+  }
+}
+
+function createModule(boot: SimulatedProcess, name: string): unknown {
   const create = Object.hasOwn(simulated, name) ? simulated[name] : undefined;
   if (create !== undefined) return create(boot);
   if (shared.includes(name)) return sharedModule(name);
@@ -93,13 +138,47 @@ function refusals(boot: SimulatedProcess, name: string, keys: readonly string[])
 
 function createHttp(boot: SimulatedProcess): object {
   return sharedModule('http', {
-    ...refusals(boot, 'http', ['WebSocket', 'setGlobalProxyFromEnv']),
+    ...refusals(
+      boot,
+      'http',
+      ['WebSocket', 'setGlobalProxyFromEnv'].filter((key) => key in http),
+    ),
+    setMaxIdleHTTPParsers() {},
     get globalAgent() {
       return boot.globalAgent;
     },
     set globalAgent(agent) {
       boot.globalAgent = agent;
       http.globalAgent = agent;
+    },
+  });
+}
+
+function createBuffer(boot: SimulatedProcess): object {
+  const real = realModule('buffer');
+  return sharedModule('buffer', {
+    get File() {
+      return Reflect.get(boot.global, 'File');
+    },
+    get INSPECT_MAX_BYTES() {
+      return Reflect.get(real, 'INSPECT_MAX_BYTES');
+    },
+    set INSPECT_MAX_BYTES(bytes) {
+      Reflect.set(real, 'INSPECT_MAX_BYTES', bytes);
+    },
+  });
+}
+
+function createHttps(boot: SimulatedProcess): object {
+  boot.httpsAgent = new https.Agent({ keepAlive: true, scheduling: 'lifo', timeout: 5000 });
+  https.globalAgent = boot.httpsAgent;
+  return sharedModule('https', {
+    get globalAgent() {
+      return boot.httpsAgent as https.Agent;
+    },
+    set globalAgent(agent) {
+      boot.httpsAgent = agent;
+      https.globalAgent = agent;
     },
   });
 }
@@ -115,26 +194,14 @@ function createConsole(boot: SimulatedProcess): object {
     time: (label = 'default') => void starts.set(label, boot.uptimeMs()),
     timeLog,
     timeEnd: (label?: string) => timeLog(label),
-  });
-}
-
-function createOs(boot: SimulatedProcess): object {
-  const loopback = { address: '127.0.0.1', netmask: '255.0.0.0', family: 'IPv4', mac: '00:00:00:00:00:00', internal: true };
-  const home = '/home/node';
-  return partly(boot, 'os', ['arch', 'platform', 'type', 'endianness', 'machine'], {
-    hostname: () => 'localhost',
-    release: () => '6.0.0',
-    version: () => 'simulated',
-    tmpdir: () => '/tmp',
-    homedir: () => home,
-    userInfo: () => ({ uid: 1000, gid: 1000, username: 'node', homedir: home, shell: null }),
-    availableParallelism: () => 1,
-    cpus: () => [{ model: 'simulated', speed: 1000, times: { user: 0, nice: 0, sys: 0, idle: 0, irq: 0 } }],
-    totalmem: () => 8 * GIB,
-    freemem: () => 4 * GIB,
-    loadavg: () => [0, 0, 0],
-    uptime: () => boot.monotonicUs() / 1e6,
-    networkInterfaces: () => ({ lo: [{ ...loopback, cidr: '127.0.0.1/8' }] }),
+    // These speak only to a debugger.
+    ...{
+      profile() {},
+      profileEnd() {},
+      timeStamp() {},
+      context: () => console,
+      createTask: () => ({ run: (act: () => unknown) => act() }),
+    },
   });
 }
 

@@ -1,8 +1,6 @@
-/** The clocks of a simulated machine, and `Date`, `Intl` and `performance` on them. Its time zone is UTC and its locale en-US. */
+/** The clocks of a simulated machine, and `Date` and `Intl` on them. Its time zone is UTC and its locale en-US. */
 import type { ClockRule } from '../../../core/index.ts';
 import { type EventLoop, NodeClock } from '../event-loop.ts';
-import { refused } from './refusals.ts';
-import type { SimulatedProcess } from './simulated-process.ts';
 
 /** The time of day at which every run begins. */
 const START_MS = Date.UTC(2030, 0, 1);
@@ -41,23 +39,6 @@ export class ProgramClock {
   trueUs(ms: number): number {
     return this.#monotonic.trueUs(ms);
   }
-}
-
-export function createPerformance(boot: SimulatedProcess): object {
-  const timeOrigin = boot.wallMs() - boot.uptimeMs();
-  const entry = (entryType: string) => (name: string) => ({ name, entryType, startTime: boot.uptimeMs(), duration: 0 });
-  const nothing = (): void => {};
-  const others = ['measure', 'getEntries', 'getEntriesByName', 'getEntriesByType', 'timerify'];
-  return {
-    ...Object.fromEntries(others.map((name) => [name, refused(boot, `performance.${name}`, nothing)])),
-    timeOrigin,
-    now: () => boot.uptimeMs(),
-    mark: entry('mark'),
-    clearMarks: nothing,
-    clearMeasures: nothing,
-    markResourceTiming: nothing,
-    eventLoopUtilization: () => ({ idle: boot.uptimeMs(), active: 0, utilization: 0 }),
-  };
 }
 
 type Method = (this: unknown, ...args: unknown[]) => unknown;

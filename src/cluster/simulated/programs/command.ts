@@ -1,6 +1,10 @@
+import { readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
+import { parseEnv } from 'node:util';
 import { type LaunchCommand, orUndefined, type Plan, type System } from '../../../core/index.ts';
 import { launchOf } from './layout.ts';
+import { type Invocation, isPackageManager, scriptOf, wordsOf } from './package-scripts.ts';
+import type { TypeScriptRunner } from './typescript.ts';
 
 /** A launch command that starts a Node script. */
 export interface NodeCommand {
@@ -10,36 +14,73 @@ export interface NodeCommand {
   /** The modules of `--require` and `--import`. */
   readonly preloads: readonly string[];
   readonly env: Readonly<Record<string, string | undefined>>;
+  /** The working folder. Default: that of the harness. */
+  readonly folder?: string;
+  readonly typeScript?: TypeScriptRunner | undefined;
 }
 
-/** Options of Node that change nothing that a simulated program can see. */
+/** Reads a file as the node sees it; undefined if there is none. */
+type ReadFile = (path: string) => string | undefined;
+
+/** Options of Node, tsx and ts-node that change nothing that a simulated program can see. */
 const harmless =
-  /^--(no-|trace-|disable-warning|enable-source-maps|max-(old|semi)-space-size|stack-|experimental-(strip-types|transform-types|detect-module|require-module)|unhandled-rejections=(strict|throw)$|dns-result-order=|title=)/;
-/** The simulation loads TypeScript by itself. */
-const typeScriptLoaders = /(^|\/)(tsx|ts-node)(\/|$)/;
+  /^(-T$|--(no-|trace-|disable-warning|enable-source-maps|max-(old|semi)-space-size|stack-|experimental-(strip-types|transform-types|detect-module|require-module)|unhandled-rejections=(strict|throw)$|dns-result-order=|title=|(transpile-only|transpileOnly|files|esm)$))/;
+const withValue = /^(-r|--require|--import|--loader|--experimental-loader|--env-file(?:-if-exists)?|--tsconfig|--project|-P)(?:=(.*))?$/;
+const typeScriptRunners = /(?:^|\/)(tsx|ts-node)(?:-esm)?(?:\/|$)/;
+const baseEnv = { PATH: '/usr/local/bin:/usr/bin:/bin', HOME: '/home/node', TZ: 'UTC' };
+const SCRIPT_DEPTH_MAX = 8;
+
+const readReal: ReadFile = (path) => orUndefined(() => readFileSync(path, 'utf8'));
+
+/** Loader hooks cannot be simulated. These only add spans to imported modules, so a program does the same without them. */
+export function isTracingHook(specifier: string): boolean {
+  return /(^|\/)(import-in-the-middle|@opentelemetry\/instrumentation|@sentry\/[\w-]+)\//.test(specifier);
+}
 
 /** The script that the command runs, or the reason why it cannot be simulated. */
-export function nodeCommandOf({ file, args, env = {}, sidecars = {} }: LaunchCommand): NodeCommand | string {
+export function nodeCommandOf({ file, args, env = {}, sidecars = {} }: LaunchCommand, read: ReadFile = readReal): NodeCommand | string {
   if (Object.keys(sidecars).length > 0) return 'its nodes have sidecars';
-  const words = [...(/\.[cm]?[jt]s$/.test(file) ? ['node'] : []), file, ...args];
-  if (basename(file) === 'npx' && typeScriptLoaders.test(words[1] ?? '')) words.shift();
+  let invocation: Invocation | string = { words: [file, ...args], env, folder: process.cwd() };
+  for (let depth = 0; typeof invocation !== 'string' && isPackageManager(invocation.words[0] ?? ''); depth += 1)
+    invocation = depth < SCRIPT_DEPTH_MAX ? scriptOf(invocation) : 'its `launch` runs scripts of package.json that run each other';
+  return typeof invocation === 'string' ? invocation : parseNodeCommand(invocation, read);
+}
+
+function parseNodeCommand({ words: given, env, folder }: Invocation, read: ReadFile): NodeCommand | string {
+  const words = [...(/\.[cm]?[jt]s$/.test(given[0] ?? '') ? ['node'] : []), ...given];
+  if (basename(words[0] ?? '') === 'npx' && typeScriptRunners.test(words[1] ?? '')) words.shift();
   const program = words.shift() ?? '';
-  if (program !== process.execPath && !/^(node|nodejs|tsx|ts-node)$/.test(basename(program)))
+  if (program !== process.execPath && !/^(node|nodejs|tsx|ts-node(-esm)?)$/.test(basename(program)))
     return `its \`launch\` starts ${program}, which is not Node`;
-  if (/node_modules\/(tsx|ts-node|\.bin\/(tsx|ts-node))(\/|$)/.test(words[0] ?? '')) words.shift();
-  words.unshift(...(env['NODE_OPTIONS'] ?? '').split(' ').filter((word) => word !== ''));
+  let runner = typeScriptRunners.exec(basename(program))?.[1];
+  if (/node_modules\/(\.bin\/)?(tsx|ts-node)(\/|$)/.test(words[0] ?? '')) runner = typeScriptRunners.exec(words.shift() ?? '')?.[1];
+  words.unshift(...(wordsOf(env['NODE_OPTIONS'] ?? '') ?? []));
   const preloads: string[] = [];
+  const ofFiles: Record<string, string> = {};
+  let project: string | undefined;
   for (let word = words.shift(); word !== undefined; word = words.shift()) {
     if (!word.startsWith('-')) {
-      const base = { PATH: '/usr/local/bin:/usr/bin:/bin', HOME: '/home/node', TZ: 'UTC' };
-      return { script: resolve(word), args: words, preloads, env: { ...base, ...env } };
+      const script = resolve(folder, word);
+      const all: NodeCommand['env'] = { ...baseEnv, ...ofFiles, ...env };
+      project ??= all[runner === 'tsx' ? 'TSX_TSCONFIG_PATH' : 'TS_NODE_PROJECT'];
+      const typeScript = runner === undefined ? undefined : { name: runner as TypeScriptRunner['name'], folder, script, project };
+      return { script, args: words, preloads, env: all, folder, typeScript };
     }
     if (word === '--' || harmless.test(word)) continue;
-    const [, option, attached] = /^(-r|--require|--import|--loader|--experimental-loader)(?:=(.*))?$/.exec(word) ?? [];
-    const module = option === undefined ? '' : (attached ?? words.shift() ?? '');
-    if (typeScriptLoaders.test(module)) continue;
-    if (option === undefined || option.endsWith('loader')) return `its \`launch\` gives Node the option ${word}`;
-    preloads.push(module);
+    const [, option, attached] = withValue.exec(word) ?? [];
+    if (option === undefined) return `its \`launch\` gives Node the option ${word}`;
+    const value = attached ?? words.shift() ?? '';
+    if (option.startsWith('--env-file')) {
+      const text = read(resolve(folder, value));
+      if (text === undefined && option === '--env-file') return `its \`launch\` gives --env-file the file ${value}, which does not exist`;
+      Object.assign(ofFiles, parseEnv(text ?? ''));
+      if ('NODE_OPTIONS' in ofFiles) return `its file ${value} sets NODE_OPTIONS`;
+    } else if (/^(--tsconfig|--project|-P)$/.test(option)) project = value;
+    else if (typeScriptRunners.test(value)) runner = typeScriptRunners.exec(value)?.[1];
+    else if (option.endsWith('loader') && isTracingHook(value)) continue;
+    else if (option.endsWith('loader')) return `its \`launch\` gives Node the option ${word}`;
+    // The loader follows `paths` by itself.
+    else if (!value.startsWith('tsconfig-paths/')) preloads.push(value);
   }
   return 'its `launch` gives Node no script';
 }
@@ -54,6 +95,7 @@ export function whyNotSimulated(system: System, plan: Plan): string | undefined 
   if (system.traced && system.stdio === undefined) return 'its nodes write a trace to a file';
   const { nodes, args, config } = plan.system;
   const launch = launchOf(plan, nodes[0] ?? '', { boot: 1, state: {}, args, config }, NOWHERE);
-  const found = orUndefined(() => nodeCommandOf(system.launch(launch)));
+  // A file of variables may be written by `setUp`.
+  const found = orUndefined(() => nodeCommandOf(system.launch(launch), () => ''));
   return typeof found === 'string' ? found : undefined;
 }

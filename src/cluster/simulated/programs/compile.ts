@@ -3,12 +3,13 @@
  * unless it is started with a flag, so such a module becomes a generator function. Every line keeps its number.
  */
 import { existsSync, readFileSync } from 'node:fs';
+import type { SourceMap } from 'node:module';
 import { basename, dirname, join } from 'node:path';
 import { Script } from 'node:vm';
 import { type AnyNode, type Identifier, type Literal, type Program, parse } from 'acorn';
-import { transform } from 'sucrase';
 import { getOrInsert } from '../../../core/index.ts';
 import { programFiles } from './refusals.ts';
+import type { TypeScriptCompiler } from './typescript.ts';
 
 /** An export of another module: its index in `requests`, and its name. The name `*` stands for the namespace. */
 export interface Imported {
@@ -36,28 +37,35 @@ export type Compiled =
   | { readonly format: 'commonjs'; readonly script: Script }
   | { readonly format: 'json'; readonly text: string };
 
-const compiled = new Map<string, Compiled>();
+const compiled = new Map<TypeScriptCompiler | undefined, Map<string, Compiled>>();
 const packageTypes = new Map<string, unknown>();
 
 export function isTypeScript(file: string): boolean {
-  return /\.[cm]?ts$/.test(file);
+  return /\.([cm]?ts|tsx)$/.test(file);
 }
 
 /** Throws if the file cannot be read or parsed. */
-export function compile(file: string): Compiled {
-  return getOrInsert(compiled, file, () => {
-    programFiles.add(file);
+export function compile(file: string, typeScript: () => TypeScriptCompiler): Compiled {
+  const compiler = isTypeScript(file) ? typeScript() : undefined;
+  const files = getOrInsert(compiled, compiler, () => new Map());
+  return getOrInsert(files, file, (): Compiled => {
     const text = readFileSync(file, 'utf8').replace(/^\uFEFF/, '');
     if (file.endsWith('.json')) return { format: 'json', text };
-    const source = (isTypeScript(file) ? withoutTypes(text) : text).replace(/^#!/, '//');
-    if (isDeclaredModule(file)) return compileModule(file, source);
-    try {
-      return compileCommonJs(file, source);
-    } catch (error) {
-      if (file.endsWith('.cjs')) throw error;
-      return compileModule(file, source);
-    }
+    const { code = text, map } = compiler?.transpile(file, text, isDeclaredModule(file)) ?? {};
+    return compileText(file, code, map);
   });
+}
+
+export function compileText(file: string, text: string, map?: SourceMap): Compiled {
+  programFiles.set(file, map);
+  const source = text.replace(/^#!/, '//');
+  if (isDeclaredModule(file)) return compileModule(file, source);
+  try {
+    return compileCommonJs(file, source);
+  } catch (error) {
+    if (file.endsWith('.cjs')) throw error;
+    return compileModule(file, source);
+  }
 }
 
 export function isDeclaredModule(file: string): boolean {
@@ -70,13 +78,6 @@ function packageTypeOf(folder: string): unknown {
     if (existsSync(manifest)) return JSON.parse(readFileSync(manifest, 'utf8').replace(/^\uFEFF/, '')).type ?? 'none';
     return dirname(folder) === folder || basename(folder) === 'node_modules' ? 'none' : packageTypeOf(dirname(folder));
   });
-}
-
-function withoutTypes(text: string): string {
-  // Sucrase would drop such a namespace silently.
-  if (/^(export\s+)?namespace\s[^{]*\{(?:(?!^\})[\s\S])*?\bexport\s+(const|let|var|function|async|class|enum)\b/m.test(text))
-    throw new SyntaxError('a TypeScript namespace that holds values');
-  return transform(text, { transforms: ['typescript'], disableESTransforms: true }).code;
 }
 
 function compileCommonJs(file: string, source: string): Compiled {

@@ -1,7 +1,7 @@
 /** Name look-ups. All simulated nodes are on one machine, as real ones are, so only its names exist. */
 import { isIP } from 'node:net';
 import { promisify } from 'node:util';
-import { refusing } from './refusals.ts';
+import { completed, refusing } from './refusals.ts';
 import { realModule } from './shared-objects.ts';
 import type { SimulatedProcess } from './simulated-process.ts';
 
@@ -26,11 +26,27 @@ export function createDns(boot: SimulatedProcess): object {
         error === null ? resolve(family === undefined ? address : { address, family }) : reject(error),
       ),
     );
-  const order = { setDefaultResultOrder() {}, getDefaultResultOrder: () => 'verbatim' };
+  // Libraries create a resolver in case they need one. Its queries are refused.
+  class Resolver {
+    getServers(): string[] {
+      return [LOOPBACK];
+    }
+
+    setServers(): void {}
+
+    cancel(): void {}
+  }
+  completed(boot, 'dns.Resolver', Reflect.get(realModule('dns'), 'Resolver').prototype, Resolver.prototype);
+  const common = {
+    Resolver,
+    getServers: Resolver.prototype.getServers,
+    setDefaultResultOrder() {},
+    getDefaultResultOrder: () => 'verbatim',
+  };
   return refusing(boot, 'dns', realModule('dns'), {
-    ...order,
+    ...common,
     lookup: Object.assign(withCallback, { [promisify.custom]: withPromise }),
-    promises: refusing(boot, 'dns.promises', realModule('dns/promises'), { ...order, lookup: withPromise }),
+    promises: refusing(boot, 'dns.promises', realModule('dns/promises'), { ...common, lookup: withPromise }),
   });
 }
 

@@ -3,6 +3,7 @@
  * `Request`, `Response` and `Headers` are Node's.
  */
 import http from 'node:http';
+import https from 'node:https';
 import { brotliDecompressSync, gunzipSync, inflateSync } from 'node:zlib';
 import type { SimulatedProcess } from './simulated-process.ts';
 
@@ -31,7 +32,8 @@ interface Exchange {
 }
 
 export function createFetch(boot: SimulatedProcess): typeof fetch {
-  const agent = new http.Agent({ keepAlive: true, timeout: IDLE_MS });
+  const options = { keepAlive: true, timeout: IDLE_MS };
+  const agents = { 'http:': new http.Agent(options), 'https:': new https.Agent(options) };
   return async function fetch(input, init) {
     if (Object(init).dispatcher !== undefined) boot.refuse('The option dispatcher of fetch');
     // A Request makes a stream of its body, and follows its signal through weak references. Neither is needed here.
@@ -40,26 +42,24 @@ export function createFetch(boot: SimulatedProcess): typeof fetch {
       input,
       init === undefined ? undefined : { ...init, signal: null, ...(text === undefined ? {} : { body: null }) },
     );
-    if (request.url.startsWith('https:')) boot.refuse('fetch with https');
     const signal = init?.signal ?? (input instanceof Request ? input.signal : undefined);
     const type = text === undefined ? {} : { 'content-type': 'text/plain;charset=UTF-8' };
     const headers: Record<string, string> = { ...type, ...defaultHeaders, ...Object.fromEntries(request.headers) };
     const body = request.body === null ? (text === undefined ? undefined : Buffer.from(text)) : await bodyOf(boot, request, headers);
     let exchange: Exchange = { url: new URL(request.url), method: request.method, headers, body, signal };
     for (let count = 0; ; count += 1) {
-      const message = await send(agent, exchange);
+      const message = await send(Reflect.get(agents, exchange.url.protocol), exchange);
       const {
         statusCode = 0,
         headers: { location },
       } = message;
       if (!redirects.includes(statusCode) || location === undefined || request.redirect === 'manual')
-        return responseOf(boot, message, exchange, count > 0);
+        return responseOf(message, exchange, count > 0);
       message.resume();
       if (request.redirect === 'error') throw failed(new Error('unexpected redirect'));
       if (count === REDIRECTS_MAX) throw failed(new Error('redirect count exceeded'));
       const becomesGet = statusCode === 303 ? exchange.method !== 'HEAD' : statusCode < 303 && exchange.method === 'POST';
       exchange = { ...exchange, url: new URL(location, exchange.url), ...(becomesGet ? { method: 'GET', body: undefined } : {}) };
-      if (exchange.url.protocol === 'https:') boot.refuse('fetch with https');
     }
   };
 }
@@ -84,12 +84,16 @@ function causeOf(error: Error): Error {
   return isClosed ? Object.assign(new Error('other side closed'), { name: 'SocketError', code: 'UND_ERR_SOCKET' }) : error;
 }
 
-function send(agent: http.Agent, { url, method, headers, body, signal }: Exchange): Promise<http.IncomingMessage> {
+function send(agent: http.Agent | undefined, { url, method, headers, body, signal }: Exchange): Promise<http.IncomingMessage> {
   return new Promise((resolve, reject) => {
     signal?.throwIfAborted();
-    if (url.protocol !== 'http:') throw failed(new Error('unknown scheme'));
+    if (agent === undefined) throw failed(new Error('unknown scheme'));
     const length = body === undefined ? {} : { 'content-length': body.length };
-    const request = http.request(url, { agent, method, headers: { ...headers, ...length }, timeout: SILENCE_MS }, resolve);
+    const request = (url.protocol === 'https:' ? https : http).request(
+      url,
+      { agent, method, headers: { ...headers, ...length }, timeout: SILENCE_MS },
+      resolve,
+    );
     const abort = (): void => {
       reject(signal?.reason);
       request.destroy();
@@ -102,7 +106,7 @@ function send(agent: http.Agent, { url, method, headers, body, signal }: Exchang
   });
 }
 
-function responseOf(boot: SimulatedProcess, message: http.IncomingMessage, exchange: Exchange, redirected: boolean): Response {
+function responseOf(message: http.IncomingMessage, exchange: Exchange, redirected: boolean): Response {
   const { statusCode: status = 0, statusMessage: statusText = '', rawHeaders } = message;
   const headers = rawHeaders.flatMap((name, i): [string, string][] => (i % 2 === 0 ? [[name, rawHeaders[i + 1] ?? '']] : []));
   const isEmpty = exchange.method === 'HEAD' || withoutBody.includes(status);
@@ -112,8 +116,6 @@ function responseOf(boot: SimulatedProcess, message: http.IncomingMessage, excha
     url: { value: exchange.url.href.replace(/#.*/, '') },
     redirected: { value: redirected },
     type: { value: 'basic' },
-    // The objects belong to the program's context.
-    json: { value: async () => boot.global.JSON.parse(await response.text()), writable: true, configurable: true },
   });
 }
 

@@ -8,12 +8,13 @@
  */
 import { constants, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { posix } from 'node:path';
-import type { NodeId, System } from '../../../core/index.ts';
+import { type NodeId, orUndefined, type System } from '../../../core/index.ts';
 import type { DiskRule } from '../../cluster.ts';
 import { type DiskTally, Ext4Journal, type Loss, NameJournal, needsBlock } from '../../disk-model/index.ts';
 import { SimulatedDisk } from '../disk.ts';
 import { DiskFile } from '../disk-file.ts';
 import type { ProgramWorld } from './boot.ts';
+import { machineFile } from './machine.ts';
 
 const { S_IFMT, S_IFREG, S_IFDIR, S_IFLNK, S_IFCHR } = constants;
 
@@ -117,7 +118,7 @@ interface EntryChange {
 
 /** Whether the path describes the real machine, whose state no run may depend on. */
 export function isOfMachine(path: string): boolean {
-  return /^\/(proc|sys|dev)\//.test(path) && !Object.hasOwn(devices, path);
+  return /^\/(proc|sys|dev)\//.test(path) && !Object.hasOwn(devices, path) && machineFile(path) === undefined;
 }
 
 /** The devices that exist, with the descriptor to which a write goes; 0: it goes nowhere. */
@@ -187,6 +188,13 @@ export class FileSystem {
     this.disk.wipe();
     this.#names.clear();
     this.#root = this.#format();
+  }
+
+  readText(path: string): string | undefined {
+    return orUndefined(() => {
+      const { inode } = this.find(path, true);
+      return inode && Buffer.from(this.fileOf(inode).content()).toString();
+    });
   }
 
   /** What a new boot would read under this name in the data folder; no bytes if there is no such file. */
@@ -351,11 +359,20 @@ export class FileSystem {
   #showThrough(path: string): Inode | undefined {
     if (isOfMachine(path)) throw new Unsupported(`The file ${path}`);
     if (Object.hasOwn(devices, path)) return this.#inode(S_IFCHR | 0o666, path);
+    const content = machineFile(path);
+    if (content !== undefined) return content === null ? undefined : this.#ofMachine(path, content);
     const stats = onRealDisk(() => lstatSync(path, { throwIfNoEntry: false }));
     if (stats === undefined) return undefined;
     const inode = this.#inode(stats.mode, path);
     if (stats.isSymbolicLink()) inode.target = onRealDisk(() => readlinkSync(path));
     else inode.real = { path, size: stats.size };
+    return inode;
+  }
+
+  #ofMachine(path: string, content: string | readonly string[]): Inode {
+    const inode = this.#inode(typeof content === 'string' ? S_IFREG | 0o444 : S_IFDIR | 0o555, path);
+    if (typeof content === 'string') inode.file.replace(Buffer.from(content));
+    else for (const name of content) setEntry(inode, name, this.#showThrough(`${path}/${name}`));
     return inode;
   }
 

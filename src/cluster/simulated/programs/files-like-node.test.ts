@@ -206,7 +206,7 @@ describe('the thread pool and UDP behave as on real Node', () => {
 
   it.each([
     ["fs.watch('.')", 'fs.watch'],
-    ["fs.existsSync('/proc/self/status')", 'The file /proc/self/status'],
+    ["fs.existsSync('/proc/self/smaps')", 'The file /proc/self/smaps'],
     ["fs.writeFileSync('a', ''); fs.truncateSync('a', 2 ** 30)", 'A file of more than 256 MiB'],
     ["crypto.generateKeyPairSync('rsa', { modulusLength: 512 })", 'Generating a key pair of the type rsa'],
     ["crypto.publicEncrypt('', '')", 'crypto.publicEncrypt'],

@@ -1,10 +1,12 @@
 /** The global object of a simulated process: a new V8 context, so that neither globals nor changed prototypes outlive the process. */
 import vm from 'node:vm';
-import { createPerformance, simulateDate, simulateIntl } from './clocks.ts';
+import { adopt } from './adopt.ts';
+import { simulateDate, simulateIntl } from './clocks.ts';
 import { createFetch } from './fetch.ts';
-import { isProgramFrame, lazily, refused } from './refusals.ts';
+import { completed, isProgramFrame, lazily, refused, withSourcePositions } from './refusals.ts';
 import { sharedGlobal } from './shared-objects.ts';
 import type { SimulatedProcess } from './simulated-process.ts';
+import { stamping } from './time-stamps.ts';
 import { expectCallback } from './timers.ts';
 
 /** Globals of Node that only compute. */
@@ -18,10 +20,18 @@ const sharedNames = [
   ...['ByteLengthQueuingStrategy', 'CountQueuingStrategy'],
 ].filter((name) => name in globalThis);
 
-const refusedNames = [
-  ...['WebSocket', 'EventSource', 'MessageChannel', 'MessagePort', 'BroadcastChannel', 'CompressionStream', 'DecompressionStream'],
-  'PerformanceObserver',
-].filter((name) => name in globalThis);
+const blockingAdvice =
+  "A thread cannot block while another one runs. Use messages or Atomics.waitAsync; piscina has `atomics: 'async'` for that.";
+
+const ofModules = {
+  performance: 'perf_hooks',
+  PerformanceObserver: 'perf_hooks',
+  MessageChannel: 'worker_threads',
+  MessagePort: 'worker_threads',
+};
+
+/** The globals of the running Node, before a program could add to them. Those of the language are also in every new context. */
+const realNames = Object.getOwnPropertyNames(globalThis).filter((name) => /^[A-Z]|^(local|session)Storage$/.test(name));
 
 /** Classes of which Node's modules, which belong to the harness's context, hand instances to the program. */
 const crossingClasses = [
@@ -29,9 +39,13 @@ const crossingClasses = [
   ...['Error', 'TypeError', 'RangeError', 'SyntaxError', 'URIError', 'AggregateError'],
 ];
 
-export function createGlobal(boot: SimulatedProcess): typeof globalThis {
+export function createContext({ node, number }: SimulatedProcess): typeof globalThis {
   const { DONT_CONTEXTIFY } = vm.constants as unknown as { DONT_CONTEXTIFY: vm.Context };
-  const global = vm.createContext(DONT_CONTEXTIFY, { name: `${boot.node} boot ${boot.number}` }) as typeof globalThis;
+  return vm.createContext(DONT_CONTEXTIFY, { name: `${node} boot ${number}` }) as typeof globalThis;
+}
+
+export function fillGlobal(boot: SimulatedProcess): void {
+  const { global } = boot;
   const nowMs = (): number => boot.wallMs();
   simulateDate(global, nowMs);
   simulateIntl(global, nowMs);
@@ -41,7 +55,7 @@ export function createGlobal(boot: SimulatedProcess): typeof globalThis {
   avoidOtherThreads(global, boot);
   global.Error.prepareStackTrace = (error, frames) => {
     const shown = frames.filter((frame) => isProgramFrame(frame.getFileName() ?? ''));
-    return [Error.prototype.toString.call(error), ...shown].join('\n    at ');
+    return withSourcePositions([Error.prototype.toString.call(error), ...shown].join('\n    at '));
   };
   Object.assign(global, boot.timers.functions, {
     global,
@@ -50,18 +64,31 @@ export function createGlobal(boot: SimulatedProcess): typeof globalThis {
       expectCallback(callback);
       void Promise.resolve().then(() => boot.attempt(callback));
     },
-    structuredClone: (value: unknown, options?: never) => adopt(global, structuredClone(value, options), new Set()),
+    structuredClone: (value: unknown, options?: never) => adopt(global, structuredClone(value, options)),
   });
-  for (const name of sharedNames) lazily(global, name, () => sharedGlobal(name), false);
-  for (const name of refusedNames) lazily(global, name, () => refused(boot, name, Object), false);
+  for (const name of sharedNames) lazily(global, name, () => stamping(sharedGlobal(name)), false);
+  for (const [name, module] of Object.entries(ofModules))
+    lazily(global, name, () => Reflect.get(Object(boot.builtin(module)), name), false);
   for (const name of ['dispose', 'asyncDispose']) if (!(name in global.Symbol)) Reflect.set(global.Symbol, name, Reflect.get(Symbol, name));
   lazily(global, 'console', () => boot.builtin('console'), false);
-  lazily(global, 'performance', () => createPerformance(boot));
   lazily(global, 'fetch', () => createFetch(boot));
   lazily(global, 'crypto', () => Reflect.get(Object(boot.builtin('crypto')), 'webcrypto'));
-  if ('navigator' in globalThis) Reflect.set(global, 'navigator', { hardwareConcurrency: 1, language: 'en-US', userAgent: 'Node.js' });
+  if ('navigator' in globalThis) lazily(global, 'navigator', () => createNavigator(boot));
+  // V8 gives it the real clock.
   Reflect.deleteProperty(global, 'Temporal');
-  return global;
+  for (const name of realNames) if (!(name in global)) lazily(global, name, () => unsimulated(boot, name), false);
+}
+
+function createNavigator(boot: SimulatedProcess): object {
+  const real = Reflect.get(globalThis, 'navigator');
+  const own = { hardwareConcurrency: 1, language: 'en-US', languages: ['en-US'], userAgent: real.userAgent, platform: real.platform };
+  return completed(boot, 'navigator', real, own);
+}
+
+function unsimulated(boot: SimulatedProcess, name: string): unknown {
+  // Reading a storage opens its file.
+  const real = /^[a-z]/.test(name) ? Reflect.get(globalThis, 'Storage').prototype : Reflect.get(globalThis, name);
+  return typeof real === 'object' ? completed(boot, name, real, {}) : refused(boot, name, real);
 }
 
 /** Makes `instanceof` true for objects of both contexts, as if there were only one. */
@@ -78,19 +105,6 @@ function joinContexts(global: typeof globalThis): void {
     });
   }
   Object.setPrototypeOf(global.Error.prototype, Error.prototype);
-}
-
-/** Gives plain data of the harness's context the prototypes of the program's. */
-function adopt(global: typeof globalThis, value: unknown, seen: Set<unknown>): unknown {
-  if (typeof value !== 'object' || value === null || seen.has(value)) return value;
-  seen.add(value);
-  const name = ['Object', 'Array', 'Map', 'Set', 'Date', 'RegExp'].find(
-    (each) => Object.getPrototypeOf(value) === Reflect.get(globalThis, each).prototype,
-  );
-  if (name === undefined) return value;
-  const parts = value instanceof Map ? [...value].flat() : value instanceof Set ? [...value] : Object.values(value);
-  for (const part of parts) adopt(global, part, seen);
-  return Object.setPrototypeOf(value, Reflect.get(global, name).prototype);
 }
 
 /** The moment of a collection differs between runs, so the program never sees one. The language allows that. */
@@ -136,10 +150,35 @@ function avoidOtherThreads(global: typeof globalThis, boot: SimulatedProcess): v
   Object.assign(global.Atomics, {
     wait(array: Int32Array, index: number, expected: number, timeoutMs = Infinity) {
       if (array[index] !== expected) return 'not-equal';
+      if (boot.main.workers.size > 0) boot.refuse('Atomics.wait in a process with workers', blockingAdvice);
       if (timeoutMs === Infinity) boot.refuse('Atomics.wait without a timeout');
       boot.block(Math.max(0, timeoutMs) * 1000);
       return 'timed-out';
     },
-    waitAsync: () => boot.refuse('Atomics.waitAsync'),
+    waitAsync(array: Int32Array, index: number, expected: number, timeoutMs = Infinity) {
+      if (array[index] !== expected) return { async: false, value: 'not-equal' };
+      if (timeoutMs <= 0) return { async: false, value: 'timed-out' };
+      return { async: true, value: whenChanged(boot, () => array[index] !== expected, timeoutMs) };
+    },
+    notify() {
+      const { waiters } = boot.main;
+      const before = waiters.size;
+      for (const wake of [...waiters]) wake();
+      return before - waiters.size;
+    },
+  });
+}
+
+/** Each thread has its own object for a shared buffer, so a notification wakes those whose value has changed. */
+function whenChanged(boot: SimulatedProcess, hasChanged: () => boolean, timeoutMs: number): Promise<string> {
+  const { waiters } = boot.main;
+  return new Promise((resolve) => {
+    const end = (how: string): void => {
+      if (waiters.delete(wake)) boot.ready(() => resolve(how));
+      timer?.close();
+    };
+    const wake = (): void => void (hasChanged() && end('ok'));
+    const timer = timeoutMs < Infinity ? boot.timers.functions.setTimeout(() => end('timed-out'), timeoutMs).unref() : undefined;
+    waiters.add(wake);
   });
 }

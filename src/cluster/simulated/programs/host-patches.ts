@@ -2,13 +2,20 @@
  * Node's own modules reach the world through a few methods. While a simulation runs, these are replaced: called by a simulated process, they
  * act in its world. A simulation runs in one piece, so no other code sees the replacements.
  */
-import http, { OutgoingMessage } from 'node:http';
+import { EventEmitter } from 'node:events';
+import http, { IncomingMessage, OutgoingMessage } from 'node:http';
+import https from 'node:https';
 import { Server, Socket } from 'node:net';
+import tls from 'node:tls';
+import { adopt, adoptResult } from './adopt.ts';
+import { withSourcePositions } from './refusals.ts';
 import { currentBoot, queueTick } from './scheduler.ts';
-import { remembered, restoreSharedObjects } from './shared-objects.ts';
+import { noteSharedSettings, remembered, restoreSharedObjects } from './shared-objects.ts';
 import type { SimulatedProcess } from './simulated-process.ts';
 import { listen, socketMethods } from './sockets.ts';
 import { zlibPatches } from './thread-pool.ts';
+import { stampGetters } from './time-stamps.ts';
+import { connectSecurely, secureConnections } from './tls.ts';
 
 type Method = (this: unknown, ...args: unknown[]) => unknown;
 type Replacement = (boot: SimulatedProcess, self: never, ...args: never[]) => unknown;
@@ -17,10 +24,40 @@ type Patch = readonly [owner: object, key: string, replacement: Replacement];
 const { allocUnsafe } = Buffer;
 const storeHeader: Method = Reflect.get(OutgoingMessage.prototype, '_storeHeader');
 
+/** A patch that calls the real method, and changes its result. */
+function after(owner: object, key: string, change: (boot: SimulatedProcess, result: never) => unknown): Patch {
+  const original: Method = Reflect.get(owner, key);
+  return [owner, key, (boot, self, ...args) => change(boot, original.apply(self, args) as never)];
+}
+
+const addHeaderLine: Method = Reflect.get(IncomingMessage.prototype, '_addHeaderLine');
+
 const patches: readonly Patch[] = [
   ...Object.entries(socketMethods).map(([key, method]): Patch => [Socket.prototype, key, method]),
   ...zlibPatches(),
-  [Server.prototype, 'listen', listen],
+  [
+    Server.prototype,
+    'listen',
+    (boot, server: Server, ...args) => {
+      secureConnections(boot, server);
+      return listen(boot, server as never, ...args);
+    },
+  ],
+  [tls, 'connect', connectSecurely],
+  [tls.TLSSocket.prototype, '_wrapHandle', (boot) => boot.refuse('A TLS server that is handed its connections')],
+  [URL, 'createObjectURL', (boot) => boot.refuse('URL.createObjectURL')],
+  after(TextEncoder.prototype, 'encode', adoptResult),
+  after(EventEmitter, 'once', adoptResult),
+  ...[Request, Response, Blob].flatMap(({ prototype }) =>
+    ['json', 'arrayBuffer', 'bytes'].filter((key) => key in prototype).map((key) => after(prototype, key, adoptResult)),
+  ),
+  after(Buffer.prototype, 'toJSON', adoptResult),
+  [
+    IncomingMessage.prototype,
+    '_addHeaderLine',
+    (boot, message, name: string, value: string, headers: object) => addHeaderLine.call(message, name, value, adoptOnce(boot, headers)),
+  ],
+  after(Error, 'prepareStackTrace', (_boot, stack: unknown) => (typeof stack === 'string' ? withSourcePositions(stack) : stack)),
   [process, 'nextTick', (_boot, _self, callback: Method, ...args: unknown[]) => queueTick(() => callback(...args))],
   [process, 'emit', (boot, _self, event: string, error: unknown, promise: unknown) => processEvent(boot, event, error, promise)],
   // A warning of Node's modules is often given only once in a real process.
@@ -38,6 +75,11 @@ const patches: readonly Patch[] = [
   [OutgoingMessage.prototype, '_storeHeader', withVirtualDate],
 ];
 
+const patchedClasses = [
+  ...[Socket, Server, IncomingMessage, OutgoingMessage, tls.TLSSocket, EventEmitter],
+  ...[AbortSignal, Buffer, TextEncoder, URL, Request, Response, Blob, File, Event],
+];
+
 /** The same functions serve in every run, because V8 would discard the code that it has optimized for earlier ones. */
 const slots = patches.map(([owner, key, replacement]) => {
   const slot = { owner, key, original: Reflect.get(owner, key) as Method, patched };
@@ -48,27 +90,44 @@ const slots = patches.map(([owner, key, replacement]) => {
   return slot;
 });
 
+const getterSlots = stampGetters.map(([owner, key, replacement]) => {
+  const original = Object.getOwnPropertyDescriptor(owner, key) as PropertyDescriptor;
+  function get(this: object): unknown {
+    const boot = currentBoot();
+    const real = original.get?.call(this);
+    return boot === undefined ? real : replacement(boot, this, real);
+  }
+  return { owner, key, original, patched: { ...original, get } };
+});
+
 export function withHostPatches<Result>(simulation: () => Result): Result {
   // Their state is noted without the replacements.
-  for (const patched of [Socket, Server, OutgoingMessage, AbortSignal, Buffer]) remembered(patched);
-  const { globalAgent } = http;
+  for (const patched of patchedClasses) remembered(patched);
+  noteSharedSettings();
+  const agents = [http.globalAgent, https.globalAgent] as const;
   const originals = slots.map(({ owner, key }): Method => Reflect.get(owner, key));
   for (const [index, slot] of slots.entries()) {
     slot.original = originals[index] as Method;
     Reflect.set(slot.owner, slot.key, slot.patched);
   }
+  for (const { owner, key, patched } of getterSlots) Object.defineProperty(owner, key, patched);
   try {
     return simulation();
   } finally {
+    for (const { owner, key, original } of getterSlots) Object.defineProperty(owner, key, original);
     for (const { owner, key, original } of slots) Reflect.set(owner, key, original);
     restoreSharedObjects();
-    http.globalAgent = globalAgent;
+    [http.globalAgent, https.globalAgent] = agents;
   }
 }
 
 function processEvent(boot: SimulatedProcess, event: string, error: unknown, promise: unknown): true {
   if (event === 'unhandledRejection' || event === 'uncaughtException') boot.uncaught(error, event, promise);
   return true;
+}
+
+function adoptOnce({ global }: SimulatedProcess, headers: object): object {
+  return Object.getPrototypeOf(headers) === Object.prototype ? adopt(global, headers) : headers;
 }
 
 function timeoutSignal(boot: SimulatedProcess, delayMs: number): AbortSignal {

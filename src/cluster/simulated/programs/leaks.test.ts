@@ -76,18 +76,20 @@ describe('the real world does not show in a simulated process', () => {
 describe('what cannot be simulated', () => {
   it.each([
     ['child_process.execSync', `require('node:child_process').execSync('true')`],
-    ['worker_threads.Worker', `new (class extends require('worker_threads').Worker {})('./x.js')`],
+    ['vm.Script', `new (class extends require('vm').Script {})('1')`],
+    ['The option eval of a Worker', `new (require('worker_threads').Worker)('1', { eval: true })`],
     ['cluster.fork', `require('cluster').fork()`],
-    ['tls.createServer', `require('tls').createServer()`],
+    ['The option pfx of TLS', `require('tls').createSecureContext({ pfx: '' })`],
     ['http2.createServer', `require('http2').createServer()`],
     ['vm.runInThisContext', `require('vm').runInThisContext('1')`],
-    ['dns.promises.Resolver', `new (require('dns/promises').Resolver)()`],
+    ['dns.Resolver.resolve4', `new (require('dns/promises').Resolver)().resolve4('a')`],
+    ['The loader hook ./a.mjs', `require('module').register('import-in-the-middle/hook.mjs'); require('module').register('./a.mjs')`],
     ['process.binding', `process.binding('fs')`],
-    ['MessageChannel', 'new MessageChannel()'],
+    ['BroadcastChannel', 'new BroadcastChannel()'],
+    ['process.moduleLoadList', 'process.moduleLoadList'],
     ['A Unix domain socket', `require('net').connect(__dirname + '/socket')`],
-    ['addon.node', `require('./addon.node')`],
   ])('is refused with its name and line, even if the program catches the error: %s', async (api, code) => {
-    const run = inSimulation({ 'main.cjs': `\ntry { ${code}; } catch {}`, 'addon.node': '' });
+    const run = inSimulation({ 'main.cjs': `\ntry { ${code}; } catch {}` });
     await expect(run).rejects.toMatchObject({ code: 'cannot-simulate', message: expect.stringContaining(`${api} cannot be simulated`) });
     await expect(run).rejects.toThrow(/uses it at \S+main\.cjs:2\./);
   });

@@ -5,17 +5,11 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { moduleResolve } from 'import-meta-resolve';
 import { addTo, getOrInsert, messageOf, orUndefined } from '../../../core/index.ts';
 import type { NodeCommand } from './command.ts';
+import { CommonJs } from './commonjs.ts';
 import { type Compiled, type CompiledModule, compile, type Imported, isDeclaredModule, isTypeScript } from './compile.ts';
 import { nodeError } from './refusals.ts';
 import type { SimulatedProcess } from './simulated-process.ts';
-
-interface CommonJsModule {
-  readonly id: string;
-  readonly filename: string;
-  readonly parent: CommonJsModule | undefined;
-  exports: unknown;
-  loaded: boolean;
-}
+import { compilerOf, type TypeScriptCompiler } from './typescript.ts';
 
 /** A module as `import` sees it. One without `compiled` is CommonJS, JSON or built in: its exports are known only once it is evaluated. */
 interface ModuleRecord {
@@ -46,19 +40,27 @@ const resolved = new Map<string, string>();
 /** The modules of one process. Files are read from the real disk, and evaluated anew for each process. */
 export class Loader {
   readonly #boot: SimulatedProcess;
-  readonly #cache: Record<string, CommonJsModule> = Object.create(null);
+  readonly commonJs: CommonJs;
   readonly #records = new Map<string, ModuleRecord>();
-  #mainFile = '';
+  #compiler: TypeScriptCompiler | undefined;
 
   constructor(boot: SimulatedProcess) {
     this.#boot = boot;
+    this.commonJs = new CommonJs(boot, {
+      resolve: (specifier, from) => this.#resolve(specifier, from, 'require'),
+      compile: (file) => this.#compile(file),
+      named: (name) => boot.options.provided?.[name] ?? this.builtinNamed(name),
+      requireEsModule: (file) => this.#requireModule(file),
+      import: (specifier, from) => this.#import(specifier, from),
+    });
   }
 
   runMain({ script, preloads }: NodeCommand, loaded: (exports: unknown) => void): void {
     const from = join(this.#boot.cwd, 'index.js');
-    this.#mainFile = this.#resolve(script, from, 'require');
+    const mainFile = this.#resolve(script, from, 'require');
+    this.commonJs.mainFile = mainFile;
     const ids = [...preloads.map((name) => orUndefined(() => this.#resolve(name, from, 'require')) ?? this.#resolve(name, from, 'import'))];
-    const records = [...ids, this.#mainFile].map((id) => this.#recordOf(id));
+    const records = [...ids, mainFile].map((id) => this.#recordOf(id));
     const next = (): void => {
       const record = records.shift() as ModuleRecord;
       const evaluated = (): void => (records.length > 0 ? next() : loaded(this.#namespaceOf(record)));
@@ -76,62 +78,39 @@ export class Loader {
     return isBuiltin(name) ? this.#boot.builtin(name.replace(/^node:/, '')) : undefined;
   }
 
-  createRequire(from: string | URL, parent?: CommonJsModule): (specifier: string) => unknown {
-    const file = String(from).startsWith('file:') ? fileURLToPath(from) : String(from);
-    return Object.assign((specifier: string) => this.#require(this.#resolve(specifier, file, 'require'), parent), {
-      resolve: (specifier: string, options?: { paths?: string[] }) => createRequire(file).resolve(specifier, options),
-      cache: this.#cache,
-      extensions: {},
-      main: this.#cache[this.#mainFile],
-    });
-  }
-
   /** The path of a file, or the name of a built-in or provided module. */
   #resolve(specifier: string, from: string, how: 'require' | 'import'): string {
-    if (isBuiltin(specifier) || this.#boot.options.provided?.[specifier] !== undefined) return specifier;
+    const { provided, command } = this.#boot.options;
+    if (isBuiltin(specifier) || provided?.[specifier] !== undefined) return specifier;
     if (/^(data|https?):/.test(specifier)) this.#boot.refuse(`An import of a ${specifier.split(':')[0]}: URL`);
-    return getOrInsert(resolved, `${how} ${from} ${specifier}`, () => resolveFile(specifier, from, how));
+    const mayHaveAlias = command.typeScript !== undefined && !/^[./]/.test(specifier) && !from.includes('/node_modules/');
+    const aliases = mayHaveAlias ? this.#typeScript().pathsOf(specifier) : [];
+    return getOrInsert(resolved, `${how} ${from} ${specifier} ${aliases}`, () => resolveFile(specifier, from, how, aliases));
+  }
+
+  #typeScript(): TypeScriptCompiler {
+    try {
+      this.#compiler ??= compilerOf(this.#boot.options.command.typeScript);
+      return this.#compiler;
+    } catch (error) {
+      return this.#boot.refuse('TypeScript', `${messageOf(error)}.`);
+    }
   }
 
   #compile(file: string): Compiled {
     const name = relative('', file);
-    if (file.endsWith('.node')) this.#boot.refuse(`The native addon ${name}`);
+    this.#boot.changes.watch();
+    if (file.endsWith('.node')) throw this.#boot.lacks(`The native addon ${name}`, 'ERR_DLOPEN_FAILED');
     try {
-      return compile(file);
+      return compile(file, () => this.#typeScript());
     } catch (error) {
       return this.#boot.refuse(`The file ${name}`, `It could not be compiled: ${messageOf(error)}`);
     }
   }
 
-  #require(id: string, parent: CommonJsModule | undefined): unknown {
-    if (!id.startsWith('/')) return this.#boot.options.provided?.[id] ?? this.builtinNamed(id);
-    const known = this.#cache[id];
-    if (known !== undefined) return known.exports;
-    const compiled = this.#compile(id);
-    if (compiled.format === 'module') return this.#requireModule(id);
-    const { global } = this.#boot;
-    const module: CommonJsModule = {
-      id: id === this.#mainFile ? '.' : id,
-      filename: id,
-      parent,
-      exports: new global.Object(),
-      loaded: false,
-    };
-    this.#cache[id] = module;
-    try {
-      if (compiled.format === 'json') module.exports = global.JSON.parse(compiled.text);
-      else {
-        const require = this.createRequire(id, module);
-        Object.assign(module, { require, path: dirname(id), paths: [], children: [] });
-        const hooks = { im: (specifier: unknown) => this.#import(specifier, id) };
-        compiled.script.runInContext(global).call(module.exports, module.exports, require, module, id, dirname(id), hooks);
-      }
-    } catch (error) {
-      delete this.#cache[id];
-      throw error;
-    }
-    module.loaded = true;
-    return module.exports;
+  /** In Node, an import of CommonJS passes `Module._load`, and one of a built-in module does not. */
+  #foreign(id: string): unknown {
+    return id.startsWith('/') ? this.commonJs.Module._load(id) : this.commonJs.load(id);
   }
 
   #requireModule(id: string): unknown {
@@ -158,13 +137,13 @@ export class Loader {
   #recordOf(id: string): ModuleRecord {
     const known = this.#records.get(id);
     if (known !== undefined) return known;
-    const file = id.startsWith('/') ? this.#compile(id) : undefined;
+    const file = id.startsWith('/') && !id.endsWith('.node') ? this.#compile(id) : undefined;
     const compiled = file?.format === 'module' ? file : undefined;
     const record: ModuleRecord = { id, compiled, dependencies: [], getters: {}, setters: [], watchers: new Map(), state: 'new' };
     this.#records.set(id, record);
     if (compiled === undefined) return record;
     try {
-      const create = compiled.script.runInContext(this.#boot.global)(this.createRequire(id), id, dirname(id));
+      const create = compiled.script.runInContext(this.#boot.global)(this.commonJs.createRequire(id), id, dirname(id));
       record.body = create(this.#hooksOf(record));
       void record.body?.next();
       record.dependencies = compiled.requests.map((specifier) => this.#recordOf(this.#resolve(specifier, id, 'import')));
@@ -183,7 +162,7 @@ export class Loader {
       return found.startsWith('/') ? pathToFileURL(found).href : found;
     };
     return {
-      meta: { url: pathToFileURL(id).href, filename: id, dirname: dirname(id), main: id === this.#mainFile, resolve: resolveUrl },
+      meta: { url: pathToFileURL(id).href, filename: id, dirname: dirname(id), main: id === this.commonJs.mainFile, resolve: resolveUrl },
       im: (specifier: unknown) => this.#import(specifier, id),
       define: (getters: ModuleRecord['getters'], setters: ModuleRecord['setters']) => Object.assign(record, { getters, setters }),
       changed(names: readonly string[], value: unknown) {
@@ -259,7 +238,8 @@ export class Loader {
       for (const refresh of [...record.watchers.values()].flat()) refresh();
     };
     const run = (): Promise<unknown> | undefined => {
-      if (record.compiled === undefined) record.foreignExports = this.#require(record.id, undefined);
+      if (record.compiled === undefined) record.foreignExports = this.#foreign(record.id);
+      else this.#boot.changes.watch();
       const result = record.body?.next();
       return record.compiled?.isAsync === true ? Promise.resolve(result).then(finish) : finish();
     };
@@ -282,16 +262,28 @@ function namesOf(record: ModuleRecord, seen: Set<ModuleRecord>): string[] {
   return [...compiled.exports.keys(), ...compiled.stars.flatMap((request) => namesOf(dependencies[request] as ModuleRecord, seen))];
 }
 
-function resolveFile(specifier: string, from: string, how: 'require' | 'import'): string {
+/** `aliases`: the files that tsconfig.json gives for the specifier. */
+function resolveFile(specifier: string, from: string, how: 'require' | 'import', aliases: readonly string[]): string {
+  const aliased = sourceFileAmong(aliases);
+  if (aliased !== undefined) return aliased;
   try {
     if (how === 'require') return createRequire(from).resolve(specifier);
     return fileURLToPath(moduleResolve(specifier, pathToFileURL(from), importConditions, false));
   } catch (error) {
-    if (!isTypeScript(from)) throw error;
-    // TypeScript may leave out the extension, or name the file that it would be compiled to.
-    const path = resolve(dirname(from), specifier);
-    const candidates = specifier.startsWith('.') ? [path.replace(/js$/, 'ts'), `${path}.ts`, join(path, 'index.ts')] : [];
-    const found = candidates.find((each) => orUndefined(() => statSync(each).isFile()));
-    return found === undefined ? createRequire(from).resolve(specifier) : realpathSync(found);
+    if (!isTypeScript(from) && !specifier.startsWith('/')) throw error;
+    return sourceFileAmong(/^[./]/.test(specifier) ? [resolve(dirname(from), specifier)] : []) ?? createRequire(from).resolve(specifier);
   }
+}
+
+/** TypeScript may leave out the extension, or name the file that it would be compiled to. */
+function sourceFileAmong(paths: readonly string[]): string | undefined {
+  const endings = ['.ts', '.tsx', '.js', '.json', '/index.ts', '/index.tsx', '/index.js'];
+  const candidates = paths.flatMap((path) => [
+    path.replace(/js$/, 'ts'),
+    path.replace(/jsx?$/, 'tsx'),
+    path,
+    ...endings.map((end) => path + end),
+  ]);
+  const found = candidates.find((each) => orUndefined(() => statSync(each).isFile()));
+  return found && realpathSync(found);
 }

@@ -21,7 +21,7 @@ import {
   type System,
   toError,
 } from '../../../core/index.ts';
-import { createClientConnection } from '../../../network/index.ts';
+import { type Credentials, createClientConnection } from '../../../network/index.ts';
 import { isRefusal, refusedNow, tooLate } from '../../cluster.ts';
 import { LOOPBACK } from './dns.ts';
 import { currentBoot, outsideSteps, step } from './scheduler.ts';
@@ -39,6 +39,7 @@ export class ModuleProcess {
   readonly state: RunState = {};
   readonly #from: string;
   readonly #provided: Readonly<Record<string, object>>;
+  #credentials: Credentials = {};
   #boot: SimulatedProcess | undefined;
   #definition: Partial<System> = {};
 
@@ -67,7 +68,8 @@ export class ModuleProcess {
     };
   }
 
-  start(surroundings: Surroundings, loaded: () => void): void {
+  start(surroundings: Surroundings, credentials: Credentials, loaded: () => void): void {
+    this.#credentials = credentials;
     const from = this.#from;
     const output: string[] = [];
     const boot = new SimulatedProcess({
@@ -95,7 +97,7 @@ export class ModuleProcess {
 
   /** Only for code that runs in this process. */
   connect(port: number): Connection {
-    return createClientConnection({ address: { host: LOOPBACK, port }, refused: () => false });
+    return createClientConnection({ address: { host: LOOPBACK, port }, refused: () => false }, this.#credentials);
   }
 
   request(node: NodeId, port: number, request: Request, done: Answered): void {

@@ -15,6 +15,7 @@ import {
 } from '../../../network/index.ts';
 import { Latencies } from '../peer-network.ts';
 import type { ProgramWorld } from './boot.ts';
+import { portsOf } from './layout.ts';
 
 /** The buffers of both kernels together. A writer waits while this many bytes are unread. */
 const WINDOW_BYTES = 512 * 1024;
@@ -53,12 +54,15 @@ export class Network {
   readonly aliases: Map<number, Alias> = new Map();
   /** The ends of all open connections, in the order in which they were made. */
   readonly ends: Set<StreamEnd> = new Set();
+  /** The foreign ports that were dialled, each with the first process that did so. */
+  readonly dialledInVain: Map<number, string> = new Map();
   readonly nodes: readonly NodeId[];
   readonly #latencies: Latencies;
   readonly #splitShare: number;
   readonly #splits = new Map<string, { readonly draws: DrawSequence; count: number }>();
   #keptBack: { readonly links: readonly Link[]; readonly go: () => void }[] = [];
   #portCount = 0;
+  readonly #served = new Set<number>();
 
   constructor(world: ProgramWorld, table: LinkTable, nodes: readonly NodeId[]) {
     this.world = world;
@@ -81,6 +85,17 @@ export class Network {
 
   peerPortOf(node: NodeId): number | undefined {
     return [...this.aliases.values()].find((alias) => alias.node === node && alias.thread === undefined)?.target();
+  }
+
+  listen(port: number, listener: Listener): void {
+    this.listeners.set(port, listener);
+    this.#served.add(port);
+  }
+
+  /** Whether the port is none of the nodes', so that on a real machine another server might answer. */
+  isForeign(port: number): boolean {
+    const isOfNode = this.nodes.some((node) => Object.values(portsOf(this.nodes, node)).includes(port));
+    return !isOfNode && !this.aliases.has(port) && !this.#served.has(port);
   }
 
   isBound(port: number): boolean {

@@ -2,7 +2,9 @@ import { EventEmitter } from 'node:events';
 import { resolve } from 'node:path';
 import { Readable, Writable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
-import { lazily, nodeError, refused, socketError } from './refusals.ts';
+import { parseEnv } from 'node:util';
+import { processFacts, processReport } from './machine.ts';
+import { completed, lazily, nodeError, socketError } from './refusals.ts';
 import { queueTick } from './scheduler.ts';
 import type { SimulatedProcess } from './simulated-process.ts';
 import { expectCallback } from './timers.ts';
@@ -11,28 +13,37 @@ export interface ProcessObject extends EventEmitter {
   exitCode: number | undefined;
 }
 
-const MIB = 1024 * 1024;
-const refusedMethods = ['binding', '_linkedBinding', 'dlopen', 'execve', 'loadEnvFile', 'setuid', 'setgid', 'seteuid', 'setegid'];
-const moreRefusedMethods = ['setgroups', 'initgroups', 'resourceUsage', 'getActiveResourcesInfo', 'setUncaughtExceptionCaptureCallback'];
+/** Members that depend on how Node was started, or that a library has added. */
+const notAlways =
+  /^(send|disconnect|connected|channel|permission|mainModule|(no|throw|trace)\w+|_(eval|send|channel|disconnect|handleQueue|pendingMessage|_)\w*)$/;
 
-/** The global `process`. Figures that would differ between runs, like the memory in use, are constants. */
+/** The global `process`. */
 export function createProcessObject(boot: SimulatedProcess): ProcessObject {
   const { command, pid } = boot.options;
   const { version, versions, platform, arch, release, execPath, config, features } = process;
   const emitter = new EventEmitter();
   const hrtime = (since: readonly [number, number] = [0, 0]): [number, number] => {
     const ns = boot.monotonicUs() * 1000 - since[0] * 1e9 - since[1];
-    return [Math.floor(ns / 1e9), ns % 1e9];
+    return boot.global.Array.of(Math.floor(ns / 1e9), ns % 1e9) as [number, number];
   };
-  const memoryUsage = () => ({ rss: 64 * MIB, heapTotal: 32 * MIB, heapUsed: 16 * MIB, external: MIB, arrayBuffers: MIB });
   const simulated = Object.assign(emitter, {
-    ...Object.fromEntries([...refusedMethods, ...moreRefusedMethods].map((name) => [name, refused(boot, `process.${name}`, Object)])),
+    ...processFacts(boot),
     ...{ version, versions: { ...versions }, platform, arch, release, execPath, config, features, pid, ppid: 1, title: 'node' },
     [Symbol.toStringTag]: 'process',
-    argv: [execPath, command.script, ...command.args],
+    argv: boot.global.Array.of(execPath, command.script, ...command.args),
     argv0: 'node',
-    execArgv: [],
-    env: environmentOf(command.env),
+    execArgv: new boot.global.Array(),
+    env: environmentOf(Object.assign(new boot.global.Object(), command.env)),
+    ...{ domain: null, debugPort: 9229, sourceMapsEnabled: false, _exiting: false, _preload_modules: [...command.preloads] },
+    allowedNodeEnvironmentFlags: process.allowedNodeEnvironmentFlags,
+    report: completed(boot, 'process.report', process.report, { getReport: processReport, excludeNetwork: false }),
+    dlopen(_module: unknown, file: string): never {
+      throw boot.lacks(`The native addon ${file}`, 'ERR_DLOPEN_FAILED');
+    },
+    loadEnvFile(file: string | URL = '.env') {
+      const text = (boot.builtin('fs') as typeof import('node:fs')).readFileSync(file, 'utf8');
+      for (const [name, value] of Object.entries(parseEnv(text))) if (!(name in simulated.env)) Reflect.set(simulated.env, name, value);
+    },
     exitCode: undefined as number | undefined,
     exit: (code?: number): never => boot.exit(code ?? simulated.exitCode ?? 0),
     abort: () => kill(boot, pid, 'SIGABRT'),
@@ -47,9 +58,6 @@ export function createProcessObject(boot: SimulatedProcess): ProcessObject {
     },
     hrtime: Object.assign(hrtime, { bigint: () => BigInt(boot.monotonicUs()) * 1000n }),
     uptime: () => boot.uptimeMs() / 1000,
-    memoryUsage: Object.assign(memoryUsage, { rss: () => memoryUsage().rss }),
-    cpuUsage: () => ({ user: 0, system: 0 }),
-    ...Object.fromEntries(['getuid', 'geteuid', 'getgid', 'getegid'].map((name) => [name, () => 1000])),
     umask: () => 0o022,
     setSourceMapsEnabled() {},
     hasUncaughtExceptionCaptureCallback: () => false,
@@ -67,11 +75,12 @@ export function createProcessObject(boot: SimulatedProcess): ProcessObject {
   lazily(simulated, 'stderr', () => output(boot, 2));
   // Real nodes get /dev/null as their input, unless their messages travel on standard streams.
   lazily(simulated, 'stdin', () => Object.assign(boot.input?.open() ?? Readable.from([], { objectMode: false }), { fd: 0 }));
-  return simulated;
+  lazily(simulated, 'mainModule', () => boot.loader.commonJs.main, false);
+  return completed(boot, 'process', process, simulated, notAlways);
 }
 
-function environmentOf(variables: Readonly<Record<string, string | undefined>>): object {
-  return new Proxy({ ...variables }, { set: (target, name, value) => Reflect.set(target, name, String(value)) });
+function environmentOf(variables: object): object {
+  return new Proxy(variables, { set: (target, name, value) => Reflect.set(target, name, String(value)) });
 }
 
 function output(boot: SimulatedProcess, descriptor: 1 | 2): Writable {

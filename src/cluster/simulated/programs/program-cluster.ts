@@ -14,7 +14,7 @@ import {
   type ThreadId,
   toError,
 } from '../../../core/index.ts';
-import { createLinkTable } from '../../../network/index.ts';
+import { createLinkTable, readCredentials } from '../../../network/index.ts';
 import type { ClusterObserver, StartOptions } from '../../cluster.ts';
 import { EventLoop } from '../event-loop.ts';
 import { Journal } from '../journal.ts';
@@ -24,6 +24,7 @@ import { ProgramClock } from './clocks.ts';
 import { LOOPBACK } from './dns.ts';
 import { FileSystem } from './file-system.ts';
 import { withHostPatches } from './host-patches.ts';
+import { foreignPort } from './lacks.ts';
 import { addressesOf, dataFolderOf, FIRST_CLIENT_ALIAS, hostsOf, launchOf, portsOf } from './layout.ts';
 import { type Answered, addressOf, type ModuleProcess } from './module-process.ts';
 import { Network } from './network.ts';
@@ -87,6 +88,8 @@ export function createProgramCluster({ plan, system, module, onEvent, onLog }: P
     journal,
     runState: state,
     ...(router && { endMessages: () => router.finish() }),
+    warnings: () =>
+      [...network.dialledInVain].flatMap(([port, title]) => (network.isForeign(port) ? [foreignPort(title, port).replace('\n', ' ')] : [])),
     nowUs: () => loop.nowUs,
     eventCount: () => loop.eventCount,
     start: (node, options, done) => setUp(node, options, (error) => (error === undefined ? at(node).start(options, done) : done(error))),
@@ -185,8 +188,11 @@ export function createProgramCluster({ plan, system, module, onEvent, onLog }: P
     const dataFolder = dataFolderOf('clients');
     const disk = new FileSystem(world, 'clients', dataFolder);
     for (const node of nodes) disk.mount(at(node).disk, dirname(dataFolderOf(node)));
+    const credentials = readCredentials(system.access?.(plan.system.config) ?? {});
     const own = { disk, dataFolder, clock: new ProgramClock(loop, undefined) };
-    loop.soon(() => (module === undefined ? main(finish) : module.start({ world, network, failed: finish, ...own }, () => main(finish))));
+    loop.soon(() =>
+      module === undefined ? main(finish) : module.start({ world, network, failed: finish, ...own }, credentials, () => main(finish)),
+    );
     try {
       runWatched(loop, () => outcome !== undefined);
     } finally {

@@ -101,7 +101,7 @@ export class ProgramNode {
     const number = this.#boot;
     const launch = this.#options.launchOf(number, options);
     const launched = system.launch(launch);
-    const command = nodeCommandOf(launched);
+    const command = nodeCommandOf(launched, (path) => disk.readText(path));
     if (typeof command === 'string')
       return failed(new FaultlineError('cannot-simulate', `${system.name} cannot be simulated: ${command}.`));
     const unfinished = { 1: '', 2: '' };
@@ -226,6 +226,7 @@ export class ProgramNode {
     world.loop.after(allowedMs * 1000, () => {
       const started = this.#started;
       if (boot !== this.#boot || started === undefined) return;
+      if (this.#hasLackedSomething()) return;
       this.kill();
       const last = { lastLines: this.#lastLines, lastFailure: this.#lastFailure };
       if (this.#wasReady) late({ node, boot, fromMs, allowedMs, waitedMs: allowedMs, isReady: false, ...last });
@@ -240,6 +241,7 @@ export class ProgramNode {
     const { disk, node, died } = this.#options;
     const started = this.#started;
     const wasAsked = this.#stopped !== undefined;
+    if (!wasAsked && this.#hasLackedSomething()) return;
     const { hasFailed, damage } = disk;
     this.kill();
     if (wasAsked) return;
@@ -248,6 +250,14 @@ export class ProgramNode {
     if (this.lost === undefined && (started === undefined || this.#boot > 1))
       died({ node, boot: this.#boot, how, lastLines: this.#lastLines, ...(hasFailed ? { diskFailed: true } : {}) });
     started?.(this.lost === undefined ? this.#startError('node-failed-to-start', `${describeExit(how)} while it started`) : this.#isLost());
+  }
+
+  /** Ends the run if the first start has failed for want of something that the simulation lacks. */
+  #hasLackedSomething(): boolean {
+    const lack = this.#wasReady ? undefined : this.process?.lacked.causeOfFailedStart();
+    if (lack !== undefined)
+      this.#options.failed(new FaultlineError(lack.code, [lack.message, ...explainLog(this.#lastLines).lastLines].join('\n')));
+    return lack !== undefined;
   }
 
   #startError(code: string, what: string, expected?: string): FaultlineError {

@@ -1,11 +1,15 @@
 /** Errors of the simulation: its refusals of what it cannot simulate, and the errors that Node itself would throw. */
+import type { SourceMap } from 'node:module';
 import { constants } from 'node:os';
 import { relative } from 'node:path';
 import { FaultlineError } from '../../../core/index.ts';
 import type { Boot } from './boot.ts';
 
-/** The files that simulated processes have loaded. Other frames of a stack are Node's or the simulator's. */
-export const programFiles: Set<string> = new Set();
+/**
+ * The files that simulated processes have loaded, with a source map if a compiler has moved their lines. Other frames of a stack are Node's
+ * or the simulator's.
+ */
+export const programFiles: Map<string, SourceMap | undefined> = new Map();
 
 const FRAMES_SEARCHED_MAX = 100;
 const frameLocation = /^\s+at (?:async )?(?:.*? \()?(.+):(\d+):\d+\)?$/;
@@ -21,7 +25,7 @@ export function refusal(title: string, api: string, advice: string | undefined):
 }
 
 /** `file:line` of the program's frames on the stack, innermost first. */
-function programFrames(): string[] {
+export function programFrames(): string[] {
   const limit = Error.stackTraceLimit;
   Error.stackTraceLimit = FRAMES_SEARCHED_MAX;
   const { stack = '' } = new Error();
@@ -45,6 +49,14 @@ export function withoutSimulatorFrames(text: string): string {
     .join('\n');
 }
 
+/** The stack trace with the positions of the source files. */
+export function withSourcePositions(stack: string): string {
+  return stack.replace(/^(\s+at (?:async )?(?:.*? \()?)(.+):(\d+):(\d+)(\)?)$/gm, (frame, before, file, line, column, after) => {
+    const { originalLine, originalColumn } = Object(programFiles.get(file)?.findEntry(line - 1, column - 1));
+    return originalLine === undefined ? frame : `${before}${file}:${originalLine + 1}:${originalColumn + 1}${after}`;
+  });
+}
+
 export function isProgramFrame(file: string): boolean {
   return programFiles.has(file) || (file.startsWith('node:') && file !== 'node:vm' && file !== 'node:internal/process/task_queues');
 }
@@ -55,29 +67,55 @@ export function isProgramFrame(file: string): boolean {
  */
 export function refusing(boot: Pick<Boot, 'refuse'>, name: string, real: object, own: object = {}): Record<string, unknown> {
   const module: Record<string, unknown> = {};
-  for (const [key, { value, get, enumerable }] of Object.entries(Object.getOwnPropertyDescriptors(real))) {
-    if (Object.hasOwn(own, key) || enumerable !== true) continue;
+  for (const key of Object.getOwnPropertyNames(real)) {
+    if (Object.hasOwn(own, key) || (typeof real === 'function' && key in Function)) continue;
+    const { value, get, enumerable } = Object.getOwnPropertyDescriptor(real, key) as PropertyDescriptor;
     // A getter may load more of Node, or warn that it is deprecated.
-    if (get !== undefined) lazily(module, key, () => refused(boot, `${name}.${key}`, Reflect.get(real, key)));
+    if (get !== undefined || enumerable !== true)
+      lazily(module, key, () => refused(boot, `${name}.${key}`, Reflect.get(real, key)), enumerable);
     else module[key] = refused(boot, `${name}.${key}`, value);
   }
   return Object.defineProperties(module, Object.getOwnPropertyDescriptors(own));
 }
 
+/**
+ * Adds to `own` the members that `real` has or inherits, and it lacks. They would show the real process, so a method is refused when it is
+ * called, and any other member when it is read. `absent`: members that Node has only if it was started in some way.
+ */
+export function completed<T extends object>(boot: Pick<Boot, 'refuse'>, name: string, real: object, own: T, absent?: RegExp): T {
+  for (let owner = real; owner !== null && owner !== Object.prototype; owner = Object.getPrototypeOf(owner))
+    for (const key of Object.getOwnPropertyNames(owner)) {
+      if (key in own || absent?.test(key)) continue;
+      const { value } = Object.getOwnPropertyDescriptor(owner, key) as PropertyDescriptor;
+      const api = `${name}.${key}`;
+      lazily(own, key, () => (typeof value === 'function' ? refused(boot, api, value) : boot.refuse(api)), false);
+    }
+  return own;
+}
+
+/** For a function or a class, one that ends the run when it is called, as do its methods. Other values stay as they are. */
 export function refused(boot: Pick<Boot, 'refuse'>, api: string, value: unknown): unknown {
   if (typeof value !== 'function') return value;
-  return function refusedCall(): never {
+  function refusedCall(): never {
     return boot.refuse(api);
-  };
+  }
+  if (value === Object || !/^[A-Z]/.test(value.name)) return refusedCall;
+  for (const key of Object.getOwnPropertyNames(value))
+    if (!(key in refusedCall)) lazily(refusedCall, key, () => refused(boot, `${api}.${key}`, Reflect.get(value, key)));
+  completed(boot, api, value.prototype ?? null, refusedCall.prototype);
+  return refusedCall;
 }
 
 /** Defines a property whose value is made when it is first read. */
 export function lazily(owner: object, key: PropertyKey, create: () => unknown, enumerable = true): void {
-  const set = (value: unknown): unknown => {
-    Reflect.defineProperty(owner, key, { value, enumerable, configurable: true, writable: true });
+  const define = (target: object, value: unknown): unknown => {
+    Reflect.defineProperty(target, key, { value, enumerable, configurable: true, writable: true });
     return value;
   };
-  Object.defineProperty(owner, key, { get: () => set(create()), set, enumerable, configurable: true });
+  function set(this: object, value: unknown): void {
+    define(this, value);
+  }
+  Object.defineProperty(owner, key, { get: () => define(owner, create()), set, enumerable, configurable: true });
 }
 
 export function nodeError(kind: ErrorConstructor, code: string, message: string): Error {

@@ -28,6 +28,9 @@ export function currentBoot(): SimulatedProcess | undefined {
   return current;
 }
 
+/** For the refusals of a class that all processes share. */
+export const whoeverRuns: Pick<SimulatedProcess, 'refuse'> = { refuse: (api, advice) => (current as SimulatedProcess).refuse(api, advice) };
+
 export function queueTick(tick: () => void): void {
   if (current?.alive === true) ticks.push(current.bind(tick));
 }
@@ -36,6 +39,17 @@ export function queueTick(tick: () => void): void {
 export function outsideSteps(act: () => void): void {
   if (current === undefined) act();
   else afterStep.push(act);
+}
+
+/** Calls synchronous code of the harness in the middle of a step, with the real clock and the real `process`. */
+export function outsideProcesses<Result>(act: () => Result): Result {
+  const interrupted = current;
+  current = undefined;
+  try {
+    return act();
+  } finally {
+    current = interrupted;
+  }
 }
 
 /** Runs `callback` in a process, then its ticks and promise jobs. What any of them throws is an uncaught exception of the process. */

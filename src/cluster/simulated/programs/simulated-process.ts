@@ -1,5 +1,6 @@
 import type { AsyncLocalStorage } from 'node:async_hooks';
 import http from 'node:http';
+import https from 'node:https';
 import { inspect } from 'node:util';
 import { DrawSequence, type FaultlineError, getOrInsert, type NodeId } from '../../../core/index.ts';
 import type { Boot, ProgramWorld } from './boot.ts';
@@ -7,14 +8,17 @@ import { createBuiltin } from './builtins.ts';
 import type { ProgramClock } from './clocks.ts';
 import type { NodeCommand } from './command.ts';
 import type { FileSystem } from './file-system.ts';
-import { createGlobal } from './globals.ts';
+import { createContext, fillGlobal } from './globals.ts';
 import { InputPipe } from './input-pipe.ts';
+import { Lacks } from './lacks.ts';
 import { Loader } from './loader.ts';
 import type { Network } from './network.ts';
 import { createProcessObject, type ProcessObject } from './process-object.ts';
-import { refusal, withoutSimulatorFrames } from './refusals.ts';
+import { nodeError, refusal, withoutSimulatorFrames } from './refusals.ts';
 import { step } from './scheduler.ts';
+import { OwnChanges } from './shared-objects.ts';
 import { Timers } from './timers.ts';
+import type { Thread } from './workers.ts';
 
 /** A process wakes up at most this long after an event. Events that come meanwhile are handled in the same turn of its event loop. */
 const WAKE_US_MAX = 60;
@@ -41,6 +45,8 @@ export interface ProcessOptions {
   readonly provided?: Readonly<Record<string, object>>;
   /** Whether its standard input is a pipe. Default: it is empty. */
   readonly isPiped?: boolean;
+  /** Only for a worker. */
+  readonly thread?: Thread;
   print(descriptor: 1 | 2, text: string): void;
   /** The process has ended by itself, or by a signal: `exit code 1`, `SIGTERM`. */
   exited(how: string): void;
@@ -72,7 +78,16 @@ export class SimulatedProcess implements Boot {
   /** The callbacks that wait for each phase of the next turn. */
   readonly phases: Record<'timers' | 'poll' | 'check' | 'close', (() => void)[]> = { timers: [], poll: [], check: [], close: [] };
   globalAgent: http.Agent = new http.Agent({ keepAlive: true, scheduling: 'lifo', timeout: 5000 });
-  cwd: string = process.cwd();
+  /** Made when the program first gets `node:https`. */
+  httpsAgent: https.Agent | undefined;
+  readonly changes: OwnChanges = new OwnChanges();
+  readonly lacked: Lacks = new Lacks();
+  /** The main thread of the process. */
+  readonly main: SimulatedProcess;
+  /** Of a main thread: its running workers, and the calls of `Atomics.waitAsync` in any of them. */
+  readonly workers: Set<SimulatedProcess> = new Set();
+  readonly waiters: Set<() => void> = new Set();
+  cwd: string;
   alive = true;
   /** Called at each point between two system calls, while a fault waits for one. */
   atSystemCall: (() => void) | undefined;
@@ -81,6 +96,7 @@ export class SimulatedProcess implements Boot {
   readonly #drawCounts = new Map<string, number>();
   readonly #wakeDelay: () => number;
   readonly #startedUs: number;
+  #threadCount = 0;
   #handles = 0;
   #busyUntilUs = 0;
   #readings = 0;
@@ -100,13 +116,16 @@ export class SimulatedProcess implements Boot {
     this.title = options.title;
     this.disk = options.disk;
     this.dataFolder = options.dataFolder;
+    this.main = options.thread?.parent.main ?? this;
+    this.cwd = options.command.folder ?? process.cwd();
     this.random = this.draws('Math.random');
     this.#wakeDelay = this.draws('wake');
     this.#startedUs = options.clock.monotonicUs(0);
     this.timers = new Timers(this);
     this.input = options.isPiped === true ? new InputPipe(this) : undefined;
+    this.global = createContext(this);
     this.process = createProcessObject(this);
-    this.global = createGlobal(this);
+    fillGlobal(this);
     this.loader = new Loader(this);
   }
 
@@ -122,6 +141,22 @@ export class SimulatedProcess implements Boot {
     // As in Node, a timer of 1 ms that the script has set may or may not be due in the first turn.
     this.block(this.#wakeDelay() * 2000);
     this.wake();
+  }
+
+  /** Creates a worker, which ends with this process. */
+  startThread(command: NodeCommand, origin: Omit<Thread, 'parent' | 'id'>, exited: (how: string) => void): SimulatedProcess {
+    const { main } = this;
+    main.#threadCount += 1;
+    const thread = { ...origin, parent: this, id: main.#threadCount };
+    const worker = new SimulatedProcess({ ...this.options, command, thread, exited, isPiped: false });
+    const forget = this.onEnd(() => worker.end());
+    main.workers.add(worker);
+    worker.onEnd(() => {
+      forget();
+      main.workers.delete(worker);
+      thread.port.close();
+    });
+    return worker;
   }
 
   /** How far the process is ahead of the world, because of synchronous calls. */
@@ -146,7 +181,9 @@ export class SimulatedProcess implements Boot {
   draws(purpose: string): () => number {
     const ordinal = (this.#drawCounts.get(purpose) ?? 0) + 1;
     this.#drawCounts.set(purpose, ordinal);
-    const sequence = new DrawSequence(this.world.seed, 'program', this.node, this.number, purpose, ordinal);
+    const { thread } = this.options;
+    const use = thread === undefined ? purpose : `${purpose} of thread ${thread.id}`;
+    const sequence = new DrawSequence(this.world.seed, 'program', this.node, this.number, use, ordinal);
     let count = 0;
     return () => {
       count += 2;
@@ -188,7 +225,7 @@ export class SimulatedProcess implements Boot {
   }
 
   mayDie(): void {
-    this.atSystemCall?.();
+    this.main.atSystemCall?.();
     this.assertAlive();
   }
 
@@ -197,6 +234,12 @@ export class SimulatedProcess implements Boot {
     const error = refusal(this.title, api, advice);
     this.fail(error);
     throw error;
+  }
+
+  /** The error of a machine that lacks something optional, for the program to catch. See `Lacks`. */
+  lacks(api: string, code: string): Error {
+    this.main.lacked.add(refusal(this.title, api, undefined));
+    return nodeError(Error, code, `${api} cannot be simulated`);
   }
 
   fail(error: FaultlineError): void {
@@ -216,7 +259,9 @@ export class SimulatedProcess implements Boot {
   }
 
   print(descriptor: 1 | 2, text: string): void {
-    if (this.alive) this.options.print(descriptor, text);
+    if (!this.alive) return;
+    this.main.lacked.printed(text);
+    this.options.print(descriptor, text);
   }
 
   /** The callback with the current stores of `AsyncLocalStorage`. */
@@ -232,16 +277,19 @@ export class SimulatedProcess implements Boot {
 
   pause(): void {
     this.#isPaused = true;
+    for (const worker of this.workers) worker.pause();
   }
 
   resume(): void {
     this.#isPaused = false;
     this.wake();
+    for (const worker of this.workers) worker.resume();
   }
 
   /** A signal without a listener ends the process. */
   signal(name: string): void {
-    if (name === 'SIGKILL' || this.process.listenerCount(name) === 0) this.#endBy(name);
+    if (this.main !== this) this.main.signal(name);
+    else if (name === 'SIGKILL' || this.process.listenerCount(name) === 0) this.#endBy(name);
     else this.complete(0, () => this.process.emit(name, name));
   }
 
@@ -286,7 +334,8 @@ export class SimulatedProcess implements Boot {
       if (origin === 'unhandledRejection' && this.process.emit(origin, error, promise)) return;
       this.process.emit('uncaughtExceptionMonitor', error, origin);
       if (this.process.emit('uncaughtException', error, origin)) return;
-      this.print(2, `${withoutSimulatorFrames(inspect(error))}\n`);
+      if (this.options.thread === undefined) this.print(2, `${withoutSimulatorFrames(inspect(error))}\n`);
+      else this.options.thread.threw(error);
       this.exit(1);
     } catch (inHandler) {
       if (this.alive) this.print(2, `${withoutSimulatorFrames(inspect(inHandler))}\n`);
@@ -298,10 +347,13 @@ export class SimulatedProcess implements Boot {
     this.#isInStep = true;
     this.#readings = 0;
     http.globalAgent = this.globalAgent;
+    if (this.httpsAgent !== undefined) https.globalAgent = this.httpsAgent;
+    this.changes.beginStep();
   }
 
   endStep(): void {
     this.#isInStep = false;
+    this.changes.endStep();
     if (!this.alive) this.#release();
   }
 
@@ -342,6 +394,8 @@ export class SimulatedProcess implements Boot {
 
   #endBy(how: string): void {
     if (!this.alive) return;
+    const lack = /^exit code [1-9]/.test(how) ? this.lacked.causeOfExit() : undefined;
+    if (lack !== undefined) return this.fail(lack);
     this.end();
     this.options.exited(how);
   }

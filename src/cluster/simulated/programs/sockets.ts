@@ -20,7 +20,6 @@ type Socket = Omit<net.Socket, 'connecting' | 'timeout'> & {
   _pendingEncoding: string;
   connecting: boolean;
   timeout: number | undefined;
-  encrypted?: boolean;
   /** The native HTTP parser, while `node:http` uses the socket. */
   parser?: { close(): void; remove?(): void } | null;
   _undestroy(): void;
@@ -104,7 +103,6 @@ function writeOnceConnected(socket: Socket, isVector: boolean, data: unknown, en
 function connect(boot: SimulatedProcess, socket: Socket, ...args: unknown[]): Socket {
   boot.assertAlive();
   const [target, connected] = Array.isArray(args[0]) ? (args[0] as ReturnType<typeof normalizeArguments>) : normalizeArguments(args);
-  if (socket.encrypted === true) boot.refuse('TLS');
   if (target.path) boot.refuse('A Unix domain socket');
   if ('onread' in target) boot.refuse('The option onread of net.connect');
   if (target.port === undefined)
@@ -122,10 +120,12 @@ function connect(boot: SimulatedProcess, socket: Socket, ...args: unknown[]): So
   socket.connecting = true;
   socket._unrefTimer();
   const found = (error: Error | null, answer?: unknown): void => {
-    if (!socket.connecting || socket._handle !== handle) return;
+    // TLS may have taken the connection over.
+    const owner = handle.socket;
+    if (owner?.connecting !== true || owner._handle !== handle) return;
     const address = String(Array.isArray(answer) ? answer[0]?.address : answer);
     if (net.isIP(host) === 0) socket.emit('lookup', error, error === null ? address : undefined, net.isIP(address), host);
-    if (error !== null) return void socket.destroy(error);
+    if (error !== null) return void owner.destroy(error);
     if (!isLocal(address)) boot.refuse(`A connection to ${address}`, outsideAdvice);
     handle.dial(address, port);
   };
@@ -133,6 +133,12 @@ function connect(boot: SimulatedProcess, socket: Socket, ...args: unknown[]): So
   if (target.lookup !== undefined && net.isIP(host) === 0) target.lookup(host, {}, found);
   else lookup(boot, host, target, found);
   return socket;
+}
+
+function noteIfForeign({ network, title, main }: SimulatedProcess, port: number): void {
+  if (!network.isForeign(port)) return;
+  main.lacked.addPort(port, title, () => network.isForeign(port));
+  if (!network.dialledInVain.has(port)) network.dialledInVain.set(port, title);
 }
 
 export function isLocal(address: string): boolean {
@@ -171,6 +177,10 @@ class SocketHandle extends Handle {
     if (end !== undefined) this.#use(end);
   }
 
+  get socket(): Socket | undefined {
+    return this.#socket;
+  }
+
   get writeQueueSize(): number {
     return this.#unwritten?.bytes.length ?? 0;
   }
@@ -186,9 +196,10 @@ class SocketHandle extends Handle {
     this.#forget ??= this.#boot.onEnd(() => {
       this.#disconnect();
       // A parser is never collected unless it is closed, and it holds the whole process.
-      socket.parser?.remove?.();
-      socket.parser?.close();
-      socket.parser = null;
+      const owner = this.#socket as Socket;
+      owner.parser?.remove?.();
+      owner.parser?.close();
+      owner.parser = null;
     });
   }
 
@@ -201,6 +212,7 @@ class SocketHandle extends Handle {
       this.#giveUp = undefined;
       if (socket === undefined || this.#isClosed) return;
       socket.connecting = false;
+      if (this.#end === undefined) noteIfForeign(boot, port);
       if (this.#end === undefined) return void socket.destroy(socketError('connect', 'ECONNREFUSED', { address, port }));
       socket._unrefTimer();
       socket.emit('connect');
@@ -398,7 +410,7 @@ class ServerHandle extends Handle {
     this.#at = at;
     this.#forget = boot.onEnd(() => this.close());
     this.setActive(true);
-    boot.network.listeners.set(at.port, {
+    boot.network.listen(at.port, {
       node: boot.node,
       accept: (end) => {
         this.#backlog.add(end);
