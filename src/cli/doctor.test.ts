@@ -66,6 +66,28 @@ describe('faultline doctor --system', () => {
     expect(stdout).toMatch(/`cas` was answered, but the value is wrong then: it was [\s\S]*operations: \['read', 'write'\]/);
   });
 
+  it('reports a violation that only the simulation has as a difference of the simulator', async () => {
+    await init();
+    // The simulated machine has no such processor.
+    writeFileSync(
+      join(project, 'picky.cjs'),
+      "if (require('os').cpus()[0].model === 'simulated') setTimeout(() => process.exit(3), 1000);",
+    );
+    const lines = [
+      "import system from './faultline/system.mjs';",
+      "const launch = (start) => { const own = system.launch(start); return { ...own, args: ['-r', './picky.cjs', ...own.args] }; };",
+      "export default { ...system, name: 'picky', launch };",
+    ];
+    writeFileSync(join(project, 'picky.mjs'), lines.join('\n'));
+    const { stdout } = await cli('doctor', '--system', './picky.mjs', '--nodes', '1');
+    expect(stdout).toMatch(
+      /it cannot be simulated\n.*difference of the simulator.*\n +On real processes it passes\n +In simulation it is a violation: .*code 3/,
+    );
+    const simulated = await cli('sim', '--system', './picky.mjs', '--nodes', '1', '--seeds', '1');
+    const [, command = ''] = /for real +npx faultline (replay \S+ --world local)\n/.exec(simulated.stdout) ?? [];
+    expect(existsSync(join(project, command.split(' ')[1] ?? '', 'plan.json')), simulated.stdout).toBe(true);
+  });
+
   it('shows the last words of a node that does not start', async () => {
     await init();
     const text = readFileSync(join(project, 'faultline', 'system.mjs'), 'utf8').replace("'--id', node", "'--idd', node");

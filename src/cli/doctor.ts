@@ -70,7 +70,7 @@ async function tryNamed(suite: string | undefined, flags: DoctorFlags): Promise<
   const logFolder = join(flags.results, 'doctor', 'logs');
   const works = await trySystem(expandEntry(entry, 1, systems, world), printStep, logFolder);
   const simulated = sameArguments(suite, { bug: [], ...defined({ system, workload }) }, []);
-  if (works && entry.system.from !== undefined) printSimulation(simulated, await trySimulation(entry, systems));
+  if (works && entry.system.from !== undefined) printSimulation(simulated, await trySimulation(entry, systems, world));
   const next = `npx faultline run ${sameArguments(suite, subjectFlags(nodes), [['--world', chosen]])}`;
   const lines = [
     ...(existsSync(logFolder) ? [`The logs of the nodes are in ${logFolder}.`] : []),

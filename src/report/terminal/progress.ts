@@ -9,6 +9,7 @@ import {
   formatCount,
   formatDuration,
   plural,
+  quote,
   readable,
   type Step,
   stepsOfTransactions,
@@ -231,4 +232,10 @@ export function paintOutcome(outcome: Outcome, colors: Colors, word: string = ou
     default:
       return outcome satisfies never;
   }
+}
+
+/** For a simulated violation, the command that tries its plan on real processes. */
+export function realReplayLine({ outcome, digest, dir }: Pick<RunSummary, 'outcome' | 'digest' | 'dir'>, colors: Colors): string[] {
+  if (outcome !== 'violation' || digest === undefined || dir === undefined) return [];
+  return [`  for real    ${colors.bold(readable(`npx faultline replay ${quote(dir)} --world local`))}`];
 }

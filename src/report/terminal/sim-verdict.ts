@@ -15,7 +15,7 @@ import {
   readable,
 } from '../words/index.ts';
 import { limitLines, pageLine, sometimesLine } from './campaign.ts';
-import { colorsOf, paintOutcome, stepLines, type TerminalOptions } from './progress.ts';
+import { colorsOf, paintOutcome, realReplayLine, stepLines, type TerminalOptions } from './progress.ts';
 
 const MESSAGE_CHARS_MAX = 600;
 const RANGES_SHOWN_MAX = 8;
@@ -101,6 +101,7 @@ export function formatCampaign(report: CampaignReport, options: TerminalOptions 
         ? []
         : [`  report      ${colors.underline(readable(join(first.run.dir, 'report.html')))}`]),
       `  again       ${colors.bold(readable(first.run.reproduce))}`,
+      ...realReplayLine(first.run, colors),
     );
   }
   lines.push(...otherLines(report));

@@ -18,7 +18,7 @@ import {
   summaryLines,
   titleOfChecker,
 } from '../words/index.ts';
-import { type Colors, colorsOf, paintOutcome, stepLines, type TerminalOptions, transactionLines } from './progress.ts';
+import { type Colors, colorsOf, paintOutcome, realReplayLine, stepLines, type TerminalOptions, transactionLines } from './progress.ts';
 
 const FINDINGS_SHOWN_MAX = 3;
 const MESSAGE_CHARS_MAX = 320;
@@ -99,6 +99,7 @@ export function formatRunDetails(verdict: RunVerdict, options: VerdictOptions = 
     '',
     ...reportLine(verdict.noReport === true ? undefined : verdict.dir, options.reportBy, colors),
     `  again       ${colors.bold(readable(verdict.reproduce))}`,
+    ...realReplayLine(verdict, colors),
   ];
   return `${lines.join('\n')}\n`;
 }
