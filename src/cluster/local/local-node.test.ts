@@ -171,6 +171,17 @@ describe('a node as a process', () => {
     await completed((done) => node.stop(50, done));
     expect([node.state(), deaths]).toEqual(['down', []]);
   });
+
+  it('has not died if its wrapper obeys SIGTERM, and its server has to be killed', async () => {
+    const launch: typeof ground.system.launch = (start) => {
+      const { file, args, ...rest } = ground.system.launch(start);
+      return { ...rest, file: 'sh', args: ['-c', '"$@"; exit', 'wrapper', file, ...args] };
+    };
+    const wrapped = createLocalNode('n1', surroundings({ system: { ...ground.system, launch } }));
+    await started(['stubborn'], wrapped);
+    await completed((done) => wrapped.stop(200, done));
+    expect([wrapped.state(), deaths]).toEqual(['down', []]);
+  });
 });
 
 /** A node that must be ready one millisecond after this many of its starts have written to the log. */

@@ -78,6 +78,8 @@ export function createLocalNode(node: NodeId, surroundings: NodeSurroundings): L
   let ports: Required<Listening> | undefined;
   /** Why the current process is expected to end. Undefined if it must not end. */
   let ending: 'kill' | 'stop' | undefined;
+  /** A wrapper such as npm ends by the stop signal at once. If its server stays and is killed, the exit is still the wrapper's. */
+  let wasAskedToEnd = false;
 
   const { isDown, wrongState, notEnded } = createRefusals(node, shownLogFile, () => state);
 
@@ -180,6 +182,7 @@ export function createLocalNode(node: NodeId, surroundings: NodeSurroundings): L
     current = process;
     state = 'starting';
     ending = undefined;
+    wasAskedToEnd = false;
     surroundings.spawned?.(node);
     process.whenExited((exit) => exited(process, exit));
     const { listens } = command;
@@ -260,7 +263,7 @@ export function createLocalNode(node: NodeId, surroundings: NodeSurroundings): L
     // If a node ends during its first start, the set-up is wrong; this is no failure of the system.
     const isStarting = state === 'starting';
     const neverUp = isStarting && boot === 1;
-    const byItself = ending === undefined || (ending === 'kill' && exit.signal !== 'SIGKILL');
+    const byItself = ending === undefined || (!wasAskedToEnd && exit.signal !== 'SIGKILL');
     current = undefined;
     ports = undefined;
     state = 'down';
@@ -315,6 +318,7 @@ export function createLocalNode(node: NodeId, surroundings: NodeSurroundings): L
     if (abortSetUp !== undefined) return abortSetUp(done);
     if (process === undefined) return later(done);
     ending = 'stop';
+    wasAskedToEnd = true;
     const patience = clock.timer(patienceMs, () => endProcess(process, done));
     process.whenExited(() => {
       if (ending === 'kill') return;
