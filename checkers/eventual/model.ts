@@ -49,6 +49,7 @@ export interface Proof {
   /** Each with what it did. The first is the one whose answer is wrong. */
   readonly operations: readonly Citation[];
   readonly conclusion: string;
+  readonly lacks?: OperationsEvidence['lacks'];
 }
 
 export type Citation = readonly [operation: Operation, text: string];
@@ -132,7 +133,14 @@ function explain(log: OperationLog, rule: string, proof: Proof, count: number): 
     ...(log.byKey.size === 1 && log.byKey.has(proof.key) ? {} : defined({ key: proof.key })),
     // The timeline of the report shows the finding at its last event, which is to be the wrong answer.
     events: views.map(({ invoke, complete }) => complete ?? invoke).reverse(),
-    evidence: { type: 'operations', kind: rule, count, operations, conclusion } satisfies OperationsEvidence,
+    evidence: {
+      type: 'operations',
+      kind: rule,
+      count,
+      operations,
+      conclusion,
+      ...defined({ lacks: proof.lacks }),
+    } satisfies OperationsEvidence,
   };
 }
 

@@ -269,7 +269,8 @@ class SetCheck {
       const which = lacking.finalAt === undefined ? 'last read' : `final read at ${lacking.finalAt}`;
       const witnesses = [known, lastShown].flatMap((read) => (read?.f === 'read' ? [showing(read, value)] : []));
       const wrong: Citation = [lacking, `${describeRead(lacking)}, without ${shown(value)}`];
-      return this.proof(element, wrong, `was ${how} before the ${which} began, but that read lacks it.`, witnesses);
+      const proof = this.proof(element, wrong, `was ${how} before the ${which} began, but that read lacks it.`, witnesses);
+      return { ...proof, lacks: isLost ? 'everywhere' : 'there' };
     });
   }
 

@@ -91,6 +91,8 @@ export type OperationsEvidence = {
   readonly count: number;
   /** In order of invocation. */
   readonly operations: readonly CitedOperationView[];
+  /** Set if the wrong answer lacks what an acknowledged operation added: on every node, or only on the one that answered. */
+  readonly lacks?: 'everywhere' | 'there';
   readonly conclusion: string;
 };
 

@@ -73,12 +73,12 @@ it('an element that is missing or lost is explained by the partition in which it
     operations: [cited(0, 'add', 'n2'), cited(2, 'read', 'n5')],
   };
   const history = [100, 101, 900, 901].map((ms, index) => ({ index, time: ms * 1e6, process: 0, type: 'ok', f: '', value: null }) as const);
-  const headline = (fault: FaultReport, rule = 'missing-element') =>
-    headlines([{ rule, title: 'missing', message: '', evidence }], [fault], history)[0];
+  const headline = (fault: FaultReport, lacks = 'there') =>
+    headlines([{ rule: 'absent', title: 'missing', message: '', evidence: { ...evidence, lacks } }], [fault], history)[0];
   expect(headline(isolating('n5', [50, 150]))).toMatch(/after .*n5/);
   expect([headline(isolating('n4', [50, 150])), headline(isolating('n5', [200, 300]))]).toEqual(['Missing', 'Missing']);
   const cut = (lostBytes: number) => ({ ...fault('power-cut', ['n2'], [200, 300]), effect: { loss: { n2: { lostBytes } } } });
-  expect([headline(cut(9), 'lost-element'), headline(cut(0), 'lost-element')]).toEqual([
+  expect([headline(cut(9), 'everywhere'), headline(cut(0), 'everywhere')]).toEqual([
     expect.stringMatching(/n2.*power|power.*n2/),
     'Missing',
   ]);

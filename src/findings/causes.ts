@@ -147,9 +147,9 @@ class Causes {
   of(finding: Finding): FindingCause | undefined {
     const damage = this.#damageOfKey(finding);
     if (damage !== undefined) return damage;
-    const absent = /^(missing|lost)-element$/.test(finding.rule) ? this.#missedAddOf(finding) : undefined;
+    const absent = this.#missedAddOf(finding);
     if (absent !== undefined)
-      return finding.rule === 'lost-element' ? this.#causeOfLostElement(absent.add) : this.#causeOfStaleAnswer(absent.add, absent.read);
+      return absent.isLost ? this.#causeOfLostElement(absent.add) : this.#causeOfStaleAnswer(absent.add, absent.read);
     const miss = missedWriteOf(finding);
     if (miss === undefined) {
       const mistake = this.#mistakeOf(finding);
@@ -163,15 +163,19 @@ class Causes {
   }
 
   /** The acknowledged add of an element, and the final read that lacks it. */
-  #missedAddOf({ evidence = {}, rule }: Finding): { readonly add: Operation; readonly read: Operation } | undefined {
-    const cited = operations.parse(evidence, rule)?.operations ?? [];
+  #missedAddOf({
+    evidence = {},
+    rule,
+  }: Finding): { readonly add: Operation; readonly read: Operation; readonly isLost: boolean } | undefined {
+    const { operations: cited = [], lacks } = operations.parse(evidence, rule) ?? {};
+    if (lacks === undefined) return undefined;
     const timed = (view: CitedOperationView | undefined): Operation | undefined => {
       const [from, to] = [view?.invoke, view?.complete].map((wanted) => this.#history.find(({ index }) => index === wanted));
       return view?.node === undefined || !from || !to ? undefined : { node: view.node, fromMs: from.time / 1e6, toMs: to.time / 1e6 };
     };
     const add = timed(cited.find(({ f, outcome }) => f !== 'read' && outcome === 'ok'));
     const read = timed(cited.find(({ isWrong }) => isWrong));
-    return add && read && { add, read };
+    return add && read && { add, read, isLost: lacks === 'everywhere' };
   }
 
   /** Only the last reads show that an element is lost, long after most faults. So only what struck at the add, or first after it, counts. */
