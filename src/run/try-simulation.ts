@@ -29,6 +29,9 @@ export async function trySimulation(entry: SuiteEntry, systems: Systems, realWor
   if (first.outcome === 'broken') return first.reason ?? 'its run was broken';
   if (Object(await simulate(entry)).digest !== first.digest) return 'Two runs of one seed differ: something depends on more than the seed.';
   const calm: SuiteEntry = { ...entry, nemesis: { kind: 'none' }, phases: { ...entry.phases, safetyMs: CALM_MS, coreMs: 0 } };
+  // Code that shuts down runs only when a node is asked to stop. A system that does not promise to survive that may refuse the plan.
+  const stopped = await simulate({ ...calm, nemesis: { kind: 'random', flavours: ['restart'], intervalMs: 500, durationMs: 100 } });
+  if (!(stopped instanceof Error) && stopped.code === 'cannot-simulate') return stopped.reason;
   const simulated = await simulate(calm);
   if (simulated instanceof Error) return simulated.message;
   return differenceOf(simulated, await runOnProcesses(calm, systems, realWorld));

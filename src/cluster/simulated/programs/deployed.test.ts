@@ -163,6 +163,22 @@ describe('workers are as on real Node', () => {
   });
 });
 
+describe("pino's wait for the worker of its transport", () => {
+  const files = (main: string) => ({
+    'main.cjs': `const worker = new (require('worker_threads').Worker)(__dirname + '/idle.cjs'); const flush = require('thread-stream'); ${main}`,
+    'idle.cjs': 'setInterval(() => {}, 10)',
+    'node_modules/thread-stream/index.js': 'module.exports = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1000)',
+  });
+
+  it('is left out at the exit, and refused before', async () => {
+    const atExit = `process.on('exit', flush).on('exit', () => console.log('next listener')); process.exit(3);`;
+    expect(await inSimulation(files(atExit))).toEqual(['next listener', 'exit code 3']);
+    const atEnd = `worker.unref(); process.on('beforeExit', () => { worker.ref(); flush(); }).on('exit', () => console.log('exit'));`;
+    expect(await inSimulation(files(atEnd))).toEqual(['exit']);
+    await expect(inSimulation(files('flush()'))).rejects.toThrow("A synchronous flush of pino's transport cannot be simulated");
+  });
+});
+
 describe('TLS is as on real Node', async () => {
   const [authority, other] = [await createTestAuthority(folder, 'ca'), await createTestAuthority(folder, 'other')];
   const files = { ...(await authority.sign('server')), ca: authority.ca, otherCa: other.ca };

@@ -3,7 +3,7 @@ import vm from 'node:vm';
 import { adopt } from './adopt.ts';
 import { simulateDate, simulateIntl } from './clocks.ts';
 import { createFetch } from './fetch.ts';
-import { completed, isProgramFrame, lazily, refused, withSourcePositions } from './refusals.ts';
+import { completed, isProgramFrame, lazily, programFrames, refused, withSourcePositions } from './refusals.ts';
 import { sharedGlobal } from './shared-objects.ts';
 import type { SimulatedProcess } from './simulated-process.ts';
 import { stamping } from './time-stamps.ts';
@@ -150,6 +150,7 @@ function avoidOtherThreads(global: typeof globalThis, boot: SimulatedProcess): v
   Object.assign(global.Atomics, {
     wait(array: Int32Array, index: number, expected: number, timeoutMs = Infinity) {
       if (array[index] !== expected) return 'not-equal';
+      if (boot.main.workers.size > 0 && programFrames()[0]?.includes('thread-stream/')) boot.skipFlush();
       if (boot.main.workers.size > 0) boot.refuse('Atomics.wait in a process with workers', blockingAdvice);
       if (timeoutMs === Infinity) boot.refuse('Atomics.wait without a timeout');
       boot.block(Math.max(0, timeoutMs) * 1000);

@@ -56,6 +56,8 @@ export interface ProcessOptions {
 
 /** Thrown through the code of a process that has ended. It is no `Error`, so that it costs no stack trace. */
 const ended = Object.freeze({ message: 'the process has ended' });
+/** Thrown through a listener of `beforeExit` or `exit` that cannot go on. */
+const skipped = Object.freeze({ message: 'the flush is left out' });
 
 /** One Node process: its globals, its modules, and an event loop with the phases of libuv (timers, poll, check, close). */
 export class SimulatedProcess implements Boot {
@@ -105,6 +107,8 @@ export class SimulatedProcess implements Boot {
   #isPaused = false;
   #isInStep = false;
   #isExiting = false;
+  /** While the listeners of `beforeExit` or `exit` run. */
+  #isEnding = false;
   #isMainPending = false;
 
   constructor(options: ProcessOptions) {
@@ -299,10 +303,19 @@ export class SimulatedProcess implements Boot {
     this.process.exitCode = code;
     if (!this.#isExiting) {
       this.#isExiting = true;
-      this.process.emit('exit', code);
+      this.#emitEnd('exit', code);
     }
     this.#endBy(`exit code ${Number(this.process.exitCode ?? 0) & 255}`);
     throw ended;
+  }
+
+  /** pino blocks until the worker of its transport has written the log. At the exit, that only costs the last lines, so it is left out. */
+  skipFlush(): never {
+    if (this.#isEnding) throw skipped;
+    return this.refuse(
+      "A synchronous flush of pino's transport",
+      'It happens in `fatal`, `flush` and with `sync: true`. Log without a transport in simulation.',
+    );
   }
 
   /** Ends the process at once. Its code has no effect from now on, even if it catches what is thrown. */
@@ -375,12 +388,31 @@ export class SimulatedProcess implements Boot {
       if (phase.length === 0) continue;
       for (const callback of phase.splice(0)) if (this.alive) step(this, callback);
     }
-    if (this.#isIdle()) step(this, () => this.process.emit('beforeExit', this.process.exitCode ?? 0));
+    if (this.#isIdle()) step(this, () => this.#emitEnd('beforeExit', this.process.exitCode ?? 0));
     // Node's exit code for a top-level await that never ends is 13.
     if (this.#isIdle()) step(this, () => this.exit(this.process.exitCode ?? (this.#isMainPending ? 13 : 0)));
     this.#isAwake = false;
     this.#quickTurns = phases.check.length > 0 ? this.#quickTurns + 1 : 0;
     if (this.#hasCallbacks()) this.wake(this.#quickTurns > QUICK_TURNS_MAX ? SPIN_US : undefined);
+  }
+
+  #emitEnd(event: 'beforeExit' | 'exit', code: number): void {
+    if (this.workers.size === 0) return void this.process.emit(event, code);
+    let hasSkipped = false;
+    this.#isEnding = true;
+    try {
+      for (const listener of this.process.rawListeners(event))
+        try {
+          listener.call(this.process, code);
+        } catch (error) {
+          if (error !== skipped) throw error;
+          hasSkipped = true;
+        }
+    } finally {
+      this.#isEnding = false;
+    }
+    // The listener has made its worker keep the process alive, and would have ended it after the flush.
+    if (hasSkipped && event === 'beforeExit') this.exit(code);
   }
 
   #hasCallbacks(): boolean {
