@@ -7,9 +7,23 @@ const lostCoordinator: Schedule = {
   faults: [...killedAfterCommit(['f1', 'f2'], 1000), ...killedAfterCommit(['f3', 'f4'], 5000)],
 };
 
+/** The outage is much longer than an election, and no message is dropped, so that participants wait only for the coordinator. */
+const deadCoordinator: Schedule = {
+  description: 'The coordinator is killed for four seconds when a participant has just voted.',
+  faults: [
+    {
+      id: 'f1',
+      kind: 'kill',
+      target: 'coordinator',
+      when: { event: 'frame', match: { type: 'vote' }, occurrence: 50, withinMs: 3000 },
+      forMs: 4000,
+    },
+  ],
+};
+
 const schedules: Readonly<Record<string, Schedule>> = {
-  'lost-coordinator': lostCoordinator,
-  'replicated-coordinator': { ...lostCoordinator, config: { replicated: true } },
+  'lost-coordinator': deadCoordinator,
+  'replicated-coordinator': { ...deadCoordinator, config: { replicated: true } },
   'nothing-logged': lostCoordinator,
   'commit-before-log': lostCoordinator,
   'coordinator-forgets': lostCoordinator,
