@@ -18,8 +18,8 @@ import { AWAY_MS } from './client-thread.ts';
  */
 export function whyNodesUntested(plan: Plan, faults: readonly FaultReport[], history: readonly HistoryEvent[]): string | undefined {
   const { load, limits, system } = plan;
-  // A script is written for its nodes. A campaign of generated plans varies the clients, and reaches all nodes with other seeds.
-  const isVaried = plan.faultsDrawn === true && worldNamed(plan.world).virtualTime && load.concurrency < system.nodes.length;
+  // A script is written for its nodes. The simulation draws the number of clients, and reaches all nodes with other seeds.
+  const isVaried = worldNamed(plan.world).virtualTime && load.concurrency < system.nodes.length;
   if (limits.minOkDuringFaults === 0 || load.script !== undefined || isVaried) return undefined;
   const reached = timesReached(history);
   if (reached === undefined) return undefined;
