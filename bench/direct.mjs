@@ -97,7 +97,7 @@ async function load({ plan, system, workload, addresses, seconds }) {
   const window = openWindow(seconds);
   const recorder = new Recorder(clock, [(event) => window.add(event)]);
   const connect = (_client, node) => createClientConnection({ address: addresses.get(node), refused: () => false });
-  const threads = openThreads({ plan, cluster: { clock, connect }, system, workload, recorder, note: () => {} });
+  const threads = openThreads({ plan, cluster: { clock, connect, observe: () => {} }, system, workload, recorder, note: () => {} });
   window.begin(clock.now() * 1e6);
   for (const thread of threads) thread.start();
   let removeListener = () => {};
