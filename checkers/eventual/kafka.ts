@@ -61,6 +61,7 @@ class Tally {
   pollCount = 0;
   polledCount = 0;
   unseenCount = 0;
+  firstUnseen: string | undefined;
   finalPolls = 0;
   listings = 0;
   finalListings = 0;
@@ -99,9 +100,9 @@ function check(log: OperationLog, violations: Violations<KafkaRule>): Conclusion
 }
 
 /** An empty poll may mean that the consumer lags, so only a final one proves that a message is lost. */
-function doubtAbout({ unseenCount, polledCount }: Tally): string | undefined {
+function doubtAbout({ unseenCount, firstUnseen, polledCount }: Tally): string | undefined {
   if (unseenCount === 0) return polledCount === 0 ? 'no poll returned a message' : undefined;
-  const unseen = `no successful poll returned ${counted(unseenCount, 'acknowledged message')}, which may be lost`;
+  const unseen = `no successful poll returned ${counted(unseenCount, 'acknowledged message')}, which may be lost (such as ${firstUnseen})`;
   return `${unseen}; poll every log to its end, and mark those polls with :final? true or "final": true`;
 }
 
@@ -192,7 +193,10 @@ class LogCheck {
       const known = given.offset === undefined ? this.messages.get(message) : undefined;
       const entry = given.offset === undefined ? known?.entry : this.byOffset.get(given.offset);
       if (operation.outcome === 'ok') this.tally.sendCount += 1;
-      if (operation.outcome === 'ok' && entry?.isPolled !== true) this.tally.unseenCount += 1;
+      if (operation.outcome === 'ok' && entry?.isPolled !== true) {
+        this.tally.unseenCount += 1;
+        this.tally.firstUnseen ??= `${shown(message)} of key ${this.key}, sent at index ${this.log.indexAt(operation.invoke)}`;
+      }
       const offset = known === undefined || (known.possible === 1 && known.stored === 1) ? entry?.offset : undefined;
       if (offset === undefined) continue;
       const send = known === undefined ? given : { ...given, offset };

@@ -210,7 +210,9 @@ describe('kafka', () => {
   });
 
   it('is inconclusive about a message that no poll returned, unless a final poll ends before it', () => {
-    expect(check('kafka', ...sends, poll(1, 3), poll()).reason).toContain('no successful poll returned 1 acknowledged message');
+    expect(check('kafka', ...sends, poll(1, 3), poll()).reason).toMatch(
+      /no successful poll returned 1 acknowledged message.*such as .* of key .*, sent at index \d/,
+    );
     const last: Call = ['poll', [['poll']], [['poll', {}]], { final: true }];
     expect(outcome('kafka', ...sends, poll(1, 3), last)).toBe('lost-send');
     expect(outcome('kafka', ...sends, poll(1, 3, 7), last)).toBe('valid');

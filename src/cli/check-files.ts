@@ -205,6 +205,7 @@ function formatHistory(file: string, checked: HistoryCheck): string {
   const below = [
     ...(reason === undefined ? [] : [reason]),
     ...findings.slice(0, SHOWN_FINDINGS).flatMap(findingLines),
+    ...(findings.length > SHOWN_FINDINGS ? [`And ${findings.length - SHOWN_FINDINGS} more; --reporter json has all findings.`] : []),
     ...(verdict === 'unknown' ? [] : levelLines(asResult(checked))),
     ...summaryLines(asResult(checked)),
     ...(minimum?.text ?? []),

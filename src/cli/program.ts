@@ -40,7 +40,7 @@ const commands: readonly CommandEntry[] = [
   {
     name: 'check',
     arguments: '<path...>',
-    description: 'check recorded runs again, or the linearizability of history files',
+    description: 'check recorded runs again, or history and trace files',
     load: async () => (await import('./check.ts')).checkCommand,
   },
   {

@@ -202,7 +202,8 @@ export function transactionLines(finding: Pick<Finding, 'rule' | 'evidence'>): s
 export function findingLines(finding: Finding): string[] {
   const steps = transactionLines(finding);
   if (steps === undefined) return [finding.message];
-  return [`${capitalize(finding.title ?? finding.rule)}:`, ...steps.map((line) => `  ${line}`)];
+  const key = finding.key === undefined || finding.evidence?.['type'] !== 'operations' ? '' : ` (key ${readable(finding.key)})`;
+  return [`${capitalize(finding.title ?? finding.rule)}${key}:`, ...steps.map((line) => `  ${line}`)];
 }
 
 export type Colors = ReturnType<typeof picocolors.createColors>;
