@@ -59,6 +59,9 @@ describe.skipIf(!hasNamespaces)('a driver that sends everything to n2, which for
       system: './routed.mjs',
       workload: { name: 'register', keys: 1, operationsPerRotation: 9999 },
       timeLimit: '1s',
+      // An attempt that times out is recorded at the node that was asked.
+      attemptTimeout: '1m',
+      operationTimeout: '1m',
       nemesis: 'none',
       ...suite,
     });
@@ -77,8 +80,13 @@ describe.skipIf(!hasNamespaces)('a driver that sends everything to n2, which for
   });
 
   it('has not tested the other nodes', async () => {
-    const nemesis = { schedule: [{ kind: 'pause', target: 'n3', at: '200ms', for: '500ms' }] };
-    const { checkers } = await runDriver("{ node: 'n2' }", { args: ['correct'], nemesis, limits: { minOkDuringFaults: 1 } });
+    const nemesis = { schedule: [{ kind: 'pause', target: 'n3', at: '200ms', for: '2s' }] };
+    const { checkers } = await runDriver("{ node: 'n2' }", {
+      args: ['correct'],
+      timeLimit: '4s',
+      nemesis,
+      limits: { minOkDuringFaults: 1 },
+    });
     expect(checkers['vacuity']).toEqual({
       verdict: 'unknown',
       reason: expect.stringContaining('no client reached n1 during most of the faults'),
