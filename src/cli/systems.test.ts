@@ -81,8 +81,10 @@ describe.skipIf(!programs.redis)('Redis with Sentinel, an unmodified program', (
   ])('passes %s while a replica is killed, and breaks %s in a failover', async (workload, rule) => {
     const run = (name: string, ...args: string[]) =>
       runBuilt(folder.path, 'run', ...args, '--seed', '1', '--results', `${workload}-${name}`, '--reporter', 'json');
+    // Four clusters share the machine, and their speed is not what is tested.
+    const limits = { minOkDuringFaults: 5 };
     const written = (name: string, timeLimit: string, fault: object) => {
-      const own = { name, ...suite, workload, nodes: 3, timeLimit, settle: '3s', nemesis: { schedule: [{ at: '1s', ...fault }] } };
+      const own = { name, ...suite, workload, nodes: 3, timeLimit, settle: '3s', limits, nemesis: { schedule: [{ at: '1s', ...fault }] } };
       writeFileSync(join(folder.path, `${workload}-${name}.yaml`), JSON.stringify(own));
       return `${workload}-${name}.yaml`;
     };
