@@ -115,11 +115,6 @@ export class TransactionHistory {
     return this.transactions.client.length;
   }
 
-  /** Whether a key or value is an integer that JavaScript may have rounded. */
-  get hasInexactNumber(): boolean {
-    return this.codes.hasInexactNumber;
-  }
-
   /** Throws RuleError. After that the history must not be used. */
   add({ process, type, f, value, index = this.eventCount }: TransactionEvent, line: number = NONE): void {
     this.eventCount += 1;
@@ -366,7 +361,6 @@ type Step = readonly [f: unknown, key: unknown, value: unknown];
 
 /** A 32-bit code for each key or value. A small natural number is its own code, and everything else gets a negative one. */
 class Codes {
-  hasInexactNumber = false;
   private readonly ofScalars = new Map<unknown, number>();
   private readonly ofTexts = new Map<unknown, number>();
   private readonly values: Json[] = [];
@@ -385,20 +379,14 @@ class Codes {
     const name = isScalar ? value : JSON.stringify(value, this.sortFields);
     const known = codes.get(name);
     if (known !== undefined) return known;
-    this.noteInexact(value);
     const code = -this.values.push(value as Json);
     codes.set(name, code);
     return code;
   }
 
   private readonly sortFields = (_: string, value: unknown): unknown => {
-    this.noteInexact(value);
     return isJsonObject(value) ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value;
   };
-
-  private noteInexact(value: unknown): void {
-    if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER) this.hasInexactNumber = true;
-  }
 }
 
 const EXCERPT_LENGTH = 80;

@@ -3,7 +3,7 @@ import { basename, resolve } from 'node:path';
 import { parseEnv } from 'node:util';
 import { type LaunchCommand, orUndefined, type Plan, type System } from '../../../core/index.ts';
 import { launchOf } from './layout.ts';
-import { type Invocation, isPackageManager, scriptOf, wordsOf } from './package-scripts.ts';
+import { type Invocation, isNpm, scriptOf, wordsOf } from './package-scripts.ts';
 import type { TypeScriptRunner } from './typescript.ts';
 
 /** A launch command that starts a Node script. */
@@ -41,7 +41,7 @@ export function isTracingHook(specifier: string): boolean {
 export function nodeCommandOf({ file, args, env = {}, sidecars = {} }: LaunchCommand, read: ReadFile = readReal): NodeCommand | string {
   if (Object.keys(sidecars).length > 0) return 'its nodes have sidecars';
   let invocation: Invocation | string = { words: [file, ...args], env, folder: process.cwd() };
-  for (let depth = 0; typeof invocation !== 'string' && isPackageManager(invocation.words[0] ?? ''); depth += 1)
+  for (let depth = 0; typeof invocation !== 'string' && isNpm(invocation.words[0] ?? ''); depth += 1)
     invocation = depth < SCRIPT_DEPTH_MAX ? scriptOf(invocation) : 'its `launch` runs scripts of package.json that run each other';
   return typeof invocation === 'string' ? invocation : parseNodeCommand(invocation, read);
 }

@@ -20,7 +20,7 @@ interface Manifest {
 
 const quiet = /^(-s|-q|--silent|--quiet|--no-[\w-]+|--loglevel=.*|--foreground-scripts|--if-present)$/;
 
-export function isPackageManager(program: string): boolean {
+export function isNpm(program: string): boolean {
   return basename(program) === 'npm';
 }
 
