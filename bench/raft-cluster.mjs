@@ -13,7 +13,7 @@ const results = fileURLToPath(new URL('../results', import.meta.url));
 const names = ['n1', 'n2', 'n3'];
 const POLL_MS = 2;
 /** Long enough for a restart with much data. */
-const PATIENCE_MS = 600_000;
+const WAIT_MAX_MS = 600_000;
 
 /**
  * Calls `use` with three nodes of the built-in Raft: separate processes with fsync and default settings, without the harness. `traced`: the
@@ -35,12 +35,12 @@ export async function withCluster(use, { traced = false, system = 'raft', args =
 
 /** Waits until `find` returns something, and returns that. */
 export async function until(what, find) {
-  for (const deadline = performance.now() + PATIENCE_MS; performance.now() < deadline; await sleep(POLL_MS)) {
+  for (const deadline = performance.now() + WAIT_MAX_MS; performance.now() < deadline; await sleep(POLL_MS)) {
     if (interrupted()) throw new Error('interrupted');
     const found = await find();
     if (found) return found;
   }
-  throw new Error(`${what}: not within ${PATIENCE_MS / 1000} s`);
+  throw new Error(`${what}: not within ${WAIT_MAX_MS / 1000} s`);
 }
 
 class Cluster {

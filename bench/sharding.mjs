@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { positionOf, Ring } from '../dist/nodes/sharded-raft/ring.js';
 import { defaultSettings, groupNames } from '../dist/nodes/sharded-raft/settings.js';
 import { drawPlan } from '../dist/src/campaign/explore/index.js';
-import { flavoursWith } from '../dist/src/core/index.js';
+import { randomFaultsWith } from '../dist/src/core/index.js';
 import { simulateRun } from '../dist/src/run/simulated-run.js';
 import { summarize } from '../dist/src/run/verdict.js';
 import { until, withCluster } from './raft-cluster.mjs';
@@ -102,19 +102,19 @@ async function longestWait(cluster, key, end) {
 }
 
 function simulate(first, last = first) {
-  const flavours = [
+  const randomFaults = [
     'group-join',
     'group-leave',
-    ...[...flavoursWith().keys()].filter((name) => /^(partition(?!-with-clients)|kill|power-cut)/.test(name)),
+    ...[...randomFaultsWith().keys()].filter((name) => /^(partition(?!-with-clients)|kill|power-cut)/.test(name)),
   ];
   const entry = {
     ...{ name: 'sharding', workload: { name: 'kv' }, load: {}, phases: {}, limits: {}, repeat: 1 },
     system: { name: 'sharded-raft', nodes, args: [], variants: {}, config: {} },
-    nemesis: { kind: 'random', flavours, intervalMs: 1500, durationMs: 1000 },
+    nemesis: { kind: 'random', randomFaults, intervalMs: 1500, durationMs: 1000 },
   };
   const totals = { pass: 0, vacuous: 0, inconclusive: 0, violation: 0, broken: 0, 'seeds with moves': 0, moves: 0, 'interrupted moves': 0 };
   for (let seed = first; seed <= last; seed += 1) {
-    const { verdict } = simulateRun({ expansion: drawPlan(entry, seed, 'swarm', { flavours }), reproduce: () => '' });
+    const { verdict } = simulateRun({ expansion: drawPlan(entry, seed, 'swarm', { randomFaults }), reproduce: () => '' });
     const { vacuous, headline } = summarize(verdict);
     const { moves = 0, interruptedMoves = 0 } = verdict.results['range-ownership']?.counts ?? {};
     totals[vacuous ? 'vacuous' : verdict.outcome] += 1;

@@ -14,7 +14,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { systems } from '../dist/nodes/index.js';
 import { drawPlan } from '../dist/src/campaign/explore/index.js';
-import { flavoursWith } from '../dist/src/core/index.js';
+import { randomFaultsWith } from '../dist/src/core/index.js';
 import { openSystems } from '../dist/src/run/index.js';
 import { simulateRun } from '../dist/src/run/simulated-run.js';
 import { compareBuilds, compareWorlds, programSystem } from './sim-comparisons.mjs';
@@ -36,7 +36,7 @@ const simEntry = {
   phases: { safetyMs: 20_000 },
   nemesis: {
     kind: 'random',
-    flavours: [...flavoursWith(systems.get('raft').faults)].flatMap(([name, { isOnRequest }]) => (isOnRequest ? [] : name)),
+    randomFaults: [...randomFaultsWith(systems.get('raft').faults)].flatMap(([name, { isOnRequest }]) => (isOnRequest ? [] : name)),
     intervalMs: 1500,
     durationMs: 800,
   },
@@ -51,7 +51,7 @@ const programEntry = {
   workload: { name: 'register', mix: { read: 50, write: 50 } },
   load: { concurrency: 3, ratePerSecond: 20 },
   phases: { safetyMs: 1000 },
-  nemesis: { kind: 'random', flavours: ['kill', 'power-cut'], intervalMs: 400, durationMs: 200 },
+  nemesis: { kind: 'random', randomFaults: ['kill', 'power-cut'], intervalMs: 400, durationMs: 200 },
 };
 
 const wants = (part) => argv.only === undefined || String(argv.only).split(',').includes(part);

@@ -9,7 +9,7 @@ import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { systems } from '../dist/nodes/index.js';
 import { drawOrder, exitCodes, worstOutcome } from '../dist/src/core/index.js';
-import { unmetByFlavour } from '../dist/src/nemesis/index.js';
+import { unmetByRandomFault } from '../dist/src/nemesis/index.js';
 import { faultSupport } from '../dist/src/run/index.js';
 import { parseSeeds } from '../dist/src/suite/index.js';
 import { interrupted, onInterrupt } from './interrupts.mjs';
@@ -49,9 +49,9 @@ function* seeds() {
 /** Names of faults that this machine can do to processes and that Raft promises to survive. */
 function drawFaults(seed) {
   const support = faultSupport(raft, 'local', raft.config);
-  const { flavours } = support;
-  const possible = [...flavours.keys()].filter((name) => unmetByFlavour(name, support) === undefined);
-  const tolerated = possible.filter((name) => support.tolerates(flavours.get(name).draw(1, 'sample', ['n1', 'n2', 'n3'], true).kind));
+  const { randomFaults } = support;
+  const possible = [...randomFaults.keys()].filter((name) => unmetByRandomFault(name, support) === undefined);
+  const tolerated = possible.filter((name) => support.tolerates(randomFaults.get(name).draw(1, 'sample', ['n1', 'n2', 'n3'], true).kind));
   return drawOrder(tolerated, seed, 'soak').slice(0, FAULTS_IN_RUN);
 }
 

@@ -48,7 +48,7 @@ type Rule = keyof typeof rules;
 /** More findings of one rule are counted, but not listed. */
 const FINDINGS_MAX = 10;
 /** Clocks that run too slowly, and timers that fire late, may make a watcher need this many times as long as it says. */
-const PATIENCE = 1.5;
+const TIMEOUT_FACTOR = 1.5;
 
 /**
  * The trace events that it reads: `watch` with the time `noticesWithinMs` in which the node notices a crash; `suspect` and `alive` with the
@@ -223,7 +223,7 @@ class FailureDetectionSession implements CheckerSession {
         if (noticed !== undefined) return [{ down, watcher, afterMs: Math.max(0, noticed.fromMs - down.toMs) }];
         const window = { fromMs: Math.max(quietMs, watcher.fromMs), toMs: Math.min(backMs, watcher.toMs) };
         const awakeMs = window.toMs - window.fromMs - watcher.pauses.reduce((sum, pause) => sum + overlapMs(pause, window), 0);
-        return awakeMs > PATIENCE * watcher.noticesWithinMs ? [{ down, watcher, afterMs: undefined }] : [];
+        return awakeMs > TIMEOUT_FACTOR * watcher.noticesWithinMs ? [{ down, watcher, afterMs: undefined }] : [];
       });
     });
   }

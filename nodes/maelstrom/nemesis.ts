@@ -6,10 +6,10 @@ import {
   drawUnit,
   type FaultSpec,
   type FaultStep,
-  type Flavour,
-  flavours,
   type Ms,
   type NodeId,
+  type RandomFault,
+  randomFaults,
 } from '../../src/core/index.ts';
 
 export interface NemesisRequest {
@@ -24,7 +24,7 @@ export interface NemesisRequest {
 }
 
 /** Maelstrom's partitions: one node, a minority of at most a third, the largest minority, and overlapping majorities. */
-const partition: Flavour = {
+const partition: RandomFault = {
   description: "one of Maelstrom's partitions",
   minNodes: 2,
   weight: 'hard',
@@ -39,7 +39,7 @@ const partition: Flavour = {
 /** Unlike in Maelstrom, every named fault comes at least once, however short the run is. */
 export function drawFaults(request: NemesisRequest): FaultStep[] {
   const { seed, nodes, safetyMs } = request;
-  const chosen = request.names.flatMap((name) => flavourNamed(name, request) ?? []);
+  const chosen = request.names.flatMap((name) => randomFaultNamed(name, request) ?? []);
   if (chosen.length === 0) return [];
   // A time is at most 1.5 times its mean, so every fault of the first round ends while there is still load.
   const meanMs = Math.min(request.intervalMs, safetyMs / (3 * chosen.length));
@@ -47,29 +47,29 @@ export function drawFaults(request: NemesisRequest): FaultStep[] {
   const steps: FaultStep[] = [];
   let atMs = Math.ceil(drawMs('start', '') / 2);
   for (let round = 0; ; round += 1)
-    for (const flavour of drawOrder(chosen, seed, 'round', round)) {
+    for (const randomFault of drawOrder(chosen, seed, 'round', round)) {
       // A fault that begins just before the end might not come into force.
       if (atMs + meanMs / 4 > safetyMs || steps.length === drawnFaultsMax) return steps;
       const id = `f${steps.length + 1}`;
       const forMs = Math.min(drawMs('duration', id), safetyMs - atMs);
-      steps.push({ ...flavour.draw(seed, id, nodes, false), id, when: { atMs }, forMs });
+      steps.push({ ...randomFault.draw(seed, id, nodes, false), id, when: { atMs }, forMs });
       atMs += forMs + drawMs('rest', id);
     }
 }
 
 /** Undefined if the cluster is too small for the fault. */
-function flavourNamed(text: string, { nodes, warn }: NemesisRequest): Flavour | undefined {
+function randomFaultNamed(text: string, { nodes, warn }: NemesisRequest): RandomFault | undefined {
   const [, name = '', type] = /^([^:]*)(?::(.+))?$/s.exec(text) ?? [];
-  const flavour = name === 'partition' ? partition : flavours.get(name);
-  if (flavour === undefined) {
+  const randomFault = name === 'partition' ? partition : randomFaults.get(name);
+  if (randomFault === undefined) {
     const known = 'partition, kill, pause, partition-one-way, drop, duplicate, reorder, delay, or another of `faultline list faults`';
     throw badInput('unknown-fault', `--nemesis: expected ${known}; got "${text}"`);
   }
-  if (nodes.length < flavour.minNodes) {
-    warn(`--nemesis ${name} needs at least ${flavour.minNodes} nodes, so it is left out`);
+  if (nodes.length < randomFault.minNodes) {
+    warn(`--nemesis ${name} needs at least ${randomFault.minNodes} nodes, so it is left out`);
     return undefined;
   }
-  return type === undefined ? flavour : { ...flavour, draw: (...key) => ofType(flavour.draw(...key), type, text) };
+  return type === undefined ? randomFault : { ...randomFault, draw: (...key) => ofType(randomFault.draw(...key), type, text) };
 }
 
 function ofType(spec: FaultSpec, type: string, text: string): FaultSpec {

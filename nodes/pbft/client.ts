@@ -29,7 +29,7 @@ export function createQuorumClient(context: ClientContext): Client {
   const lines = new Map<NodeId, Line[]>(nodes.map((node) => [node, []]));
   /** Answers to earlier questions are ignored. */
   let questions = 0;
-  let patience: Timer | undefined;
+  let timeout: Timer | undefined;
 
   function send(node: NodeId, request: Request, done: (reply: Reply) => void): void {
     const open = (lines.get(node) ?? []).filter(({ connection }) => connection.open);
@@ -84,8 +84,8 @@ export function createQuorumClient(context: ClientContext): Client {
   }
 
   function stopWaiting(): void {
-    if (patience !== undefined) clock.cancel(patience);
-    patience = undefined;
+    if (timeout !== undefined) clock.cancel(timeout);
+    timeout = undefined;
   }
 
   return {
@@ -96,7 +96,7 @@ export function createQuorumClient(context: ClientContext): Client {
         done(typeof answer === 'string' ? { type: 'error', error: answer } : keyValueResult(operation, answer));
       const askInOrder = (): void => ask({ ...request, headers }, finish);
       if (!isFast || request.method !== 'GET') return askInOrder();
-      patience = clock.timer(FAST_READ_MS, askInOrder);
+      timeout = clock.timer(FAST_READ_MS, askInOrder);
       ask({ ...request, path: `${request.path}?stale=true` }, (answer) => {
         stopWaiting();
         if (typeof answer === 'string') askInOrder();

@@ -51,7 +51,7 @@ export class PbftNode implements ProtocolNode<Message> {
   /** The newest slot that this replica has proposed as the primary. */
   #proposed = 0;
   /** Runs while a request waits for its execution, or a quorum for the new view. */
-  #patience: { readonly timer: EnvTimer; readonly request?: ClientRequest; readonly slot?: number } | undefined;
+  #timeout: { readonly timer: EnvTimer; readonly request?: ClientRequest; readonly slot?: number } | undefined;
   /** Views that failed one after another, less the batches executed since. The time-out doubles with each. */
   #failedViews = 0;
   #viewChanges = 0;
@@ -360,7 +360,7 @@ export class PbftNode implements ProtocolNode<Message> {
   /** Waits for the execution of the oldest request. If it takes too long, the primary is replaced. */
   #watch(): void {
     if (!this.#log.isActive) return;
-    const { request: watched, slot: undecided = 0 } = this.#patience ?? {};
+    const { request: watched, slot: undecided = 0 } = this.#timeout ?? {};
     if ((watched !== undefined && this.#requests.isWaiting(watched)) || undecided > this.#state.executed) return;
     this.#stopWaiting();
     const request = this.#requests.oldest();
@@ -373,15 +373,15 @@ export class PbftNode implements ProtocolNode<Message> {
   #wait(reason: { readonly request?: ClientRequest; readonly slot?: number } = {}): void {
     const doublings = this.#rules.waitsLonger ? Math.min(this.#failedViews, DOUBLINGS_MAX) : 0;
     const timer = this.#env.timer(this.#config.requestTimeoutMs * 2 ** doublings, () => {
-      this.#patience = undefined;
+      this.#timeout = undefined;
       this.#leaveView(this.#log.view + 1);
     });
-    this.#patience = { timer, ...reason };
+    this.#timeout = { timer, ...reason };
   }
 
   #stopWaiting(): void {
-    if (this.#patience !== undefined) this.#env.cancel(this.#patience.timer);
-    this.#patience = undefined;
+    if (this.#timeout !== undefined) this.#env.cancel(this.#timeout.timer);
+    this.#timeout = undefined;
   }
 
   /** Takes part in no earlier view from now on, and reports what was prepared in them. */
@@ -422,7 +422,7 @@ export class PbftNode implements ProtocolNode<Message> {
     const { view, isActive } = this.#log;
     const reached = [...this.#changes.values()].filter((change) => change.view >= view);
     if (isActive || reached.length < this.#quorum) return;
-    if (this.#patience === undefined) this.#wait();
+    if (this.#timeout === undefined) this.#wait();
     const changes = reached.filter((change) => change.view === view);
     const isComplete = changes.length >= this.#quorum && changes.some(({ node }) => node === this.#env.node);
     if (!isComplete || primaryOf(this.#electorate, view) !== this.#env.node) return;

@@ -31,7 +31,7 @@ function newView(view: number, changes: readonly ViewChange[], digests: readonly
 }
 
 /** The replica n4, whose disk answers at once. `accepted` gets the slot of each proposal that it votes for. */
-function startReplica(accepted: number[], surroundings: Partial<Env<Message>> = {}): PbftNode {
+function startReplica(accepted: number[], context: Partial<Env<Message>> = {}): PbftNode {
   const disk: Disk = {
     read: (_name, done) => done(undefined, undefined),
     append: (_name, _bytes, _about, done) => done(),
@@ -42,7 +42,7 @@ function startReplica(accepted: number[], surroundings: Partial<Env<Message>> = 
     ...{ node: 'n4', peers: ['n1', 'n2', 'n3'], signatures: electorate.signatures, disk },
     ...{ timer: () => ({ id: 0 }), cancel: () => {}, send: () => {} },
     trace: (event, { slot }) => void (event === 'accept' && accepted.push(Number(slot))),
-    ...surroundings,
+    ...context,
   };
   const replica = new PbftNode(env as Env<Message>, defaultConfig, correctRules);
   replica.start(() => {});

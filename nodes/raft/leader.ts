@@ -40,7 +40,7 @@ export class Leader {
   #durableIndex = 0;
   /** The peer that shall replace this leader. */
   #successor: NodeId | undefined;
-  #patience: EnvTimer | undefined;
+  #timeout: EnvTimer | undefined;
 
   constructor(state: RaftState, listener: LeaderListener) {
     this.#state = state;
@@ -115,7 +115,7 @@ export class Leader {
     if (config.protocolVersion === 1 || successor === undefined || !voters.some(([peer]) => peer === successor)) return undefined;
     this.#endTransfer();
     this.#successor = successor;
-    this.#patience = env.timer(config.electionTimeoutMs[0], () => {
+    this.#timeout = env.timer(config.electionTimeoutMs[0], () => {
       this.#endTransfer();
       this.#listener.transferFailed();
     });
@@ -164,8 +164,8 @@ export class Leader {
   }
 
   #endTransfer(): void {
-    if (this.#patience !== undefined) this.#state.env.cancel(this.#patience);
-    this.#patience = undefined;
+    if (this.#timeout !== undefined) this.#state.env.cancel(this.#timeout);
+    this.#timeout = undefined;
     this.#successor = undefined;
   }
 
@@ -255,8 +255,8 @@ export class Leader {
     const { env, log, config, rules } = this.#state;
     const [shortMs, longMs] = config.electionTimeoutMs;
     // A part of a snapshot may be large, and its receiver writes it to disk before it answers. So the leader gets more patient each time.
-    const patienceMs = peer.nextIndex <= log.base.index ? Math.min(2 * longMs, shortMs * 2 ** peer.repeats) : 2 * config.heartbeatMs;
-    if (!peer.isReady(env.now(), rules.sendsAgainAfterMs(patienceMs)) || peer.nextIndex > log.lastIndex) return false;
+    const timeoutMs = peer.nextIndex <= log.base.index ? Math.min(2 * longMs, shortMs * 2 ** peer.repeats) : 2 * config.heartbeatMs;
+    if (!peer.isReady(env.now(), rules.sendsAgainAfterMs(timeoutMs)) || peer.nextIndex > log.lastIndex) return false;
     if (peer.nextIndex <= log.base.index) return this.#sendSnapshot(to, peer);
     const entries = log.batch(peer.nextIndex, config.maxBatchEntries, config.maxBatchBytes);
     this.#sendAppend(to, peer.nextIndex - 1, entries);

@@ -6,11 +6,11 @@ import { simulateRun } from '../../src/run/simulated-run.ts';
 import { TestWorld } from './test-world.ts';
 
 /** Runs clusters whose leader answers reads on its lease, under these kinds of faults, up to the first violation. */
-function explore(seeds: number, flavours: readonly string[]) {
+function explore(seeds: number, randomFaults: readonly string[]) {
   const entry = {
     ...testEntry,
     system: { ...testEntry.system, config: { leaseReads: true } },
-    nemesis: { kind: 'random', flavours: flavours as never, intervalMs: 1500, durationMs: 1000 },
+    nemesis: { kind: 'random', randomFaults: randomFaults as never, intervalMs: 1500, durationMs: 1000 },
   } as const;
   for (let seed = 1; seed <= seeds; seed += 1) {
     const { verdict } = simulateRun({ expansion: drawPlan(entry, seed, 'swarm'), reproduce: () => '' });

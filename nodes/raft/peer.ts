@@ -41,8 +41,8 @@ export class Peer {
   }
 
   /** Whether to send entries or a part of a snapshot now. */
-  isReady(now: number, patienceMs: number): boolean {
-    if (this.#unanswered.length > 0 && now - this.#waitsSince > patienceMs) {
+  isReady(now: number, timeoutMs: number): boolean {
+    if (this.#unanswered.length > 0 && now - this.#waitsSince > timeoutMs) {
       this.timeouts += 1;
       this.repeats += 1;
       this.#sendAgainFrom(this.previousIndex + 1, 0);

@@ -68,8 +68,8 @@ export interface Rules {
   roundOfRefusal(round: number): number;
   /** Does a reply answer an append of this term? (5.1) */
   isCurrentReply(replyTerm: number, term: number): boolean;
-  /** After which time without an answer does a leader send entries again, if it should after `patienceMs`? (5.3) */
-  sendsAgainAfterMs(patienceMs: number): number;
+  /** After which time without an answer does a leader send entries again, if it should after `timeoutMs`? (5.3) */
+  sendsAgainAfterMs(timeoutMs: number): number;
   /** The removed entries that a follower puts behind the leader's. (5.3: all that follow a conflict are removed) */
   keptTail(removed: readonly LogEntry[], receivedCount: number): readonly LogEntry[];
   /** A peer's match index after it has refused an append. `proposed`: the index after which it asks the leader to continue. (5.3) */
@@ -186,7 +186,7 @@ export const correctRules: Rules = {
     }
     return undefined;
   },
-  sendsAgainAfterMs: (patienceMs) => patienceMs,
+  sendsAgainAfterMs: (timeoutMs) => timeoutMs,
   keptTail: () => [],
   // The log may have more entries, which the leader does not know.
   acknowledged: (lastNew) => lastNew,

@@ -31,7 +31,7 @@ describe('Ricart and Agrawala', () => {
   });
 
   it('promise nothing when a node is killed: what goes wrong then is inconclusive', () => {
-    const verdicts = explore({ system, seeds: 12, flavours: ['kill'] });
+    const verdicts = explore({ system, seeds: 12, randomFaults: ['kill'] });
     const wrong = verdicts.filter(({ checkers }) => checkers['linearizability']?.verdict === 'invalid');
     expect(wrong.length).toBeGreaterThan(0);
     expect(new Set(wrong.map(({ outcome }) => outcome))).toEqual(new Set(['inconclusive']));

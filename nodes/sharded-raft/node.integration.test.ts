@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { makeFolder, runCli } from '../../src/cli/test-cli.ts';
 
 const program = fileURLToPath(new URL('../../dist/nodes/sharded-raft/main.js', import.meta.url));
-const patience = { timeout: 60_000, interval: 100 };
+const timeout = { timeout: 60_000, interval: 100 };
 
 it('shows and changes its ring, keeps its keys, and refuses settings that would lose a group', async () => {
   const folder = makeFolder();
@@ -28,12 +28,12 @@ it('shows and changes its ring, keeps its keys, and refuses settings that would 
     (await fetch(address + path, { method, body: body === undefined ? null : JSON.stringify(body) })).json();
   const ring = (...words: string[]) => runCli(folder.path, 'sharded-raft', 'ring', ...words, '--nodes', address);
 
-  await expect.poll(() => ask('PUT', '/kv/a', { value: 7 }), patience).toMatchObject({ value: 7, group: 'g1' });
+  await expect.poll(() => ask('PUT', '/kv/a', { value: 7 }), timeout).toMatchObject({ value: 7, group: 'g1' });
   expect(await ring('remove', 'g1')).toMatchObject({ code: 255, stderr: expect.stringContaining('g1 is the last group on the ring') });
   expect((await ring('add', 'g2')).code).toBe(0);
   expect((await ring('remove', 'g1')).code).toBe(0);
   await expect
-    .poll(async () => (await ring()).stdout, patience)
+    .poll(async () => (await ring()).stdout, timeout)
     .toMatch(/g2 +n1 +n1 +3 +100.0 % +1 +serves\ng1 +n1 +n1 +3 +0.0 % +0 +spare/);
   expect(await ask('GET', '/kv/a')).toMatchObject({ value: 7, group: 'g2' });
 

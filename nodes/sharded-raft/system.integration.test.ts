@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { drawPlan } from '../../src/campaign/explore/index.ts';
 import { explore, foundIn, testEntry } from '../../src/campaign/explore/test-entry.ts';
-import { flavoursWith, type Plan, type RunVerdict } from '../../src/core/index.ts';
+import { type Plan, type RunVerdict, randomFaultsWith } from '../../src/core/index.ts';
 import { directedEntry, expandEntry, overrideEntry, resolvePlan } from '../../src/run/expand.ts';
 import { recheckRun } from '../../src/run/recheck-run.ts';
 import { simulateRun } from '../../src/run/simulated-run.ts';
@@ -38,14 +38,14 @@ describe('the sharded store', () => {
 
   // In this seed, a client with an old map reads at a node that does not host the key's former owner.
   it('tells a client the new ring at any node', () => {
-    const flavours = [
+    const randomFaults = [
       'group-join',
       'group-leave',
-      ...[...flavoursWith().keys()].filter((name) => /^(partition(?!-with-clients)|kill|power-cut)/.test(name)),
+      ...[...randomFaultsWith().keys()].filter((name) => /^(partition(?!-with-clients)|kill|power-cut)/.test(name)),
     ];
-    const nemesis = { kind: 'random', flavours, intervalMs: 1500, durationMs: 1000 } as const;
+    const nemesis = { kind: 'random', randomFaults, intervalMs: 1500, durationMs: 1000 } as const;
     const entry = { ...testEntry, system: { ...testEntry.system, ...system }, nemesis };
-    const { verdict } = simulateRun({ expansion: drawPlan(entry, 1402, 'swarm', { flavours }), reproduce: () => '' });
+    const { verdict } = simulateRun({ expansion: drawPlan(entry, 1402, 'swarm', { randomFaults }), reproduce: () => '' });
     expect(verdict.results['liveness']?.findings).toEqual([]);
   });
 

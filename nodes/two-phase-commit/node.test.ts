@@ -42,7 +42,7 @@ describe('two-phase commit', () => {
 
   it('stays atomic but cannot serve when a node has lost its disk, which it does not tolerate', () => {
     const loss = { id: 'f1', kind: 'disk-loss', target: ['n3'], when: { atMs: 1000 } } as const;
-    const entry = overrideEntry({ ...testEntry, phases: { safetyMs: 5000 } }, { system, nodeCount: 3, flavours: [], ...noBug });
+    const entry = overrideEntry({ ...testEntry, phases: { safetyMs: 5000 } }, { system, nodeCount: 3, randomFaults: [], ...noBug });
     const { plan } = expandEntry(entry, 1);
     const expansion = resolvePlan({ ...plan, world: 'simulated', faults: [loss] });
     const { verdict } = simulateRun({ expansion, reproduce: () => '' });
@@ -68,7 +68,7 @@ describe('two-phase commit', () => {
   it('does not ask a restarted coordinator that has not yet read its log', () => {
     const slow = { id: 'f1', kind: 'slow-disk', target: 'all', latencyMs: 150, when: { atMs: 500 }, forMs: 5000 } as const;
     const kills = [1500, 3000, 4500].map((atMs, i) => ({ id: `k${i}`, kind: 'kill', target: 'all', when: { atMs }, forMs: 300 }) as const);
-    const entry = overrideEntry({ ...testEntry, phases: { safetyMs: 6000 } }, { system, nodeCount: 1, flavours: [], ...noBug });
+    const entry = overrideEntry({ ...testEntry, phases: { safetyMs: 6000 } }, { system, nodeCount: 1, randomFaults: [], ...noBug });
     const { plan } = expandEntry(entry, 1);
     const expansion = resolvePlan({ ...plan, world: 'simulated', faults: [slow, ...kills] });
     const { verdict } = simulateRun({ expansion, reproduce: () => '' });
@@ -79,7 +79,7 @@ describe('two-phase commit', () => {
   it('leaves runs that can be checked again', () => {
     const root = mkdtempSync(join(tmpdir(), 'faultline-transfers-'));
     onTestFinished(() => rmSync(root, { recursive: true, force: true }));
-    const { plan } = expandEntry(overrideEntry({ ...testEntry, phases: { safetyMs: 2000 } }, { system, flavours: [], ...noBug }), 1);
+    const { plan } = expandEntry(overrideEntry({ ...testEntry, phases: { safetyMs: 2000 } }, { system, randomFaults: [], ...noBug }), 1);
     const { verdict } = simulateRun({ expansion: resolvePlan({ ...plan, world: 'simulated' }), root, reproduce: () => '' });
     expect([verdict.outcome, recheckRun(verdict.dir ?? '').outcome]).toEqual(['pass', 'pass']);
   });

@@ -108,7 +108,7 @@ async function runUntilFound(plans: Iterator<Expansion, void>, signal: AbortSign
       isFound.abort();
     }
   };
-  await Promise.all(Array.from({ length: worldNamed(options.world).ownNamespaces ? 1 : options.jobs }, runInTurn));
+  await Promise.all(Array.from({ length: worldNamed(options.world).privateNamespaces ? 1 : options.jobs }, runInTurn));
   return { runs, ...first };
 }
 

@@ -15,7 +15,7 @@ import type { Expansion } from '../run/index.ts';
 import {
   buildVerdict,
   catchingUncaught,
-  inOwnTask,
+  inNewTask,
   type LocalRunOptions,
   printWarning,
   type RunProgress,
@@ -176,7 +176,7 @@ async function carryOutRun(
   const isExpected = (run: RunSummary): boolean => gate.isExpected(run);
   if (!worldNamed(expansion.plan.world).realProcesses) {
     observer.started(expansion, undefined, position);
-    return await inOwnTask(expansion.system, () => simulateRun({ expansion, root, reproduce, isExpected, warn: printWarning }).verdict);
+    return await inNewTask(expansion.system, () => simulateRun({ expansion, root, reproduce, isExpected, warn: printWarning }).verdict);
   }
   return await runLocally({
     ...expansion,

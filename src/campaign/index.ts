@@ -12,7 +12,7 @@ export {
   selectionOf,
 } from './campaign-record.ts';
 export { chooseCampaigns, findCampaigns, lineageOf, outstandingRuns } from './choose-campaigns.ts';
-export { drawLocalPlan, drawPlan, type ExploreStrategy, type Fixed, possibleFlavours } from './explore/index.ts';
+export { drawLocalPlan, drawPlan, type ExploreStrategy, type Fixed, possibleRandomFaults } from './explore/index.ts';
 export {
   baselineFileOf,
   baselineOf,

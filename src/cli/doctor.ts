@@ -104,9 +104,9 @@ function showMachine(): void {
       (openFileLimit() ?? Number.POSITIVE_INFINITY) >= 1024 || 'expected 1024 or more: raise the limit with ulimit -n',
     ],
     ['world namespaces', canUseNamespaces()],
-    ['power-cut and disk faults in the world namespaces (FUSE)', realCapabilities({ ownNamespaces: true }).ownDisks?.() ?? true],
+    ['power-cut and disk faults in the world namespaces (FUSE)', realCapabilities({ privateNamespaces: true }).separateDisks?.() ?? true],
     ...Object.keys(faultKinds).map((kind): [string, true | string] => [`fault ${kind}`, capabilities.can(kind)]),
-    ['fault power-cut of third-party programs', capabilities.ownDisks?.() ?? true],
+    ['fault power-cut of third-party programs', capabilities.separateDisks?.() ?? true],
   ];
   const lines = checks.map(([what, state]) => (state === true ? `ok    ${what}` : `no    ${what}: ${state}`));
   standardOutput.write(`${lines.join('\n')}\n`);

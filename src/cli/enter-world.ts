@@ -6,7 +6,7 @@ import { leave, signals } from './ending.ts';
 
 /** Returns only if this process can run these worlds itself. Call it before the command prints or writes anything. */
 export async function enterWorld(...worlds: readonly (WorldName | undefined)[]): Promise<void> {
-  if (!worlds.some((world) => worldNamed(world).ownNamespaces) || isInNamespaces()) return;
+  if (!worlds.some((world) => worldNamed(world).privateNamespaces) || isInNamespaces()) return;
   const possible = canUseNamespaces();
   if (possible !== true) throw namespacesUnavailable(possible);
   const { file, args } = commandInNamespaces([process.execPath, ...process.execArgv, ...process.argv.slice(1)]);

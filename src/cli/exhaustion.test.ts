@@ -42,7 +42,7 @@ describe('a node', () => {
     expect((await runBuilt(folder.path, 'check', `${name}/latest`)).code).toBe(255);
   });
 
-  it.skipIf(localCapabilities().ownDisks?.() !== true)('breaks the run if it fills its disk image', async () => {
+  it.skipIf(localCapabilities().separateDisks?.() !== true)('breaks the run if it fills its disk image', async () => {
     const allocate = "require('node:child_process').spawnSync('fallocate', ['-l', '5G', dataFolder + '/big'])";
     const atOperation = `${allocate}; try { for (;;) fs.appendFileSync(dataFolder + '/rest', Buffer.alloc(4096)) } catch { process.exit(1) }`;
     const nemesis = { schedule: [{ kind: 'power-cut', target: 'one', at: '100s', for: '1s' }] };

@@ -11,7 +11,7 @@ import { writeSmallSystem } from './test-small-system.ts';
 const folder = makeFolder();
 afterAll(() => folder.remove());
 
-const canCutPower = localCapabilities().ownDisks?.() === true;
+const canCutPower = localCapabilities().separateDisks?.() === true;
 const durable = {
   atStart: `const log = dataFolder + '/log';
     const fd = fs.openSync(log, 'a');

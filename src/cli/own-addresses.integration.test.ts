@@ -23,8 +23,8 @@ async function run(...args: string[]) {
 }
 
 function runSuite(suite: object) {
-  const patience = { readyTimeout: '3m', convergence: '2m', finalReads: '2m', stopTimeout: '30s', limits: { minOkDuringFaults: 0 } };
-  writeFileSync(join(folder.path, 'suite.yaml'), JSON.stringify({ name: 'short', nodes: 3, seeds: 1, ...patience, ...suite }));
+  const timeoutFactor = { readyTimeout: '3m', convergence: '2m', finalReads: '2m', stopTimeout: '30s', limits: { minOkDuringFaults: 0 } };
+  writeFileSync(join(folder.path, 'suite.yaml'), JSON.stringify({ name: 'short', nodes: 3, seeds: 1, ...timeoutFactor, ...suite }));
   return run('suite.yaml');
 }
 

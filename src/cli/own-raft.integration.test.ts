@@ -52,8 +52,8 @@ describe.skipIf(!hasGo).each(['hashicorp', 'etcd'] as const)('the example for th
 
   it.each(bugs[library] ?? [])('finds the bug %s with %s', async (bug, checker, message) => {
     // A finding of raft-safety ends the run, so a slow machine can be given much time.
-    const patience = checker === 'raft-safety' ? ['--stop-on-violation', '--time-limit', '120s'] : [];
-    const { code, stdout, stderr } = await runCli(project, 'run', `${library}/bugs.yaml`, '--grep', bug, ...patience);
+    const timeoutFactor = checker === 'raft-safety' ? ['--stop-on-violation', '--time-limit', '120s'] : [];
+    const { code, stdout, stderr } = await runCli(project, 'run', `${library}/bugs.yaml`, '--grep', bug, ...timeoutFactor);
     expect(code, stdout + stderr).toBe(0);
     const { results } = readVerdict();
     expect(results[checker].findings.map((finding: { message: string }) => finding.message).join('\n')).toMatch(message);

@@ -11,7 +11,7 @@ import { makeFolder, runBuilt, startCli, until } from './test-cli.ts';
 const folder = makeFolder();
 afterAll(() => folder.remove());
 
-const canCutPower = localCapabilities().ownDisks?.() === true;
+const canCutPower = localCapabilities().separateDisks?.() === true;
 
 function isInstalled(): boolean {
   try {

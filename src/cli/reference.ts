@@ -136,9 +136,9 @@ function ownerOf(kind: string): System | undefined {
 function worldOf(kind: string): string {
   const owner = ownerOf(kind);
   if (owner !== undefined) return `nodes of ${code(owner.name)}`;
-  const { needsTracer, needsCompiler, needsOwnDisk } = faultKindOf(kind) ?? {};
+  const { needsTracer, needsCompiler, needsSeparateDisk } = faultKindOf(kind) ?? {};
   const needs = [
-    ...(needsOwnDisk === true ? ['as root'] : []),
+    ...(needsSeparateDisk === true ? ['as root'] : []),
     ...(needsTracer === true ? ['with the program `strace`'] : []),
     ...(needsCompiler === true ? ['with a C compiler'] : []),
   ];

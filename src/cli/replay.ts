@@ -4,7 +4,7 @@ import { Command } from 'commander';
 import { movePlan, type RecordedRun, replayRun, runCampaign } from '../campaign/index.ts';
 import { badInput, defined, exitCodes, type Outcome, type Plan, type Systems, type WorldName, worldNamed } from '../core/index.ts';
 import { formatReplay, quote } from '../report/index.ts';
-import { buildId, inOwnTask, resolvePlan } from '../run/index.ts';
+import { buildId, inNewTask, resolvePlan } from '../run/index.ts';
 import { findRun, openRun } from '../store/index.ts';
 import { isPlanFile, parsePlan } from '../suite/index.ts';
 import { enterWorld } from './enter-world.ts';
@@ -63,7 +63,7 @@ async function replay(run: string, flags: ReplayFlags): Promise<number> {
       { file },
     );
   const reporters = parseReporters(flags.reporter);
-  const result = await inOwnTask(undefined, () => replayRun({ recorded, strict: flags.strict === true, systems }));
+  const result = await inNewTask(undefined, () => replayRun({ recorded, strict: flags.strict === true, systems }));
   const { same, comparedBy, eventCount, verdict, difference, remarks } = result;
   const exitCode = same ? exitCodes.pass : exitCodes.violation;
   emitShown(reporters, {

@@ -1,18 +1,18 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type ExploreStrategy, type Fixed, possibleFlavours } from '../campaign/index.ts';
+import { type ExploreStrategy, type Fixed, possibleRandomFaults } from '../campaign/index.ts';
 import {
   badInput,
   defined,
   findSystem,
-  flavours,
   liesIn,
   type Ms,
   messageOf,
   type Plan,
   packageUrl,
   planNameLengthMax,
+  randomFaults,
   type Systems,
   type WorldName,
   worldFor,
@@ -28,7 +28,7 @@ import {
   directedEntry,
   faultSupport,
   impossibleFaults,
-  needsOwnAddresses,
+  needsSeparateAddresses,
   type OpenedSystems,
   type Overrides,
   openSystems,
@@ -81,7 +81,7 @@ export async function subjectOf(suite: string | undefined, flags: SubjectFlags, 
     return overrideEntry(entry, { ...fewer, ...overrides }, systems);
   });
   const used = changed.map(({ system: { name, from } }) => from ?? name);
-  requireFlavours(overrides.flavours ?? [], knownNames(opened, used).faultKinds);
+  requireRandomFaults(overrides.randomFaults ?? [], knownNames(opened, used).faultKinds);
   return {
     name,
     ...defined({ file: suite }),
@@ -99,7 +99,7 @@ export function worldOf({ entries, systems }: Pick<Subject, 'entries' | 'systems
     .flatMap((entry) => findSystem(systems, entry.system) ?? [])
     .find((system) => worldFor(system, wanted) !== wanted);
   if (demanding === undefined) return wanted;
-  if (chosen !== undefined) throw needsOwnAddresses(demanding, chosen);
+  if (chosen !== undefined) throw needsSeparateAddresses(demanding, chosen);
   return worldFor(demanding, wanted);
 }
 
@@ -109,11 +109,11 @@ function withSuitableFaults(entry: SuiteEntry, systems: Systems, world: WorldNam
   if (entry.nemesis.kind !== 'random' || system === undefined) return entry;
   const support = faultSupport(system, worldFor(system, world), { ...system.config, ...entry.system.config });
   const { defaultFaults } = system;
-  const possible = possibleFlavours(defaultFaults, support).filter(([, { minNodes }]) => minNodes <= entry.system.nodes.length);
+  const possible = possibleRandomFaults(defaultFaults, support).filter(([, { minNodes }]) => minNodes <= entry.system.nodes.length);
   const suitable = new Set(possible.map(([name]) => name));
   return {
     ...entry,
-    nemesis: { ...entry.nemesis, flavours: (defaultFaults ?? entry.nemesis.flavours).filter((name) => suitable.has(name)) },
+    nemesis: { ...entry.nemesis, randomFaults: (defaultFaults ?? entry.nemesis.randomFaults).filter((name) => suitable.has(name)) },
   };
 }
 
@@ -135,10 +135,10 @@ export function strategyOf(flags: SubjectFlags): ExploreStrategy {
 
 /** What the user has fixed, with options or in a suite; it is never drawn. All settings of the built-in suite may be drawn. */
 export function fixedBy(suite: string | undefined, flags: SubjectFlags): Fixed {
-  const { workload, flavours: faults, nodeCount, concurrency, ratePerSecond, safetyMs } = overridesOf(flags, undefined);
+  const { workload, randomFaults: faults, nodeCount, concurrency, ratePerSecond, safetyMs } = overridesOf(flags, undefined);
   return {
     ...(suite === undefined ? {} : { keepSuite: true }),
-    ...defined({ workload, flavours: faults, nodeCount, concurrency, ratePerSecond, safetyMs }),
+    ...defined({ workload, randomFaults: faults, nodeCount, concurrency, ratePerSecond, safetyMs }),
   };
 }
 
@@ -236,14 +236,14 @@ function overridesOf(flags: SubjectFlags, system: SystemRef | undefined): Overri
     // Nodes may run in another working folder.
     ...defined({ system, workload, binary: flags.binary?.includes('/') === true ? resolve(flags.binary) : flags.binary }),
     ...defined({ consistency, isolation }),
-    ...(flags.nemesis === undefined ? {} : { flavours: flags.nemesis === 'none' ? [] : splitList(flags.nemesis) }),
+    ...(flags.nemesis === undefined ? {} : { randomFaults: flags.nemesis === 'none' ? [] : splitList(flags.nemesis) }),
     ...defined({ nodeCount: nodes, concurrency, ratePerSecond: rate }),
     ...(flags.timeLimit === undefined ? {} : { safetyMs: parsePositiveDuration(flags.timeLimit, '--time-limit') }),
     ...(flags.checkers === undefined ? {} : { checkers: splitList(flags.checkers) }),
   };
 }
 
-function requireFlavours(names: readonly string[], known: readonly string[]): void {
+function requireRandomFaults(names: readonly string[], known: readonly string[]): void {
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) throw badInput('unknown-fault', `--nemesis: expected none, or some of ${known.join(', ')}; got "${unknown}"`);
 }
@@ -273,7 +273,7 @@ export function knownNames({ systems, failures }: OpenedSystems = noModules, use
     systems: [...builtInSystems.keys()],
     workloads: [...workloadsFor({ workloads, checkers: [] }).keys()],
     checkers: [...checkersFor({ workloads, checkers: keys.flatMap((key) => builtInSystems.get(key)?.checkers ?? []) }).keys()],
-    faultKinds: [...flavours.keys(), ...systemFaults],
+    faultKinds: [...randomFaults.keys(), ...systemFaults],
     systemFaults,
     lies: faults.flatMap(liesIn),
     bugs: (name) => (systems.get(name)?.variants ?? []).map((variant) => variant.name),

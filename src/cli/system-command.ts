@@ -23,7 +23,7 @@ import { builtInSystems, openSystems, type SystemRef, systemOf } from '../run/in
 import { isModulePath, moduleFrom } from '../suite/index.ts';
 import { standardOutput } from './ending.ts';
 import { escapeDocument, escapeForLog } from './job-log.ts';
-import { addTestCommand } from './own-test.ts';
+import { addTestCommand } from './system-test.ts';
 
 /** Time limits of one request. A change takes longer than a question, because nodes answer when it is done. */
 const QUESTION_TIMEOUT_MS = 5000;

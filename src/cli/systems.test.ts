@@ -25,8 +25,8 @@ const others = [...systems.keys()].filter((name) => name !== 'raft' && !Object.h
 
 it.concurrent.each(others)('%s works as real processes', async (name) => {
   // Other tests keep the machine busy. These systems take a node for dead, or for a liar, that does not answer in time.
-  const patience: Readonly<Record<string, object>> = { bully: { timeoutMs: 6000 }, pbft: { requestTimeoutMs: 6000 } };
-  const config = name === 'maelstrom' ? { binary: testNode } : (patience[name] ?? {});
+  const timeoutFactor: Readonly<Record<string, object>> = { bully: { timeoutMs: 6000 }, pbft: { requestTimeoutMs: 6000 } };
+  const config = name === 'maelstrom' ? { binary: testNode } : (timeoutFactor[name] ?? {});
   const workload = defaultWorkloadOf(systems.get(name) ?? {}) ?? 'kv';
   const suite = {
     name,
@@ -114,7 +114,7 @@ describe.skipIf(!programs.redis)('Redis with Sentinel, an unmodified program', (
   });
 });
 
-it.skipIf(!programs.nats || localCapabilities().ownDisks?.() !== true)(
+it.skipIf(!programs.nats || localCapabilities().separateDisks?.() !== true)(
   'NATS JetStream loses it if all nodes lose power',
   { concurrent: true },
   async () => {

@@ -174,7 +174,7 @@ export interface StartOptions {
   readonly args: readonly string[];
   readonly config: JsonObject;
   /** Multiplies the ready timeout of a node that was ready before. Default: 1. */
-  readonly patience?: number;
+  readonly timeoutFactor?: number;
 }
 
 export type NodeState = 'down' | 'starting' | 'up' | 'paused';
@@ -224,5 +224,5 @@ type FileLoss = {
 export interface Capabilities {
   can(kind: string): true | string;
   /** Whether each node can have a disk of its own. Then the nodes of any program can lose power. Absent: they need none. */
-  ownDisks?(): true | string;
+  separateDisks?(): true | string;
 }

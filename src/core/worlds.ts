@@ -3,7 +3,7 @@ export interface World {
   /** Nodes are processes, with an environment, a working folder and the faults that this machine allows. Otherwise they are simulated. */
   readonly realProcesses: boolean;
   /** Each node has its own network, mount and PID namespaces, and the controller runs in private ones, where it may mount. */
-  readonly ownNamespaces: boolean;
+  readonly privateNamespaces: boolean;
   /** Waiting costs nothing, and the load of the machine delays nothing. */
   readonly virtualTime: boolean;
   /** The times in the traces of different nodes can be compared. */
@@ -18,7 +18,7 @@ export type WorldName = 'local' | 'namespaces' | 'simulated';
 
 const local: World = {
   realProcesses: true,
-  ownNamespaces: false,
+  privateNamespaces: false,
   virtualTime: false,
   oneClock: false,
   deterministic: false,
@@ -27,8 +27,8 @@ const local: World = {
 
 const worlds: Readonly<Record<WorldName, World>> = {
   local,
-  namespaces: { ...local, ownNamespaces: true },
-  simulated: { realProcesses: false, ownNamespaces: false, virtualTime: true, oneClock: true, deterministic: true, randomNodesMax: 7 },
+  namespaces: { ...local, privateNamespaces: true },
+  simulated: { realProcesses: false, privateNamespaces: false, virtualTime: true, oneClock: true, deterministic: true, randomNodesMax: 7 },
 };
 
 export const worldNames = Object.keys(worlds) as readonly WorldName[];

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type FaultReport, flavours } from '../core/index.ts';
+import { type FaultReport, randomFaults } from '../core/index.ts';
 import { drawSchedule } from './schedule.ts';
 import { lead, nodes, play } from './test-play.ts';
 
@@ -21,7 +21,7 @@ describe('drawn schedules, run completely', () => {
 
 /** Nodes write to their disks and send to each other every 50 ms; once the leader does not reach a majority, a node that does declares itself. */
 function playDrawn(seed: number): FaultReport[] {
-  const faults = drawSchedule({ seed, nodes, flavours: [...flavours.keys()], intervalMs: 4000, durationMs: 3000, safetyMs });
+  const faults = drawSchedule({ seed, nodes, randomFaults: [...randomFaults.keys()], intervalMs: 4000, durationMs: 3000, safetyMs });
   const { world, nemesis, heal, failures } = play(faults, () => {}, seed);
   let term = 0;
   for (let ms = 0; ms < safetyMs; ms += 50) {

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { localCapabilities } from '../cluster/local/index.ts';
-import { type Access, type FaultSpec, type FaultStep, flavours, type JsonObject } from '../core/index.ts';
-import { type FaultSupport, supportOf, unmetByFlavour, unmetNeed } from './fault-needs.ts';
+import { type Access, type FaultSpec, type FaultStep, type JsonObject, randomFaults } from '../core/index.ts';
+import { type FaultSupport, supportOf, unmetByRandomFault, unmetNeed } from './fault-needs.ts';
 import { drawSchedule } from './schedule.ts';
 
 /** Without root, and without a C compiler. */
-const found = { traces: () => true as const, ownDisks: () => 'not here', setsClocks: () => 'no compiler' };
+const found = { traces: () => true as const, separateDisks: () => 'not here', setsClocks: () => 'no compiler' };
 const processes = localCapabilities('linux', found);
 /** What `defineSystem` makes of a module that says only what it must. */
 const plain = { name: 'mine', traced: false };
@@ -13,7 +13,7 @@ const whole = { name: 'raft', traced: true, framed: true, notesDurable: true, ob
 const when = { atMs: 0 };
 
 function possible(support: FaultSupport): string[] {
-  return [...flavours.keys()].filter((name) => unmetByFlavour(name, support) === undefined);
+  return [...randomFaults.keys()].filter((name) => unmetByRandomFault(name, support) === undefined);
 }
 
 describe('faults drawn for a minimal system', () => {
@@ -26,7 +26,7 @@ describe('faults drawn for a minimal system', () => {
     const wrong: string[] = [];
     for (let seed = 1; seed <= 1000; seed += 1) {
       const nodes = Array.from({ length: 3 + (seed % 5) }, (_node, i) => `n${i + 1}`);
-      const steps = drawSchedule({ seed, nodes, flavours: drawn, intervalMs: 500, durationMs: 300, safetyMs: 30_000, support });
+      const steps = drawSchedule({ seed, nodes, randomFaults: drawn, intervalMs: 500, durationMs: 300, safetyMs: 30_000, support });
       if (steps.length < drawn.length) wrong.push(`seed ${seed} has only ${steps.length} steps`);
       for (const step of steps) {
         const text = JSON.stringify(step);
@@ -39,9 +39,9 @@ describe('faults drawn for a minimal system', () => {
     expect([...shapes].sort()).toEqual(['bridge', 'halves', 'isolate', 'one-way', 'ring']);
   });
 
-  it('exclude exactly the flavours that can never come into force', () => {
+  it('exclude exactly the random faults that can never come into force', () => {
     const ofLeader = ['partition-leader', 'kill-leader', 'pause-leader'];
-    const without = (...impossible: string[]): string[] => [...flavours.keys()].filter((name) => !impossible.includes(name));
+    const without = (...impossible: string[]): string[] => [...randomFaults.keys()].filter((name) => !impossible.includes(name));
     expect(possible(supportOf(whole))).toEqual(without());
     expect(possible(supportOf(plain))).toEqual(without(...ofLeader));
     const others = ['clock', 'clock-jump', 'clock-drift', 'skipped-fsync', 'full-disk', 'misdirected-write'];
@@ -51,7 +51,7 @@ describe('faults drawn for a minimal system', () => {
     expect(possible(supportOf(plain, processes))).toEqual(without(...others, ...ofLeader, ...ofMessages, ...ofPower));
   });
 
-  it('are refused if the user requests them, with the name of a flavour that affects any node', () => {
+  it('are refused if the user requests them, with the name of a random fault that affects any node', () => {
     const request = {
       seed: 1,
       nodes: ['n1', 'n2', 'n3'],
@@ -66,7 +66,7 @@ describe('faults drawn for a minimal system', () => {
       ['pause-leader', 'pause'],
       ['power-cut', 'kill'],
     ])
-      expect(() => drawSchedule({ ...request, flavours: [name ?? ''] })).toThrow(
+      expect(() => drawSchedule({ ...request, randomFaults: [name ?? ''] })).toThrow(
         expect.objectContaining({ code: 'fault-unavailable', exitCode: 254, message: expect.stringContaining(`expected ${instead}`) }),
       );
   });

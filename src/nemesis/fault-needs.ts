@@ -11,15 +11,15 @@ import type { Capabilities } from '../cluster/index.ts';
 import {
   type FaultSpec,
   type FaultStep,
-  type Flavour,
   faultKindOf,
-  flavoursWith,
   isClient,
   isJsonObject,
   isTolerated,
   type JsonObject,
   type LinkEnd,
   linkRuleOf,
+  type RandomFault,
+  randomFaultsWith,
   type ServiceFault,
   type System,
   type SystemFaults,
@@ -56,7 +56,7 @@ export interface FaultSupport {
   /** Kinds of faults that the system defines. */
   readonly faults: SystemFaults;
   /** The names that a random schedule may use with the system. */
-  readonly flavours: ReadonlyMap<string, Flavour>;
+  readonly randomFaults: ReadonlyMap<string, RandomFault>;
   readonly isSimulated: boolean;
   /** Whether the system promises to survive this kind of fault. */
   tolerates(kind: string): boolean;
@@ -111,16 +111,16 @@ export function supportOf(
     clientMessages: system.stdio !== undefined,
     clientStreams: system.client !== undefined && 'isStream' in system.client,
     isEncrypted,
-    durable: isSimulated || notesDurable === true || (capabilities.ownDisks?.() ?? 'their disks are not known'),
+    durable: isSimulated || notesDurable === true || (capabilities.separateDisks?.() ?? 'their disks are not known'),
     roles,
     faults,
-    flavours: flavoursWith(faults),
+    randomFaults: randomFaultsWith(faults),
     isSimulated,
     tolerates: (kind) => isTolerated(system, kind, settings),
     dependsOnMachine: (kind) => {
-      const { needsTracer, needsCompiler, needsOwnDisk, acts } = faultKindOf(kind) ?? {};
+      const { needsTracer, needsCompiler, needsSeparateDisk, acts } = faultKindOf(kind) ?? {};
       const isPowerCut = acts?.on === 'processes' && acts.how === 'power-cut';
-      const needsMore = needsTracer === true || needsCompiler === true || needsOwnDisk === true;
+      const needsMore = needsTracer === true || needsCompiler === true || needsSeparateDisk === true;
       return !isSimulated && (needsMore || (isPowerCut && notesDurable !== true));
     },
   };
@@ -148,14 +148,14 @@ export function unmetNeed(step: FaultSpec | FaultStep, support: FaultSupport): U
   return unmetByKind(step, support) ?? unmetByTarget(step, support) ?? unmetByMessages(step, support) ?? unmetByTriggers(step, support);
 }
 
-/** The first unmet need of a flavour, for any seed. `expected` is another flavour that does the same to any node. */
-export function unmetByFlavour(name: string, support: FaultSupport): UnmetNeed | undefined {
-  const flavour = support.flavours.get(name);
-  if (flavour === undefined) return { ...ofAnotherSystem(name, support.system), path: [] };
-  const spec = sampleOf(flavour, support);
+/** The first unmet need of a random fault, for any seed. `expected` is another random fault that does the same to any node. */
+export function unmetByRandomFault(name: string, support: FaultSupport): UnmetNeed | undefined {
+  const randomFault = support.randomFaults.get(name);
+  if (randomFault === undefined) return { ...ofAnotherSystem(name, support.system), path: [] };
+  const spec = sampleOf(randomFault, support);
   const unmet = unmetNeed(spec, support);
   if (unmet === undefined) return undefined;
-  const equivalent = [...support.flavours].find(([, other]) => {
+  const equivalent = [...support.randomFaults].find(([, other]) => {
     const found = sampleOf(other, support);
     return found.kind === spec.kind && shapeOf(found) === shapeOf(spec) && unmetNeed(found, support) === undefined;
   });
@@ -168,8 +168,8 @@ export function unmetByFlavour(name: string, support: FaultSupport): UnmetNeed |
 }
 
 /** Any seed will do: kind, shape and target do not depend on it where they decide about needs. */
-function sampleOf(flavour: Flavour, { leader }: FaultSupport): FaultSpec {
-  return flavour.draw(1, 'sample', ['n1', 'n2', 'n3'], leader);
+function sampleOf(randomFault: RandomFault, { leader }: FaultSupport): FaultSpec {
+  return randomFault.draw(1, 'sample', ['n1', 'n2', 'n3'], leader);
 }
 
 function shapeOf(spec: FaultSpec): string | undefined {

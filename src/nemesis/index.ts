@@ -4,7 +4,15 @@
  */
 
 export { checkSchedule } from './check-schedule.ts';
-export { describeUnmet, type FaultSupport, faultUnavailable, supportOf, type UnmetNeed, unmetByFlavour, unmetNeed } from './fault-needs.ts';
+export {
+  describeUnmet,
+  type FaultSupport,
+  faultUnavailable,
+  supportOf,
+  type UnmetNeed,
+  unmetByRandomFault,
+  unmetNeed,
+} from './fault-needs.ts';
 export { createNemesis, type Nemesis } from './nemesis.ts';
 export { drawSchedule } from './schedule.ts';
 export { type Reference, readReference, referencesIn } from './targets.ts';

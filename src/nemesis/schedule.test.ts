@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type FaultStep, faultKinds, flavours } from '../core/index.ts';
+import { type FaultStep, faultKinds, randomFaults } from '../core/index.ts';
 import { checkSchedule } from './check-schedule.ts';
 import { drawSchedule } from './schedule.ts';
 
@@ -11,15 +11,15 @@ const seeds = fc.integer({ min: 0, max: Number.MAX_SAFE_INTEGER });
 
 describe('a drawn schedule', () => {
   it('depends only on its seed', () => {
-    const request = { ...usual, flavours: smoke, seed: 7 };
+    const request = { ...usual, randomFaults: smoke, seed: 7 };
     expect(drawSchedule(request)).toEqual(drawSchedule(request));
     expect(drawSchedule(request)).not.toEqual(drawSchedule({ ...request, seed: 8 }));
   });
 
-  it('contains every flavour of a typical suite, with time before the first fault and after the last', () => {
+  it('contains every random fault of a typical suite, with time before the first fault and after the last', () => {
     fc.assert(
       fc.property(seeds, (seed) => {
-        const steps = drawSchedule({ ...usual, flavours: smoke, seed });
+        const steps = drawSchedule({ ...usual, randomFaults: smoke, seed });
         expect(steps.length).toBeGreaterThanOrEqual(smoke.length);
         const kinds = steps.slice(0, smoke.length).map(({ kind }) => kind);
         expect(kinds.filter((kind) => kind === 'power-cut').length).toBe(3);
@@ -33,7 +33,7 @@ describe('a drawn schedule', () => {
   it('fits any phase, overlaps at most two faults, and never overlaps a fatal one', () => {
     const requests = fc.record({
       seed: seeds,
-      flavours: fc.shuffledSubarray([...flavours.keys()], { minLength: 1 }),
+      randomFaults: fc.shuffledSubarray([...randomFaults.keys()], { minLength: 1 }),
       intervalMs: fc.integer({ min: 0, max: 8000 }),
       durationMs: fc.integer({ min: 0, max: 8000 }),
       safetyMs: fc.integer({ min: 0, max: 60_000 }),
@@ -56,19 +56,19 @@ describe('a drawn schedule', () => {
     );
   });
 
-  it('refuses an unknown flavour, and one that needs more nodes', () => {
-    expect(() => drawSchedule({ ...usual, flavours: ['meteor'], seed: 1 })).toThrow(/got "meteor"/);
-    expect(() => drawSchedule({ ...usual, nodes: ['n1'], flavours: ['partition-ring'], seed: 1 })).toThrow(/at least 3 nodes, got 1/);
+  it('refuses an unknown random fault, and one that needs more nodes', () => {
+    expect(() => drawSchedule({ ...usual, randomFaults: ['meteor'], seed: 1 })).toThrow(/got "meteor"/);
+    expect(() => drawSchedule({ ...usual, nodes: ['n1'], randomFaults: ['partition-ring'], seed: 1 })).toThrow(/at least 3 nodes, got 1/);
   });
 
   it('damages the disks of at most a minority, by name, in clusters of 1 to 7', () => {
     const names = ['bit-rot', 'misdirected-write', 'disk-loss', 'kill', 'slow-disk'];
     for (let size = 1; size <= 7; size += 1) {
       const cluster = Array.from({ length: size }, (_, i) => `n${i + 1}`);
-      const possible = names.filter((name) => (flavours.get(name)?.minNodes ?? 0) <= size);
+      const possible = names.filter((name) => (randomFaults.get(name)?.minNodes ?? 0) <= size);
       const everybody = new Set<string>();
       for (let seed = 0; seed < 100; seed += 1) {
-        const steps = drawSchedule({ seed, nodes: cluster, flavours: possible, intervalMs: 500, durationMs: 300, safetyMs: 30_000 });
+        const steps = drawSchedule({ seed, nodes: cluster, randomFaults: possible, intervalMs: 500, durationMs: 300, safetyMs: 30_000 });
         const victims = new Set(steps.flatMap(victimsOf));
         expect(victims.size, `seed ${seed} of ${size} nodes`).toBeLessThanOrEqual(Math.floor((size - 1) / 2));
         for (const node of victims) everybody.add(node);
@@ -78,15 +78,15 @@ describe('a drawn schedule', () => {
   });
 
   it('damages the same disks whichever other faults are drawn', () => {
-    const alone = drawSchedule({ ...usual, flavours: ['disk-loss'], seed: 5 });
-    const beside = drawSchedule({ ...usual, flavours: ['disk-loss', 'bit-rot', 'kill'], seed: 5 });
+    const alone = drawSchedule({ ...usual, randomFaults: ['disk-loss'], seed: 5 });
+    const beside = drawSchedule({ ...usual, randomFaults: ['disk-loss', 'bit-rot', 'kill'], seed: 5 });
     const victims = new Set([...alone, ...beside].flatMap(victimsOf));
     expect(victims.size).toBeLessThanOrEqual(2);
   });
 
-  it('has a flavour for every kind of fault', () => {
+  it('has a random fault for every kind of fault', () => {
     for (const [kind, { drawn }] of Object.entries(faultKinds)) {
-      if (Object.keys(drawn).length > 0) expect(drawSchedule({ ...usual, flavours: [kind], seed: 3 })[0]?.kind).toBe(kind);
+      if (Object.keys(drawn).length > 0) expect(drawSchedule({ ...usual, randomFaults: [kind], seed: 3 })[0]?.kind).toBe(kind);
     }
   });
 });

@@ -1,5 +1,5 @@
 /**
- * A random schedule of faults, drawn from the seed as explicit steps before the run. Every requested flavour comes once before any comes
+ * A random schedule of faults, drawn from the seed as explicit steps before the run. Every requested random fault comes once before any comes
  * twice, in a new random order for each round. If the time is short, the rests between faults and, to a lesser degree, the faults
  * themselves are shortened so that the first round fits. Faults come one at a time, but sometimes a soft one (a lossy or slow network)
  * overlaps a hard one. All end some time before the phase does, so that the run shows whether the cluster recovers under load.
@@ -10,19 +10,19 @@ import {
   drawOrder,
   drawUnit,
   type FaultStep,
-  type Flavour,
   faultKindOf,
-  flavours,
   type Ms,
   type NodeId,
+  type RandomFault,
+  randomFaults,
 } from '../core/index.ts';
-import { describeUnmet, type FaultSupport, faultUnavailable, unmetByFlavour } from './fault-needs.ts';
+import { describeUnmet, type FaultSupport, faultUnavailable, unmetByRandomFault } from './fault-needs.ts';
 
 export interface ScheduleRequest {
   readonly seed: number;
   readonly nodes: readonly NodeId[];
-  /** Names of `flavours`. */
-  readonly flavours: readonly string[];
+  /** Names of `randomFaults`. */
+  readonly randomFaults: readonly string[];
   /** Average time from the start of one fault to the start of the next. */
   readonly intervalMs: Ms;
   /** Average duration of a fault. */
@@ -36,11 +36,11 @@ export interface ScheduleRequest {
 }
 
 /**
- * Every step ends before `safetyMs` and has no unmet need. Throws `FaultlineError` for a flavour that is unknown, needs more nodes, or can
+ * Every step ends before `safetyMs` and has no unmet need. Throws `FaultlineError` for a random fault that is unknown, needs more nodes, or can
  * never come into force.
  */
 export function drawSchedule(request: ScheduleRequest): FaultStep[] {
-  const chosen = request.flavours.map((name) => choose(name, request));
+  const chosen = request.randomFaults.map((name) => choose(name, request));
   if (chosen.length === 0) return [];
   const order = createRounds(request.seed, chosen);
   for (const scale of scales) {
@@ -79,22 +79,22 @@ interface Scale {
 
 interface Chosen {
   readonly name: string;
-  readonly flavour: Flavour;
+  readonly randomFault: RandomFault;
 }
 
 function choose(name: string, { nodes: { length: nodeCount }, support }: ScheduleRequest): Chosen {
-  const known = support?.flavours ?? flavours;
-  const flavour = known.get(name);
-  if (flavour === undefined) {
+  const known = support?.randomFaults ?? randomFaults;
+  const randomFault = known.get(name);
+  if (randomFault === undefined) {
     throw badInput('unknown-fault', `A fault should be one of ${[...known.keys()].join(', ')}; got "${name}".`);
   }
-  if (nodeCount < flavour.minNodes) {
+  if (nodeCount < randomFault.minNodes) {
     const advice = 'take it out or raise the number of nodes';
-    throw badInput('too-few-nodes', `Fault ${name} needs at least ${flavour.minNodes} nodes, got ${nodeCount}; ${advice}.`);
+    throw badInput('too-few-nodes', `Fault ${name} needs at least ${randomFault.minNodes} nodes, got ${nodeCount}; ${advice}.`);
   }
-  const unmet = support === undefined ? undefined : unmetByFlavour(name, support);
+  const unmet = support === undefined ? undefined : unmetByRandomFault(name, support);
   if (unmet !== undefined) throw badInput(faultUnavailable, `Fault ${name}: ${describeUnmet(unmet)}.`);
-  return { name, flavour };
+  return { name, randomFault };
 }
 
 function layOut(request: ScheduleRequest, order: (index: number) => Chosen, scale: Scale): FaultStep[] {
@@ -104,23 +104,23 @@ function layOut(request: ScheduleRequest, order: (index: number) => Chosen, scal
   let atMs = Math.min(calmMs, Math.round(safetyMs / 10));
   let alone = true;
   while (steps.length < drawnFaultsMax) {
-    const { flavour } = order(steps.length);
+    const { randomFault } = order(steps.length);
     const next = order(steps.length + 1);
     const id = `f${steps.length + 1}`;
-    const spec = flavour.draw(seed, id, nodes, request.support?.leader ?? true);
+    const spec = randomFault.draw(seed, id, nodes, request.support?.leader ?? true);
     const isInstant = faultKindOf(spec.kind, request.support?.faults)?.isInstant;
     const forMs = Math.round(isInstant ? instantMs : request.durationMs * scale.duration * vary(seed, 'duration', id));
     if (forMs <= 0 || atMs + forMs > lastEndMs) break;
     steps.push({ ...spec, id, when: { atMs }, forMs });
     // A fault that overlaps the one before is not overlapped again: at most two are in force at a time.
-    const overlaps: boolean = alone && compatible(flavour, next.flavour) && drawUnit(seed, 'overlap', id) < overlapProbability;
+    const overlaps: boolean = alone && compatible(randomFault, next.randomFault) && drawUnit(seed, 'overlap', id) < overlapProbability;
     alone = !overlaps;
-    atMs = overlaps ? Math.round(atMs + forMs * overlapAt) : Math.ceil(endOf(steps) + rest(request, flavour, scale, id));
+    atMs = overlaps ? Math.round(atMs + forMs * overlapAt) : Math.ceil(endOf(steps) + rest(request, randomFault, scale, id));
   }
   return steps;
 }
 
-/** Returns the flavour at each index: rounds of all flavours, each in its own order. */
+/** Returns the random fault at each index: rounds of all random faults, each in its own order. */
 function createRounds(seed: number, chosen: readonly Chosen[]): (index: number) => Chosen {
   const rounds: Chosen[][] = [];
   return (index) => {
@@ -130,18 +130,18 @@ function createRounds(seed: number, chosen: readonly Chosen[]): (index: number) 
   };
 }
 
-function compatible(a: Flavour, b: Flavour): boolean {
+function compatible(a: RandomFault, b: RandomFault): boolean {
   return (a.weight === 'soft' && b.weight === 'hard') || (a.weight === 'hard' && b.weight === 'soft');
 }
 
 function rest(
   { seed, intervalMs, durationMs, leastRestMs = defaultRestMs }: ScheduleRequest,
-  flavour: Flavour,
+  randomFault: RandomFault,
   scale: Scale,
   id: string,
 ): Ms {
   const drawn = Math.max(0, intervalMs - durationMs) * scale.rest * vary(seed, 'rest', id);
-  return Math.max(flavour.weight === 'fatal' ? fatalRestMs : leastRestMs, drawn);
+  return Math.max(randomFault.weight === 'fatal' ? fatalRestMs : leastRestMs, drawn);
 }
 
 function endOf(steps: readonly FaultStep[]): Ms {

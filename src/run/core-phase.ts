@@ -35,7 +35,7 @@ const HELD_FAILOVERS = 3;
 export type CoreResult =
   /** `afterMs`: time until the core first served. `againMs`: time until it served again, after it was held. */
   | { readonly state: 'served'; readonly afterMs: Ms; readonly againMs: Ms }
-  /** The core served, but only within the extended bound (`patience`). */
+  /** The core served, but only within the extended bound (`timeoutFactor`). */
   | { readonly state: 'slow'; readonly afterMs: Ms; readonly againMs: Ms }
   /** `heldMs`: the core had served and was held for this long. Absent: it never served. */
   | (Extract<Service, { state: 'stuck' }> & { readonly heldMs?: Ms })
@@ -62,7 +62,11 @@ export function checkCoreAvailability(options: CoreOptions, done: (result: CoreR
 }
 
 /** Waits until no leader was elected for `heldMs`, at most for the bound. */
-function hold({ plan, cluster: { clock }, patience, elections }: CoreOptions, heldMs: Ms, done: (restless?: CoreResult) => void): void {
+function hold(
+  { plan, cluster: { clock }, timeoutFactor, elections }: CoreOptions,
+  heldMs: Ms,
+  done: (restless?: CoreResult) => void,
+): void {
   const startedAt = clock.now();
   const before = elections();
   const wait = (): void => {
@@ -70,7 +74,7 @@ function hold({ plan, cluster: { clock }, patience, elections }: CoreOptions, he
     clock.timer(heldMs, () => {
       const waitedMs = clock.now() - startedAt;
       if (elections() === count) done();
-      else if (waitedMs < plan.phases.coreMs * patience) wait();
+      else if (waitedMs < plan.phases.coreMs * timeoutFactor) wait();
       else done({ state: 'restless', waitedMs, elections: elections() - before });
     });
   };
@@ -93,7 +97,7 @@ interface CoreOptions {
   /** The key that probes use; undefined if no operation had a key. */
   readonly key: string | undefined;
   /** The core fails if it does not serve within this many times the bound, `plan.phases.coreMs`. */
-  readonly patience: number;
+  readonly timeoutFactor: number;
   /** Number of leaders elected so far, as far as the system reports them. */
   elections(): number;
 }
@@ -128,7 +132,7 @@ function probeAvailability(options: CoreOptions, probesFrom: number, done: (serv
   const members = coreNodes(nodes, core);
   const whoServes = whoServesWith(system, plan.system.config);
   const startedAt = clock.now();
-  const boundMs = plan.phases.coreMs * options.patience;
+  const boundMs = plan.phases.coreMs * options.timeoutFactor;
   let stage: CoreStage = 'agreement';
   let trouble: { readonly stage: CoreStage; readonly description: string } | undefined;
   let hasRead = false;
@@ -291,7 +295,7 @@ function describeLost(nodes: readonly NodeId[], lost: ReadonlyMap<NodeId, string
 /** Time between two status requests to all nodes. */
 const POLL_MS = 100;
 /** With real processes, a missed bound counts as a violation only after this many times the bound. */
-export const LOCAL_PATIENCE = 3;
+export const REAL_TIME_FACTOR = 3;
 
 export type Convergence =
   | { readonly state: 'converged'; readonly afterMs: Ms }
@@ -305,12 +309,12 @@ interface ConvergenceOptions {
   /** The nodes that must hold the same data. Called before every status request, since a node can be lost in the meantime. */
   readonly asked: () => readonly NodeId[];
   readonly boundMs: Ms;
-  readonly patience: number;
+  readonly timeoutFactor: number;
 }
 
 /** Waits until all nodes hold the same data, as the system's `converged` decides: for example, the same applied index and state hash. */
 export function awaitConvergence(options: ConvergenceOptions, done: (result: Convergence) => void): void {
-  const { cluster, system, boundMs, patience } = options;
+  const { cluster, system, boundMs, timeoutFactor } = options;
   const { clock } = cluster;
   const startedAt = clock.now();
   const backlog = new Backlog(system);
@@ -320,7 +324,7 @@ export function awaitConvergence(options: ConvergenceOptions, done: (result: Con
       const afterMs = clock.now() - startedAt;
       if (holdTheSame(system, nodes, bodies)) return done({ state: afterMs <= boundMs ? 'converged' : 'slow', afterMs });
       backlog.note(bodies);
-      if (afterMs > boundMs * patience * backlog.bounds && !backlog.renewBound())
+      if (afterMs > boundMs * timeoutFactor * backlog.bounds && !backlog.renewBound())
         return done({ state: 'apart', waitedMs: afterMs, bodies });
       clock.timer(POLL_MS, poll);
     });
@@ -331,12 +335,14 @@ export function awaitConvergence(options: ConvergenceOptions, done: (result: Con
 /** Describes the bound that was missed with real processes: the plan's bound and, if the wait was extended, the whole wait. */
 export function describeBound(waitedMs: Ms, allowedMs: Ms): string {
   const within = `within the ${formatDuration(allowedMs)} that are allowed`;
-  return waitedMs < allowedMs * LOCAL_PATIENCE ? within : `${within}, nor within three times as long (waited ${formatDuration(waitedMs)})`;
+  return waitedMs < allowedMs * REAL_TIME_FACTOR
+    ? within
+    : `${within}, nor within three times as long (waited ${formatDuration(waitedMs)})`;
 }
 
-/** How many times its bound a liveness check waits. Virtual time has no noise, and a proven violation needs no patience. */
-export function patienceOf(plan: Plan, violationFound: boolean): number {
-  return worldNamed(plan.world).virtualTime || violationFound ? 1 : LOCAL_PATIENCE;
+/** How many times its bound a liveness check waits. Virtual time has no noise, and after a proven violation no longer wait is needed. */
+export function timeoutFactorOf(plan: Plan, violationFound: boolean): number {
+  return worldNamed(plan.world).virtualTime || violationFound ? 1 : REAL_TIME_FACTOR;
 }
 
 /** Whether all of these nodes answered and hold the same data. */

@@ -27,7 +27,15 @@ import {
   worldFor,
   worldNamed,
 } from '../core/index.ts';
-import { checkSchedule, drawSchedule, type FaultSupport, supportOf, type UnmetNeed, unmetByFlavour, unmetNeed } from '../nemesis/index.ts';
+import {
+  checkSchedule,
+  drawSchedule,
+  type FaultSupport,
+  supportOf,
+  type UnmetNeed,
+  unmetByRandomFault,
+  unmetNeed,
+} from '../nemesis/index.ts';
 import { didYouMean, parseDuration, type SuiteEntry } from '../suite/index.ts';
 import { buildId } from './build-id.ts';
 import { withCore } from './draw-core.ts';
@@ -97,7 +105,7 @@ export function impossibleFaults(entry: SuiteEntry, systems: Systems, world: Wor
   const support = faultSupport(system, world, { ...system.config, ...entry.system.config });
   const unmet =
     nemesis.kind === 'random'
-      ? nemesis.flavours.map((name) => unmetByFlavour(name, support))
+      ? nemesis.randomFaults.map((name) => unmetByRandomFault(name, support))
       : nemesis.steps.map((step) => unmetNeed(step, support));
   return unmet.flatMap((need, fault) => (need === undefined ? [] : [{ ...need, fault }]));
 }
@@ -218,7 +226,7 @@ export function resolvePlan(plan: Plan, systems: Systems = builtInSystems): Expa
   if (plan.system.nodes.length > maxNodes)
     throw badInput('too-many-nodes', `nodes: expected at most ${maxNodes} for ${system.name}, got ${plan.system.nodes.length}`);
   const { realProcesses } = worldNamed(plan.world);
-  if (system.ports !== undefined && !worldNamed(plan.world).ownNamespaces) throw needsOwnAddresses(system, plan.world);
+  if (system.ports !== undefined && !worldNamed(plan.world).privateNamespaces) throw needsSeparateAddresses(system, plan.world);
   const obstacle = !realProcesses && runsPrograms(system) ? whyNoProgramSimulation(system, plan) : undefined;
   if (obstacle !== undefined)
     throw badInput('world-unavailable', `expected a system that can be simulated, got "${system.name}": ${obstacle}`);
@@ -232,7 +240,7 @@ export function resolvePlan(plan: Plan, systems: Systems = builtInSystems): Expa
   return { plan, system, workload, checkers: chooseCheckers(plan.checkers, system) };
 }
 
-export function needsOwnAddresses({ name }: System, world: WorldName): Error {
+export function needsSeparateAddresses({ name }: System, world: WorldName): Error {
   return badInput(
     'world-unavailable',
     `expected the world "namespaces" for ${name}, got "${world}": all its nodes listen on the same ports, so each needs an address of its own`,
@@ -284,7 +292,7 @@ function faultsOf(entry: SuiteEntry, seed: number, safetyMs: number, support: Fa
       return drawSchedule({
         seed,
         nodes: entry.system.nodes,
-        flavours: [...nemesis.flavours],
+        randomFaults: [...nemesis.randomFaults],
         intervalMs: nemesis.intervalMs,
         durationMs: nemesis.durationMs,
         safetyMs,
@@ -305,7 +313,7 @@ export interface Overrides {
   readonly system?: SystemRef;
   readonly workload?: string;
   /** Empty: no faults. */
-  readonly flavours?: readonly string[];
+  readonly randomFaults?: readonly string[];
   readonly nodeCount?: number;
   readonly concurrency?: number;
   readonly ratePerSecond?: number;
@@ -347,7 +355,7 @@ export function overrideEntry(entry: SuiteEntry, overrides: Overrides, systems: 
       ...defined({ concurrency, ratePerSecond }),
     },
     phases: safetyMs === undefined ? entry.phases : { ...entry.phases, safetyMs },
-    nemesis: nemesisOf(entry, overrides.flavours),
+    nemesis: nemesisOf(entry, overrides.randomFaults),
     ...defined({ checkers, consistency }),
   };
 }
@@ -374,12 +382,12 @@ function workloadOf(entry: SuiteEntry, { workload, system }: Overrides, systems:
   return name === undefined ? entry.workload : { name };
 }
 
-function nemesisOf(entry: SuiteEntry, flavours: readonly string[] | undefined): SuiteEntry['nemesis'] {
-  if (flavours === undefined) return entry.nemesis;
-  if (flavours.length === 0) return { kind: 'none' };
+function nemesisOf(entry: SuiteEntry, randomFaults: readonly string[] | undefined): SuiteEntry['nemesis'] {
+  if (randomFaults === undefined) return entry.nemesis;
+  if (randomFaults.length === 0) return { kind: 'none' };
   const { nemesis } = entry;
   const pace = nemesis.kind === 'random' ? nemesis : { intervalMs: defaultIntervalMs, durationMs: defaultDurationMs };
-  return { kind: 'random', flavours, intervalMs: pace.intervalMs, durationMs: pace.durationMs };
+  return { kind: 'random', randomFaults, intervalMs: pace.intervalMs, durationMs: pace.durationMs };
 }
 
 function variantsOf(bugs: readonly string[], ref: SystemRef, nodes: readonly NodeId[], systems: Systems): Record<NodeId, string> {

@@ -14,7 +14,7 @@ export {
   expandEntry,
   faultSupport,
   impossibleFaults,
-  needsOwnAddresses,
+  needsSeparateAddresses,
   nodeNames,
   type Overrides,
   overrideEntry,
@@ -27,7 +27,7 @@ export {
 export { describeCpu, describeStarvation, formatShare, formatTime, isPartOf, isStarved, whyPartial } from './figures.ts';
 export { type LocalRunOptions, type RunProgress, runLocally } from './local-run.ts';
 export { openCheckers, withRules } from './open-checkers.ts';
-export { inOwnTask, prepareWorkers, runsPrograms } from './programs.ts';
+export { inNewTask, prepareWorkers, runsPrograms } from './programs.ts';
 export { rebuildReport, recheckRun, watchRun } from './recheck-run.ts';
 export { printWarning } from './run-phases.ts';
 export { environmentNamePattern, MASKED_CHARS_MIN, type NodeEnvironment, requireEnvironment, Secrets } from './secrets.ts';

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { raft } from '../../nodes/raft/system.ts';
 import type { Json, Plan } from '../core/index.ts';
 import type { CoreResult } from './core-phase.ts';
-import { LOCAL_PATIENCE, patienceOf } from './core-phase.ts';
+import { REAL_TIME_FACTOR, timeoutFactorOf } from './core-phase.ts';
 import type { NodeAnswers } from './final-reads.ts';
 import { type LivenessEvidence, livenessOf, livenessRemarks } from './liveness.ts';
 import { raftSmokePlan } from './test-plan.ts';
@@ -215,10 +215,10 @@ describe('the liveness result', () => {
   });
 });
 
-describe('patience', () => {
+describe('timeout', () => {
   it('is greater than 1 only for real processes without a proven violation', () => {
-    expect(patienceOf({ ...plan, world: 'local' }, false)).toBe(LOCAL_PATIENCE);
-    expect(patienceOf({ ...plan, world: 'local' }, true)).toBe(1);
-    expect(patienceOf({ ...plan, world: 'simulated' }, false)).toBe(1);
+    expect(timeoutFactorOf({ ...plan, world: 'local' }, false)).toBe(REAL_TIME_FACTOR);
+    expect(timeoutFactorOf({ ...plan, world: 'local' }, true)).toBe(1);
+    expect(timeoutFactorOf({ ...plan, world: 'simulated' }, false)).toBe(1);
   });
 });

@@ -30,8 +30,8 @@ import {
 import { createRun, type RunWriter } from '../store/index.ts';
 import { ExhaustionWatch } from './exhaustion.ts';
 import { FaultCheck } from './fault-check.ts';
-import { ownWords } from './own-words.ts';
 import { Recorder } from './recorder.ts';
+import { reservedWords } from './reserved-words.ts';
 import {
   brokenResult,
   drivePhases,
@@ -116,7 +116,7 @@ class LocalRun {
     this.#system = new RunSystem(plan, system, workload);
     this.#writer = writer;
     this.#exhaustion = new ExhaustionWatch(plan, writer, (error) => this.#phases?.fail(error));
-    this.#secrets = new Secrets({ ...options.environment, ...defined({ 'client token': credentials.token }) }, ownWords(plan, system));
+    this.#secrets = new Secrets({ ...options.environment, ...defined({ 'client token': credentials.token }) }, reservedWords(plan, system));
     this.#record = new RunRecord({
       workload: this.#system.workload,
       ...{ plan, checkers, writer, traced: system.traced, system: this.#system.system, secrets: this.#secrets },
@@ -224,14 +224,14 @@ class LocalRun {
     const { environment = {} } = this.#options;
     const credentials = this.#credentials;
     const kinds = new Set(plan.faults.map(({ kind }) => kind));
-    const needsOwnDisk = (kind: string): boolean =>
-      worldNamed(plan.world).ownNamespaces ? needsFuseDisk(kind) : faultKindOf(kind)?.needsOwnDisk === true;
+    const needsSeparateDisk = (kind: string): boolean =>
+      worldNamed(plan.world).privateNamespaces ? needsFuseDisk(kind) : faultKindOf(kind)?.needsSeparateDisk === true;
     const settings = {
       credentials,
       forStdio: { config: plan.system.config, workload: plan.workload.name },
-      machines: worldNamed(plan.world).ownNamespaces ? namespaceMachines(trafficOf(plan, system)) : undefined,
-      ownClocks: kinds.has('clock'),
-      ownDisks: [...kinds].some(needsOwnDisk) || (kinds.has('power-cut') && system.notesDurable !== true),
+      machines: worldNamed(plan.world).privateNamespaces ? namespaceMachines(trafficOf(plan, system)) : undefined,
+      separateClocks: kinds.has('clock'),
+      separateDisks: [...kinds].some(needsSeparateDisk) || (kinds.has('power-cut') && system.notesDurable !== true),
       ...{ runId, runFolder: dir, system, nodes: plan.system.nodes, seed: plan.seed, readyTimeoutMs, stopTimeoutMs: stopMs },
       secrets: this.#secrets.forNodes(environment),
     };

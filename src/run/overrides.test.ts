@@ -32,7 +32,7 @@ describe('options of the command line for an entry', () => {
   });
 
   it('remove all faults, or choose others', () => {
-    expect(overrideEntry(entry, { ...nothing, flavours: [] }).nemesis).toEqual({ kind: 'none' });
-    expect(overrideEntry(entry, { ...nothing, flavours: ['kill'] }).nemesis).toMatchObject({ kind: 'random', flavours: ['kill'] });
+    expect(overrideEntry(entry, { ...nothing, randomFaults: [] }).nemesis).toEqual({ kind: 'none' });
+    expect(overrideEntry(entry, { ...nothing, randomFaults: ['kill'] }).nemesis).toMatchObject({ kind: 'random', randomFaults: ['kill'] });
   });
 });

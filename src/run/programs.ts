@@ -49,7 +49,7 @@ export const providedModules: Readonly<Record<string, object>> = {
  * Calls a function that simulates runs of this system. A simulation of programs runs promise jobs, which V8 allows only outside of another
  * one. So code that has awaited something must simulate through this function.
  */
-export function inOwnTask<Result>(system: Pick<System, 'simulate'> | undefined, simulate: () => Result): Promise<Result> {
+export function inNewTask<Result>(system: Pick<System, 'simulate'> | undefined, simulate: () => Result): Promise<Result> {
   return new Promise((resolve, reject) => {
     const run = (): void => {
       try {

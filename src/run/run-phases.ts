@@ -25,7 +25,7 @@ import { createNemesis, type Nemesis } from '../nemesis/index.ts';
 import { readable } from '../report/index.ts';
 import { guardSystem, guardWorkload } from '../system/index.ts';
 import { openThreads } from './client-thread.ts';
-import { awaitConvergence, checkCoreAvailability, coreNodes, lostNodes, patienceOf, whyNoRecovery } from './core-phase.ts';
+import { awaitConvergence, checkCoreAvailability, coreNodes, lostNodes, timeoutFactorOf, whyNoRecovery } from './core-phase.ts';
 import { readEverywhere } from './final-reads.ts';
 import { LateStarts, type LivenessEvidence, livenessOf, livenessRemarks } from './liveness.ts';
 import type { Recorder } from './recorder.ts';
@@ -146,8 +146,8 @@ export function runPhases(options: RunPhasesOptions, done: (result: RunPhasesRes
 
   const startOptions = (node: NodeId): StartOptions => {
     const variant = plan.system.variants[node];
-    const patience = phase === 'heal' && interrupted === undefined ? patienceOf(plan, options.violationFound()) : 1;
-    return { args: plan.system.args, config: plan.system.config, patience, ...defined({ variant }) };
+    const timeoutFactor = phase === 'heal' && interrupted === undefined ? timeoutFactorOf(plan, options.violationFound()) : 1;
+    return { args: plan.system.args, config: plan.system.config, timeoutFactor, ...defined({ variant }) };
   };
   // After several times this long without its leader, a cluster must have another one: the nemesis then expects a higher epoch.
   const failoverMaxMs = system.timing?.(plan.system.config).failoverMs[1];
@@ -236,7 +236,7 @@ export function runPhases(options: RunPhasesOptions, done: (result: RunPhasesRes
 
   /** Waits for a leader, so that the load does not begin during an election. If there is none in time, the run goes on. */
   function firstLeader(): void {
-    awaitConvergence({ cluster, system, asked: fitNodes, boundMs: plan.phases.convergenceMs, patience: 1 }, ({ state }) => {
+    awaitConvergence({ cluster, system, asked: fitNodes, boundMs: plan.phases.convergenceMs, timeoutFactor: 1 }, ({ state }) => {
       evidence.togetherAtStart = state !== 'apart';
       if (!over) safety();
     });
@@ -269,12 +269,15 @@ export function runPhases(options: RunPhasesOptions, done: (result: RunPhasesRes
         );
         if (!isWhole) return heal();
         const key = recorder.newestKey;
-        const patience = patienceOf(plan, options.violationFound());
-        checkCoreAvailability({ plan, core, cluster, system, workload, threads, key, patience, elections: () => elections }, (result) => {
-          if (over) return;
-          evidence.core = result;
-          heal();
-        });
+        const timeoutFactor = timeoutFactorOf(plan, options.violationFound());
+        checkCoreAvailability(
+          { plan, core, cluster, system, workload, threads, key, timeoutFactor, elections: () => elections },
+          (result) => {
+            if (over) return;
+            evidence.core = result;
+            heal();
+          },
+        );
       },
     );
   }
@@ -300,9 +303,9 @@ export function runPhases(options: RunPhasesOptions, done: (result: RunPhasesRes
     if (interrupted !== undefined) return finish();
     if (foundUnavailable() || fitNodes().length === 0) return options.hold(() => finish());
     enter('convergence');
-    const patience = patienceOf(plan, options.violationFound());
+    const timeoutFactor = timeoutFactorOf(plan, options.violationFound());
     const boundMs = plan.phases.convergenceMs;
-    awaitConvergence({ cluster, system, asked: fitNodes, boundMs, patience }, (result) => {
+    awaitConvergence({ cluster, system, asked: fitNodes, boundMs, timeoutFactor }, (result) => {
       if (over) return;
       if (result.state === 'apart' && foundUnavailable()) return options.hold(() => finish());
       evidence.convergence = result;

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { Json, Plan } from '../core/index.ts';
-import { ownWords } from './own-words.ts';
+import { reservedWords } from './reserved-words.ts';
 import { requireEnvironment, Secrets } from './secrets.ts';
 
 const token = 'pa"ss\\wo rd/42';
@@ -80,7 +80,7 @@ describe('values that are words of what is stored', () => {
     const words = new Set(lines.flatMap((line) => wordsOf(JSON.parse(line) as Json)));
     for (const word of ['info', 'violation', 'invalid', 'in-force', 'disk-loss', 'linearizability', 'lastIndex'])
       expect(words).toContain(word);
-    const all = new Secrets(Object.fromEntries([...words].map((word, i) => [`V${i}`, word])), ownWords(plan));
+    const all = new Secrets(Object.fromEntries([...words].map((word, i) => [`V${i}`, word])), reservedWords(plan));
     for (const line of lines) expect(wordsOf(JSON.parse(all.maskLine(line)) as Json)).toEqual(wordsOf(JSON.parse(line) as Json));
   });
 
@@ -88,7 +88,7 @@ describe('values that are words of what is stored', () => {
 
   it('leave the numbers that the harness counts in, and those alone', () => {
     const numbers = lines.flatMap((line) => numbersOf(JSON.parse(line) as Json)).filter((digits) => digits.length < 8);
-    const all = new Secrets(Object.fromEntries([...new Set(numbers)].map((digits, i) => [`V${i}`, digits])), ownWords(plan));
+    const all = new Secrets(Object.fromEntries([...new Set(numbers)].map((digits, i) => [`V${i}`, digits])), reservedWords(plan));
     expect(all.isEmpty).toBe(false);
     const kept = (line: string): Json =>
       JSON.parse(line, (name, value: Json) => (valueFields.includes(name) && typeof value !== 'object' ? null : value)) as Json;
@@ -96,7 +96,7 @@ describe('values that are words of what is stored', () => {
   });
 
   it('are hidden everywhere else', () => {
-    const secrets = new Secrets({ LOG_LEVEL: 'info', PART: 'viola' }, ownWords(plan));
+    const secrets = new Secrets({ LOG_LEVEL: 'info', PART: 'viola' }, reservedWords(plan));
     expect(secrets.maskValue({ type: 'info', outcome: 'violation', value: 'info!', message: 'a violation' })).toEqual({
       type: 'info',
       outcome: 'violation',

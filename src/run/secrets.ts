@@ -24,14 +24,14 @@ const valueFields: ReadonlySet<string> = new Set(['value', 'seen', 'input', 'out
  */
 export class Secrets {
   #forms: readonly string[] = [];
-  readonly #ownWords: ReadonlySet<string>;
+  readonly #reservedWords: ReadonlySet<string>;
   /** The names, addresses and folders of the nodes. */
   readonly #places = new Set<string>();
   #publicNames: readonly string[] = [];
 
-  /** `ownWords`: a string or field name in JSON that equals one of these words is not masked. */
-  constructor(environment: NodeEnvironment, ownWords: ReadonlySet<string> = new Set()) {
-    this.#ownWords = ownWords;
+  /** `reservedWords`: a string or field name in JSON that equals one of these words is not masked. */
+  constructor(environment: NodeEnvironment, reservedWords: ReadonlySet<string> = new Set()) {
+    this.#reservedWords = reservedWords;
     this.#add(Object.values(environment));
   }
 
@@ -63,7 +63,7 @@ export class Secrets {
 
   /** Adds the secrets among variables that a module sets. */
   learn(environment: NodeEnvironment): void {
-    const isPlain = (value: string): boolean => this.#ownWords.has(value) || isMadeOf(value, this.#places);
+    const isPlain = (value: string): boolean => this.#reservedWords.has(value) || isMadeOf(value, this.#places);
     const variables = Object.entries(environment).filter(([name]) => !this.#publicNames.includes(name));
     this.#add(variables.flatMap(([name, value]) => secretsInVariable(name, String(value ?? ''), isPlain)));
   }
@@ -100,7 +100,7 @@ export class Secrets {
   }
 
   #maskText(text: string): string {
-    return this.#ownWords.has(text) ? text : this.mask(text);
+    return this.#reservedWords.has(text) ? text : this.mask(text);
   }
 
   #maskLongNumbers(line: string): string {
@@ -128,7 +128,7 @@ export class Secrets {
   #hides(value: number, field: string): boolean {
     if (clocks.test(field)) return false;
     const digits = String(value);
-    if (!valueFields.has(field) && this.#ownWords.has(field))
+    if (!valueFields.has(field) && this.#reservedWords.has(field))
       return this.#forms.some((form) => form.length >= RARE_DIGITS && digits.includes(form));
     return this.#forms.some((form) => (form.length >= RARE_DIGITS ? digits.includes(form) : digits === form || digits === `-${form}`));
   }

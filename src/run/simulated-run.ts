@@ -15,9 +15,9 @@ import {
 } from '../core/index.ts';
 import { createRun, type RunWriter } from '../store/index.ts';
 import type { Expansion } from './expand.ts';
-import { ownWords } from './own-words.ts';
 import { programSimulator, providedModules, runsPrograms } from './programs.ts';
 import { Recorder } from './recorder.ts';
+import { reservedWords } from './reserved-words.ts';
 import {
   brokenResult,
   drivePhases,
@@ -66,7 +66,7 @@ export interface SimulatedRun {
 /**
  * Runs a plan in the simulated world, from set-up to verdict, before this function returns. It uses no promise, no real timer, and nothing
  * else that could differ between two runs of the same plan. Throws `FaultlineError` only if the results folder cannot be written. For
- * a system of Node programs, see `inOwnTask`.
+ * a system of Node programs, see `inNewTask`.
  */
 export function simulateRun(options: SimulatedRunOptions): SimulatedRun {
   const { root, expansion, folderSeed } = options;
@@ -106,7 +106,7 @@ class Simulation {
     const { from } = plan.system;
     this.#module = from !== undefined && runsPrograms(system) ? new (programSimulator().ModuleProcess)(from, providedModules) : undefined;
     this.#system = new RunSystem(plan, this.#module?.bridge(system) ?? system, workload);
-    this.#secrets = this.#module === undefined ? undefined : new Secrets({}, ownWords(plan, system));
+    this.#secrets = this.#module === undefined ? undefined : new Secrets({}, reservedWords(plan, system));
     this.#record = new RunRecord({
       ...defined({ secrets: this.#secrets }),
       workload: this.#system.workload,

@@ -10,26 +10,26 @@ import {
   type Checker,
   defined,
   FaultlineError,
-  flavours,
-  flavoursWith,
   isFaultlinesKind,
   type Json,
   liesIn,
   monotonicStartOf,
   type NodeObservation,
   type Plan,
+  randomFaults,
+  randomFaultsWith,
   roundMs,
   type System,
   type Systems,
   type Workload,
 } from '../core/index.ts';
 import {
+  checkers as builtInCheckers,
   builtInSystems,
+  workloads as builtInWorkloads,
   lazySystems,
   modelNamed,
   modelNames,
-  checkers as ownCheckers,
-  workloads as ownWorkloads,
 } from '../registry/index.ts';
 import type { RunReader } from '../store/index.ts';
 import { reservedNames } from '../suite/index.ts';
@@ -161,11 +161,11 @@ async function loadSystem(from: string): Promise<System> {
       ? []
       : [`workload ${name}: expected a model (${modelNames.join(', ')}), got "${model}"`],
   );
-  const unknown = system.otherWorkloads?.find((name) => !ownWorkloads.has(name));
+  const unknown = system.otherWorkloads?.find((name) => !builtInWorkloads.has(name));
   if (unknown !== undefined)
     throw badInput(
       'unknown-workload',
-      `${from}: otherWorkloads: expected workloads of Faultline (${[...ownWorkloads.keys()].join(', ')}), got "${unknown}"`,
+      `${from}: otherWorkloads: expected workloads of Faultline (${[...builtInWorkloads.keys()].join(', ')}), got "${unknown}"`,
     );
   if (unknownModels.length > 0) throw badInput('unknown-model', `${from}: ${unknownModels.join('\n  ')}`);
   const unmarked = (system.workloads ?? []).flatMap(unmarkedReads);
@@ -176,7 +176,7 @@ async function loadSystem(from: string): Promise<System> {
       'name-taken',
       `${from}: expected unused names, got the ${taken.join(' and the ')}, which ${taken.length === 1 ? 'exists' : 'exist'} already`,
     );
-  const faults = [...flavoursWith(system.faults).keys()];
+  const faults = [...randomFaultsWith(system.faults).keys()];
   const stray = system.defaultFaults?.find((name) => !faults.includes(name));
   if (stray !== undefined) throw badInput('unknown-fault', `${from}: defaultFaults: expected some of ${faults.join(', ')}, got "${stray}"`);
   if (runsPrograms(system)) await loadProgramSimulator();
@@ -192,7 +192,7 @@ export const transactionNames: readonly string[] = ['list-append', 'rw-register'
 
 /** Whether the name stands for one of Faultline's checkers that hold transactions to a consistency level. */
 export function checksTransactions(checker: string, system: SystemPlugins): boolean {
-  return transactionNames.includes(checker) && checkersFor(system).get(checker) === ownCheckers.get(checker);
+  return transactionNames.includes(checker) && checkersFor(system).get(checker) === builtInCheckers.get(checker);
 }
 
 /** Names in a user's system that Faultline already uses. */
@@ -200,9 +200,9 @@ function takenNames(system: System): string[] {
   return [
     ...(system.roles ?? []).filter((role) => reservedNames.includes(role) || /^[nc]\d+$/.test(role)).map((role) => `role "${role}"`),
     ...(system.workloads ?? []).flatMap(({ name }) =>
-      ownWorkloads.has(name) && !transactionNames.includes(name) ? [`workload "${name}"`] : [],
+      builtInWorkloads.has(name) && !transactionNames.includes(name) ? [`workload "${name}"`] : [],
     ),
-    ...Object.keys(system.faults ?? {}).flatMap((name) => (isFaultlinesKind(name) || flavours.has(name) ? [`fault "${name}"`] : [])),
+    ...Object.keys(system.faults ?? {}).flatMap((name) => (isFaultlinesKind(name) || randomFaults.has(name) ? [`fault "${name}"`] : [])),
     ...checkersOf(system).flatMap((checker) => {
       const other = checkersFor().get(checker.name) ?? builtInChecks.find(({ name }) => name === checker.name);
       return other === undefined || other === checker || transactionNames.includes(checker.name) ? [] : [`checker "${checker.name}"`];
@@ -278,12 +278,14 @@ const noPlugins: SystemPlugins = { checkers: [] };
 /** Faultline's shared workloads, and those of this system; without one, those of all built-in systems. */
 export function workloadsFor(system?: SystemPlugins): ReadonlyMap<string, Workload> {
   const ofSystems = (system === undefined ? [...builtInSystems.values()] : [system]).flatMap(({ workloads = [] }) => workloads);
-  return new Map([...ownWorkloads, ...ofSystems.map((workload) => [workload.name, workload] as const)]);
+  return new Map([...builtInWorkloads, ...ofSystems.map((workload) => [workload.name, workload] as const)]);
 }
 
 export function checkersFor(system: SystemPlugins = noPlugins): ReadonlyMap<string, Checker> {
   const ofSystem = checkersOf(system);
-  return ofSystem.length === 0 ? ownCheckers : new Map([...ownCheckers, ...ofSystem.map((checker) => [checker.name, checker] as const)]);
+  return ofSystem.length === 0
+    ? builtInCheckers
+    : new Map([...builtInCheckers, ...ofSystem.map((checker) => [checker.name, checker] as const)]);
 }
 
 /** The checkers that a system defines, for itself and for its workloads. */
@@ -314,7 +316,7 @@ function unknownName(what: string, known: ReadonlyMap<string, unknown>, name: st
 export function recordedWorkload({ system, workload }: Plan): Pick<Workload, 'model' | 'operations'> | undefined {
   const { name, model, readOnly } = workload;
   if (system.from === undefined) return workloadsFor(builtInSystems.get(system.name)).get(name);
-  if (readOnly === undefined) return ownWorkloads.get(name);
+  if (readOnly === undefined) return builtInWorkloads.get(name);
   return {
     ...defined({ model }),
     operations: Object.fromEntries(readOnly.map((f) => [f, { weight: 1, readOnly: true }])),

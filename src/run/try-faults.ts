@@ -24,7 +24,7 @@ import { askNodes } from './statuses.ts';
 import type { TriedStep } from './try-system.ts';
 
 /**
- * The flavours of Faultline's own faults that are tried. Those that may end a node come last. Faults that destroy data are left out, and so
+ * The random faults of Faultline's own faults that are tried. Those that may end a node come last. Faults that destroy data are left out, and so
  * are those of single messages.
  */
 const tried: readonly string[] = ['partition-isolate', 'pause', 'kill', 'restart', 'power-cut', 'slow-disk', 'failed-fsync', 'full-disk'];
@@ -33,11 +33,11 @@ const FAULT_MS: Ms = 600;
 const ATTEMPT_TIMEOUT_MS: Ms = 250;
 const OPERATIONS_PER_CLIENT_SECOND = 50;
 
-/** `ownDisks`: whether the cluster was opened with them. It stops after the first fault that fails. */
+/** `separateDisks`: whether the cluster was opened with them. It stops after the first fault that fails. */
 export async function tryFaults(
   expansion: Expansion,
   cluster: LocalCluster,
-  ownDisks: boolean,
+  separateDisks: boolean,
   report: (step: TriedStep) => void,
 ): Promise<void> {
   const { plan, system } = expansion;
@@ -45,12 +45,12 @@ export async function tryFaults(
   const support = faultSupport(system, plan.world, config);
   const trial = new FaultTrial(expansion, cluster);
   for (const name of [...Object.keys(system.faults ?? {}), ...tried].sort((a, b) => Number(endsNodes(a)) - Number(endsNodes(b)))) {
-    const flavour = support.flavours.get(name);
-    if (flavour === undefined || flavour.minNodes > nodes.length) continue;
-    const drawn = flavour.draw(plan.seed, name, nodes, support.leader);
+    const randomFault = support.randomFaults.get(name);
+    if (randomFault === undefined || randomFault.minNodes > nodes.length) continue;
+    const drawn = randomFault.draw(plan.seed, name, nodes, support.leader);
     const { kind } = drawn;
-    const { isInstant, needsOwnDisk } = faultKindOf(kind, system.faults) ?? {};
-    if (needsOwnDisk === true && !ownDisks && system.notesDurable === true) continue;
+    const { isInstant, needsSeparateDisk } = faultKindOf(kind, system.faults) ?? {};
+    if (needsSeparateDisk === true && !separateDisks && system.notesDurable === true) continue;
     const target = isFaultlinesKind(kind) ? { target: [trial.serving] } : {};
     const step = { ...drawn, ...target, id: name, when: { atMs: 0 }, forMs: isInstant === true ? 0 : FAULT_MS } as FaultStep;
     const why = support.tolerates(kind) ? unmetNeed(step, support)?.why : `${system.name} does not promise to survive it`;
@@ -129,7 +129,7 @@ class FaultTrial {
     const { nodes } = plan.system;
     const cluster = this.#cluster;
     await new Promise((resolve) =>
-      awaitConvergence({ cluster, system, asked: () => nodes, boundMs: plan.phases.convergenceMs, patience: 1 }, resolve),
+      awaitConvergence({ cluster, system, asked: () => nodes, boundMs: plan.phases.convergenceMs, timeoutFactor: 1 }, resolve),
     );
     const bodies = await new Promise<ReadonlyMap<NodeId, Json | undefined>>((resolve) => askNodes(cluster, system, nodes, resolve));
     for (const [node, body] of bodies) if (body !== undefined) this.#observe(node, system.readStatus?.(body));

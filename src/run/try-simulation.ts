@@ -6,7 +6,7 @@ import { explainOutcome } from '../report/index.ts';
 import type { SuiteEntry } from '../suite/index.ts';
 import { expandEntry } from './expand.ts';
 import { runLocally } from './local-run.ts';
-import { inOwnTask } from './programs.ts';
+import { inNewTask } from './programs.ts';
 import { simulateRun } from './simulated-run.ts';
 
 const CALM_MS: Ms = 2000;
@@ -17,7 +17,7 @@ const CALM_MS: Ms = 2000;
  */
 export async function trySimulation(entry: SuiteEntry, systems: Systems, realWorld: WorldName = 'local'): Promise<string | undefined> {
   const simulate = (which: SuiteEntry): Promise<RunVerdict | Error> =>
-    inOwnTask(undefined, () => {
+    inNewTask(undefined, () => {
       try {
         return simulateRun({ expansion: expandEntry(which, 1, systems, 'simulated'), reproduce: () => '', stopOnViolation: true }).verdict;
       } catch (error) {
@@ -30,7 +30,7 @@ export async function trySimulation(entry: SuiteEntry, systems: Systems, realWor
   if (Object(await simulate(entry)).digest !== first.digest) return 'Two runs of one seed differ: something depends on more than the seed.';
   const calm: SuiteEntry = { ...entry, nemesis: { kind: 'none' }, phases: { ...entry.phases, safetyMs: CALM_MS, coreMs: 0 } };
   // Code that shuts down runs only when a node is asked to stop. A system that does not promise to survive that may refuse the plan.
-  const stopped = await simulate({ ...calm, nemesis: { kind: 'random', flavours: ['restart'], intervalMs: 500, durationMs: 100 } });
+  const stopped = await simulate({ ...calm, nemesis: { kind: 'random', randomFaults: ['restart'], intervalMs: 500, durationMs: 100 } });
   if (!(stopped instanceof Error) && stopped.code === 'cannot-simulate') return stopped.reason;
   const simulated = await simulate(calm);
   if (simulated instanceof Error) return simulated.message;

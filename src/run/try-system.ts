@@ -33,8 +33,8 @@ import { formatDuration } from '../report/index.ts';
 import { valueAfter } from '../system/index.ts';
 import { type ClientThread, openThreads } from './client-thread.ts';
 import type { Expansion } from './expand.ts';
-import { ownWords } from './own-words.ts';
 import { Recorder } from './recorder.ts';
+import { reservedWords } from './reserved-words.ts';
 import { RunSystem } from './run-phases.ts';
 import { Secrets } from './secrets.ts';
 import { tryFaults } from './try-faults.ts';
@@ -50,7 +50,7 @@ export interface TriedStep {
 const modelsOfValueAfter: readonly unknown[] = ['cas-register', 'kv', 'set'];
 
 /** How long a client tries an operation, and how long nodes may take to exchange something or to agree. */
-const PATIENCE_MS: Ms = 10_000;
+const WAIT_MAX_MS: Ms = 10_000;
 const LOOK_AGAIN_MS: Ms = 100;
 const OTHER_LINKS_MS: Ms = 1000;
 
@@ -64,7 +64,7 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
   const runSystem = new RunSystem(plan, expansion.system, expansion.workload);
   const runFolder = mkdtempSync(join(tmpdir(), 'faultline-doctor-'));
   const state: { cluster?: LocalCluster; thread?: ClientThread } = {};
-  const secrets = new Secrets({}, new Set([...ownWords(plan, expansion.system), 'works', 'advice']));
+  const secrets = new Secrets({}, new Set([...reservedWords(plan, expansion.system), 'works', 'advice']));
   let works = true;
   const report = (step: TriedStep): void => {
     works &&= step.works;
@@ -85,13 +85,13 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
         seed: plan.seed,
         forStdio: { config: plan.system.config, workload: plan.workload.name },
       };
-      const ownClocks = canSetClocks() === true && system.simulate === undefined;
+      const separateClocks = canSetClocks() === true && system.simulate === undefined;
       const world = worldNamed(plan.world);
-      const ownDisks = (system.notesDurable !== true || world.ownNamespaces) && realCapabilities(world).ownDisks?.() === true;
+      const separateDisks = (system.notesDurable !== true || world.privateNamespaces) && realCapabilities(world).separateDisks?.() === true;
       const version = await readVersion(system, plan.system.config);
       if (version !== undefined) report({ what: `the program is ${version}`, works: true });
-      const machines = world.ownNamespaces ? namespaceMachines(allProxied) : undefined;
-      const more = { machines, ownClocks, ownDisks, isTemporary: true, secrets: secrets.forNodes({}) };
+      const machines = world.privateNamespaces ? namespaceMachines(allProxied) : undefined;
+      const more = { machines, separateClocks, separateDisks, isTemporary: true, secrets: secrets.forNodes({}) };
       const cluster = await new Promise<LocalCluster>((resolve, reject) =>
         createLocalCluster({ ...settings, ...more, readyTimeoutMs: plan.phases.readyTimeoutMs }, (error, opened) =>
           opened === undefined ? reject(error) : resolve(opened),
@@ -102,8 +102,8 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
       const { client } = expansion.system;
       const trial = new Trial({ ...expansion, system: { ...system, client }, workload: runSystem.workload }, cluster, report);
       await trial.run();
-      if (ownClocks) await trial.changeClock();
-      if (works) await tryFaults({ ...expansion, system, workload: runSystem.workload }, cluster, ownDisks, report);
+      if (separateClocks) await trial.changeClock();
+      if (works) await tryFaults({ ...expansion, system, workload: runSystem.workload }, cluster, separateDisks, report);
     });
   } catch (error) {
     if (!(error instanceof Stopped)) report({ what: 'the harness', works: false, advice: messageOf(error) || inspect(error) });
@@ -201,7 +201,7 @@ class Trial {
     const patient: Plan = {
       ...plan,
       workload: { ...plan.workload, mix },
-      load: { ...plan.load, concurrency: 1, operationTimeoutMs: PATIENCE_MS },
+      load: { ...plan.load, concurrency: 1, operationTimeoutMs: WAIT_MAX_MS },
     };
     const recorder = new Recorder(this.#cluster.clock, []);
     const [thread] = openThreads({
@@ -299,7 +299,7 @@ class Trial {
 
   /** Whether a partition stops any packet. Only the kernel sees what passes no proxy. */
   async #talkOnOtherPorts(): Promise<boolean> {
-    if (!worldNamed(this.#expansion.plan.world).ownNamespaces) return false;
+    if (!worldNamed(this.#expansion.plan.world).privateNamespaces) return false;
     const { links } = this.#cluster;
     links.apply(
       'all links',
@@ -419,8 +419,8 @@ class Trial {
     return new Promise((resolve) => call((error) => resolve(error)));
   }
 
-  async #until(condition: () => boolean | Promise<boolean>, patienceMs = PATIENCE_MS): Promise<boolean> {
-    const endsAt = performance.now() + patienceMs;
+  async #until(condition: () => boolean | Promise<boolean>, graceMs = WAIT_MAX_MS): Promise<boolean> {
+    const endsAt = performance.now() + graceMs;
     while (!(await condition())) {
       if (performance.now() > endsAt) return false;
       await new Promise((resolve) => setTimeout(resolve, LOOK_AGAIN_MS));

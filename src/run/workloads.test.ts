@@ -15,7 +15,7 @@ function* outcomes(workload: string, system: string, bug?: string, systems = bui
     ...small,
     system: { ...small.system, name: system },
     workload: { name: workload },
-    nemesis: { kind: 'random', flavours: ['power-cut-all', 'partition-leader', 'kill'], intervalMs: 1500, durationMs: 700 },
+    nemesis: { kind: 'random', randomFaults: ['power-cut-all', 'partition-leader', 'kill'], intervalMs: 1500, durationMs: 700 },
     checkers: checkerNames(workloadNamed(workload).checkers).slice(0, 1),
     // Little may succeed in a short run that has power cuts of all nodes.
     limits: { minOkDuringFaults: 0 },

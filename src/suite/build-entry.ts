@@ -232,11 +232,11 @@ function buildNemesis(
     }
     return { kind: 'schedule', steps };
   }
-  const flavours = faults ?? [];
-  for (const [i, name] of flavours.entries()) checkName('fault', name, known.faultKinds, [...path, 'faults', i], problems);
+  const randomFaults = faults ?? [];
+  for (const [i, name] of randomFaults.entries()) checkName('fault', name, known.faultKinds, [...path, 'faults', i], problems);
   return {
     kind: 'random',
-    flavours,
+    randomFaults,
     intervalMs: interval === undefined ? DEFAULT_INTERVAL_MS : toMs(interval, [...path, 'interval'], problems),
     durationMs: duration === undefined ? DEFAULT_DURATION_MS : toMs(duration, [...path, 'duration'], problems),
   };

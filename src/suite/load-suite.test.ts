@@ -71,7 +71,7 @@ repeat: 2
       workload: { name: 'kv', keyCount: 3, operationsPerRotation: 40, mix: { get: 1, put: 0.5 } },
       load: { concurrency: 10, ratePerSecond: 200, attemptTimeoutMs: 1000, operationTimeoutMs: 3000 },
       phases: { readyTimeoutMs: 60_000, safetyMs: 30_000, coreMs: 0, convergenceMs: 20_000, finalReadsMs: 5000, stopMs: 500 },
-      nemesis: { kind: 'random', flavours: ['partition', 'kill'], intervalMs: 3000, durationMs: 1500 },
+      nemesis: { kind: 'random', randomFaults: ['partition', 'kill'], intervalMs: 3000, durationMs: 1500 },
       checkers: ['linearizability'],
       limits: { minOkDuringFaults: 50, checkerBudgetMs: 30_000, checkerMemoryBytes: 512 * 1024 * 1024, harnessLagMs: 100 },
       seeds: [1, 2, 3, 9],

@@ -65,7 +65,7 @@ export type EntryWorkload = Pick<WorkloadPlan, 'name'> & Partial<WorkloadPlan>;
 export type SuiteNemesis =
   | { readonly kind: 'none' }
   /** The faults are drawn from the seed. */
-  | { readonly kind: 'random'; readonly flavours: readonly string[]; readonly intervalMs: Ms; readonly durationMs: Ms }
+  | { readonly kind: 'random'; readonly randomFaults: readonly string[]; readonly intervalMs: Ms; readonly durationMs: Ms }
   | { readonly kind: 'schedule'; readonly steps: readonly FaultStep[] };
 
 /** The names that a suite may use. */

@@ -72,12 +72,12 @@ export function commitLegality(context: RuleContext): Rule {
       );
     const location = locationOf(event);
     for (const node of counted) {
-      if (node === view.node) checkOwnDisk(event, view, entry);
+      if (node === view.node) checkSeparateDisk(event, view, entry);
       else if (declaration.has('send')) acknowledgements.counted({ follower: node, leader: view.node, term, index, entry, location });
     }
   }
 
-  function checkOwnDisk(event: Commit, view: NodeView, entry: Entry | undefined): void {
+  function checkSeparateDisk(event: Commit, view: NodeView, entry: Entry | undefined): void {
     const { log } = view.durable;
     // Other leaders may count themselves early, and hold back the effects of the commit until the entry is durable.
     if (!declaration.isReference || log === undefined || entry === undefined || !lacks(log, entry)) return;

@@ -1,5 +1,5 @@
 /**
- * The faults of a swarm plan: a subset of the flavours, and how often and how long they strike. A run with every fault at once rarely
+ * The faults of a swarm plan: a subset of the random faults, and how often and how long they strike. A run with every fault at once rarely
  * reaches rare states; a run with a few kinds of fault, for a long time, does (Groce et al., "Swarm Testing", 2012).
  */
 import {
@@ -10,7 +10,6 @@ import {
   drawOrder,
   type FaultSpec,
   type FaultStep,
-  type Flavour,
   faultKindOf,
   isJsonObject,
   type LoadPlan,
@@ -18,13 +17,14 @@ import {
   type Ms,
   minorityOf,
   type NodeId,
+  type RandomFault,
   type SystemFaults,
   stateUnder,
   type Target,
   type Timing,
   triggerRole,
 } from '../../core/index.ts';
-import { drawSchedule, type FaultSupport, unmetByFlavour } from '../../nemesis/index.ts';
+import { drawSchedule, type FaultSupport, unmetByRandomFault } from '../../nemesis/index.ts';
 import { drawStops } from '../../run/index.ts';
 import type { KeptFaults } from './draw-plan.ts';
 import { allowsSequences, drawSequences, latestStartOf } from './draw-sequences.ts';
@@ -35,12 +35,12 @@ interface DrawRequest {
   readonly kept: KeptFaults;
   readonly timing: Timing;
   readonly safetyMs: Ms;
-  /** At most one flavour that strikes the network, and faults half as long: for plans that themselves disturb the order of messages. */
+  /** At most one random fault that strikes the network, and faults half as long: for plans that themselves disturb the order of messages. */
   readonly calmNetwork: boolean;
   /** What faults can do to the system. A fault that needs more is not drawn. */
   readonly support: FaultSupport;
-  /** The result of `possibleFlavours`. */
-  readonly possible: readonly (readonly [name: string, flavour: Flavour])[];
+  /** The result of `possibleRandomFaults`. */
+  readonly possible: readonly (readonly [name: string, randomFault: RandomFault])[];
 }
 
 interface DrawnFaults {
@@ -52,7 +52,7 @@ interface DrawnFaults {
 }
 
 /** Clients that give up an operation after fewer failovers than this complete nothing that they began during an outage. */
-const patienceFailovers = 2;
+const timeoutFailoversMin = 2;
 /** The time that a cluster gets for serving after it has recovered, and the largest share of the phase for both together. */
 const closingServesMs = 700;
 const closingShareMax = 0.4;
@@ -66,10 +66,10 @@ export function drawAllFaults(request: DrawRequest, { operationTimeoutMs }: Load
   const drawn = drawWithin(request);
   const needsAll = nodes.length < 3;
   const isHarsh = needsAll || servedMs(drawn.timed, nodes.length, timing, support.faults) < servedMinMs;
-  const isImpatient = operationTimeoutMs < patienceFailovers * timing.failoverMs[1];
-  const [flavour, from] = nodes.length === 1 ? ['slow-clients', 'clients'] : ['delay', 'nodes'];
-  const mayClose = isLeftOpen(kept) && !calmNetwork && possible.some(([name]) => name === flavour);
-  if (!mayClose || !isHarsh || !(needsAll || isImpatient)) return { ...drawn, isHarsh };
+  const isTimeoutShort = operationTimeoutMs < timeoutFailoversMin * timing.failoverMs[1];
+  const [randomFault, from] = nodes.length === 1 ? ['slow-clients', 'clients'] : ['delay', 'nodes'];
+  const mayClose = isLeftOpen(kept) && !calmNetwork && possible.some(([name]) => name === randomFault);
+  if (!mayClose || !isHarsh || !(needsAll || isTimeoutShort)) return { ...drawn, isHarsh };
   const forMs = Math.round(Math.min(safetyMs * closingShareMax, 1.5 * timing.failoverMs[1] + closingServesMs));
   const atMs = safetyMs - forMs;
   const { faults, timed } = drawWithin({ ...request, safetyMs: atMs });
@@ -104,27 +104,27 @@ function drawFaultSequences(request: DrawRequest): FaultStep[] | undefined {
     return undefined;
   // A sequence has no node that lies, and that is what matters most in a system that has such faults.
   if (liesIn(support.faults).length > 0 || !drawFromTable(seed, 'sequences', sequenceChoices)) return undefined;
-  const flavours = rankFlavours(request).map(({ name }) => name);
-  if (!allowsSequences(flavours)) return undefined;
+  const randomFaults = rankRandomFaults(request).map(({ name }) => name);
+  if (!allowsSequences(randomFaults)) return undefined;
   const calmMs = Math.min(timing.failoverMs[1], Math.round(safetyMs / 10));
-  const long = inOrder([...drawLateTypes(calmMs, request), ...drawOtherSettings(calmMs, flavours, request)]);
-  const steps = drawSequences({ seed, nodes, timing, support, flavours, fromMs: calmMs, toMs: safetyMs, firstNumber: long.length + 1 });
+  const long = inOrder([...drawLateTypes(calmMs, request), ...drawOtherSettings(calmMs, randomFaults, request)]);
+  const steps = drawSequences({ seed, nodes, timing, support, randomFaults, fromMs: calmMs, toMs: safetyMs, firstNumber: long.length + 1 });
   return steps.length === 0 ? undefined : [...long, ...steps];
 }
 
 /** In one of six such plans, a majority has other settings meanwhile, like those of an older version, if the system has such a fault. */
 const otherSettingsChoices = [true, false, false, false, false, false];
 
-function drawOtherSettings(atMs: Ms, flavours: readonly string[], { seed, safetyMs, support }: DrawRequest): FaultStep[] {
+function drawOtherSettings(atMs: Ms, randomFaults: readonly string[], { seed, safetyMs, support }: DrawRequest): FaultStep[] {
   const kinds = Object.entries(support.faults).flatMap(([kind, { begin }]) =>
-    flavours.includes(kind) && 'restartWith' in begin ? [kind] : [],
+    randomFaults.includes(kind) && 'restartWith' in begin ? [kind] : [],
   );
   if (kinds.length === 0 || !drawFromTable(seed, 'other settings', otherSettingsChoices)) return [];
   const kind = drawFromTable(seed, 'other settings kind', kinds);
   return [{ id: 'settings', kind, target: 'majority', when: { atMs }, forMs: Math.ceil(safetyMs * longEndShare) - atMs } as FaultStep];
 }
 
-const flavourCounts = [1, 2, 2, 3, 3, 4, 5, 6, 8];
+const faultCounts = [1, 2, 2, 3, 3, 4, 5, 6, 8];
 /** Duration of a fault, as a multiple of the longest failover. Below 1, the nodes may not notice it; above 3, they surely react. */
 const durationFactors = [0.5, 1, 2, 3, 5];
 const durationMinMs = 150;
@@ -151,39 +151,39 @@ function drawHunted({ seed, nodes, kept, support }: DrawRequest): Target | undef
 
 /** If a majority can serve for less than this in total while faults are at work, the run proves nothing. */
 const servedMinMs = 2000;
-/** The durations of flavours are made for this shortest failover. */
-const flavoursFitMs = 500;
+/** The stated durations of random faults suit a system with this shortest failover, and are scaled for others. */
+const baseFailoverMs = 500;
 /** Factors for the drawn duration, tried in turn until a majority can serve for long enough. */
 const stretches = [1, 2, 4];
 
 /**
- * Tries in turn: the faults as drawn, the same faults plus one flavour that a cluster works through, and those for longer. Returns the
+ * Tries in turn: the faults as drawn, the same faults plus one random fault that a cluster works through, and those for longer. Returns the
  * first schedule under which a majority can serve for long enough, or the last one if none allows it (a single node and only crashes
- * requested). Throws `FaultlineError` if the cluster is too small for every requested flavour.
+ * requested). Throws `FaultlineError` if the cluster is too small for every requested random fault.
  */
 function drawFaults(request: DrawRequest): FaultStep[] {
   const { seed, nodes, kept, timing, safetyMs, calmNetwork, support } = request;
-  const ranked = rankFlavours(request);
-  // A requested flavour is impossible, or needs a larger cluster: `drawSchedule` throws the error that names it.
+  const ranked = rankRandomFaults(request);
+  // A requested random fault is impossible, or needs a larger cluster: `drawSchedule` throws the error that names it.
   if (ranked.length < (kept.every ? new Set(kept.only).size : 1))
-    return drawSchedule({ seed, nodes, flavours: kept.only ?? [], intervalMs: 1, durationMs: 1, safetyMs, support });
-  const drawn = ranked.slice(0, drawFromTable(seed, 'flavours', flavourCounts));
+    return drawSchedule({ seed, nodes, randomFaults: kept.only ?? [], intervalMs: 1, durationMs: 1, safetyMs, support });
+  const drawn = ranked.slice(0, drawFromTable(seed, 'randomFaults', faultCounts));
   const chosen = kept.every ? ranked : calmNetwork ? withOneOfTheNetwork(seed, drawn, nodes) : drawn;
-  const bearable = ranked.find((flavour) => !chosen.includes(flavour) && isBearable(flavour, request));
+  const bearable = ranked.find((randomFault) => !chosen.includes(randomFault) && isBearable(randomFault, request));
   const eased = bearable === undefined ? chosen : [...chosen, bearable];
   const hunted = drawHunted(request);
   const factor = drawFromTable(seed, 'duration', hunted === undefined ? durationFactors : huntDurationFactors);
   const preferredMs = timing.failoverMs[1] * factor * (calmNetwork ? 0.5 : 1);
   const restMs = hunted !== undefined ? 0 : drawFromTable(seed, 'rest', rests);
   let faults: FaultStep[] = [];
-  for (const [flavoursTried, stretch] of [[chosen, 1] as const, ...stretches.map((factor) => [eased, factor] as const)]) {
+  for (const [faultsTried, stretch] of [[chosen, 1] as const, ...stretches.map((factor) => [eased, factor] as const)]) {
     const drawnMs = Math.round(Math.min(safetyMs * durationShareMax, Math.max(durationMinMs, preferredMs) * stretch));
     const durationMs = kept.durationMs ?? Math.min(drawnMs, kept.intervalMs ?? drawnMs);
-    const names = flavoursTried.map(({ name }) => name);
+    const names = faultsTried.map(({ name }) => name);
     faults = drawSchedule({
       seed,
       nodes,
-      flavours: names,
+      randomFaults: names,
       intervalMs: kept.intervalMs ?? durationMs + restMs,
       durationMs,
       // A suite that states the interval may also have limits for the recovery between faults.
@@ -222,17 +222,17 @@ function withBackground(faults: FaultStep[], request: DrawRequest): FaultStep[] 
   const kinds = faults.map(({ kind }) => kind);
   const takesOneMore = drawFromTable(seed, 'one more', oneMoreChoices);
   const isOperator = Object.keys(support.faults).length > 0 && drawFromTable(seed, 'operator', operatorChoices);
-  const others = rankFlavours({ ...request, seed }).filter(({ flavour, name }) => {
+  const others = rankRandomFaults({ ...request, seed }).filter(({ randomFault, name }) => {
     if (isOperator) return Object.hasOwn(support.faults, name);
-    const spec = flavour.draw(seed, name, request.nodes, true);
+    const spec = randomFault.draw(seed, name, request.nodes, true);
     const isMild =
-      flavour.weight === 'soft' || (takesOneMore && strikesOneNode(spec, support.faults) && !faultKindOf(spec.kind)?.damagesDisk);
+      randomFault.weight === 'soft' || (takesOneMore && strikesOneNode(spec, support.faults) && !faultKindOf(spec.kind)?.damagesDisk);
     return isMild && !kinds.includes(spec.kind);
   });
   const names = others.slice(0, drawFromTable(seed, 'count', backgroundCounts)).map(({ name }) => name);
   const factor = takesOneMore ? 1 : drawFromTable(seed, 'duration', durationFactors);
   const durationMs = Math.round(Math.min(safetyMs * durationShareMax, Math.max(durationMinMs, timing.failoverMs[1] * factor)));
-  const added = drawSchedule({ ...request, seed, flavours: names, intervalMs: durationMs, durationMs });
+  const added = drawSchedule({ ...request, seed, randomFaults: names, intervalMs: durationMs, durationMs });
   const background = added.map((step) => narrowed(fitToTiming(withItsNodes(step, request), timing), { ...request, seed }));
   return inOrder([...faults, ...background].slice(0, drawnFaultsMax));
 }
@@ -240,7 +240,7 @@ function withBackground(faults: FaultStep[], request: DrawRequest): FaultStep[] 
 /** In both schedules the same nodes lie. */
 function withItsNodes(step: FaultStep, { seed, nodes, support }: DrawRequest): FaultStep {
   if (support.faults[step.kind]?.liarsMax === undefined) return step;
-  return { ...step, ...support.flavours.get(step.kind)?.draw(seed, step.id, nodes, support.leader) } as FaultStep;
+  return { ...step, ...support.randomFaults.get(step.kind)?.draw(seed, step.id, nodes, support.leader) } as FaultStep;
 }
 
 function inOrder(faults: FaultStep[]): FaultStep[] {
@@ -366,12 +366,12 @@ function startOf({ when }: FaultStep): Ms {
   return 'atMs' in when ? when.atMs : 0;
 }
 
-/** Flavours are made for a cluster that replaces its leader in half a second. This scales their durations to the cluster's own speed. */
+/** Random faults are made for a cluster that replaces its leader in half a second. This scales their durations to the cluster's own speed. */
 function fitToTiming<T extends FaultSpec>(spec: T, { failoverMs }: Timing): T {
   const { fields = {} } = faultKindOf(spec.kind) ?? {};
   const scaled = Object.entries(spec).map(([name, value]) =>
     Object.hasOwn(fields, name) && fields[name]?.holds === 'duration'
-      ? [name, Math.max(1, Math.round((value * failoverMs[0]) / flavoursFitMs))]
+      ? [name, Math.max(1, Math.round((value * failoverMs[0]) / baseFailoverMs))]
       : [name, value],
   );
   return Object.fromEntries(scaled);
@@ -417,15 +417,18 @@ function withFewTypes<T extends FaultStep>(step: T, { seed, timing: { failoverMs
   } as T;
 }
 
-/** The smallest cluster on which at least one of the requested flavours is possible; with `every`, on which all of them are. */
+/** The smallest cluster on which at least one of the requested random faults is possible; with `every`, on which all of them are. */
 export function leastNodes({ only, every }: KeptFaults, support: FaultSupport): number {
-  const counts = possibleFlavours(only, support).map(([, { minNodes }]) => minNodes);
+  const counts = possibleRandomFaults(only, support).map(([, { minNodes }]) => minNodes);
   return counts.length === 0 ? 1 : every ? Math.max(...counts) : Math.min(...counts);
 }
 
-/** The requested flavours that can take effect. Without `only`: all flavours that the system promises to survive. */
-export function possibleFlavours(only: readonly string[] | undefined, support: FaultSupport): [name: string, flavour: Flavour][] {
-  const isRequested = (name: string, { draw, isOnRequest }: Flavour): boolean => {
+/** The requested random faults that can take effect. Without `only`: all random faults that the system promises to survive. */
+export function possibleRandomFaults(
+  only: readonly string[] | undefined,
+  support: FaultSupport,
+): [name: string, randomFault: RandomFault][] {
+  const isRequested = (name: string, { draw, isOnRequest }: RandomFault): boolean => {
     if (only !== undefined) return only.includes(name);
     if (isOnRequest === true) return false;
     const sample = draw(1, 'sample', ['n1', 'n2', 'n3'], support.leader);
@@ -433,7 +436,9 @@ export function possibleFlavours(only: readonly string[] | undefined, support: F
     if (losesAnswers && support.clientStreams) return false;
     return support.tolerates(sample.kind) && !support.dependsOnMachine(sample.kind);
   };
-  return [...support.flavours].filter(([name, flavour]) => isRequested(name, flavour) && unmetByFlavour(name, support) === undefined);
+  return [...support.randomFaults].filter(
+    ([name, randomFault]) => isRequested(name, randomFault) && unmetByRandomFault(name, support) === undefined,
+  );
 }
 
 /** The least time for which a majority serves while faults are at work. The number of operations that a run must achieve depends on it. */
@@ -452,28 +457,28 @@ export function servedMs(faults: readonly FaultStep[], nodeCount: number, timing
   return Math.max(0, struckMs - lostMs);
 }
 
-/** Each flavour draws its own rank, and the lowest ranks are used. So a new flavour does not change the order of the others. */
-function rankFlavours({ seed, nodes, possible }: DrawRequest): Ranked[] {
+/** Each random fault draws its own rank, and the lowest ranks are used. So a new random fault does not change the order of the others. */
+function rankRandomFaults({ seed, nodes, possible }: DrawRequest): Ranked[] {
   return possible
     .filter(([, { minNodes }]) => minNodes <= nodes.length)
-    .map(([name, flavour]) => ({ name, flavour, rank: draw32(seed, 'swarm', 'flavour', name) }))
+    .map(([name, randomFault]) => ({ name, randomFault, rank: draw32(seed, 'swarm', 'randomFault', name) }))
     .sort((a, b) => a.rank - b.rank || (a.name < b.name ? -1 : 1));
 }
 
 interface Ranked {
   readonly name: string;
-  readonly flavour: Flavour;
+  readonly randomFault: RandomFault;
   readonly rank: number;
 }
 
 function withOneOfTheNetwork(seed: number, chosen: readonly Ranked[], nodes: readonly NodeId[]): Ranked[] {
-  const ofNetwork = chosen.filter(({ flavour }) => !('target' in flavour.draw(seed, 'kind', nodes, true)));
-  return chosen.filter((flavour) => !ofNetwork.slice(1).includes(flavour));
+  const ofNetwork = chosen.filter(({ randomFault }) => !('target' in randomFault.draw(seed, 'kind', nodes, true)));
+  return chosen.filter((randomFault) => !ofNetwork.slice(1).includes(randomFault));
 }
 
 /** Whether a cluster can work while the fault lasts. An instant fault does not count, because it has no duration. */
-function isBearable({ flavour }: Ranked, { seed, nodes, support }: DrawRequest): boolean {
-  return flavour.weight === 'soft' && faultKindOf(flavour.draw(seed, 'kind', nodes, true).kind, support.faults)?.isInstant !== true;
+function isBearable({ randomFault }: Ranked, { seed, nodes, support }: DrawRequest): boolean {
+  return randomFault.weight === 'soft' && faultKindOf(randomFault.draw(seed, 'kind', nodes, true).kind, support.faults)?.isInstant !== true;
 }
 
 function servedDuring(step: FaultStep, nodeCount: number, { failoverMs }: Timing, own: SystemFaults): Ms {

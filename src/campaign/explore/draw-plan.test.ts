@@ -79,7 +79,7 @@ describe('a swarm plan', () => {
         sized.simulation?.network,
         sized.simulation?.disk,
       ]).toEqual([evenLoad(free), free.workload, free.simulation?.network, free.simulation?.disk]);
-      const killing = drawPlan(testEntry, seed, 'swarm', { flavours: ['kill'] }).plan;
+      const killing = drawPlan(testEntry, seed, 'swarm', { randomFaults: ['kill'] }).plan;
       expect(new Set(killing.faults.map(({ kind }) => kind))).toEqual(new Set(['kill']));
       expect({ ...killing, faults: free.faults, limits: free.limits, core: free.core, load: free.load }).toEqual(free);
     }
@@ -92,7 +92,7 @@ describe('a swarm plan', () => {
       workload: { name: 'kv', keyCount: 4, mix: { get: 1, put: 1 } },
       load: { concurrency: 10, ratePerSecond: 200, operationTimeoutMs: 150 },
       phases: { safetyMs: 20_000, convergenceMs: 77_000 },
-      nemesis: { kind: 'random', flavours: ['kill', 'clock-jump', 'partition-ring'], intervalMs: 3000, durationMs: 2000 },
+      nemesis: { kind: 'random', randomFaults: ['kill', 'clock-jump', 'partition-ring'], intervalMs: 3000, durationMs: 2000 },
       limits: { minOkDuringFaults: 7 },
     } as const;
     for (const strategy of ['swarm', 'pct'] as const) {
@@ -116,7 +116,7 @@ describe('a swarm plan', () => {
 
   it("draws the cluster and the pace that a user's suite leaves open, and has no core phase if the suite has none", () => {
     const open = { ...testEntry, open: ['nodes', 'interval', 'duration'] as const, phases: { coreMs: 0 } };
-    const plans = seeds.slice(0, 100).map((seed) => drawPlan(open, seed, 'swarm', { keepSuite: true, flavours: ['kill'] }).plan);
+    const plans = seeds.slice(0, 100).map((seed) => drawPlan(open, seed, 'swarm', { keepSuite: true, randomFaults: ['kill'] }).plan);
     expect(new Set(plans.map(({ system }) => system.nodes.length)).size).toBeGreaterThan(3);
     expect(new Set(plans.map(({ faults }) => faults[0]?.forMs)).size).toBeGreaterThan(20);
     for (const { core, phases } of plans) expect([core, phases.coreMs]).toEqual([undefined, 0]);
@@ -133,10 +133,10 @@ describe('a swarm plan', () => {
   });
 
   it('has enough nodes for a requested fault, and is refused if the user fixed too few', () => {
-    const sizes = seeds.slice(0, 200).map((seed) => drawPlan(testEntry, seed, 'swarm', { flavours: ['partition-ring'] }).plan);
+    const sizes = seeds.slice(0, 200).map((seed) => drawPlan(testEntry, seed, 'swarm', { randomFaults: ['partition-ring'] }).plan);
     for (const plan of sizes) expect([plan.system.nodes.length >= 3, plan.faults.length > 0]).toEqual([true, true]);
     const single = { ...testEntry, system: { ...testEntry.system, nodes: ['n1'] } };
-    expect(() => drawPlan(single, 1, 'swarm', { nodeCount: 1, flavours: ['partition-ring'] })).toThrow('needs at least 3 nodes, got 1');
+    expect(() => drawPlan(single, 1, 'swarm', { nodeCount: 1, randomFaults: ['partition-ring'] })).toThrow('needs at least 3 nodes, got 1');
   });
 
   it('has a bug in all nodes, or in the requested one', () => {
@@ -176,7 +176,7 @@ describe('plans for a system that reports no leader', () => {
   const { observe: _, ...leaderless } = subjectsOf(testEntry, builtInSystems).system;
   const systems = new Map([['./mine.mjs', { ...leaderless, name: 'mine' }]]);
   const system = { ...testEntry.system, name: 'mine', from: './mine.mjs' };
-  const nemesis = { kind: 'random', flavours: ['partition', 'partition-one-way', 'kill'], intervalMs: 1500, durationMs: 1000 } as const;
+  const nemesis = { kind: 'random', randomFaults: ['partition', 'partition-one-way', 'kill'], intervalMs: 1500, durationMs: 1000 } as const;
 
   it.each(strategies)('have no fault with a leader or follower as its target: %s', (strategy) => {
     const wrong = seeds.slice(0, 300).flatMap((seed) => {

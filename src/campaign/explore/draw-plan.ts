@@ -48,7 +48,7 @@ import {
   workloadNamed,
 } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
-import { drawAllFaults, drawFromTable, leastNodes, possibleFlavours, servedMs, takesNodeAway } from './draw-faults.ts';
+import { drawAllFaults, drawFromTable, leastNodes, possibleRandomFaults, servedMs, takesNodeAway } from './draw-faults.ts';
 import { latestStartOf } from './draw-sequences.ts';
 
 /** The strategies, as named on the command line. */
@@ -116,7 +116,7 @@ function swarmPlan(entry: SuiteEntry, seed: number, strategy: 'swarm' | 'pct', k
   };
   const support = faultSupport(system, kept.isMovable ? 'local' : world, config);
   const isDrawn = entry.nemesis.kind === 'random';
-  const possible = isDrawn ? possibleFlavours(kept.faults.only, support) : [];
+  const possible = isDrawn ? possibleRandomFaults(kept.faults.only, support) : [];
   const request = { seed, nodes, kept: kept.faults, timing, safetyMs: phases.safetyMs, calmNetwork: strategy === 'pct', support, possible };
   const { faults, timed, isHarsh } = isDrawn
     ? drawAllFaults(request, plan.load)
@@ -193,8 +193,8 @@ function variantsFor(variants: SystemPlan['variants'], before: readonly NodeId[]
   return Object.fromEntries(kept.length === 0 && lost !== undefined && target !== undefined ? [[target, lost]] : kept);
 }
 
-/** What the user has fixed. `flavours`: the faults to draw from; undefined: all faults. */
-export type Fixed = Pick<Overrides, 'workload' | 'flavours' | 'nodeCount' | 'concurrency' | 'ratePerSecond' | 'safetyMs'> & {
+/** What the user has fixed. `randomFaults`: the faults to draw from; undefined: all faults. */
+export type Fixed = Pick<Overrides, 'workload' | 'randomFaults' | 'nodeCount' | 'concurrency' | 'ratePerSecond' | 'safetyMs'> & {
   /** The entry is from the user's own suite: its settings are kept too, and only settings that it leaves open are drawn. */
   readonly keepSuite?: boolean;
   /** The plans also fit real processes: they have no fault that only the simulation has. */
@@ -218,9 +218,9 @@ interface Kept {
 export interface KeptFaults {
   /** The plan uses the fault steps of the entry: a schedule written by hand, or no faults. */
   readonly steps: boolean;
-  /** Only these flavours; undefined: all. */
+  /** Only these random faults; undefined: all. */
   readonly only: readonly string[] | undefined;
-  /** Use all flavours of `only`, not a subset. */
+  /** Use all random faults of `only`, not a subset. */
   readonly every: boolean;
   readonly intervalMs?: Ms;
   readonly durationMs?: Ms;
@@ -243,24 +243,24 @@ function keptOf(entry: SuiteEntry, fixed: Fixed): Kept {
     },
     phases: { ...stated?.phases, ...defined({ safetyMs }) },
     limits: stated?.limits ?? {},
-    faults: keptFaults(entry, stated, fixed.flavours),
+    faults: keptFaults(entry, stated, fixed.randomFaults),
     isMovable,
   };
 }
 
-function keptFaults({ nemesis }: SuiteEntry, stated: SuiteEntry | undefined, flavours: readonly string[] | undefined): KeptFaults {
+function keptFaults({ nemesis }: SuiteEntry, stated: SuiteEntry | undefined, randomFaults: readonly string[] | undefined): KeptFaults {
   switch (nemesis.kind) {
     case 'schedule':
-      return { steps: stated !== undefined, only: flavours, every: false };
+      return { steps: stated !== undefined, only: randomFaults, every: false };
     case 'none':
-      return { steps: stated !== undefined, only: flavours, every: false };
+      return { steps: stated !== undefined, only: randomFaults, every: false };
     case 'random': {
-      if (stated === undefined) return { steps: false, only: flavours, every: false };
+      if (stated === undefined) return { steps: false, only: randomFaults, every: false };
       const isOpen = (what: 'interval' | 'duration'): boolean => stated.open?.includes(what) === true;
       return {
         steps: false,
-        only: flavours ?? nemesis.flavours,
-        every: flavours === undefined,
+        only: randomFaults ?? nemesis.randomFaults,
+        every: randomFaults === undefined,
         ...(isOpen('interval') ? {} : { intervalMs: nemesis.intervalMs }),
         ...(isOpen('duration') ? {} : { durationMs: nemesis.durationMs }),
       };

@@ -30,7 +30,7 @@ it.each([1500, 30_000])('sequences fit into a phase of %i ms', (safetyMs) => {
 });
 
 it('there are none if the user chose the faults, or if the plan must run on real processes', () => {
-  expect(plansWith({ flavours: ['partition-leader', 'kill', 'hold', 'delay'] }).some(hasSequences)).toBe(false);
+  expect(plansWith({ randomFaults: ['partition-leader', 'kill', 'hold', 'delay'] }).some(hasSequences)).toBe(false);
   expect(plansWith({ keepSuite: true }).some(hasSequences)).toBe(false);
   expect(plansWith({ isMovable: true }).some(hasSequences)).toBe(false);
   expect(seeds.some((seed) => hasSequences(drawLocalPlan(testEntry, seed).plan))).toBe(false);

@@ -30,8 +30,8 @@ export interface SequencesRequest {
   readonly nodes: readonly NodeId[];
   readonly timing: Timing;
   readonly support: FaultSupport;
-  /** The names of the flavours that are possible. Sequences use no others. */
-  readonly flavours: readonly string[];
+  /** The names of the random faults that are possible. Sequences use no others. */
+  readonly randomFaults: readonly string[];
   /** All faults begin and end between these times. */
   readonly fromMs: Ms;
   readonly toMs: Ms;
@@ -39,9 +39,9 @@ export interface SequencesRequest {
   readonly firstNumber: number;
 }
 
-/** Whether these flavours are enough for every kind of sequence. */
-export function allowsSequences(flavours: readonly string[]): boolean {
-  return ['partition-leader', 'kill', 'hold', 'delay'].every((name) => flavours.includes(name));
+/** Whether these random faults are enough for every kind of sequence. */
+export function allowsSequences(randomFaults: readonly string[]): boolean {
+  return ['partition-leader', 'kill', 'hold', 'delay'].every((name) => randomFaults.includes(name));
 }
 
 /** Time between two sequences, as a multiple of the longest failover. With 0, the next one meets what the last one left behind. */
@@ -85,8 +85,8 @@ const sequenceKinds = [
 ];
 
 /** The system's own faults, like a change of members. Each is a request, and starts something when it begins, and again when it ends. */
-function ownFaultsOf({ flavours, support }: SequencesRequest): string[] {
-  return flavours.filter((name) => Object.hasOwn(support.faults, name));
+function ownFaultsOf({ randomFaults, support }: SequencesRequest): string[] {
+  return randomFaults.filter((name) => Object.hasOwn(support.faults, name));
 }
 
 /** A procedure of a few round trips is over after about this many messages to each node. */
@@ -102,7 +102,7 @@ function interruptedChange(sequence: Sequence, atMs: Ms): void {
   const isInstant = faults[name]?.isInstant === true;
   const isUndone = !isInstant && sequence.draw('undone', [true, false]);
   const forMs = isInstant ? request.timing.roundMs : sequence.failovers('change', isUndone ? [0.5, 1] : [1, 2]);
-  const change = sequence.add(sequence.flavour(name), { atMs }, forMs);
+  const change = sequence.add(sequence.randomFault(name), { atMs }, forMs);
   if (isUndone) return interruptReturn(sequence, change);
   const count = sequence.integer('messages', 1, CHANGE_MESSAGES_MAX * (request.nodes.length - 1));
   interrupt(sequence, change, sequence.onMessage(change, { from: `!@${change.id}` }, count));
@@ -122,7 +122,7 @@ const slownessShares = [0.02, 0.1, 0.3];
 
 /** When `absence` ends, its node is slow, so that its return takes longer. One of its first messages sets off the next fault. */
 function interruptReturn(sequence: Sequence, absence: Step): void {
-  const { timing, flavours } = sequence.request;
+  const { timing, randomFaults } = sequence.request;
   const node = `@${absence.id}`;
   const latencyMs = Math.ceil(timing.failoverMs[0] * sequence.draw('slowness', slownessShares));
   // One disk call may last until another node leads.
@@ -130,7 +130,7 @@ function interruptReturn(sequence: Sequence, absence: Step): void {
   const ways: FaultSpec[] = [
     { kind: 'delay', from: 'nodes', to: node, latencyMs },
     { kind: 'delay', from: node, to: 'nodes', latencyMs },
-    ...(flavours.includes('slow-disk')
+    ...(randomFaults.includes('slow-disk')
       ? [latencyMs, stallMs].map((ms) => ({ kind: 'slow-disk', target: node, latencyMs: ms }) as const)
       : []),
   ];
@@ -174,8 +174,8 @@ function exchange(sequence: Sequence, atMs: Ms): void {
 const downShares = [0.05, 0.05, 0.5];
 
 function restartAtOnce(sequence: Sequence, target: Target, when: When): void {
-  const { timing, flavours } = sequence.request;
-  const kind = flavours.includes('power-cut') ? sequence.draw('restart kind', ['kill', 'power-cut'] as const) : 'kill';
+  const { timing, randomFaults } = sequence.request;
+  const kind = randomFaults.includes('power-cut') ? sequence.draw('restart kind', ['kill', 'power-cut'] as const) : 'kill';
   sequence.add({ kind, target }, when, Math.ceil(timing.roundMs * sequence.draw('down', downShares)));
 }
 
@@ -218,8 +218,8 @@ class Sequence {
 
   /** One of the ways to take a node away. A leader that restarts may hand over at once; what `hold` keeps arrives after the next election. */
   loss(name: string, target: Target): FaultSpec {
-    const { flavours } = this.request;
-    const stops = (['kill', 'power-cut', 'pause', 'restart'] as const).filter((kind) => flavours.includes(kind));
+    const { randomFaults } = this.request;
+    const stops = (['kill', 'power-cut', 'pause', 'restart'] as const).filter((kind) => randomFaults.includes(kind));
     const held: FaultSpec = { kind: 'hold', from: target, to: 'nodes' };
     const ways = [
       isolated(target),
@@ -236,11 +236,11 @@ class Sequence {
     return { kind: 'partition', shape: 'halves', target: this.order('halves', nodes).slice(0, Math.floor(nodes.length / 2)) };
   }
 
-  flavour(name: string): FaultSpec {
+  randomFault(name: string): FaultSpec {
     const { seed, nodes, support } = this.request;
-    const flavour = support.flavours.get(name);
-    if (flavour === undefined) throw new TypeError(`Expected a flavour of ${support.system}, got "${name}".`);
-    return flavour.draw(seed, `sequence ${this.#ordinal}`, nodes, support.leader);
+    const randomFault = support.randomFaults.get(name);
+    if (randomFault === undefined) throw new TypeError(`Expected a random fault of ${support.system}, got "${name}".`);
+    return randomFault.draw(seed, `sequence ${this.#ordinal}`, nodes, support.leader);
   }
 
   /** A duration of about one of these multiples of the longest failover. */

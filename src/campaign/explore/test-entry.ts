@@ -1,4 +1,4 @@
-import { defined, flavoursWith, type JsonObject, type RunVerdict } from '../../core/index.ts';
+import { defined, type JsonObject, type RunVerdict, randomFaultsWith } from '../../core/index.ts';
 import { nodeNames, overrideEntry } from '../../run/expand.ts';
 import { simulateRun } from '../../run/simulated-run.ts';
 import { builtInSystems } from '../../run/systems.ts';
@@ -14,7 +14,7 @@ export const testEntry: SuiteEntry = {
   phases: {},
   nemesis: {
     kind: 'random',
-    flavours: [...flavoursWith(builtInSystems.get('raft')?.faults).keys()],
+    randomFaults: [...randomFaultsWith(builtInSystems.get('raft')?.faults).keys()],
     intervalMs: 1500,
     durationMs: 1000,
   },
@@ -30,7 +30,7 @@ interface Exploration extends Fixed {
   readonly checkers?: readonly string[];
 }
 
-/** Runs drawn clusters of a system under drawn faults: all that it tolerates, or `flavours`. The runs end at the first violation. */
+/** Runs drawn clusters of a system under drawn faults: all that it tolerates, or `randomFaults`. The runs end at the first violation. */
 export function explore({ system: name, seeds, bug, config = {}, checkers, ...fixed }: Exploration): RunVerdict[] {
   const overrides = { system: { name }, bugs: bug === undefined ? [] : [bug], nodeArgs: [], ...defined({ checkers }) };
   const { system, ...entry } = overrideEntry(testEntry, overrides);

@@ -15,7 +15,7 @@ import {
   builtInSystems,
   checkersFor,
   type Expansion,
-  inOwnTask,
+  inNewTask,
   resolvePlan,
   type SimulatedRun,
   scriptOf,
@@ -155,7 +155,7 @@ async function keep(
 function simulate(expansion: Expansion, how: { root?: string; note?: string; stopOnViolation?: boolean } = {}): Promise<SimulatedRun> {
   const reproduce = (dir: string | undefined): string =>
     dir === undefined ? 'npx faultline replay' : `npx faultline replay ${quote(dir)}`;
-  return inOwnTask(expansion.system, () => simulateRun({ expansion, reproduce, ...how }));
+  return inNewTask(expansion.system, () => simulateRun({ expansion, reproduce, ...how }));
 }
 
 function progressOf({ trials, elapsedMs, plan, trial }: SearchState): ShrinkProgress {

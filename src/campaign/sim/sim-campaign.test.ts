@@ -19,7 +19,7 @@ type Changes = Partial<SimCampaignOptions> & {
 function campaign(changes: Changes): Promise<SimCampaign> {
   const { entries = [smallEntry()], safetyMs = 2000, ...options } = changes;
   return runSimCampaign({
-    subject: { entries, strategy: 'swarm', fixed: { flavours: ['kill', 'partition-leader'], safetyMs, nodeCount: 3 } },
+    subject: { entries, strategy: 'swarm', fixed: { randomFaults: ['kill', 'partition-leader'], safetyMs, nodeCount: 3 } },
     seeds: [1, 2, 3, 4, 5, 6],
     jobs: 3,
     root,

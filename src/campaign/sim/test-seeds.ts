@@ -37,7 +37,7 @@ export function smallEntry(bug?: string): SuiteEntry {
     workload: { name: 'kv' },
     load: {},
     phases: {},
-    nemesis: { kind: 'random', flavours: ['kill', 'partition-leader'], intervalMs: 1000, durationMs: 500 },
+    nemesis: { kind: 'random', randomFaults: ['kill', 'partition-leader'], intervalMs: 1000, durationMs: 500 },
     limits: {},
     repeat: 1,
   };

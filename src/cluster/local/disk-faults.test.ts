@@ -40,7 +40,7 @@ describe.skipIf(!hasProgram('strace') || localCapabilities().can('slow-disk') !=
     writer.stdout?.setEncoding('utf8').on('data', (text: string) => syncs.push(...text.trim().split('\n')));
     const clock = createLocalClock(performance.now());
     const runId = `run-disk-calls-${process.pid}`;
-    disks = createNodeDisks({ runId, runFolder: folder, seed: 1, clock, ownDisks: false, pids: () => [writer.pid ?? 0] });
+    disks = createNodeDisks({ runId, runFolder: folder, seed: 1, clock, separateDisks: false, pids: () => [writer.pid ?? 0] });
   });
   afterEach(async () => {
     await new Promise<void>((done) => disks.calls.close(done));
@@ -83,7 +83,7 @@ describe.skipIf(!hasProgram('strace') || localCapabilities().can('slow-disk') !=
   });
 });
 
-it.skipIf(localCapabilities().can('slow-disk') !== true || localCapabilities().ownDisks?.() !== true)(
+it.skipIf(localCapabilities().can('slow-disk') !== true || localCapabilities().separateDisks?.() !== true)(
   'a sync that has not happened yet does not happen when the power fails',
   async () => {
     const folder = mkdtempSync(join(tmpdir(), 'faultline-syncs-'));
@@ -92,7 +92,7 @@ it.skipIf(localCapabilities().can('slow-disk') !== true || localCapabilities().o
     const runId = `run-late-sync-${process.pid}`;
     let pid = 0;
     const clock = createLocalClock(performance.now());
-    const disks = createNodeDisks({ runId, runFolder: folder, seed: 1, clock, ownDisks: true, pids: () => [pid] });
+    const disks = createNodeDisks({ runId, runFolder: folder, seed: 1, clock, separateDisks: true, pids: () => [pid] });
     try {
       await completed((done) => disks.prepare(owner, done));
       const writer = spawn(process.execPath, ['-e', program, file], { detached: true, stdio: ['ignore', 'pipe', 'inherit'] });

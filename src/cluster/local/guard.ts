@@ -82,9 +82,9 @@ export function startGuard(options: GuardOptions, done: (error: Error | undefine
     segment: (segment) => send({ type: 'segment', segment }),
     done(whenEnded) {
       if (ended) return whenEnded();
-      const patience = setTimeout(() => child.kill('SIGKILL'), GUARD_END_MAX_MS);
+      const timeout = setTimeout(() => child.kill('SIGKILL'), GUARD_END_MAX_MS);
       onEnd = () => {
-        clearTimeout(patience);
+        clearTimeout(timeout);
         whenEnded();
       };
       send({ type: 'done' });

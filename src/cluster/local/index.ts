@@ -8,6 +8,7 @@ export { createLocalCluster, type LocalCluster, type LocalClusterOptions } from 
 export { readLastLines } from './log-file.ts';
 export type { Machines, MachinesOptions, Wiring } from './machines.ts';
 export { canSetClocks } from './node-clocks.ts';
+export type { NodeSecrets } from './node-context.ts';
 export { type Lag, localCapabilities, measureCpu, needsFuseDisk, realCapabilities, watchLag } from './platform.ts';
 export { findProgram, readVersion } from './process.ts';
 export { readNamespace, readQuietly, readSession } from './procfs.ts';
@@ -21,4 +22,3 @@ export {
   resourceNamedIn,
   watchKernelLimits,
 } from './resources.ts';
-export type { NodeSecrets } from './surroundings.ts';

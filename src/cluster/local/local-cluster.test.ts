@@ -94,7 +94,7 @@ describe('a local cluster', () => {
     const dial = (port: number) =>
       new Promise((resolve) => {
         const socket = connect(port, '127.0.0.1', () => resolve(socket.destroy() && 'accepted'));
-        // An entrance resets a caller that is no node.
+        // A shared listener resets a caller that is no node.
         socket.on('error', ({ code }: NodeJS.ErrnoException) => resolve(code === 'ECONNRESET' ? 'accepted' : code));
       });
     for (let round = 0; round < 2; round += 1) {

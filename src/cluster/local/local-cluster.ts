@@ -30,6 +30,7 @@ import { followTraces, type NodeOutputs, openNodeOutputs } from './log-file.ts';
 import { type Machines, type MachinesOptions, withDeclaredPorts } from './machines.ts';
 import { createModuleCalls } from './module-calls.ts';
 import { createNodeClocks, type NodeClocks } from './node-clocks.ts';
+import { type NodeContext, type NodeSecrets, spawnOptionsOf } from './node-context.ts';
 import { createNodeDisks, notRestoredCode } from './node-disks.ts';
 import { createWorkFolder, findNodeUser, type NodeUser, outsideWorkOf } from './node-user.ts';
 import { type Outage, Outages } from './outages.ts';
@@ -40,12 +41,11 @@ import { openProxies, type Proxies } from './proxies.ts';
 import { probeNode, statusOf } from './readiness.ts';
 import { SharedMemory } from './shared-memory.ts';
 import { StdioNodes } from './stdio-nodes.ts';
-import { type NodeSecrets, type NodeSurroundings, spawnOptionsOf } from './surroundings.ts';
 
 /** Default for `stopTimeoutMs`: how long a node may take to end after SIGTERM. */
 const STOP_TIMEOUT_MS: Ms = 5_000;
 /** The function of a fault may have to wait for nodes that other faults hold down, so it gets this multiple of `readyTimeoutMs`. */
-const CONTROL_PATIENCE = 6;
+const CONTROL_TIMEOUT_FACTOR = 6;
 
 export interface LocalClusterOptions {
   /** Identifies this run among all runs on this machine. */
@@ -66,9 +66,9 @@ export interface LocalClusterOptions {
   /** The run's folder is removed if the controller is killed: nobody wants to read its logs. */
   readonly isTemporary?: boolean;
   /** Gives each node a disk of its own, so that nodes of any program can lose power: a FUSE disk with `machines`, otherwise an image. */
-  readonly ownDisks?: boolean;
+  readonly separateDisks?: boolean;
   /** Gives each node a clock of its own, so that it can be wrong: see `canSetClocks`. */
-  readonly ownClocks?: boolean;
+  readonly separateClocks?: boolean;
   /** Gives each node a machine of its own. Default: the nodes share that of the controller. */
   readonly machines?: ((options: MachinesOptions) => Machines) | undefined;
   /** Path of the compiled guard program. Default: the one of this package. */
@@ -117,7 +117,7 @@ function openWorld(options: LocalClusterOptions, guard: Guard, opened: (error: E
   /** For timers of the cluster itself. They continue after the run's clock has stopped. */
   const ownClock = createLocalClock(zero);
   const drive = createDrive(() => clock.stop());
-  const capabilities = realCapabilities({ ownNamespaces: options.machines !== undefined });
+  const capabilities = realCapabilities({ privateNamespaces: options.machines !== undefined });
   const table = createLinkTable({ seed, now: () => clock.now(), after: (ms, run) => ownClock.timer(ms, run) });
   const observers = new Set<ClusterObserver>();
   const localNodes = new Map<NodeId, LocalNode>();
@@ -145,7 +145,7 @@ function openWorld(options: LocalClusterOptions, guard: Guard, opened: (error: E
       for (const observer of observers) observer.dialled?.(thread, node);
     };
     machines = options.machines?.({ nodes, system, table, user, folder: workFolder, dialled, failed });
-    if (options.ownClocks === true) {
+    if (options.separateClocks === true) {
       const isRunning = (node: NodeId): boolean => localNodes.get(node)?.state() === 'up';
       clocks = createNodeClocks(
         { folder: join(runFolder, 'work'), runId, clock: ownClock, isRunning, isPublic: machines !== undefined },
@@ -190,7 +190,7 @@ function openWorld(options: LocalClusterOptions, guard: Guard, opened: (error: E
         for (const observer of [...observers]) observer.failed?.(error);
       },
     });
-  const surroundingsOf = (node: NodeId): NodeSurroundings => ({
+  const nodeContextOf = (node: NodeId): NodeContext => ({
     system,
     credentials,
     seed,
@@ -241,22 +241,22 @@ function openWorld(options: LocalClusterOptions, guard: Guard, opened: (error: E
       for (const observer of [...observers]) observer.late?.(start);
     },
   });
-  for (const node of nodes) localNodes.set(node, createLocalNode(node, surroundingsOf(node)));
+  for (const node of nodes) localNodes.set(node, createLocalNode(node, nodeContextOf(node)));
   const ports = (node: NodeId): Required<Listening> | undefined => localNodes.get(node)?.ports();
   const peerPort = (node: NodeId): number | undefined => localNodes.get(node)?.peerPort();
   const pids = (node: NodeId): number[] => (localNodes.get(node)?.trees() ?? []).flatMap((tree) => tree.pids());
-  const onFuse = options.ownDisks === true && machines !== undefined && process.env['FAULTLINE_DISK'] !== 'image';
+  const onFuse = options.separateDisks === true && machines !== undefined && process.env['FAULTLINE_DISK'] !== 'image';
   const ofDisks = { runFolder, seed, fileSystem: system.fileSystem };
-  const folders = createNodeDisks({ ...ofDisks, runId, clock: ownClock, ownDisks: options.ownDisks === true && !onFuse, pids });
+  const folders = createNodeDisks({ ...ofDisks, runId, clock: ownClock, separateDisks: options.separateDisks === true && !onFuse, pids });
   const disks = onFuse ? withFuseDisks(folders, { ...ofDisks, nodes }) : folders;
   const calls = createModuleCalls({
     ...{ nodes, guard, clock: ownClock, state: runState, hosts, machines },
-    ports: (node) => ports(node) ?? surroundingsOf(node).ports(node),
+    ports: (node) => ports(node) ?? nodeContextOf(node).ports(node),
     addresses: () => addresses(),
     isUp: (node) => localNodes.get(node)?.state() === 'up',
     spawnOptions(node, { env = {} }) {
       options.secrets?.learn?.(env);
-      return spawnOptionsOf(node, surroundingsOf(node));
+      return spawnOptionsOf(node, nodeContextOf(node));
     },
   });
   const questions = new Set<() => void>();
@@ -343,7 +343,7 @@ function openWorld(options: LocalClusterOptions, guard: Guard, opened: (error: E
     },
     control({ name, config, act }, done) {
       const answer = drive.bound(done);
-      const timeoutMs = CONTROL_PATIENCE * options.readyTimeoutMs;
+      const timeoutMs = CONTROL_TIMEOUT_FACTOR * options.readyTimeoutMs;
       calls.call({ name, config, timeoutMs, act: async (running) => (await act(running)) ?? null }, (error, result) =>
         answer(error !== undefined && isRefusal(statusOf(error)) ? new FaultlineError(refusedNow, error.message) : error, result),
       );

@@ -30,7 +30,7 @@ beforeEach(() => {
   deaths = [];
   lateStarts = [];
   guardCalls = [];
-  node = createLocalNode('n1', surroundings({}));
+  node = createLocalNode('n1', context({}));
 });
 afterEach(async () => {
   await completed((done) => node.stop(2_000, done));
@@ -80,7 +80,7 @@ describe('a node as a process', () => {
     const slow = openImpatientNode(2);
     await started([], slow);
     await completed((done) => slow.kill(done));
-    const again = completed((done) => slow.start({ args: ['silent'], config: {}, patience: 2 }, done));
+    const again = completed((done) => slow.start({ args: ['silent'], config: {}, timeoutFactor: 2 }, done));
     await expect(again).rejects.toMatchObject({ code: 'node-not-back', message: expect.stringContaining('within 2 ms') });
     expect(lateStarts).toMatchObject([{ node: 'n1', boot: 2, allowedMs: 1, isReady: false, lastLines: ['some text before'] }]);
     expect([slow.state(), deaths]).toEqual(['down', []]);
@@ -91,7 +91,7 @@ describe('a node as a process', () => {
     const program = join(ground.folder, 'not-executable');
     writeFileSync(program, '');
     const system = { ...ground.system, launch: () => ({ file: program, args: [] }) };
-    const broken = createLocalNode('n1', surroundings({ system }));
+    const broken = createLocalNode('n1', context({ system }));
     await expect(started([], broken)).rejects.toMatchObject({ code: 'node-not-spawned', message: expect.stringContaining(program) });
     expect([broken.state(), broken.boot()]).toEqual(['down', 0]);
   });
@@ -118,7 +118,7 @@ describe('a node as a process', () => {
         return { file: 'sh', args: ['-c', '"$0" "$@"; true', file, ...args] };
       },
     };
-    node = createLocalNode('n1', surroundings({ system: wrapped }));
+    node = createLocalNode('n1', context({ system: wrapped }));
     await started();
     const { pid } = await status();
     await completed((done) => node.pause(done));
@@ -177,7 +177,7 @@ describe('a node as a process', () => {
       const { file, args, ...rest } = ground.system.launch(start);
       return { ...rest, file: 'sh', args: ['-c', '"$@"; exit', 'wrapper', file, ...args] };
     };
-    const wrapped = createLocalNode('n1', surroundings({ system: { ...ground.system, launch } }));
+    const wrapped = createLocalNode('n1', context({ system: { ...ground.system, launch } }));
     await started(['stubborn'], wrapped);
     await completed((done) => wrapped.stop(200, done));
     expect([wrapped.state(), deaths]).toEqual(['down', []]);
@@ -188,10 +188,10 @@ describe('a node as a process', () => {
 function openImpatientNode(starts: number): LocalNode {
   const logFile = join(runFolder, 'logs', 'n1.log');
   const hasSpoken = (): boolean => existsSync(logFile) && readFileSync(logFile, 'utf8').split('some text before').length > starts;
-  return createLocalNode('n1', surroundings({ readyTimeoutMs: 1, clock: clockHeldUntil(hasSpoken, clock) }));
+  return createLocalNode('n1', context({ readyTimeoutMs: 1, clock: clockHeldUntil(hasSpoken, clock) }));
 }
 
-function surroundings(changes: Partial<Parameters<typeof createLocalNode>[1]>): Parameters<typeof createLocalNode>[1] {
+function context(changes: Partial<Parameters<typeof createLocalNode>[1]>): Parameters<typeof createLocalNode>[1] {
   return {
     system: ground.system,
     credentials: {},

@@ -19,13 +19,13 @@ import {
   type StartOptions,
   tooLate,
 } from '../cluster.ts';
+import { foldersOf, type NodeContext, prepareLaunch, spawnOptionsOf } from './node-context.ts';
 import { checkFree } from './ports.ts';
 import type { ProcessExit } from './process.ts';
 import { type NamedTree, type ProcessTree, stopTrees } from './process-tree.ts';
 import { type NodePrograms, spawnPrograms } from './programs.ts';
 import type { Refusals } from './proxies.ts';
 import { awaitReady, createRefusals } from './readiness.ts';
-import { foldersOf, type NodeSurroundings, prepareLaunch, spawnOptionsOf } from './surroundings.ts';
 
 /** A killed process ends within this time, unless it hangs in the kernel. */
 export const KILL_MAX_MS: Ms = 10_000;
@@ -54,16 +54,16 @@ export interface LocalNode {
   thaw(): void;
   /** Its data is gone, so it is set up again before its next start. */
   forgetSetUp(): void;
-  /** Sends the stop signal, and SIGCONT in case the node is paused. Kills the node after `patienceMs`. Calls back when it is down. */
-  stop(patienceMs: Ms, done: Done): void;
+  /** Sends the stop signal, and SIGCONT in case the node is paused. Kills the node after `graceMs`. Calls back when it is down. */
+  stop(graceMs: Ms, done: Done): void;
   /** Like `stop`, and the node never starts again. */
-  close(patienceMs: Ms, done: Done): void;
+  close(graceMs: Ms, done: Done): void;
 }
 
-export function createLocalNode(node: NodeId, surroundings: NodeSurroundings): LocalNode {
-  const { system, clock, guard, output, sharedMemory, machines } = surroundings;
+export function createLocalNode(node: NodeId, context: NodeContext): LocalNode {
+  const { system, clock, guard, output, sharedMemory, machines } = context;
   const { shownLogFile } = output;
-  const { dataFolder, notesFolder } = foldersOf(node, surroundings.workFolder);
+  const { dataFolder, notesFolder } = foldersOf(node, context.workFolder);
   let state: NodeState = 'down';
   let boot = 0;
   let wasReady = false;
@@ -105,9 +105,9 @@ export function createLocalNode(node: NodeId, surroundings: NodeSurroundings): L
       isSetUp = system.setUp === undefined;
     },
     stop,
-    close(patienceMs, done) {
+    close(graceMs, done) {
       closed = true;
-      stop(patienceMs, done);
+      stop(graceMs, done);
     },
   };
 
@@ -115,7 +115,7 @@ export function createLocalNode(node: NodeId, surroundings: NodeSurroundings): L
     if (state !== 'down') return later(done, wrongState('start', 'down'));
     let command: LaunchCommand;
     try {
-      const launch = prepareLaunch(node, boot + 1, options, surroundings);
+      const launch = prepareLaunch(node, boot + 1, options, context);
       if (!isSetUp) return setUp(launch, options, (error) => (error === undefined ? start(options, done) : done(error)));
       command = system.launch(launch);
     } catch (error) {
@@ -136,12 +136,12 @@ export function createLocalNode(node: NodeId, surroundings: NodeSurroundings): L
     else if (listens !== undefined) checkFree(node, portsOf(listens), clock, begin);
   }
 
-  function setUp(launch: NodeLaunch, { patience = 1 }: StartOptions, done: Done): void {
-    const allowedMs = surroundings.readyTimeoutMs;
+  function setUp(launch: NodeLaunch, { timeoutFactor = 1 }: StartOptions, done: Done): void {
+    const allowedMs = context.readyTimeoutMs;
     const fromMs = clock.now();
     let aborted: Done | undefined;
     state = 'starting';
-    const abort = surroundings.setUp?.(launch, allowedMs * (wasReady ? patience : 1), (error) => {
+    const abort = context.setUp?.(launch, allowedMs * (wasReady ? timeoutFactor : 1), (error) => {
       state = 'down';
       abortSetUp = undefined;
       isSetUp = error === undefined;
@@ -169,7 +169,7 @@ export function createLocalNode(node: NodeId, surroundings: NodeSurroundings): L
 
   function startProcess(
     command: LaunchCommand,
-    { patience = 1 }: StartOptions,
+    { timeoutFactor = 1 }: StartOptions,
     done: (error: Error | undefined, started?: { readonly boot: number }) => void,
   ): void {
     let process: NodePrograms;
@@ -183,16 +183,16 @@ export function createLocalNode(node: NodeId, surroundings: NodeSurroundings): L
     state = 'starting';
     ending = undefined;
     wasAskedToEnd = false;
-    surroundings.spawned?.(node);
+    context.spawned?.(node);
     process.whenExited((exit) => exited(process, exit));
     const { listens } = command;
-    const { runId, credentials, runState } = surroundings;
+    const { runId, credentials, runState } = context;
     // A node that prints a ready line need not be asked. With TLS it is asked nevertheless, so that a wrong certificate is reported here.
     const ready = system.ready ?? (listens === undefined && credentials.ca === undefined ? undefined : system.status);
-    const refusals = refusalsFrom(node, surroundings.refusals);
-    const sidecarPorts = Object.entries(surroundings.sidecars(node)).map(([name, { port }]): [string, number] => [name, port]);
-    const allowedMs = surroundings.readyTimeoutMs;
-    const timeoutMs = allowedMs * (wasReady ? patience : 1);
+    const refusals = refusalsFrom(node, context.refusals);
+    const sidecarPorts = Object.entries(context.sidecars(node)).map(([name, { port }]): [string, number] => [name, port]);
+    const allowedMs = context.readyTimeoutMs;
+    const timeoutMs = allowedMs * (wasReady ? timeoutFactor : 1);
     const fromMs = clock.now();
     const concluded = (error: Error | undefined, listening?: Required<Listening>, lastFailure?: ProbeFailure): void => {
       const waitedMs = clock.now() - fromMs;
@@ -203,7 +203,7 @@ export function createLocalNode(node: NodeId, surroundings: NodeSurroundings): L
         state = 'up';
         // A node that crashes can no longer show what it had mapped.
         for (const { tree } of process.trees()) sharedMemory?.note(tree.pids());
-        if (wasReady && waitedMs > allowedMs) surroundings.late(late(true));
+        if (wasReady && waitedMs > allowedMs) context.late(late(true));
         wasReady = true;
         done(undefined, { boot: ownBoot });
       } else if (process.exit() === undefined)
@@ -216,15 +216,15 @@ export function createLocalNode(node: NodeId, surroundings: NodeSurroundings): L
       else endedUnready(listens, error, done);
     };
     const wait = { node, runId, credentials, runState, process, sidecarPorts, clock, timeoutMs, ready, refusals };
-    const place = { host: surroundings.hosts?.[node], listens: machines?.listens.bind(machines, node) };
-    if (surroundings.stdio === undefined) awaitReady({ ...wait, ...place }, concluded);
-    else surroundings.stdio.attach({ ...wait, boot }, (error) => concluded(error, error ? undefined : surroundings.ports(node)));
+    const place = { host: context.hosts?.[node], listens: machines?.listens.bind(machines, node) };
+    if (context.stdio === undefined) awaitReady({ ...wait, ...place }, concluded);
+    else context.stdio.attach({ ...wait, boot }, (error) => concluded(error, error ? undefined : context.ports(node)));
   }
 
   /** The node was ready before, so its set-up is correct and the late start is reported, unless another process uses its ports. */
   function notReadyAgain(late: LateStart, listens: Listening | undefined, error: Error | undefined, done: Done): void {
     const conclude = (taken?: Error): void => {
-      if (taken === undefined) surroundings.late(late);
+      if (taken === undefined) context.late(late);
       done(taken ?? new FaultlineError(notBack, `${error?.message}`));
     };
     if (listens === undefined) conclude();
@@ -236,7 +236,7 @@ export function createLocalNode(node: NodeId, surroundings: NodeSurroundings): L
     const death = unreportedDeath;
     unreportedDeath = undefined;
     checkFree(node, portsOf(listens), clock, (taken) => {
-      if (taken === undefined && death !== undefined) surroundings.died(death, true);
+      if (taken === undefined && death !== undefined) context.died(death, true);
       done(taken ?? error);
     });
   }
@@ -244,16 +244,16 @@ export function createLocalNode(node: NodeId, surroundings: NodeSurroundings): L
   /** All ports on which the node's programs listen, and which another process could take. */
   function portsOf({ client, peer, status = client }: Listening): number[] {
     if (machines !== undefined) return [];
-    return [client, peer, status, ...Object.values(surroundings.sidecars(node)).map(({ port }) => port)];
+    return [client, peer, status, ...Object.values(context.sidecars(node)).map(({ port }) => port)];
   }
 
   function spawn(command: LaunchCommand): NodePrograms {
     const process = spawnPrograms({
-      ...spawnOptionsOf(node, surroundings),
+      ...spawnOptionsOf(node, context),
       ...{ command, guard, name: system.name, heading: `${node}, start ${boot + 1}` },
       isOnMachine: machines?.runs.bind(machines, node),
       isStarting: () => state === 'starting',
-      pipeFolder: surroundings.stdio === undefined ? undefined : surroundings.workFolder,
+      pipeFolder: context.stdio === undefined ? undefined : context.workFolder,
     });
     boot += 1;
     return process;
@@ -267,11 +267,11 @@ export function createLocalNode(node: NodeId, surroundings: NodeSurroundings): L
     current = undefined;
     ports = undefined;
     state = 'down';
-    surroundings.exited(node);
+    context.exited(node);
     if (!byItself || neverUp) return;
     const death = { node, boot, how: exit.how, lastLines: process.lastLines(), logFile: shownLogFile };
     if (isStarting && process.listens !== undefined) unreportedDeath = death;
-    else surroundings.died(death, isStarting);
+    else context.died(death, isStarting);
   }
 
   function endProcess(process: NodePrograms, done: Done): void {
@@ -313,16 +313,16 @@ export function createLocalNode(node: NodeId, surroundings: NodeSurroundings): L
     });
   }
 
-  function stop(patienceMs: Ms, done: Done): void {
+  function stop(graceMs: Ms, done: Done): void {
     const process = current;
     if (abortSetUp !== undefined) return abortSetUp(done);
     if (process === undefined) return later(done);
     ending = 'stop';
     wasAskedToEnd = true;
-    const patience = clock.timer(patienceMs, () => endProcess(process, done));
+    const timeout = clock.timer(graceMs, () => endProcess(process, done));
     process.whenExited(() => {
       if (ending === 'kill') return;
-      clock.cancel(patience);
+      clock.cancel(timeout);
       done();
     });
     process.askToEnd(system.stopSignal ?? 'SIGTERM');

@@ -62,13 +62,13 @@ interface NodeDisksOptions {
   readonly seed: number;
   readonly clock: Clock;
   /** Whether each node gets a disk of its own. */
-  readonly ownDisks: boolean;
+  readonly separateDisks: boolean;
   readonly fileSystem?: System['fileSystem'];
   /** All processes of a node. */
   readonly pids: (node: NodeId) => readonly number[];
 }
 
-export function createNodeDisks({ runId, runFolder, seed, clock, ownDisks, fileSystem, pids }: NodeDisksOptions): NodeDisks {
+export function createNodeDisks({ runId, runFolder, seed, clock, separateDisks, fileSystem, pids }: NodeDisksOptions): NodeDisks {
   const images = new Map<NodeId, DiskImage>();
   const damaged: { readonly fault: string; readonly node: NodeId; readonly file: string; readonly offset: number }[] = [];
   const lost = new Map<NodeId, string>();
@@ -86,7 +86,7 @@ export function createNodeDisks({ runId, runFolder, seed, clock, ownDisks, fileS
       const reason = lost.get(node);
       if (reason !== undefined) return void setImmediate(() => done(isLost(node, reason)));
       if (![...full.values()].includes(node)) failed.delete(node);
-      if (!ownDisks || images.has(node)) return done();
+      if (!separateDisks || images.has(node)) return done();
       openDiskImage(dataFolder, join(runFolder, 'work', `${node}.disk`), fileSystem).then(
         (image) => {
           images.set(node, image);

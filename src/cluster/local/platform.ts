@@ -47,16 +47,16 @@ export function withPlatformLimits(system: System, platform: NodeJS.Platform = p
 /** What this machine has, for tests. Default: looked up when a fault needs it. */
 interface Found {
   readonly traces?: () => true | string;
-  readonly ownDisks?: () => true | string;
+  readonly separateDisks?: () => true | string;
   readonly setsClocks?: () => true | string;
 }
 
 /** Faults that need /proc are unavailable without it, because the harness could not prove that they had an effect. */
 export function localCapabilities(platform: NodeJS.Platform = process.platform, found: Found = {}): Capabilities {
   const { traces = canTrace } = found;
-  const { ownDisks = () => canMountImages(platform), setsClocks = () => canSetClocks(platform) } = found;
+  const { separateDisks = () => canMountImages(platform), setsClocks = () => canSetClocks(platform) } = found;
   return {
-    ownDisks,
+    separateDisks,
     can(kind) {
       const described = faultKindOf(kind);
       if (described === undefined) return `The local world does not know the fault "${kind}".`;
@@ -66,7 +66,7 @@ export function localCapabilities(platform: NodeJS.Platform = process.platform, 
         return `"${kind}" needs Linux and the program strace, which changes the disk calls of running processes: ${tracer}.`;
       const clocks = described.needsCompiler === true ? setsClocks() : true;
       if (clocks !== true) return `"${kind}" is not possible here: ${clocks}.`;
-      const disks = described.needsOwnDisk === true ? ownDisks() : true;
+      const disks = described.needsSeparateDisk === true ? separateDisks() : true;
       if (disks !== true) return `"${kind}" is not possible here: ${disks}.`;
       if (described.needsProc !== true || platform === 'linux') return true;
       return `"${kind}" needs /proc to prove that every thread has stopped, and ${platform} has none.`;
@@ -75,11 +75,11 @@ export function localCapabilities(platform: NodeJS.Platform = process.platform, 
 }
 
 /** What real processes support on this machine. With namespaces of their own, FUSE disks take the place of images and `strace`. */
-export function realCapabilities({ ownNamespaces }: Pick<World, 'ownNamespaces'>): Capabilities {
+export function realCapabilities({ privateNamespaces }: Pick<World, 'privateNamespaces'>): Capabilities {
   const local = localCapabilities();
-  if (!ownNamespaces) return local;
+  if (!privateNamespaces) return local;
   return {
-    ownDisks: canMountFuse,
+    separateDisks: canMountFuse,
     can(kind) {
       if (!needsFuseDisk(kind)) return local.can(kind);
       const disks = canMountFuse();
@@ -90,8 +90,8 @@ export function realCapabilities({ ownNamespaces }: Pick<World, 'ownNamespaces'>
 
 /** Whether this kind of fault needs FUSE disks, in a world that has them, whatever the system is. */
 export function needsFuseDisk(kind: string): boolean {
-  const { needsTracer, needsOwnDisk } = faultKindOf(kind) ?? {};
-  return needsTracer === true || needsOwnDisk === true;
+  const { needsTracer, needsSeparateDisk } = faultKindOf(kind) ?? {};
+  return needsTracer === true || needsSeparateDisk === true;
 }
 
 /** How often the harness checks whether its own timers are late. */

@@ -10,7 +10,7 @@ const KERNEL_PORTS_FROM = 32_768;
 /** If fewer ports lie below the ephemeral range, ephemeral ports are used too. */
 const PORTS_MIN = 1000;
 /** A port that is in use is checked again for this long. */
-const TAKEN_PATIENCE_MS: Ms = 500;
+const TAKEN_WAIT_MAX_MS: Ms = 500;
 const TAKEN_POLL_MS: Ms = 50;
 /** Ports are reserved in aligned blocks of this size. The first port of a block is its lock. */
 const BLOCK_PORTS = 16;
@@ -87,7 +87,7 @@ export function createPortPool(): PortPool {
  * port may be ending.
  */
 export function checkFree(node: NodeId, ports: readonly number[], clock: Clock, done: (error?: FaultlineError) => void): void {
-  const deadline = clock.now() + TAKEN_PATIENCE_MS;
+  const deadline = clock.now() + TAKEN_WAIT_MAX_MS;
   checkPorts([...new Set(ports)]);
 
   function checkPorts(ports: readonly number[]): void {

@@ -52,7 +52,7 @@ export interface ProxyPort {
   readonly node: NodeId;
   /** A sidecar, or a port that the system declares. Undefined for the node's peer port. */
   readonly name: string | undefined;
-  /** The only node that dials it. Absent for an entrance, which everybody dials. */
+  /** The only node that dials it. Absent for a shared listener, which everybody dials. */
   readonly dialler?: NodeId;
 }
 
@@ -78,7 +78,7 @@ interface ProxiesOptions {
   peerPort(node: NodeId): number | undefined;
   /** The port on which a sidecar of the node listens, or the declared port of this name. */
   sidecarPort(node: NodeId, sidecar: string): number | undefined;
-  /** Who has dialled a socket which an entrance accepted. */
+  /** Finds the caller of a connection to a shared listener. */
   diallerOf(socket: Socket): Endpoint | undefined;
   /** Called with each message that a node has sent, whatever happens to it on the way. Never for a stream. */
   sent(link: Link, frame: SentFrame): void;
@@ -92,13 +92,13 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
   const peerProxies = new Map<NodeId, Record<NodeId, string>>(nodes.map((node) => [node, {}]));
   const clientProxies = new Map<string, PendingConnection>();
   const opened: LinkProxy[] = [];
-  const entrances: Entrance[] = [];
+  const sharedListeners: SharedListener[] = [];
   /** The proxies between nodes, by sidecar, dialler and target. */
   const betweenNodes = new Map<string, LinkProxy>();
   /** The listeners that refuse connections while their node has no process. */
   const gates: { readonly node: NodeId; readonly listener: Pick<Listener, 'setRefusing'> }[] = [];
   const running = new Set<NodeId>();
-  /** Connections of clients that wait at an entrance until their proxy is open. */
+  /** Connections of clients that wait at a shared listener until their proxy is open. */
   const callers = new Set<Socket>();
   let opening = 0;
   let closing: (() => void) | undefined;
@@ -107,10 +107,12 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
     peers: (dialler) => peerProxies.get(dialler) ?? {},
     addresses: (sidecar) =>
       Object.fromEntries(
-        entrances.filter((entrance) => entrance.sidecar === sidecar).map(({ node, listener }) => [node, textOf(listener.address)]),
+        sharedListeners
+          .filter((sharedListener) => sharedListener.sidecar === sidecar)
+          .map(({ node, listener }) => [node, textOf(listener.address)]),
       ),
     ports: () => [
-      ...entrances.map(({ node, sidecar, listener }) => ({ port: listener.address.port, node, name: sidecar })),
+      ...sharedListeners.map(({ node, sidecar, listener }) => ({ port: listener.address.port, node, name: sidecar })),
       ...nodes.flatMap((dialler) =>
         nodes.flatMap((node) => {
           const port = betweenNodes.get(pairKey(undefined, dialler, node))?.address.port;
@@ -163,7 +165,7 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
     );
     let left = pairs.length;
     let failure: Error | undefined;
-    if (left === 0) return openEntrances(undefined);
+    if (left === 0) return openSharedListeners(undefined);
     for (const { dialler, target, sidecar } of pairs) {
       // Other protocols are a stream: if their bytes were read as frames, the proxy could wait forever for the rest of a frame.
       const framing = system.framed === true && !isEncrypted && sidecar === undefined ? lengthPrefixed : stream;
@@ -180,12 +182,12 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
         if (proxy !== undefined) betweenNodes.set(pairKey(sidecar, dialler, target), proxy);
         if (proxy !== undefined && peers !== undefined && sidecar === undefined) peers[target] = textOf(proxy.address);
         left -= 1;
-        if (left === 0) openEntrances(failure);
+        if (left === 0) openSharedListeners(failure);
       });
     }
   }
 
-  function openEntrances(failure: Error | undefined): void {
+  function openSharedListeners(failure: Error | undefined): void {
     let left = doors.length;
     let failed = failure;
     if (left === 0 || failed !== undefined) return void setImmediate(() => done(failed, proxies));
@@ -203,7 +205,7 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
       const openOn: OpenOn<Listener> = (port, opened) => openListener({ port, accept: pass, onError: options.failed }, opened);
       openGate(target, openOn, (error, listener) => {
         opening -= 1;
-        if (listener !== undefined) entrances.push({ node: target, sidecar, listener });
+        if (listener !== undefined) sharedListeners.push({ node: target, sidecar, listener });
         else failed ??= notOpened('the others', target, error);
         if (closing !== undefined) return closeAll();
         left -= 1;
@@ -292,7 +294,7 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
       if (left === 0) closing?.();
     };
     for (const proxy of opened.splice(0)) proxy.close(oneClosed);
-    for (const { listener } of entrances.splice(0)) {
+    for (const { listener } of sharedListeners.splice(0)) {
       left += 1;
       listener.close(oneClosed);
     }
@@ -317,7 +319,7 @@ type OpenOn<T> = (port: number, done: Opened<T>) => void;
 type ClientUse = 'connect' | 'address';
 
 /** The listener at the address that all nodes know of one node. */
-interface Entrance extends Door {
+interface SharedListener extends Door {
   readonly listener: Listener;
 }
 

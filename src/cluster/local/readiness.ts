@@ -189,8 +189,8 @@ function notReady({ node, host, process, ready, refusals, timeoutMs }: ReadyWait
   // If the node ended, its log explains more than the step that it did not reach.
   if (exit !== undefined && log.lastLines.length > 0)
     return new FaultlineError('node-not-ready', message.join('\n'), { failedNode: failed });
-  const patience = exit === undefined ? ['A slow machine may need a longer readyTimeout, in the module or the suite.'] : [];
-  const expected = [`To be ready, ${node} must ${must} ${when}.`, ...refused, ...patience].join(' ');
+  const advice = exit === undefined ? ['A slow machine may need a longer readyTimeout, in the module or the suite.'] : [];
+  const expected = [`To be ready, ${node} must ${must} ${when}.`, ...refused, ...advice].join(' ');
   return new FaultlineError('node-not-ready', message.join('\n'), { failedNode: { ...failed, expected } });
 }
 

@@ -194,7 +194,7 @@ export function createNetwork(options: MachinesOptions, addresses: Addresses, tr
     }\n`;
   }
 
-  /** Leads each declared port to its entrance. */
+  /** Leads each declared port to its shared listener. */
   function proxyRules({ proxyPorts, portOf }: Wiring): string {
     return proxyPorts
       .filter(({ dialler }) => dialler === undefined)
@@ -212,7 +212,7 @@ export function createNetwork(options: MachinesOptions, addresses: Addresses, tr
     const own = new Set([...reserved(node), ...Object.values(known ?? {})]);
     const shortcuts = (traffic.proxiesPeers ? [] : proxyPorts.filter((proxy) => proxy.node === node)).flatMap(({ name, port }) => {
       const target = name === undefined ? known?.peer : portOf(node, name);
-      // The router cannot send a node's packet back to it, so a node that dials itself still passes the entrance.
+      // The router cannot send a node's packet back to it, so a node that dials itself still passes the shared listener.
       return target === undefined ? [] : [`ip saddr != ${addresses.node(node)} tcp dport ${port} dnat to ${there}:${target}`];
     });
     return [

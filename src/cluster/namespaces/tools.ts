@@ -134,9 +134,9 @@ export function startHolder({ what, prefix: [file, ...args], script = '', variab
     async end() {
       isEnding = true;
       child.stdin?.end();
-      const patience = setTimeout(() => child.kill('SIGKILL'), END_MAX_MS);
+      const timeout = setTimeout(() => child.kill('SIGKILL'), END_MAX_MS);
       await ended;
-      clearTimeout(patience);
+      clearTimeout(timeout);
       for (const stream of [child.stdout, child.stderr]) stream?.destroy();
     },
   };

@@ -1,6 +1,6 @@
 import { drawInteger, drawItem } from '../random.ts';
 import type { Ms } from '../time.ts';
-import { type FaultDescription, type FaultFamily, type FlavourOf, onNodes, soft, type Target } from './description.ts';
+import { type FaultDescription, type FaultFamily, onNodes, type RandomFaultOf, soft, type Target } from './description.ts';
 
 const clocks: FaultFamily = {
   title: 'Clocks',
@@ -27,7 +27,7 @@ export interface ClockFault {
 }
 
 /** Jumps are limited, because a clock that was ahead and is corrected stands still for as long as it was ahead. */
-const jumpOrDrift: Readonly<Record<string, FlavourOf<ClockFault>>> = {
+const jumpOrDrift: Readonly<Record<string, RandomFaultOf<ClockFault>>> = {
   'clock-jump': soft(
     'makes the clock of one node jump ahead or back',
     (seed, id) => ({

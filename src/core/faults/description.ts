@@ -61,7 +61,7 @@ export interface FaultDescription<Spec extends { readonly kind: string }> {
   /** With real processes, it needs a C compiler. It is drawn only if the user names it, so that a seed means the same everywhere. */
   readonly needsCompiler?: true;
   /** With real processes, each node needs a disk of its own, which only root can create. It is drawn only if the user names it. */
-  readonly needsOwnDisk?: true;
+  readonly needsSeparateDisk?: true;
   /** The fault ends as soon as it has begun. */
   readonly isInstant?: true;
   /** Its target nodes may be unable to reach the others during the fault, so a leader among them may have to be replaced. */
@@ -73,7 +73,7 @@ export interface FaultDescription<Spec extends { readonly kind: string }> {
   /** Its target nodes never restart. */
   readonly isForGood?: true;
   /** The names by which a random schedule selects it, each with a target and strength. */
-  readonly drawn: Readonly<Record<string, FlavourOf<Spec>>>;
+  readonly drawn: Readonly<Record<string, RandomFaultOf<Spec>>>;
   /** Returns the same fault with another target. Needed if replacing `target`, or one end of its links, is not enough. */
   aimAt?(spec: Spec, target: Target): Spec;
   /** Its strength or shape, as the report shows it directly after the name. */
@@ -193,7 +193,7 @@ export type FaultFields<Spec> = {
 };
 
 /** A kind of fault with a chosen target and strength, under a name that `nemesis.faults` of a suite may contain. */
-export interface FlavourOf<Spec> {
+export interface RandomFaultOf<Spec> {
   readonly description: string;
   /** The minimum number of nodes that a cluster needs for it. */
   readonly minNodes: number;
@@ -211,15 +211,15 @@ export interface FlavourOf<Spec> {
   draw(seed: number, id: string, nodes: readonly NodeId[], leaderIsKnown: boolean): Spec;
 }
 
-export function soft<Spec>(description: string, draw: FlavourOf<Spec>['draw'], minNodes = 2): FlavourOf<Spec> {
+export function soft<Spec>(description: string, draw: RandomFaultOf<Spec>['draw'], minNodes = 2): RandomFaultOf<Spec> {
   return { description, minNodes, weight: 'soft', draw };
 }
 
-export function hard<Spec>(description: string, minNodes: number, draw: FlavourOf<Spec>['draw']): FlavourOf<Spec> {
+export function hard<Spec>(description: string, minNodes: number, draw: RandomFaultOf<Spec>['draw']): RandomFaultOf<Spec> {
   return { description, minNodes, weight: 'hard', draw };
 }
 
-export function fatal<Spec>(description: string, minNodes: number, draw: FlavourOf<Spec>['draw']): FlavourOf<Spec> {
+export function fatal<Spec>(description: string, minNodes: number, draw: RandomFaultOf<Spec>['draw']): RandomFaultOf<Spec> {
   return { description, minNodes, weight: 'fatal', draw };
 }
 

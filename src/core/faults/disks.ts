@@ -86,7 +86,7 @@ export const skippedFsync: FaultDescription<NodeFault<'skipped-fsync'>> = {
   fields: onNodes,
   acts: { on: 'disks', rule: () => ({ kind: 'skip' }) },
   needsTracer: true,
-  needsOwnDisk: true,
+  needsSeparateDisk: true,
   isUnnoticeable: true,
   drawn: {
     'skipped-fsync': soft('confirms the syncs of a node without doing them', () => ({ kind: 'skipped-fsync', target: 'one' }), 1),
@@ -98,7 +98,7 @@ export const fullDisk: FaultDescription<NodeFault<'full-disk'>> = {
   does: 'lets every write that needs space fail until the fault ends; a node that ends itself restarts then',
   fields: onNodes,
   acts: { on: 'disks', rule: () => ({ kind: 'fail', error: 'ENOSPC' }) },
-  needsOwnDisk: true,
+  needsSeparateDisk: true,
   isolates: true,
   drawn: {
     'full-disk': hard('fills the disk of one node', 1, () => ({ kind: 'full-disk', target: 'one' })),

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { faultKindOf, flavours, flavoursWith } from './kinds.ts';
+import { faultKindOf, randomFaults, randomFaultsWith } from './kinds.ts';
 
 it('a name means what the given system says, and nothing without a system', () => {
   const begin = { method: 'POST', path: '/flush' };
@@ -7,6 +7,6 @@ it('a name means what the given system says, and nothing without a system', () =
   const second = { flush: { description: 'blocks while it writes', begin, isolates: true } } as const;
   expect(faultKindOf('flush', first)).toMatchObject({ does: 'empties the cache', isInstant: true });
   expect(faultKindOf('flush', second)).toMatchObject({ does: 'blocks while it writes', isolates: true });
-  expect([first, second].map((faults) => flavoursWith(faults).get('flush')?.weight)).toEqual(['soft', 'hard']);
-  expect([faultKindOf('flush'), flavours.get('flush'), faultKindOf('toString', first)]).toEqual([undefined, undefined, undefined]);
+  expect([first, second].map((faults) => randomFaultsWith(faults).get('flush')?.weight)).toEqual(['soft', 'hard']);
+  expect([faultKindOf('flush'), randomFaults.get('flush'), faultKindOf('toString', first)]).toEqual([undefined, undefined, undefined]);
 });

@@ -2,7 +2,7 @@ import type { LinkRule } from '../links.ts';
 import type { NodeId } from '../operation.ts';
 import { drawItem, drawOrder } from '../random.ts';
 import { clock } from './clock.ts';
-import { type FaultDescription, type FaultField, type FlavourOf, hard, onNodes, type ServiceFault, soft } from './description.ts';
+import { type FaultDescription, type FaultField, hard, onNodes, type RandomFaultOf, type ServiceFault, soft } from './description.ts';
 import { bitRot, diskLoss, failedFsync, fullDisk, misdirectedWrite, skippedFsync, slowDisk, truncatedFile } from './disks.ts';
 import { corrupt, delay, drop, duplicate, hold, reorder, reset } from './messages.ts';
 import { cutLinks, partition } from './partition.ts';
@@ -45,7 +45,7 @@ type SpecOf<Description> = Description extends FaultDescription<infer Spec> ? Sp
 /** A fault and its settings. Node faults affect nodes; network faults affect directed links. */
 export type FaultSpec = SpecOf<(typeof kinds)[keyof typeof kinds]>;
 export type FaultKind = FaultSpec['kind'];
-export type Flavour = FlavourOf<FaultSpec>;
+export type RandomFault = RandomFaultOf<FaultSpec>;
 
 /** The description of any kind, for code that treats all kinds in the same way. */
 export interface AnyFault extends Omit<FaultDescription<FaultSpec>, 'fields'> {
@@ -59,7 +59,9 @@ export type SystemFaults = Readonly<Record<string, ServiceFault>>;
 export const faultKinds: Readonly<Record<string, AnyFault>> = kinds;
 
 /** The names that a random schedule may use with every system. */
-export const flavours: ReadonlyMap<string, Flavour> = new Map(Object.values(faultKinds).flatMap(({ drawn }) => Object.entries(drawn)));
+export const randomFaults: ReadonlyMap<string, RandomFault> = new Map(
+  Object.values(faultKinds).flatMap(({ drawn }) => Object.entries(drawn)),
+);
 
 /** The kinds that a system defines, described like Faultline's. */
 export function describeFaults(faults: SystemFaults = {}): [kind: string, description: AnyFault][] {
@@ -67,13 +69,13 @@ export function describeFaults(faults: SystemFaults = {}): [kind: string, descri
 }
 
 /** The names that a random schedule may use with a system: Faultline's, then the system's own. */
-export function flavoursWith(faults?: SystemFaults): ReadonlyMap<string, Flavour> {
-  return faults === undefined ? flavours : describedOf(faults).flavours;
+export function randomFaultsWith(faults?: SystemFaults): ReadonlyMap<string, RandomFault> {
+  return faults === undefined ? randomFaults : describedOf(faults).randomFaults;
 }
 
 interface Described {
   readonly kinds: ReadonlyMap<string, AnyFault>;
-  readonly flavours: ReadonlyMap<string, Flavour>;
+  readonly randomFaults: ReadonlyMap<string, RandomFault>;
 }
 
 /** Drawing one plan looks up kinds thousands of times. */
@@ -84,7 +86,7 @@ function describedOf(faults: SystemFaults): Described {
   if (known !== undefined) return known;
   const own = new Map(Object.entries(faults).map(([name, fault]) => [name, describeServiceFault(name, fault)]));
   const drawn = [...own.values()].flatMap((kind) => Object.entries(kind.drawn));
-  const result = { kinds: own, flavours: new Map([...flavours, ...drawn]) };
+  const result = { kinds: own, randomFaults: new Map([...randomFaults, ...drawn]) };
   described.set(faults, result);
   return result;
 }

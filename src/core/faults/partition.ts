@@ -1,7 +1,7 @@
 import type { Link } from '../links.ts';
 import type { NodeId } from '../operation.ts';
 import { drawItem, drawOrder } from '../random.ts';
-import { type FaultDescription, type FaultFamily, type FlavourOf, hard, type Target } from './description.ts';
+import { type FaultDescription, type FaultFamily, hard, type RandomFaultOf, type Target } from './description.ts';
 
 const partitions: FaultFamily = {
   title: 'Partitions',
@@ -32,7 +32,7 @@ export interface Partition {
   readonly withClients?: boolean;
 }
 
-const shapes: Readonly<Record<string, FlavourOf<Partition>>> = {
+const shapes: Readonly<Record<string, RandomFaultOf<Partition>>> = {
   'partition-halves': hard('separates a random half of the nodes from the others', 2, (seed, id, nodes) => ({
     kind: 'partition',
     shape: 'halves',
@@ -60,7 +60,7 @@ const shapes: Readonly<Record<string, FlavourOf<Partition>>> = {
   })),
 };
 
-const anyShape: FlavourOf<Partition> = hard('a randomly chosen partition', 2, (seed, id, nodes, leaderIsKnown) => {
+const anyShape: RandomFaultOf<Partition> = hard('a randomly chosen partition', 2, (seed, id, nodes, leaderIsKnown) => {
   const possible = Object.entries(shapes).filter(
     ([name, { minNodes }]) => minNodes <= nodes.length && (leaderIsKnown || name !== 'partition-leader'),
   );

@@ -33,7 +33,7 @@ const OUTPUT_LINES_MAX = 32;
 
 export type Answered<Answer = Json> = (error: Error | undefined, answer?: Answer) => void;
 
-type Surroundings = Pick<ProcessOptions, 'world' | 'network' | 'disk' | 'clock' | 'dataFolder' | 'failed'>;
+type ProcessContext = Pick<ProcessOptions, 'world' | 'network' | 'disk' | 'clock' | 'dataFolder' | 'failed'>;
 
 export class ModuleProcess {
   readonly state: RunState = {};
@@ -68,18 +68,18 @@ export class ModuleProcess {
     };
   }
 
-  start(surroundings: Surroundings, credentials: Credentials, loaded: () => void): void {
+  start(context: ProcessContext, credentials: Credentials, loaded: () => void): void {
     this.#credentials = credentials;
     const from = this.#from;
     const output: string[] = [];
     const boot = new SimulatedProcess({
-      ...surroundings,
+      ...context,
       ...{ node: 'clients', number: 1, pid: 100, title: `the module ${from}`, provided: this.#provided },
       command: { script: resolve(from), args: [], preloads: [], env: process.env },
       print: (_descriptor, text) => void output.splice(0, output.push(...text.trimEnd().split('\n')) - OUTPUT_LINES_MAX),
       exited(how) {
         const message = [`${from}: code of this module ended its process with ${how}`, ...explainLog(output).lastLines].join('\n');
-        surroundings.failed(new FaultlineError('uncaught', message));
+        context.failed(new FaultlineError('uncaught', message));
       },
     });
     this.#boot = boot;

@@ -29,7 +29,7 @@ import { addressesOf, dataFolderOf, FIRST_CLIENT_ALIAS, hostsOf, launchOf, ports
 import { type Answered, addressOf, type ModuleProcess } from './module-process.ts';
 import { Network } from './network.ts';
 import { ProgramNode } from './program-node.ts';
-import { expectOwnTask, outsideSteps, runWatched } from './scheduler.ts';
+import { expectNewTask, outsideSteps, runWatched } from './scheduler.ts';
 import { createSimulatedRouter } from './stdio-nodes.ts';
 
 /** A kill or a power cut waits at most this long for a point between two system calls of its victim. */
@@ -145,7 +145,7 @@ export function createProgramCluster({ plan, system, module, onEvent, onLog }: P
     boot: (node) => at(node).boot,
     drive(main, done) {
       try {
-        expectOwnTask();
+        expectNewTask();
         withHostPatches(() => simulate(main));
       } catch (error) {
         outcome = { error: outcome?.error ?? toError(error) };

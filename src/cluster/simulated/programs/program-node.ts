@@ -135,7 +135,7 @@ export class ProgramNode {
       process.start();
       if (listens !== undefined && router === undefined) this.#probe(process, system.ready ?? system.status);
     });
-    this.#expectReady(process, this.#options.readyTimeoutMs * (this.#wasReady ? (options.patience ?? 1) : 1));
+    this.#expectReady(process, this.#options.readyTimeoutMs * (this.#wasReady ? (options.timeoutFactor ?? 1) : 1));
   }
 
   #attach(router: StdioRouter, process: SimulatedProcess): StdioStreams {

@@ -88,8 +88,8 @@ function drain(boot: SimulatedProcess): void {
   }
 }
 
-/** V8 runs no microtask while another one is on the stack, so a simulation cannot run after an `await`. See `inOwnTask`. */
-export function expectOwnTask(): void {
+/** V8 runs no microtask while another one is on the stack, so a simulation cannot run after an `await`. See `inNewTask`. */
+export function expectNewTask(): void {
   let hasRun = false;
   void Promise.resolve().then(() => {
     hasRun = true;

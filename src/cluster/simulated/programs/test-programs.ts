@@ -13,7 +13,7 @@ import { FileSystem } from './file-system.ts';
 import { withHostPatches } from './host-patches.ts';
 import { dataFolderOf } from './layout.ts';
 import { Network } from './network.ts';
-import { expectOwnTask, runWatched } from './scheduler.ts';
+import { expectNewTask, runWatched } from './scheduler.ts';
 import { SimulatedProcess } from './simulated-process.ts';
 
 /** The source of an ES module, or files by name, of which the first is run. Its argument is an empty folder for its data. */
@@ -73,7 +73,7 @@ function simulate(script: string, seed: number, start: Start | undefined): strin
     failed: end,
   });
   try {
-    expectOwnTask();
+    expectNewTask();
     loop.soon(() => boot.start());
     withHostPatches(() => runWatched(loop, () => outcome !== undefined));
   } catch (error) {

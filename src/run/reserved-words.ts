@@ -36,7 +36,7 @@ const storedWords: readonly string[] = [
  * Words that are never masked: those above, those of checkers and of the system's errors, and every word of the plan. A plan is stored
  * unchanged, so nothing in it is a secret.
  */
-export function ownWords(plan: Plan, system?: System): ReadonlySet<string> {
+export function reservedWords(plan: Plan, system?: System): ReadonlySet<string> {
   const ofCheckers = [...checkersFor(system).values()].flatMap(({ name, rules = {}, words: own = [] }) => [
     name,
     ...Object.keys(rules),

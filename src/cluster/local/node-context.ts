@@ -24,7 +24,7 @@ import type { SharedMemory } from './shared-memory.ts';
 import type { StdioNodes } from './stdio-nodes.ts';
 
 /** What a node gets from its cluster. */
-export interface NodeSurroundings {
+export interface NodeContext {
   readonly system: System;
   readonly credentials: Credentials;
   readonly seed: number;
@@ -85,11 +85,11 @@ export function foldersOf(node: NodeId, workFolder: string): Pick<NodeLaunch, 'd
 }
 
 /** Creates the node's folders and returns what the system needs for this boot. */
-export function prepareLaunch(node: NodeId, boot: number, options: StartOptions, surroundings: NodeSurroundings): NodeLaunch {
+export function prepareLaunch(node: NodeId, boot: number, options: StartOptions, context: NodeContext): NodeLaunch {
   const { variant, args, config } = options;
-  const { user, output, system, runState = {}, hosts = {} } = surroundings;
+  const { user, output, system, runState = {}, hosts = {} } = context;
   const { traceFile } = output;
-  const folders = foldersOf(node, surroundings.workFolder);
+  const folders = foldersOf(node, context.workFolder);
   for (const folder of [...Object.values(folders), dirname(traceFile)]) mkdirSync(folder, { recursive: true });
   if (user !== undefined) {
     chmodSync(dirname(folders.dataFolder), 0o711);
@@ -99,15 +99,15 @@ export function prepareLaunch(node: NodeId, boot: number, options: StartOptions,
   return {
     node,
     boot,
-    seed: deriveSeed(surroundings.seed, 'nodes'),
+    seed: deriveSeed(context.seed, 'nodes'),
     ...folders,
     traceFile,
     host: hosts[node] ?? '127.0.0.1',
     hosts,
-    peers: surroundings.peers(node),
-    addresses: surroundings.addresses(),
-    sidecars: surroundings.sidecars(node),
-    ports: surroundings.ports(node),
+    peers: context.peers(node),
+    addresses: context.addresses(),
+    sidecars: context.sidecars(node),
+    ports: context.ports(node),
     ...defined({ variant }),
     args,
     config,
@@ -116,13 +116,13 @@ export function prepareLaunch(node: NodeId, boot: number, options: StartOptions,
 }
 
 /** How every process of the node is spawned. To be called after its command is known, which may have brought a secret. */
-export function spawnOptionsOf(node: NodeId, surroundings: NodeSurroundings): Omit<SpawnOptions, 'command' | 'heading'> {
-  const { clock, runId, output, secrets, sharedMemory, user, machines } = surroundings;
+export function spawnOptionsOf(node: NodeId, context: NodeContext): Omit<SpawnOptions, 'command' | 'heading'> {
+  const { clock, runId, output, secrets, sharedMemory, user, machines } = context;
   return {
     ...{ node, clock, runId, sharedMemory, user, logFile: output.logFile, shownLogFile: output.shownLogFile },
     ...defined({ filter: secrets?.filter }),
-    logPipe: output.lines && { folder: surroundings.workFolder, lines: output.lines },
+    logPipe: output.lines && { folder: context.workFolder, lines: output.lines },
     wrap: machines && ((command) => machines.wrap(node, command)),
-    environment: { ...surroundings.variables?.(node), ...secrets?.environment },
+    environment: { ...context.variables?.(node), ...secrets?.environment },
   };
 }
