@@ -212,6 +212,8 @@ function isEntry(file: string, target: string): boolean {
   if (target.endsWith('/index.ts')) return true;
   const sameNode = file.split('/').slice(0, 2).join('/') === target.split('/').slice(0, 2).join('/');
   if (target.startsWith('nodes/') && sameNode) return true;
+  // The index.ts of this module is what users import, so the harness has a second entry.
+  if (file.startsWith('src/') && target === 'src/system/resolve.ts') return true;
   // The Cluster interface is the face of its folder; a world is below it and may import it directly.
   if (file.startsWith('src/cluster/') && target === 'src/cluster/cluster.ts') return true;
   return /^nodes\/[^/]+\/system\.ts$/.test(target) || /^workloads\/[^/]+$/.test(target);

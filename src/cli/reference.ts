@@ -1,7 +1,8 @@
 /** The pages in docs/ that are generated from descriptions in the code. `npm run docs` writes them, and a test compares them. */
 
+import { readFileSync } from 'node:fs';
 import { localCapabilities, needsFuseDisk } from '../cluster/local/index.ts';
-import { type About, type Checker, faultKindOf, type System, type Workload, workloadDefaults } from '../core/index.ts';
+import { type About, type Checker, faultKindOf, packageUrl, type System, type Workload, workloadDefaults } from '../core/index.ts';
 import { checkers, fileModelNames } from '../registry/index.ts';
 import { builtInChecks, builtInSystems, checkerNames, defaultSystemName, expandEntry, workloadsFor } from '../run/index.ts';
 import { parseSuite, suiteJsonSchema } from '../suite/index.ts';
@@ -15,7 +16,27 @@ export const referencePages: Readonly<Record<string, () => string>> = {
   'checkers.md': checkersPage,
   'bugs.md': bugsPage,
   'suite.md': suitePage,
+  'module.md': modulePage,
 };
+
+/** docs/module.md: each group of fields with the comments of its type. */
+function modulePage(): string {
+  const source = readFileSync(packageUrl('src/core/system-fields.ts'), 'utf8');
+  const groups = [...source.matchAll(/^\/\*\* (.+) \*\/\nexport interface \w+ \{\n([\s\S]*?)^\}/gm)].flatMap(([, title, body = '']) => {
+    const rows = [...body.matchAll(/\/\*\*([\s\S]*?)\*\/\s+(?:readonly )?(\w+)\??(\(.*?\))?/g)].map(
+      ([, comment = '', name, parameters = '']) => [
+        code(`${name}${parameters.replace(/\??: (?:\{.*\}|ReadonlyMap<.*>|\w+)/g, '')}`),
+        comment.replace(/\s*\n\s*\*?\s*/g, ' ').trim(),
+      ],
+    );
+    return [`## ${title}`, table(['field', 'meaning'], rows)];
+  });
+  return page(
+    'Fields of a module',
+    'What `defineSystem({ ... })` takes. [Test your own system](your-system.md) is the guide. Instead of `launch`, a module may give a [`protocol`](extending.md): a class over `Env` that runs as processes and in simulation.',
+    ...groups,
+  );
+}
 
 /** docs/bugs.md */
 function bugsPage(): string {

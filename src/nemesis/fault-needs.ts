@@ -87,7 +87,7 @@ export function supportOf(
     | 'access'
     | 'simulate'
   > &
-    Partial<Pick<System, 'client'>>,
+    Pick<System, 'transport'>,
   capabilities?: Capabilities,
   settings: JsonObject = {},
   runsPrograms = false,
@@ -109,7 +109,7 @@ export function supportOf(
     messages: seesAll || system.stdio !== undefined || (!isSimulated && framed === true && !isEncrypted),
     messageTypes,
     clientMessages: system.stdio !== undefined,
-    clientStreams: system.client !== undefined && 'isStream' in system.client,
+    clientStreams: system.transport === 'stream',
     isEncrypted,
     durable: isSimulated || notesDurable === true || (capabilities.separateDisks?.() ?? 'their disks are not known'),
     roles,

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { AttemptResult, ClientContext, Operation, Reply, Request } from '../core/index.ts';
-import { error, ok } from './checked-answers.ts';
 import { type AsyncClientOptions, asyncClient, httpClient } from './http-client.ts';
+import { error, ok } from './results.ts';
 
 const write: Operation = { f: 'write', key: 'k', value: 1, readOnly: false };
 const identity = { session: 'p0', sequence: 1 };

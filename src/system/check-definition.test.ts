@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { checkDefinition } from './check-definition.ts';
-import { defineSystem } from './define-system.ts';
+import { checkDefinition, defineSystem } from './define-system.ts';
 
 const jobs = {
   name: 'jobs',
@@ -23,7 +22,11 @@ describe('checkDefinition', () => {
     ['a name that is too long', { ...least, name: 'x'.repeat(41) }, 'name: '],
     ['no launch', { ...least, launch: undefined }, 'launch: expected a function, got nothing'],
     ['an invalid client', { ...least, client: { attempt: () => {} } }, 'client: expected a function, got '],
-    ['a misspelt field', { ...least, convergd: () => true }, 'convergd: expected no field of this name; a system has name, client, launch'],
+    [
+      'a misspelt field',
+      { ...least, convergd: () => true },
+      'convergd: expected no field of this name; a system has name, client, description',
+    ],
     [
       'a relative status',
       { ...least, status: 'status' },

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ClusterView, SequentialModel, System, Workload } from '../core/index.ts';
-import { withCheckedAnswers } from './checked-answers.ts';
 import { defineSystem, type SystemDefinition } from './define-system.ts';
+import { withCheckedAnswers } from './resolve.ts';
 
 const from = './mine.mjs';
 const least: SystemDefinition = {

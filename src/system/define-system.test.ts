@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Json } from '../core/index.ts';
-import { defineSystem, type SystemDefinition, sameStatus } from './define-system.ts';
+import { defineSystem, type SystemDefinition } from './define-system.ts';
+import { sameStatus } from './same-status.ts';
 
 const least: SystemDefinition = {
   name: 'mine',

@@ -1,20 +1,20 @@
-import { isDeepStrictEqual } from 'node:util';
 import {
   badInput,
-  isJsonObject,
-  type Json,
-  type NodeId,
+  defined,
+  type JsonObject,
+  majority,
   type Probe,
   type ProbeFunction,
   type Program,
-  type Request,
   type ServiceFault,
   type System,
   type Variant,
 } from '../core/index.ts';
-import { checkDefinition } from './check-definition.ts';
-import { type DefinedSystem, type DeprecatedDefinition, withDeprecated } from './deprecated.ts';
+import { type DefinedSystem, type DeprecatedDefinition, fromLeads } from './deprecated.ts';
+import { type Field, fields } from './fields.ts';
 import { fromProtocol, type Protocol } from './protocol.ts';
+import * as is from './schemas.ts';
+import { isPlainObject, shown } from './values.ts';
 
 type Required = 'name' | 'client';
 
@@ -57,43 +57,69 @@ export function defineSystem(definition: SystemDefinition, module?: string): Def
   return completeSystem(definition, module);
 }
 
+const definitionSchema = is.checked<SystemDefinition>(
+  is.shape(
+    'a system',
+    { name: is.aName, client: is.aFunction },
+    {
+      ...Object.fromEntries([...fields].flatMap(([name, { schema }]) => (name === 'name' || name === 'client' ? [] : [[name, schema]]))),
+      protocol: is.protocol,
+      leads: is.aFunction,
+    },
+  ),
+  ({ name, launch, protocol, sidecars, test, commands, checkers = [], workloads = [] }) => {
+    // A run stores the results of checkers by name, so two checkers with one name would overwrite each other.
+    const defined = new Set([...checkers, ...workloads.flatMap((workload) => workload.checkers)]);
+    const names = [...defined].flatMap((checker) => (typeof checker === 'string' ? [] : checker.name));
+    const twice = names.find((each, i) => names.indexOf(each) !== i);
+    return [
+      launch === undefined && protocol === undefined && [['launch'], 'a function, got nothing'],
+      test !== undefined && commands !== undefined && [['test'], 'either test or commands, got both'],
+      sidecars?.includes(name) === true && [['sidecars'], "other names than the system's own", name],
+      twice !== undefined && [['checkers'], `one checker of each name, got two that are named ${shown(twice)}`],
+    ];
+  },
+);
+
+/** Returns the mistakes in a description, each with the field, the expected value and the actual one. Without any, it can become a `System`. */
+export function checkDefinition(value: unknown): string[] {
+  if (isPlainObject(value)) return is.problemsIn(definitionSchema, value);
+  return [`expected an object that describes a system (name, launch, client, ...), got ${shown(value)}`];
+}
+
 /** Adds the defaults to a description that `checkDefinition` accepts. `module`: the URL that it was loaded from. */
 export function completeSystem(definition: SystemDefinition, module?: string): DefinedSystem {
-  const { status = '/status', ready, variants = [], faults, ...others } = definition;
+  const { name, protocol, converged, client, faults, sidecars, config = {} } = definition;
   // A field with the value undefined counts as absent, because JavaScript code may set one.
-  const fields = Object.fromEntries(Object.entries(others).filter(([, value]) => value !== undefined)) as typeof others;
-  return withDeprecated({
-    description: `${definition.name}, a system of your own.`,
-    traced: false,
-    checkers: [],
-    plans: {},
-    config: {},
-    describeFrame: () => undefined,
-    converged: sameStatus(),
-    ...(fields.converged === undefined ? { comparesAll: true } : {}),
-    launch: nothingToLaunch,
-    ...fields,
-    ...(fields.protocol === undefined ? {} : fromProtocol(fields.protocol, module)),
-    status: probeOf(status),
-    ...(ready === undefined ? {} : { ready: probeOf(ready) }),
-    ...(faults === undefined && fields.sidecars === undefined
-      ? {}
-      : {
-          faults: {
-            ...faultsOfPrograms(definition),
-            ...Object.fromEntries(Object.entries(faults ?? {}).map(([name, fault]) => [name, completeFault(fault)])),
-          },
-        }),
-    variants: variants.map((variant) => ({ description: '', source: '', foundBy: [], ...variant })),
-  });
+  const system: Record<string, unknown> = {
+    description: `${name}, a system of your own.`,
+    ...(converged === undefined && { comparesAll: true }),
+    ...fromLeads(definition),
+    ...defined({ ...definition }),
+    ...defined({ transport: Object(client).transport }),
+    ...(protocol && fromProtocol(protocol, module)),
+    ...(sidecars && { faults: { ...faultsOfPrograms(definition), ...faults } }),
+  };
+  for (const [name, field] of fields) {
+    const given = system[name] ?? field.default;
+    if (given !== undefined) system[name] = withSettings(field.complete?.(given as never) ?? given, field, config);
+  }
+  // The default is not enumerable: a copy of this system must not look as if it could name its leader.
+  if (definition.leads === undefined) Object.defineProperty(system, 'leads', { value: () => undefined });
+  return system as unknown as DefinedSystem;
 }
 
-function nothingToLaunch(): never {
-  throw new Error('expected a system with `launch` or `protocol`');
-}
-
-function completeFault({ begin, end, ...fault }: NonNullable<SystemDefinition['faults']>[string]): ServiceFault {
-  return { ...fault, begin: probeOf(begin), ...(end === undefined ? {} : { end: probeOf(end) }) };
+/** The same function, but settings that its caller leaves out get their defaults. */
+function withSettings(act: unknown, { settings }: Field, defaults: JsonObject): unknown {
+  if (settings === undefined || typeof act !== 'function' || act === majority) return act;
+  return function (this: unknown, ...args: (object | undefined)[]): unknown {
+    if (typeof settings === 'number') args[settings] = { ...defaults, ...args[settings] };
+    else {
+      const first = settings(args[0] as never);
+      args[0] = { ...first, config: { ...defaults, ...first.config } };
+    }
+    return act.apply(this, args);
+  };
 }
 
 /** If a node consists of several programs, each can be struck alone: `kill-redis`, `pause-sentinel`. */
@@ -127,27 +153,4 @@ function faultsOfPrograms({ name, sidecars = [] }: SystemDefinition): Record<str
       ],
     ]),
   );
-}
-
-function probeOf<T extends ServiceFault['begin']>(probe: string | T): T | Request {
-  return typeof probe === 'string' ? { method: 'GET', path: probe } : probe;
-}
-
-type Converged = (bodies: ReadonlyMap<NodeId, Json>) => boolean;
-
-/**
- * Returns a `converged` that compares only these fields of the status bodies, because the others differ between nodes. Without fields it
- * compares the whole bodies. Throws if a body lacks one of the fields, because then nothing would be compared.
- */
-export function sameStatus(...fields: readonly string[]): Converged {
-  return (bodies) => {
-    const compared = [...bodies].map(([node, body]) => (fields.length === 0 ? body : fields.map((field) => fieldOf(field, node, body))));
-    return compared.every((each) => isDeepStrictEqual(each, compared[0]));
-  };
-}
-
-function fieldOf(field: string, node: NodeId, body: Json): Json {
-  const value = isJsonObject(body) ? body[field] : undefined;
-  if (value === undefined) throw new Error(`expected the status of ${node} to have a field "${field}", got ${JSON.stringify(body)}`);
-  return value;
 }

@@ -3,8 +3,9 @@
  * newer fields. The harness uses none of it. docs/formats.md lists all deprecated spellings.
  */
 import type * as Core from '../core/index.ts';
-import { expectOrNothing, named } from './check-definition.ts';
 import type { SystemDefinition as Definition } from './define-system.ts';
+import { named } from './module-failure.ts';
+import { expectThat, that } from './schemas.ts';
 
 interface Tells {
   /** @deprecated Use `warn`. */
@@ -55,32 +56,24 @@ export interface DeprecatedDefinition extends Partial<Leads> {
   client(context: Core.ClientContext & Tells): Core.Client;
 }
 
-export function withDeprecated(system: Core.System & Partial<Leads>): DefinedSystem {
-  const { client, launch, leads } = system;
-  const adapted: System = {
-    ...system,
-    client(context) {
-      return client.call(this, completeContext(context));
-    },
-    launch(node) {
-      return launch.call(this, { host: '127.0.0.1', hosts: {}, addresses: {}, sidecars: {}, state: {}, ...node });
-    },
-  };
-  // Keeps the property `isStream`, which `asyncClient` sets on its function.
-  Object.assign(adapted.client, client);
-  // The default is not enumerable: a copy of this system must not look as if it could name its leader.
-  if (leads === undefined) return Object.defineProperty(adapted, 'leads', { value: () => undefined }) as DefinedSystem;
+const anEpoch = that('a number or nothing', (epoch) => epoch === undefined || Number.isFinite(epoch));
+
+/** The defaults of a module with `leads`. */
+export function fromLeads({ leads, framed }: Partial<Leads & Pick<Core.System, 'framed'>>): Partial<Core.System> {
+  if (leads === undefined) return {};
   return {
     // Modules with `leads` are older than `notesDurable`: their nodes could lose power if they used our runtime.
-    ...(system.framed === true ? { notesDurable: true } : {}),
+    ...(framed === true && { notesDurable: true }),
     // No role is reported, because `leads` never says when a leader steps down.
-    observe(event) {
-      const epoch = named('leads', () => expectOrNothing((this.leads ?? leads).call(this, event), Number.isFinite, 'a number or nothing'));
+    observe(this: Partial<Leads>, event) {
+      const epoch = named('leads', () => expectThat((this.leads ?? leads).call(this, event), anEpoch));
       return epoch === undefined ? undefined : { leads: true, epoch };
     },
-    ...adapted,
-    leads,
   };
+}
+
+export function completeLaunch(launch: NodeLaunch): Core.NodeLaunch {
+  return { host: '127.0.0.1', hosts: {}, addresses: {}, sidecars: {}, state: {}, ...launch };
 }
 
 /** The context with `config`, and with both names of `warn` if it has either. */

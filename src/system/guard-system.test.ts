@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import type { AttemptResult, Client, ClientContext, FaultlineError, NodeLaunch, Operation, Reply, System } from '../core/index.ts';
-import { error, ok } from './checked-answers.ts';
 import { defineSystem, type SystemDefinition } from './define-system.ts';
-import { guardSystem } from './guard-system.ts';
 import { httpClient } from './http-client.ts';
+import { guardSystem } from './resolve.ts';
+import { error, ok } from './results.ts';
 
 const from = './faultline/mine.mjs';
 const read: Operation = { f: 'read', key: 'k', value: null, readOnly: true };
@@ -121,7 +121,7 @@ describe('a guarded system', () => {
       { readStatus: () => ({ term: 3 }) as never },
       (system) => system.readStatus?.({}),
       undefined,
-      'expected only role, leads, epoch, progress, state, atomic, groups, got "term"',
+      'term: expected no field of this name; an observation has role, leads, epoch, progress, state, atomic, groups',
     ],
     [
       'client',
@@ -138,9 +138,9 @@ describe('a guarded system', () => {
   });
 
   it.each<[unknown, string]>([
-    [undefined, 'expected { file, args }, file the program to run, got nothing'],
-    [{ file: '/bin/x', args: ['--port', 4000] }, 'args: expected a list of strings, got 4000 at position 2 of 2'],
-    [{ file: '/bin/x', args: [], listen: {} }, 'expected only the fields file, args, env, listens, sidecars, got "listen"'],
+    [undefined, 'expected a command: an object with file, args, got nothing'],
+    [{ file: '/bin/x', args: ['--port', 4000] }, 'args[1]: expected a string, got 4000'],
+    [{ file: '/bin/x', args: [], listen: {} }, 'listen: expected no field of this name; a command has file, args, env, listens, sidecars'],
     [{ file: '/bin/x', args: [], listens: { client: 4000 } }, 'listens: expected { client, peer, status? }'],
   ])('throws for the invalid launch command %j', (command, words) => {
     const { system } = guarded({ launch: () => command as never });

@@ -13,8 +13,9 @@ import {
   type Request,
   type Response,
 } from '../core/index.ts';
-import { named, shown, Unexpected } from './check-definition.ts';
 import { type ClientContext, completeContext } from './deprecated.ts';
+import { named, Unexpected } from './module-failure.ts';
+import { shown } from './values.ts';
 
 /** A request of a client: the body is any value that JSON can hold. */
 export type HttpRequest = Omit<Request, 'body'> & { readonly body?: unknown };
@@ -35,7 +36,7 @@ export interface HttpClientOptions {
  * request.
  */
 export function httpClient(options: HttpClientOptions): (context: ClientContext) => Client {
-  return (context) => new HttpClient(options, context);
+  return Object.assign((context: ClientContext) => new HttpClient(options, context), { transport: 'http' });
 }
 
 class HttpClient implements Client {
@@ -130,8 +131,8 @@ export function asyncClient<Connection>(options: AsyncClientOptions<Connection>)
       );
     return new AsyncClient(options, completeContext(context));
   };
-  // With `isStream`, generated plans leave out `lost-answers`, which cannot affect a stream.
-  return Object.assign(create, { isStream: true });
+  // `completeSystem` makes this the system's `transport`.
+  return Object.assign(create, { transport: 'stream' });
 }
 
 class AsyncClient<Connection> implements Client {

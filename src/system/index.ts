@@ -97,26 +97,26 @@ export {
   type WriteResult,
   writeResponse,
 } from '../state-machine/index.ts';
+export { checkDefinition, completeSystem, defineSystem } from './define-system.ts';
+export type { ClientContext, NodeLaunch, System, SystemDefinition } from './deprecated.ts';
+export { guardWorkload } from './guard-workload.ts';
+export { type AsyncClientOptions, asyncClient, type HttpClientOptions, type HttpRequest, httpClient } from './http-client.ts';
+export type { Protocol, ProtocolLaunch, ProtocolMessage } from './protocol.ts';
 export {
-  checkDefinition,
+  guardSystem,
+  withCheckedAnswers,
+} from './resolve.ts';
+export { error, ok } from './results.ts';
+export { sameStatus } from './same-status.ts';
+export { type SqlDatabase, type SqlDatabaseOptions, sqlDatabase } from './sql-database.ts';
+export { type SqlDialect, sqlDialects } from './sql-dialects.ts';
+export { valueAfter } from './value-after.ts';
+export {
+  /** @deprecated Internal to Faultline, which freezes the states of a model and the events of a run itself. */
+  frozen,
   isJson,
   /** @deprecated Internal to Faultline. Test `typeof value?.then === 'function'`. */
   isThenable,
   /** @deprecated Internal to Faultline. Use `inspect` of `node:util`. */
   shown,
-} from './check-definition.ts';
-export {
-  error,
-  /** @deprecated Internal to Faultline, which freezes the states of a model and the events of a run itself. */
-  frozen,
-  ok,
-  withCheckedAnswers,
-} from './checked-answers.ts';
-export { completeSystem, defineSystem, sameStatus } from './define-system.ts';
-export type { ClientContext, NodeLaunch, System, SystemDefinition } from './deprecated.ts';
-export { guardSystem, guardWorkload } from './guard-system.ts';
-export { type AsyncClientOptions, asyncClient, type HttpClientOptions, type HttpRequest, httpClient } from './http-client.ts';
-export type { Protocol, ProtocolLaunch, ProtocolMessage } from './protocol.ts';
-export { type SqlDatabase, type SqlDatabaseOptions, sqlDatabase } from './sql-database.ts';
-export { type SqlDialect, sqlDialects } from './sql-dialects.ts';
-export { valueAfter } from './value-after.ts';
+} from './values.ts';

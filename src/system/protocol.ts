@@ -17,7 +17,7 @@ import {
   nodeArguments,
   type ProtocolNode,
 } from '../runtime/index.ts';
-import { isJson, isPlainObject, isThenable, missingFunctions, shown } from './check-definition.ts';
+import { isJson, isPlainObject, isThenable, missingFunctions, shown } from './values.ts';
 
 /**
  * Plain data with a `type`; a protocol may define narrower types for its messages. Faults can match the numbers, booleans and short texts

@@ -21,11 +21,11 @@ import {
   type TransactionStep,
   transactionOf,
 } from '../core/index.ts';
-import { isPlainObject, missingFunctions, shown } from './check-definition.ts';
-import { error, ok } from './checked-answers.ts';
-import { sameStatus } from './define-system.ts';
 import { asyncClient } from './http-client.ts';
+import { error, ok } from './results.ts';
+import { sameStatus } from './same-status.ts';
 import { type IsolationLevel, isolationLevels, type SqlDialect, sqlDialects } from './sql-dialects.ts';
+import { isPlainObject, missingFunctions, shown } from './values.ts';
 
 export interface SqlDatabaseOptions<Connection> {
   readonly dialect: keyof typeof sqlDialects | SqlDialect;

@@ -1,5 +1,5 @@
 import type { AttemptResult, Json, Operation } from '../core/index.ts';
-import { error } from './checked-answers.ts';
+import { error } from './results.ts';
 
 /**
  * What an operation of the workloads `register`, `kv` or `set` makes of the present value of its key (null: the key has none), for programs

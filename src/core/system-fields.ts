@@ -1,0 +1,278 @@
+/**
+ * The fields that describe a system, in groups. docs/module.md is generated from this file, so each comment is written for users. A new field
+ * also needs a row in src/system/fields.ts.
+ */
+import type { Checker, Finding } from './checker.ts';
+import type { ConsistencyLevel } from './consistency.ts';
+import type { ServiceFault } from './faults/description.ts';
+import type { Host, SimulatedLaunch } from './host.ts';
+import type { Json, JsonObject } from './json.ts';
+import type { ClusterView, SentFrame, WhoServes } from './links.ts';
+import type { ErrorMeaning, NodeId } from './operation.ts';
+import type { DirectedPlan } from './plan.ts';
+import type { QueuePromises } from './queue-promises.ts';
+import type { RunningCluster } from './running-cluster.ts';
+import type { StdioNetwork, StdioProtocol } from './stdio.ts';
+import type {
+  Access,
+  Client,
+  ClientContext,
+  DeclaredPorts,
+  DrawSetting,
+  LaunchCommand,
+  NodeLaunch,
+  Probe,
+  ProgramCommand,
+  StopSignal,
+  SystemCommand,
+  Timing,
+  Variant,
+} from './system.ts';
+import type { TestCommand } from './system-test.ts';
+import type { Ms } from './time.ts';
+import type { NodeLog, Observation, TraceEvent } from './trace.ts';
+import type { Workload } from './workload.ts';
+
+export interface FieldGroups {
+  readonly identity: SystemIdentity;
+  readonly nodes: ServiceNodes;
+  readonly client: ServiceClient;
+  readonly probes: ServiceProbes;
+  readonly promises: ServicePromises;
+  readonly observation: ServiceObservation;
+  readonly catalog: SystemCatalog;
+}
+
+/** The system under test, as a module describes it. The harness gets a `ResolvedSystem` instead. */
+export interface System
+  extends SystemIdentity,
+    ServiceNodes,
+    ServiceClient,
+    ServiceProbes,
+    ServicePromises,
+    ServiceObservation,
+    SystemCatalog {}
+
+/** Name and settings */
+export interface SystemIdentity {
+  /** Required. Up to 40 letters, digits, dots and dashes. */
+  readonly name: string;
+  /** One sentence for `faultline list`. */
+  readonly description: string;
+  /** Its settings with their defaults, which a suite can change. Each function that gets settings gets all of them. */
+  readonly config: JsonObject;
+}
+
+/** Nodes */
+export interface ServiceNodes {
+  /** Returns the command that starts a node. Required, unless the system has a `protocol`. */
+  launch(launch: NodeLaunch): LaunchCommand;
+  /**
+   * Fills the data folder of a node before its first start, and again after a fault has rebuilt the node. All nodes are set up at the same
+   * time, each within `readyTimeout`. No power cut undoes what it has written.
+   */
+  setUp?(launch: NodeLaunch, cluster: RunningCluster): unknown;
+  /** Makes a cluster of the nodes. Called once, when all are ready and before the load; it must end within `readyTimeout`. No power cut undoes it. */
+  bootstrap?(cluster: RunningCluster): unknown;
+  /**
+   * The TCP ports on which every node listens, for a program that expects a machine to itself. Its nodes then run in the world `namespaces`,
+   * each with a separate IP address, and with its name as host name. Partitions cut all ports and UDP; other network faults strike these ports.
+   */
+  readonly ports?: DeclaredPorts;
+  /**
+   * Names of further programs of each node, like a monitor beside a server. They start and end with the node; if one of them ends by itself,
+   * the node has failed. `launch` gives their commands.
+   */
+  readonly sidecars?: readonly string[];
+  /** The most nodes that it can have: 1 for a single server. Default: any number. */
+  readonly maxNodes?: number;
+  /** If Faultline runs as root, the nodes run as this user, who owns their data folders. Otherwise they run as Faultline's user. */
+  readonly user?: string;
+  /** How long a node may take to start: a duration like `'90s'`, or milliseconds. A suite's value replaces it. Default: 20 s. */
+  readonly readyTimeout?: string | Ms;
+  /** The signal that lets a node end in an orderly way: SIGTERM (default), SIGINT, SIGQUIT, SIGHUP, SIGUSR1 or SIGUSR2. Children in other sessions get it only after their parent has ended. */
+  readonly stopSignal?: StopSignal;
+  /** Names of variables in the `env` of its commands whose values are no secrets, so that logs keep them readable. */
+  readonly publicEnv?: readonly string[];
+  /** The command that prints the version of the program. The first line of its output is `systemVersion` in the verdict. */
+  version?(settings: JsonObject): ProgramCommand;
+  /**
+   * The certificates and the token that clients need. They apply to the connections of `client` and to the requests in `status`, `ready` and
+   * `faults`. Default: plain HTTP. The simulated world has no TLS and no tokens.
+   */
+  access?(settings: JsonObject): Access | undefined;
+  /**
+   * On the FUSE disk: which changes of names the fsync of a file makes durable. `posix`: none, so even a new file needs an fsync of its
+   * directory. `ext4`: a power cut keeps all that ext4 keeps, also in a simulated Node program. Default: those up to the file's own, except
+   * renames that have replaced other files.
+   */
+  readonly fileSystem?: 'ext4' | 'posix';
+  /**
+   * Whether its nodes note in `notesFolder` which bytes of their files are durable, as those of a `protocol` do. Otherwise a power cut on real
+   * processes needs the FUSE disk or a disk image.
+   */
+  readonly notesDurable?: boolean;
+  /**
+   * Whether its nodes exchange Faultline's frames, as those of a `protocol` do. Frames can be dropped, reordered and corrupted one by one.
+   * Otherwise, or with TLS, the bytes between nodes are a stream, which can only be stalled or cut.
+   */
+  readonly framed?: boolean;
+  /**
+   * For nodes that have no sockets, and exchange lines on their standard input and output. Called once for each run. `connect` of a client,
+   * `status` and the requests of faults then reach the returned protocol. With `traced`, the harness writes the trace.
+   */
+  stdio?(network: StdioNetwork): StdioProtocol;
+  /** The same node in the simulated world; a `protocol` provides it. Default: the Node script of `launch` is simulated. */
+  simulate?(launch: SimulatedLaunch): Host;
+}
+
+/** Clients */
+export interface ServiceClient {
+  /** Required. Opens the client of one client thread. `httpClient`, `asyncClient` and `keyValueClient` return such a function. */
+  client(context: ClientContext): Client;
+  /**
+   * `stream` if the client speaks a protocol that Faultline cannot read, so that random plans leave out `lost-answers`. `httpClient` and
+   * `asyncClient` set it; give it only if you wrap their function.
+   */
+  readonly transport?: 'http' | 'stream';
+  /** Error codes that its client returns in addition to those of `operationErrors`. */
+  readonly errors?: Readonly<Record<string, ErrorMeaning>>;
+  /**
+   * Whether the system applies attempts with the same session and sequence number only once. Otherwise a write that may have taken effect is
+   * not retried, because a second effect would look like a bug of the system.
+   */
+  readonly appliesOnce?: boolean;
+  /** Whether each client sends only to its home node, and each operation only once, whatever the error is. */
+  readonly singleAttempt?: boolean;
+}
+
+/** Probes */
+export interface ServiceProbes {
+  /** How to ask a node for the data that `converged` compares: a path, a request, a command or a function. Default: `GET /status`. */
+  readonly status: Probe;
+  /**
+   * How to ask a node whether it can serve, in the same forms. Default: a node is ready when it answers `status`, or, if its command has no
+   * `listens`, when it prints its ready line. Its peers can dial it before that.
+   */
+  readonly ready?: Probe;
+  /**
+   * Whether these statuses, one of each node, show that all nodes hold the same data. `sameStatus('index')` compares one field, and
+   * `sameStatus()` all; leave out values that differ by node. Without it, differing statuses are only inconclusive. Ignored if the nodes differ
+   * before the load.
+   */
+  converged(bodies: ReadonlyMap<NodeId, Json>): boolean;
+  /** Whether a difference between statuses proves nothing. `defineSystem` sets it if `converged` is absent. */
+  readonly comparesAll?: boolean;
+  /** Describes a status in a few words for findings: `n1 follows n2 in term 3, applied 0 of 82`. */
+  describeStatus?(body: Json): string;
+  /** Describes the difference if `converged` returns false, as the end of a sentence. */
+  describeApart?(bodies: ReadonlyMap<NodeId, Json>): string | undefined;
+  /**
+   * How many steps of background work are left according to these statuses, such as moves of data. A liveness bound begins again if this
+   * number fell during it.
+   */
+  backlog?(bodies: ReadonlyMap<NodeId, Json>): number | undefined;
+}
+
+/** Promises */
+export interface ServicePromises {
+  /**
+   * Which nodes must be able to serve while others are down or links are cut: `majority`, or a function of `{ nodes, up, cuts }`. It decides
+   * which nodes are left out of the core phase, whether an unreachable leader must be replaced, and whether a cluster that does not recover is
+   * at fault. Default: only all nodes together.
+   */
+  whoServes?(view: ClusterView, settings?: JsonObject): ReturnType<WhoServes>;
+  /**
+   * Whether the system promises to survive this kind of fault. Other kinds are never generated. If you request one, a later violation is only
+   * inconclusive. The same applies to a `pause` if the machine was so busy that the harness itself stood still. Default: every kind, but
+   * damaged disks only if `whoServes` is given.
+   */
+  tolerates?(kind: string, settings: JsonObject): boolean;
+  /**
+   * How quickly the system reacts: `{ roundMs, failoverMs: [shortest, longest] }`. The lengths of generated faults, phases and timeouts follow
+   * from it. Default: a round of heartbeats takes 100 ms, a failover 500 to 1000 ms.
+   */
+  timing?(settings: JsonObject): Timing;
+  /** The level that its transactions promise. `--consistency` replaces it. Default: `strict-serializable`. */
+  consistency?(settings: JsonObject): ConsistencyLevel;
+  /** What its queues promise, for the workload `total-queue`: `{ delivery, unansweredDequeue }`. */
+  queue?(settings: JsonObject): QueuePromises;
+}
+
+/** Roles, traces and logs */
+export interface ServiceObservation {
+  /** Reads the role and progress of a node from its status, for a system without a trace. Each node is asked several times a second. */
+  readStatus?(body: Json): Observation | undefined;
+  /** Whether its nodes write a trace that checkers and triggers can read. */
+  readonly traced: boolean;
+  /** Reads the role and progress of a node from a trace event. Faults on a leader, the report, exports and the live view use them. */
+  observe?(event: TraceEvent): Observation | undefined;
+  /**
+   * The kinds of events of which the trace has every occurrence, or a checker's shorthands for them, like `storage`. A checker concludes
+   * nothing from the absence of other events.
+   */
+  readonly traceContains?: readonly string[];
+  /**
+   * Reads the replicated log from the files of a node, or one for each of its groups. Called after a run on real processes, when all nodes
+   * have stopped, but not for a damaged disk.
+   */
+  readLog?(node: { readonly node: NodeId; readonly dataFolder: string }): NodeLog | readonly NodeLog[] | undefined;
+  /** Reported roles that a fault may target beside `leader` and `follower` (`target: coordinator`). It affects every node in that role. */
+  readonly roles?: readonly string[];
+  /** The protocol's name for an epoch: `term`, `view`. Trace events and messages must use it as the field name. Default: `epoch`. */
+  readonly epochName?: string;
+  /** The names of the `sometimes` assertions of its nodes, so that campaigns also list those whose code never runs. */
+  readonly sometimes?: readonly string[];
+  /**
+   * A line of a node's log that matches one of these is a violation, even if the node goes on: `[/PANIC:/]`. A line that follows a fault which
+   * made the node's disk fail, or that comes while the nodes are stopped at the end, is only mentioned.
+   */
+  readonly logPatterns?: readonly RegExp[];
+  /** Describes the message in one frame to rules and triggers; a `protocol` provides it. */
+  describeFrame(payload: Uint8Array): SentFrame | undefined;
+  /** The types of its messages, as `describeFrame` names them. Random faults then also strike single types, so that votes or answers come late. */
+  readonly messageTypes?: readonly string[];
+  /**
+   * Lists the records in a node's file, each as the `persist` events of the trace describe it, without a torn one at the end. After the run
+   * the trace is compared with them. An empty list if the file is damaged; undefined if its records cannot be compared.
+   */
+  describeFile?(name: string, bytes: Uint8Array): readonly JsonObject[] | undefined;
+}
+
+/** Workloads, checkers, faults and commands */
+export interface SystemCatalog {
+  /** Workloads that only make sense for this system. */
+  readonly workloads?: readonly Workload[];
+  /** The workload that is used if none is chosen. Default: the first of `workloads`. */
+  readonly defaultWorkload?: string;
+  /** Names of Faultline's workloads that `client` can also serve. If no workload is chosen, some simulated runs use one of them. */
+  readonly otherWorkloads?: readonly string[];
+  /** The names of the only workloads that `client` can serve; others are refused. */
+  readonly onlyWorkloads?: readonly string[];
+  /** The operations that `client` supports: `['read', 'write']`. Others are left out of every workload. Never send a `cas` as a plain write. */
+  readonly operations?: readonly string[];
+  /** Checkers in addition to the workload's: names of Faultline's checkers, or your own checkers. */
+  readonly checkers: readonly (string | Checker)[];
+  /** A sentence to be shown with a finding, such as that the system's documentation allows less or more. */
+  noteOn?(finding: Finding): string | undefined;
+  /** Kinds of faults that only this system can suffer, by name. `begin` and `end` have the forms of `status`. */
+  readonly faults?: Readonly<Record<string, ServiceFault>>;
+  /**
+   * The names of the random faults of a run without a suite or `--nemesis`. Those that are impossible on the machine are left out. Default:
+   * those of the built-in suite.
+   */
+  readonly defaultFaults?: readonly string[];
+  /** Schedules of faults for `--plan NAME`: `{ description, faults }` by name, optionally with `nodeCount`, `config`, `workload` and `load`. */
+  readonly plans: Readonly<Record<string, DirectedPlan>>;
+  /** Planted bugs for `--bug NAME`; `launch` gets the name. One that is found shows that the test can fail. */
+  readonly variants: readonly Variant[];
+  /**
+   * Draws settings for a generated plan. `draw(name, values)` picks one of the values, always the same for a seed and a name. `kept` are
+   * settings that the user has fixed; the drawn ones must fit them. Settings that are not drawn keep their defaults.
+   */
+  drawSettings?(draw: DrawSetting, kept: JsonObject): JsonObject;
+  /** Its commands for running nodes, by name: `status`, or two words like `members add`. */
+  readonly commands?: Readonly<Record<string, SystemCommand>>;
+  /** `faultline SYSTEM test`: a test that the system's options describe, instead of a suite. A system has either `test` or `commands`. */
+  readonly test?: TestCommand;
+}

@@ -1,0 +1,196 @@
+/** What the functions of a user's module may return. */
+import * as z from 'zod/mini';
+import {
+  type ClusterControl,
+  type ClusterView,
+  deliveries,
+  FaultlineError,
+  type FaultRequest,
+  getOrInsert,
+  type LaunchCommand,
+  type NodeId,
+  type NodeLaunch,
+  type Probe,
+  probeThrew,
+  type ServiceFault,
+  type ServiceNodes,
+  type StdioProtocol,
+  type Timing,
+  unansweredDequeues,
+} from '../core/index.ts';
+import { type Guard, Unexpected } from './module-failure.ts';
+import {
+  aJsonValue,
+  aString,
+  checked,
+  expectThat,
+  isPort,
+  isRequest,
+  listOf,
+  oneOf,
+  type Schema,
+  shape,
+  that,
+  trueOrFalse,
+} from './schemas.ts';
+import { isJson, isText, missingFunctions, shown } from './values.ts';
+
+export const timing: Schema = that('a number { roundMs } above 0 and { failoverMs: [shortest, longest] }', (value) => {
+  const { roundMs, failoverMs, operationsPerRound = 1 }: Partial<Record<keyof Timing, unknown>> = Object(value);
+  const [shortest, longest] = Array.isArray(failoverMs) ? failoverMs : [];
+  return [roundMs, shortest, longest, operationsPerRound].every((each) => Number.isFinite(each) && Number(each) > 0) && shortest <= longest;
+});
+
+export function groupsOf({ nodes }: ClusterView): Schema {
+  const isGroup = (group: unknown): boolean => Array.isArray(group) && group.every((node) => nodes.includes(node));
+  return listOf(`a list of groups, each a list of nodes (${nodes.join(', ')})`, isGroup);
+}
+
+export const queue: Schema = shape(
+  'the promises of a queue',
+  {},
+  { delivery: oneOf(deliveries), unansweredDequeue: oneOf(unansweredDequeues) },
+);
+
+const aNumber = z.number('a number');
+
+export const observation: Schema = z.optional(
+  shape(
+    'an observation',
+    {},
+    {
+      role: aString,
+      leads: trueOrFalse,
+      epoch: aNumber,
+      progress: shape('the progress', {}, { stored: aNumber, committed: aNumber, applied: aNumber }),
+      state: z.object({ index: aNumber, hash: aString }, '{ index, hash }'),
+      atomic: trueOrFalse,
+      groups: z.record(
+        z.string(),
+        z.lazy(() => observation),
+        'a status for each name of a group',
+      ),
+    },
+  ),
+);
+
+const log = z.object({
+  entries: z.array(z.object({ index: z.int(), term: z.int(), digest: z.string() })),
+  committed: z.optional(z.int()),
+  group: z.optional(z.string()),
+});
+
+export const logs: Schema = that(
+  '{ entries: [{ index, term, digest }], committed?, group? }, a list of them, or nothing',
+  (value) => value === undefined || z.safeParse(z.array(log), [value].flat()).success,
+);
+
+const program = {
+  file: that('the program to run', (file) => isText(file) && file !== ''),
+  args: z.array(aString, 'a list of strings'),
+};
+
+const listens = that('{ client, peer, status? }, as in `ports`', (value) => {
+  const { client, peer, status = client } = Object(value);
+  return [client, peer, status].every(isPort);
+});
+
+export function command(sidecars: readonly string[] = []): Schema {
+  const programs = Object.fromEntries(sidecars.map((name) => [name, z.object(program, '{ file, args }')]));
+  const further = { sidecars: z.strictObject(programs, "only the names in the system's `sidecars` are allowed") };
+  return shape(
+    'a command',
+    { ...program, ...(sidecars.length > 0 && further) },
+    { env: z.unknown(), listens, ...(sidecars.length === 0 && further) },
+  );
+}
+
+/** The command of each node. It listens on the ports that the system declares, or else on ports that no other node has. */
+export function nodeCommand({ ports: declared, sidecars }: ServiceNodes): (launch: NodeLaunch) => Schema {
+  const owners = new Map<number, NodeId>();
+  const wellFormed = command(sidecars);
+  return ({ node, ports }) =>
+    checked<LaunchCommand>(wellFormed, ({ listens }) => {
+      if (declared !== undefined) {
+        const isOther = (['client', 'peer', 'status'] as const).some((name) => (listens?.[name] ?? ports[name]) !== ports[name]);
+        return [isOther && [['listens'], "nothing, or the system's `ports`", listens]];
+      }
+      return [...new Set(Object.values(listens ?? {}))].map((port) => {
+        const owner = getOrInsert(owners, port, () => node);
+        const advice = "To use the same ports on all nodes, declare them in the system's `ports`";
+        return (
+          owner !== node && [
+            ['listens'],
+            `ports that no other node has (those in \`ports\`), got ${port}, which is that of ${owner}. ${advice}`,
+          ]
+        );
+      });
+    });
+}
+
+export function expectFunctions<T>(value: T, names: readonly (keyof T & string)[]): T {
+  const missing = missingFunctions(value, names);
+  if (missing.length > 0) throw new Unexpected(`expected { ${names.join(', ')} }, got ${shown(value)} without ${missing.join(', ')}`);
+  return value;
+}
+
+const mistake = z.optional(that('{ what, remedy } or nothing', (value) => isText(Object(value).what) && isText(Object(value).remedy)));
+
+export function guardStdio(protocol: StdioProtocol, guard: Guard): StdioProtocol {
+  expectFunctions(protocol, ['started', 'read', 'arrived', 'request']);
+  return {
+    started: (node, boot) => guard.call('stdio.started', undefined, () => protocol.started(node, boot)),
+    read: (node, line) => guard.call('stdio.read', undefined, () => expectThat(protocol.read(node, line), mistake)),
+    arrived: (message) => guard.call('stdio.arrived', undefined, () => protocol.arrived(message)),
+    request(...request) {
+      const giveUp = guard.call('stdio.request', undefined, () => protocol.request(...request));
+      return typeof giveUp === 'function' ? () => guard.call('stdio.request', undefined, giveUp) : undefined;
+    },
+    logged: (node, line) => guard.call('stdio.logged', undefined, () => protocol.logged?.(node, line)),
+    toBeReady: (node) => guard.call('stdio.toBeReady', undefined, () => protocol.toBeReady?.(node)),
+    finish: () => guard.call('stdio.finish', undefined, () => protocol.finish?.()),
+  };
+}
+
+/** An error that the function throws means that there is no answer. An answer that JSON cannot hold is a mistake of the module. */
+export function guardProbe(probe: Probe, guard: Guard, name: string): Probe {
+  if (typeof probe !== 'function') return probe;
+  return async (node) => {
+    let answer: unknown;
+    try {
+      answer = await probe(node);
+    } catch (error) {
+      if (isOfNode(error)) throw error;
+      const [place] = /^ +at .*/m.exec(String(Object(error).stack)) ?? [''];
+      const what = isText(Object(error).message) ? String(error) : shown(error);
+      throw new FaultlineError(probeThrew, `${name} threw ${what} ${place.trim().replace(/file:\/\/\S*\//, '')}`.trimEnd());
+    }
+    // A `ready` function may return nothing. A `status` may not: statuses are compared, and two empty ones would count as equal.
+    if ((answer === undefined && name === 'ready') || isJson(answer)) return answer;
+    guard.fail(name, new Unexpected(`expected a JSON value, got ${shown(answer)}`));
+    throw new Unexpected(`${name} gave no JSON value`);
+  };
+}
+
+/** Whether a probe's error shows that the node did not answer: the connection failed, the time ran out, or an HTTP status says so. */
+function isOfNode(error: unknown, depthLeft = 4): boolean {
+  const { code, name, status, cause, errors } = Object(error);
+  const ofNetwork =
+    /^(?:ECONN|EPIPE|ETIMEDOUT|EHOST|ENET|UND_ERR_(?:SOCKET|\w+_TIMEOUT)|ERR_STREAM_PREMATURE_CLOSE|PROTOCOL_CONNECTION_LOST)/;
+  if (ofNetwork.test(code) || name === 'AbortError' || name === 'TimeoutError' || status >= 400) return true;
+  return depthLeft > 0 && [cause, errors].flat().some((inner) => inner !== undefined && isOfNode(inner, depthLeft - 1));
+}
+
+export function checkedFault({ begin, end, ...fault }: ServiceFault): ServiceFault {
+  return { ...fault, begin: 'restartWith' in begin ? begin : withCheckedAnswer(begin), ...(end && { end: withCheckedAnswer(end) }) };
+}
+
+const jsonOrNothing = z.optional(aJsonValue);
+const requestOrNothing = z.optional(that('a request { method, path }', isRequest));
+
+/** An error that the function throws is recorded as the reason why the node gave no answer; the fault then did not happen. */
+function withCheckedAnswer(probe: FaultRequest | ClusterControl): FaultRequest | ClusterControl {
+  if (typeof probe === 'function') return async (node) => expectThat(await probe(node), jsonOrNothing);
+  if ('control' in probe) return { control: async (cluster) => expectThat((await probe.control(cluster)) ?? undefined, jsonOrNothing) };
+  return 'change' in probe ? { ...probe, change: (...args) => expectThat(probe.change(...args), requestOrNothing) } : probe;
+}
