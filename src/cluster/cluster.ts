@@ -128,6 +128,10 @@ export function isRefusal(status: number): boolean {
   return status === 409 || status === 429 || status === 503;
 }
 
+export function unknownNode(node: NodeId, nodes: readonly NodeId[]): FaultlineError {
+  return new FaultlineError('unknown-node', `Expected one of the nodes ${nodes.join(', ')}; got "${node}".`);
+}
+
 /** The error of a first start in which the node ran, and the module's function that asks it kept throwing. */
 export function probeNeverWorked(node: NodeId, { reason }: ProbeFailure): FaultlineError {
   return new FaultlineError('system-module-failed', `${reason}\n${node} was running, but this function never said that it is ready.`);

@@ -1,10 +1,10 @@
 import { performance } from 'node:perf_hooks';
 import {
   type Credentials,
+  chooseDiskMethod,
   createLocalCluster,
   type LocalCluster,
   measureCpu,
-  needsFuseDisk,
   readCredentials,
   readVersion,
   watchLag,
@@ -15,7 +15,6 @@ import {
   type CpuUse,
   defined,
   type Finding,
-  faultKindOf,
   type HistoryEvent,
   isJsonObject,
   type NodeId,
@@ -219,21 +218,22 @@ class LocalRun {
   #openCluster(): Promise<LocalCluster> {
     const { plan } = this.#options;
     const system = this.#secrets.watch(this.#system.system);
-    const { runId, dir } = this.#writer;
-    const { readyTimeoutMs, stopMs } = plan.phases;
-    const { environment = {} } = this.#options;
-    const credentials = this.#credentials;
-    const kinds = new Set(plan.faults.map(({ kind }) => kind));
-    const needsSeparateDisk = (kind: string): boolean =>
-      worldNamed(plan.world).privateNamespaces ? needsFuseDisk(kind) : faultKindOf(kind)?.needsSeparateDisk === true;
+    const world = worldNamed(plan.world);
+    const kinds = plan.faults.map(({ kind }) => kind);
     const settings = {
-      credentials,
+      runId: this.#writer.runId,
+      runFolder: this.#writer.dir,
+      system,
+      nodes: plan.system.nodes,
+      seed: plan.seed,
+      readyTimeoutMs: plan.phases.readyTimeoutMs,
+      stopTimeoutMs: plan.phases.stopMs,
+      credentials: this.#credentials,
       forStdio: { config: plan.system.config, workload: plan.workload.name },
-      machines: worldNamed(plan.world).privateNamespaces ? namespaceMachines(trafficOf(plan, system)) : undefined,
-      separateClocks: kinds.has('clock'),
-      separateDisks: [...kinds].some(needsSeparateDisk) || (kinds.has('power-cut') && system.notesDurable !== true),
-      ...{ runId, runFolder: dir, system, nodes: plan.system.nodes, seed: plan.seed, readyTimeoutMs, stopTimeoutMs: stopMs },
-      secrets: this.#secrets.forNodes(environment),
+      machines: world.privateNamespaces ? namespaceMachines(trafficOf(plan, system)) : undefined,
+      separateClocks: kinds.includes('clock'),
+      diskMethod: chooseDiskMethod(world, system, kinds),
+      secrets: this.#secrets.forNodes(this.#options.environment ?? {}),
     };
     return new Promise((resolve, reject) => {
       createLocalCluster(settings, (error, cluster) =>

@@ -5,6 +5,7 @@ import { inspect } from 'node:util';
 import type { StartOptions } from '../cluster/index.ts';
 import {
   canSetClocks,
+  chooseDiskMethod,
   createLocalCluster,
   type LocalCluster,
   readCredentials,
@@ -38,6 +39,9 @@ import { reservedWords } from './reserved-words.ts';
 import { RunSystem } from './run-phases.ts';
 import { Secrets } from './secrets.ts';
 import { tryFaults } from './try-faults.ts';
+
+/** The trial's disks are chosen for these faults. */
+const TRIED_DISK_FAULTS = ['power-cut', 'slow-disk'];
 
 /** One thing that a system must be able to do before it can be tested. `advice`: what to change; it may follow a success too. */
 export interface TriedStep {
@@ -87,11 +91,11 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
       };
       const separateClocks = canSetClocks() === true && system.simulate === undefined;
       const world = worldNamed(plan.world);
-      const separateDisks = (system.notesDurable !== true || world.privateNamespaces) && realCapabilities(world).separateDisks?.() === true;
+      const diskMethod = chooseDiskMethod(world, system, realCapabilities(world).separateDisks?.() === true ? TRIED_DISK_FAULTS : []);
       const version = await readVersion(system, plan.system.config);
       if (version !== undefined) report({ what: `the program is ${version}`, works: true });
       const machines = world.privateNamespaces ? namespaceMachines(allProxied) : undefined;
-      const more = { machines, separateClocks, separateDisks, isTemporary: true, secrets: secrets.forNodes({}) };
+      const more = { machines, separateClocks, diskMethod, isTemporary: true, secrets: secrets.forNodes({}) };
       const cluster = await new Promise<LocalCluster>((resolve, reject) =>
         createLocalCluster({ ...settings, ...more, readyTimeoutMs: plan.phases.readyTimeoutMs }, (error, opened) =>
           opened === undefined ? reject(error) : resolve(opened),
@@ -103,7 +107,7 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
       const trial = new Trial({ ...expansion, system: { ...system, client }, workload: runSystem.workload }, cluster, report);
       await trial.run();
       if (separateClocks) await trial.changeClock();
-      if (works) await tryFaults({ ...expansion, system, workload: runSystem.workload }, cluster, separateDisks, report);
+      if (works) await tryFaults({ ...expansion, system, workload: runSystem.workload }, cluster, diskMethod !== 'folder', report);
     });
   } catch (error) {
     if (!(error instanceof Stopped)) report({ what: 'the harness', works: false, advice: messageOf(error) || inspect(error) });

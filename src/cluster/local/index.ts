@@ -4,12 +4,13 @@
  */
 
 export { authorizationOf, type Credentials, readCredentials } from '../../network/index.ts';
-export { createLocalCluster, type LocalCluster, type LocalClusterOptions } from './local-cluster.ts';
+export type { LocalClusterOptions } from './cluster-parts.ts';
+export { createLocalCluster, type LocalCluster } from './local-cluster.ts';
 export { readLastLines } from './log-file.ts';
 export type { Machines, MachinesOptions, Wiring } from './machines.ts';
 export { canSetClocks } from './node-clocks.ts';
 export type { NodeSecrets } from './node-context.ts';
-export { type Lag, localCapabilities, measureCpu, needsFuseDisk, realCapabilities, watchLag } from './platform.ts';
+export { chooseDiskMethod, type Lag, localCapabilities, measureCpu, needsFuseDisk, realCapabilities, watchLag } from './platform.ts';
 export { findProgram, readVersion } from './process.ts';
 export { readNamespace, readQuietly, readSession } from './procfs.ts';
 export {

@@ -1,79 +1,32 @@
 import { mkdirSync, readFileSync, statSync } from 'node:fs';
-import type { Socket } from 'node:net';
 import { basename, join, resolve } from 'node:path';
-import { performance } from 'node:perf_hooks';
 import {
   type Done,
   defined,
   FaultlineError,
-  type JsonObject,
   type Link,
   type Listening,
   type Ms,
   type NodeId,
   type RunningCluster,
-  type RunState,
-  type SentFrame,
-  type System,
-  type ThreadId,
   toError,
 } from '../../core/index.ts';
-import { type Credentials, createLinkTable } from '../../network/index.ts';
-import { type Cluster, type ClusterObserver, isRefusal, refusedNow } from '../cluster.ts';
-import { createLocalClock } from './clock.ts';
-import { closeWorld } from './close-world.ts';
-import { createDrive } from './drive.ts';
-import { withFuseDisks } from './fuse-disks.ts';
-import { type Guard, removeInside, startGuard } from './guard.ts';
+import { type Cluster, isRefusal, refusedNow, unknownNode } from '../cluster.ts';
+import { type ClusterParts, closeParts, type LocalClusterOptions, openParts } from './cluster-parts.ts';
+import { startGuard } from './guard.ts';
 import { createLocalNode, type LocalNode } from './local-node.ts';
-import { followTraces, type NodeOutputs, openNodeOutputs } from './log-file.ts';
-import { type Machines, type MachinesOptions, withDeclaredPorts } from './machines.ts';
-import { createModuleCalls } from './module-calls.ts';
-import { createNodeClocks, type NodeClocks } from './node-clocks.ts';
-import { type NodeContext, type NodeSecrets, spawnOptionsOf } from './node-context.ts';
-import { createNodeDisks, notRestoredCode } from './node-disks.ts';
-import { createWorkFolder, findNodeUser, type NodeUser, outsideWorkOf } from './node-user.ts';
-import { type Outage, Outages } from './outages.ts';
+import { withDeclaredPorts } from './machines.ts';
+import { createModuleCalls, type ModuleCalls } from './module-calls.ts';
+import { type NodeContext, spawnOptionsOf } from './node-context.ts';
+import { notRestoredCode } from './node-disks.ts';
+import type { Outage } from './outages.ts';
 import { realCapabilities, requirePlatform, withPlatformLimits } from './platform.ts';
-import { createPortPool } from './ports.ts';
 import { dialledPorts, findHolder } from './procfs.ts';
 import { openProxies, type Proxies } from './proxies.ts';
 import { probeNode, statusOf } from './readiness.ts';
-import { SharedMemory } from './shared-memory.ts';
-import { StdioNodes } from './stdio-nodes.ts';
 
-/** Default for `stopTimeoutMs`: how long a node may take to end after SIGTERM. */
-const STOP_TIMEOUT_MS: Ms = 5_000;
 /** The function of a fault may have to wait for nodes that other faults hold down, so it gets this multiple of `readyTimeoutMs`. */
 const CONTROL_TIMEOUT_FACTOR = 6;
-
-export interface LocalClusterOptions {
-  /** Identifies this run among all runs on this machine. */
-  readonly runId: string;
-  /** Contains `trace/`, `logs/` and `work/`. `work/` is removed when the cluster is closed. */
-  readonly runFolder: string;
-  readonly system: System;
-  /** What clients need to reach the nodes. Default: nothing. */
-  readonly credentials?: Credentials;
-  readonly nodes: readonly NodeId[];
-  readonly seed: number;
-  /** What the system's `stdio` learns about the run. */
-  readonly forStdio?: { readonly config: JsonObject; readonly workload: string };
-  readonly readyTimeoutMs: Ms;
-  readonly stopTimeoutMs?: Ms;
-  /** Every node gets these variables. Their values are masked in its log and trace. */
-  readonly secrets?: NodeSecrets;
-  /** The run's folder is removed if the controller is killed: nobody wants to read its logs. */
-  readonly isTemporary?: boolean;
-  /** Gives each node a disk of its own, so that nodes of any program can lose power: a FUSE disk with `machines`, otherwise an image. */
-  readonly separateDisks?: boolean;
-  /** Gives each node a clock of its own, so that it can be wrong: see `canSetClocks`. */
-  readonly separateClocks?: boolean;
-  /** Gives each node a machine of its own. Default: the nodes share that of the controller. */
-  readonly machines?: ((options: MachinesOptions) => Machines) | undefined;
-  /** Path of the compiled guard program. Default: the one of this package. */
-  readonly guardProgram?: string;
-}
 
 export interface LocalCluster extends Cluster {
   /** CLOCK_MONOTONIC in milliseconds when `clock` is zero. It converts trace times to times of `clock`. */
@@ -92,6 +45,15 @@ export interface LocalCluster extends Cluster {
   diskFailure(): Error | undefined;
 }
 
+/** A cluster whose proxies are open. */
+interface OpenCluster extends ClusterParts {
+  readonly proxies: Proxies;
+  readonly calls: ModuleCalls;
+  /** Set by the first call of `close`: the callbacks that wait for its end, and then its result. */
+  closing?: Done[];
+  closed?: { readonly error: Error | undefined };
+}
+
 /** Opens a cluster of real processes: its guard, its folders and the proxies between the nodes. It starts no node. */
 export function createLocalCluster(options: LocalClusterOptions, done: (error: Error | undefined, cluster?: LocalCluster) => void): void {
   const runFolder = resolve(options.runFolder);
@@ -106,116 +68,73 @@ export function createLocalCluster(options: LocalClusterOptions, done: (error: E
   const folders = [join(runFolder, 'work')];
   startGuard({ runId, runFolder, isTemporary, folders, ...defined({ program: guardProgram }) }, (error, guard) => {
     if (guard === undefined) return done(error);
-    openWorld({ ...options, system: withDeclaredPorts(withPlatformLimits(options.system)), runFolder }, guard, done);
+    let parts: ClusterParts;
+    try {
+      parts = openParts({ ...options, system: withDeclaredPorts(withPlatformLimits(options.system)), runFolder }, guard);
+    } catch (failure) {
+      return guard.done(() => done(toError(failure)));
+    }
+    openProxiesOf(parts, (notOpen, proxies) => {
+      const open: OpenCluster = { ...parts, proxies, calls: moduleCallsOf(parts, proxies) };
+      for (const node of open.nodes) open.localNodes.set(node, createLocalNode(node, nodeContextOf(open, node)));
+      const conclude: Done = (failure) => (failure === undefined ? done(undefined, clusterOf(open)) : close(open, () => done(failure)));
+      if (notOpen === undefined) connectNodes(open, conclude);
+      else conclude(notOpen);
+    });
   });
 }
 
-function openWorld(options: LocalClusterOptions, guard: Guard, opened: (error: Error | undefined, cluster?: LocalCluster) => void): void {
-  const { system, nodes, seed, runFolder, runId, credentials = {} } = options;
-  const zero = performance.now();
-  const clock = createLocalClock(zero);
-  /** For timers of the cluster itself. They continue after the run's clock has stopped. */
-  const ownClock = createLocalClock(zero);
-  const drive = createDrive(() => clock.stop());
-  const capabilities = realCapabilities({ privateNamespaces: options.machines !== undefined });
-  const table = createLinkTable({ seed, now: () => clock.now(), after: (ms, run) => ownClock.timer(ms, run) });
-  const observers = new Set<ClusterObserver>();
-  const localNodes = new Map<NodeId, LocalNode>();
-  const sharedMemory = new SharedMemory((segment) => guard.segment(segment));
-  let proxies: Proxies | undefined;
-  const kept = new Map<NodeId, Required<Listening>>();
-  /** By sidecar, then by node. */
-  const sidecarPorts = new Map<string, Map<NodeId, number>>();
-  const portPool = createPortPool();
-  const outages = new Outages(ownClock);
-  const runState: RunState = {};
-  let closing: Done[] | undefined;
-  let closed: { readonly error: Error | undefined } | undefined;
-
-  let outputs: NodeOutputs;
-  let clocks: NodeClocks | undefined;
-  let user: NodeUser | undefined;
-  let workFolder: string;
-  let machines: Machines | undefined;
-  const failed = (error: Error): void => drive.abandon(error);
-  try {
-    user = findNodeUser(system.user);
-    workFolder = createWorkFolder(runFolder, runId, user);
-    const dialled = (thread: ThreadId, node: NodeId): void => {
-      for (const observer of observers) observer.dialled?.(thread, node);
-    };
-    machines = options.machines?.({ nodes, system, table, user, folder: workFolder, dialled, failed });
-    if (options.separateClocks === true) {
-      const isRunning = (node: NodeId): boolean => localNodes.get(node)?.state() === 'up';
-      clocks = createNodeClocks(
-        { folder: join(runFolder, 'work'), runId, clock: ownClock, isRunning, isPublic: machines !== undefined },
-        nodes,
-      );
-    }
-    const { secrets } = options;
-    outputs = openNodeOutputs({
-      runFolder,
-      nodes,
-      clock: ownClock,
-      expose: system.traced ? machines?.expose : undefined,
-      ...(secrets === undefined ? {} : { filter: secrets.filter, isEmpty: secrets.isEmpty }),
-    });
-  } catch (error) {
-    clocks?.close();
-    if (user !== undefined) removeInside('/tmp', outsideWorkOf(runId));
-    return guard.done(() => opened(toError(error)));
-  }
-  const hosts = Object.fromEntries(nodes.map((node) => [node, machines?.hostOf(node) ?? '127.0.0.1']));
-  const { ports: declared } = system;
-  const sidecarPort = (node: NodeId, name: string): number | undefined => declared?.[name] ?? sidecarPorts.get(name)?.get(node);
-  /** Nodes that have the same ports dial each other's own addresses. */
-  const addresses = (sidecar?: string): Readonly<Record<NodeId, string>> => {
-    if (declared === undefined) return proxies?.addresses(sidecar) ?? {};
-    const portOf = (node: NodeId): number | undefined => (sidecar === undefined ? declared.peer : sidecarPort(node, sidecar));
-    return Object.fromEntries(nodes.map((node) => [node, `${hosts[node]}:${portOf(node)}`]));
-  };
-  const follower = followTraces(new Map(system.traced ? nodes.map((node) => [node, outputs.of(node).traceFile]) : []), ownClock, (item) => {
-    for (const observer of [...observers]) observer.trace?.(item);
-  });
-  const { stdio: open } = system;
-  const stdio =
-    open &&
-    new StdioNodes({
-      ...{ config: system.config, workload: '', ...options.forStdio },
-      ...{ open, nodes, seed, table, state: runState, clock: ownClock, isTraced: system.traced, traceZeroMs: clock.monotonicStartMs },
-      ...defined({ filter: options.secrets?.filter }),
-      traceFile: (node) => outputs.of(node).traceFile,
-      isPaused: (node) => localNodes.get(node)?.state() === 'paused',
-      failed(error) {
-        for (const observer of [...observers]) observer.failed?.(error);
+function openProxiesOf(parts: ClusterParts, done: (error: Error | undefined, proxies: Proxies) => void): void {
+  const { localNodes, commands, observers, machines } = parts;
+  const treesOf = ({ node, trees }: LocalNode) => [...trees(), ...[...commands].flatMap(([{ tree }, of]) => (of === node ? [tree] : []))];
+  openProxies(
+    {
+      ...parts,
+      nodes: parts.stdio === undefined ? parts.nodes : [],
+      ports: (node) => localNodes.get(node)?.ports(),
+      peerPort: (node) => localNodes.get(node)?.peerPort(),
+      sidecarPort: (node, name) => parts.addresses.namedPort(node, name),
+      diallerOf: (socket) =>
+        machines === undefined
+          ? findHolder(socket, new Map([...localNodes].map(([node, localNode]) => [node, treesOf(localNode)])))
+          : machines.diallerOf(socket),
+      heard(thread, node) {
+        for (const observer of observers) observer.heard?.(thread, node);
       },
-    });
-  const nodeContextOf = (node: NodeId): NodeContext => ({
-    system,
-    credentials,
-    seed,
-    runId,
-    workFolder,
-    user,
-    runState,
-    readyTimeoutMs: options.readyTimeoutMs,
-    output: outputs.of(node),
-    ...defined({ secrets: options.secrets, stdio }),
-    variables: (of) => clocks?.variables(of) ?? {},
-    clock: ownClock,
-    guard,
-    sharedMemory,
-    machines,
-    hosts,
-    peers: (dialler) =>
-      declared === undefined
-        ? (proxies?.peers(dialler) ?? {})
-        : Object.fromEntries(Object.entries(addresses()).filter(([other]) => other !== dialler)),
-    addresses: () => addresses(),
-    sidecars: (of) =>
-      Object.fromEntries([...sidecarPorts.keys()].map((name) => [name, { port: sidecarPort(of, name) ?? 0, addresses: addresses(name) }])),
-    ports: (of) => kept.get(of) ?? { client: 0, peer: 0, status: 0 },
-    refusals: (of) => proxies?.refusals(of) ?? [],
+      sent(link, frame) {
+        for (const observer of observers) observer.sent?.(link, frame);
+      },
+      failed: parts.drive.abandon,
+    },
+    done,
+  );
+}
+
+function moduleCallsOf(parts: ClusterParts, proxies: Proxies): ModuleCalls {
+  const { localNodes, addresses } = parts;
+  return createModuleCalls({
+    ...parts,
+    state: parts.runState,
+    ports: (node) => localNodes.get(node)?.ports() ?? addresses.ports(node),
+    addresses: () => addresses.shared(proxies),
+    isUp: (node) => localNodes.get(node)?.state() === 'up',
+    spawnOptions(node, { env = {} }) {
+      parts.secrets?.learn?.(env);
+      return spawnOptionsOf(node, { ...parts, output: parts.outputs.of(node) });
+    },
+  });
+}
+
+function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
+  const { system, addresses, proxies, disks, observers } = open;
+  return {
+    ...open,
+    output: open.outputs.of(node),
+    peers: () => addresses.peers(proxies, node),
+    addresses: () => addresses.shared(proxies),
+    sidecars: () => addresses.sidecars(proxies, node),
+    ports: () => addresses.ports(node),
+    refusals: () => proxies.refusals(node),
     setUp(launch, timeoutMs, done) {
       const act = async (running: RunningCluster): Promise<void> => {
         // An earlier set-up may have been interrupted.
@@ -223,15 +142,15 @@ function openWorld(options: LocalClusterOptions, guard: Guard, opened: (error: E
         await system.setUp?.(launch, running);
         await disks.sync(node);
       };
-      return calls.call({ name: `setUp of ${node}`, config: launch.config, timeoutMs, act }, done);
+      return open.calls.call({ name: `setUp of ${node}`, config: launch.config, timeoutMs, act }, done);
     },
     spawned() {
-      outages.end(node);
-      proxies?.setRunning(node, true);
+      open.outages.end(node);
+      proxies.setRunning(node, true);
     },
     exited() {
-      proxies?.setRunning(node, false);
-      follower.drain(node);
+      proxies.setRunning(node, false);
+      open.follower.drain(node);
     },
     died(death, isStarting) {
       if (isStarting && disks.refused(node)) return;
@@ -240,185 +159,164 @@ function openWorld(options: LocalClusterOptions, guard: Guard, opened: (error: E
     late(start) {
       for (const observer of [...observers]) observer.late?.(start);
     },
-  });
-  for (const node of nodes) localNodes.set(node, createLocalNode(node, nodeContextOf(node)));
-  const ports = (node: NodeId): Required<Listening> | undefined => localNodes.get(node)?.ports();
-  const peerPort = (node: NodeId): number | undefined => localNodes.get(node)?.peerPort();
-  const pids = (node: NodeId): number[] => (localNodes.get(node)?.trees() ?? []).flatMap((tree) => tree.pids());
-  const onFuse = options.separateDisks === true && machines !== undefined && process.env['FAULTLINE_DISK'] !== 'image';
-  const ofDisks = { runFolder, seed, fileSystem: system.fileSystem };
-  const folders = createNodeDisks({ ...ofDisks, runId, clock: ownClock, separateDisks: options.separateDisks === true && !onFuse, pids });
-  const disks = onFuse ? withFuseDisks(folders, { ...ofDisks, nodes }) : folders;
-  const calls = createModuleCalls({
-    ...{ nodes, guard, clock: ownClock, state: runState, hosts, machines },
-    ports: (node) => ports(node) ?? nodeContextOf(node).ports(node),
-    addresses: () => addresses(),
-    isUp: (node) => localNodes.get(node)?.state() === 'up',
-    spawnOptions(node, { env = {} }) {
-      options.secrets?.learn?.(env);
-      return spawnOptionsOf(node, nodeContextOf(node));
-    },
-  });
-  const questions = new Set<() => void>();
-  const sent = (link: Link, frame: SentFrame): void => {
-    for (const observer of observers) observer.sent?.(link, frame);
   };
-  const diallerOf = (socket: Socket): NodeId | undefined =>
-    machines !== undefined
-      ? machines.diallerOf(socket)
-      : findHolder(socket, new Map([...localNodes].map(([node, localNode]) => [node, [...localNode.trees(), ...calls.trees(node)]])));
-  const heard = (thread: ThreadId, node: NodeId): void => {
-    for (const observer of observers) observer.heard?.(thread, node);
-  };
-  openProxies(
-    {
-      nodes: stdio === undefined ? nodes : [],
-      system,
-      credentials,
-      table,
-      portPool,
-      machines,
-      heard,
-      ports,
-      peerPort,
-      sidecarPort,
-      diallerOf,
-      sent,
-      failed,
-    },
-    (error, all) => {
-      proxies = all;
-      if (error !== undefined) return cluster.close(() => opened(error));
-      // Each node has a port for clients, one for peers, one for its status, and one for each sidecar.
-      const { sidecars = [] } = system;
-      portPool.take(nodes.length * (3 + sidecars.length), (none, found) => {
-        if (none !== undefined) return cluster.close(() => opened(none));
-        const free = [...found];
-        const take = (): number => free.pop() ?? 0;
-        for (const node of nodes) {
-          const { client = take(), peer = take(), status = declared?.client ?? take() } = declared ?? {};
-          kept.set(node, { client, peer, status });
-        }
-        for (const name of sidecars) sidecarPorts.set(name, new Map(nodes.map((node) => [node, take()])));
-        if (machines === undefined) return opened(undefined, cluster);
-        const reserved = (node: NodeId): number[] => [
-          ...Object.values(kept.get(node) ?? {}),
-          ...sidecars.flatMap((name) => sidecarPort(node, name) ?? []),
-        ];
-        machines.connect({ proxyPorts: all.ports(), reserved, portOf: sidecarPort, portPool }, (notBuilt) =>
-          notBuilt === undefined ? opened(undefined, cluster) : cluster.close(() => opened(notBuilt)),
-        );
-      });
-    },
-  );
+}
 
-  const cluster: LocalCluster = {
+/** Reserves the nodes' ports, and builds the network between their machines. */
+function connectNodes({ addresses, portPool, machines, proxies }: OpenCluster, done: Done): void {
+  addresses.reserve(portPool, (error) => {
+    if (error !== undefined || machines === undefined) return done(error);
+    const portOf = (node: NodeId, name: string) => addresses.namedPort(node, name);
+    machines.connect({ proxyPorts: proxies.ports(), reserved: (node) => addresses.allPorts(node), portOf, portPool }, done);
+  });
+}
+
+function clusterOf(open: OpenCluster): LocalCluster {
+  const { nodes, runClock, machines, stdio, localNodes, observers, drive } = open;
+  return {
     nodes,
-    clock,
-    links: table,
-    capabilities,
-    monotonicStartMs: clock.monotonicStartMs,
-    ports,
-    hosts,
+    clock: runClock,
+    links: open.table,
+    capabilities: capabilitiesOf(open),
+    monotonicStartMs: runClock.monotonicStartMs,
+    hosts: open.hosts,
+    runState: open.runState,
+    scheme: open.credentials.ca === undefined ? 'http' : 'https',
     ...defined({ client: machines?.client }),
-    scheme: credentials.ca === undefined ? 'http' : 'https',
-    bypasses: () =>
-      (declared === undefined ? nodes : []).flatMap((from) => {
-        const dialled = dialledPorts(pids(from));
-        const others = nodes.filter((to) => to !== from && Object.values(ports(to) ?? {}).some((port) => dialled.has(port)));
-        return others.map((to) => ({ from, to }));
-      }),
-    outageOf: (node) => outages.of(node),
-    logTimeOf: (node, line) => outputs.of(node).lines?.timeOf(line),
-    diskFailure: disks.failure,
-    runState,
     ...(stdio && { endMessages: () => stdio.router.finish() }),
+    ...systemCalls(open),
+    ...processCalls(open),
+    ...diskCalls(open),
+    ...clientCalls(open),
+    ports: (node) => localNodes.get(node)?.ports(),
+    state: (node) => localNodes.get(node)?.state() ?? 'down',
+    boot: (node) => localNodes.get(node)?.boot() ?? 0,
+    bypasses: () => (open.system.ports === undefined ? nodes : []).flatMap((from) => bypassesOf(open, from)),
+    outageOf: (node) => open.outages.of(node),
+    logTimeOf: (node, line) => open.outputs.of(node).lines?.timeOf(line),
+    observe(observer) {
+      observers.add(observer);
+      drive.atFinish(() => observers.delete(observer));
+    },
+    drive: drive.run,
+    close: (done) => close(open, done),
+  };
+}
+
+function systemCalls({ system, nodes, disks, calls, drive, readyTimeoutMs }: OpenCluster): Pick<Cluster, 'bootstrap' | 'control'> {
+  return {
     bootstrap(config, done) {
       if (system.bootstrap === undefined) return done();
       const act = async (running: RunningCluster): Promise<void> => {
         await system.bootstrap?.(running);
         await Promise.all(nodes.map(disks.sync));
       };
-      calls.call({ name: 'bootstrap', config, timeoutMs: options.readyTimeoutMs, act }, drive.bound(done));
+      calls.call({ name: 'bootstrap', config, timeoutMs: readyTimeoutMs, act }, drive.bound(done));
     },
     control({ name, config, act }, done) {
       const answer = drive.bound(done);
-      const timeoutMs = CONTROL_TIMEOUT_FACTOR * options.readyTimeoutMs;
+      const timeoutMs = CONTROL_TIMEOUT_FACTOR * readyTimeoutMs;
       calls.call({ name, config, timeoutMs, act: async (running) => (await act(running)) ?? null }, (error, result) =>
         answer(error !== undefined && isRefusal(statusOf(error)) ? new FaultlineError(refusedNow, error.message) : error, result),
       );
     },
-    rebuild: (node, done) =>
-      onNode(node, drive.bound(done), (localNode, answer) => {
-        disks.erase(localNode);
-        localNode.forgetSetUp();
-        setImmediate(answer);
-      }),
-    start(node, how, done) {
-      onNode(node, drive.bound(done), (localNode, answer) => {
+  };
+}
+
+function processCalls(open: OpenCluster): Pick<Cluster, 'start' | 'kill' | 'stop' | 'pause' | 'resume' | 'skew'> {
+  const { disks, outages, clocks, drive } = open;
+  const withOutage =
+    (node: NodeId, how: Outage['how'], answer: Done): Done =>
+    (error) => {
+      if (error === undefined) outages.begin(node, how, how === 'paused' ? 'stopped' : 'ended');
+      answer(error);
+    };
+  return {
+    start: (node, how, done) =>
+      onNode(open, node, done, (localNode, answer) =>
         disks.prepare(localNode, (noDisk) => {
           if (noDisk !== undefined) return answer(noDisk);
           localNode.start(how, (error, started) => {
             if (error === undefined) return disks.calls.attach(node, (untraced) => answer(untraced, started));
             answer(error);
           });
-        });
-      });
-    },
-    kill: (node, done) => onNode(node, drive.bound(done), (localNode, answer) => localNode.kill(withOutage(node, 'down', answer))),
+        }),
+      ),
+    kill: (node, done) => onNode(open, node, done, (localNode, answer) => localNode.kill(withOutage(node, 'down', answer))),
     stop: (node, done) =>
-      onNode(node, drive.bound(done), (localNode, answer) => {
+      onNode(open, node, done, (localNode, answer) => {
         // A paused node is resumed, so that it can end.
         outages.end(node);
-        localNode.stop(options.stopTimeoutMs ?? STOP_TIMEOUT_MS, withOutage(node, 'down', answer));
+        localNode.stop(open.stopTimeoutMs, withOutage(node, 'down', answer));
       }),
     pause: (node, done) =>
-      onNode(node, drive.bound(done), (localNode, answer) =>
-        withAbility('pause', answer, () => disks.calls.detach(node, () => localNode.pause(withOutage(node, 'paused', answer)))),
+      onNode(open, node, done, (localNode, answer) =>
+        withAbility(open, 'pause', answer, () => disks.calls.detach(node, () => localNode.pause(withOutage(node, 'paused', answer)))),
       ),
     resume: (node, done) =>
-      onNode(node, drive.bound(done), (localNode, answer) => {
+      onNode(open, node, done, (localNode, answer) => {
         outages.end(node);
         localNode.resume((error) => (error === undefined ? disks.calls.attach(node, answer) : answer(error)));
       }),
+    skew(node, rule, done) {
+      const answer = drive.bound(done);
+      if (clocks !== undefined) clocks.set(node, rule, answer);
+      else setImmediate(() => answer(new FaultlineError('platform-unsupported', 'This cluster was opened without clocks of its own.')));
+    },
+  };
+}
+
+function diskCalls(
+  open: OpenCluster,
+): Pick<LocalCluster, 'powerCut' | 'disk' | 'diskEffect' | 'diskFailure' | 'rebuild' | 'wipe' | 'lost'> {
+  const { disks, outages, proxies, drive } = open;
+  return {
     powerCut(victims, done) {
       const answer = drive.bound(done);
       const struck: LocalNode[] = [];
       for (const node of victims) {
-        const localNode = localNodeOf(node);
+        const localNode = localNodeOf(open, node);
         const wrong = localNode instanceof Error ? localNode : localNode.state() === 'down' ? alreadyDown(node) : undefined;
         if (wrong !== undefined) return void setImmediate(() => answer(wrong));
         if (!(localNode instanceof Error)) struck.push(localNode);
       }
       const events = {
         stopped: (node: NodeId) => outages.begin(node, 'without power', 'stopped'),
-        lostPower: (node: NodeId) => proxies?.losePower(node),
+        lostPower: (node: NodeId) => proxies.losePower(node),
         killed: (node: NodeId) => outages.begin(node, 'without power', 'ended'),
       };
-      withAbility('power-cut', answer, () =>
+      withAbility(open, 'power-cut', answer, () =>
         disks.cutPower(struck, events, (error, loss) => {
           if (error !== undefined) for (const { node, state } of struck) if (state() === 'up') outages.end(node);
           // A node that started from a disk which is not restored could lose data through no fault of its own.
-          if (error instanceof FaultlineError && error.code === notRestoredCode) failed(error);
+          if (error instanceof FaultlineError && error.code === notRestoredCode) drive.abandon(error);
           answer(error, loss);
         }),
       );
     },
-    skew(node, rule, done) {
-      const answer = drive.bound(done);
-      if (clocks !== undefined) clocks.set(node, rule, answer);
-      else setImmediate(() => answer(new FaultlineError('platform-unsupported', 'This cluster was opened without clocks of its own.')));
-    },
     disk: (node, fault, rule, done) =>
-      onNode(node, drive.bound(done), (localNode, answer) => {
-        if (rule?.kind === 'misdirect') refuse('misdirected-write', answer);
+      onNode(open, node, done, (localNode, answer) => {
+        if (rule?.kind === 'misdirect') withAbility(open, 'misdirected-write', answer, answer);
         else disks.set(localNode, fault, rule, answer);
       }),
     diskEffect: (fault) => disks.effect(fault),
-    wipe: (node, done) => onNode(node, drive.bound(done), (localNode, answer) => disks.wipe(localNode, answer)),
+    wipe: (node, done) => onNode(open, node, done, (localNode, answer) => disks.wipe(localNode, answer)),
     lost: (node) => disks.lost(node),
+    rebuild: (node, done) =>
+      onNode(open, node, done, (localNode, answer) => {
+        disks.erase(localNode);
+        localNode.forgetSetUp();
+        setImmediate(answer);
+      }),
+    diskFailure: disks.failure,
+  };
+}
+
+function clientCalls(open: OpenCluster): Pick<Cluster, 'connect' | 'address' | 'ask'> {
+  const { proxies, stdio, drive, probes, runId, credentials, runState, hosts } = open;
+  return {
     connect(thread, node) {
-      if (proxies === undefined || closing !== undefined) throw isClosed();
+      if (open.closing !== undefined) throw isClosed();
       if (stdio !== undefined) return stdio.router.connect(thread, node);
       const connection = proxies.connect(thread, node);
       drive.atFinish(() => connection.close());
@@ -426,106 +324,76 @@ function openWorld(options: LocalClusterOptions, guard: Guard, opened: (error: E
     },
     address(thread, node, done) {
       const answer = drive.bound(done);
-      if (proxies === undefined || closing !== undefined) setImmediate(() => answer(isClosed()));
+      if (open.closing !== undefined) setImmediate(() => answer(isClosed()));
       else proxies.address(thread, node, (address) => answer(undefined, address));
     },
     ask(node, probe, done) {
       const answer = drive.bound(done);
-      const localNode = localNodeOf(node);
-      const listening = ports(node);
+      const localNode = localNodeOf(open, node);
       if (localNode instanceof Error) return void setImmediate(() => answer(localNode));
-      if (listening === undefined) return void setImmediate(() => answer(notAnswered('node-down', node, 'the node is down')));
+      const ports = localNode.ports();
+      if (ports === undefined) return void setImmediate(() => answer(notAnswered('node-down', node, 'the node is down')));
       if (stdio !== undefined && 'path' in probe) return stdio.router.ask(node, probe, answer);
-      const giveUp = probeNode(
-        probe,
-        { node, runId, credentials, runState, host: hosts[node], ports: listening, programs: localNode.programs() },
-        ownClock,
-        (result) => {
-          questions.delete(giveUp);
-          if ('answer' in result) answer(undefined, result.answer);
-          else answer(notAnswered(result.code ?? 'node-silent', node, result.reason));
-        },
-      );
-      questions.add(giveUp);
-    },
-    observe(observer) {
-      observers.add(observer);
-      drive.atFinish(() => observers.delete(observer));
-    },
-    state: (node) => localNodes.get(node)?.state() ?? 'down',
-    boot: (node) => localNodes.get(node)?.boot() ?? 0,
-    drive: (main, done) => drive.run(main, done),
-    close(done) {
-      if (closed !== undefined) {
-        const { error } = closed;
-        return void setImmediate(() => done(error));
-      }
-      if (closing !== undefined) return void closing.push(done);
-      closing = [done];
-      drive.abandon(isClosed());
-      clock.stop();
-      stdio?.router.close();
-      for (const giveUp of questions) giveUp();
-      calls.abort();
-      const dataFolder = (node: NodeId): string | undefined => (disks.hasLostData(node) ? undefined : localNodes.get(node)?.dataFolder);
-      const read = (node: NodeId, file: string): Uint8Array | undefined => {
-        const folder = dataFolder(node);
-        return folder === undefined ? undefined : readSmall(join(folder, basename(file)));
-      };
-      const ended = (): void => {
-        for (const observer of observers) observer.ended?.(read, dataFolder);
-      };
-      const world = {
-        localNodes: [...localNodes.values()],
-        disks,
-        proxies,
-        machines,
-        follower,
-        ended,
-        outputs,
-        guard,
-        sharedMemory,
-        runId,
-        runFolder,
-        workFolder,
-      };
-      closeWorld(world, options.stopTimeoutMs ?? STOP_TIMEOUT_MS, (error) => {
-        ownClock.stop();
-        clocks?.close();
-        portPool.release();
-        closed = { error };
-        for (const waiting of closing ?? []) waiting(error);
+      const target = { node, runId, credentials, runState, host: hosts[node], ports, programs: localNode.programs() };
+      const giveUp = probeNode(probe, target, open.clock, (result) => {
+        probes.delete(giveUp);
+        if ('answer' in result) answer(undefined, result.answer);
+        else answer(notAnswered(result.code ?? 'node-silent', node, result.reason));
       });
+      probes.add(giveUp);
     },
   };
+}
 
-  function withOutage(node: NodeId, how: Outage['how'], answer: Done): Done {
-    return (error) => {
-      if (error === undefined) outages.begin(node, how, how === 'paused' ? 'stopped' : 'ended');
-      answer(error);
-    };
-  }
+function bypassesOf({ localNodes }: OpenCluster, from: NodeId): Link[] {
+  const dialled = dialledPorts(localNodes.get(from)?.pids() ?? []);
+  const isDialled = ({ node, ports }: LocalNode) => node !== from && Object.values(ports() ?? {}).some((port) => dialled.has(port));
+  return [...localNodes.values()].filter(isDialled).map(({ node }) => ({ from, to: node }));
+}
 
-  function onNode<Answer extends Done>(node: NodeId, answer: Answer, call: (localNode: LocalNode, answer: Answer) => void): void {
-    const localNode = localNodeOf(node);
-    if (localNode instanceof Error) setImmediate(() => answer(localNode));
-    else call(localNode, answer);
-  }
+function close(open: OpenCluster, done: Done): void {
+  const { closed, disks, localNodes } = open;
+  if (closed !== undefined) return void setImmediate(() => done(closed.error));
+  if (open.closing !== undefined) return void open.closing.push(done);
+  open.closing = [done];
+  open.drive.abandon(isClosed());
+  open.runClock.stop();
+  open.stdio?.router.close();
+  for (const giveUp of open.probes) giveUp();
+  open.calls.abort();
+  const dataFolder = (node: NodeId): string | undefined => (disks.hasLostData(node) ? undefined : localNodes.get(node)?.dataFolder);
+  const read = (node: NodeId, file: string): Uint8Array | undefined => {
+    const folder = dataFolder(node);
+    return folder === undefined ? undefined : readSmall(join(folder, basename(file)));
+  };
+  const ended = (): void => {
+    for (const observer of open.observers) observer.ended?.(read, dataFolder);
+  };
+  closeParts(open, open.proxies, ended, (error) => {
+    open.closed = { error };
+    for (const waiting of open.closing ?? []) waiting(error);
+  });
+}
 
-  function localNodeOf(node: NodeId): LocalNode | FaultlineError {
-    if (closing !== undefined) return isClosed();
-    return localNodes.get(node) ?? new FaultlineError('unknown-node', `Expected one of the nodes ${nodes.join(', ')}; got "${node}".`);
-  }
+function onNode<Answer extends Done>(open: OpenCluster, node: NodeId, done: Answer, call: (node: LocalNode, answer: Answer) => void): void {
+  const answer = open.drive.bound(done) as Answer;
+  const localNode = localNodeOf(open, node);
+  if (localNode instanceof Error) setImmediate(() => answer(localNode));
+  else call(localNode, answer);
+}
 
-  function refuse(kind: string, answer: Done): void {
-    withAbility(kind, answer, () => answer());
-  }
+function localNodeOf({ closing, localNodes, nodes }: OpenCluster, node: NodeId): LocalNode | FaultlineError {
+  return closing === undefined ? (localNodes.get(node) ?? unknownNode(node, nodes)) : isClosed();
+}
 
-  function withAbility(kind: string, answer: Done, act: () => void): void {
-    const can = capabilities.can(kind);
-    if (can === true) act();
-    else setImmediate(() => answer(new FaultlineError('platform-unsupported', can)));
-  }
+function capabilitiesOf({ machines }: OpenCluster): Cluster['capabilities'] {
+  return realCapabilities({ privateNamespaces: machines !== undefined });
+}
+
+function withAbility(open: OpenCluster, kind: string, answer: Done, act: () => void): void {
+  const can = capabilitiesOf(open).can(kind);
+  if (can === true) act();
+  else setImmediate(() => answer(new FaultlineError('platform-unsupported', can)));
 }
 
 function alreadyDown(node: NodeId): FaultlineError {

@@ -41,6 +41,7 @@ export interface LocalNode {
   ports(): Required<Listening> | undefined;
   /** The processes of each of its programs that run. */
   trees(): readonly ProcessTree[];
+  pids(): number[];
   /** For faults that strike a single program of the node. */
   programs(): NodePrograms['controls'];
   /** The port of its current process for peers. If the launch command names it, it is known before the node is ready. */
@@ -91,6 +92,7 @@ export function createLocalNode(node: NodeId, context: NodeContext): LocalNode {
     state: () => state,
     ports: () => ports,
     trees: () => current?.trees().map(({ tree }) => tree) ?? [],
+    pids: () => current?.trees().flatMap(({ tree }) => tree.pids()) ?? [],
     programs: () => current?.controls ?? {},
     peerPort: () => ports?.peer ?? current?.listens?.peer,
     start,

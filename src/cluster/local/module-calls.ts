@@ -17,7 +17,6 @@ import type { Guard } from './guard.ts';
 import { openGrowingFile } from './log-file.ts';
 import type { Machines } from './machines.ts';
 import { type NodeProcess, type ProcessExit, type SpawnOptions, spawnProcess } from './process.ts';
-import type { ProcessTree } from './process-tree.ts';
 
 const UP_POLL_MS: Ms = 10;
 /** More output of a command is only in the log. */
@@ -37,8 +36,6 @@ export interface ModuleCalls {
    * `tooLate`. Returns a function that ends the call early.
    */
   call<Result>(call: ModuleCall<Result>, done: (error: Error | undefined, result?: Result) => void): () => void;
-  /** The commands that run for this node now. */
-  trees(node: NodeId): ProcessTree[];
   /** Ends all calls early. */
   abort(): void;
 }
@@ -47,18 +44,18 @@ interface ModuleCallsOptions extends Pick<RunningCluster, 'nodes' | 'state' | 'h
   readonly machines?: Machines | undefined;
   readonly clock: Clock;
   readonly guard: Guard;
+  /** Receives each command while it runs, with its node. */
+  readonly commands: Map<NodeProcess, NodeId>;
   addresses(): RunningCluster['addresses'];
   spawnOptions(node: NodeId, command: ProgramCommand): Omit<SpawnOptions, 'command' | 'heading'>;
 }
 
 export function createModuleCalls(options: ModuleCallsOptions): ModuleCalls {
-  const { nodes, state, hosts, ports, isUp, clock, guard, machines } = options;
-  const commands = new Map<NodeProcess, NodeId>();
+  const { nodes, state, hosts, ports, isUp, clock, guard, machines, commands } = options;
   const aborts = new Set<() => void>();
 
   return {
     call,
-    trees: (node) => [...commands].flatMap(([{ tree }, owner]) => (owner === node ? [tree] : [])),
     abort() {
       for (const abort of [...aborts]) abort();
     },

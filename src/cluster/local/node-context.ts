@@ -17,6 +17,7 @@ import type { LateStart, NodeDeath, StartOptions } from '../cluster.ts';
 import type { Guard } from './guard.ts';
 import type { NodeOutput } from './log-file.ts';
 import type { Machines } from './machines.ts';
+import type { NodeClocks } from './node-clocks.ts';
 import type { NodeUser } from './node-user.ts';
 import type { SpawnOptions } from './process.ts';
 import type { Refusals } from './proxies.ts';
@@ -61,11 +62,10 @@ export interface NodeContext {
   died(death: NodeDeath, isStarting: boolean): void;
   late(start: LateStart): void;
   /** Only for nodes on standard streams. */
-  readonly stdio?: StdioNodes;
+  readonly stdio?: StdioNodes | undefined;
   /** The files that the node writes. */
   readonly output: NodeOutput;
-  /** Further variables for all programs of the node. */
-  variables?(node: NodeId): Readonly<Record<string, string>>;
+  readonly clocks?: NodeClocks | undefined;
   readonly secrets?: NodeSecrets;
 }
 
@@ -115,14 +115,19 @@ export function prepareLaunch(node: NodeId, boot: number, options: StartOptions,
   };
 }
 
+type SpawnContext = Pick<
+  NodeContext,
+  'clock' | 'clocks' | 'runId' | 'output' | 'secrets' | 'sharedMemory' | 'user' | 'machines' | 'workFolder'
+>;
+
 /** How every process of the node is spawned. To be called after its command is known, which may have brought a secret. */
-export function spawnOptionsOf(node: NodeId, context: NodeContext): Omit<SpawnOptions, 'command' | 'heading'> {
+export function spawnOptionsOf(node: NodeId, context: SpawnContext): Omit<SpawnOptions, 'command' | 'heading'> {
   const { clock, runId, output, secrets, sharedMemory, user, machines } = context;
   return {
     ...{ node, clock, runId, sharedMemory, user, logFile: output.logFile, shownLogFile: output.shownLogFile },
     ...defined({ filter: secrets?.filter }),
     logPipe: output.lines && { folder: context.workFolder, lines: output.lines },
     wrap: machines && ((command) => machines.wrap(node, command)),
-    environment: { ...context.variables?.(node), ...secrets?.environment },
+    environment: { ...context.clocks?.variables(node), ...secrets?.environment },
   };
 }

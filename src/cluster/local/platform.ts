@@ -94,6 +94,21 @@ export function needsFuseDisk(kind: string): boolean {
   return needsTracer === true || needsSeparateDisk === true;
 }
 
+/**
+ * How the nodes' disks take faults. `folder`: a power cut uses the notes of the runtime, and `strace` changes disk calls. `image`: each node
+ * has a file system in a file, which can lose power or be full. `fuse`: each node has a FUSE disk, which takes all faults.
+ */
+export type DiskMethod = 'folder' | 'image' | 'fuse';
+
+/** The simplest method that supports these kinds of faults. */
+export function chooseDiskMethod({ privateNamespaces }: World, { notesDurable }: System, kinds: readonly string[]): DiskMethod {
+  const needsDisk = (kind: string): boolean =>
+    (kind === 'power-cut' && notesDurable !== true) ||
+    (privateNamespaces ? needsFuseDisk(kind) : faultKindOf(kind)?.needsSeparateDisk === true);
+  if (!kinds.some(needsDisk)) return 'folder';
+  return privateNamespaces && process.env['FAULTLINE_DISK'] !== 'image' ? 'fuse' : 'image';
+}
+
 /** How often the harness checks whether its own timers are late. */
 const LAG_SAMPLE_MS = 20;
 

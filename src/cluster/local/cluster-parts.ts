@@ -1,0 +1,259 @@
+/** Opens and closes what a cluster of real processes consists of. */
+import { dirname, join } from 'node:path';
+import { performance } from 'node:perf_hooks';
+import {
+  type Done,
+  defined,
+  FaultlineError,
+  type JsonObject,
+  type Ms,
+  type NodeId,
+  type RunState,
+  type System,
+  type ThreadId,
+} from '../../core/index.ts';
+import { type Credentials, createLinkTable, type LinkTable } from '../../network/index.ts';
+import type { ClusterObserver } from '../cluster.ts';
+import { createLocalClock, type LocalClock } from './clock.ts';
+import { createDrive, type Drive } from './drive.ts';
+import { withFuseDisks } from './fuse-disks.ts';
+import { type Guard, removeInside, SWEEP_MAX_MS, sweepRun } from './guard.ts';
+import type { LocalNode } from './local-node.ts';
+import { followTraces, type NodeOutputs, openNodeOutputs, type TraceFollower } from './log-file.ts';
+import type { Machines, MachinesOptions } from './machines.ts';
+import { NodeAddresses } from './node-addresses.ts';
+import { createNodeClocks, type NodeClocks } from './node-clocks.ts';
+import type { NodeContext, NodeSecrets } from './node-context.ts';
+import { createNodeDisks, type NodeDisks } from './node-disks.ts';
+import { createWorkFolder, findNodeUser, outsideWorkOf } from './node-user.ts';
+import { Outages } from './outages.ts';
+import type { DiskMethod } from './platform.ts';
+import { createPortPool, type PortPool } from './ports.ts';
+import type { NodeProcess } from './process.ts';
+import type { Proxies } from './proxies.ts';
+import { SharedMemory } from './shared-memory.ts';
+import { StdioNodes } from './stdio-nodes.ts';
+
+/** Default for `stopTimeoutMs`: how long a node may take to end after SIGTERM. */
+const STOP_TIMEOUT_MS: Ms = 5_000;
+
+export interface LocalClusterOptions {
+  /** Identifies this run among all runs on this machine. */
+  readonly runId: string;
+  /** Contains `trace/`, `logs/` and `work/`. `work/` is removed when the cluster is closed. */
+  readonly runFolder: string;
+  readonly system: System;
+  /** What clients need to reach the nodes. Default: nothing. */
+  readonly credentials?: Credentials;
+  readonly nodes: readonly NodeId[];
+  readonly seed: number;
+  /** What the system's `stdio` learns about the run. */
+  readonly forStdio?: { readonly config: JsonObject; readonly workload: string };
+  readonly readyTimeoutMs: Ms;
+  readonly stopTimeoutMs?: Ms;
+  /** Every node gets these variables. Their values are masked in its log and trace. */
+  readonly secrets?: NodeSecrets;
+  /** The run's folder is removed if the controller is killed: nobody wants to read its logs. */
+  readonly isTemporary?: boolean;
+  /** See `chooseDiskMethod`. Default: `folder`. */
+  readonly diskMethod?: DiskMethod;
+  /** Gives each node a clock of its own, so that it can be wrong: see `canSetClocks`. */
+  readonly separateClocks?: boolean;
+  /** Gives each node a machine of its own. Default: the nodes share that of the controller. */
+  readonly machines?: ((options: MachinesOptions) => Machines) | undefined;
+  /** Path of the compiled guard program. Default: the one of this package. */
+  readonly guardProgram?: string;
+}
+
+/** The parts that exist only in memory. */
+interface Bookkeeping extends Omit<LocalClusterOptions, 'machines'> {
+  readonly credentials: Credentials;
+  readonly guard: Guard;
+  readonly runClock: LocalClock;
+  /** For timers of the cluster itself. They continue after the run's clock has stopped. */
+  readonly clock: LocalClock;
+  readonly drive: Drive;
+  readonly table: LinkTable;
+  readonly observers: Set<ClusterObserver>;
+  /** Empty until the proxies are open. */
+  readonly localNodes: Map<NodeId, LocalNode>;
+  /** The commands that functions of the system run now, each with its node. */
+  readonly commands: Map<NodeProcess, NodeId>;
+  /** Each function gives up a probe that still waits for its answer. */
+  readonly probes: Set<() => void>;
+  readonly sharedMemory: SharedMemory;
+  readonly portPool: PortPool;
+  readonly outages: Outages;
+  readonly runState: RunState;
+  readonly stopTimeoutMs: Ms;
+}
+
+export interface ClusterParts extends Bookkeeping, Pick<NodeContext, 'user' | 'workFolder' | 'machines' | 'clocks' | 'stdio'> {
+  readonly outputs: NodeOutputs;
+  readonly addresses: NodeAddresses;
+  readonly hosts: NodeAddresses['hosts'];
+  readonly follower: TraceFollower;
+  readonly disks: NodeDisks;
+}
+
+/** Opens everything that the proxies and the nodes need. If it throws, it has removed what it had made outside the run's folder. */
+export function openParts(options: LocalClusterOptions, guard: Guard): ClusterParts {
+  const base = createBookkeeping(options, guard);
+  const { system, nodes, clock, observers } = base;
+  const places = openPlaces(base, options.machines);
+  const traceFile = (node: NodeId): string => places.outputs.of(node).traceFile;
+  const addresses = new NodeAddresses(nodes, system, places.machines);
+  const follower = followTraces(new Map(system.traced ? nodes.map((node) => [node, traceFile(node)]) : []), clock, (item) => {
+    for (const observer of [...observers]) observer.trace?.(item);
+  });
+  return { ...base, ...places, addresses, hosts: addresses.hosts, follower, stdio: openStdio(base, traceFile), disks: openDisks(base) };
+}
+
+function createBookkeeping({ machines: _, ...options }: LocalClusterOptions, guard: Guard): Bookkeeping {
+  const zero = performance.now();
+  const runClock = createLocalClock(zero);
+  const clock = createLocalClock(zero);
+  return {
+    ...options,
+    credentials: options.credentials ?? {},
+    stopTimeoutMs: options.stopTimeoutMs ?? STOP_TIMEOUT_MS,
+    guard,
+    runClock,
+    clock,
+    drive: createDrive(() => runClock.stop()),
+    table: createLinkTable({ seed: options.seed, now: () => runClock.now(), after: (ms, run) => clock.timer(ms, run) }),
+    observers: new Set(),
+    localNodes: new Map(),
+    commands: new Map(),
+    probes: new Set(),
+    sharedMemory: new SharedMemory((segment) => guard.segment(segment)),
+    portPool: createPortPool(),
+    outages: new Outages(clock),
+    runState: {},
+  };
+}
+
+/** The user, folders, machines, clocks and output files of the nodes. */
+function openPlaces(base: Bookkeeping, createMachines: LocalClusterOptions['machines']) {
+  const { system, nodes, runId, runFolder, table, clock, secrets, observers, localNodes } = base;
+  const user = findNodeUser(system.user);
+  let clocks: NodeClocks | undefined;
+  try {
+    const workFolder = createWorkFolder(runFolder, runId, user);
+    const dialled = (thread: ThreadId, node: NodeId): void => {
+      for (const observer of observers) observer.dialled?.(thread, node);
+    };
+    const machines = createMachines?.({ nodes, system, table, user, folder: workFolder, dialled, failed: base.drive.abandon });
+    if (base.separateClocks === true) {
+      const isRunning = (node: NodeId): boolean => localNodes.get(node)?.state() === 'up';
+      clocks = createNodeClocks({ folder: join(runFolder, 'work'), runId, clock, isRunning, isPublic: machines !== undefined }, nodes);
+    }
+    const expose = system.traced ? machines?.expose : undefined;
+    const outputs = openNodeOutputs({
+      runFolder,
+      nodes,
+      clock,
+      expose,
+      ...defined({ filter: secrets?.filter, isEmpty: secrets?.isEmpty }),
+    });
+    return { user, workFolder, machines, clocks, outputs };
+  } catch (error) {
+    clocks?.close();
+    if (user !== undefined) removeInside('/tmp', outsideWorkOf(runId));
+    throw error;
+  }
+}
+
+function openStdio(base: Bookkeeping, traceFile: (node: NodeId) => string): StdioNodes | undefined {
+  const { system, nodes, seed, table, clock, forStdio = { config: system.config, workload: '' } } = base;
+  if (system.stdio === undefined) return undefined;
+  return new StdioNodes({
+    ...forStdio,
+    open: system.stdio,
+    nodes,
+    seed,
+    table,
+    clock,
+    state: base.runState,
+    isTraced: system.traced,
+    traceZeroMs: base.runClock.monotonicStartMs,
+    ...defined({ filter: base.secrets?.filter }),
+    traceFile,
+    isPaused: (node) => base.localNodes.get(node)?.state() === 'paused',
+    failed(error) {
+      for (const observer of [...base.observers]) observer.failed?.(error);
+    },
+  });
+}
+
+function openDisks({ diskMethod, runId, runFolder, seed, clock, nodes, localNodes, system: { fileSystem } }: Bookkeeping): NodeDisks {
+  const pids = (node: NodeId): number[] => localNodes.get(node)?.pids() ?? [];
+  const folders = createNodeDisks({ runId, runFolder, seed, fileSystem, clock, separateDisks: diskMethod === 'image', pids });
+  return diskMethod === 'fuse' ? withFuseDisks(folders, { runFolder, seed, fileSystem, nodes }) : folders;
+}
+
+/**
+ * Closes a cluster in this order: nodes, other processes of the run, shared memory, the rest of their traces, disks, proxies, machines, temporary folders, and the
+ * guard last. It continues after a failure, and reports the first one. Calls `ended` when nothing changes the nodes' traces and files any more.
+ */
+export function closeParts(parts: ClusterParts, proxies: Proxies, ended: () => void, done: Done): void {
+  const { localNodes, disks, machines, follower, outputs, guard, sharedMemory, runId, runFolder, workFolder, stopTimeoutMs } = parts;
+  let failure: Error | undefined;
+  let left = localNodes.size;
+  const note = (error: Error | undefined): void => {
+    failure ??= error;
+  };
+  disks.calls.close(() => {
+    for (const localNode of localNodes.values()) {
+      localNode.close(stopTimeoutMs, (error) => {
+        note(error);
+        left -= 1;
+        if (left === 0) sweepAll();
+      });
+    }
+    if (left === 0) sweepAll();
+  });
+
+  function sweepAll(): void {
+    const swept = (survivors: readonly number[]): void => {
+      if (survivors.length > 0) note(notSwept(survivors));
+      closeProxies();
+    };
+    // setImmediate leaves the promise, so that an error in a callback does not become a rejection that nobody handles.
+    sweepRun(runId, sharedMemory).then(
+      (survivors) => setImmediate(swept, survivors),
+      () => setImmediate(swept, []),
+    );
+  }
+
+  function closeProxies(): void {
+    follower.close();
+    ended();
+    disks.close(() => proxies.close(() => (machines === undefined ? clear() : machines.close(clear))));
+  }
+
+  function clear(): void {
+    const work = join(runFolder, 'work');
+    note(outputs.close());
+    if (!removeInside(runFolder, work)) note(notRemoved(work));
+    if (workFolder !== work && !removeInside(dirname(workFolder), workFolder)) note(notRemoved(workFolder));
+    guard.done(() => {
+      parts.clock.stop();
+      parts.clocks?.close();
+      parts.portPool.release();
+      done(failure);
+    });
+  }
+}
+
+function notSwept(pids: readonly number[]): FaultlineError {
+  const got = `processes ${pids.join(', ')} still carry this run's id after ${SWEEP_MAX_MS} ms of SIGKILL`;
+  return new FaultlineError('processes-left', `Expected no process of the run to be left; got: ${got}. Look at them with ps.`);
+}
+
+function notRemoved(folder: string): FaultlineError {
+  return new FaultlineError(
+    'folder-left',
+    `Expected the temporary folder ${folder} to be removed, but it could not be. Remove it by hand.`,
+  );
+}
