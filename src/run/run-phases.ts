@@ -1,4 +1,4 @@
-import type { Cluster, NodeDeath, StartOptions } from '../cluster/index.ts';
+import type { NodeDeath, StartOptions } from '../cluster/index.ts';
 import {
   type CheckerResult,
   type CorePlan,
@@ -13,10 +13,8 @@ import {
   type JsonObject,
   type Ms,
   type NodeId,
-  type NodeObservation,
   type PhaseName,
   type Plan,
-  roundMs,
   type System,
   type Workload,
   whoServesWith,
@@ -27,23 +25,14 @@ import { guardSystem, guardWorkload } from '../system/index.ts';
 import { openThreads } from './client-thread.ts';
 import { awaitConvergence, checkCoreAvailability, coreNodes, lostNodes, timeoutFactorOf, whyNoRecovery } from './core-phase.ts';
 import { readEverywhere } from './final-reads.ts';
-import { LateStarts, type LivenessEvidence, livenessOf, livenessRemarks } from './liveness.ts';
-import type { Recorder } from './recorder.ts';
-import { askNodes, describeException } from './statuses.ts';
+import { type LivenessEvidence, livenessOf, livenessRemarks } from './liveness.ts';
+import { NodeWatch, type NodeWatchOptions } from './node-watch.ts';
 import { catchingUncaught } from './uncaught.ts';
 
-export interface RunPhasesOptions {
+export interface RunPhasesOptions extends NodeWatchOptions {
   /** Receives messages from clients to the person who configured them. */
   readonly warn?: (message: string) => void;
-  readonly plan: Plan;
-  readonly cluster: Cluster;
-  readonly system: System;
   readonly workload: Workload;
-  readonly recorder: Recorder;
-  /** The time on the clock of trace events when the run's time is zero. */
-  readonly monotonicStartMs: Ms;
-  /** Receives what nodes report about themselves, in the order in which it becomes known. */
-  readonly observed: (observation: NodeObservation) => void;
   readonly note: (note: { readonly [field: string]: Json }) => void;
   readonly violationFound: () => boolean;
   /** Called after the final reads. The cluster is stopped once `release` is called. */
@@ -83,8 +72,6 @@ export interface RunPhases {
   progress(): PhaseProgress;
 }
 
-/** Time between two status requests. */
-const STATUS_INTERVAL_MS = 200;
 /** An interrupted run waits at most this long for its faults to end. A node that restarts may not be ready for minutes. */
 const INTERRUPTED_HEAL_MAX_MS = 15_000;
 
@@ -105,7 +92,7 @@ export function drivePhases(options: RunPhasesOptions, begun: (phases: RunPhases
     (finish) => {
       recorder.nemesis('phase', { name: 'set-up', monotonicMs: monotonicStartMs });
       begun(
-        runPhases(options, (ended) => {
+        new Phases(options, (ended) => {
           result = ended;
           finish();
         }),
@@ -119,292 +106,254 @@ export function drivePhases(options: RunPhasesOptions, begun: (phases: RunPhases
   );
 }
 
-/**
- * Runs the phases of one run, in the same way in every world: without promises, and with no timer except the cluster's clock. Calls `done`
- * once.
- */
-export function runPhases(options: RunPhasesOptions, done: (result: RunPhasesResult) => void): RunPhases {
-  const { plan, cluster, system, workload, recorder } = options;
-  const { clock } = cluster;
-  const whoServes = whoServesWith(system, plan.system.config);
-  const deaths: NodeDeath[] = [];
-  const evidence: LivenessEvidence = {};
-  const remarks: string[] = [];
-  const excused: NodeId[] = [];
-  let phase: PhaseProgress['phase'] = 'set-up';
-  let safetyEndsAt: number | undefined;
-  let interrupted: string | undefined;
-  let over = false;
-  let endSafety: (() => void) | undefined;
-  const late = new LateStarts();
+/** The phases of one run. They run in the same way in every world: without promises, and with no timer except the cluster's clock. */
+class Phases implements RunPhases {
+  readonly #options: RunPhasesOptions;
+  readonly #done: (result: RunPhasesResult) => void;
+  readonly #nemesis: Nemesis;
+  readonly #threads: ReturnType<typeof openThreads>;
+  readonly #watch: NodeWatch;
+  readonly #evidence: LivenessEvidence = {};
+  readonly #remarks: string[] = [];
+  #phase: PhaseProgress['phase'] = 'set-up';
+  /** Set during the safety phase. */
+  #safetyEndsAt: Ms | undefined;
+  #interrupted: string | undefined;
+  #over = false;
   /** How often the harness was late, if the system does not promise to survive a pause. */
-  let lagsOutside = 0;
-  /** Number of leaders so far. A node that is polled reports more than once that it leads. */
-  let elections = 0;
-  let lastLeader: NodeObservation | undefined;
-  const fitNodes = () => plan.system.nodes.filter((node) => cluster.lost(node) === undefined && !late.isGone(node));
+  #lagsOutside = 0;
 
-  const startOptions = (node: NodeId): StartOptions => {
-    const variant = plan.system.variants[node];
-    const timeoutFactor = phase === 'heal' && interrupted === undefined ? timeoutFactorOf(plan, options.violationFound()) : 1;
-    return { args: plan.system.args, config: plan.system.config, timeoutFactor, ...defined({ variant }) };
-  };
-  // After several times this long without its leader, a cluster must have another one: the nemesis then expects a higher epoch.
-  const failoverMaxMs = system.timing?.(plan.system.config).failoverMs[1];
-  const nemesis: Nemesis = createNemesis({
-    plan,
-    cluster,
-    startOptions,
-    record: (f, value) => recorder.nemesis(f, value),
-    failed: (error) => finish(error),
-    ...defined({ failoverMaxMs, epochName: system.epochName, faults: system.faults }),
-    whoServes,
-  });
-  const { note, warn } = options;
-  const threads = openThreads({ plan, cluster, system, workload, recorder, note, ...defined({ warn }) });
-  cluster.observe({
-    trace(item) {
-      if (item.kind !== 'event') return;
-      const { event } = item;
-      const observation = system.observe?.(event);
-      if (observation !== undefined)
-        observed(Object.assign({ node: event.node, boot: event.boot, atMs: roundMs(event.at - options.monotonicStartMs) }, observation));
-      nemesis.trace(event);
-    },
-    died(death) {
-      if (cluster.lost(death.node) === undefined && death.diskFailed !== true) deaths.push(death);
-      else excused.push(death.node);
-      recorder.nemesis('node-died', { node: death.node, boot: death.boot, how: death.how });
-      nemesis.died(death.node, death.diskFailed);
-    },
-    late: (start) => late.add(start, nemesis.reports(), deaths),
-    failed: (error) => finish(error),
-  });
-  startNodes();
-
-  /** Reads the status of nodes until the run ends, for a system without a trace. */
-  function readStatuses(): void {
-    const { readStatus } = system;
-    if (over || readStatus === undefined) return;
-    const askedAtMs = roundMs(clock.now());
-    const boots = new Map(fitNodes().map((node) => [node, cluster.boot(node)]));
-    askNodes(cluster, system, [...boots.keys()], (bodies) => {
-      if (over) return;
-      // A driver has its own errors for a node that a fault has struck. These classes are those of mistakes in code.
-      const exception = describeException(bodies);
-      if (/ threw (?:Type|Reference|Range)Error/.test(exception ?? '')) evidence.statusException ??= exception;
-      for (const [node, body] of bodies) {
-        const boot = cluster.boot(node);
-        const polled = boot === boots.get(node) ? { askedAtMs, boot } : { askedAtMs };
-        const observation = body === undefined ? undefined : readStatus.call(system, body);
-        if (observation !== undefined) observed({ node, atMs: roundMs(clock.now()), ...observation, polled });
-      }
-      clock.timer(STATUS_INTERVAL_MS, readStatuses);
+  /** Starts the nodes. Calls `done` once. */
+  constructor(options: RunPhasesOptions, done: (result: RunPhasesResult) => void) {
+    const { plan, cluster, system, recorder } = options;
+    this.#options = options;
+    this.#done = done;
+    const whoServes = whoServesWith(system, plan.system.config);
+    // After several times this long without its leader, a cluster must have another one: the nemesis then expects a higher epoch.
+    const failoverMaxMs = system.timing?.(plan.system.config).failoverMs[1];
+    this.#nemesis = createNemesis({
+      plan,
+      cluster,
+      startOptions: (node) => this.#startOptions(node),
+      record: (f, value) => recorder.nemesis(f, value),
+      failed: (error) => this.#finish(error),
+      ...defined({ failoverMaxMs, epochName: system.epochName, faults: system.faults }),
+      whoServes,
     });
+    this.#threads = openThreads(options);
+    this.#watch = new NodeWatch(options, this.#nemesis, this.#evidence);
+    cluster.observe({ ...this.#watch.observer(), failed: (error) => this.#finish(error) });
+    this.#startNodes();
   }
 
-  function observed(observation: NodeObservation): void {
-    const { leads, node, epoch } = observation;
-    if (leads === true && (lastLeader?.node !== node || lastLeader.epoch !== epoch)) {
-      elections += 1;
-      lastLeader = observation;
-    }
-    nemesis.observe(observation);
-    options.observed(observation);
+  interrupt(why: string): void {
+    if (this.#over || this.#interrupted !== undefined) return;
+    this.#interrupted = why;
+    if (this.#safetyEndsAt !== undefined) this.#endSafety();
+    else if (this.#phase !== 'heal') this.#finish();
+    if (!this.#over) this.#options.cluster.clock.timer(INTERRUPTED_HEAL_MAX_MS, () => this.#finish());
   }
 
-  function startNodes(): void {
+  fail(error: Error): void {
+    this.#finish(error);
+  }
+
+  lagged({ fromMs, toMs }: { readonly fromMs: Ms; readonly toMs: Ms }): void {
+    const { plan, system, recorder } = this.#options;
+    const isOutside = !isTolerated(system, 'pause', plan.system.config);
+    if (isOutside) this.#lagsOutside += 1;
+    recorder.nemesis('lag', { fromMs, toMs, ...(isOutside ? { isOutside } : {}) });
+  }
+
+  progress(): PhaseProgress {
+    const { plan, system, cluster } = this.#options;
+    return {
+      phase: this.#phase,
+      totalMs: this.#safetyEndsAt === undefined ? undefined : plan.phases.safetyMs,
+      leftMs: this.#safetyEndsAt === undefined ? undefined : Math.max(0, this.#safetyEndsAt - cluster.clock.now()),
+      faults: this.#nemesis.active(),
+      leader: this.#nemesis.leader(),
+      reportsRoles: system.observe !== undefined || system.readStatus !== undefined,
+    };
+  }
+
+  #startOptions(node: NodeId): StartOptions {
+    const { args, config, variants } = this.#options.plan.system;
+    const timeoutFactor = this.#phase === 'heal' && this.#interrupted === undefined ? this.#timeoutFactor() : 1;
+    return { args, config, timeoutFactor, ...defined({ variant: variants[node] }) };
+  }
+
+  #timeoutFactor(): number {
+    return timeoutFactorOf(this.#options.plan, this.#options.violationFound());
+  }
+
+  #startNodes(): void {
+    const { plan, cluster } = this.#options;
     let left = plan.system.nodes.length;
     for (const node of plan.system.nodes) {
-      cluster.start(node, startOptions(node), (error) => {
-        if (over) return;
-        if (error !== undefined) return finish(error);
+      cluster.start(node, this.#startOptions(node), (error) => {
+        if (this.#over) return;
+        if (error !== undefined) return this.#finish(error);
         left -= 1;
         if (left > 0) return;
-        if (cluster.bootstrap === undefined) bootstrapped();
-        else cluster.bootstrap(plan.system.config, bootstrapped);
+        if (cluster.bootstrap === undefined) this.#bootstrapped();
+        else cluster.bootstrap(plan.system.config, (failure) => this.#bootstrapped(failure));
       });
     }
   }
 
-  function bootstrapped(error?: Error): void {
-    if (over) return;
-    if (error !== undefined) return finish(error);
-    readStatuses();
-    firstLeader();
-  }
-
   /** Waits for a leader, so that the load does not begin during an election. If there is none in time, the run goes on. */
-  function firstLeader(): void {
-    awaitConvergence({ cluster, system, asked: fitNodes, boundMs: plan.phases.convergenceMs, timeoutFactor: 1 }, ({ state }) => {
-      evidence.togetherAtStart = state !== 'apart';
-      if (!over) safety();
+  #bootstrapped(error?: Error): void {
+    if (this.#over) return;
+    if (error !== undefined) return this.#finish(error);
+    this.#watch.pollStatuses();
+    this.#awaitConvergence(1, ({ state }) => {
+      this.#evidence.togetherAtStart = state !== 'apart';
+      if (!this.#over) this.#safety();
     });
   }
 
-  function safety(): void {
-    if (interrupted !== undefined) return finish();
-    enter('safety');
-    safetyEndsAt = clock.now() + plan.phases.safetyMs;
-    endSafety = () => {
-      endSafety = undefined;
-      safetyEndsAt = undefined;
-      if (plan.core === undefined || plan.phases.coreMs === 0 || interrupted !== undefined) heal();
-      else beginCore(plan.core);
+  #awaitConvergence(timeoutFactor: number, done: Parameters<typeof awaitConvergence>[1]): void {
+    const { plan, cluster, system } = this.#options;
+    awaitConvergence({ cluster, system, asked: () => this.#watch.fitNodes(), boundMs: plan.phases.convergenceMs, timeoutFactor }, done);
+  }
+
+  #safety(): void {
+    const { plan, cluster } = this.#options;
+    if (this.#interrupted !== undefined) return this.#finish();
+    this.#enter('safety');
+    this.#safetyEndsAt = cluster.clock.now() + plan.phases.safetyMs;
+    this.#nemesis.begin();
+    for (const thread of this.#threads) thread.start();
+    cluster.clock.timer(plan.phases.safetyMs, () => this.#endSafety());
+  }
+
+  #endSafety(): void {
+    const { core, phases } = this.#options.plan;
+    if (this.#safetyEndsAt === undefined) return;
+    this.#safetyEndsAt = undefined;
+    if (core === undefined || phases.coreMs === 0 || this.#interrupted !== undefined) return this.#heal();
+    this.#enter('core');
+    this.#whenIdleAnd(this.#nemesis.beginCore, () => this.#checkCore(core));
+  }
+
+  #checkCore(core: CorePlan): void {
+    const { plan, cluster, recorder } = this.#options;
+    // If a node is not ready yet, the core phase is skipped: the node is started again after every fault has ended, and only that start counts.
+    const isWhole = coreNodes(plan.system.nodes, core).every((node) => cluster.state(node) === 'up' || cluster.lost(node) !== undefined);
+    if (!isWhole) return this.#heal();
+    const elections = () => this.#watch.elections;
+    const check = {
+      ...this.#options,
+      core,
+      threads: this.#threads,
+      key: recorder.newestKey,
+      timeoutFactor: this.#timeoutFactor(),
+      elections,
     };
-    nemesis.begin();
-    for (const thread of threads) thread.start();
-    clock.timer(plan.phases.safetyMs, () => endSafety?.());
+    checkCoreAvailability(check, (result) => {
+      if (this.#over) return;
+      this.#evidence.core = result;
+      this.#heal();
+    });
   }
 
-  function beginCore(core: CorePlan): void {
-    enter('core');
-    whenIdleAnd(
-      (done) => nemesis.beginCore(done),
-      () => {
-        // If a node is not ready yet, the core phase is skipped: the node is started again after every fault has ended, and only that start
-        // counts.
-        const isWhole = coreNodes(plan.system.nodes, core).every(
-          (node) => cluster.state(node) === 'up' || cluster.lost(node) !== undefined,
-        );
-        if (!isWhole) return heal();
-        const key = recorder.newestKey;
-        const timeoutFactor = timeoutFactorOf(plan, options.violationFound());
-        checkCoreAvailability(
-          { plan, core, cluster, system, workload, threads, key, timeoutFactor, elections: () => elections },
-          (result) => {
-            if (over) return;
-            evidence.core = result;
-            heal();
-          },
-        );
-      },
-    );
-  }
-
-  function heal(): void {
-    enter('heal');
-    if (interrupted === undefined) late.heal(clock.now());
-    whenIdleAnd((done) => nemesis.endAll(done), converge);
+  #heal(): void {
+    this.#enter('heal');
+    if (this.#interrupted === undefined) this.#watch.late.heal(this.#options.cluster.clock.now());
+    this.#whenIdleAnd(this.#nemesis.endAll, () => this.#converge());
   }
 
   /** Stops the load. Calls `next` once every client is idle and the nemesis has done its part. */
-  function whenIdleAnd(nemesisPart: (done: Done) => void, next: () => void): void {
-    let left = threads.length + 1;
+  #whenIdleAnd(nemesisPart: (done: Done) => void, next: () => void): void {
+    let left = this.#threads.length + 1;
     const oneDone = () => {
       left -= 1;
-      if (left === 0 && !over) next();
+      if (left === 0 && !this.#over) next();
     };
-    for (const thread of threads) thread.stop(oneDone);
-    nemesisPart((error) => (error === undefined ? oneDone() : finish(error)));
+    for (const thread of this.#threads) thread.stop(oneDone);
+    nemesisPart((error) => (error === undefined ? oneDone() : this.#finish(error)));
   }
 
-  function converge(): void {
-    if (interrupted !== undefined) return finish();
-    if (foundUnavailable() || fitNodes().length === 0) return options.hold(() => finish());
-    enter('convergence');
-    const timeoutFactor = timeoutFactorOf(plan, options.violationFound());
-    const boundMs = plan.phases.convergenceMs;
-    awaitConvergence({ cluster, system, asked: fitNodes, boundMs, timeoutFactor }, (result) => {
-      if (over) return;
-      if (result.state === 'apart' && foundUnavailable()) return options.hold(() => finish());
-      evidence.convergence = result;
-      settle();
-    });
-  }
-
-  function settle(): void {
-    const { settleMs = 0, finalReadsMs } = plan.phases;
-    if (settleMs === 0 || finalReadsMs === 0) return finalReads();
-    clock.timer(settleMs, () => {
-      if (!over) finalReads();
+  #converge(): void {
+    const { plan, cluster } = this.#options;
+    if (this.#interrupted !== undefined) return this.#finish();
+    if (this.#foundUnavailable() || this.#watch.fitNodes().length === 0) return this.#holdAndFinish();
+    this.#enter('convergence');
+    this.#awaitConvergence(this.#timeoutFactor(), (result) => {
+      if (this.#over) return;
+      if (result.state === 'apart' && this.#foundUnavailable()) return this.#holdAndFinish();
+      this.#evidence.convergence = result;
+      const { settleMs = 0, finalReadsMs } = plan.phases;
+      if (finalReadsMs === 0) this.#holdAndFinish();
+      else if (settleMs === 0) this.#finalReads();
+      else cluster.clock.timer(settleMs, () => this.#finalReads());
     });
   }
 
   /** If too many disks are lost, the nodes cannot converge, and the remaining phases are skipped. */
-  function foundUnavailable(): boolean {
-    const { nodes } = plan.system;
-    const why = whyNoRecovery({ nodes, lost: lostNodes(cluster, nodes) }, whoServes);
-    if (why !== undefined) evidence.convergence = { state: 'unavailable', why };
+  #foundUnavailable(): boolean {
+    const { plan, cluster, system } = this.#options;
+    const { nodes, config } = plan.system;
+    const why = whyNoRecovery({ nodes, lost: lostNodes(cluster, nodes) }, whoServesWith(system, config));
+    if (why !== undefined) this.#evidence.convergence = { state: 'unavailable', why };
     return why !== undefined;
   }
 
-  function finalReads(): void {
-    const { finalReadsMs } = plan.phases;
-    if (finalReadsMs === 0) return options.hold(() => finish());
-    enter('final-reads');
+  #finalReads(): void {
+    if (this.#over) return;
+    const { plan, cluster, workload, recorder } = this.#options;
+    const boundMs = plan.phases.finalReadsMs;
+    this.#enter('final-reads');
     const operations = finalOperations(workload, recorder.keys);
     const again = continuation.bind(undefined, workload);
-    readEverywhere({ threads, nodes: fitNodes(), operations, again, clock, boundMs: finalReadsMs }, ({ undone, answers, bypassed }) => {
-      if (over) return;
-      evidence.bypassed = bypassed;
+    const reads = { threads: this.#threads, nodes: this.#watch.fitNodes(), operations, again, clock: cluster.clock, boundMs };
+    readEverywhere(reads, ({ undone, answers, bypassed }) => {
+      if (this.#over) return;
+      this.#evidence.bypassed = bypassed;
       // A node that ended in the meantime is reported for that instead.
-      evidence.answers = new Map([...answers].filter(([node]) => cluster.state(node) === 'up' && cluster.lost(node) === undefined));
-      if (undone > 0) remarks.push(`${undone} final reads were left out when finalReadsMs (${finalReadsMs}) had passed`);
-      options.hold(() => finish());
+      this.#evidence.answers = new Map([...answers].filter(([node]) => cluster.state(node) === 'up' && cluster.lost(node) === undefined));
+      if (undone > 0) this.#remarks.push(`${undone} final reads were left out when finalReadsMs (${boundMs}) had passed`);
+      this.#holdAndFinish();
     });
   }
 
-  function finish(broken?: Error): void {
-    if (over) return;
-    over = true;
+  #holdAndFinish(): void {
+    this.#options.hold(() => this.#finish());
+  }
+
+  #finish(broken?: Error): void {
+    if (this.#over) return;
+    this.#over = true;
+    this.#watch.stopPolling();
+    const { plan, cluster, system, recorder } = this.#options;
     const { counts, remarks: ofMessages = [] } = cluster.endMessages?.() ?? {};
-    remarks.push(...ofMessages);
-    if (excused.length > 0) {
-      const often = excused.length === 1 ? 'once' : `${excused.length} times`;
-      remarks.push(`${[...new Set(excused)].join(', ')} exited ${often} after a fault had made the disk fail, which is no violation`);
-    }
-    enter('stop', defined({ counts }));
-    for (const thread of threads) thread.close();
-    evidence.okCount = recorder.tally.ok;
-    evidence.late = late.all;
+    const remarks = [...this.#remarks, ...ofMessages, ...this.#watch.remarks()];
+    this.#enter('stop', defined({ counts }));
+    for (const thread of this.#threads) thread.close();
+    const evidence = { ...this.#evidence, okCount: recorder.tally.ok, late: this.#watch.late.all };
     const isOutside = ({ state, kind }: FaultReport) => state === 'in-force' && !isTolerated(system, kind, plan.system.config);
-    const faults = nemesis.reports().map((fault): FaultReport => (isOutside(fault) ? { ...fault, isOutside: true } : fault));
+    const faults = this.#nemesis.reports().map((fault): FaultReport => (isOutside(fault) ? { ...fault, isOutside: true } : fault));
     const outside = faults.filter(isOutside).map(({ id, kind }) => `${id} (${kind})`);
     if (outside.length > 0)
       remarks.push(`${system.name} does not promise to survive ${outside.join(', ')}: what goes wrong then is no violation`);
-    if (lagsOutside > 0)
+    if (this.#lagsOutside > 0)
       remarks.push(
-        `the machine was so busy that the harness stood still ${lagsOutside} times, and perhaps the nodes too. ${system.name} does not promise to survive pauses, so what goes wrong then is no violation`,
+        `the machine was so busy that the harness stood still ${this.#lagsOutside} times, and perhaps the nodes too. ${system.name} does not promise to survive pauses, so what goes wrong then is no violation`,
       );
-    done({
+    this.#done({
       faults,
       liveness: livenessOf(evidence, plan, system),
-      deaths,
+      deaths: this.#watch.deaths,
       remarks: [...livenessRemarks(evidence), ...remarks],
-      ...defined({ broken, interrupted }),
+      ...defined({ broken, interrupted: this.#interrupted }),
     });
   }
 
-  function enter(name: PhaseName, more: JsonObject = {}): void {
-    phase = name;
-    recorder.nemesis('phase', { name, ...more });
+  #enter(name: PhaseName, more: JsonObject = {}): void {
+    this.#phase = name;
+    this.#options.recorder.nemesis('phase', { name, ...more });
   }
-
-  return {
-    interrupt(why) {
-      if (over || interrupted !== undefined) return;
-      interrupted = why;
-      if (phase === 'set-up') finish();
-      else if (endSafety !== undefined) endSafety();
-      else if (phase !== 'heal') finish();
-      if (!over) clock.timer(INTERRUPTED_HEAL_MAX_MS, () => finish());
-    },
-    fail: (error) => finish(error),
-    lagged({ fromMs, toMs }) {
-      const isOutside = !isTolerated(system, 'pause', plan.system.config);
-      if (isOutside) lagsOutside += 1;
-      recorder.nemesis('lag', { fromMs, toMs, ...(isOutside ? { isOutside } : {}) });
-    },
-    progress: () => ({
-      phase,
-      totalMs: safetyEndsAt === undefined ? undefined : plan.phases.safetyMs,
-      leftMs: safetyEndsAt === undefined ? undefined : Math.max(0, safetyEndsAt - clock.now()),
-      faults: nemesis.active(),
-      leader: nemesis.leader(),
-      reportsRoles: system.observe !== undefined || system.readStatus !== undefined,
-    }),
-  };
 }
 
 /** The liveness result if the description of the system failed: what it reports about nodes cannot be trusted. */
