@@ -3,4 +3,5 @@
  * (time, sequence). The seed determines every choice, and a digest covers all events in order. The same plan gives the same run.
  */
 
-export { createSimulatedCluster, type SimulatedCluster } from './simulated-cluster.ts';
+export { createSimulatedCluster } from './simulated-cluster.ts';
+export type { SimulatedCluster } from './virtual-cluster.ts';

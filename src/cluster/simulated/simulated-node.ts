@@ -41,6 +41,8 @@ export interface SimulatedNodeOptions {
 
 /** One node: its process while it runs, and the steps that wait while it is paused. */
 export class SimulatedNode {
+  readonly disk: SimulatedDisk;
+  readonly clock: NodeClock;
   readonly #options: SimulatedNodeOptions;
   #state: NodeState = 'down';
   #host: Host | undefined;
@@ -53,6 +55,8 @@ export class SimulatedNode {
 
   constructor(options: SimulatedNodeOptions) {
     this.#options = options;
+    this.disk = options.disk;
+    this.clock = options.clock;
   }
 
   get state(): NodeState {

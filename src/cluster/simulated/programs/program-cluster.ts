@@ -10,15 +10,14 @@ import {
   type Plan,
   type Probe,
   type RunningCluster,
+  type RunState,
   type System,
   type ThreadId,
   toError,
 } from '../../../core/index.ts';
-import { createLinkTable, readCredentials } from '../../../network/index.ts';
-import type { ClusterObserver, StartOptions } from '../../cluster.ts';
-import { EventLoop } from '../event-loop.ts';
-import { Journal } from '../journal.ts';
-import type { SimulatedCluster } from '../simulated-cluster.ts';
+import { readCredentials, type StdioRouter } from '../../../network/index.ts';
+import type { StartOptions } from '../../cluster.ts';
+import { type SimulatedCluster, VirtualCluster } from '../virtual-cluster.ts';
 import type { ProgramWorld } from './boot.ts';
 import { ProgramClock } from './clocks.ts';
 import { LOOPBACK } from './dns.ts';
@@ -51,150 +50,127 @@ export interface ProgramClusterOptions {
 }
 
 /** Creates a cluster of Node programs in this thread. `drive` returns only after the whole run, and must not be called in a promise job. */
-export function createProgramCluster({ plan, system, module, onEvent, onLog }: ProgramClusterOptions): SimulatedCluster {
-  const { nodes } = plan.system;
-  const { seed } = plan;
-  const loop = new EventLoop();
-  const clock = loop.clock();
-  const journal = new Journal(onEvent);
-  const world: ProgramWorld = { seed, plan: plan.simulation ?? defaultSimulation, loop, journal };
-  const table = createLinkTable({ seed, now: () => loop.nowUs / 1000, after: (ms, run) => clock.timer(ms, run) });
-  const network = new Network(world, table, nodes);
-  const observers: ClusterObserver[] = [];
-  const state = module?.state ?? {};
-  const router =
-    system.stdio &&
-    createSimulatedRouter({
-      ...{ open: system.stdio, plan, world, table, state, isTraced: system.traced },
-      trace(event) {
-        for (const observer of observers) observer.trace?.({ kind: 'event', event });
-      },
-      failed: (error) =>
-        void loop.soon(() => {
-          for (const observer of observers) observer.failed?.(error);
-        }),
-    });
-  const members = new Map(nodes.map((node) => [node, createNode(node)]));
-  const clientAliases = new Map<string, number>();
-  const setUpNodes = new Set<NodeId>();
-  let strikeCount = 0;
-  let outcome: { readonly error: Error | undefined } | undefined;
+export function createProgramCluster(options: ProgramClusterOptions): SimulatedCluster {
+  return new ProgramCluster(options).calls();
+}
 
-  return {
-    nodes,
-    clock,
-    links: table,
-    capabilities: { can: () => true },
-    journal,
-    runState: state,
-    ...(router && { endMessages: () => router.finish() }),
-    warnings: () =>
-      [...network.dialledInVain].flatMap(([port, title]) => (network.isForeign(port) ? [foreignPort(title, port).replace('\n', ' ')] : [])),
-    nowUs: () => loop.nowUs,
-    eventCount: () => loop.eventCount,
-    start: (node, options, done) => setUp(node, options, (error) => (error === undefined ? at(node).start(options, done) : done(error))),
-    ...(system.bootstrap && {
-      bootstrap: (config, done) => callModule('bootstrap', config, (cluster) => system.bootstrap?.(cluster), done),
-    }),
-    kill: (node, done) => strike([node], done, () => done()),
-    powerCut: (victims, done) =>
-      strike(victims, done, () => done(undefined, Object.fromEntries(victims.map((node) => [node, at(node).disk.cutPower()])))),
-    stop: (node, done) => onRunning([node], done, () => at(node).stop(done)),
-    pause: (node, done) =>
-      onRunning([node], done, () => {
-        if (at(node).state === 'up') at(node).pause();
-        done();
-      }),
-    resume: (node, done) =>
-      onRunning([node], done, () => {
-        if (at(node).state === 'paused') at(node).resume();
-        done();
-      }),
-    skew: (node, rule, done) =>
-      void loop.soon(() => {
-        at(node).clock.set(rule);
-        journal.record(loop.nowUs, 'clock', node, 0, rule === undefined ? 'as planned' : `${rule.offsetMs} ms, ${rule.driftPpm} ppm`);
-        done();
-      }),
-    disk: (node, fault, rule, done) =>
-      void loop.soon(() => {
-        at(node).disk.apply(fault, rule);
-        done();
-      }),
-    diskEffect(fault) {
-      const tallies = nodes.map((node) => ({ node, ...at(node).disk.tally(fault) }));
-      return {
-        calls: tallies.reduce((sum, { calls }) => sum + calls, 0),
-        hasFitted: tallies.some(({ hasFitted }) => hasFitted),
-        damaged: tallies.flatMap(({ node, damaged }) => damaged.map((place) => ({ node, ...place }))),
-      };
-    },
-    wipe: (node, done) =>
-      void loop.soon(() => {
-        if (at(node).state !== 'down')
-          return done(new FaultlineError('node-running', `The disk of ${node} is taken away only while it is down.`));
-        at(node).wipe();
-        done();
-      }),
-    lost: (node) => at(node).lost,
-    connect: (thread, node) => router?.connect(thread, node) ?? ownProcess().connect(clientAliasOf(thread, node)),
-    address: (thread, node, done) => process.nextTick(() => done(undefined, addressOf(clientAliasOf(thread, node)))),
-    ask,
-    observe: (observer) => void observers.push(observer),
-    state: (node) => at(node).state,
-    boot: (node) => at(node).boot,
-    drive(main, done) {
-      try {
-        expectNewTask();
-        withHostPatches(() => simulate(main));
-      } catch (error) {
-        outcome = { error: outcome?.error ?? toError(error) };
-      }
-      done(
-        outcome === undefined
-          ? new FaultlineError('nothing-left-to-happen', 'The run never ended: nothing was left to happen.')
-          : outcome.error,
-      );
-    },
-    close(done) {
-      const read = (node: NodeId, file: string) => (at(node).disk.damage === undefined ? at(node).disk.read(file) : undefined);
-      for (const observer of observers) observer.ended?.(read);
-      done();
-    },
-  };
+class ProgramCluster extends VirtualCluster<ProgramNode> {
+  readonly #options: ProgramClusterOptions;
+  readonly #world: ProgramWorld;
+  readonly #network: Network;
+  readonly #state: RunState;
+  readonly #router: StdioRouter | undefined;
+  readonly #clientAliases = new Map<string, number>();
+  readonly #setUpNodes = new Set<NodeId>();
+  #strikeCount = 0;
 
-  function createNode(node: NodeId): ProgramNode {
-    const created: ProgramNode = new ProgramNode({
-      ...{ world, network, node, system, router, failed: finish },
-      firstPid: 1000 * (nodes.indexOf(node) + 1),
-      readyTimeoutMs: plan.phases.readyTimeoutMs,
-      disk: new FileSystem(world, node, dataFolderOf(node), system.fileSystem),
-      clock: new ProgramClock(loop, world.plan.clocks[node]),
-      launchOf: (boot, options) => launchOf(plan, node, { ...options, boot, state }),
-      ask: (probe, done) => ask(node, probe, done),
-      log: (atMs, line) => outsideSteps(() => onLog?.(node, atMs, line)),
-      died(death) {
-        for (const observer of observers) observer.died?.(death);
-      },
-      late(start) {
-        for (const observer of observers) observer.late?.(start);
-      },
-    });
-    network.aliases.set(portsOf(nodes, node).alias, { node, target: () => created.ports?.peer });
-    return created;
+  constructor(options: ProgramClusterOptions) {
+    const { plan, system, module, onEvent } = options;
+    super(plan, onEvent);
+    const { nodes, loop, journal, table, observers } = this;
+    this.#options = options;
+    this.#world = { seed: plan.seed, plan: plan.simulation ?? defaultSimulation, loop, journal };
+    this.#network = new Network(this.#world, table, nodes);
+    this.#state = module?.state ?? {};
+    this.#router =
+      system.stdio &&
+      createSimulatedRouter({
+        open: system.stdio,
+        plan,
+        world: this.#world,
+        table,
+        state: this.#state,
+        isTraced: system.traced,
+        trace(event) {
+          for (const observer of observers) observer.trace?.({ kind: 'event', event });
+        },
+        failed: (error) =>
+          void loop.soon(() => {
+            for (const observer of observers) observer.failed?.(error);
+          }),
+      });
+    for (const node of nodes) this.members.set(node, this.#createNode(node));
   }
 
-  function simulate(main: (finish: (error?: Error) => void) => void): void {
+  calls(): SimulatedCluster {
+    const { system } = this.#options;
+    const network = this.#network;
+    const router = this.#router;
+    return {
+      ...this.sharedCalls(),
+      runState: this.#state,
+      ...(router && { endMessages: () => router.finish() }),
+      warnings: () =>
+        [...network.dialledInVain].flatMap(([port, title]) =>
+          network.isForeign(port) ? [foreignPort(title, port).replace('\n', ' ')] : [],
+        ),
+      start: (node, options, done) =>
+        this.#setUp(node, options, (error) => (error === undefined ? this.at(node).start(options, done) : done(error))),
+      ...(system.bootstrap && {
+        bootstrap: (config, done) => this.#callModule('bootstrap', config, (cluster) => system.bootstrap?.(cluster), done),
+      }),
+      kill: (node, done) => this.#strike([node], done, () => done()),
+      powerCut: (victims, done) =>
+        this.#strike(victims, done, () =>
+          done(undefined, Object.fromEntries(victims.map((node) => [node, this.at(node).disk.cutPower()]))),
+        ),
+      connect: (thread, node) => router?.connect(thread, node) ?? this.#ownProcess().connect(this.#clientAliasOf(thread, node)),
+      address: (thread, node, done) => process.nextTick(() => done(undefined, addressOf(this.#clientAliasOf(thread, node)))),
+      ask: (node, probe, done) => this.#ask(node, probe, done),
+      drive: (main, done) => {
+        try {
+          expectNewTask();
+          withHostPatches(() => this.#simulate(main));
+        } catch (error) {
+          this.#finish(toError(error));
+        }
+        done(this.driveError());
+      },
+    };
+  }
+
+  #createNode(node: NodeId): ProgramNode {
+    const { plan, system, onLog } = this.#options;
+    const world = this.#world;
+    this.#network.aliases.set(portsOf(this.nodes, node).alias, { node, target: () => this.at(node).ports?.peer });
+    return new ProgramNode({
+      world,
+      node,
+      system,
+      network: this.#network,
+      router: this.#router,
+      firstPid: 1000 * (this.nodes.indexOf(node) + 1),
+      readyTimeoutMs: plan.phases.readyTimeoutMs,
+      disk: new FileSystem(world, node, dataFolderOf(node), system.fileSystem),
+      clock: new ProgramClock(this.loop, world.plan.clocks[node]),
+      launchOf: (boot, options) => launchOf(plan, node, { ...options, boot, state: this.#state }),
+      ask: (probe, done) => this.#ask(node, probe, done),
+      log: (atMs, line) => outsideSteps(() => onLog?.(node, atMs, line)),
+      died: (death) => this.died(death),
+      late: (start) => this.late(start),
+      failed: (error) => this.#finish(error),
+    });
+  }
+
+  #simulate(main: (finish: (error?: Error) => void) => void): void {
+    const { plan, system, module } = this.#options;
+    const { loop, members } = this;
+    const finish = (error?: Error): void => this.#finish(error);
     const dataFolder = dataFolderOf('clients');
-    const disk = new FileSystem(world, 'clients', dataFolder);
-    for (const node of nodes) disk.mount(at(node).disk, dirname(dataFolderOf(node)));
+    const disk = new FileSystem(this.#world, 'clients', dataFolder);
+    for (const [node, member] of members) disk.mount(member.disk, dirname(dataFolderOf(node)));
     const credentials = readCredentials(system.access?.(plan.system.config) ?? {});
-    const own = { disk, dataFolder, clock: new ProgramClock(loop, undefined) };
-    loop.soon(() =>
-      module === undefined ? main(finish) : module.start({ world, network, failed: finish, ...own }, credentials, () => main(finish)),
-    );
+    const place = {
+      world: this.#world,
+      network: this.#network,
+      failed: finish,
+      disk,
+      dataFolder,
+      clock: new ProgramClock(loop, undefined),
+    };
+    loop.soon(() => (module === undefined ? main(finish) : module.start(place, credentials, () => main(finish))));
     try {
-      runWatched(loop, () => outcome !== undefined);
+      runWatched(loop, () => this.outcome !== undefined);
     } finally {
       module?.end();
       for (const member of members.values()) member.process?.abandon();
@@ -202,24 +178,33 @@ export function createProgramCluster({ plan, system, module, onEvent, onLog }: P
   }
 
   /** The first error counts, even after a result: the result may be its consequence. */
-  function finish(error?: Error): void {
-    outcome = { error: outcome?.error ?? error };
-    loop.stop();
+  #finish(error?: Error): void {
+    this.outcome = { error: this.outcome?.error ?? error };
+    this.loop.stop();
   }
 
-  function setUp(node: NodeId, options: StartOptions, done: Done): void {
-    if (system.setUp === undefined || setUpNodes.has(node)) return void loop.soon(() => done());
-    setUpNodes.add(node);
-    const launch = launchOf(plan, node, { ...options, boot: 1, state });
-    callModule(`setUp of ${node}`, options.config, (cluster) => system.setUp?.(launch, cluster), done);
+  #setUp(node: NodeId, options: StartOptions, done: Done): void {
+    const { plan, system } = this.#options;
+    if (system.setUp === undefined || this.#setUpNodes.has(node)) return void this.loop.soon(() => done());
+    this.#setUpNodes.add(node);
+    const launch = launchOf(plan, node, { ...options, boot: 1, state: this.#state });
+    this.#callModule(`setUp of ${node}`, options.config, (cluster) => system.setUp?.(launch, cluster), done);
   }
 
-  function callModule(name: string, config: JsonObject, act: (cluster: RunningCluster) => unknown, done: Done): void {
-    const { boot } = ownProcess();
-    const isUp = (node: NodeId): boolean => at(node).state === 'up';
+  #callModule(name: string, config: JsonObject, act: (cluster: RunningCluster) => unknown, done: Done): void {
+    const { nodes } = this;
+    const { boot } = this.#ownProcess();
+    const isUp = (node: NodeId): boolean => this.at(node).state === 'up';
     const clusterOf = (signal: AbortSignal): RunningCluster => ({
-      ...{ nodes, config, state, signal, host: LOOPBACK, hosts: hostsOf(nodes), addresses: addressesOf(nodes), isUp },
-      ports: (node) => at(node).ports ?? portsOf(nodes, node),
+      nodes,
+      config,
+      state: this.#state,
+      signal,
+      host: LOOPBACK,
+      hosts: hostsOf(nodes),
+      addresses: addressesOf(nodes),
+      isUp,
+      ports: (node) => this.at(node).ports ?? portsOf(nodes, node),
       async whenUp(node) {
         while (!isUp(node)) {
           signal.throwIfAborted();
@@ -228,36 +213,24 @@ export function createProgramCluster({ plan, system, module, onEvent, onLog }: P
       },
       run: () => boot.refuse('A command of cluster.run'),
     });
-    ownProcess().ask(
-      name,
-      (signal) => act(clusterOf(signal)),
-      (error) => done(error),
-      plan.phases.readyTimeoutMs,
-    );
-  }
-
-  function onRunning(victims: readonly NodeId[], failed: (error: Error) => void, run: () => void): void {
-    loop.soon(() => {
-      const down = victims.find((node) => at(node).state === 'down');
-      if (down === undefined) run();
-      else failed(new FaultlineError('node-down', `Node ${down} is down.`));
-    });
+    this.#ownProcess().ask(name, (signal) => act(clusterOf(signal)), done, this.#options.plan.phases.readyTimeoutMs);
   }
 
   /** Kills the nodes at one instant. The seed may move it to a point between two system calls of one of them. */
-  function strike(victims: readonly NodeId[], failed: (error: Error) => void, struck: () => void): void {
-    onRunning(victims, failed, () => {
-      strikeCount += 1;
-      const processes = victims.flatMap((node) => at(node).process ?? []);
-      let callsLeft = drawInteger(1 - AMBUSH_CALLS_MAX / 2, AMBUSH_CALLS_MAX, seed, 'strike', strikeCount);
+  #strike(victims: readonly NodeId[], failed: (error: Error) => void, struck: () => void): void {
+    const { loop, seed } = this.#world;
+    this.onRunning(victims, failed, () => {
+      this.#strikeCount += 1;
+      const processes = victims.flatMap((node) => this.at(node).process ?? []);
+      let callsLeft = drawInteger(1 - AMBUSH_CALLS_MAX / 2, AMBUSH_CALLS_MAX, seed, 'strike', this.#strikeCount);
       let isOver = false;
       const kill = (): void => {
         if (isOver) return;
         isOver = true;
-        for (const process of processes) if (at(process.node).process === process) at(process.node).kill();
+        for (const process of processes) if (this.at(process.node).process === process) this.at(process.node).kill();
         struck();
       };
-      if (callsLeft <= 0 || victims.some((node) => at(node).state !== 'up')) return kill();
+      if (callsLeft <= 0 || victims.some((node) => this.at(node).state !== 'up')) return kill();
       loop.after(AMBUSH_US, kill);
       for (const process of processes) process.onEnd(() => loop.soon(kill));
       for (const process of processes)
@@ -269,39 +242,34 @@ export function createProgramCluster({ plan, system, module, onEvent, onLog }: P
     });
   }
 
-  function clientAliasOf(thread: ThreadId, node: NodeId): number {
-    return getOrInsert(clientAliases, `${thread} ${node}`, () => {
-      const port = FIRST_CLIENT_ALIAS + clientAliases.size;
-      network.aliases.set(port, { node, thread, target: () => at(node).ports?.client });
+  #clientAliasOf(thread: ThreadId, node: NodeId): number {
+    return getOrInsert(this.#clientAliases, `${thread} ${node}`, () => {
+      const port = FIRST_CLIENT_ALIAS + this.#clientAliases.size;
+      this.#network.aliases.set(port, { node, thread, target: () => this.at(node).ports?.client });
       return port;
     });
   }
 
-  function ask(node: NodeId, probe: Probe, done: Answered): void {
-    if (router !== undefined && 'path' in probe) return router.ask(node, probe, done);
-    const { ports, state: nodeState } = at(node);
+  #ask(node: NodeId, probe: Probe, done: Answered): void {
+    if (this.#router !== undefined && 'path' in probe) return this.#router.ask(node, probe, done);
+    const { ports, state: nodeState } = this.at(node);
     if (ports === undefined || nodeState === 'down')
-      return void loop.soon(() => done(new FaultlineError('node-down', `Node ${node} is ${nodeState}.`)));
+      return void this.loop.soon(() => done(new FaultlineError('node-down', `Node ${node} is ${nodeState}.`)));
     if (typeof probe === 'function') {
       const call = async (signal: AbortSignal) => {
-        const answer = await probe({ node, host: LOOPBACK, ports, programs: {}, signal, state });
+        const answer = await probe({ node, host: LOOPBACK, ports, programs: {}, signal, state: this.#state });
         if (answer === false) throw new Error('it answered false');
         return answer ?? null;
       };
-      return ownProcess().ask(`The function that asks ${node}`, call, done);
+      return this.#ownProcess().ask(`The function that asks ${node}`, call, done);
     }
-    if ('file' in probe) return finish(new FaultlineError('cannot-simulate', `The command ${probe.file} cannot be simulated.`));
-    ownProcess().request(node, ports.status, probe, done);
+    if ('file' in probe) return this.#finish(new FaultlineError('cannot-simulate', `The command ${probe.file} cannot be simulated.`));
+    this.#ownProcess().request(node, ports.status, probe, done);
   }
 
-  function ownProcess(): ModuleProcess {
+  #ownProcess(): ModuleProcess {
+    const { system, module } = this.#options;
     if (module === undefined) throw new Error(`${system.name} has no module whose functions could be simulated`);
     return module;
-  }
-
-  function at(node: NodeId): ProgramNode {
-    const member = members.get(node);
-    if (member === undefined) throw new FaultlineError('unknown-node', `Expected one of the nodes ${nodes.join(', ')}; got "${node}".`);
-    return member;
   }
 }
