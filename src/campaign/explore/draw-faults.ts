@@ -167,7 +167,8 @@ function drawFaults(request: DrawRequest): FaultStep[] {
   // A requested random fault is impossible, or needs a larger cluster: `drawSchedule` throws the error that names it.
   if (ranked.length < (kept.every ? new Set(kept.only).size : 1))
     return drawSchedule({ seed, nodes, randomFaults: kept.only ?? [], intervalMs: 1, durationMs: 1, safetyMs, support });
-  const drawn = ranked.slice(0, drawFromTable(seed, 'randomFaults', faultCounts));
+  // The labels of draws, here and in `rankRandomFaults`, are hashed with the seed: another word would change every plan.
+  const drawn = ranked.slice(0, drawFromTable(seed, 'flavours', faultCounts));
   const chosen = kept.every ? ranked : calmNetwork ? withOneOfTheNetwork(seed, drawn, nodes) : drawn;
   const bearable = ranked.find((randomFault) => !chosen.includes(randomFault) && isBearable(randomFault, request));
   const eased = bearable === undefined ? chosen : [...chosen, bearable];
@@ -461,7 +462,7 @@ export function servedMs(faults: readonly FaultStep[], nodeCount: number, timing
 function rankRandomFaults({ seed, nodes, possible }: DrawRequest): Ranked[] {
   return possible
     .filter(([, { minNodes }]) => minNodes <= nodes.length)
-    .map(([name, randomFault]) => ({ name, randomFault, rank: draw32(seed, 'swarm', 'randomFault', name) }))
+    .map(([name, randomFault]) => ({ name, randomFault, rank: draw32(seed, 'swarm', 'flavour', name) }))
     .sort((a, b) => a.rank - b.rank || (a.name < b.name ? -1 : 1));
 }
 
