@@ -14,6 +14,7 @@ import { type DefinedSystem, type DeprecatedDefinition, fromLeads } from './depr
 import { type Field, fields } from './fields.ts';
 import { fromProtocol, type Protocol } from './protocol.ts';
 import * as is from './schemas.ts';
+import type { ReadsSettings } from './settings.ts';
 import { isPlainObject, shown } from './values.ts';
 
 type Required = 'name' | 'client';
@@ -47,10 +48,16 @@ export interface SystemDefinition
   readonly variants?: readonly (Pick<Variant, 'name'> & Partial<Variant>)[];
 }
 
+/** A `SystemDefinition` whose functions get settings of the type of its `config`. */
+type TypedDefinition<Config> = Omit<SystemDefinition, 'config' | keyof ReadsSettings<Config>> &
+  ReadsSettings<NoInfer<Config>> & { readonly config?: Config };
+
 /**
  * Describes your own system, for `export default`. Throws `FaultlineError` if the description cannot be used. `module`: the URL of the file
  * with the description. A built-in system with a `protocol` passes `import.meta.url`; for a user's module the URL is known.
  */
+export function defineSystem<Config extends object = JsonObject>(definition: TypedDefinition<Config>, module?: string): DefinedSystem;
+export function defineSystem(definition: SystemDefinition, module?: string): DefinedSystem;
 export function defineSystem(definition: SystemDefinition, module?: string): DefinedSystem {
   const problems = checkDefinition(definition);
   if (problems.length > 0) throw badInput('bad-system', problems.join('\n  '));

@@ -21,10 +21,10 @@ interface Leads {
 }
 
 /** What a client gets from the harness. */
-export interface ClientContext extends Omit<Core.ClientContext, 'config'>, Tells {
+// biome-ignore lint/suspicious/noExplicitAny: no other optional field of an interface can be read without a check
+export interface ClientContext<Config = any> extends Omit<Core.ClientContext, 'config'>, Tells {
   /** The settings of the run, a `JsonObject`. The harness always sets them; a context that a test builds may lack them. */
-  // biome-ignore lint/suspicious/noExplicitAny: no other optional field of an interface can be read without a check
-  readonly config?: any;
+  readonly config?: Config;
 }
 
 /** Everything that a node's process needs at its start. The harness always sets `host`, `hosts`, `addresses`, `sidecars` and `state`. */

@@ -2,10 +2,12 @@ import {
   type Address,
   type AttemptResult,
   type Client,
+  type ClientContext as CompleteContext,
   type Connection,
   getOrInsert,
   type Identity,
   isOperationError,
+  type JsonObject,
   messageOf,
   type NodeId,
   type Operation,
@@ -20,14 +22,31 @@ import { shown } from './values.ts';
 /** A request of a client: the body is any value that JSON can hold. */
 export type HttpRequest = Omit<Request, 'body'> & { readonly body?: unknown };
 
-export interface HttpClientOptions {
+/** The `client` of a system. `defineSystem` infers `Config`. */
+export type ClientFactory<Config> = (context: ClientContext<Config | object>) => Client;
+
+/** The last argument of a client's callbacks. `config` holds the settings of the run. */
+export type CallContext<Config> = Omit<CompleteContext, 'config'> & { readonly config: Config };
+
+/** Options, or a function that makes them once for each client thread: to check settings, or to keep state. */
+export type PerClient<Options, Config> = Options | ((context: CallContext<Config>) => Options);
+
+/** `Context`: the further arguments that the callbacks take. */
+export interface HttpClientOptions<Context extends unknown[] = []> {
   /** The request for an operation. All attempts of one operation have the same (session, sequence), so a system can recognise repeats. */
-  request(operation: Operation, identity: Identity): HttpRequest;
+  request(operation: Operation, identity: Identity, ...context: Context): HttpRequest;
   /**
    * Translates the response to `request` into a result, or returns the next request if the operation needs several, like a read and a write
    * that depends on it. It is not called if there was no response or an unreadable one.
    */
-  result(operation: Operation, response: Response, request: HttpRequest): AttemptResult | { readonly next: HttpRequest };
+  result(
+    operation: Operation,
+    response: Response,
+    request: HttpRequest,
+    ...context: Context
+  ): AttemptResult | { readonly next: HttpRequest };
+  /** Called when the client is closed, to release what it holds besides its connections. */
+  onClose?(): void;
 }
 
 /**
@@ -35,18 +54,28 @@ export interface HttpClientOptions {
  * attempt at a time. After an error or a time-out it never reuses the connection, because the next response might belong to the earlier
  * request.
  */
-export function httpClient(options: HttpClientOptions): (context: ClientContext) => Client {
-  return Object.assign((context: ClientContext) => new HttpClient(options, context), { transport: 'http' });
+export function httpClient<Config = JsonObject>(
+  options: PerClient<HttpClientOptions<[context: CallContext<Config>]>, Config>,
+): ClientFactory<Config> {
+  return Object.assign((context: ClientContext) => new HttpClient(...forClient(options, context)), { transport: 'http' });
 }
 
-class HttpClient implements Client {
-  readonly #options: HttpClientOptions;
-  readonly #context: ClientContext;
+function forClient<Options extends object, Config>(
+  options: PerClient<Options, Config>,
+  given: ClientContext,
+): [Options, CallContext<Config>] {
+  const context = completeContext(given) as CallContext<Config>;
+  return [typeof options === 'function' ? options(context) : options, context];
+}
+
+class HttpClient<Config> implements Client {
+  readonly #options: HttpClientOptions<[CallContext<Config>]>;
+  readonly #context: CallContext<Config>;
   readonly #connections = new Map<NodeId, Connection>();
   /** The node of the current attempt. */
   #current: NodeId | undefined;
 
-  constructor(options: HttpClientOptions, context: ClientContext) {
+  constructor(options: HttpClientOptions<[CallContext<Config>]>, context: CallContext<Config>) {
     this.#options = options;
     this.#context = context;
   }
@@ -58,7 +87,7 @@ class HttpClient implements Client {
         this.#current = undefined;
         // `refused` says that the attempt had no effect, but an earlier request of it may have had one.
         if (!reply.ok) return done({ type: 'error', error: isFirst || reply.error !== 'refused' ? reply.error : 'internal' });
-        const result = named('result', () => this.#options.result(operation, reply.response, request));
+        const result = named('result', () => this.#options.result(operation, reply.response, request, this.#context));
         if (typeof result === 'object' && 'next' in result)
           send(
             named('result', () => expectRequest(result.next)),
@@ -68,7 +97,7 @@ class HttpClient implements Client {
       });
     };
     send(
-      named('request', () => expectRequest(this.#options.request(operation, identity))),
+      named('request', () => expectRequest(this.#options.request(operation, identity, this.#context))),
       true,
     );
   }
@@ -83,6 +112,7 @@ class HttpClient implements Client {
   close(): void {
     for (const connection of this.#connections.values()) connection.close();
     this.#connections.clear();
+    this.#options.onClose?.();
   }
 
   #connectionTo(node: NodeId): Connection {
@@ -107,43 +137,48 @@ function expectRequest(unchecked: HttpRequest): Request {
   return unchecked as Request;
 }
 
-export interface AsyncClientOptions<Connection> {
+/** `Context`: the further arguments that the callbacks take. */
+export interface AsyncClientOptions<Connection, Context extends unknown[] = []> {
   /** Opens a connection to a node. If this fails, the attempt certainly had no effect. The function must not retry by itself. */
-  open(address: Address, node: NodeId): Promise<Connection>;
+  open(address: Address, node: NodeId, ...context: Context): Promise<Connection>;
   /**
    * Makes one attempt. If it throws, the effect of the attempt is unknown; return an error to say more. After a throw, an indefinite
    * error or `refused`, the connection is not used again. If the library retries operations by itself, turn that off.
    */
-  attempt(connection: Connection, operation: Operation, identity: Identity): Promise<AttemptResult>;
+  attempt(connection: Connection, operation: Operation, identity: Identity, ...context: Context): Promise<AttemptResult>;
   /** Closes a connection at once, even during an attempt. */
   close(connection: Connection): unknown;
+  /** Called when the client is closed, to release what it holds besides its connections. */
+  onClose?(): void;
 }
 
 /**
  * The `client` of a system that is used through its own library, with promises and a protocol that Faultline cannot read. Its connections
  * go through a proxy, which can stall, cut and reset them but damages no data.
  */
-export function asyncClient<Connection>(options: AsyncClientOptions<Connection>): (context: ClientContext) => Client {
+export function asyncClient<Connection, Config = JsonObject>(
+  options: PerClient<AsyncClientOptions<Connection, [context: CallContext<Config>]>, Config>,
+): ClientFactory<Config> {
   const create = (context: ClientContext): Client => {
     if (context.address === undefined)
       throw new Error(
         'expected a run on real processes: asyncClient dials nodes, and simulated nodes over Env have no sockets (httpClient works in both)',
       );
-    return new AsyncClient(options, completeContext(context));
+    return new AsyncClient(...forClient(options, context));
   };
   // `completeSystem` makes this the system's `transport`.
   return Object.assign(create, { transport: 'stream' });
 }
 
-class AsyncClient<Connection> implements Client {
-  readonly #options: AsyncClientOptions<Connection>;
-  readonly #context: ClientContext;
+class AsyncClient<Connection, Config> implements Client {
+  readonly #options: AsyncClientOptions<Connection, [CallContext<Config>]>;
+  readonly #context: CallContext<Config>;
   readonly #connections = new Map<NodeId, Promise<Connection>>();
   /** Number of the current attempt: results of earlier attempts are ignored. */
   #number = 0;
   #current: NodeId | undefined;
 
-  constructor(options: AsyncClientOptions<Connection>, context: ClientContext) {
+  constructor(options: AsyncClientOptions<Connection, [CallContext<Config>]>, context: CallContext<Config>) {
     this.#options = options;
     this.#context = context;
   }
@@ -169,6 +204,7 @@ class AsyncClient<Connection> implements Client {
   close(): void {
     this.#number += 1;
     for (const node of [...this.#connections.keys()]) this.#drop(node);
+    this.#options.onClose?.();
   }
 
   /** Never rejects. Undefined if the attempt was abandoned meanwhile. */
@@ -185,7 +221,7 @@ class AsyncClient<Connection> implements Client {
     }
     if (number !== this.#number) return undefined;
     try {
-      const result = await this.#options.attempt(connection, operation, identity);
+      const result = await this.#options.attempt(connection, operation, identity, this.#context);
       if ((isIndefinite(result) || isRefused(result)) && this.#connections.get(node) === opened) this.#drop(node);
       return result;
     } catch (error) {
@@ -197,7 +233,9 @@ class AsyncClient<Connection> implements Client {
   }
 
   #connectionTo(node: NodeId): Promise<Connection> {
-    return getOrInsert(this.#connections, node, () => this.#addressOf(node).then((address) => this.#options.open(address, node)));
+    return getOrInsert(this.#connections, node, () =>
+      this.#addressOf(node).then((address) => this.#options.open(address, node, this.#context)),
+    );
   }
 
   #addressOf(node: NodeId): Promise<Address> {

@@ -101,6 +101,7 @@ export { checkDefinition, completeSystem, defineSystem } from './define-system.t
 export type { ClientContext, NodeLaunch, System, SystemDefinition } from './deprecated.ts';
 export { guardWorkload } from './guard-workload.ts';
 export { type AsyncClientOptions, asyncClient, type HttpClientOptions, type HttpRequest, httpClient } from './http-client.ts';
+export { attemptOnKey, type KeyValueClientOptions, keyValueClient } from './key-value-client.ts';
 export type { Protocol, ProtocolLaunch, ProtocolMessage } from './protocol.ts';
 export {
   guardSystem,
@@ -108,6 +109,7 @@ export {
 } from './resolve.ts';
 export { error, ok } from './results.ts';
 export { sameStatus } from './same-status.ts';
+export type { Configured, Settings } from './settings.ts';
 export { type SqlDatabase, type SqlDatabaseOptions, sqlDatabase } from './sql-database.ts';
 export { type SqlDialect, sqlDialects } from './sql-dialects.ts';
 export { valueAfter } from './value-after.ts';

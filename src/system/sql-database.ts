@@ -89,13 +89,13 @@ export function sqlDatabase<Connection>(options: SqlDatabaseOptions<Connection>)
       const { isolation } = readSettings(settings);
       return dialect.promises?.[isolation] ?? isolation;
     },
-    client(context) {
-      const settings = readSettings(context.config);
-      return asyncClient<Connection>({
-        open,
+    client: asyncClient<Connection>(({ config }) => {
+      const settings = readSettings(config);
+      return {
+        open: (address, node) => open(address, node),
         close,
         async attempt(connection, operation) {
-          const result = await options.intercept?.(connection, operation, context.config);
+          const result = await options.intercept?.(connection, operation, config);
           if (result !== undefined) return result;
           const transaction = transactionOf(operation);
           if (transaction === undefined)
@@ -103,8 +103,8 @@ export function sqlDatabase<Connection>(options: SqlDatabaseOptions<Connection>)
           const query: Query = (statement, ...parameters) => options.query(connection, statement, parameters);
           return runTransaction(transaction, { query, dialect, errors: options.errors, ...settings });
         },
-      })(context);
-    },
+      };
+    }),
     async bootstrap({ nodes: [first = ''], host, hosts, ports, signal }) {
       await ask({ host: hosts?.[first] ?? host, port: ports(first).client }, first, dialect.create, signal);
     },

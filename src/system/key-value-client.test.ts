@@ -1,0 +1,121 @@
+import { describe, expect, expectTypeOf, it } from 'vitest';
+import type { AttemptResult, Json, Operation } from '../core/index.ts';
+import {
+  asyncClient,
+  type ClientContext,
+  defineSystem,
+  error,
+  httpClient,
+  type KeyValueClientOptions,
+  keyValueClient,
+  ok,
+} from './index.ts';
+
+interface Entry {
+  readonly value: Json;
+  readonly version: number;
+}
+
+/** A client of a store with one key. `changes` replaces some of its functions. */
+function openStore(changes: Partial<KeyValueClientOptions<null, Entry>> = {}) {
+  const store = { entry: { value: null, version: 0 } as Entry, warnings: [] as string[] };
+  const context: ClientContext = {
+    clock: { now: () => 0 } as ClientContext['clock'],
+    nodes: ['n1'],
+    config: { level: 'quorum' },
+    connect: () => expect.unreachable(),
+    address: (_, done) => done(undefined, { host: '127.0.0.1', port: 1 }),
+    warn: (message) => store.warnings.push(message),
+  };
+  const create = keyValueClient<null, Entry>({
+    open: async () => null,
+    close() {},
+    read: async () => store.entry,
+    async writeIf(_, _key, value, { version }) {
+      if (version !== store.entry.version) return false;
+      store.entry = { value, version: version + 1 };
+      return true;
+    },
+    ...changes,
+  });
+  const attempt = (operation: Partial<Operation>) =>
+    new Promise<AttemptResult>((done) =>
+      create(context).attempt(
+        'n1',
+        { f: 'read', key: 'x', value: null, readOnly: false, ...operation },
+        { session: 's', sequence: 1 },
+        done,
+      ),
+    );
+  return { store, attempt, client: create(context) };
+}
+
+describe('keyValueClient', () => {
+  it('reads again after a conflict, so that concurrent changes all take effect once', async () => {
+    const { attempt } = openStore();
+    await Promise.all([1, 2, 3].map((value) => attempt({ f: 'add', value })));
+    expect(await attempt({ f: 'read', readOnly: true })).toEqual(ok([1, 2, 3]));
+  });
+
+  it('writes nothing if a cas finds another value', async () => {
+    const { store, attempt } = openStore();
+    await attempt({ f: 'write', value: 1 });
+    expect(await attempt({ f: 'cas', value: [2, 3] })).toEqual(error('precondition-failed', { seen: 1 }));
+    expect(store.entry).toEqual({ value: 1, version: 1 });
+  });
+
+  it('uses `write` without a read, and passes the settings', async () => {
+    const calls: unknown[] = [];
+    const { attempt } = openStore({
+      read: () => expect.unreachable(),
+      write: async (_, key, value, { config }) => calls.push(key, value, config),
+    });
+    expect(await attempt({ f: 'put', value: 'a' })).toEqual(ok('a'));
+    expect(calls).toEqual(['x', 'a', { level: 'quorum' }]);
+  });
+
+  it.each(['read', 'writeIf', 'write'])('ends with the error that `%s` returns, and is indefinite if it throws', async (name) => {
+    const put = { f: 'put', value: 1 };
+    expect(await openStore({ [name]: async () => error('not-leader') }).attempt(put)).toEqual(error('not-leader'));
+    expect(await openStore({ [name]: () => Promise.reject(new Error('lost')) }).attempt(put)).toEqual(error('internal'));
+  });
+
+  it.each(['read', 'writeIf'])('warns if `%s` returns nothing', async (name) => {
+    const { store, attempt } = openStore({ [name]: async () => {} });
+    expect(await attempt({ f: 'append', value: 'a' })).toEqual(error('internal'));
+    expect(store.warnings).toEqual([expect.stringContaining(`${name}: expected`)]);
+  });
+
+  it('calls `onClose` when it is closed', () => {
+    let count = 0;
+    openStore({ onClose: () => count++ }).client.close();
+    expect(count).toBe(1);
+  });
+});
+
+it('gives functions and clients the type of `config`', () => {
+  const base = { name: 'mine', launch: () => ({ file: 'server', args: [] }) };
+  const config = { binary: 'server', tickMs: 100, token: null } as const;
+  defineSystem({
+    ...base,
+    config,
+    version(settings) {
+      expectTypeOf(settings.tickMs).toEqualTypeOf<number>();
+      expectTypeOf(settings.token).toEqualTypeOf<Json>();
+      return { file: settings.binary, args: [String(settings['other'])] };
+    },
+    client: asyncClient({
+      open: async (_address, _node, context) => context.config.tickMs,
+      attempt: async (tickMs, _operation, _identity, context) => ok(context.config.binary.repeat(tickMs)),
+      close() {},
+    }),
+  });
+  defineSystem({
+    ...base,
+    config,
+    client: httpClient({
+      request: (_operation, _identity, context) => ({ method: 'GET', path: context.config.binary }),
+      result: () => ok(),
+    }),
+  });
+});
