@@ -1,5 +1,4 @@
 import {
-  type Client,
   type ClientContext,
   type Connection,
   isJsonObject,
@@ -7,6 +6,7 @@ import {
   type JsonObject,
   type Operation,
   type Response,
+  type System,
   type Timer,
 } from '../../src/core/index.ts';
 import { type AttemptResult, error, type HttpRequest, httpClient, ok, transactionOf, valueAfter } from '../../src/system/index.ts';
@@ -32,10 +32,10 @@ const paths = {
 type Next = AttemptResult | { readonly next: HttpRequest };
 
 /** A client of etcd's JSON gateway: for keys, for leases, and for etcd's own locks. */
-export function createEtcdClient(context: ClientContext): Client {
+export const client: System['client'] = httpClient((context) => {
   const locks = new HeldLocks(context);
   const isSerializable = context.config['serializableReads'] === true;
-  const client = httpClient({
+  return {
     request(operation) {
       const transaction = transactionOf(operation);
       return transaction === undefined ? firstRequest(operation, locks, isSerializable) : readRequest(transaction, isSerializable);
@@ -50,16 +50,9 @@ export function createEtcdClient(context: ClientContext): Client {
       if (request.path === paths.put || request.path === paths.delete || body['succeeded'] === true) return ok(operation.value ?? null);
       return change(operation, keyIn(request.path === paths.read ? body : rangeIn(body)));
     },
-  })(context);
-  return {
-    attempt: (...call) => client.attempt(...call),
-    abandon: () => client.abandon(),
-    close() {
-      client.close();
-      locks.close();
-    },
+    onClose: () => locks.close(),
   };
-}
+});
 
 /** An element of a set has a key of its own, so that clients do not replace each other's sets: `KEY/ELEMENT`. */
 function firstRequest({ f, key = '', value, readOnly }: Operation, locks: HeldLocks, serializable: boolean): HttpRequest {

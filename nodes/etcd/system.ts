@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { isJsonObject, type Json, type JsonObject, type NodeId, type System } from '../../src/core/index.ts';
 import { defineSystem, majority, type ProbeFunction } from '../../src/system/index.ts';
-import { createEtcdClient } from './client.ts';
+import { client } from './client.ts';
 import { plans } from './plans.ts';
 import { readWal } from './wal.ts';
 import { lease } from './workloads.ts';
@@ -27,18 +27,18 @@ export const etcd: System = defineSystem({
   name: 'etcd',
   description: 'etcd, the key-value store of Kubernetes: the unmodified program `etcd` in your PATH.',
   logPatterns: [/^(?:panic|fatal error): /],
-  config: { ...defaultConfig },
-  version: (settings) => ({ file: { ...defaultConfig, ...settings }.binary, args: ['--version'] }),
+  config: defaultConfig,
+  version: ({ binary }) => ({ file: binary, args: ['--version'] }),
   launch({ node, addresses, ports, dataFolder, config, args }) {
-    const { binary, heartbeatMs, electionMs, snapshotCount } = { ...defaultConfig, ...config };
-    const client = `http://127.0.0.1:${ports.client}`;
+    const { binary, heartbeatMs, electionMs, snapshotCount } = config;
+    const clientUrl = `http://127.0.0.1:${ports.client}`;
     const urlOf = (name: NodeId): string => `http://${addresses[name]}`;
     return {
       file: binary,
       args: [
         ...['--name', node, '--data-dir', `${dataFolder}/etcd`, '--logger', 'zap', '--log-outputs', 'stderr'],
         ...['--listen-peer-urls', `http://127.0.0.1:${ports.peer}`, '--initial-advertise-peer-urls', urlOf(node)],
-        ...['--listen-client-urls', client, '--advertise-client-urls', client],
+        ...['--listen-client-urls', clientUrl, '--advertise-client-urls', clientUrl],
         ...[
           '--initial-cluster',
           Object.keys(addresses)
@@ -68,11 +68,8 @@ export const etcd: System = defineSystem({
   checkers: ['raft-safety'],
   epochName: 'term',
   whoServes: majority,
-  timing(settings) {
-    const { heartbeatMs, electionMs } = { ...defaultConfig, ...settings };
-    return { roundMs: heartbeatMs, failoverMs: [electionMs, 2 * electionMs] };
-  },
-  consistency: ({ serializableReads }) => (serializableReads === true ? 'serializable' : 'strict-serializable'),
+  timing: ({ heartbeatMs, electionMs }) => ({ roundMs: heartbeatMs, failoverMs: [electionMs, 2 * electionMs] }),
+  consistency: ({ serializableReads }) => (serializableReads ? 'serializable' : 'strict-serializable'),
   otherWorkloads: ['register', 'set', 'lock'],
   faults: {
     defragmentation: {
@@ -90,7 +87,7 @@ export const etcd: System = defineSystem({
   defaultWorkload: 'kv',
   workloads: [lease],
   plans,
-  client: createEtcdClient,
+  client,
 });
 
 type ProbedNode = Parameters<ProbeFunction>[0];

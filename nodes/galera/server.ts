@@ -1,7 +1,8 @@
 /** How a MariaDB server joins a Galera cluster, and joins it again after a crash. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { FaultlineError, type JsonObject, type LaunchCommand, type NodeLaunch, type RunningCluster } from '../../src/core/index.ts';
+import { FaultlineError, type LaunchCommand, type NodeLaunch, type RunningCluster } from '../../src/core/index.ts';
+import type { Configured } from '../../src/system/index.ts';
 import * as mariadb from '../mariadb/system.ts';
 
 interface GaleraConfig extends mariadb.MariadbConfig {
@@ -44,7 +45,7 @@ const supervisor = `
   done`;
 
 /** The first node creates the cluster. The others join one after another, and get their data by a state transfer. */
-export async function setUp(launch: NodeLaunch, cluster: RunningCluster): Promise<void> {
+export async function setUp(launch: Configured<NodeLaunch, GaleraConfig>, cluster: RunningCluster): Promise<void> {
   const { node, dataFolder } = launch;
   const previous = cluster.nodes[cluster.nodes.indexOf(node) - 1];
   // Galera keeps tables of its own in this database.
@@ -53,7 +54,7 @@ export async function setUp(launch: NodeLaunch, cluster: RunningCluster): Promis
   if (previous !== undefined) await cluster.whenUp(previous);
 }
 
-export function launch(launch: NodeLaunch): LaunchCommand {
+export function launch(launch: Configured<NodeLaunch, GaleraConfig>): LaunchCommand {
   const { node, host, hosts, config, state, args } = launch;
   const isFounder = state['founded'] === undefined;
   state['founded'] = true;
@@ -70,8 +71,7 @@ export function launch(launch: NodeLaunch): LaunchCommand {
   };
 }
 
-function providerOf(settings: JsonObject): string {
-  const { provider } = { ...defaultConfig, ...settings };
+function providerOf({ provider }: GaleraConfig): string {
   if (existsSync(provider)) return provider;
   throw new FaultlineError(
     'node-not-spawned',

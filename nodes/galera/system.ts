@@ -36,7 +36,7 @@ export const galera: System = defineSystem({
     const level = database.consistency(settings);
     // Between nodes, Galera does not claim to be serializable.
     if (level !== 'serializable' && level !== 'repeatable-read') return level;
-    return settings['snapshotIsolation'] === true ? 'snapshot-isolation' : 'repeatable-read';
+    return settings.snapshotIsolation ? 'snapshot-isolation' : 'repeatable-read';
   },
   ports: { client: 3306, peer: 4567, incrementalTransfer: 4568, snapshotTransfer: 4444 },
   version: (settings) => ({ file: programOf(settings), args: ['--version'] }),

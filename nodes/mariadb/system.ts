@@ -1,15 +1,8 @@
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { Connection } from 'mysql2/promise';
-import {
-  type DirectedPlan,
-  FaultlineError,
-  type JsonObject,
-  type NodeLaunch,
-  type RunningCluster,
-  type System,
-} from '../../src/core/index.ts';
-import { defineSystem, type SqlDatabaseOptions, sqlDatabase } from '../../src/system/index.ts';
+import { type DirectedPlan, FaultlineError, type NodeLaunch, type RunningCluster, type System } from '../../src/core/index.ts';
+import { type Configured, defineSystem, type SqlDatabaseOptions, sqlDatabase } from '../../src/system/index.ts';
 
 export interface MariadbConfig {
   /** The program: a path, or a name that is searched in PATH and in /usr/sbin. */
@@ -79,7 +72,7 @@ export const mariadb: System = defineSystem({
   config: { ...defaultConfig, ...database.config },
   consistency(settings) {
     const level = database.consistency(settings);
-    return level === 'repeatable-read' && settings['snapshotIsolation'] === true ? 'snapshot-isolation' : level;
+    return level === 'repeatable-read' && settings.snapshotIsolation ? 'snapshot-isolation' : level;
   },
   maxNodes: 1,
   version: (settings) => ({ file: programOf(settings), args: ['--version'] }),
@@ -96,7 +89,7 @@ export const mariadb: System = defineSystem({
 });
 
 /** Without accounts, the server needs none of the tables that `mariadb-install-db` takes seconds to create. */
-export async function setUp(launch: NodeLaunch, cluster: RunningCluster): Promise<void> {
+export async function setUp(launch: Configured<NodeLaunch, MariadbConfig>, cluster: RunningCluster): Promise<void> {
   const { node, dataFolder, config } = launch;
   // A database is a folder.
   await cluster.run(node, { file: 'mkdir', args: ['-p', join(dataFolder, 'mariadb', 'faultline')] });
@@ -104,8 +97,7 @@ export async function setUp(launch: NodeLaunch, cluster: RunningCluster): Promis
   await cluster.run(node, { file: programOf(config), args: [...argumentsOf(launch), '--bootstrap'] });
 }
 
-export function argumentsOf({ ports, dataFolder, config, args }: NodeLaunch): string[] {
-  const { snapshotIsolation } = { ...defaultConfig, ...config };
+export function argumentsOf({ ports, dataFolder, config, args }: Configured<NodeLaunch, MariadbConfig>): string[] {
   return [
     '--no-defaults',
     `--datadir=${join(dataFolder, 'mariadb')}`,
@@ -124,14 +116,13 @@ export function argumentsOf({ ports, dataFolder, config, args }: NodeLaunch): st
     '--innodb-use-native-aio=OFF',
     '--innodb-log-file-size=8M',
     // An older server has no such setting. It may ignore `OFF`, but must not run with a promise that it cannot keep.
-    snapshotIsolation ? '--innodb-snapshot-isolation=ON' : '--loose-innodb-snapshot-isolation=OFF',
+    config.snapshotIsolation ? '--innodb-snapshot-isolation=ON' : '--loose-innodb-snapshot-isolation=OFF',
     ...args,
   ];
 }
 
 /** Distributions install the server in a folder that only root has in its PATH. */
-export function programOf(settings: JsonObject): string {
-  const { binary } = { ...defaultConfig, ...settings };
+export function programOf({ binary }: MariadbConfig): string {
   const folders = [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin', '/usr/libexec'];
   const found = (binary.includes('/') ? [binary] : folders.map((folder) => join(folder, binary))).find(existsSync);
   if (found !== undefined) return found;

@@ -1,7 +1,7 @@
 /** The operations of `register`, `kv` and `set` as reads and conditional writes of single documents, through the official driver. */
 import type { Collection, Filter, MongoClient, MongoClientOptions } from 'mongodb';
-import { badInput, type Client, type Json, type NodeId, type Operation } from '../../src/core/index.ts';
-import { type AttemptResult, asyncClient, type ClientContext, error, ok, valueAfter } from '../../src/system/index.ts';
+import { badInput, type Json, type NodeId, type Operation, type System } from '../../src/core/index.ts';
+import { type AttemptResult, asyncClient, attemptOnKey, error } from '../../src/system/index.ts';
 
 export const replicaSet = 'faultline';
 export const databaseName = 'faultline';
@@ -18,14 +18,12 @@ interface Entry {
 const ABANDONED_MS = 10_000;
 const DUPLICATE_KEY = 11_000;
 const NOT_WRITABLE_PRIMARY = 10_107;
-/** If the document has another version than its filter, an upsert tries to insert it a second time. */
-const conflict = error('temporarily-unavailable');
 
 /**
  * As in an application, a client keeps one driver, which discovers the primary and sends every operation there. An attempt at another node
  * is redirected first, so that the history names the node that has answered.
  */
-export function createClient(context: ClientContext): Client {
+export const client: System['client'] = asyncClient<{ readonly driver: MongoClient; readonly node: NodeId }>((context) => {
   const { writeConcern: w = 'majority' } = context.config;
   if (w !== 'majority' && !(typeof w === 'number' && Number.isInteger(w) && w >= 1))
     throw badInput('bad-config', `writeConcern: expected majority, or a number of nodes from 1, got ${JSON.stringify(w)}`);
@@ -49,7 +47,7 @@ export function createClient(context: ClientContext): Client {
     return driver.connect();
   }
 
-  const client = asyncClient<{ readonly driver: MongoClient; readonly node: NodeId }>({
+  return {
     async open(_address, node) {
       opened ??= open().catch((cause) => {
         opened = undefined;
@@ -64,16 +62,9 @@ export function createClient(context: ClientContext): Client {
     },
     // The driver's pool never gives a connection to a second operation while the first one waits.
     close() {},
-  })(context);
-  return {
-    attempt: (...args) => client.attempt(...args),
-    abandon: () => client.abandon(),
-    close() {
-      client.close();
-      opened?.then((driver) => driver.close()).catch(() => {});
-    },
+    onClose: () => opened?.then((driver) => driver.close()).catch(() => {}),
   };
-}
+});
 
 /** The names of the nodes are also their host names. */
 export async function driverFor(nodes: readonly NodeId[], options: MongoClientOptions): Promise<MongoClient> {
@@ -82,34 +73,31 @@ export async function driverFor(nodes: readonly NodeId[], options: MongoClientOp
   return new library.MongoClient(`mongodb://${nodes.join(',')}`, { retryWrites: false, retryReads: false, ...options });
 }
 
-async function attempt(entries: Collection<Entry>, operation: Operation): Promise<AttemptResult> {
-  const { f, key: _id = '', value = null, readOnly } = operation;
-  if (f === 'write' || f === 'put') return (await update(entries, { _id }, value)) ?? ok(value);
-  for (;;) {
-    let entry: Entry | null;
-    try {
-      entry = await entries.findOne({ _id });
-    } catch (cause) {
-      if (isOutage(cause)) return error('no-leader');
-      throw cause;
-    }
-    if (readOnly) return ok(entry?.value ?? null);
-    const after = valueAfter(operation, entry?.value ?? null);
-    if ('type' in after) return after;
-    const failure = await update(entries, { _id, version: entry?.version ?? 0 }, after.value);
-    if (failure !== conflict) return failure ?? ok(value);
-  }
+function attempt(entries: Collection<Entry>, operation: Operation): Promise<AttemptResult> {
+  const { key: _id = '' } = operation;
+  return attemptOnKey(operation, {
+    async read() {
+      try {
+        return (await entries.findOne({ _id })) ?? { value: null, version: 0 };
+      } catch (cause) {
+        if (isOutage(cause)) return error('no-leader');
+        throw cause;
+      }
+    },
+    writeIf: (value, { version }) => update(entries, { _id, version }, value),
+    write: async (value) => (await update(entries, { _id }, value)) || error('temporarily-unavailable'),
+  });
 }
 
-/** Undefined if the write has succeeded. */
-async function update(entries: Collection<Entry>, filter: Filter<Entry>, value: Json): Promise<AttemptResult | undefined> {
+/** False if another write came first: an upsert whose filter matches nothing then tries to insert the document a second time. */
+async function update(entries: Collection<Entry>, filter: Filter<Entry>, value: Json): Promise<boolean | AttemptResult> {
   try {
     await entries.updateOne(filter, { $set: { value }, $inc: { version: 1 } }, { upsert: true });
-    return undefined;
+    return true;
   } catch (cause) {
     const { name, code } = Object(cause);
     // A `MongoWriteConcernError` can have the same codes, but comes after the write.
-    if (name === 'MongoServerError' && code === DUPLICATE_KEY) return conflict;
+    if (name === 'MongoServerError' && code === DUPLICATE_KEY) return false;
     if (name === 'MongoServerError' && code === NOT_WRITABLE_PRIMARY) return error('not-leader');
     if (isOutage(cause)) return error('leadership-lost');
     throw cause;

@@ -1,8 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Db, MongoClient } from 'mongodb';
 import { type DirectedPlan, isJsonObject, type NodeId, type RunningCluster, type RunState, type System } from '../../src/core/index.ts';
-import { defineSystem, majority, sameStatus } from '../../src/system/index.ts';
-import { collectionName, createClient, databaseName, driverFor, replicaSet } from './client.ts';
+import { type Configured, defineSystem, majority, sameStatus } from '../../src/system/index.ts';
+import { client, collectionName, databaseName, driverFor, replicaSet } from './client.ts';
 
 const defaultConfig = { binary: 'mongod', writeConcern: 'majority', heartbeatMs: 500, electionMs: 2000 };
 const port = 27_017;
@@ -41,9 +41,9 @@ export const mongodb: System = defineSystem({
   ports: { client: port, peer: port },
   // A replica set has at most seven voting members.
   maxNodes: 7,
-  version: (settings) => ({ file: { ...defaultConfig, ...settings }.binary, args: ['--version'] }),
+  version: ({ binary }) => ({ file: binary, args: ['--version'] }),
   launch: ({ host, dataFolder, config, args }) => ({
-    file: { ...defaultConfig, ...config }.binary,
+    file: config.binary,
     args: [
       ...['--replSet', replicaSet, '--bind_ip', host, '--dbpath', dataFolder, '--nounixsocket', '--quiet'],
       ...['--oplogSize', '64', '--wiredTigerCacheSizeGB', '0.25'],
@@ -70,21 +70,18 @@ export const mongodb: System = defineSystem({
   },
   whoServes: majority,
   tolerates: (kind) => !['bit-rot', 'truncated-file', 'disk-loss'].includes(kind),
-  timing(settings) {
-    const { heartbeatMs, electionMs } = { ...defaultConfig, ...settings };
-    return { roundMs: heartbeatMs, failoverMs: [electionMs, 2 * electionMs] };
-  },
+  timing: ({ heartbeatMs, electionMs }) => ({ roundMs: heartbeatMs, failoverMs: [electionMs, 2 * electionMs] }),
   operations: ['read', 'write', 'cas', 'get', 'put', 'append', 'delete', 'add', 'remove'],
   defaultWorkload: 'register',
   otherWorkloads: ['kv', 'set'],
   defaultFaults: ['partition-leader', 'kill-leader', 'power-cut', 'power-cut-all'],
   plans,
-  client: createClient,
+  client,
 });
 
 /** Ends when every member has the collection, and thus has finished its initial sync. */
-async function bootstrap({ nodes, config, state, signal }: RunningCluster): Promise<void> {
-  const { heartbeatMs, electionMs } = { ...defaultConfig, ...config };
+async function bootstrap({ nodes, config, state, signal }: Configured<RunningCluster, typeof defaultConfig>): Promise<void> {
+  const { heartbeatMs, electionMs } = config;
   const replSetInitiate = {
     _id: replicaSet,
     members: nodes.map((node, _id) => ({ _id, host: `${node}:${port}` })),

@@ -7,11 +7,10 @@ import {
   type Json,
   type JsonObject,
   type NodeId,
-  type Operation,
   type System,
   type Workload,
 } from '../../src/core/index.ts';
-import { type AttemptResult, asyncClient, defineSystem, majority, ok, valueAfter } from '../../src/system/index.ts';
+import { defineSystem, keyValueClient, majority } from '../../src/system/index.ts';
 
 interface NatsConfig {
   /** The program: a path, or a name that is searched in PATH. */
@@ -64,8 +63,8 @@ export const nats: System = defineSystem({
   description:
     'The key-value store of NATS JetStream: the unmodified program `nats-server` in your PATH. It does not promise fresh reads, even from the leader.',
   logPatterns: [/^(?:panic|fatal error): /],
-  config: { ...defaultConfig },
-  version: (settings) => ({ file: { ...defaultConfig, ...settings }.binary, args: ['--version'] }),
+  config: defaultConfig,
+  version: ({ binary }) => ({ file: binary, args: ['--version'] }),
   launch({ node, addresses, ports, dataFolder, config, args }) {
     const others = Object.entries(addresses).filter(([other]) => other !== node);
     const cluster = [
@@ -73,7 +72,7 @@ export const nats: System = defineSystem({
       ...['--routes', others.map(([, address]) => `nats://${address}`).join(','), '--no_advertise'],
     ];
     return {
-      file: { ...defaultConfig, ...config }.binary,
+      file: config.binary,
       args: [
         ...['--name', node, '--addr', '127.0.0.1', '--port', `${ports.client}`, '--http_port', `${ports.status}`],
         ...['--jetstream', '--store_dir', dataFolder],
@@ -115,14 +114,16 @@ export const nats: System = defineSystem({
       faults: powerCuts.faults.map((fault) => ({ ...fault, kind: 'kill' }) as typeof fault),
     },
   },
-  client(context) {
-    context.warn?.(staleReads);
-    return asyncClient({
-      open: (address) => connect(address, Math.min(3, context.nodes.length), { ...defaultConfig, ...context.config }),
-      attempt: ({ keys }, operation) => attempt(keys, operation),
+  client: keyValueClient(({ nodes, config, warn }) => {
+    warn?.(staleReads);
+    return {
+      open: (address) => connect(address, Math.min(3, nodes.length), config),
+      read,
+      writeIf,
+      write: ({ keys }, key, value) => keys.put(key, JSON.stringify(value)),
       close: ({ nats: connection }) => connection.close(),
-    })(context);
-  },
+    };
+  }),
 });
 
 interface Connected {
@@ -148,25 +149,19 @@ async function connect({ host, port }: Address, replicas: number, { directReads 
   }
 }
 
-async function attempt(keys: KV, operation: Operation): Promise<AttemptResult> {
-  const { f, key = '', value = null, readOnly } = operation;
-  if (f === 'write' || f === 'put') {
-    await keys.put(key, JSON.stringify(value));
-    return ok(value);
-  }
-  for (;;) {
-    const entry = await keys.get(key);
-    const present = entry === null || entry.length === 0 ? null : entry.json<Json>();
-    if (readOnly === true) return ok(present);
-    const after = valueAfter(operation, present);
-    if ('type' in after) return after;
-    try {
-      // An empty value stands for none. The revision of a key without an entry is 0.
-      await keys.put(key, after.value === null ? '' : JSON.stringify(after.value), { previousSeq: entry?.revision ?? 0 });
-      return ok(value);
-    } catch (cause) {
-      if (!isOutdated(cause)) throw cause;
-    }
+/** An empty value stands for none. The revision of a key without an entry is 0. */
+async function read({ keys }: Connected, key: string): Promise<{ value: Json; revision: number }> {
+  const entry = await keys.get(key);
+  return { value: entry === null || entry.length === 0 ? null : entry.json<Json>(), revision: entry?.revision ?? 0 };
+}
+
+async function writeIf({ keys }: Connected, key: string, value: Json, { revision }: { revision: number }): Promise<boolean> {
+  try {
+    await keys.put(key, value === null ? '' : JSON.stringify(value), { previousSeq: revision });
+    return true;
+  } catch (cause) {
+    if (isOutdated(cause)) return false;
+    throw cause;
   }
 }
 

@@ -16,7 +16,16 @@ import {
   packageUrl,
   type System,
 } from '../../src/core/index.ts';
-import { type AttemptResult, asyncClient, defineSystem, error, majority, ok, sameStatus, valueAfter } from '../../src/system/index.ts';
+import {
+  type AttemptResult,
+  asyncClient,
+  attemptOnKey,
+  type Configured,
+  defineSystem,
+  error,
+  majority,
+  sameStatus,
+} from '../../src/system/index.ts';
 import { readClusterLog } from './cluster-log.ts';
 import { plans } from './plans.ts';
 
@@ -48,8 +57,8 @@ export const ovsdb: System = defineSystem({
   name: 'ovsdb',
   description: 'OVSDB, the database of Open vSwitch and OVN: the unmodified program `ovsdb-server` in your PATH.',
   logPatterns: [/assertion .* failed in /],
-  config: { ...defaultConfig },
-  version: (settings) => ({ file: { ...defaultConfig, ...settings }.binary, args: ['--version'] }),
+  config: defaultConfig,
+  version: ({ binary }) => ({ file: binary, args: ['--version'] }),
   sidecars: ['relay'],
   launch(start) {
     const { node, peers, ports, sidecars, dataFolder, args } = start;
@@ -60,7 +69,7 @@ export const ovsdb: System = defineSystem({
       [{ host: '127.0.0.1', port: ports.status }, controlSocket],
     ];
     return {
-      file: { ...defaultConfig, ...start.config }.binary,
+      file: start.config.binary,
       args: [
         ...[`--remote=ptcp:${ports.client}:127.0.0.1`, `--unixctl=${join(dataFolder, controlSocket)}`],
         ...['-vconsole:info', '-vsyslog:off', databaseFile(start), ...args],
@@ -94,10 +103,7 @@ export const ovsdb: System = defineSystem({
   epochName: 'term',
   whoServes: majority,
   tolerates: (kind) => kind !== 'bit-rot',
-  timing(settings) {
-    const { electionMs } = { ...defaultConfig, ...settings };
-    return { roundMs: Math.ceil(electionMs / 3), failoverMs: [electionMs, 2 * electionMs + 1000] };
-  },
+  timing: ({ electionMs }) => ({ roundMs: Math.ceil(electionMs / 3), failoverMs: [electionMs, 2 * electionMs + 1000] }),
   otherWorkloads: ['register', 'set'],
   faults: {
     'log-compaction': {
@@ -113,12 +119,11 @@ export const ovsdb: System = defineSystem({
     },
   },
   plans,
-  client: (context) =>
-    asyncClient({
-      open: JsonRpcConnection.open,
-      attempt: (connection, operation) => attempt(connection, operation, { ...defaultConfig, ...context.config }),
-      close: (connection) => connection.close(),
-    })(context),
+  client: asyncClient({
+    open: (address) => JsonRpcConnection.open(address),
+    attempt: (connection, operation, _, { config }) => attempt(connection, operation, config),
+    close: (connection) => connection.close(),
+  }),
 });
 
 /** `applied` is null if the status does not have it. */
@@ -154,12 +159,12 @@ function addressOf(address: string): Address {
 }
 
 /** The first node creates the cluster; the others join it when they start for the first time. */
-function databaseFile({ node, addresses, dataFolder, config }: NodeLaunch): string {
+function databaseFile({ node, addresses, dataFolder, config }: Configured<NodeLaunch, OvsdbConfig>): string {
   const file = join(dataFolder, databaseName);
   if (existsSync(file)) return file;
   const [first, ...others] = Object.keys(addresses).map((name) => `unix:${socketOf(name)}`);
   const own = `unix:${socketOf(node)}`;
-  const { binary, electionMs } = { ...defaultConfig, ...config };
+  const { binary, electionMs } = config;
   const tool = binary.replace(/[^/]*$/, 'ovsdb-tool');
   if (own === first) {
     const description = join(dataFolder, 'schema.json');
@@ -194,35 +199,22 @@ async function ask<Answer>(address: Address, question: (connection: JsonRpcConne
   }
 }
 
-async function attempt(
-  connection: JsonRpcConnection,
-  operation: Operation,
-  { leaderReads, leaderOnly }: OvsdbConfig,
-): Promise<AttemptResult> {
-  const { f, key = '', value = null, readOnly } = operation;
-  if (leaderOnly && (await readServer(connection))['leader'] !== true) return error('not-leader');
-  if (f === 'write' || f === 'put') {
-    await transact(connection, replace(key, value));
-    return ok(value);
-  }
-  const isLocal = readOnly === true && leaderReads;
-  for (;;) {
-    const [read] = (await transact(connection, [select([['key', '==', key]]), ...(isLocal ? [] : change)])) ?? [];
-    const present = rowsIn(read)[0]?.value ?? null;
-    if (readOnly === true) return ok(present);
-    const after = valueAfter(operation, present);
-    if ('type' in after) return after;
-    const unchanged = {
-      op: 'wait',
-      timeout: 0,
-      table,
-      where: [['key', '==', key]],
-      columns: ['value'],
-      until: '==',
-      rows: present === null ? [] : [{ value: JSON.stringify(present) }],
-    };
-    if ((await transact(connection, [unchanged, ...replace(key, after.value)])) !== undefined) return ok(value);
-  }
+async function attempt(connection: JsonRpcConnection, operation: Operation, config: OvsdbConfig): Promise<AttemptResult> {
+  const { key = '', readOnly } = operation;
+  if (config.leaderOnly && (await readServer(connection))['leader'] !== true) return error('not-leader');
+  const where = [['key', '==', key]];
+  return attemptOnKey(operation, {
+    async read() {
+      const [read] = (await transact(connection, [select(where), ...(readOnly && config.leaderReads ? [] : change)])) ?? [];
+      return { value: rowsIn(read)[0]?.value ?? null };
+    },
+    async writeIf(value, found) {
+      const rows = found.value === null ? [] : [{ value: JSON.stringify(found.value) }];
+      const unchanged = { op: 'wait', timeout: 0, table, where, columns: ['value'], until: '==', rows };
+      return (await transact(connection, [unchanged, ...replace(key, value)])) !== undefined;
+    },
+    write: (value) => transact(connection, replace(key, value)),
+  });
 }
 
 /** Carries out a transaction. Resolves to the result of each step, or to undefined if a `wait` found other values, so that nothing was done. */

@@ -4,8 +4,8 @@
  */
 import type { Client as Driver } from 'pg';
 import type { Address, Json, JsonObject, Operation } from '../../src/core/index.ts';
-import { type AttemptResult, error, ok, type SqlDatabase, sqlDatabase, sqlDialects, valueAfter } from '../../src/system/index.ts';
-import { defaultConfig, superuser } from './server.ts';
+import { type AttemptResult, attemptOnKey, error, type SqlDatabase, sqlDatabase, sqlDialects } from '../../src/system/index.ts';
+import { superuser } from './server.ts';
 
 export const schema: readonly string[] = [
   'create table kv (key text primary key, value text not null)',
@@ -33,12 +33,11 @@ export const database: SqlDatabase = sqlDatabase<Session>({
   close: ({ driver }) => disconnect(driver),
   // A serialization failure, and a deadlock.
   errors: { '40001': 'rolled-back', '40P01': 'rolled-back' },
-  async intercept(session, operation, settings) {
+  async intercept(session, operation, { readsFromStandbys, mixedCommits }) {
     const { driver } = session;
-    const { readsFromStandbys, mixedCommits } = { ...defaultConfig, ...settings };
     let isSent = false;
     try {
-      session.isPrimary ||= await confirmPrimary(driver, mixedCommits);
+      session.isPrimary ||= await confirmPrimary(driver, mixedCommits === true);
       if (!session.isPrimary && !(readsFromStandbys && operation.readOnly)) return error('not-leader');
       if (operation.key === undefined) return undefined;
       isSent = true;
@@ -62,29 +61,22 @@ async function confirmPrimary(driver: Driver, mixedCommits: boolean): Promise<bo
   return true;
 }
 
-async function carryOut(driver: Driver, operation: Operation): Promise<AttemptResult> {
-  const { f, key = '', value, readOnly } = operation;
-  const read = async (): Promise<string | undefined> =>
-    (await driver.query<{ value: string }>('select value from kv where key = $1', [key])).rows[0]?.value;
-  if (readOnly) return ok(parse(await read()));
-  if (f === 'write' || f === 'put') {
-    await driver.query('insert into kv values ($1, $2) on conflict (key) do update set value = $2', [key, JSON.stringify(value)]);
-    return ok(value);
-  }
-  for (;;) {
-    const present = await read();
-    const after = valueAfter(operation, parse(present));
-    if ('type' in after) return after;
-    const next = JSON.stringify(after.value);
-    const { rowCount } = await (present === undefined
-      ? driver.query('insert into kv values ($1, $2) on conflict do nothing', [key, next])
-      : driver.query('update kv set value = $2 where key = $1 and value = $3', [key, next, present]));
-    if (rowCount === 1) return ok(value);
-  }
-}
-
-function parse(text: string | undefined): Json {
-  return text === undefined ? null : (JSON.parse(text) as Json);
+function carryOut(driver: Driver, operation: Operation): Promise<AttemptResult> {
+  const { key = '' } = operation;
+  return attemptOnKey(operation, {
+    async read() {
+      const text = (await driver.query<{ value: string }>('select value from kv where key = $1', [key])).rows[0]?.value;
+      return { value: JSON.parse(text ?? 'null') as Json, text };
+    },
+    async writeIf(value, { text }) {
+      const { rowCount } = await (text === undefined
+        ? driver.query('insert into kv values ($1, $2) on conflict do nothing', [key, JSON.stringify(value)])
+        : driver.query('update kv set value = $2 where key = $1 and value = $3', [key, JSON.stringify(value), text]));
+      return rowCount === 1;
+    },
+    write: (value) =>
+      driver.query('insert into kv values ($1, $2) on conflict (key) do update set value = $2', [key, JSON.stringify(value)]),
+  });
 }
 
 /** Opens a connection for a single statement, and returns its first row. */

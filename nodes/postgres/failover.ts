@@ -5,7 +5,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ControlledCluster, Json, JsonObject, NodeId, ServiceFault } from '../../src/core/index.ts';
 import { ask } from './client.ts';
-import { defaultConfig, primaryOf, RETRY_MS } from './server.ts';
+import { primaryOf, RETRY_MS } from './server.ts';
 
 export const failover: ServiceFault = {
   description: 'partitions and then kills the primary, promotes the standby with the most WAL, and rebuilds the old primary as a standby',
@@ -29,12 +29,11 @@ async function failOverAlone(cluster: ControlledCluster): Promise<Json> {
 }
 
 async function failOver(cluster: ControlledCluster, old: NodeId): Promise<Json> {
-  const { failoverDelayMs } = { ...defaultConfig, ...cluster.config };
   const standbys = cluster.nodes.filter((node) => node !== old);
   // A standby that is being rebuilt still needs the primary.
   for (const standby of standbys) await cluster.whenUp(standby);
   cluster.isolate(old);
-  await delay(failoverDelayMs, undefined, { signal: cluster.signal });
+  await delay(Number(cluster.config['failoverDelayMs']), undefined, { signal: cluster.signal });
   await cluster.kill(old);
   // WAL that arrived after the choice would take a standby past the point where the new timeline forks.
   cluster.resetConnections(old);

@@ -2,14 +2,8 @@
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import {
-  FaultlineError,
-  type JsonObject,
-  type LaunchCommand,
-  type NodeId,
-  type NodeLaunch,
-  type RunningCluster,
-} from '../../src/core/index.ts';
+import { FaultlineError, type LaunchCommand, type NodeId, type NodeLaunch, type RunningCluster } from '../../src/core/index.ts';
+import type { Configured } from '../../src/system/index.ts';
 
 export interface PostgresConfig {
   /** The program `postgres`. `initdb` and `pg_basebackup` must be in the same folder. */
@@ -34,6 +28,8 @@ export const defaultConfig: PostgresConfig = {
   failoverDelayMs: 500,
 };
 
+type Launch = Configured<NodeLaunch, PostgresConfig>;
+
 export const RETRY_MS = 100;
 export const superuser = 'postgres';
 /** Messages are in English, whatever locales the machine has. */
@@ -45,7 +41,7 @@ export function primaryOf({ state, nodes }: RunningCluster): NodeId {
 }
 
 /** The first primary creates the database. Every other node copies it from the primary, and so does a primary that was replaced. */
-export async function setUp({ node, peers, dataFolder, config }: NodeLaunch, cluster: RunningCluster): Promise<void> {
+export async function setUp({ node, peers, dataFolder, config }: Launch, cluster: RunningCluster): Promise<void> {
   const run = (tool: string, args: readonly string[]): Promise<string> =>
     cluster.run(node, { file: programOf(config, tool), args: ['--pgdata', directoryIn(dataFolder), '--no-sync', ...args], env });
   if (node === primaryOf(cluster)) {
@@ -67,8 +63,8 @@ export async function setUp({ node, peers, dataFolder, config }: NodeLaunch, clu
   }
 }
 
-export function launch({ node, peers, ports, dataFolder, config, args }: NodeLaunch): LaunchCommand {
-  const { synchronousCommit, fsync } = { ...defaultConfig, ...config };
+export function launch({ node, peers, ports, dataFolder, config, args }: Launch): LaunchCommand {
+  const { synchronousCommit, fsync } = config;
   const others = Object.keys(peers);
   const settings = {
     port: ports.client,
@@ -108,8 +104,7 @@ function connectionString(node: NodeId, addresses: readonly string[]): string {
 }
 
 /** The path of `postgres`, or of a tool beside it. Debian and Red Hat keep them outside PATH, in a folder for each major version. */
-export function programOf(settings: JsonObject, tool: string): string {
-  const { binary } = { ...defaultConfig, ...settings };
+export function programOf({ binary }: PostgresConfig, tool: string): string {
   const folders = [
     ...(process.env['PATH'] ?? '').split(delimiter),
     ...versionFolders('/usr/lib/postgresql', ''),

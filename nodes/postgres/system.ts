@@ -22,7 +22,7 @@ export const postgres: System = defineSystem({
   config: { ...defaultConfig, ...database.config },
   consistency(settings) {
     const level = database.consistency(settings);
-    if (level !== 'serializable' || settings['readsFromStandbys'] !== true) return level;
+    if (level !== 'serializable' || !settings.readsFromStandbys) return level;
     throw badInput('bad-config', 'isolation: expected at most repeatable-read with readsFromStandbys, since standbys refuse serializable');
   },
   version: (settings) => ({ file: programOf(settings, 'postgres'), args: ['--version'] }),

@@ -42,16 +42,15 @@ export const pysyncobj: System = defineSystem({
   name: 'pysyncobj',
   description: 'A dictionary replicated by PySyncObj, a Raft library for Python.',
   logPatterns: [/^Exception in thread /],
-  config: { ...defaultConfig },
-  version: (settings) => ({
-    file: { ...defaultConfig, ...settings }.python,
+  config: defaultConfig,
+  version: ({ python }) => ({
+    file: python,
     args: ['-c', 'from pysyncobj.version import VERSION; print("PySyncObj", VERSION)'],
   }),
   launch({ node, addresses, ports, dataFolder, config, args }) {
-    const { python } = { ...defaultConfig, ...config };
     const others = Object.keys(addresses).filter((other) => other !== node);
     return {
-      file: python,
+      file: config.python,
       args: [
         ...[
           fileURLToPath(new URL('./server.py', import.meta.url)),
@@ -75,17 +74,17 @@ export const pysyncobj: System = defineSystem({
   timing: () => ({ roundMs: 100, failoverMs: [400, 1400] }),
   otherWorkloads: ['register'],
   plans,
-  client: (context) =>
-    httpClient({
-      request: ({ f, key, value, readOnly }) => {
-        const local = readOnly === true && context.config['localReads'] === true;
-        return { method: 'POST', path: '/', body: { f, key, value: value ?? null, local } };
-      },
-      result({ readOnly }, { status, body }) {
-        if (status === 503) return error('temporarily-unavailable');
-        if (status !== 200 || !isJsonObject(body)) return error('internal');
-        if ('seen' in body) return error('precondition-failed', { seen: body['seen'] ?? null });
-        return ok(readOnly === true ? (body['value'] ?? null) : null);
-      },
-    })(context),
+  client: httpClient({
+    request: ({ f, key, value = null, readOnly = false }, _, { config }) => ({
+      method: 'POST',
+      path: '/',
+      body: { f, key, value, local: readOnly && config.localReads },
+    }),
+    result({ readOnly }, { status, body }) {
+      if (status === 503) return error('temporarily-unavailable');
+      if (status !== 200 || !isJsonObject(body)) return error('internal');
+      if ('seen' in body) return error('precondition-failed', { seen: body['seen'] ?? null });
+      return ok(readOnly === true ? (body['value'] ?? null) : null);
+    },
+  }),
 });

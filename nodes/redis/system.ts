@@ -3,7 +3,17 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Redis } from 'ioredis';
 import { type Address, isJsonObject, type Json, type NodeId, type NodeLaunch, type Operation, type System } from '../../src/core/index.ts';
-import { type AttemptResult, asyncClient, defineSystem, error, majority, ok, sameStatus, valueAfter } from '../../src/system/index.ts';
+import {
+  type AttemptResult,
+  asyncClient,
+  attemptOnKey,
+  type Configured,
+  defineSystem,
+  error,
+  majority,
+  ok,
+  sameStatus,
+} from '../../src/system/index.ts';
 import { carryOutOnList } from './commands.ts';
 
 interface RedisConfig {
@@ -32,12 +42,12 @@ export const redis: System = defineSystem({
   name: 'redis',
   description: 'Redis with replicas and Sentinel: the unmodified program `redis-server` in your PATH.',
   logPatterns: [/ BUG REPORT START/],
-  config: { ...defaultConfig },
-  version: (settings) => ({ file: { ...defaultConfig, ...settings }.binary, args: ['--version'] }),
+  config: defaultConfig,
+  version: ({ binary }) => ({ file: binary, args: ['--version'] }),
   sidecars: ['sentinel'],
   launch(start) {
     const { ports, args } = start;
-    const { binary } = { ...defaultConfig, ...start.config };
+    const { binary } = start.config;
     return {
       file: binary,
       args: [settingsFile(start, 'redis.conf', serverSettings(start)), ...args],
@@ -55,10 +65,7 @@ export const redis: System = defineSystem({
     return { role: body['role'] === 'master' ? 'primary' : 'replica', leads: body['role'] === 'master' };
   },
   whoServes: majority,
-  timing(settings) {
-    const { downAfterMs } = { ...defaultConfig, ...settings };
-    return { roundMs: 100, failoverMs: [downAfterMs, 2 * downAfterMs + 1000] };
-  },
+  timing: ({ downAfterMs }) => ({ roundMs: 100, failoverMs: [downAfterMs, 2 * downAfterMs + 1000] }),
   otherWorkloads: ['register', 'set', 'total-queue', 'kafka'],
   faults: {
     'log-rewrite': {
@@ -77,12 +84,11 @@ export const redis: System = defineSystem({
       faults: [{ id: 'f1', kind: 'partition', shape: 'isolate', target: 'leader', when: { atMs: 1000 }, forMs: 8000 }],
     },
   },
-  client: (context) =>
-    asyncClient({
-      open: connect,
-      attempt: (connection, operation) => attempt(connection, operation, { ...defaultConfig, ...context.config }),
-      close: (connection) => connection.disconnect(),
-    })(context),
+  client: asyncClient({
+    open: connect,
+    attempt: (connection, operation, _, { config }) => attempt(connection, operation, config),
+    close: (connection) => connection.disconnect(),
+  }),
 });
 
 /** Redis and Sentinel write what they learn about each other into their settings, so a node that restarts continues with its own files. */
@@ -92,7 +98,7 @@ function settingsFile({ dataFolder }: NodeLaunch, name: string, settings: readon
   return file;
 }
 
-function serverSettings({ node, addresses, ports, dataFolder, config }: NodeLaunch): string[] {
+function serverSettings({ node, addresses, ports, dataFolder, config }: Configured<NodeLaunch, RedisConfig>): string[] {
   const [host, port] = hostAndPort(addresses[node]);
   const [[first, primary] = []] = Object.entries(addresses);
   return [
@@ -101,7 +107,7 @@ function serverSettings({ node, addresses, ports, dataFolder, config }: NodeLaun
     `dir "${dataFolder}"`,
     'save ""',
     'appendonly yes',
-    `appendfsync ${{ ...defaultConfig, ...config }.appendfsync}`,
+    `appendfsync ${config.appendfsync}`,
     'repl-diskless-sync-delay 0',
     'repl-ping-replica-period 1',
     `replica-announce-ip ${host}`,
@@ -110,13 +116,13 @@ function serverSettings({ node, addresses, ports, dataFolder, config }: NodeLaun
   ];
 }
 
-function sentinelSettings({ node, addresses, sidecars, dataFolder, config }: NodeLaunch): string[] {
+function sentinelSettings({ node, addresses, sidecars, dataFolder, config }: Configured<NodeLaunch, RedisConfig>): string[] {
   const { port = 0, addresses: sentinels = {} } = sidecars['sentinel'] ?? {};
   const [host, announced] = hostAndPort(sentinels[node]);
   const nodes = Object.keys(addresses);
   const [primary = ''] = nodes;
   const others = nodes.filter((other) => other !== node);
-  const { downAfterMs } = { ...defaultConfig, ...config };
+  const { downAfterMs } = config;
   const at = (address: string | undefined): string => hostAndPort(address).join(' ');
   return [
     `port ${port}`,
@@ -178,23 +184,15 @@ async function attempt(connection: Redis, operation: Operation, config: RedisCon
 }
 
 async function carryOut(connection: Redis, operation: Operation, { readsFromReplicas }: RedisConfig): Promise<AttemptResult> {
-  const { f, key = '', value = null, readOnly } = operation;
+  const { key = '', readOnly } = operation;
   const ofList = carryOutOnList(connection, operation);
   if (ofList !== undefined) return ok(await ofList);
-  // Without options GETEX reads like GET, but replicas refuse it.
-  const read = async (): Promise<Json> => parse(await connection.call(readsFromReplicas && readOnly ? 'GET' : 'GETEX', key));
-  if (readOnly === true) return ok(await read());
-  if (f === 'write' || f === 'put') {
-    await connection.set(key, JSON.stringify(value));
-    return ok(value);
-  }
-  for (;;) {
-    const present = await read();
-    const after = valueAfter(operation, present);
-    if ('type' in after) return after;
-    const replaced = await connection.eval(replace, 1, key, text(present), text(after.value));
-    if (Number(replaced) === 1) return ok(value);
-  }
+  return attemptOnKey(operation, {
+    // Without options GETEX reads like GET, but replicas refuse it.
+    read: async () => ({ value: parse(await connection.call(readsFromReplicas && readOnly ? 'GET' : 'GETEX', key)) }),
+    writeIf: async (value, found) => Number(await connection.eval(replace, 1, key, text(found.value), text(value))) === 1,
+    write: (value) => connection.set(key, JSON.stringify(value)),
+  });
 }
 
 /** Replaces the value of a key if it is still the expected one. An empty text stands for no value. */

@@ -1,6 +1,6 @@
 /** The operations of `register`, `kv` and `set` as reads and versioned writes of znodes. Values are stored as JSON. */
-import { badInput, type Client, type Json, type Operation } from '../../src/core/index.ts';
-import { type AttemptResult, asyncClient, type ClientContext, error, ok, valueAfter } from '../../src/system/index.ts';
+import { badInput, type Json, type System } from '../../src/core/index.ts';
+import { type AttemptResult, error, keyValueClient } from '../../src/system/index.ts';
 import { ANY_VERSION, Session } from './session.ts';
 
 /**
@@ -13,38 +13,35 @@ const barriers: Readonly<Record<string, (session: Session) => Promise<unknown>>>
   nothing: async () => {},
 };
 
-export function createClient(context: ClientContext): Client {
-  const { beforeReads = 'write' } = context.config;
+export const client: System['client'] = keyValueClient<Session, { value: Json; version?: number }>(({ config: { beforeReads } }) => {
   const barrier = Object.hasOwn(barriers, String(beforeReads)) ? barriers[String(beforeReads)] : undefined;
   if (barrier === undefined)
     throw badInput('bad-config', `beforeReads: expected one of ${Object.keys(barriers).join(', ')}, got ${JSON.stringify(beforeReads)}`);
-  return asyncClient<Session>({
+  return {
     open: (address) => Session.open(address),
-    attempt: (session, operation) => attempt(session, operation, barrier),
+    read: (session, key) =>
+      barrier(session)
+        .then(() => session.get(pathOf(key)))
+        .then(
+          (znode) => (znode === undefined ? { value: null } : { value: JSON.parse(znode.data), version: znode.version }),
+          ifReset('refused'),
+        ),
+    writeIf(session, key, value, { version }) {
+      const [path, data] = [pathOf(key), JSON.stringify(value)];
+      return (version === undefined ? session.create(path, data) : session.set(path, data, version)).catch(ifReset('reset'));
+    },
     close: (session) => session.close(),
-  })(context);
+  };
+});
+
+function pathOf(key: string): string {
+  return `/key-${encodeURIComponent(key)}`;
 }
 
-async function attempt(session: Session, operation: Operation, barrier: (session: Session) => Promise<unknown>): Promise<AttemptResult> {
-  const { key = '', value = null, readOnly } = operation;
-  const path = `/key-${encodeURIComponent(key)}`;
-  let isWriting = false;
-  try {
-    for (;;) {
-      await barrier(session);
-      const znode = await session.get(path);
-      const present = znode === undefined ? null : (JSON.parse(znode.data) as Json);
-      if (readOnly) return ok(present);
-      const after = valueAfter(operation, present);
-      if ('type' in after) return after;
-      const data = JSON.stringify(after.value);
-      isWriting = true;
-      if (await (znode === undefined ? session.create(path, data) : session.set(path, data, znode.version))) return ok(value);
-      isWriting = false;
-    }
-  } catch (cause) {
-    // A server closes all connections when it loses its quorum.
-    if (Object(cause).code === 'ECONNRESET') return error(isWriting ? 'reset' : 'refused');
+/** A server closes all connections when it loses its quorum. */
+function ifReset(meaning: 'refused' | 'reset'): (cause: unknown) => AttemptResult {
+  return (cause) => {
+    if (Object(cause).code === 'ECONNRESET') return error(meaning);
     throw cause;
-  }
+  };
 }

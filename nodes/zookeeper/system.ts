@@ -3,9 +3,9 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
-import { FaultlineError, isJsonObject, type JsonObject, type NodeLaunch, type RunningCluster, type System } from '../../src/core/index.ts';
-import { defineSystem, majority } from '../../src/system/index.ts';
-import { createClient } from './client.ts';
+import { FaultlineError, isJsonObject, type NodeLaunch, type RunningCluster, type System } from '../../src/core/index.ts';
+import { type Configured, defineSystem, majority } from '../../src/system/index.ts';
+import { client } from './client.ts';
 import { plans } from './plans.ts';
 import { SESSION_TIMEOUT_MS } from './session.ts';
 
@@ -58,23 +58,23 @@ export const zookeeper: System = defineSystem({
   },
   whoServes: majority,
   tolerates: (kind) => !['bit-rot', 'truncated-file', 'disk-loss'].includes(kind),
-  timing(settings) {
-    const { tickMs } = { ...defaultConfig, ...settings };
-    return { roundMs: tickMs / 2, failoverMs: [SYNC_LIMIT * tickMs, 2 * SYNC_LIMIT * tickMs] };
-  },
+  timing: ({ tickMs }) => ({ roundMs: tickMs / 2, failoverMs: [SYNC_LIMIT * tickMs, 2 * SYNC_LIMIT * tickMs] }),
   operations: ['read', 'write', 'cas', 'get', 'put', 'append', 'delete', 'add', 'remove'],
   defaultWorkload: 'register',
   otherWorkloads: ['kv', 'set'],
   defaultFaults: ['partition-leader', 'partition-halves', 'kill-leader', 'power-cut', 'power-cut-all'],
   plans,
-  client: createClient,
+  client,
 });
 
-async function setUp({ node, hosts, dataFolder, config }: NodeLaunch, cluster: RunningCluster): Promise<void> {
+async function setUp(
+  { node, hosts, dataFolder, config }: Configured<NodeLaunch, typeof defaultConfig>,
+  cluster: RunningCluster,
+): Promise<void> {
   const settings = [
     `dataDir=${dataFolder}`,
     `clientPort=${ports.client}`,
-    `tickTime=${{ ...defaultConfig, ...config }.tickMs}`,
+    `tickTime=${config.tickMs}`,
     'initLimit=25',
     `syncLimit=${SYNC_LIMIT}`,
     `maxSessionTimeout=${SESSION_TIMEOUT_MS}`,
@@ -98,8 +98,11 @@ async function bootstrap({ hosts, signal }: RunningCluster): Promise<void> {
     while (!(await ask({ host, signal }, 'srvr').catch(() => '')).includes('Mode: ')) await delay(100, undefined, { signal });
 }
 
-function java(settings: JsonObject, options: readonly string[], ...main: string[]): { file: string; args: string[] } {
-  const { binary, classPath } = { ...defaultConfig, ...settings };
+function java(
+  { binary, classPath }: typeof defaultConfig,
+  options: readonly string[],
+  ...main: string[]
+): { file: string; args: string[] } {
   const [jar = ''] = classPath.split(':');
   if (jar.endsWith('.jar') && !existsSync(jar))
     throw new FaultlineError(

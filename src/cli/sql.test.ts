@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { programOf as mariadbProgram } from '../../nodes/mariadb/system.ts';
-import { programOf as postgresProgram } from '../../nodes/postgres/server.ts';
+import { defaultConfig as mariadbConfig, programOf as mariadbProgram } from '../../nodes/mariadb/system.ts';
+import { defaultConfig as postgresConfig, programOf as postgresProgram } from '../../nodes/postgres/server.ts';
 import { hasProgram } from '../../nodes/test-programs.ts';
 import { orUndefined, type RunVerdict } from '../core/index.ts';
 import { makeFolder, runBuilt } from './test-cli.ts';
@@ -22,7 +22,7 @@ async function run(system: string, ...args: string[]) {
   return { ...summary, rules: Object.values(results).flatMap(({ findings }) => findings.map(({ rule }) => rule)) };
 }
 
-describe.skipIf(!hasProgram(orUndefined(() => postgresProgram({}, 'postgres')) ?? 'postgres'))('PostgreSQL', () => {
+describe.skipIf(!hasProgram(orUndefined(() => postgresProgram(postgresConfig, 'postgres')) ?? 'postgres'))('PostgreSQL', () => {
   it('keeps snapshot isolation at repeatable read, and shows write skew if the run is checked again as serializable', async () => {
     const { outcome, explanation, dir } = await run('postgres', ...load, '--workload', 'list-append', '--isolation', 'repeatable-read');
     expect(outcome, explanation).toBe('pass');
@@ -46,7 +46,7 @@ describe.skipIf(!hasProgram(orUndefined(() => postgresProgram({}, 'postgres')) ?
   });
 });
 
-describe.skipIf(!hasProgram(orUndefined(() => mariadbProgram({})) ?? 'mariadbd'))('MariaDB', () => {
+describe.skipIf(!hasProgram(orUndefined(() => mariadbProgram(mariadbConfig)) ?? 'mariadbd'))('MariaDB', () => {
   it('loses updates at repeatable read', async () => {
     expect((await run('mariadb', '--plan', 'lost-update')).rules).toContain('lost-update');
   });
