@@ -24,7 +24,8 @@ const cli = (...args: string[]) => runCli(project.path, ...args);
 const built = (...args: string[]) => runBuilt(project.path, ...args);
 const readJson = (file: string) => JSON.parse(readFileSync(at(file), 'utf8'));
 const edit = (file: string, from: string | RegExp, to: string) => writeFileSync(at(file), readFileSync(at(file), 'utf8').replace(from, to));
-const runOf = (plan: string) => join('results', plan, readdirSync(at('results', plan)).find((name) => !name.endsWith('.json')) ?? '');
+const runOf = (plan: string, root = 'results') =>
+  join(root, plan, readdirSync(at(root, plan)).find((name) => !name.endsWith('.json')) ?? '');
 
 function useRelease(release: string): void {
   beforeEach(() => {
@@ -220,6 +221,23 @@ describe('what dd35473 added', () => {
     ['bugs run stale-read --jobs 1 --baseline bugs.json', 0],
   ])('faultline %s', async (command, code) => {
     expect(await built(...command.split(' '))).toMatchObject({ code });
+  });
+});
+
+describe('what ce345fe added', () => {
+  useRelease('ce345fe');
+
+  it.each([
+    ['results', 'transactions'],
+    ['store', 'echo'],
+  ])('the run in %s/%s passes again, and can be reported and run', async (root, plan) => {
+    const run = runOf(plan, root);
+    for (const args of [
+      ['check', run],
+      ['report', run],
+      ['run', join(run, 'plan.json')],
+    ])
+      expect(await built(...args), args[0]).toMatchObject({ code: 0 });
   });
 });
 
