@@ -41,7 +41,7 @@ describe('run and simulate', () => {
 
   it('accept every option of `faultline run` except reporter, open and keepRunning', () => {
     expectTypeOf<Exclude<keyof RunFlags, keyof RunOptions>>().toEqualTypeOf<'reporter' | 'open' | 'keepRunning'>();
-    expectTypeOf<Exclude<keyof RunOptions, keyof RunFlags>>().toEqualTypeOf<'suite' | 'signal'>();
+    expectTypeOf<Exclude<keyof RunOptions, keyof RunFlags>>().toEqualTypeOf<'suite' | 'signal' | 'seeds'>();
   });
 });
 

@@ -57,6 +57,19 @@ interface CommonOptions {
   readonly bug?: string | readonly string[];
   readonly plan?: string;
   readonly checkers?: string | readonly string[];
+  /** `7`, `1..5000` or `7,9..12`. Default: those of the suite; otherwise a random one for `run`, and `1..100` for `simulate`. */
+  readonly seed?: number | string;
+  /** The same as `seed`. */
+  readonly seeds?: number | string;
+  /** The program to test, for a system with the setting `binary`. */
+  readonly binary?: string;
+  /** The isolation level of the transactions of a SQL database: `repeatable-read`. */
+  readonly isolation?: string;
+  readonly nodeArg?: string | readonly string[];
+  /** Stops after this many runs that did not pass; `simulate` counts violations, and stops at the first by default. */
+  readonly bail?: boolean | number;
+  /** Runs all seeds, even after a violation. The default of `run`. */
+  readonly keepGoing?: boolean;
   readonly grep?: string;
   readonly grepInvert?: string;
   /** Runs only one of several parts of the runs: `2/5`. */
@@ -76,29 +89,17 @@ export interface RunOptions extends CommonOptions {
    * `ports`. `simulated`: virtual time, for systems that can be simulated.
    */
   readonly world?: WorldName;
-  /** Every random choice depends on the seed. Default: a random seed, which the verdict contains. Several seeds: `1..5`. */
-  readonly seed?: number | string;
-  /** The program to test, for a system with the setting `binary`. */
-  readonly binary?: string;
-  /** The isolation level of the transactions of a SQL database: `repeatable-read`. */
-  readonly isolation?: string;
-  readonly nodeArg?: string | readonly string[];
   /** Environment variables for the nodes' processes. Their values are never stored, and are masked in logs and reports. */
   readonly env?: Readonly<Record<string, string>>;
   readonly stopOnViolation?: boolean;
   readonly lastFailed?: boolean;
-  readonly bail?: boolean | number;
   readonly repeat?: number;
   readonly updateBaseline?: boolean;
 }
 
 export interface SimulateOptions extends CommonOptions {
-  /** `1..5000`, or `7,9..12`. Default: the seeds of the suite, or `1..100`. */
-  readonly seeds?: number | string;
   /** Worker threads. Default: one for each core. */
   readonly jobs?: number | 'max';
-  /** Runs all seeds, even after a violation. */
-  readonly keepGoing?: boolean;
 }
 
 /** Starts real processes, applies load and faults, and checks what clients saw, like `faultline run`. Several calls may run at once. */

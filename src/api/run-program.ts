@@ -4,7 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { type CampaignSummary, FaultlineError, packageUrl, parseJson } from '../core/index.ts';
+import { type CampaignSummary, FaultlineError, kebabCase, packageUrl, parseJson } from '../core/index.ts';
 
 /** How much of standard error is kept, for the error message if the program ends without a document. */
 const STDERR_CHARS_MAX = 2000;
@@ -43,7 +43,7 @@ export async function runProgram(command: 'run' | 'sim', options: ProgramOptions
 /** Converts `{ timeLimit: '5s', keepGoing: true }` to `--time-limit=5s --keep-going`. */
 function optionsOf(options: Readonly<Record<string, unknown>>): string[] {
   return Object.entries(options).flatMap(([name, value]) => {
-    const option = `--${name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+    const option = `--${kebabCase(name)}`;
     if (value === undefined || value === false) return [];
     if (value === true) return [option];
     const values: readonly unknown[] = Array.isArray(value) && !listed.has(name) ? value : [value];

@@ -40,6 +40,16 @@ export interface CampaignIdentity
   readonly planned: readonly RunName[];
 }
 
+/** What the runs of a campaign have shown. */
+export interface Campaign {
+  readonly summary: CampaignSummary;
+  /** Planned runs that were not carried out. */
+  readonly left: readonly RunName[];
+  readonly leftBecause?: string;
+  /** Sentences that say why the campaign did not pass, in addition to what its runs report. */
+  readonly reasons: readonly string[];
+}
+
 /** A hash of what is requested, equal for all shards and selections: the entries in full, how they are carried out, and the code. */
 export function definitionOf(entries: readonly SuiteEntry[], how: unknown): string {
   // The path of a baseline differs between machines.
@@ -119,6 +129,16 @@ export function openCampaignRecord(root: string, identity: CampaignIdentity): Ca
       }
     },
   };
+}
+
+/** The end of a campaign of `run` or `sim`: closes its record, if it has one, and returns what reporters get. `file`: that of the suite. */
+export function closeCampaign(
+  { suite, startedAt, gated, shard, file }: Pick<CampaignIdentity, 'suite' | 'startedAt' | 'gated' | 'shard'> & { readonly file?: string },
+  keeper: CampaignKeeper | undefined,
+  { summary, left, leftBecause, reasons }: Campaign,
+): CampaignDocument {
+  const whole = { ...summary, ...defined({ shard: shard && `${shard.index}/${shard.count}` }) };
+  return { summary: keeper?.close(whole, left, leftBecause) ?? whole, suite, startedAt, reasons, entries: gated, ...defined({ file }) };
 }
 
 /** The reason why a campaign with planned runs that were not carried out is inconclusive. */

@@ -5,7 +5,6 @@ import {
   type Finding,
   type GatedEntry,
   type Outcome,
-  type RunName,
   type RunSummary,
   type RunVerdict,
   worldNamed,
@@ -25,7 +24,7 @@ import {
   simulateRun,
   summarize,
 } from '../run/index.ts';
-import { describeLeftRuns } from './campaign-record.ts';
+import { type Campaign, describeLeftRuns } from './campaign-record.ts';
 import { checkCampaign, Gate } from './gate/index.ts';
 
 export interface CampaignOptions {
@@ -49,15 +48,6 @@ export interface PlannedRun {
   readonly expansion: Expansion;
   /** The one command that repeats the run, given its folder. */
   readonly reproduce: (dir: string | undefined) => string;
-}
-
-export interface Campaign {
-  readonly summary: CampaignSummary;
-  /** Planned runs that were not carried out. */
-  readonly left: readonly RunName[];
-  readonly leftBecause?: string;
-  /** Sentences that say why the campaign did not pass, in addition to what its runs report. */
-  readonly reasons: readonly string[];
 }
 
 /** Receives what happens in a campaign, to show it to people. */
@@ -138,11 +128,7 @@ async function carryOutRuns(options: CampaignOptions, uncaught: readonly Faultli
     ...(failure === undefined ? [] : (['broken'] as const)),
   ]);
   return {
-    summary: {
-      ...result,
-      runs,
-      ...defined({ error }),
-    },
+    summary: { ...result, runs, ...defined({ error }) },
     left,
     ...defined({ leftBecause: stopReason }),
     reasons: left.length > 0 ? [describeLeftRuns(left.length, stopReason)] : [],

@@ -1,7 +1,7 @@
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command } from 'commander';
-import { badInput, defaultConsistency, defined, parseConsistency, type RunVerdict } from '../core/index.ts';
+import { badInput, defaultConsistency, defined, kebabCase, parseConsistency, type RunVerdict } from '../core/index.ts';
 import { fileFormats, fileModelNames, historyInStore } from '../registry/index.ts';
 import { type CampaignDocument, formatVerdict, quote } from '../report/index.ts';
 import { recheckRun, stepsOf, summarizeAll } from '../run/index.ts';
@@ -94,9 +94,9 @@ const onlyForHistories = [
 function refuseUnused(options: CheckOptions, others: string | undefined): void {
   if (others === undefined && options.checkers !== undefined)
     throw badInput('unused-option', 'check: --checkers is for run folders and trace files; a history file is checked with --model alone');
-  const flag = onlyForHistories.find((name) => options[name] !== undefined)?.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+  const flag = onlyForHistories.find((name) => options[name] !== undefined);
   if (others !== undefined && flag !== undefined)
-    throw badInput('unused-option', `check: --${flag} is for history files, and means nothing for ${others}; leave it out`);
+    throw badInput('unused-option', `check: --${kebabCase(flag)} is for history files, and means nothing for ${others}; leave it out`);
 }
 
 async function checkFolders(

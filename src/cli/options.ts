@@ -13,11 +13,6 @@ export function resultsOption(): Option {
   return new Option('--results <folder>', 'results folder').default('results');
 }
 
-export function bugOption(): Option {
-  const description = 'plant a bug in all nodes or in one (faultline bugs); repeatable';
-  return new Option('--bug <name[@node]>', description).argParser(collect).default([], 'none');
-}
-
 export function worldOption(description: string): Option {
   return new Option('--world <world>', description).choices(worldNames);
 }
@@ -46,29 +41,37 @@ export const strategies: readonly ExploreStrategy[] = ['random', 'swarm', 'pct']
 export const MAX_NODES = 25;
 const MAX_CONCURRENCY = 1000;
 const MAX_RATE = 100_000;
+const BAIL_MAX = 1_000_000;
 
-export function addSubjectOptions(command: Command): Command {
-  return command
-    .option('--system <name>', 'system to test: a name (faultline list systems) or a module, like ./mine.mjs')
-    .option('--workload <name>', 'operations of the clients (faultline list workloads)')
-    .option(
-      '--consistency <level>',
-      'level that transactions are checked against, like serializable; default: what the system promises',
-      (text) => parseConsistency(text, '--consistency'),
-    )
-    .option('--nemesis <faults>', 'faults to inject, separated by commas (faultline list faults), or none')
-    .option('--nodes <n>', 'number of nodes', wholeNumber(1, MAX_NODES))
-    .option('--concurrency <n>', 'number of concurrent clients', wholeNumber(1, MAX_CONCURRENCY))
-    .option('--rate <n>', 'operations per second of all clients; 0: no limit', wholeNumber(0, MAX_RATE))
-    .option('--time-limit <time>', 'duration of load and faults, like 30s')
-    .addOption(
-      withDeprecatedValues(
-        new Option(
-          '--explore <strategy>',
-          'search strategy (faultline sim --help); without it, real processes run the plans of the suite',
-        ).choices(strategies),
-      ),
-    );
+/** One for each field of `SubjectFlags`. A command that repeats runs has them in this order. */
+export const subjectOptions: readonly Option[] = [
+  new Option('--system <name>', 'system to test: a name (faultline list systems) or a module, like ./mine.mjs'),
+  new Option('--binary <path>', 'the program to test, for a system with the setting `binary`, like postgres or etcd'),
+  new Option('--isolation <level>', 'isolation level of the transactions of a SQL database, like repeatable-read; default: serializable'),
+  new Option('--workload <name>', 'operations of the clients (faultline list workloads)'),
+  new Option(
+    '--consistency <level>',
+    'level that transactions are checked against, like serializable; default: what the system promises',
+  ).argParser((text) => parseConsistency(text, '--consistency')),
+  new Option('--nemesis <faults>', 'faults to inject, separated by commas (faultline list faults), or none'),
+  new Option('--nodes <n>', 'number of nodes').argParser(wholeNumber(1, MAX_NODES)),
+  new Option('--concurrency <n>', 'number of concurrent clients').argParser(wholeNumber(1, MAX_CONCURRENCY)),
+  new Option('--rate <n>', 'operations per second of all clients; 0: no limit').argParser(wholeNumber(0, MAX_RATE)),
+  new Option('--time-limit <time>', 'duration of load and faults, like 30s'),
+  repeatable('--bug <name[@node]>', 'plant a bug in all nodes or in one (faultline bugs)'),
+  new Option('--plan <name>', 'run a directed plan of the system instead of a suite; it plants no bug'),
+  new Option('--checkers <names>', 'checkers to run instead of those of the suite, separated by commas'),
+  repeatable('--node-arg <arg>', 'extra command-line argument of every node'),
+  withDeprecatedValues(
+    new Option(
+      '--explore <strategy>',
+      'search strategy (faultline sim --help); without it, real processes run the plans of the suite',
+    ).choices(strategies),
+  ),
+];
+
+function repeatable(flags: string, description: string): Option {
+  return new Option(flags, `${description}; repeatable`).argParser(collect).default([], 'none');
 }
 
 export interface SelectionFlags {
@@ -78,42 +81,46 @@ export interface SelectionFlags {
   readonly shard?: Shard;
 }
 
-export function addSelectionOptions(command: Command): Command {
-  return command
-    .option('--grep <pattern>', 'select runs whose "ENTRY seed N" matches this regular expression')
-    .option('--grep-invert <pattern>', 'skip runs whose "ENTRY seed N" matches this regular expression')
-    .addOption(
-      new Option('--shard <i/n>', 'run one of n parts, like 2/5, or auto: the part that a scheduler names (docs/scale.md)').argParser(
-        (text) => parseShard(text),
-      ),
-    );
-}
-
-/** The options of `faultline run`. */
-export interface RunFlags extends SubjectFlags, SelectionFlags {
-  readonly world?: WorldName;
+/** The options that `run` and `sim` share. */
+interface CampaignFlags extends SubjectFlags, SelectionFlags {
   readonly seed?: string;
-  readonly nodeArg: string[];
-  readonly env: string[];
-  readonly repeat?: number;
-  readonly lastFailed?: boolean;
   readonly bail?: number | true;
-  readonly keepRunning?: boolean;
-  readonly open?: boolean;
-  readonly stopOnViolation?: boolean;
-  readonly updateBaseline?: boolean;
-  readonly reporter: string[];
-  readonly results: string;
-}
-
-/** The options of `faultline sim`. */
-export interface SimFlags extends SubjectFlags, SelectionFlags {
-  readonly seeds?: string;
-  readonly jobs: number;
   readonly keepGoing?: boolean;
   readonly open?: boolean;
   readonly reporter: string[];
   readonly results: string;
+}
+
+/** Adds the options of `CampaignFlags` but `--reporter`. The two commands differ in their default seeds, and in what `--bail` counts. */
+export function addCampaignOptions(command: Command, defaultSeeds: string, failures: string): Command {
+  command.option('--seeds, --seed <range>', `seeds to run, like 7, 1..5000 or 7,9..12; default: those of the suite, or ${defaultSeeds}`);
+  for (const option of subjectOptions) command.addOption(option);
+  return command
+    .option('--grep <pattern>', 'select runs whose "ENTRY seed N" matches this regular expression')
+    .option('--grep-invert <pattern>', 'skip runs whose "ENTRY seed N" matches this regular expression')
+    .option('--shard <i/n>', 'run one of n parts, like 2/5, or auto: the part that a scheduler names (docs/scale.md)', (text) =>
+      parseShard(text),
+    )
+    .option('--bail [n]', `stop after n ${failures}; default: 1`, wholeNumber(1, BAIL_MAX))
+    .addOption(new Option('--keep-going', 'run all seeds, even after a violation; the default of `run`').conflicts('bail'))
+    .option('--open', 'open the report in a browser')
+    .addOption(resultsOption());
+}
+
+/** The options of `faultline run`. */
+export interface RunFlags extends CampaignFlags {
+  readonly world?: WorldName;
+  readonly env: string[];
+  readonly repeat?: number;
+  readonly lastFailed?: boolean;
+  readonly keepRunning?: boolean;
+  readonly stopOnViolation?: boolean;
+  readonly updateBaseline?: boolean;
+}
+
+/** The options of `faultline sim`. */
+export interface SimFlags extends CampaignFlags {
+  readonly jobs: number;
 }
 
 /** The options of `faultline bugs`. */
@@ -150,9 +157,7 @@ function jobsFrom(text: string): number {
 }
 
 export function environmentOption(): Option {
-  return new Option('--env <name[=value]>', 'environment variable of the nodes; without a value, that of your environment; repeatable')
-    .argParser(collect)
-    .default([], 'none');
+  return repeatable('--env <name[=value]>', 'environment variable of the nodes; without a value, that of your environment');
 }
 
 export function wholeNumber(from: number, to: number): (text: string) => number {

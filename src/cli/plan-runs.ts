@@ -19,6 +19,7 @@ import {
   type CampaignRecord,
   defined,
   type GatedEntry,
+  kebabCase,
   messageOf,
   type Plan,
   type Shard,
@@ -39,10 +40,20 @@ import {
 import { readCampaigns } from '../store/index.ts';
 import { isPlanFile, parseSeeds, type SuiteEntry } from '../suite/index.ts';
 import { enterWorld } from './enter-world.ts';
-import type { RunFlags, SelectionFlags, SubjectFlags } from './options.ts';
+import type { RunFlags, SelectionFlags, SimFlags, SubjectFlags } from './options.ts';
 import { reportLeftOut } from './run-view.ts';
 import { rerunTemplate, SHARDS_MAX, shareOf } from './shard.ts';
-import { fixedBy, readPlan, requirePossibleFaults, sameArguments, splitList, strategyOf, subjectOf, worldOf } from './subject.ts';
+import {
+  fixedBy,
+  readPlan,
+  requirePossibleFaults,
+  sameArguments,
+  splitList,
+  strategyOf,
+  subjectArguments,
+  subjectOf,
+  worldOf,
+} from './subject.ts';
 
 /** Everything that one command runs, and the limits that apply. */
 export interface PlannedCampaign
@@ -90,7 +101,7 @@ export async function planCampaign(suite: string | undefined, flags: RunFlags, e
   // If only some runs of an entry are repeated, limits that need all of its runs are left to `merge`.
   const inAll = isContinuing ? countByEntry(jobsOf(entries, flags, world)) : inSelection;
   const planned = (entry: SuiteEntry) => ({ all: Math.max(inAll(entry), inShard(entry)), here: inShard(entry) });
-  const part = partOf(flags, ['--seed', flags.seed]);
+  const part = partOf(flags, '--seed');
   const measures = measuredBaselines(flags);
   const newBaselines = selectedEntries.flatMap((entry) => {
     const file = baselineFileOf(entry);
@@ -103,6 +114,13 @@ export async function planCampaign(suite: string | undefined, flags: RunFlags, e
       '--update-baseline: the suite has no baseline file. Add `gate: { baseline: baseline.json }` to the suite',
     );
   const { grep, grepInvert, seed: seeds, repeat } = flags;
+  const ofShards = [
+    ['--world', flags.world],
+    ['--seed', seeds],
+    ...selectionArguments(flags),
+    ['--repeat', repeat],
+    ...variables(flags),
+  ] as const;
   return {
     suite: subject.name,
     ...defined({ file: subject.file }),
@@ -113,14 +131,7 @@ export async function planCampaign(suite: string | undefined, flags: RunFlags, e
     gated: gatedEntries(selectedEntries, { planned, world, measures, measureAnew: measureAnew(suite, flags, world) }),
     newBaselines,
     world,
-    ...defined({ shard, part }),
-    ...(shard === undefined
-      ? {}
-      : {
-          rerun: rerunTemplate(
-            `run ${sameArguments(suite, flags, [['--world', flags.world], ['--seed', seeds], ...selectionArguments(flags), ['--repeat', repeat], ...variables(flags)])}`,
-          ),
-        }),
+    ...defined({ shard, part, rerun: shard && rerunTemplate(`run ${sameArguments(suite, flags, ofShards)}`) }),
     ...(isContinuing ? { continues: true } : {}),
     definition,
     selection: selectionOf(definition, { grep, grepInvert, seeds, repeat }),
@@ -155,11 +166,8 @@ export function measureAnew(suite: string | undefined, flags: SubjectFlags, worl
 }
 
 /** The options that change or select what the suite runs, as text. Undefined if there are none. */
-export function partOf(
-  flags: SubjectFlags & SelectionFlags,
-  seeds: readonly [option: string, value: string | undefined],
-): string | undefined {
-  const text = sameArguments(undefined, flags, [seeds, ...selectionArguments(flags)]);
+export function partOf(flags: RunFlags | SimFlags, seedOption: string): string | undefined {
+  const text = sameArguments(undefined, flags, [[seedOption, flags.seed], ...selectionArguments(flags)]);
   return text === '' ? undefined : text;
 }
 
@@ -234,30 +242,15 @@ function expanderOf(
     : (entry, seed) => expandEntry(entry, seed, systems, world);
 }
 
-const suiteFlags = ['grep', 'grepInvert', 'shard', 'lastFailed'] as const;
-const planFlags = [
-  'system',
-  'workload',
-  'nemesis',
-  'nodes',
-  'concurrency',
-  'rate',
-  'timeLimit',
-  'seed',
-  'plan',
-  'explore',
-  'binary',
-  'isolation',
-  'consistency',
-] as const;
+const suiteFlags = ['seed', 'grep', 'grepInvert', 'shard', 'lastFailed', 'updateBaseline'] as const;
 
 async function planFile(file: string, flags: RunFlags): Promise<PlannedCampaign> {
-  const conflicting = [...planFlags, ...suiteFlags, 'updateBaseline' as const].filter((name) => flags[name] !== undefined);
-  if (conflicting.length > 0 || flags.bug.length > 0 || flags.nodeArg.length > 0)
-    throw badInput(
-      'plan-is-whole',
-      `a plan.json is run unchanged; edit the file instead of using ${conflicting.join(', ') || '--bug or --node-arg'}`,
-    );
+  const conflicting = new Set([
+    ...subjectArguments(flags).flatMap(([option]) => (option === '--checkers' ? [] : option)),
+    ...suiteFlags.filter((name) => flags[name] !== undefined).map((name) => `--${kebabCase(name)}`),
+  ]);
+  if (conflicting.size > 0)
+    throw badInput('plan-is-whole', `a plan.json is run unchanged; edit the file instead of using ${[...conflicting].join(', ')}`);
   const { plan: read, systems } = await readPlan(file, flags.world);
   await enterWorld(flags.world ?? read.world);
   if (read.build !== buildId()) process.stderr.write(`faultline: ${file} was made by build ${read.build}; this is ${buildId()}\n`);

@@ -3,6 +3,7 @@
 import {
   type CampaignKeeper,
   type CampaignObserver,
+  closeCampaign,
   keepCampaignPage,
   openCampaignRecord,
   runCampaign,
@@ -10,7 +11,6 @@ import {
 } from '../campaign/index.ts';
 import type { CampaignSummary, RunName, RunSummary } from '../core/index.ts';
 import { defined } from '../core/index.ts';
-import type { CampaignDocument } from '../report/index.ts';
 import { buildId, type NodeEnvironment } from '../run/index.ts';
 import { campaignPageOf } from '../store/index.ts';
 import { recordFinishedRuns, recordViolation } from './ending.ts';
@@ -44,7 +44,7 @@ export async function runPlanned(
   const startedAt = new Date();
   let keeper: CampaignKeeper | undefined;
   try {
-    const { summary, reasons, left, leftBecause } = await runCampaign({
+    const campaign = await runCampaign({
       runs: planned.runs,
       root: flags.results,
       stopOnViolation: flags.stopOnViolation === true,
@@ -61,15 +61,12 @@ export async function runPlanned(
       },
       observer: recordingViolations(view.observer, planned),
     });
-    const withOptions = { ...summary, ...optionsOf(planned) };
-    const kept = keeper?.close(withOptions, left, leftBecause) ?? withOptions;
-    const { suite: name, file, gated: entries } = planned;
-    const base = { summary: kept, suite: name, startedAt, reasons, entries, ...defined({ file }) };
-    const document: CampaignDocument =
-      planned.runs.length > 1 && keeper !== undefined ? keepCampaignPage(base, campaignPageOf(keeper.file)) : base;
+    const summary = { ...campaign.summary, ...defined({ part: partRun(planned) }) };
+    const base = closeCampaign({ ...planned, startedAt }, keeper, { ...campaign, summary });
+    const document = planned.runs.length > 1 && keeper !== undefined ? keepCampaignPage(base, campaignPageOf(keeper.file)) : base;
     const { summary: summaryText, fileText } = textsOf(document);
     // Printed before the summary, which comes last.
-    if (planned.newBaselines.length > 0) outputForPeople(reporters).write(`${saveBaselines(planned, kept)}\n`);
+    if (planned.newBaselines.length > 0) outputForPeople(reporters).write(`${saveBaselines(planned, base.summary)}\n`);
     const exitCode = emitCampaign(reporters, document, {
       ...(isSummarized ? { summary: summaryText } : {}),
       fileText: () => [view.verdictTexts(), ...(hasOverallResult ? [fileText] : [])].join('\n'),
@@ -113,10 +110,7 @@ function namesOf({ runs }: PlannedCampaign): RunName[] {
 }
 
 /** Which part of the suite was run. Without a suite file there is no part: the options define everything. */
-function optionsOf({ file, shard, part, continues }: PlannedCampaign): Pick<CampaignSummary, 'shard' | 'part'> {
+function partRun({ file, part, continues }: PlannedCampaign): string | undefined {
   const options = [...(part === undefined ? [] : [part]), ...(continues === true ? ['--last-failed'] : [])].join(' ');
-  return {
-    ...(shard === undefined ? {} : { shard: `${shard.index}/${shard.count}` }),
-    ...(options === '' || file === undefined ? {} : { part: options }),
-  };
+  return options === '' || file === undefined ? undefined : options;
 }

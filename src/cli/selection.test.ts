@@ -78,6 +78,17 @@ describe('faultline run', () => {
     expect(repeated).toMatchObject({ plan: 'one-m-rate-0', seed: 1, digest: summary.runs[0]?.digest });
   });
 
+  it('takes the same options for seeds and for the end in `run` and `sim`', async () => {
+    const count = async (...args: string[]) => {
+      const { stdout } = await runCli(folder.path, ...args, '--bug', 'stale-read', '--time-limit', '3', '--reporter', 'json');
+      const outcomes: string[] = JSON.parse(stdout).runs.map(({ outcome }: { outcome: string }) => outcome);
+      return { all: outcomes.length, violations: outcomes.filter((outcome) => outcome === 'violation').length, last: outcomes.at(-1) };
+    };
+    expect(await count('sim', '--seed', '1..50', '--bail', '2', '--jobs', '2')).toMatchObject({ violations: 2, last: 'violation' });
+    expect(await count('run', '--world', 'simulated', '--seeds', '1..3', '--keep-going')).toMatchObject({ all: 3 });
+    expect(await runCli(folder.path, 'sim', '--bail', '--keep-going')).toMatchObject({ code: 254 });
+  });
+
   it('stops after n failed runs with --bail, and reports how many runs are left', async () => {
     const suite = writeSuite(folder.path, 'bail', ['{ name: bad, seeds: 7..9, bug: stale-read }', '{ name: good, seeds: 1 }']);
     const [one, two] = await Promise.all([run(suite, '--bail'), run(suite, '--bail', '2')]);

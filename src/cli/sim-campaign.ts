@@ -2,6 +2,7 @@
 
 import {
   type CampaignKeeper,
+  closeCampaign,
   definitionOf,
   gatedEntries,
   keepCampaignPage,
@@ -11,7 +12,7 @@ import {
   type SimObserver,
   selectionOf,
 } from '../campaign/index.ts';
-import { brief, type CampaignSummary, defined, type GatedEntry, type Shard } from '../core/index.ts';
+import { brief, defined } from '../core/index.ts';
 import {
   type CampaignDocument,
   type CampaignReport,
@@ -39,7 +40,7 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
   const subject = await subjectOf(suite, flags, 'simulated');
   const entries = selectEntries(subject.entries, flags);
   requirePossibleFaults(subject, entries, flags, 'simulated');
-  const allSeeds = campaignSeeds(entries, flags.seeds);
+  const allSeeds = campaignSeeds(entries, flags.seed);
   const { shard } = flags;
   const seeds = seedsToRun(allSeeds, entries.length, shard);
   const strategy = strategyOf(flags);
@@ -52,8 +53,10 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
   const startedAt = new Date();
   const view = createSimView();
   try {
-    const { name: suiteName, file } = subject;
-    const part = partOf(flags, ['--seeds', flags.seeds]);
+    const identity = { suite: subject.name, startedAt, gated, ...defined({ shard, file: subject.file }) };
+    const violationsMax = flags.keepGoing === true ? Number.POSITIVE_INFINITY : Number(flags.bail ?? 1);
+    const ending = flags.keepGoing === true ? ' --keep-going' : violationsMax > 1 ? ` --bail ${violationsMax}` : '';
+    const part = partOf(flags, '--seeds');
     const definition = definitionOf(
       entries.map(({ seeds: _, ...entry }) => entry),
       { kind: 'sim', strategy, seeds: allSeeds },
@@ -62,11 +65,9 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
       shard === undefined
         ? undefined
         : openCampaignRecord(flags.results, {
-            ...{ kind: 'sim', suite: suiteName, startedAt, shard, definition, selection: selectionOf(definition, allSeeds), gated },
-            ...defined({ part }),
-            rerun: rerunTemplate(
-              `sim${flags.keepGoing === true ? ' --keep-going' : ''} ${sameArguments(suite, flags, [['--seeds', flags.seeds], ...selectionArguments(flags)])}`,
-            ),
+            ...identity,
+            ...{ kind: 'sim', definition, selection: selectionOf(definition, allSeeds), ...defined({ part }) },
+            rerun: rerunTemplate(`sim${ending} ${sameArguments(suite, flags, [['--seeds', flags.seed], ...selectionArguments(flags)])}`),
             planned: seeds.flatMap((seed) => entries.map((entry) => ({ plan: entry.name, seed }))),
           });
     const campaign = await runSimCampaign({
@@ -76,17 +77,14 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
       seeds,
       jobs: flags.jobs,
       root: flags.results,
-      keepGoing: flags.keepGoing === true,
+      violationsMax,
       listRuns: shard !== undefined || reporters.some(({ name }) => name !== 'text'),
       reproduce: (seed, dir) => reproduceSeed({ suite, flags, entryCount: entries.length, seed, dir }),
       observer: view.observer,
     });
     view.close();
-    const { document, report } = keepSim(campaign, keeper, {
-      ...{ root: flags.results, suite: suiteName, startedAt, entries: gated },
-      ...defined({ shard, file }),
-    });
-    const shown = withRelativeDirs(report);
+    const document = withPage(closeCampaign(identity, keeper, campaign), campaign, keeper, flags.results);
+    const shown = withRelativeDirs({ ...campaign.report, ...defined({ page: document.page }) });
     const exitCode = emitCampaign(reporters, document, {
       summary: `\n${unfolded(escapeForLog(formatCampaign(shown, { stepsOf })))}`,
       fileText: () => formatCampaign(shown, { color: false, stepsOf }),
@@ -125,39 +123,23 @@ export function reproduceSeed({ suite, flags, entryCount, seed, dir }: Reproduct
   ])}`;
 }
 
-interface KeepSimOptions {
-  readonly root: string;
-  readonly suite: string;
-  readonly startedAt: Date;
-  readonly entries: readonly GatedEntry[];
-  readonly shard?: Shard;
-  /** The suite's file, as the user named it. */
-  readonly file?: string;
-}
-
 /**
- * Stores the results of a simulated campaign: for a shard its file (`keeper`), for `faultline merge`; and if several runs have folders, a
- * page over all runs. A campaign without shards leaves no file: one that passed would not leave one either, so a merge would count an older
- * failure instead.
+ * Writes a page over all runs if several have folders, or for a shard. Only a shard has a record (`keeper`): a whole campaign that passed
+ * leaves no file, so a merge would count an older failure instead.
  */
-function keepSim(
-  { summary: ofCampaign, left, leftBecause, report, listed, beyond }: SimCampaign,
+function withPage(
+  base: CampaignDocument,
+  { report, listed, beyond }: SimCampaign,
   keeper: CampaignKeeper | undefined,
-  { root, suite, startedAt, entries, shard, file }: KeepSimOptions,
-): { readonly document: CampaignDocument; readonly report: CampaignReport } {
-  const withShard = shard === undefined ? ofCampaign : { ...ofCampaign, shard: `${shard.index}/${shard.count}` };
-  const kept = keeper?.close(withShard, left, leftBecause) ?? withShard;
-  const { reasons } = report;
-  const base: CampaignDocument = { summary: kept, suite, startedAt, reasons, entries, ...defined({ file }) };
-  const hasPage = report.seedCount > 1 && (keeper !== undefined || listed.some(({ dir }) => dir !== undefined));
-  if (!hasPage) return { document: base, report };
+  root: string,
+): CampaignDocument {
+  if (report.seedCount <= 1 || (keeper === undefined && listed.every(({ dir }) => dir === undefined))) return base;
+  const file = keeper
+    ? campaignPageOf(keeper.file)
+    : freeCampaignPage(root, { suite: base.suite, startedAt: base.startedAt.toISOString() });
   // The page lists runs that the JSON document may leave out.
-  const withAllRuns = { ...base, summary: { ...kept, runs: listed }, beyond };
-  const pageFile =
-    keeper === undefined ? freeCampaignPage(root, { suite, startedAt: startedAt.toISOString() }) : campaignPageOf(keeper.file);
-  const { summary: allRuns, page } = keepCampaignPage(withAllRuns, pageFile);
-  const summary: CampaignSummary = { ...allRuns, runs: kept.runs };
-  return { document: { ...base, summary, ...defined({ page }) }, report: { ...report, ...defined({ page }) } };
+  const { summary, page } = keepCampaignPage({ ...base, summary: { ...base.summary, runs: listed }, beyond }, file);
+  return { ...base, summary: { ...summary, runs: base.summary.runs }, ...defined({ page }) };
 }
 
 /** At most this many failing seeds are printed when they fail. The others are counted. */

@@ -1,23 +1,13 @@
 import { Command } from 'commander';
-import { addSelectionOptions, addSubjectOptions, bugOption, DEFAULT_SEEDS, jobsOption, resultsOption, type SimFlags } from './options.ts';
+import { addCampaignOptions, DEFAULT_SEEDS, jobsOption, type SimFlags } from './options.ts';
 import { reporterOption } from './reporters.ts';
 
 /** `faultline sim`: runs many seeds in the simulation, on all cores, and decides one outcome. */
 export function simCommand(): Command {
-  const command = new Command('sim')
+  return addCampaignOptions(new Command('sim'), DEFAULT_SEEDS, 'violations')
     .argument('[suite]', 'suite (YAML); default: the smoke suite')
-    .option('--seeds <range>', `seeds to run, like 1..5000 or 7,9..12; default: those of the suite, or ${DEFAULT_SEEDS}`)
-    .addOption(jobsOption());
-  addSubjectOptions(command)
-    .addOption(bugOption())
-    .option('--plan <name>', 'run the plan that finds a bug, instead of a suite')
-    .option('--checkers <names>', 'checkers to run instead of those of the suite, separated by commas')
-    .option('--binary <path>', 'the program to test, for a system with the setting `binary`')
-    .option('--open', 'open the report in a browser')
-    .option('--keep-going', 'run all seeds, even after a violation');
-  return addSelectionOptions(command)
+    .addOption(jobsOption())
     .addOption(reporterOption())
-    .addOption(resultsOption())
     .addHelpText(
       'after',
       `

@@ -51,7 +51,7 @@ import {
   suiteFaultError,
   systemsOfSuite,
 } from '../suite/index.ts';
-import type { SubjectFlags } from './options.ts';
+import { type SubjectFlags, subjectOptions } from './options.ts';
 import { systemNamed } from './system-option.ts';
 
 const smokeSuite = shippedSuite('smoke');
@@ -148,29 +148,18 @@ export function sameArguments(
   flags: SubjectFlags,
   more: readonly (readonly [string, string | number | undefined])[],
 ): string {
-  const pairs: (readonly [string, string | number | undefined])[] = [
-    ['--system', flags.system],
-    ['--binary', flags.binary],
-    ['--isolation', flags.isolation],
-    ['--workload', flags.workload],
-    ['--consistency', flags.consistency],
-    ['--nemesis', flags.nemesis],
-    ['--nodes', flags.nodes],
-    ['--concurrency', flags.concurrency],
-    ['--rate', flags.rate],
-    ['--time-limit', flags.timeLimit],
-    ...flags.bug.map((bug) => ['--bug', bug] as const),
-    ['--plan', flags.plan],
-    ['--checkers', flags.checkers],
-    ...(flags.nodeArg ?? []).map((arg) => ['--node-arg', arg] as const),
-    ['--explore', flags.explore],
-    ...more,
-  ];
-  const options = pairs.flatMap(([name, value]) =>
+  const options = [...subjectArguments(flags), ...more].flatMap(([name, value]) =>
     value === undefined ? [] : [String(value).startsWith('-') ? `${name}=${quote(String(value))}` : `${name} ${quote(String(value))}`],
   );
   return [...(suite === undefined ? [] : [quote(suite)]), ...options].join(' ');
 }
+
+/** The given options that decide what runs, with their values. */
+export function subjectArguments(flags: SubjectFlags): (readonly [string, string | number])[] {
+  return subjectFields.flatMap(([option, field]) => [flags[field] ?? []].flat().map((value) => [option, value] as const));
+}
+
+const subjectFields = subjectOptions.map((option) => [`${option.long}`, option.attributeName() as keyof SubjectFlags] as const);
 
 /** Parses an option's duration. Zero is bad usage. */
 export function parsePositiveDuration(text: string, option: string): Ms {

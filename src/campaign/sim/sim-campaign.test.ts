@@ -23,7 +23,7 @@ function campaign(changes: Changes): Promise<SimCampaign> {
     seeds: [1, 2, 3, 4, 5, 6],
     jobs: 3,
     root,
-    keepGoing: false,
+    violationsMax: 1,
     listRuns: true,
     reproduce: (seed) => `again ${seed}`,
     observer: { running: () => {}, failed: () => {} },
@@ -48,7 +48,7 @@ describe('a campaign in the simulation', () => {
     const failed: number[] = [];
     const observer = { running: () => {}, failed: (run: RunSummary) => failed.push(run.seed) };
     const entries = [smallEntry(), smallEntry('stale-read')];
-    const all = await campaign({ entries, keepGoing: true, jobs: 1 });
+    const all = await campaign({ entries, violationsMax: Number.POSITIVE_INFINITY, jobs: 1 });
     expect(all.report).toMatchObject({ seedCount: 12, violationCount: 6, stoppedAtViolation: false, seedRanges: [[1, 6]] });
     const found = all.summary.runs.filter(({ outcome }) => outcome === 'violation').map(({ seed, leading }) => [seed, leading?.checker]);
     expect(found.map(([seed]) => seed)).toEqual([1, 2, 3, 4, 5, 6]);

@@ -17,11 +17,12 @@ import {
   type RunsBeyond,
   type SimProgress,
 } from '../../report/index.ts';
+import type { Campaign as CampaignResult } from '../campaign-record.ts';
 import { checkCampaign, Gate } from '../gate/index.ts';
 import { openWorkerPool, type Pool, type PoolOptions } from './pool.ts';
 import { CampaignTally, keepRun, type SeedFinding, type SeedResult, SeedRunner, type SimJob, type SimSubject } from './seed-runner.ts';
 
-/** With `keepGoing`, at most this many failing runs keep a folder. For the others, only the command that repeats them is shown. */
+/** At most this many failing runs keep a folder. For the others, only the command that repeats them is shown. */
 const KEPT_RUNS_MAX = 25;
 
 export interface SimCampaignOptions {
@@ -36,7 +37,8 @@ export interface SimCampaignOptions {
   readonly jobs: number;
   /** The results folder. */
   readonly root: string;
-  readonly keepGoing: boolean;
+  /** The campaign ends at this many violations. Infinity: it also goes on after a program that cannot be simulated. */
+  readonly violationsMax: number;
   /** Whether the summary lists every seed. Otherwise only as many as a page lists are kept, and the others are counted. */
   readonly listRuns: boolean;
   /** The command that runs a seed again. */
@@ -53,11 +55,8 @@ export interface SimObserver {
   failed(run: RunSummary, message: string): void;
 }
 
-export interface SimCampaign {
-  readonly summary: CampaignSummary;
-  /** Planned runs that do not count, if runs are listed. */
-  readonly left: readonly RunName[];
-  readonly leftBecause?: string;
+/** `left` is empty unless runs are listed. */
+export interface SimCampaign extends CampaignResult {
   readonly report: CampaignReport;
   /** For the campaign's page: the runs that it lists, and counts of the others. */
   readonly listed: readonly RunSummary[];
@@ -66,7 +65,7 @@ export interface SimCampaign {
 
 /**
  * Runs the seeds of a campaign in the simulation, in parallel, and decides the outcome. The outcome depends on the seeds, not on the number
- * of jobs: results count in order of their seeds, and results after the first violation do not count. Throws `FaultlineError` for an
+ * of jobs: results count in order of their seeds, and results after the violation that ends the campaign do not count. Throws `FaultlineError` for an
  * entry that cannot run, and if worker threads cannot be started.
  */
 export async function runSimCampaign(options: SimCampaignOptions): Promise<SimCampaign> {
@@ -163,10 +162,10 @@ class Campaign {
       elapsedMs: this.#elapsedMs,
       ...defined({ first: this.#first }),
     };
-    const because = this.#stoppedAtViolation ? 'it stopped at the first violation' : this.#interrupted ? 'it was interrupted' : undefined;
-    const leftBecause = because === undefined ? {} : { leftBecause: because };
+    const stopped = `it stopped at ${tally.violationCount === 1 ? 'the first violation' : `violation ${tally.violationCount}`}`;
+    const leftBecause = this.#stoppedAtViolation ? stopped : this.#interrupted ? 'it was interrupted' : undefined;
     const { runs: listed, beyond } = this.#listed;
-    return { summary, left: this.#left(), ...leftBecause, report, listed, beyond };
+    return { summary, left: this.#left(), ...defined({ leftBecause }), reasons, report, listed, beyond };
   }
 
   #left(): RunName[] {
@@ -180,12 +179,12 @@ class Campaign {
     this.#ran.seeds += 1;
     this.#ran.events += result.eventCount;
     this.#ran.virtualMs += result.virtualMs;
-    if (this.#gate.countedOutcome(result.run) === 'violation' && !this.#options.keepGoing) this.#endBehind(result.position);
+    if (this.#gate.countedOutcome(result.run) === 'violation' && this.#options.violationsMax === 1) this.#endBehind(result.position);
     for (const settled of this.#queue.settle(result)) this.#count(settled);
     this.#pool.wake();
   }
 
-  /** Counts results in order. Results after the first violation are ignored, as if they had never been run. */
+  /** Counts results in order. Results after the end are ignored, as if they had never been run. */
   #count(settled: Settled): void {
     if (this.#stoppedAtViolation || this.#isRefused) return;
     const { failure, finding } = settled.result;
@@ -206,9 +205,10 @@ class Campaign {
       else if (finding !== undefined && this.#others.length < OTHERS_LISTED_MAX) this.#others.push(otherOf(run, finding));
       this.#options.observer.failed(run, outcome === 'violation' ? explainRun(run) : message);
     }
-    this.#stoppedAtViolation = outcome === 'violation' && !this.#options.keepGoing;
-    this.#isRefused = causeOfFailure(failure?.code) === 'simulation' && !this.#options.keepGoing;
-    if (this.#isRefused) this.#endBehind(settled.job.position);
+    const { violationsMax } = this.#options;
+    this.#stoppedAtViolation = this.#tally.violationCount >= violationsMax;
+    this.#isRefused = causeOfFailure(failure?.code) === 'simulation' && Number.isFinite(violationsMax);
+    if (this.#isRefused || this.#stoppedAtViolation) this.#endBehind(settled.job.position);
   }
 
   #keep({ job, result }: Settled): RunSummary {

@@ -151,10 +151,10 @@ function otherLines({ others, first, violationCount }: CampaignReport): string[]
   ];
 }
 
-function seedsLine({ seedRanges, seedCount, plannedCount, stoppedAtViolation, elapsedMs }: CampaignReport): string {
+function seedsLine({ seedRanges, seedCount, plannedCount, stoppedAtViolation, violationCount, elapsedMs }: CampaignReport): string {
   const ranges = seedRanges.slice(0, RANGES_SHOWN_MAX).map(([from, to]) => (from === to ? `${from}` : `${from}..${to}`));
   const more = seedRanges.length > ranges.length ? [`${plural(seedRanges.length - ranges.length, 'more range')}`] : [];
-  const stopped = stoppedAtViolation ? ', stopped at the first violation' : '';
+  const stopped = stoppedAtViolation ? `, stopped at ${violationCount > 1 ? `violation ${violationCount}` : 'the first violation'}` : '';
   const ran =
     seedCount === plannedCount ? `all ${formatCount(seedCount)} run` : `${formatCount(seedCount)} of ${formatCount(plannedCount)} run`;
   return `${[...ranges, ...more].join(', ')}: ${ran} in ${formatDuration(elapsedMs)}${stopped}`;
