@@ -98,13 +98,15 @@ const adapters = new Set([
   'zookeeper',
 ]);
 
+/** Imports of types that still close a circle. Each is to be removed, and none added. */
+const knownCycles = ['src/core/system.ts -> src/core/running-cluster.ts', 'src/system/deprecated.ts -> src/system/define-system.ts'];
+
 const root = fileURLToPath(new URL('../', import.meta.url));
 const tops = ['src', 'nodes', 'workloads', 'checkers'];
 
 interface Import {
   readonly file: string;
   readonly target: string;
-  readonly typeOnly: boolean;
 }
 
 describe('the layers of the architecture', () => {
@@ -142,8 +144,9 @@ describe('the layers of the architecture', () => {
     expect(forbidden.map(({ file, target }) => `${file} -> ${target}`)).toEqual([]);
   });
 
-  it('has no circular imports', () => {
-    expect(findCycle(imports.filter(({ typeOnly }) => !typeOnly))).toBeUndefined();
+  it('has no circular imports, not even of types', () => {
+    const all = tops.flatMap((top) => allSources(top)).flatMap(importsOf);
+    expect(findCycle(all.filter(({ file, target }) => !knownCycles.includes(`${file} -> ${target}`)))).toBeUndefined();
   });
 
   it('has protocol code that uses only Env', () => {
@@ -157,7 +160,7 @@ describe('the layers of the architecture', () => {
 
   it('keeps porcupine-wasm free of Faultline', () => {
     const folder = 'checkers/porcupine-wasm';
-    const leaving = sources(folder, true)
+    const leaving = allSources(folder)
       .flatMap(importsOf)
       .filter(({ target }) => !target.startsWith(folder));
     expect(leaving.map(({ file, target }) => `${file} -> ${target}`)).toEqual([]);
@@ -173,13 +176,16 @@ function isAllowed(from: string, to: string): boolean {
   return edges.includes(to) || (isOwn && edges.includes(anyOfItsKind(to)));
 }
 
-function sources(folder: string, withPackage = false): string[] {
+/** Without the package porcupine-wasm and the report's page, which have no place in the layers. */
+function sources(folder: string): string[] {
+  return allSources(folder).filter((name) => !name.startsWith('checkers/porcupine-wasm/') && !name.startsWith('src/report/html/page/'));
+}
+
+function allSources(folder: string): string[] {
   return readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
     .map((name) => join(folder, name))
     .filter((name) => /\.tsx?$/.test(name) && !/\.(test|d)\.tsx?$|\/test-/.test(name))
-    .filter((name) => !name.includes('node_modules') && !name.includes('/dist/'))
-    .filter((name) => withPackage || !name.startsWith('checkers/porcupine-wasm/'))
-    .filter((name) => !name.startsWith('src/report/html/page/'));
+    .filter((name) => !name.includes('node_modules') && !name.includes('/dist/'));
 }
 
 function withoutComments(text: string): string {
@@ -189,12 +195,9 @@ function withoutComments(text: string): string {
 function importsOf(file: string): Import[] {
   const text = readFileSync(join(root, file), 'utf8');
   const found: Import[] = [];
-  for (const match of text.matchAll(
-    /^\s*(?:import|export)\s+(type\s+)?[^'"]*?from\s+'([^']+)'|^\s*import\s+'([^']+)'|import\('([^']+)'\)/gm,
-  )) {
-    const specifier = match[2] ?? match[3] ?? match[4] ?? '';
-    if (specifier.startsWith('.'))
-      found.push({ file, target: normalize(join(dirname(file), specifier)), typeOnly: match[1] !== undefined });
+  for (const match of text.matchAll(/^\s*(?:import|export)\s+[^'"]*?from\s+'([^']+)'|^\s*import\s+'([^']+)'|import\('([^']+)'\)/gm)) {
+    const specifier = match[1] ?? match[2] ?? match[3] ?? '';
+    if (specifier.startsWith('.')) found.push({ file, target: normalize(join(dirname(file), specifier)) });
   }
   return found;
 }

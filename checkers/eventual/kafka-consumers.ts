@@ -1,6 +1,6 @@
 /** Where each consumer must continue, for Jepsen's polls, which do not name their offsets. */
+import type { Json } from '../../src/core/index.ts';
 import { addIntegers, type Integer, isJsonObject } from '../../src/core/index.ts';
-import type { Poll } from './kafka-operations.ts';
 import type { Operation, OperationLog } from './operations.ts';
 
 /** The offset at which the next poll must begin, and the poll from which that follows. */
@@ -14,6 +14,18 @@ interface Consumer {
   readonly isInGroup: boolean;
   positions: Map<string, Position>;
 }
+
+/** The part of a poll that concerns one key. */
+export interface Poll {
+  readonly operation: Operation;
+  /** The offset at which it had to begin; undefined if the history does not show it. */
+  readonly from: Integer | undefined;
+  /** The consumer's previous poll, if `from` follows from that one. */
+  readonly previous: Poll | undefined;
+  readonly messages: readonly Polled[];
+}
+
+export type Polled = readonly [offset: Integer, message: Json];
 
 export class Consumers {
   private readonly log: OperationLog;

@@ -1,5 +1,7 @@
 /** Reads the operations on Kafka-style logs, in Faultline's form and in Jepsen's, and sorts what they say by key. */
+
 import { type Integer, isJsonObject, type Json, type JsonObject, sameJson } from '../../src/core/index.ts';
+import type { Poll, Polled } from './kafka-consumers.ts';
 import { Consumers, type Position, positionAfter } from './kafka-consumers.ts';
 import { HistoryError, type Operation, type OperationLog } from './operations.ts';
 import { badValue, requireInteger, unknownOperation, ValueMap } from './values.ts';
@@ -9,18 +11,6 @@ export interface Send {
   readonly message: Json;
   /** Undefined unless the send got an offset, and its operation is known to have taken effect. */
   offset: Integer | undefined;
-}
-
-export type Polled = readonly [offset: Integer, message: Json];
-
-/** The part of a poll that concerns one key. */
-export interface Poll {
-  readonly operation: Operation;
-  /** The offset at which it had to begin; undefined if the history does not show it. */
-  readonly from: Integer | undefined;
-  /** The consumer's previous poll, if `from` follows from that one. */
-  readonly previous: Poll | undefined;
-  readonly messages: readonly Polled[];
 }
 
 /** A commit of an offset, or the answer of a listing, which may lack the key. */

@@ -1,6 +1,7 @@
 /** The rules for Kafka-style logs, and how proofs cite their operations. */
 
-import type { Poll, Send } from './kafka-operations.ts';
+import type { Poll } from './kafka-consumers.ts';
+import type { Send } from './kafka-operations.ts';
 import type { Citation } from './model.ts';
 import { shown } from './values.ts';
 

@@ -2,7 +2,9 @@
  * A message becomes visible when its transaction commits, which is after all polls of that transaction. So no transaction polls its own
  * message (Jepsen's precommitted read), and no transactions poll each other's in a cycle (G1c).
  */
-import type { Poll, Send } from './kafka-operations.ts';
+
+import type { Poll } from './kafka-consumers.ts';
+import type { Send } from './kafka-operations.ts';
 import { citePoll, type KafkaRule } from './kafka-rules.ts';
 import type { Violations } from './model.ts';
 import type { Operation } from './operations.ts';

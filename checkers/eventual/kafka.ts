@@ -4,7 +4,8 @@
  */
 import { addIntegers, firstIndex, type Integer, type Json, sameJson } from '../../src/core/index.ts';
 import { checkCommits } from './kafka-commits.ts';
-import { isEmptyPoll, type KeyOperations, type Poll, readKafkaOperations, type Send } from './kafka-operations.ts';
+import type { Poll } from './kafka-consumers.ts';
+import { isEmptyPoll, type KeyOperations, readKafkaOperations, type Send } from './kafka-operations.ts';
 import { citePoll, citeSend, type KafkaRule, kafkaRules } from './kafka-rules.ts';
 import { checkDependencies, type Dependency } from './kafka-transactions.ts';
 import { aboutKey, type Citation, type Conclusion, type Model, type Violations } from './model.ts';

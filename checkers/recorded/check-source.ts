@@ -9,7 +9,6 @@ import {
 } from 'porcupine-wasm';
 import { FileError, type FileOptions, fileFormats, historyInStore, readHistoryFile } from 'porcupine-wasm/files';
 import { badInput, defined, type Json, type QueuePromises } from '../../src/core/index.ts';
-import { RefusedEvent } from './sessions.ts';
 
 /** The path of a file or a Jepsen store folder, `-` for standard input, or the records themselves. */
 export type Source = string | readonly unknown[];
@@ -103,4 +102,17 @@ export function asInputError(error: unknown, file: string | undefined): unknown 
 /** The reader counts the items of an array as lines from 1. */
 function linesAsEvents(message: string): string {
   return message.replace(/\bline (\d+)/g, (_, line) => `event ${Number(line) - 1}`);
+}
+
+/** An event that breaks a rule of the model. */
+export class RefusedEvent extends ParseError {
+  readonly hasLine: boolean;
+  /** The number by which the history calls the event. */
+  readonly index: number;
+
+  constructor({ code, message }: { readonly code: string; readonly message: string }, line: number | undefined, index: number) {
+    super(code, message, line ?? 1, 1);
+    this.hasLine = line !== undefined;
+    this.index = index;
+  }
 }

@@ -2,5 +2,13 @@
  * The front end for all histories that were recorded elsewhere: a file, or records in memory. It refuses the options that a model has no use
  * for, chooses the reader, checks each reading of an unclear history, and turns errors into messages. docs/histories.md has the rules.
  */
-export { asInputError, checkSource, type HistoryChecker, type HistoryOptions, type ModelOption, type Source } from './check-source.ts';
-export { type Checked, type Limits, RefusedEvent, type Session, type SessionResult, sessionChecker } from './sessions.ts';
+export {
+  asInputError,
+  checkSource,
+  type HistoryChecker,
+  type HistoryOptions,
+  type ModelOption,
+  RefusedEvent,
+  type Source,
+} from './check-source.ts';
+export { type Checked, type Limits, type Session, type SessionResult, sessionChecker } from './sessions.ts';

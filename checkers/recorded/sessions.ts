@@ -1,21 +1,10 @@
 /** For checkers that take events one at a time, and store them in their own way. */
-import { checkReadings, hasSeveralLines, type ParsedEvent, ParseError, type RecordedHistory } from 'porcupine-wasm';
+
+import { checkReadings, hasSeveralLines, type ParsedEvent, type RecordedHistory } from 'porcupine-wasm';
 import { streamEvents } from 'porcupine-wasm/files';
 import { defined, type Verdict } from '../../src/core/index.ts';
 import type { HistoryChecker, HistoryOptions } from './check-source.ts';
-
-/** An event that breaks a rule of the model. */
-export class RefusedEvent extends ParseError {
-  readonly hasLine: boolean;
-  /** The number by which the history calls the event. */
-  readonly index: number;
-
-  constructor({ code, message }: { readonly code: string; readonly message: string }, line: number | undefined, index: number) {
-    super(code, message, line ?? 1, 1);
-    this.hasLine = line !== undefined;
-    this.index = index;
-  }
-}
+import { RefusedEvent } from './check-source.ts';
 
 export type Limits = Pick<HistoryOptions, 'budgetMs' | 'memoryBytes'>;
 

@@ -3,11 +3,15 @@
  * transactions of a client are one. The past of a transaction contains a prefix of each chain, and only the prefix's last write to a key
  * matters. One pass for each chain finds these prefixes. This costs as much time as vector clocks, but needs only one number per transaction.
  */
+
 import { addTo, Column, NONE } from './columns.ts';
 import { Components } from './components.ts';
+import type { Cycles } from './cycles.ts';
+import type { Graph } from './graph.ts';
 import { PROCESS } from './graph.ts';
+import type { ListOrder } from './list-order.ts';
+import type { Analysis, Reads } from './reads.ts';
 import { lastWritesOf } from './reads.ts';
-import type { Dependencies, Visit } from './visibility.ts';
 
 interface Causality {
   /** The edges that make a transaction precede another. They have no cycle. */
@@ -16,6 +20,17 @@ interface Causality {
   /** How many steps and edges may be looked at. */
   readonly budget: number;
 }
+
+export interface Dependencies extends Analysis {
+  readonly reads: Reads;
+  readonly graph: Graph;
+  readonly cycles: Cycles;
+  /** Undefined for registers. */
+  readonly lists: ListOrder | undefined;
+}
+
+/** Takes a write that is visible to a read of its key. Returns true to end the search. */
+export type Visit = (write: number, read: number) => boolean;
 
 /** Visits the writes that precede a read, except those that also precede the write that it saw. Returns false if the budget ran out. */
 export function visitCausalPast(dependencies: Dependencies, causality: Causality, visit: Visit): boolean {

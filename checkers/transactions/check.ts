@@ -1,6 +1,7 @@
 /** The check of a stored history: infers dependencies, finds anomalies, and says what they mean for the promised level and for the others. */
 import { type ConsistencyLevel, consistencyLevels, defined, type Verdict } from '../../src/core/index.ts';
 import { Anomalies, type Anomaly, forbiddenBy, nameOfAnomaly, withoutRepetitions } from './anomalies.ts';
+import type { Dependencies } from './causal-past.ts';
 import { NONE } from './columns.ts';
 import { findCycles } from './cycles.ts';
 import { type Explaining, findingOf, type TransactionFinding } from './explain.ts';
@@ -11,7 +12,7 @@ import { addListDependencies } from './list-order.ts';
 import { examineReads } from './reads.ts';
 import { RegisterOrder } from './register-order.ts';
 import { Decisions, isSearched, type Limit, type SearchLimits } from './search/index.ts';
-import { checkVisibility, type Dependencies } from './visibility.ts';
+import { checkVisibility } from './visibility.ts';
 import { Words } from './words.ts';
 
 /** What a history says about the levels. */

@@ -5,16 +5,17 @@
  *
  * The order of a list is known, so each constraint is checked at once. For registers the constraints are collected in a graph.
  */
+
 import type { ConsistencyLevel } from '../../src/core/index.ts';
 import { anomalyKinds, type Witness } from './anomalies.ts';
+import type { Dependencies, Visit } from './causal-past.ts';
 import { visitCausalPast } from './causal-past.ts';
 import { Column, NONE, PairTable } from './columns.ts';
 import { Components } from './components.ts';
-import { type Cycles, withJoinedOrder } from './cycles.ts';
+import { withJoinedOrder } from './cycles.ts';
 import { Graph, type Link, PROCESS, RW, WR, WW } from './graph.ts';
 import { OK } from './history.ts';
-import type { ListOrder } from './list-order.ts';
-import { type Analysis, lastWritesOf, type Reads, readFrom } from './reads.ts';
+import { lastWritesOf, readFrom } from './reads.ts';
 import { PathFinder, shortestCycle } from './shortest-path.ts';
 
 interface Visibility {
@@ -36,17 +37,6 @@ const visibilities: readonly Visibility[] = [
 const CAUSAL_BUDGET = 10_000_000;
 /** The writes of a longer transaction are indexed by key. */
 const SCANNED_STEPS_MAX = 32;
-
-export interface Dependencies extends Analysis {
-  readonly reads: Reads;
-  readonly graph: Graph;
-  readonly cycles: Cycles;
-  /** Undefined for registers. */
-  readonly lists: ListOrder | undefined;
-}
-
-/** Takes a write that is visible to a read of its key. Returns true to end the search. */
-export type Visit = (write: number, read: number) => boolean;
 
 /** Checks the levels that nothing has refuted or proven so far. Returns those that remain undecided; the promised one never does. */
 export function checkVisibility(

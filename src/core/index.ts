@@ -2,6 +2,8 @@
  * The terms of the project as types: operation, history, plan, fault, verdict, trace, clock, keyed random numbers. No I/O, no state. Types
  * that several modules share are defined only here.
  */
+
+export type * from './about.ts';
 export * from './bug-table.ts';
 export * from './checker.ts';
 export * from './collections.ts';

@@ -4,7 +4,7 @@ import type { JsonObject } from './json.ts';
 import type { Link } from './links.ts';
 import type { NodeId, Operation } from './operation.ts';
 import type { QueuePromises } from './queue-promises.ts';
-import type { Ms } from './time.ts';
+import type { ClockRule, Ms } from './time.ts';
 import type { WorldName } from './worlds.ts';
 
 export const planFormat = 1;
@@ -101,15 +101,6 @@ export interface SimulatedDiskPlan {
   readonly syncMs: readonly [Ms, Ms];
   /** Share of the crashes with unsynced data that leave the last write torn. */
   readonly tornProbability: number;
-}
-
-/**
- * A node's clock compared with the world's: it is `offsetMs` ahead, and gains `driftPpm` microseconds a second. Its timers run at the same
- * speed.
- */
-export interface ClockRule {
-  readonly offsetMs: Ms;
-  readonly driftPpm: number;
 }
 
 export const defaultSimulation: SimulationPlan = {

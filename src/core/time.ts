@@ -16,6 +16,15 @@ export interface Clock {
 /** Called once. An error means that the requested change did not take effect. */
 export type Done = (error?: Error) => void;
 
+/**
+ * A node's clock compared with the world's: it is `offsetMs` ahead, and gains `driftPpm` microseconds a second. Its timers run at the same
+ * speed.
+ */
+export interface ClockRule {
+  readonly offsetMs: Ms;
+  readonly driftPpm: number;
+}
+
 /** Rounds to the three decimals that `Ms` may have. */
 export function roundMs(ms: number): Ms {
   return Math.round(ms * 1000) / 1000;

@@ -1,4 +1,5 @@
-import type { About, Checker, SequentialModel } from './checker.ts';
+import type { About } from './about.ts';
+import type { Checker, SequentialModel } from './checker.ts';
 import { badInput } from './error.ts';
 import type { Json } from './json.ts';
 import type { Completion, Operation } from './operation.ts';

@@ -19,6 +19,7 @@ import {
   type StopAction,
 } from '../core/index.ts';
 import type { NodeKeeper } from './node-keeper.ts';
+import type { Strike, Strikes } from './targets.ts';
 import { readReference, resolveReference, type TargetContext } from './targets.ts';
 
 /** One fault in force, of any kind. Each callback is called once; those of link faults are called immediately. */
@@ -335,13 +336,6 @@ export function createClockSkews(cluster: Pick<Cluster, 'clock' | 'skew'>, plann
     return { offsetMs: roundMs(offsetMs), driftPpm: Math.max(slowestPpm, driftPpm) };
   }
 }
-
-/**
- * The effect of the fault on each node. `merged`: the node was already down (or paused, or lost permanently). `idle`: the node could do
- * nothing that would have an effect.
- */
-export type Strikes = ReadonlyMap<NodeId, Strike>;
-export type Strike = { readonly state: 'in-force' | 'merged' } | { readonly state: 'idle' | 'missing'; readonly reason: string };
 
 /** Calls `ask` for each node that is not lost, all at once; calls `done` once, when all have answered. */
 function askEach(

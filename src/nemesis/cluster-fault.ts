@@ -12,8 +12,9 @@ import {
   type RunningCluster,
   type ServiceFault,
 } from '../core/index.ts';
-import type { ActiveFault, Proof, Strikes } from './active-fault.ts';
+import type { ActiveFault, Proof } from './active-fault.ts';
 import type { NodeKeeper } from './node-keeper.ts';
+import type { Strikes } from './targets.ts';
 
 export interface ClusterFaultContext {
   readonly cluster: Pick<Cluster, 'control' | 'rebuild'>;

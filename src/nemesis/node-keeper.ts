@@ -11,9 +11,9 @@
  */
 import { type Cluster, notBack, type PowerCutLoss, type StartOptions } from '../cluster/index.ts';
 import { type Done, FaultlineError, type JsonObject, type LastingDiskRule, type NodeId } from '../core/index.ts';
-import type { Strike, Strikes } from './active-fault.ts';
-import { createTurns } from './schedule.ts';
+import type { Strike, Strikes } from './targets.ts';
 import { createNodeStates, type Hold } from './targets.ts';
+import { createTurns } from './turns.ts';
 
 export interface NodeKeeper {
   /** `whileDown` is called for each node once it is down and before anything can start it; its error makes the strike `missing`. */

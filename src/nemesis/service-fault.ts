@@ -13,7 +13,8 @@ import {
   type Request,
   type ServiceFault,
 } from '../core/index.ts';
-import { type ActiveFault, proveStrikes, type Strike } from './active-fault.ts';
+import { type ActiveFault, proveStrikes } from './active-fault.ts';
+import type { Strike } from './targets.ts';
 
 /** How long the leader is asked to begin a fault. There may be no leader for longer: then the fault has no effect. */
 const BEGIN_BY_LEADER_MS = 2000;

@@ -33,6 +33,14 @@ export interface TargetContext {
 /** `waitsFor` names what is still missing. */
 type Resolution<T> = { readonly ends: readonly T[] } | { readonly waitsFor: string };
 
+export type Strike = { readonly state: 'in-force' | 'merged' } | { readonly state: 'idle' | 'missing'; readonly reason: string };
+
+/**
+ * The effect of the fault on each node. `merged`: the node was already down (or paused, or lost permanently). `idle`: the node could do
+ * nothing that would have an effect.
+ */
+export type Strikes = ReadonlyMap<NodeId, Strike>;
+
 /** `key` identifies the random choice within the run: the step's id and which end of the links. */
 export function resolveTarget(target: Target, context: TargetContext, ...key: readonly string[]): Resolution<NodeId> {
   if (typeof target !== 'string') return { ends: target };

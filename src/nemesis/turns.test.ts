@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { createTurns } from './schedule.ts';
+import { createTurns } from './turns.ts';
 
 describe('turns', () => {
   it('run one at a time on each node, in order, and wait until all of their nodes are free', () => {

@@ -46,8 +46,9 @@ export {
   workloadNamed,
   workloadsFor,
 } from './systems.ts';
+export type { TriedStep } from './try-faults.ts';
 export { trySimulation } from './try-simulation.ts';
-export { type TriedStep, trySystem } from './try-system.ts';
+export { trySystem } from './try-system.ts';
 export { catchingUncaught, hasOpenedModules } from './uncaught.ts';
 export { buildVerdict, summarize, summarizeAll } from './verdict.ts';
 export { exportRun, scriptOf, stepsOf } from './write-report.ts';

@@ -21,7 +21,6 @@ import { type Expansion, faultSupport } from './expand.ts';
 import { FaultCheck } from './fault-check.ts';
 import { Recorder } from './recorder.ts';
 import { askNodes } from './statuses.ts';
-import type { TriedStep } from './try-system.ts';
 
 /**
  * The random faults of Faultline's own faults that are tried. Those that may end a node come last. Faults that destroy data are left out, and so
@@ -32,6 +31,13 @@ const tried: readonly string[] = ['partition-isolate', 'pause', 'kill', 'restart
 const FAULT_MS: Ms = 600;
 const ATTEMPT_TIMEOUT_MS: Ms = 250;
 const OPERATIONS_PER_CLIENT_SECOND = 50;
+
+/** One thing that a system must be able to do before it can be tested. `advice`: what to change; it may follow a success too. */
+export interface TriedStep {
+  readonly what: string;
+  readonly works: boolean;
+  readonly advice?: string;
+}
 
 /** `separateDisks`: whether the cluster was opened with them. It stops after the first fault that fails. */
 export async function tryFaults(

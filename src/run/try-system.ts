@@ -38,17 +38,11 @@ import { Recorder } from './recorder.ts';
 import { reservedWords } from './reserved-words.ts';
 import { RunSystem } from './run-phases.ts';
 import { Secrets } from './secrets.ts';
+import type { TriedStep } from './try-faults.ts';
 import { tryFaults } from './try-faults.ts';
 
 /** The trial's disks are chosen for these faults. */
 const TRIED_DISK_FAULTS = ['power-cut', 'slow-disk'];
-
-/** One thing that a system must be able to do before it can be tested. `advice`: what to change; it may follow a success too. */
-export interface TriedStep {
-  readonly what: string;
-  readonly works: boolean;
-  readonly advice?: string;
-}
 
 /** Models whose operations `valueAfter` knows. */
 const modelsOfValueAfter: readonly unknown[] = ['cas-register', 'kv', 'set'];

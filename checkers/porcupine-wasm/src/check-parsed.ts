@@ -2,9 +2,9 @@
  * From a history that was read to its verdict, for `faultline check`, Faultline's `check()` and the command `porcupine-wasm`.
  */
 import { canonical } from './canonical.ts';
-import type { CheckOptions, CheckResult } from './check.ts';
 import { type ColumnHistory, eventAt } from './columns/index.ts';
 import { withoutDrains } from './drains.ts';
+import type { CheckOptions, CheckResult } from './evidence.ts';
 import { ParseError } from './formats/event.ts';
 import type { RecordedHistory } from './formats/records.ts';
 import type { Located } from './formats/times.ts';

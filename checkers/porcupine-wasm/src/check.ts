@@ -1,5 +1,6 @@
 import { mustBeBudgets, mustBeHistory, mustBeModel } from './arguments.ts';
 import { type Columns, checkColumns, columnsOf, eventsNamed, isColumns } from './columns/index.ts';
+import type { CheckOptions, CheckResult } from './evidence.ts';
 import { type Evidence, evidence, invalidResult, type PartitionResult, type Verdict } from './evidence.ts';
 import { type HistoryEvent, type Partition, partition } from './history.ts';
 import { type HostedKernel, withKernel } from './kernel.ts';
@@ -7,24 +8,6 @@ import type { Model } from './model.ts';
 import { nothingReached } from './reached.ts';
 import { type Limits, type SearchResult, search } from './search.ts';
 import { decideWithoutSearch } from './tier1/index.ts';
-
-/** Budgets of one check, for all partitions together. If a budget is spent, the verdict is `unknown`, never a wrong one. */
-export interface CheckOptions {
-  /** Default 60,000. */
-  readonly timeMs?: number;
-  /** For the search and its states. Default 1 GiB; at most 4 GiB can be used. */
-  readonly memoryBytes?: number;
-  /** Configurations tried for each partition. Unlike a time limit, it gives the same verdict on every machine. Default: no limit. */
-  readonly configurations?: number;
-}
-
-export interface CheckResult {
-  /** `invalid` if any partition is invalid, else `unknown` if any is unknown. */
-  readonly verdict: Verdict;
-  /** In order of their first operation. */
-  readonly partitions: readonly PartitionResult[];
-  readonly reason?: string;
-}
 
 const defaultTimeMs = 60_000;
 export const defaultMemoryBytes: number = 2 ** 30;

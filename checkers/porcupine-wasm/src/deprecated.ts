@@ -1,21 +1,10 @@
-/** Names that earlier releases exported. They keep working; new code should not use them. */
-import type { ExplainedPartition } from './explain.ts';
-import { Lines, type ParsedEvent, ParseError, parseJsonLine, type Unit } from './formats/event.ts';
+import { Lines, ParseError, parseJsonLine, type Unit } from './formats/event.ts';
+import type { ParsedEvent } from './history.ts';
 import type { Model, Reduction } from './model.ts';
-
-export interface DeprecatedModelFields {
-  /** @deprecated Use `reduction`. */
-  readonly forgetting?: Reduction;
-}
 
 export interface DeprecatedColumnFields {
   /** @deprecated Use `indexes`. Whether every event has an `index`. */
   readonly isIndexed: boolean;
-}
-
-/** @deprecated An explanation of the first release, which has no `failedCas`. `describe` still accepts it. */
-export interface DeprecatedExplanation {
-  readonly partitions: readonly Omit<ExplainedPartition, 'failedCas'>[];
 }
 
 /** The reduction of a model under either name. The old name wins, so that `{ ...queue, forgetting }` replaces that of `queue`. */

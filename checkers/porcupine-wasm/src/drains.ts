@@ -2,8 +2,9 @@
  * Jepsen's `drain` takes elements until the queue is empty, and returns them in order. It is not atomic, and a history cannot say that
  * several takes happen one after the other anywhere within one interval. So a drain is replaced in two ways that enclose its meaning.
  */
-import { excerpt, type ParsedEvent, ParseError } from './formats/event.ts';
+import { excerpt, ParseError } from './formats/event.ts';
 import type { Located } from './formats/times.ts';
+import type { ParsedEvent } from './history.ts';
 import { type Call, pair } from './history.ts';
 
 /** Maximum number of takes that stand for all drains of unknown outcome. */

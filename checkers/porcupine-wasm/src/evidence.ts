@@ -1,14 +1,7 @@
-import type { Candidate, Partition } from './history.ts';
+import type { Candidate, OperationReference, Partition } from './history.ts';
 import type { Model } from './model.ts';
 import { nothingReached, type Reached } from './reached.ts';
 import type { Contradiction } from './tier1/first-conflict.ts';
-
-/** An operation, identified by the positions of its events in the history. `complete` is null if it has no completion. */
-export interface OperationReference {
-  readonly invoke: number;
-  readonly complete: number | null;
-  readonly unknown: boolean;
-}
 
 /** Why a partition is invalid, as data. Every operation here, except those in `open`, was called before `event`. */
 export interface Evidence {
@@ -37,6 +30,24 @@ export interface Evidence {
 
 export const orderLimit = 200;
 export const openLimit = 200;
+
+/** Budgets of one check, for all partitions together. If a budget is spent, the verdict is `unknown`, never a wrong one. */
+export interface CheckOptions {
+  /** Default 60,000. */
+  readonly timeMs?: number;
+  /** For the search and its states. Default 1 GiB; at most 4 GiB can be used. */
+  readonly memoryBytes?: number;
+  /** Configurations tried for each partition. Unlike a time limit, it gives the same verdict on every machine. Default: no limit. */
+  readonly configurations?: number;
+}
+
+export interface CheckResult {
+  /** `invalid` if any partition is invalid, else `unknown` if any is unknown. */
+  readonly verdict: Verdict;
+  /** In order of their first operation. */
+  readonly partitions: readonly PartitionResult[];
+  readonly reason?: string;
+}
 
 /** Translates evidence found in a part of a history to positions in the whole history. */
 export function evidenceAt(evidence: Evidence, positionOf: (event: number) => number): Evidence {

@@ -1,7 +1,7 @@
 import { canonical } from './canonical.ts';
-import { type CheckContext, type CheckResult, check, contextOf } from './check.ts';
-import type { DeprecatedExplanation } from './deprecated.ts';
-import type { Evidence, OperationReference } from './evidence.ts';
+import { type CheckContext, check, contextOf } from './check.ts';
+import type { CheckResult, Evidence } from './evidence.ts';
+import type { OperationReference } from './history.ts';
 import { type Candidate, type HistoryEvent, partition } from './history.ts';
 import type { Model } from './model.ts';
 
@@ -50,6 +50,11 @@ export interface ExplainedPartition {
 export interface Explanation {
   /** Every partition that is not linearizable. */
   readonly partitions: readonly ExplainedPartition[];
+}
+
+/** @deprecated An explanation of the first release, which has no `failedCas`. `describe` still accepts it. */
+export interface DeprecatedExplanation {
+  readonly partitions: readonly Omit<ExplainedPartition, 'failedCas'>[];
 }
 
 /** The result is a copy or comes from another process, so the caller must pass the model and the history. */

@@ -15,6 +15,21 @@ export interface HistoryEvent {
   readonly time?: number;
 }
 
+/** An event with the additional fields of its text. */
+export interface ParsedEvent extends HistoryEvent {
+  readonly index?: number;
+  readonly node?: string;
+  /** The mark of a final read, as it was written. */
+  readonly final?: unknown;
+}
+
+/** An operation, identified by the positions of its events in the history. `complete` is null if it has no completion. */
+export interface OperationReference {
+  readonly invoke: number;
+  readonly complete: number | null;
+  readonly unknown: boolean;
+}
+
 /** A malformed history, which cannot be checked. `event` is a position in the array. */
 export class HistoryError extends Error {
   override readonly name: string = 'HistoryError';

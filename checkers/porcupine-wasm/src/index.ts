@@ -5,7 +5,7 @@
 
 export type { ModelSource } from './async/check-async.ts';
 export { type CheckAsyncOptions, checkAsync } from './async/check-async.ts';
-export { type CheckOptions, type CheckResult, check } from './check.ts';
+export { check } from './check.ts';
 export { checkParsed, checkParsedColumns, hasSeveralLines, type ParsedCheck, type ParsedCheckOptions } from './check-parsed.ts';
 export {
   type ColumnHistory,
@@ -19,7 +19,7 @@ export {
 } from './columns/index.ts';
 export { readNamedLines } from './deprecated.ts';
 export type { PartitionResult, Verdict } from './evidence.ts';
-export { type Evidence, evidenceAt, type OperationReference, openLimit, orderLimit } from './evidence.ts';
+export { type CheckOptions, type CheckResult, type Evidence, evidenceAt, openLimit, orderLimit } from './evidence.ts';
 export {
   describe,
   type ExplainedCandidate,
@@ -46,7 +46,7 @@ export {
   type RecordOptions,
   readRecords,
 } from './formats/index.ts';
-export { HistoryError, type HistoryEvent } from './history.ts';
+export { HistoryError, type HistoryEvent, type OperationReference } from './history.ts';
 export { load, NotLoadedError } from './kernel.ts';
 export { describeMinimum, type MinimizedOperation, type MinimizeOptions, type Minimum, minimize } from './minimize/index.ts';
 export type { Model, Operation } from './model.ts';

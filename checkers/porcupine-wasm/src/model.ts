@@ -1,5 +1,4 @@
 import { identity } from './canonical.ts';
-import type { DeprecatedModelFields } from './deprecated.ts';
 
 /** One call, combined from its two events. */
 export interface Operation {
@@ -117,6 +116,11 @@ export interface Reduction {
   forget(calls: readonly RecordedCall[], id: unknown, init: unknown): readonly (RecordedCall | undefined)[] | undefined;
   /** The same for several subjects at once, if that is faster than one after the other. */
   forgetAll?(calls: readonly RecordedCall[], ids: readonly unknown[], init: unknown): readonly (RecordedCall | undefined)[] | undefined;
+}
+
+export interface DeprecatedModelFields {
+  /** @deprecated Use `reduction`. */
+  readonly forgetting?: Reduction;
 }
 
 /** The call with another argument or answer. */

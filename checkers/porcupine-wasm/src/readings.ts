@@ -5,11 +5,12 @@
 import { canonical } from './canonical.ts';
 import type { Verdict } from './evidence.ts';
 import { inLines } from './formats/answers.ts';
-import { excerpt, linesDecide, type ParsedEvent, ParseError } from './formats/event.ts';
+import { excerpt, linesDecide, ParseError } from './formats/event.ts';
 import type { Fields } from './formats/fields.ts';
 import { needsValue } from './formats/operations.ts';
 import type { RecordedHistory } from './formats/records.ts';
 import type { Located } from './formats/times.ts';
+import type { ParsedEvent } from './history.ts';
 import type { NilReads } from './recorded.ts';
 
 type Check<Result> = (history: Located) => Result;

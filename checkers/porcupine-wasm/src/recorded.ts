@@ -2,8 +2,9 @@
  * How the command lines interpret a recorded history, whatever its format: what a read of nil means, and when a history proves nothing.
  * `faultline check` and `porcupine-wasm` share these rules, so a file has the same verdict in both.
  */
-import { type CheckOptions, type CheckResult, check } from './check.ts';
+import { check } from './check.ts';
 import { type Columns, eventAt, eventTypes, isColumns, isNothing, typeOk } from './columns/columns.ts';
+import type { CheckOptions, CheckResult } from './evidence.ts';
 import { asCandidate, asOperation, type HistoryEvent } from './history.ts';
 import type { Model } from './model.ts';
 

@@ -1,5 +1,6 @@
 import { mustBeBudgets, mustBeModel } from './arguments.ts';
-import { type CheckOptions, type CheckResult, check } from './check.ts';
+import { check } from './check.ts';
+import type { CheckOptions, CheckResult } from './evidence.ts';
 import {
   asCandidate,
   asOperation,

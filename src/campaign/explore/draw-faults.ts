@@ -26,7 +26,6 @@ import {
 } from '../../core/index.ts';
 import { drawSchedule, type FaultSupport, unmetByRandomFault } from '../../nemesis/index.ts';
 import { drawStops } from '../../run/index.ts';
-import type { KeptFaults } from './draw-plan.ts';
 import { allowsSequences, drawSequences, latestStartOf } from './draw-sequences.ts';
 
 interface DrawRequest {
@@ -56,6 +55,17 @@ const timeoutFailoversMin = 2;
 /** The time that a cluster gets for serving after it has recovered, and the largest share of the phase for both together. */
 const closingServesMs = 700;
 const closingShareMax = 0.4;
+
+export interface KeptFaults {
+  /** The plan uses the fault steps of the entry: a schedule written by hand, or no faults. */
+  readonly steps: boolean;
+  /** Only these random faults; undefined: all. */
+  readonly only: readonly string[] | undefined;
+  /** Use all random faults of `only`, not a subset. */
+  readonly every: boolean;
+  readonly intervalMs?: Ms;
+  readonly durationMs?: Ms;
+}
 
 /**
  * The faults of one plan. If they would leave the clients nothing to complete, they end earlier, and the phase closes with a slightly slow

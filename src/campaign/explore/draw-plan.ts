@@ -3,6 +3,7 @@
  * fixed (see `kept`). `pct` is a swarm plan whose links have priorities. The plan is complete: during the run, only values keyed by its
  * seed are drawn. No draw depends on the planted bug.
  */
+
 import {
   BUSY_FACTOR,
   type ClockRule,
@@ -48,6 +49,7 @@ import {
   workloadNamed,
 } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
+import type { KeptFaults } from './draw-faults.ts';
 import { drawAllFaults, drawFromTable, leastNodes, possibleRandomFaults, servedMs, takesNodeAway } from './draw-faults.ts';
 import { latestStartOf } from './draw-sequences.ts';
 
@@ -213,17 +215,6 @@ interface Kept {
   readonly faults: KeptFaults;
   /** As in `Fixed`. */
   readonly isMovable: boolean;
-}
-
-export interface KeptFaults {
-  /** The plan uses the fault steps of the entry: a schedule written by hand, or no faults. */
-  readonly steps: boolean;
-  /** Only these random faults; undefined: all. */
-  readonly only: readonly string[] | undefined;
-  /** Use all random faults of `only`, not a subset. */
-  readonly every: boolean;
-  readonly intervalMs?: Ms;
-  readonly durationMs?: Ms;
 }
 
 function keptOf(entry: SuiteEntry, fixed: Fixed): Kept {

@@ -8,7 +8,6 @@ import type { LinkTable } from '../../network/index.ts';
 import type { Cluster } from '../cluster.ts';
 import type { NodeUser } from './node-user.ts';
 import type { PortPool } from './ports.ts';
-import type { ProxyPort } from './proxies.ts';
 
 export interface Machines {
   /** Builds the network. Called once, when the proxies are open and before any node starts. */
@@ -55,6 +54,16 @@ export interface Wiring {
   /** The port of the node that has this name in `ProxyPort`. */
   portOf(node: NodeId, name: string): number | undefined;
   readonly portPool: PortPool;
+}
+
+/** A port of the controller's loopback interface that leads to a port of a node. */
+export interface ProxyPort {
+  readonly port: number;
+  readonly node: NodeId;
+  /** A sidecar, or a port that the system declares. Undefined for the node's peer port. */
+  readonly name: string | undefined;
+  /** The only node that dials it. Absent for a shared listener, which everybody dials. */
+  readonly dialler?: NodeId;
 }
 
 /** A system that declares its ports need not repeat them in each command. */

@@ -23,6 +23,7 @@ import {
   openProxy,
   stream,
 } from '../../network/index.ts';
+import type { ProxyPort } from './machines.ts';
 import { type Machines, otherPortNames } from './machines.ts';
 import type { PortPool } from './ports.ts';
 
@@ -44,16 +45,6 @@ export interface Proxies {
   /** Called when a node loses power. Its messages that have not arrived yet never arrive. */
   losePower(node: NodeId): void;
   close(done: () => void): void;
-}
-
-/** A port of the controller's loopback interface that leads to a port of a node. */
-export interface ProxyPort {
-  readonly port: number;
-  readonly node: NodeId;
-  /** A sidecar, or a port that the system declares. Undefined for the node's peer port. */
-  readonly name: string | undefined;
-  /** The only node that dials it. Absent for a shared listener, which everybody dials. */
-  readonly dialler?: NodeId;
 }
 
 export interface Refusals {

@@ -1,11 +1,10 @@
-import type { About } from '../checker.ts';
+import type { About } from '../about.ts';
 import type { Json, JsonObject } from '../json.ts';
 import type { LinkRule, LinkRuleKind } from '../links.ts';
 import type { NodeId } from '../operation.ts';
-import type { ClockRule } from '../plan.ts';
 import type { ClusterControl } from '../running-cluster.ts';
 import type { Probe, Request } from '../system.ts';
-import type { Ms } from '../time.ts';
+import type { ClockRule, Ms } from '../time.ts';
 
 /**
  * The target of a fault. A list names nodes. A role is resolved when the step begins: `leader` (the live node that last declared itself in

@@ -1,6 +1,6 @@
 import { mustBeBudgets, mustBeEvents } from '../arguments.ts';
-import { asResult, type CheckOptions, type CheckResult, checkPartitions, defaultMemoryBytes, remember } from '../check.ts';
-import type { PartitionResult } from '../evidence.ts';
+import { asResult, checkPartitions, defaultMemoryBytes, remember } from '../check.ts';
+import type { CheckOptions, CheckResult, PartitionResult } from '../evidence.ts';
 import { type HistoryEvent, type Partition, partition } from '../history.ts';
 import { load } from '../kernel.ts';
 import type { Model } from '../model.ts';

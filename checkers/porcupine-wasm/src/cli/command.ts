@@ -4,9 +4,8 @@
  * this program.
  */
 import { parseArgs } from 'node:util';
-import type { CheckOptions, CheckResult } from '../check.ts';
 import { checkParsed, checkParsedColumns, nameByLine, type ParsedCheck } from '../check-parsed.ts';
-import type { Verdict } from '../evidence.ts';
+import type { CheckOptions, CheckResult, Verdict } from '../evidence.ts';
 import { describe, type Explanation, explain, type NameEvent } from '../explain.ts';
 import { FileError, type FileOptions, fileFormats, historyInStore, readHistoryFile, readLongHistory } from '../files/index.ts';
 import { type FieldMap, ParseError, parseExactJson, parseFieldMap } from '../formats/index.ts';

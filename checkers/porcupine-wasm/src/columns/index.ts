@@ -8,10 +8,11 @@ import { type ColumnHistory, ColumnReader, readJsonlColumns, scanJsonl } from '.
 export { type ColumnHistory, ColumnReader, readJsonlColumns };
 
 import { Numbering } from '../canonical.ts';
-import type { CheckOptions, CheckResult } from '../check.ts';
 import type { DeprecatedColumnFields } from '../deprecated.ts';
-import { type Evidence, evidenceAt, invalidResult, type OperationReference, type PartitionResult } from '../evidence.ts';
+import type { CheckOptions, CheckResult } from '../evidence.ts';
+import { type Evidence, evidenceAt, invalidResult, type PartitionResult } from '../evidence.ts';
 import { detect, detectCharacters, type FormatName, ParseError } from '../formats/index.ts';
+import type { OperationReference } from '../history.ts';
 import { type HistoryEvent, isClients } from '../history.ts';
 import type { Model } from '../model.ts';
 import { withZones, type ZoneMemory, zoneBytes } from '../tier1/zones.ts';

@@ -3,11 +3,12 @@ import { nothing, typeOk } from '../columns/columns.ts';
 import { type ColumnHistory, ColumnReader } from '../columns/index.ts';
 import { EdnRecords, sortSet } from '../formats/edn-records.ts';
 import type { SetPlace } from '../formats/edn-to-json.ts';
-import { type ParsedEvent, ParseError, pairsWarning, type Unit } from '../formats/event.ts';
+import { ParseError, pairsWarning, type Unit } from '../formats/event.ts';
 import { decidingEvents, isIndependent } from '../formats/independent.ts';
 import { parseEdnRecord } from '../formats/jepsen-log.ts';
 import { formatOf } from '../formats/reader.ts';
 import type { RecordOptions } from '../formats/records.ts';
+import type { ParsedEvent } from '../history.ts';
 import { mustHaveMemory, sizeOf, textOf } from './bytes.ts';
 
 /** The file needs the reader that knows every form, and that reports errors. */

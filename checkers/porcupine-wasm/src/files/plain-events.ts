@@ -3,13 +3,14 @@
  * history, or an error message, this throws NotPlain.
  */
 import { isRefusable } from '../formats/answers.ts';
-import { asEvent, KeyKinds, type ParsedEvent, pairsWarning, TimeOrder, unitAt } from '../formats/event.ts';
+import { asEvent, KeyKinds, pairsWarning, TimeOrder, unitAt } from '../formats/event.ts';
 import { type Fields, isFields, isStandardName, isSuccessFlag, mayBeResult, mayBeTime, roleOf } from '../formats/fields.ts';
 import { decidingEvents, isIndependent, pairOf } from '../formats/independent.ts';
 import { KeyFields } from '../formats/key-fields.ts';
 import { needsValue, wordOf } from '../formats/operations.ts';
 import type { Origin, RecordOptions } from '../formats/records.ts';
 import { hasOnlySmallSteps, type Time, timeOf } from '../formats/times.ts';
+import type { ParsedEvent } from '../history.ts';
 import type { EventFields } from './line-parser.ts';
 import { NotPlain } from './long-edn.ts';
 

@@ -1,8 +1,9 @@
 /** Streams a long file of JSON lines or EDN to a caller that stores events in its own way, without keeping any of them. */
 import { sortSet } from '../formats/edn-records.ts';
-import { mustFit, type ParsedEvent, ParseError, tornLine } from '../formats/event.ts';
+import { mustFit, ParseError, tornLine } from '../formats/event.ts';
 import { parseExactJson } from '../formats/json.ts';
 import type { RecordOptions } from '../formats/records.ts';
+import type { ParsedEvent } from '../history.ts';
 import { bytesOf, mustHaveMemory, sizeOf, textOf } from './bytes.ts';
 import { LineParser } from './line-parser.ts';
 import { type LongEdn, NotPlain, openLongEdn } from './long-edn.ts';

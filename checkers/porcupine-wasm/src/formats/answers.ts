@@ -1,6 +1,7 @@
 /** Rules that compare a completion with its call, once the keys of all events are known. */
 import { equal } from '../canonical.ts';
-import { excerpt, isWrite, type ParsedEvent, ParseError, valueAfterCall } from './event.ts';
+import type { ParsedEvent } from '../history.ts';
+import { excerpt, isWrite, ParseError, valueAfterCall } from './event.ts';
 import { isFields, type Mapped, roleOf } from './fields.ts';
 
 /** Operations that return false if they did nothing, like `compareAndSet`, `tryLock` and `offer`. */

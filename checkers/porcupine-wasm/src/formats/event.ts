@@ -1,14 +1,6 @@
 import { canonical } from '../canonical.ts';
-import type { HistoryEvent } from '../history.ts';
+import type { ParsedEvent } from '../history.ts';
 import { beforeAll, type Time, timeOf } from './times.ts';
-
-/** An event with the additional fields of its text. */
-export interface ParsedEvent extends HistoryEvent {
-  readonly index?: number;
-  readonly node?: string;
-  /** The mark of a final read, as it was written. */
-  readonly final?: unknown;
-}
 
 const types = ['invoke', 'ok', 'fail', 'info'] as const;
 

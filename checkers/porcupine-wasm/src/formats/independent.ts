@@ -1,4 +1,5 @@
-import { errorAtField, excerpt, isPair, isReadOfKey, KeyKinds, type ParsedEvent, unitAt } from './event.ts';
+import type { ParsedEvent } from '../history.ts';
+import { errorAtField, excerpt, isPair, isReadOfKey, KeyKinds, unitAt } from './event.ts';
 import { needsValue } from './operations.ts';
 import type { Located } from './times.ts';
 

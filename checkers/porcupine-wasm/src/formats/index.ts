@@ -5,7 +5,7 @@
  * index that goes back throws ParseError; a time that goes back causes a warning. An incomplete last line without a newline is what a
  * killed writer leaves; it is dropped with a warning. Operations that are open at the end have an unknown outcome.
  */
-export type { ParsedEvent } from './event.ts';
+export type { ParsedEvent } from '../history.ts';
 export { ParseError } from './event.ts';
 export { type FieldMap, parseFieldMap } from './fields.ts';
 export { parseExactJson } from './json.ts';

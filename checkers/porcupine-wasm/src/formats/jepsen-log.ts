@@ -1,5 +1,6 @@
+import type { ParsedEvent } from '../history.ts';
 import { asJson, asText, Edn, Keyword, unreadableIn } from './edn.ts';
-import { errorAt, errorAtField, type ParsedEvent, ParseError, type Unit } from './event.ts';
+import { errorAt, errorAtField, ParseError, type Unit } from './event.ts';
 import type { Fields } from './fields.ts';
 
 /** The part before a message: a level, a time and a thread in any order, and the logger. */

@@ -1,5 +1,6 @@
 /** Turns records into a history. A record is a JSON object, an EDN map, a row of a table or a line of a log: all formats end here. */
 
+import type { ParsedEvent } from '../history.ts';
 import type { Model } from '../model.ts';
 import { isBuiltIn } from '../models/index.ts';
 import { denialIn, inLines, isFalse, isRefusable, reconcileAnswers } from './answers.ts';
@@ -10,7 +11,6 @@ import {
   excerpt,
   KeyKinds,
   mustBeShallow,
-  type ParsedEvent,
   ParseError,
   pairsWarning,
   SequenceRules,

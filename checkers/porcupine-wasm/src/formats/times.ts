@@ -1,5 +1,5 @@
 /** Timestamps, and the order of events that follows from them. */
-import type { ParsedEvent } from './event.ts';
+import type { ParsedEvent } from '../history.ts';
 
 /** In any unit. Nanoseconds since 1970 need a bigint. */
 export type Time = number | bigint;

@@ -1,6 +1,7 @@
 import { mustBeBudgets, mustBeEvents } from '../arguments.ts';
 import { canonical } from '../canonical.ts';
-import { type CheckOptions, type CheckResult, check } from '../check.ts';
+import { check } from '../check.ts';
+import type { CheckOptions, CheckResult } from '../evidence.ts';
 import { type NameEvent, shortened, shortState } from '../explain.ts';
 import { type HistoryEvent, partition } from '../history.ts';
 import type { Model } from '../model.ts';

@@ -19,8 +19,8 @@
  * its return instead.
  */
 import { canonical } from '../canonical.ts';
-import { type CheckOptions, check } from '../check.ts';
-import type { Verdict } from '../evidence.ts';
+import { check } from '../check.ts';
+import type { CheckOptions, Verdict } from '../evidence.ts';
 import { HistoryError, type HistoryEvent, type Partition, partition } from '../history.ts';
 import type { Model, Operation } from '../model.ts';
 

@@ -1,5 +1,4 @@
-import type { OperationReference } from '../evidence.ts';
-import type { Partition } from '../history.ts';
+import type { OperationReference, Partition } from '../history.ts';
 import type { ContainerConflict } from './elements.ts';
 import type { SetConflict } from './set-windows.ts';
 import type { TextConflict, ZoneConflict } from './zones.ts';

@@ -16,8 +16,8 @@ import { createFs } from './fs.ts';
 import { heapFacts, osFacts } from './machine.ts';
 import { createPerformanceHooks } from './performance.ts';
 import { completed, refused, refusing } from './refusals.ts';
+import type { RunningProcess } from './running-process.ts';
 import { realModule, sharedModule } from './shared-objects.ts';
-import type { SimulatedProcess } from './simulated-process.ts';
 import { createTls } from './tls.ts';
 import { createWorkerThreads } from './workers.ts';
 
@@ -27,7 +27,7 @@ const shared = [
   ...['readline/promises', 'stream', 'stream/consumers', 'stream/promises', 'string_decoder', 'url', 'util/types', 'zlib'],
 ];
 
-const simulated: Readonly<Record<string, (boot: SimulatedProcess) => unknown>> = {
+const simulated: Readonly<Record<string, (boot: RunningProcess) => unknown>> = {
   process: (boot) => boot.process,
   timers: (boot) => ({ ...boot.timers.functions, promises: boot.timers.promises }),
   'timers/promises': (boot) => boot.timers.promises,
@@ -98,7 +98,7 @@ const unloadable = /^(_|test|sqlite|sea|wasi|repl|domain|trace_events|inspector\
 /** Modules whose functions return plain data. */
 const withPlainResults = ['fs', 'dns', 'os', 'path', 'url', 'querystring', 'util', 'v8', 'stream/consumers'];
 
-export function createBuiltin(boot: SimulatedProcess, name: string): unknown {
+export function createBuiltin(boot: RunningProcess, name: string): unknown {
   const module = createModule(boot, name);
   if (Object.hasOwn(simulated, name) && name !== 'process') completeModule(boot, name, module as object);
   if (withPlainResults.includes(name)) adoptingResults(boot, module as object, name === 'fs' || name === 'dns');
@@ -106,7 +106,7 @@ export function createBuiltin(boot: SimulatedProcess, name: string): unknown {
 }
 
 /** Whatever the running Node has in this module or in its classes, and the simulation does not know, is refused. */
-function completeModule(boot: SimulatedProcess, name: string, module: object): void {
+function completeModule(boot: RunningProcess, name: string, module: object): void {
   const real = realModule(name);
   completed(boot, name, real, module);
   for (const key of Object.keys(real).filter((each) => /^[A-Z][a-z]/.test(each))) {
@@ -116,7 +116,7 @@ function completeModule(boot: SimulatedProcess, name: string, module: object): v
   }
 }
 
-function createModule(boot: SimulatedProcess, name: string): unknown {
+function createModule(boot: RunningProcess, name: string): unknown {
   const create = Object.hasOwn(simulated, name) ? simulated[name] : undefined;
   if (create !== undefined) return create(boot);
   if (shared.includes(name)) return sharedModule(name);
@@ -127,16 +127,16 @@ function createModule(boot: SimulatedProcess, name: string): unknown {
 }
 
 /** A module with the real members named in `kept`, and those of `own`. Its other functions are refused. */
-function partly(boot: SimulatedProcess, name: string, kept: readonly string[], own: object = {}): object {
+function partly(boot: RunningProcess, name: string, kept: readonly string[], own: object = {}): object {
   const real = realModule(name);
   return refusing(boot, name, real, { ...Object.fromEntries(kept.map((key) => [key, Reflect.get(real, key)])), ...own });
 }
 
-function refusals(boot: SimulatedProcess, name: string, keys: readonly string[]): object {
+function refusals(boot: RunningProcess, name: string, keys: readonly string[]): object {
   return Object.fromEntries(keys.map((key) => [key, refused(boot, `${name}.${key}`, Object)]));
 }
 
-function createHttp(boot: SimulatedProcess): object {
+function createHttp(boot: RunningProcess): object {
   return sharedModule('http', {
     ...refusals(
       boot,
@@ -154,7 +154,7 @@ function createHttp(boot: SimulatedProcess): object {
   });
 }
 
-function createBuffer(boot: SimulatedProcess): object {
+function createBuffer(boot: RunningProcess): object {
   const real = realModule('buffer');
   return sharedModule('buffer', {
     get File() {
@@ -169,7 +169,7 @@ function createBuffer(boot: SimulatedProcess): object {
   });
 }
 
-function createHttps(boot: SimulatedProcess): object {
+function createHttps(boot: RunningProcess): object {
   boot.httpsAgent = new https.Agent({ keepAlive: true, scheduling: 'lifo', timeout: 5000 });
   https.globalAgent = boot.httpsAgent;
   return sharedModule('https', {
@@ -183,7 +183,7 @@ function createHttps(boot: SimulatedProcess): object {
   });
 }
 
-function createConsole(boot: SimulatedProcess): object {
+function createConsole(boot: RunningProcess): object {
   const { stdout, stderr } = boot.process as unknown as NodeJS.Process;
   const console = new Console({ stdout, stderr, colorMode: false, ignoreErrors: false });
   const starts = new Map<string, number>();
@@ -205,7 +205,7 @@ function createConsole(boot: SimulatedProcess): object {
   });
 }
 
-function createUtil(boot: SimulatedProcess): object {
+function createUtil(boot: RunningProcess): object {
   const { argv } = boot.process as unknown as NodeJS.Process;
   return sharedModule('util', {
     parseArgs: (config: util.ParseArgsConfig = {}) => util.parseArgs({ ...config, args: config.args ?? argv.slice(2) }),
@@ -214,7 +214,7 @@ function createUtil(boot: SimulatedProcess): object {
   });
 }
 
-function createAssert(boot: SimulatedProcess, real: object): object {
+function createAssert(boot: RunningProcess, real: object): object {
   return new Proxy(real, {
     get(target, key) {
       const member = Reflect.get(target, key);
@@ -226,14 +226,14 @@ function createAssert(boot: SimulatedProcess, real: object): object {
   });
 }
 
-function inOneContext(boot: SimulatedProcess, value: unknown): unknown {
+function inOneContext(boot: RunningProcess, value: unknown): unknown {
   const prototype = typeof value === 'object' && value !== null ? Object.getPrototypeOf(value) : undefined;
   if (prototype === Array.prototype) return boot.global.Array.from(value as unknown[], (item) => inOneContext(boot, item));
   if (prototype !== Object.prototype) return value;
   return boot.global.Object.fromEntries(Object.entries(value as object).map(([key, item]) => [key, inOneContext(boot, item)]));
 }
 
-function createAsyncHooks(boot: SimulatedProcess): object {
+function createAsyncHooks(boot: RunningProcess): object {
   return partly(boot, 'async_hooks', ['AsyncResource', 'executionAsyncResource'], {
     AsyncLocalStorage: class extends AsyncLocalStorage<unknown> {
       constructor(...options: []) {

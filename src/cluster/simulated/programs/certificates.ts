@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import { getOrInsert, orUndefined } from '../../../core/index.ts';
 import { nodeError } from './refusals.ts';
-import type { SimulatedProcess } from './simulated-process.ts';
+import type { RunningProcess } from './running-process.ts';
 
 type Pem = string | Uint8Array | readonly (string | Uint8Array)[];
 
@@ -31,11 +31,7 @@ export function chainOf({ cert, ca }: Credentials): string[] {
 }
 
 /** Node's error for a chain that does not lead to a trusted root; undefined if it does. */
-export function whyUntrusted(
-  boot: SimulatedProcess,
-  chain: readonly string[],
-  { ca }: Credentials,
-): (Error & { code: string }) | undefined {
+export function whyUntrusted(boot: RunningProcess, chain: readonly string[], { ca }: Credentials): (Error & { code: string }) | undefined {
   const trusted = certificatesIn(ca ?? extraRoots(boot));
   const path = chain[0] === undefined ? [] : pathFrom(chain[0], [...trusted, ...chain]);
   const last = path.at(-1);
@@ -59,7 +55,7 @@ export function describeChain(chain: readonly string[], isDetailed: boolean): ob
   return described[0] ?? {};
 }
 
-function extraRoots(boot: SimulatedProcess): string | undefined {
+function extraRoots(boot: RunningProcess): string | undefined {
   const file = boot.options.command.env['NODE_EXTRA_CA_CERTS'];
   return file === undefined ? undefined : orUndefined(() => (boot.builtin('fs') as typeof import('node:fs')).readFileSync(file, 'utf8'));
 }

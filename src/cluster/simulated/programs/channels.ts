@@ -1,9 +1,9 @@
 /** `node:diagnostics_channel`. Node keeps one list of channels for the real process, so each simulated one gets channels of other names. */
 import diagnostics, { type Channel } from 'node:diagnostics_channel';
 import { getOrInsert } from '../../../core/index.ts';
+import type { RunningProcess } from './running-process.ts';
 import { currentBoot } from './scheduler.ts';
 import { sharedModule } from './shared-objects.ts';
-import type { SimulatedProcess } from './simulated-process.ts';
 
 type Name = string | symbol;
 type Listener = (message: unknown, name: Name) => void;
@@ -12,7 +12,7 @@ const tracingEvents = ['start', 'end', 'asyncStart', 'asyncEnd', 'error'];
 /** The channels on which Node's own modules publish. */
 const ofNode = /^(tracing:)?(http|net)\./;
 
-export function createChannels(boot: SimulatedProcess): object {
+export function createChannels(boot: RunningProcess): object {
   const channels = new Map<Name, Channel>();
   const channel = (name: Name): Channel => {
     if (typeof name !== 'string' && typeof name !== 'symbol') return diagnostics.channel(name);
@@ -36,7 +36,7 @@ export function createChannels(boot: SimulatedProcess): object {
   });
 }
 
-function forward(boot: SimulatedProcess, name: string, own: Channel): void {
+function forward(boot: RunningProcess, name: string, own: Channel): void {
   const listener = (message: unknown): void => {
     if (currentBoot() === boot) own.publish(message);
   };

@@ -4,7 +4,6 @@ import { parseEnv } from 'node:util';
 import { type LaunchCommand, orUndefined, type Plan, type System } from '../../../core/index.ts';
 import { launchOf } from './layout.ts';
 import { type Invocation, isNpm, scriptOf, wordsOf } from './package-scripts.ts';
-import type { TypeScriptRunner } from './typescript.ts';
 
 /** A launch command that starts a Node script. */
 export interface NodeCommand {
@@ -31,6 +30,16 @@ const baseEnv = { PATH: '/usr/local/bin:/usr/bin:/bin', HOME: '/home/node', TZ: 
 const SCRIPT_DEPTH_MAX = 8;
 
 const readReal: ReadFile = (path) => orUndefined(() => readFileSync(path, 'utf8'));
+
+/** The program that loads TypeScript in a command. Without one, Node itself removes the types and reads no tsconfig.json. */
+export interface TypeScriptRunner {
+  readonly name: 'tsx' | 'ts-node';
+  /** The folder in which the command starts. */
+  readonly folder: string;
+  readonly script: string;
+  /** The tsconfig.json that the command names. */
+  readonly project?: string | undefined;
+}
 
 /** Loader hooks cannot be simulated. These only add spans to imported modules, so a program does the same without them. */
 export function isTracingHook(specifier: string): boolean {

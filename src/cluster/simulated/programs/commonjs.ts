@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { isTracingHook } from './command.ts';
 import { type Compiled, compileText } from './compile.ts';
 import { programFrames, refusing } from './refusals.ts';
-import type { SimulatedProcess } from './simulated-process.ts';
+import type { RunningProcess } from './running-process.ts';
 
 export interface CommonJsModule {
   id: string;
@@ -47,10 +47,10 @@ const { _nodeModulePaths: searchedFolders } = RealModule as unknown as { _nodeMo
 export class CommonJs {
   mainFile = '';
   readonly Module: ModuleClass;
-  readonly #boot: SimulatedProcess;
+  readonly #boot: RunningProcess;
   readonly #sources: ModuleSources;
 
-  constructor(boot: SimulatedProcess, sources: ModuleSources) {
+  constructor(boot: RunningProcess, sources: ModuleSources) {
     this.#boot = boot;
     this.#sources = sources;
     this.Module = this.#createClass();

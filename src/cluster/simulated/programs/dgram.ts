@@ -7,11 +7,12 @@ import { isIP } from 'node:net';
 import type { NodeId } from '../../../core/index.ts';
 import { type LinkDecision, UNDESCRIBED } from '../../../network/index.ts';
 import { Latencies } from '../peer-network.ts';
-import { LOOPBACK, lookup, outsideAdvice } from './dns.ts';
+import { lookup, outsideAdvice } from './dns.ts';
 import { bytesOf, wrongType } from './fs-values.ts';
+import { LOOPBACK } from './layout.ts';
 import type { Network } from './network.ts';
 import { nodeError, socketError } from './refusals.ts';
-import type { SimulatedProcess } from './simulated-process.ts';
+import type { RunningProcess } from './running-process.ts';
 import { Handle } from './timers.ts';
 
 const DATAGRAM_BYTES_MAX = 65_507;
@@ -30,7 +31,7 @@ interface Receiver {
 
 const networks = new WeakMap<Network, Datagrams>();
 
-export function createDgram(boot: SimulatedProcess): object {
+export function createDgram(boot: RunningProcess): object {
   const datagrams = networks.get(boot.network) ?? new Datagrams(boot.network);
   networks.set(boot.network, datagrams);
   class Socket extends UdpSocket {
@@ -58,7 +59,7 @@ class Datagrams {
   }
 
   /** Calls `refused` if nothing is bound to the port. */
-  send(sender: SimulatedProcess, fromPort: number, port: number, bytes: Buffer, refused: () => void): void {
+  send(sender: RunningProcess, fromPort: number, port: number, bytes: Buffer, refused: () => void): void {
     const { table, aliases, nodes, world } = this.#network;
     const { loop, journal } = world;
     const alias = aliases.get(port);
@@ -101,7 +102,7 @@ interface Endpoint {
 
 class UdpSocket extends EventEmitter {
   readonly type: 'udp4' | 'udp6';
-  readonly #boot: SimulatedProcess;
+  readonly #boot: RunningProcess;
   readonly #datagrams: Datagrams;
   readonly #binding: Binding;
   #state: 'unbound' | 'binding' | 'bound' | 'closed' = 'unbound';
@@ -126,7 +127,7 @@ class UdpSocket extends EventEmitter {
       });
   }
 
-  constructor(boot: SimulatedProcess, datagrams: Datagrams, options: unknown, listener: unknown) {
+  constructor(boot: RunningProcess, datagrams: Datagrams, options: unknown, listener: unknown) {
     super();
     const { type, signal } = typeof options === 'string' ? { type: options, signal: undefined } : Object(options);
     if (type !== 'udp4' && type !== 'udp6')

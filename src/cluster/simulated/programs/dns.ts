@@ -1,11 +1,12 @@
 /** Name look-ups. All simulated nodes are on one machine, as real ones are, so only its names exist. */
+
 import { isIP } from 'node:net';
 import { promisify } from 'node:util';
+import { LOOPBACK } from './layout.ts';
 import { completed, refusing } from './refusals.ts';
+import type { RunningProcess } from './running-process.ts';
 import { realModule } from './shared-objects.ts';
-import type { SimulatedProcess } from './simulated-process.ts';
 
-export const LOOPBACK = '127.0.0.1';
 const LOOKUP_US = 200;
 
 interface LookupOptions {
@@ -15,7 +16,7 @@ interface LookupOptions {
 
 type Found = (error: Error | null, address?: unknown, family?: number) => void;
 
-export function createDns(boot: SimulatedProcess): object {
+export function createDns(boot: RunningProcess): object {
   const withCallback = (name: string, options: LookupOptions | number | Found, done?: Found): void => {
     if (typeof options === 'function') lookup(boot, name, {}, options);
     else if (done !== undefined) lookup(boot, name, typeof options === 'number' ? { family: options } : (options ?? {}), done);
@@ -51,7 +52,7 @@ export function createDns(boot: SimulatedProcess): object {
 }
 
 /** A name that could exist in the real world is refused: whatever the simulation answered could be wrong. */
-export function lookup(boot: SimulatedProcess, name: string, { all, family }: LookupOptions, done: Found): void {
+export function lookup(boot: RunningProcess, name: string, { all, family }: LookupOptions, done: Found): void {
   const answer = (address: string) => (): void =>
     all === true ? done(null, [{ address, family: isIP(address) }]) : done(null, address, isIP(address));
   if (isIP(name) !== 0) return process.nextTick(answer(name));

@@ -5,7 +5,7 @@
 import http from 'node:http';
 import https from 'node:https';
 import { brotliDecompressSync, gunzipSync, inflateSync } from 'node:zlib';
-import type { SimulatedProcess } from './simulated-process.ts';
+import type { RunningProcess } from './running-process.ts';
 
 /** Limits of Node's `fetch`. */
 const REDIRECTS_MAX = 20;
@@ -31,7 +31,7 @@ interface Exchange {
   readonly signal: AbortSignal | undefined;
 }
 
-export function createFetch(boot: SimulatedProcess): typeof fetch {
+export function createFetch(boot: RunningProcess): typeof fetch {
   const options = { keepAlive: true, timeout: IDLE_MS };
   const agents = { 'http:': new http.Agent(options), 'https:': new https.Agent(options) };
   return async function fetch(input, init) {
@@ -65,7 +65,7 @@ export function createFetch(boot: SimulatedProcess): typeof fetch {
 }
 
 /** The boundary of a form is random, so it is replaced by one of the seed. */
-async function bodyOf(boot: SimulatedProcess, request: Request, headers: Record<string, string>): Promise<Buffer> {
+async function bodyOf(boot: RunningProcess, request: Request, headers: Record<string, string>): Promise<Buffer> {
   const bytes = Buffer.from(await request.arrayBuffer());
   const [boundary] = /-+formdata-undici-\d+/.exec(headers['content-type'] ?? '') ?? [];
   if (boundary === undefined) return bytes;

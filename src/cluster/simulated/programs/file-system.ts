@@ -13,7 +13,7 @@ import type { DiskRule } from '../../cluster.ts';
 import { type DiskTally, Ext4Journal, type Loss, NameJournal, needsBlock } from '../../disk-model/index.ts';
 import { SimulatedDisk } from '../disk.ts';
 import { DiskFile } from '../disk-file.ts';
-import type { ProgramWorld } from './boot.ts';
+import type { ProgramWorld } from './layout.ts';
 import { machineFile } from './machine.ts';
 
 const { S_IFMT, S_IFREG, S_IFDIR, S_IFLNK, S_IFCHR } = constants;

@@ -4,8 +4,8 @@ import { adopt } from './adopt.ts';
 import { simulateDate, simulateIntl } from './clocks.ts';
 import { createFetch } from './fetch.ts';
 import { completed, isProgramFrame, lazily, programFrames, refused, withSourcePositions } from './refusals.ts';
+import type { RunningProcess } from './running-process.ts';
 import { sharedGlobal } from './shared-objects.ts';
-import type { SimulatedProcess } from './simulated-process.ts';
 import { stamping } from './time-stamps.ts';
 import { expectCallback } from './timers.ts';
 
@@ -39,12 +39,12 @@ const crossingClasses = [
   ...['Error', 'TypeError', 'RangeError', 'SyntaxError', 'URIError', 'AggregateError'],
 ];
 
-export function createContext({ node, number }: SimulatedProcess): typeof globalThis {
+export function createContext({ node, number }: RunningProcess): typeof globalThis {
   const { DONT_CONTEXTIFY } = vm.constants as unknown as { DONT_CONTEXTIFY: vm.Context };
   return vm.createContext(DONT_CONTEXTIFY, { name: `${node} boot ${number}` }) as typeof globalThis;
 }
 
-export function fillGlobal(boot: SimulatedProcess): void {
+export function fillGlobal(boot: RunningProcess): void {
   const { global } = boot;
   const nowMs = (): number => boot.wallMs();
   simulateDate(global, nowMs);
@@ -79,13 +79,13 @@ export function fillGlobal(boot: SimulatedProcess): void {
   for (const name of realNames) if (!(name in global)) lazily(global, name, () => unsimulated(boot, name), false);
 }
 
-function createNavigator(boot: SimulatedProcess): object {
+function createNavigator(boot: RunningProcess): object {
   const real = Reflect.get(globalThis, 'navigator');
   const own = { hardwareConcurrency: 1, language: 'en-US', languages: ['en-US'], userAgent: real.userAgent, platform: real.platform };
   return completed(boot, 'navigator', real, own);
 }
 
-function unsimulated(boot: SimulatedProcess, name: string): unknown {
+function unsimulated(boot: RunningProcess, name: string): unknown {
   // Reading a storage opens its file.
   const real = /^[a-z]/.test(name) ? Reflect.get(globalThis, 'Storage').prototype : Reflect.get(globalThis, name);
   return typeof real === 'object' ? completed(boot, name, real, {}) : refused(boot, name, real);
@@ -135,7 +135,7 @@ interface Wasm {
   readonly Instance: new (module: unknown, imports: unknown) => object;
 }
 
-function avoidOtherThreads(global: typeof globalThis, boot: SimulatedProcess): void {
+function avoidOtherThreads(global: typeof globalThis, boot: RunningProcess): void {
   const wasm: Wasm = Object(global).WebAssembly;
   Object.assign(wasm, {
     compile: async (bytes: unknown) => new wasm.Module(bytes),
@@ -171,7 +171,7 @@ function avoidOtherThreads(global: typeof globalThis, boot: SimulatedProcess): v
 }
 
 /** Each thread has its own object for a shared buffer, so a notification wakes those whose value has changed. */
-function whenChanged(boot: SimulatedProcess, hasChanged: () => boolean, timeoutMs: number): Promise<string> {
+function whenChanged(boot: RunningProcess, hasChanged: () => boolean, timeoutMs: number): Promise<string> {
   const { waiters } = boot.main;
   return new Promise((resolve) => {
     const end = (how: string): void => {

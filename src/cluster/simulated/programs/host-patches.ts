@@ -9,23 +9,23 @@ import { Server, Socket } from 'node:net';
 import tls from 'node:tls';
 import { adopt, adoptResult } from './adopt.ts';
 import { withSourcePositions } from './refusals.ts';
+import type { RunningProcess } from './running-process.ts';
 import { currentBoot, queueTick } from './scheduler.ts';
 import { noteSharedSettings, remembered, restoreSharedObjects } from './shared-objects.ts';
-import type { SimulatedProcess } from './simulated-process.ts';
 import { listen, socketMethods } from './sockets.ts';
 import { zlibPatches } from './thread-pool.ts';
 import { stampGetters } from './time-stamps.ts';
 import { connectSecurely, secureConnections } from './tls.ts';
 
 type Method = (this: unknown, ...args: unknown[]) => unknown;
-type Replacement = (boot: SimulatedProcess, self: never, ...args: never[]) => unknown;
+type Replacement = (boot: RunningProcess, self: never, ...args: never[]) => unknown;
 type Patch = readonly [owner: object, key: string, replacement: Replacement];
 
 const { allocUnsafe } = Buffer;
 const storeHeader: Method = Reflect.get(OutgoingMessage.prototype, '_storeHeader');
 
 /** A patch that calls the real method, and changes its result. */
-function after(owner: object, key: string, change: (boot: SimulatedProcess, result: never) => unknown): Patch {
+function after(owner: object, key: string, change: (boot: RunningProcess, result: never) => unknown): Patch {
   const original: Method = Reflect.get(owner, key);
   return [owner, key, (boot, self, ...args) => change(boot, original.apply(self, args) as never)];
 }
@@ -121,16 +121,16 @@ export function withHostPatches<Result>(simulation: () => Result): Result {
   }
 }
 
-function processEvent(boot: SimulatedProcess, event: string, error: unknown, promise: unknown): true {
+function processEvent(boot: RunningProcess, event: string, error: unknown, promise: unknown): true {
   if (event === 'unhandledRejection' || event === 'uncaughtException') boot.uncaught(error, event, promise);
   return true;
 }
 
-function adoptOnce({ global }: SimulatedProcess, headers: object): object {
+function adoptOnce({ global }: RunningProcess, headers: object): object {
   return Object.getPrototypeOf(headers) === Object.prototype ? adopt(global, headers) : headers;
 }
 
-function timeoutSignal(boot: SimulatedProcess, delayMs: number): AbortSignal {
+function timeoutSignal(boot: RunningProcess, delayMs: number): AbortSignal {
   const controller = new AbortController();
   const abort = (): void => controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError'));
   boot.timers.functions.setTimeout(abort, delayMs).unref();
@@ -138,7 +138,7 @@ function timeoutSignal(boot: SimulatedProcess, delayMs: number): AbortSignal {
 }
 
 /** Node adds the header `Date` after all of the program's. */
-function withVirtualDate(boot: SimulatedProcess, message: OutgoingMessage & { _header: string }, ...args: unknown[]): void {
+function withVirtualDate(boot: RunningProcess, message: OutgoingMessage & { _header: string }, ...args: unknown[]): void {
   storeHeader.apply(message, args);
   if (!message.sendDate || message.hasHeader('date') || /"date"/i.test(JSON.stringify(args[1] ?? ''))) return;
   message._header = message._header.replace(/\r\nDate: [^\r]*/, `\r\nDate: ${new Date(boot.wallMs()).toUTCString()}`);

@@ -1,16 +1,16 @@
 import { Readable } from 'node:stream';
-import type { SimulatedProcess } from './simulated-process.ts';
+import type { Boot } from './boot.ts';
 
 /** The standard input of a process to which the harness writes. It never ends, and keeps the process alive while the process reads it. */
 export class InputPipe {
-  readonly #boot: SimulatedProcess;
+  readonly #boot: Boot;
   #stream: Readable | undefined;
   #unread = '';
   #isWanted = false;
   #isScheduled = false;
   #isHeld = false;
 
-  constructor(boot: SimulatedProcess) {
+  constructor(boot: Boot) {
     this.#boot = boot;
   }
 

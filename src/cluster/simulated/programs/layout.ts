@@ -1,14 +1,24 @@
 /** The ports and folders of simulated nodes, and what `launch` is told about them. */
-import type { NodeId, NodeLaunch, Plan } from '../../../core/index.ts';
+
+import type { NodeId, NodeLaunch, Plan, SimulationPlan } from '../../../core/index.ts';
 import { defined } from '../../../core/index.ts';
 import type { StartOptions } from '../../cluster.ts';
-import { LOOPBACK } from './dns.ts';
+import type { EventLoop } from '../event-loop.ts';
+import type { Journal } from '../journal.ts';
 
 const FIRST_NODE_PORT = 10_000;
 const PORTS_PER_NODE = 10;
 /** Client threads dial these ports, one for each pair of a thread and a node. */
 export const FIRST_CLIENT_ALIAS = 20_000;
 export const ROOT_FOLDER = '/faultline';
+
+/** What all simulated processes of one run share. */
+export interface ProgramWorld {
+  readonly seed: number;
+  readonly plan: SimulationPlan;
+  readonly loop: EventLoop;
+  readonly journal: Journal;
+}
 
 /** `alias` is the port at which the other nodes dial this one. */
 export function portsOf(nodes: readonly NodeId[], node: NodeId): NodeLaunch['ports'] & { readonly alias: number } {
@@ -43,3 +53,5 @@ export function launchOf(
     peers: Object.fromEntries(Object.entries(addresses).filter(([peer]) => peer !== node)),
   };
 }
+
+export const LOOPBACK = '127.0.0.1';

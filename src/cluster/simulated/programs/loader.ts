@@ -8,7 +8,7 @@ import type { NodeCommand } from './command.ts';
 import { CommonJs } from './commonjs.ts';
 import { type Compiled, type CompiledModule, compile, type Imported, isDeclaredModule, isTypeScript } from './compile.ts';
 import { nodeError } from './refusals.ts';
-import type { SimulatedProcess } from './simulated-process.ts';
+import type { RunningProcess } from './running-process.ts';
 import { compilerOf, type TypeScriptCompiler } from './typescript.ts';
 
 /** A module as `import` sees it. One without `compiled` is CommonJS, JSON or built in: its exports are known only once it is evaluated. */
@@ -39,12 +39,12 @@ const resolved = new Map<string, string>();
 
 /** The modules of one process. Files are read from the real disk, and evaluated anew for each process. */
 export class Loader {
-  readonly #boot: SimulatedProcess;
+  readonly #boot: RunningProcess;
   readonly commonJs: CommonJs;
   readonly #records = new Map<string, ModuleRecord>();
   #compiler: TypeScriptCompiler | undefined;
 
-  constructor(boot: SimulatedProcess) {
+  constructor(boot: RunningProcess) {
     this.#boot = boot;
     this.commonJs = new CommonJs(boot, {
       resolve: (specifier, from) => this.#resolve(specifier, from, 'require'),

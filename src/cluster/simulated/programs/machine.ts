@@ -1,6 +1,5 @@
 /** What a program can learn about its machine: a plain, idle one. Figures that would differ between runs are constants. */
 import { constants } from 'node:os';
-import type { Boot } from './boot.ts';
 
 const KIB = 1024;
 const MIB = KIB * KIB;
@@ -29,7 +28,7 @@ export function osFacts(uptimeUs: () => number): object {
   };
 }
 
-export function processFacts(boot: Pick<Boot, 'global'>): object {
+export function processFacts(boot: { readonly global: typeof globalThis }): object {
   const { rss, heapTotal, heapUsed } = memory;
   const own = <T extends object>(fields: T): T => Object.assign(new boot.global.Object(), fields);
   const none = (): unknown[] => new boot.global.Array();

@@ -23,9 +23,10 @@ import {
 } from '../../../core/index.ts';
 import { type Credentials, createClientConnection } from '../../../network/index.ts';
 import { isRefusal, refusedNow, tooLate } from '../../cluster.ts';
-import { LOOPBACK } from './dns.ts';
+import { LOOPBACK } from './layout.ts';
+import type { ProcessOptions } from './running-process.ts';
 import { currentBoot, outsideSteps, step } from './scheduler.ts';
-import { type ProcessOptions, SimulatedProcess } from './simulated-process.ts';
+import { SimulatedProcess } from './simulated-process.ts';
 
 const REQUEST_TIMEOUT_MS = 1000;
 const FUNCTION_TIMEOUT_MS = 5000;

@@ -14,7 +14,7 @@ import {
   UNDESCRIBED,
 } from '../../../network/index.ts';
 import { Latencies } from '../peer-network.ts';
-import type { ProgramWorld } from './boot.ts';
+import type { ProgramWorld } from './layout.ts';
 import { portsOf } from './layout.ts';
 
 /** The buffers of both kernels together. A writer waits while this many bytes are unread. */

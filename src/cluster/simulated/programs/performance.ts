@@ -1,7 +1,7 @@
 /** `performance` and `node:perf_hooks` on virtual time. Computing takes no time, so the event loop is never late, and nothing is collected. */
 import hooks from 'node:perf_hooks';
 import { completed, nodeError, refusing } from './refusals.ts';
-import type { SimulatedProcess } from './simulated-process.ts';
+import type { RunningProcess } from './running-process.ts';
 
 interface Entry {
   readonly name: string;
@@ -23,7 +23,7 @@ interface Span {
 /** Entries of these types would come from Node's own modules, with real times. */
 const unobservable = ['http', 'http2', 'net', 'dns', 'function'];
 
-export function createPerformanceHooks(boot: SimulatedProcess): object {
+export function createPerformanceHooks(boot: RunningProcess): object {
   let entries: Entry[] = [];
   const observers = new Set<PerformanceObserver>();
   const record = (entry: Entry): Entry => {

@@ -5,20 +5,16 @@ import { StringDecoder } from 'node:string_decoder';
 import { parseEnv } from 'node:util';
 import { processFacts, processReport } from './machine.ts';
 import { completed, lazily, nodeError, socketError } from './refusals.ts';
+import type { ProcessObject, RunningProcess } from './running-process.ts';
 import { queueTick } from './scheduler.ts';
-import type { SimulatedProcess } from './simulated-process.ts';
 import { expectCallback } from './timers.ts';
-
-export interface ProcessObject extends EventEmitter {
-  exitCode: number | undefined;
-}
 
 /** Members that depend on how Node was started, or that a library has added. */
 const notAlways =
   /^(send|disconnect|connected|channel|permission|mainModule|(no|throw|trace)\w+|_(eval|send|channel|disconnect|handleQueue|pendingMessage|_)\w*)$/;
 
 /** The global `process`. */
-export function createProcessObject(boot: SimulatedProcess): ProcessObject {
+export function createProcessObject(boot: RunningProcess): ProcessObject {
   const { command, pid } = boot.options;
   const { version, versions, platform, arch, release, execPath, config, features } = process;
   const emitter = new EventEmitter();
@@ -83,7 +79,7 @@ function environmentOf(variables: object): object {
   return new Proxy(variables, { set: (target, name, value) => Reflect.set(target, name, String(value)) });
 }
 
-function output(boot: SimulatedProcess, descriptor: 1 | 2): Writable {
+function output(boot: RunningProcess, descriptor: 1 | 2): Writable {
   const decoder = new StringDecoder();
   const stream = new Writable({
     decodeStrings: false,
@@ -96,7 +92,7 @@ function output(boot: SimulatedProcess, descriptor: 1 | 2): Writable {
 }
 
 /** A simulated machine has no other process. */
-function kill(boot: SimulatedProcess, target: number, signal: string | number): true {
+function kill(boot: RunningProcess, target: number, signal: string | number): true {
   if (target !== boot.options.pid) throw socketError('kill', 'ESRCH');
   if (signal === 0) return true;
   const name = { 2: 'SIGINT', 9: 'SIGKILL', 15: 'SIGTERM' }[signal] ?? signal;

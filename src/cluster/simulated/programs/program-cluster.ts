@@ -18,13 +18,12 @@ import {
 import { readCredentials, type StdioRouter } from '../../../network/index.ts';
 import type { StartOptions } from '../../cluster.ts';
 import { type SimulatedCluster, VirtualCluster } from '../virtual-cluster.ts';
-import type { ProgramWorld } from './boot.ts';
 import { ProgramClock } from './clocks.ts';
-import { LOOPBACK } from './dns.ts';
 import { FileSystem } from './file-system.ts';
 import { withHostPatches } from './host-patches.ts';
 import { foreignPort } from './lacks.ts';
-import { addressesOf, dataFolderOf, FIRST_CLIENT_ALIAS, hostsOf, launchOf, portsOf } from './layout.ts';
+import type { ProgramWorld } from './layout.ts';
+import { addressesOf, dataFolderOf, FIRST_CLIENT_ALIAS, hostsOf, LOOPBACK, launchOf, portsOf } from './layout.ts';
 import { type Answered, addressOf, type ModuleProcess } from './module-process.ts';
 import { Network } from './network.ts';
 import { ProgramNode } from './program-node.ts';

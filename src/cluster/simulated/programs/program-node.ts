@@ -23,10 +23,10 @@ import {
   type StartOptions,
 } from '../../cluster.ts';
 import { parseReadyLine } from '../../index.ts';
-import type { ProgramWorld } from './boot.ts';
 import type { ProgramClock } from './clocks.ts';
 import { nodeCommandOf } from './command.ts';
 import type { FileSystem } from './file-system.ts';
+import type { ProgramWorld } from './layout.ts';
 import type { Answered } from './module-process.ts';
 import type { Network } from './network.ts';
 import { outsideSteps } from './scheduler.ts';

@@ -7,7 +7,7 @@ import { performance } from 'node:perf_hooks';
 import { Script } from 'node:vm';
 import { FaultlineError } from '../../../core/index.ts';
 import type { EventLoop } from '../event-loop.ts';
-import type { SimulatedProcess } from './simulated-process.ts';
+import type { RunningProcess } from './running-process.ts';
 
 /** More ticks than this after one callback are an endless loop. */
 const TICKS_MAX = 2_000_000;
@@ -18,18 +18,18 @@ const STEP_SECONDS_DEFAULT = 60;
 /** Runs Node's own tick queue, the microtasks, and the handlers of unhandled rejections. */
 const runHostQueues = (process as unknown as { _tickCallback(): void })._tickCallback;
 
-let current: SimulatedProcess | undefined;
+let current: RunningProcess | undefined;
 let ticks: (() => void)[] = [];
 const afterStep: (() => void)[] = [];
 let slice: { readonly loop: EventLoop; readonly endsAt: number; isOver: boolean } | undefined;
 
 /** The process whose code is running; undefined while the harness runs. */
-export function currentBoot(): SimulatedProcess | undefined {
+export function currentBoot(): RunningProcess | undefined {
   return current;
 }
 
 /** For the refusals of a class that all processes share. */
-export const whoeverRuns: Pick<SimulatedProcess, 'refuse'> = { refuse: (api, advice) => (current as SimulatedProcess).refuse(api, advice) };
+export const whoeverRuns: Pick<RunningProcess, 'refuse'> = { refuse: (api, advice) => (current as RunningProcess).refuse(api, advice) };
 
 export function queueTick(tick: () => void): void {
   if (current?.alive === true) ticks.push(current.bind(tick));
@@ -53,7 +53,7 @@ export function outsideProcesses<Result>(act: () => Result): Result {
 }
 
 /** Runs `callback` in a process, then its ticks and promise jobs. What any of them throws is an uncaught exception of the process. */
-export function step(boot: SimulatedProcess, callback: () => void): void {
+export function step(boot: RunningProcess, callback: () => void): void {
   if (current !== undefined) throw new Error(`a step of ${boot.node} began inside a step of ${current.node}`);
   current = boot;
   boot.beginStep();
@@ -79,7 +79,7 @@ export function step(boot: SimulatedProcess, callback: () => void): void {
 }
 
 /** Node's own queue is used only by code that has kept the real `process.nextTick`. After an error, the rest of it is still there. */
-function drain(boot: SimulatedProcess): void {
+function drain(boot: RunningProcess): void {
   try {
     runHostQueues();
   } catch (error) {
@@ -129,7 +129,7 @@ function isDebugged(): boolean {
   return process.features.inspector && createRequire(import.meta.url)('node:inspector').url() !== undefined;
 }
 
-function endlessLoop(boot: SimulatedProcess | undefined, what: string): FaultlineError {
+function endlessLoop(boot: RunningProcess | undefined, what: string): FaultlineError {
   const who = boot === undefined ? 'A function of the module' : `At ${boot.world.loop.nowUs / 1000} ms of virtual time, ${boot.title}`;
   return new FaultlineError(
     'endless-loop',

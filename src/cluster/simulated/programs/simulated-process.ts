@@ -3,22 +3,21 @@ import http from 'node:http';
 import https from 'node:https';
 import { inspect } from 'node:util';
 import { DrawSequence, type FaultlineError, getOrInsert, type NodeId } from '../../../core/index.ts';
-import type { Boot, ProgramWorld } from './boot.ts';
 import { createBuiltin } from './builtins.ts';
-import type { ProgramClock } from './clocks.ts';
 import type { NodeCommand } from './command.ts';
 import type { FileSystem } from './file-system.ts';
 import { createContext, fillGlobal } from './globals.ts';
 import { InputPipe } from './input-pipe.ts';
 import { Lacks } from './lacks.ts';
+import type { ProgramWorld } from './layout.ts';
 import { Loader } from './loader.ts';
 import type { Network } from './network.ts';
-import { createProcessObject, type ProcessObject } from './process-object.ts';
+import { createProcessObject } from './process-object.ts';
 import { nodeError, refusal, withoutSimulatorFrames } from './refusals.ts';
+import type { ProcessObject, ProcessOptions, RunningProcess, Thread } from './running-process.ts';
 import { step } from './scheduler.ts';
 import { OwnChanges } from './shared-objects.ts';
 import { Timers } from './timers.ts';
-import type { Thread } from './workers.ts';
 
 /** A process wakes up at most this long after an event. Events that come meanwhile are handled in the same turn of its event loop. */
 const WAKE_US_MAX = 60;
@@ -29,38 +28,13 @@ const SPIN_US = 1000;
 const FREE_READINGS_MAX = 1000;
 const READING_US = 10;
 
-export interface ProcessOptions {
-  readonly world: ProgramWorld;
-  readonly network: Network;
-  readonly node: NodeId;
-  readonly number: number;
-  readonly pid: number;
-  /** The process in messages: `node n1`. */
-  readonly title: string;
-  readonly command: NodeCommand;
-  readonly dataFolder: string;
-  readonly disk: FileSystem;
-  readonly clock: ProgramClock;
-  /** Modules that the program gets instead of the files that their names resolve to. */
-  readonly provided?: Readonly<Record<string, object>>;
-  /** Whether its standard input is a pipe. Default: it is empty. */
-  readonly isPiped?: boolean;
-  /** Only for a worker. */
-  readonly thread?: Thread;
-  print(descriptor: 1 | 2, text: string): void;
-  /** The process has ended by itself, or by a signal: `exit code 1`, `SIGTERM`. */
-  exited(how: string): void;
-  /** The run cannot go on. */
-  failed(error: FaultlineError): void;
-}
-
 /** Thrown through the code of a process that has ended. It is no `Error`, so that it costs no stack trace. */
 const ended = Object.freeze({ message: 'the process has ended' });
 /** Thrown through a listener of `beforeExit` or `exit` that cannot go on. */
 const skipped = Object.freeze({ message: 'the flush is left out' });
 
 /** One Node process: its globals, its modules, and an event loop with the phases of libuv (timers, poll, check, close). */
-export class SimulatedProcess implements Boot {
+export class SimulatedProcess implements RunningProcess {
   readonly options: ProcessOptions;
   readonly world: ProgramWorld;
   readonly network: Network;
@@ -111,7 +85,7 @@ export class SimulatedProcess implements Boot {
   #isEnding = false;
   #isMainPending = false;
 
-  constructor(options: ProcessOptions) {
+  constructor(options: ProcessOptions, main?: SimulatedProcess) {
     this.options = options;
     this.world = options.world;
     this.network = options.network;
@@ -120,7 +94,7 @@ export class SimulatedProcess implements Boot {
     this.title = options.title;
     this.disk = options.disk;
     this.dataFolder = options.dataFolder;
-    this.main = options.thread?.parent.main ?? this;
+    this.main = main ?? this;
     this.cwd = options.command.folder ?? process.cwd();
     this.random = this.draws('Math.random');
     this.#wakeDelay = this.draws('wake');
@@ -152,7 +126,7 @@ export class SimulatedProcess implements Boot {
     const { main } = this;
     main.#threadCount += 1;
     const thread = { ...origin, parent: this, id: main.#threadCount };
-    const worker = new SimulatedProcess({ ...this.options, command, thread, exited, isPiped: false });
+    const worker = new SimulatedProcess({ ...this.options, command, thread, exited, isPiped: false }, main);
     const forget = this.onEnd(() => worker.end());
     main.workers.add(worker);
     worker.onEnd(() => {
@@ -163,7 +137,6 @@ export class SimulatedProcess implements Boot {
     return worker;
   }
 
-  /** How far the process is ahead of the world, because of synchronous calls. */
   get aheadUs(): number {
     return Math.max(0, this.#busyUntilUs - this.world.loop.nowUs);
   }
@@ -252,7 +225,6 @@ export class SimulatedProcess implements Boot {
     this.end();
   }
 
-  /** The function that it returns takes the request back. */
   onEnd(release: () => void): () => void {
     this.#releases.add(release);
     return () => this.#releases.delete(release);
@@ -268,7 +240,6 @@ export class SimulatedProcess implements Boot {
     this.options.print(descriptor, text);
   }
 
-  /** The callback with the current stores of `AsyncLocalStorage`. */
   bind(callback: () => void): () => void {
     let bound = callback;
     for (const storage of this.storages) {

@@ -3,10 +3,11 @@
  * replaced. Everything above them is real, like the streams, `node:http` with its parser, and its agents.
  */
 import net from 'node:net';
-import { LOOPBACK, lookup, outsideAdvice } from './dns.ts';
+import { lookup, outsideAdvice } from './dns.ts';
+import { LOOPBACK } from './layout.ts';
 import type { StreamEnd } from './network.ts';
 import { nodeError, socketError } from './refusals.ts';
-import type { SimulatedProcess } from './simulated-process.ts';
+import type { RunningProcess } from './running-process.ts';
 import { Handle, type Timeout } from './timers.ts';
 
 type Callback = (error?: Error | null) => void;
@@ -52,7 +53,7 @@ const { _normalizeArgs: normalizeArguments } = net as unknown as { _normalizeArg
 const idleTimer = Symbol('idle timer');
 
 /** The methods of `net.Socket` in a simulated process. */
-export const socketMethods: Readonly<Record<string, (boot: SimulatedProcess, socket: Socket, ...args: never[]) => unknown>> = {
+export const socketMethods: Readonly<Record<string, (boot: RunningProcess, socket: Socket, ...args: never[]) => unknown>> = {
   connect,
   setTimeout(boot, socket, delayMs: number, callback?: () => void) {
     if (socket.destroyed) return socket;
@@ -100,7 +101,7 @@ function writeOnceConnected(socket: Socket, isVector: boolean, data: unknown, en
   socket.once('close', closed);
 }
 
-function connect(boot: SimulatedProcess, socket: Socket, ...args: unknown[]): Socket {
+function connect(boot: RunningProcess, socket: Socket, ...args: unknown[]): Socket {
   boot.assertAlive();
   const [target, connected] = Array.isArray(args[0]) ? (args[0] as ReturnType<typeof normalizeArguments>) : normalizeArguments(args);
   if (target.path) boot.refuse('A Unix domain socket');
@@ -135,7 +136,7 @@ function connect(boot: SimulatedProcess, socket: Socket, ...args: unknown[]): So
   return socket;
 }
 
-function noteIfForeign({ network, title, main }: SimulatedProcess, port: number): void {
+function noteIfForeign({ network, title, main }: RunningProcess, port: number): void {
   if (!network.isForeign(port)) return;
   main.lacked.addPort(port, title, () => network.isForeign(port));
   if (!network.dialledInVain.has(port)) network.dialledInVain.set(port, title);
@@ -157,7 +158,7 @@ class SocketHandle extends Handle {
   bytesRead = 0;
   bytesWritten = 0;
   closesBy: 'reset' | undefined;
-  readonly #boot: SimulatedProcess;
+  readonly #boot: RunningProcess;
   #socket: Socket | undefined;
   #end: StreamEnd | undefined;
   #address = LOOPBACK;
@@ -170,7 +171,7 @@ class SocketHandle extends Handle {
   #isClosed = false;
   #run: () => void = () => {};
 
-  constructor(boot: SimulatedProcess, end?: StreamEnd, address?: string) {
+  constructor(boot: RunningProcess, end?: StreamEnd, address?: string) {
     super(boot);
     this.#boot = boot;
     this.#address = address ?? LOOPBACK;
@@ -353,7 +354,7 @@ class SocketHandle extends Handle {
 }
 
 /** `net.Server.prototype.listen` in a simulated process. */
-export function listen(boot: SimulatedProcess, server: Server, ...args: unknown[]): Server {
+export function listen(boot: RunningProcess, server: Server, ...args: unknown[]): Server {
   boot.assertAlive();
   const [target, listening] = normalizeArguments(args);
   if (server._handle) throw nodeError(Error, 'ERR_SERVER_ALREADY_LISTEN', 'Listen method has been called more than once without closing.');
@@ -396,14 +397,14 @@ function announce(server: Server): void {
 }
 
 class ServerHandle extends Handle {
-  readonly #boot: SimulatedProcess;
+  readonly #boot: RunningProcess;
   readonly #server: Server;
   readonly #at: { readonly address: string; readonly port: number };
   /** Connections that the kernel has accepted, and the program has not. */
   readonly #backlog = new Set<StreamEnd>();
   readonly #forget: () => void;
 
-  constructor(boot: SimulatedProcess, server: Server, at: { readonly address: string; readonly port: number }) {
+  constructor(boot: RunningProcess, server: Server, at: { readonly address: string; readonly port: number }) {
     super(boot);
     this.#boot = boot;
     this.#server = server;

@@ -2,7 +2,7 @@
 import { isClient, type Plan, type RunState, type System, type TraceEvent } from '../../../core/index.ts';
 import { type LinkTable, StdioRouter } from '../../../network/index.ts';
 import { Latencies } from '../peer-network.ts';
-import type { ProgramWorld } from './boot.ts';
+import type { ProgramWorld } from './layout.ts';
 
 /** Simulated nodes compute in no time, so a storm fills no queue. This is more than real nodes on one machine send. */
 export const MESSAGES_PER_SECOND_MAX = 100_000;

@@ -1,7 +1,7 @@
 /** `Event.timeStamp` and `File.lastModified`, which Node takes from the real clock when it creates the object. */
-import type { SimulatedProcess } from './simulated-process.ts';
+import type { Boot } from './boot.ts';
 
-type Getter = readonly [owner: object, key: string, get: (boot: SimulatedProcess, self: object, real: number) => number];
+type Getter = readonly [owner: object, key: string, get: (boot: Boot, self: object, real: number) => number];
 
 const loadedMs = Date.now();
 const stamps = new WeakMap<object, number>();

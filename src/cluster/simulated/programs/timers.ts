@@ -1,7 +1,10 @@
 import { promisify } from 'node:util';
 import type { SimulatedEvent } from '../event-loop.ts';
+import type { Boot } from './boot.ts';
+import type { ProgramClock } from './clocks.ts';
 import { nodeError } from './refusals.ts';
-import type { SimulatedProcess } from './simulated-process.ts';
+
+type TimerOwner = Boot & { readonly timers: Timers; readonly options: { readonly clock: ProgramClock } };
 
 type Callback = (...args: unknown[]) => void;
 
@@ -9,11 +12,11 @@ const DELAY_MS_MAX = 2 ** 31 - 1;
 
 /** Something that keeps its process alive while it is active, unless the program has called `unref`. */
 export class Handle {
-  readonly #boot: SimulatedProcess;
+  readonly #boot: TimerOwner;
   #isActive = false;
   #isReferenced = true;
 
-  constructor(boot: SimulatedProcess) {
+  constructor(boot: TimerOwner) {
     this.#boot = boot;
   }
 
@@ -43,7 +46,7 @@ export class Handle {
 }
 
 export class Timeout extends Handle {
-  readonly #boot: SimulatedProcess;
+  readonly #boot: TimerOwner;
   readonly #run: () => void;
   readonly #delayMs: number;
   readonly #repeats: boolean;
@@ -51,7 +54,7 @@ export class Timeout extends Handle {
   #isClosed = false;
   #id: number | undefined;
 
-  constructor(boot: SimulatedProcess, callback: Callback, delayMs: unknown, args: readonly unknown[], repeats: boolean) {
+  constructor(boot: TimerOwner, callback: Callback, delayMs: unknown, args: readonly unknown[], repeats: boolean) {
     super(boot);
     const asked = Number(delayMs);
     this.#boot = boot;
@@ -109,7 +112,7 @@ export class Timeout extends Handle {
 class Immediate extends Handle {
   #isCleared = false;
 
-  constructor(boot: SimulatedProcess, callback: Callback, args: readonly unknown[]) {
+  constructor(boot: TimerOwner, callback: Callback, args: readonly unknown[]) {
     super(boot);
     const run = boot.bind(() => callback.call(this, ...args));
     this.setActive(true);
@@ -147,7 +150,7 @@ export class Timers {
   readonly promises: object;
   #lastId = 0;
 
-  constructor(boot: SimulatedProcess) {
+  constructor(boot: TimerOwner) {
     const clear = (timer: unknown): void => {
       if (timer instanceof Timeout) timer.close();
       else if (typeof timer === 'number' || typeof timer === 'string') this.byId.get(Number(timer))?.close();

@@ -8,9 +8,9 @@ import tls from 'node:tls';
 import { adopt } from './adopt.ts';
 import { type Credentials, chainOf, describeChain, whyUntrusted } from './certificates.ts';
 import { completed, nodeError, refused, refusing } from './refusals.ts';
+import type { RunningProcess } from './running-process.ts';
 import { currentBoot, whoeverRuns } from './scheduler.ts';
 import { remembered } from './shared-objects.ts';
-import type { SimulatedProcess } from './simulated-process.ts';
 
 type Callback = (error?: Error | null) => void;
 type Context = tls.SecureContext & { readonly [credentialsKey]?: Credentials };
@@ -58,7 +58,7 @@ class TLSSocket extends net.Socket {
   alpnProtocol: string | false | null = null;
   servername: string | false | null = null;
   secureConnecting = true;
-  readonly #boot = currentBoot() as SimulatedProcess;
+  readonly #boot = currentBoot() as RunningProcess;
   readonly #options: Options;
   #credentials: Credentials;
   #peerChain: readonly string[] = [];
@@ -248,7 +248,7 @@ completed(whoeverRuns, 'TLSSocket', tls.TLSSocket.prototype, TLSSocket.prototype
 remembered(TLSSocket);
 
 /** `tls.connect` in a simulated process. */
-export function connectSecurely(_boot: SimulatedProcess, _self: unknown, ...args: unknown[]): net.Socket {
+export function connectSecurely(_boot: RunningProcess, _self: unknown, ...args: unknown[]): net.Socket {
   const [first, connected] = normalizeArguments(args);
   const options: Options = { ...first, ...[args[1], args[2]].find((each) => typeof each === 'object' && each !== null) };
   // Node's own errors for a key or a certificate that is wrong.
@@ -264,7 +264,7 @@ export function connectSecurely(_boot: SimulatedProcess, _self: unknown, ...args
 }
 
 /** Makes a server of Node's `tls` or `https` begin the simulated handshake on its connections. */
-export function secureConnections(boot: SimulatedProcess, server: net.Server): void {
+export function secureConnections(boot: RunningProcess, server: net.Server): void {
   const real = server.listeners('connection').find(({ name }) => name === 'tlsConnectionListener');
   if (!(server instanceof tls.Server) || real === undefined) return;
   const hidden = (name: string) => Reflect.get(server, Object.getOwnPropertySymbols(server).find((key) => key.description === name) ?? '');
@@ -278,7 +278,7 @@ export function secureConnections(boot: SimulatedProcess, server: net.Server): v
   });
 }
 
-export function createTls(boot: SimulatedProcess): object {
+export function createTls(boot: RunningProcess): object {
   const kept = ['Server', 'createServer', 'checkServerIdentity', 'getCiphers', 'convertALPNProtocols', 'SecureContext'];
   return refusing(boot, 'tls', tls, {
     ...Object.fromEntries(kept.map((key) => [key, remembered(Reflect.get(tls, key))])),

@@ -1,20 +1,12 @@
 /** Compiles TypeScript as the command of a node would: with the compiler behind its `tsx` or `ts-node`, and with its tsconfig.json. */
+
 import { createRequire, SourceMap } from 'node:module';
 import { dirname, join, resolve } from 'node:path';
 import { createFilesMatcher, createPathsMatcher, getTsconfig, parseTsconfig, type TsConfigResult } from 'get-tsconfig';
 import { transform } from 'sucrase';
 import { getOrInsert, orUndefined } from '../../../core/index.ts';
+import type { TypeScriptRunner } from './command.ts';
 import { outsideProcesses } from './scheduler.ts';
-
-/** The program that loads TypeScript in a command. Without one, Node itself removes the types and reads no tsconfig.json. */
-export interface TypeScriptRunner {
-  readonly name: 'tsx' | 'ts-node';
-  /** The folder in which the command starts. */
-  readonly folder: string;
-  readonly script: string;
-  /** The tsconfig.json that the command names. */
-  readonly project?: string | undefined;
-}
 
 export interface Transpiled {
   readonly code: string;

@@ -2,9 +2,9 @@
 import crypto, { KeyObject, type webcrypto } from 'node:crypto';
 import { types } from 'node:util';
 import type { Boot } from './boot.ts';
-import type { SeededRandom } from './crypto.ts';
 import { wrongType } from './fs-values.ts';
 import { refused } from './refusals.ts';
+import type { SeededRandom } from './seeded-random.ts';
 import { afterJob } from './thread-pool.ts';
 
 type Key = webcrypto.CryptoKey;

@@ -5,22 +5,10 @@ import { fileURLToPath } from 'node:url';
 import threads from 'node:worker_threads';
 import { adopt } from './adopt.ts';
 import { completed, lazily, nodeError, refusing } from './refusals.ts';
+import type { RunningProcess, Thread } from './running-process.ts';
 import { whoeverRuns } from './scheduler.ts';
 import { remembered } from './shared-objects.ts';
-import type { SimulatedProcess } from './simulated-process.ts';
 import { Handle } from './timers.ts';
-
-/** What a worker knows about its origin. */
-export interface Thread {
-  readonly parent: SimulatedProcess;
-  readonly id: number;
-  readonly data: unknown;
-  readonly port: MessagePort;
-  /** The ports in `data`, which the worker takes over. */
-  readonly ports: readonly MessagePort[];
-  /** Called with an exception that the worker has not caught. */
-  threw(error: unknown): void;
-}
 
 interface WorkerOptions {
   readonly workerData?: unknown;
@@ -50,7 +38,7 @@ class Activity extends Handle {
 /** Messages wait until the port has a listener. Each arrives in a callback of the process that owns the port. */
 class MessagePort extends EventEmitter {
   #other: MessagePort | undefined;
-  #owner: SimulatedProcess | undefined;
+  #owner: RunningProcess | undefined;
   #activity: Activity | undefined;
   #onmessage: Listener | null = null;
   #isStarted = false;
@@ -66,7 +54,7 @@ class MessagePort extends EventEmitter {
     return [one, other];
   }
 
-  static giveTo(port: MessagePort, owner: SimulatedProcess | undefined): void {
+  static giveTo(port: MessagePort, owner: RunningProcess | undefined): void {
     port.#activity?.set(false);
     port.removeAllListeners();
     port.#owner = owner;
@@ -184,13 +172,13 @@ function replaced(value: unknown, from: readonly unknown[], to: readonly unknown
   return Object.fromEntries(Object.entries(value as object).map(([key, item]) => [key, replaced(item, from, to)]));
 }
 
-function received(owner: SimulatedProcess, { value, ports }: Message): unknown {
+function received(owner: RunningProcess, { value, ports }: Message): unknown {
   for (const port of ports) MessagePort.giveTo(port, owner);
   return adopt(owner.global, value);
 }
 
-export function createWorkerThreads(boot: SimulatedProcess): object {
-  const { thread } = boot.options;
+export function createWorkerThreads(boot: RunningProcess): object {
+  const thread = boot.options.thread as Thread<MessagePort> | undefined;
   class MessageChannel {
     readonly port1: MessagePort;
     readonly port2: MessagePort;
@@ -210,13 +198,13 @@ export function createWorkerThreads(boot: SimulatedProcess): object {
   });
 }
 
-function workerClassOf(parent: SimulatedProcess): unknown {
+function workerClassOf(parent: RunningProcess): unknown {
   return class Worker extends EventEmitter {
     threadId: number;
     readonly resourceLimits = {};
     readonly #port: MessagePort;
     readonly #activity = new Activity(parent);
-    readonly #process: SimulatedProcess;
+    readonly #process: RunningProcess;
     #exitCode: number | undefined;
 
     constructor(file: string | URL, options: WorkerOptions = {}) {

@@ -11,7 +11,7 @@ import { Coverage, Faults } from './parts/faults.tsx';
 import { Lanes } from './parts/lanes.tsx';
 import { Checkers, Header, LogTails, Outcome, Performance, WhatWasRun } from './parts/sections.tsx';
 import { initialState, useSharedState } from './shared-state.ts';
-import type { Hit } from './timeline/hit.ts';
+import type { Hit } from './timeline/layout.ts';
 import { centerOn, type View, wholeRun } from './timeline/layout.ts';
 import { Timeline } from './timeline/timeline.tsx';
 

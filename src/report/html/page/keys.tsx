@@ -2,7 +2,7 @@ import type { RefObject, VNode } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 import { lowerBoundBy, type Run } from '../../story/run.ts';
 import { type Filter, filterHelp } from './filter.ts';
-import type { Hit } from './timeline/hit.ts';
+import type { Hit } from './timeline/layout.ts';
 import { centerOn, panBy, type View, wholeRun, zoomAt } from './timeline/layout.ts';
 
 const typing: readonly string[] = ['INPUT', 'TEXTAREA', 'SELECT'];

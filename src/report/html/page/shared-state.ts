@@ -1,6 +1,6 @@
 import { useEffect, useRef } from 'preact/hooks';
 import type { Run } from '../../story/run.ts';
-import type { Hit } from './timeline/hit.ts';
+import type { Hit } from './timeline/layout.ts';
 import { isWhole, type View, wholeRun } from './timeline/layout.ts';
 
 /** Browsers limit how often the address may change. */

@@ -67,6 +67,3 @@ export function App({ page }: { readonly page: CampaignPage }): VNode {
     </>
   );
 }
-
-/** Filters the table of runs and moves there. */
-export type SelectRuns = (what: Partial<RunSelection>) => void;

@@ -4,8 +4,11 @@ import type { GateResult, GateState } from '../../../../core/index.ts';
 import type { CampaignPage, ControlRow, EntryRow, FindingGroup, MatrixGrid } from '../../../campaign/page-data.ts';
 import { formatCount, nameLimit, plural, readable, runStates, spaced } from '../../../words/index.ts';
 import { Command } from '../parts/tree.tsx';
-import type { SelectRuns } from './app.tsx';
+import type { RunSelection } from './selection.ts';
 import { nameOf, RunLink, State, signOf } from './state-sign.tsx';
+
+/** Filters the table of runs and moves there. */
+export type SelectRuns = (what: Partial<RunSelection>) => void;
 
 /** The top of the page: the outcome, the number of runs by outcome, and the runs that are missing. */
 export function Outcome({ page, selectRuns }: { readonly page: CampaignPage; readonly selectRuns: SelectRuns }): VNode {

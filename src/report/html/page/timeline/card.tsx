@@ -5,7 +5,8 @@ import { faultClause, faultsDuring, leadersAt } from '../../../story/story.ts';
 import { brief, describeStruck, formatMs, formatSeconds, readable } from '../../../words/index.ts';
 import { messageEnds, outcomeSentence, sentMs } from './draw-messages.ts';
 import { offsetAt } from './draw-nodes.ts';
-import { conditionOf, type Hit } from './hit.ts';
+import { conditionOf } from './hit.ts';
+import type { Hit } from './layout.ts';
 
 const MESSAGE_CHARS_MAX = 300;
 

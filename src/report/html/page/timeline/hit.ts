@@ -6,20 +6,12 @@ import type { Filter } from '../filter.ts';
 import { arrivalMs, MESSAGES_DRAWN_MAX, sentMs, visibleMessages, yOfNode } from './draw-messages.ts';
 import { visibleRows } from './draw-nodes.ts';
 import { latencyScale } from './draw-operations.ts';
+import type { Hit } from './layout.ts';
 import { clamp, isWhole, type Layout, msOf, type PanelName, panBy, type Stage, type View, xOf, zoomAt } from './layout.ts';
 
 const REACH = 5;
 const LATENCY_REACH = 8;
 const MESSAGE_REACH = 6;
-
-/** The item at a point of the canvas. */
-export type Hit =
-  | { readonly kind: 'operation'; readonly row: number; readonly atMs: number }
-  | { readonly kind: 'fault'; readonly fault: number; readonly atMs: number }
-  | { readonly kind: 'node'; readonly node: number; readonly atMs: number }
-  | { readonly kind: 'message'; readonly message: number; readonly atMs: number }
-  | { readonly kind: 'finding'; readonly finding: number; readonly atMs: number }
-  | { readonly kind: 'time'; readonly atMs: number };
 
 type HitContext = Pick<Stage, 'run' | 'view' | 'layout'> & { readonly filter?: Filter | undefined };
 

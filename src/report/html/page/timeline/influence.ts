@@ -1,7 +1,7 @@
 import { messageOutcomeCodes } from '../../../data/index.ts';
 import type { Run } from '../../../story/run.ts';
 import { arrivalMs, sentMs, yOfNode } from './draw-messages.ts';
-import type { Hit } from './hit.ts';
+import type { Hit } from './layout.ts';
 import { label, type Stage, smallFont, spanOf } from './layout.ts';
 
 /** What an event may have to do with the other nodes, according to the messages between them. */

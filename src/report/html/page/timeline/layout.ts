@@ -1,6 +1,5 @@
 import type { FaultInterval } from '../../../data/index.ts';
 import type { Run } from '../../../story/run.ts';
-import type { Hit } from './hit.ts';
 
 const GUTTER = 92;
 const RIGHT_PAD = 14;
@@ -53,6 +52,15 @@ interface Panel {
   /** Height of one lane of the panel. */
   readonly lane: number;
 }
+
+/** The item at a point of the canvas. */
+export type Hit =
+  | { readonly kind: 'operation'; readonly row: number; readonly atMs: number }
+  | { readonly kind: 'fault'; readonly fault: number; readonly atMs: number }
+  | { readonly kind: 'node'; readonly node: number; readonly atMs: number }
+  | { readonly kind: 'message'; readonly message: number; readonly atMs: number }
+  | { readonly kind: 'finding'; readonly finding: number; readonly atMs: number }
+  | { readonly kind: 'time'; readonly atMs: number };
 
 export function layoutFor(run: Run, width: number): Layout {
   const { data, laneCount } = run;

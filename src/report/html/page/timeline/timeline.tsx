@@ -7,7 +7,8 @@ import { formatCount, formatSeconds, plural, readable } from '../../../words/ind
 import type { Filter } from '../filter.ts';
 import { Card } from './card.tsx';
 import { draw } from './draw.ts';
-import { type Hit, hitAt, usePointer } from './hit.ts';
+import { hitAt, usePointer } from './hit.ts';
+import type { Hit } from './layout.ts';
 import { isWhole, type Layout, layoutFor, readTheme, type View, wholeRun, xOf } from './layout.ts';
 
 const WIDTH_MIN = 360;
