@@ -61,7 +61,7 @@ async function startEtcd({ plan, system, folder, running }) {
   const peers = Object.fromEntries(nodes.map((node) => [node, `127.0.0.1:${ports.get(node).peer}`]));
   for (const node of nodes) {
     const launch = { node, addresses: peers, ports: ports.get(node), dataFolder: join(folder, node), config, args: [] };
-    const { file, args } = system.launch(launch);
+    const { file, args } = system.services[0].nodes.launch(launch);
     const child = spawn(file, args, { detached: true, stdio: 'ignore' });
     killAtExit(child);
     running.push(child);

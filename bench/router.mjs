@@ -94,7 +94,7 @@ async function withRouter(mode, nodeCount, latencyMs) {
   const entry = {
     name: 'bench',
     system: { name: 'maelstrom', nodes, args, variants: {}, config: { binary: program, latencyMs } },
-    workload: { name: builtInSystems.get('maelstrom').defaultWorkload },
+    workload: { name: builtInSystems.get('maelstrom').catalog.defaultWorkload },
     load: { concurrency: nodeCount, ratePerSecond: 5 * nodeCount },
     phases: { safetyMs: 600_000, readyTimeoutMs: 60_000 },
     nemesis: { kind: 'none' },

@@ -55,7 +55,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   ],
   // What `import 'faultline'` gives a user's tests. It starts the program in `src/cli`, and imports nothing of it.
   'src/api': ['src/suite', 'src/report', 'src/registry', 'src/core'],
-  'src/registry': ['src/core', 'nodes', 'workloads', 'checkers'],
+  'src/registry': ['src/system', 'src/core', 'nodes', 'workloads', 'checkers'],
   'src/runtime': ['src/core'],
   'src/state-machine': ['src/runtime', 'src/core'],
   // Each system of ours. It is described by what users have for theirs (`src/system`), and knows no other system.

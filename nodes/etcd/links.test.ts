@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { createLocalCluster, type LocalCluster } from '../../src/cluster/local/index.ts';
 import type { Done, JsonObject, Link, LinkRule, NodeId } from '../../src/core/index.ts';
+import { resolved } from '../../src/system/test-resolve.ts';
 import { deadline } from '../../src/test-wait.ts';
 import { hasProgram } from '../test-programs.ts';
 import { etcd } from './system.ts';
@@ -30,7 +31,7 @@ describe.skipIf(!hasProgram('etcd'))('the links between unmodified members of et
       const options = {
         runId: `run-etcd-links-${process.pid}`,
         runFolder: folder,
-        system: etcd,
+        system: resolved(etcd),
         nodes,
         seed: 1,
         readyTimeoutMs: deadline.timeout,

@@ -66,7 +66,7 @@ export const shardedRaft: System = defineSystem({
   timing(settings) {
     // Invalid settings must not wait until a run has begun.
     settingsOf(settings);
-    return timingOf(raft, settings);
+    return timingOf({ promises: raft }, settings);
   },
   drawSettings(draw, kept) {
     const groupCount = Math.max(Number(kept['groupCount'] ?? draw('groups', [3, 3, 4])), Number(kept['firstGroupCount'] ?? 1));

@@ -30,7 +30,7 @@ export async function searchOnProcesses(options: ProcessSearchOptions): Promise<
   const { planted, controls, systems, trials, seedsMax, secondsMax, signal, ended } = options;
   const simulated: Trial[] = [];
   const simulation = { ...options, ...rehearsal, seedsMax: Math.min(seedsMax, REHEARSED_MAX) };
-  if (controls.every((entry) => subjectsOf(entry, systems).system.simulate !== undefined)) {
+  if (controls.every((entry) => subjectsOf(entry, systems).system.nodes.simulate !== undefined)) {
     const { failedControl } = await searchSeeds({ ...simulation, ended: (trial) => void simulated.push(trial) });
     if (failedControl !== undefined) return { controlSeeds: 0, failedControl };
   }

@@ -117,7 +117,7 @@ function levelsOf({ consistency, anomalies, allowed, refuted, notRefuted, isComp
 
 /** The name of a built-in model, or the model of one of the workloads of `--system`. */
 async function modelOf({ model, system }: FileFlags): Promise<string | Model> {
-  const workloads = system === undefined ? [] : ((await openedSystem(system)).workloads ?? []);
+  const workloads = system === undefined ? [] : ((await openedSystem(system)).catalog.workloads ?? []);
   const own = workloads.flatMap((workload) => (typeof workload.model === 'object' ? [workload.model as unknown as Model] : []));
   const names = [...new Set([...fileModelNames, ...own.map(({ name }) => name)])];
   if (model === undefined)

@@ -62,7 +62,7 @@ async function tryNamed(suite: string | undefined, flags: DoctorFlags): Promise<
     return { entry: { ...first, phases: { ...first.phases, ...defined({ readyTimeoutMs }) } }, systems };
   };
   const usual = await open(wanted);
-  const { maxNodes = DEFAULT_NODES } = systemOf(usual.systems, usual.entry.system);
+  const { maxNodes = DEFAULT_NODES } = systemOf(usual.systems, usual.entry.system).nodes;
   const nodes = wanted ?? (suite === undefined ? Math.min(DEFAULT_NODES, maxNodes) : undefined);
   const { entry, systems } = nodes === wanted ? usual : await open(nodes);
   const world = worldOf({ entries: [entry], systems }, chosen);

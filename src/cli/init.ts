@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import { basename, isAbsolute, join, resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { Command, Option } from 'commander';
-import { badInput, orUndefined, packageUrl, type System } from '../core/index.ts';
+import { badInput, orUndefined, packageUrl, type ResolvedSystem } from '../core/index.ts';
 import { quote } from '../report/index.ts';
 import { builtInSystems, defaultSystemName, packedFile, systemOf } from '../run/index.ts';
 import { standardOutput } from './ending.ts';
@@ -238,9 +238,15 @@ function read(name: string): string {
 }
 
 /** A suite for the system that runs unchanged. Comments explain the parts that users will want to change. */
-function suiteTemplate(name: string, schema: string, system: System): string {
+function suiteTemplate(name: string, schema: string, system: ResolvedSystem): string {
   const config = Object.entries(system.config).map(([setting, value]) => `${setting}: ${JSON.stringify(value).replaceAll(',', ', ')}`);
-  return fillTemplate('suite.yaml', { name, schema, system: system.name, config: config.join(', '), bug: `${system.variants[0]?.name}` });
+  return fillTemplate('suite.yaml', {
+    name,
+    schema,
+    system: system.name,
+    config: config.join(', '),
+    bug: `${system.catalog.variants[0]?.name}`,
+  });
 }
 
 /**

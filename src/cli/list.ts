@@ -7,7 +7,7 @@ import {
   defined,
   describeFaults,
   faultKinds,
-  type System,
+  type ResolvedSystem,
   type Systems,
   type Variant,
   type Workload,
@@ -54,7 +54,7 @@ export function listCommand(): Command {
 /** A planted bug, with the name of its system, or the path of the system's module. */
 export interface SystemBug {
   readonly key: string;
-  readonly system: System;
+  readonly system: ResolvedSystem;
   readonly bug: Variant;
 }
 
@@ -89,7 +89,7 @@ export async function selectBugs(names: readonly string[], { system, grep }: Bug
 }
 
 function bugsOf(systems: Systems): SystemBug[] {
-  return [...systems].flatMap(([key, system]) => system.variants.map((bug) => ({ key, system, bug })));
+  return [...systems].flatMap(([key, system]) => system.catalog.variants.map((bug) => ({ key, system, bug })));
 }
 
 async function onlySystem(text: string): Promise<Systems> {
@@ -175,11 +175,11 @@ export const catalogue: Readonly<Record<string, (systems?: Systems) => Catalogue
 
 /** Faultline's kinds of faults, then those of each system. Two systems may use the same name. */
 export function faultsOf(systems: Systems): [kind: string, description: AnyFault][] {
-  return [...Object.entries(faultKinds), ...[...systems.values()].flatMap(({ faults }) => describeFaults(faults))];
+  return [...Object.entries(faultKinds), ...[...systems.values()].flatMap(({ catalog }) => describeFaults(catalog.faults))];
 }
 
 /** The items of Faultline and of these systems, without duplicates. */
-function eachOnce<T>(systems: Systems, known: (system: System) => ReadonlyMap<string, T>): T[] {
+function eachOnce<T>(systems: Systems, known: (system: ResolvedSystem) => ReadonlyMap<string, T>): T[] {
   return [...new Set([...systems.values()].flatMap((system) => [...known(system).values()]))];
 }
 
@@ -199,7 +199,7 @@ export function sectionsOf({ property, broken, proof, cannotSee, from }: Partial
 }
 
 /** A system from a module is shown with the module's path. */
-function systemItem(key: string, { name, description, config, checkers: own, plans }: System): CatalogueItem {
+function systemItem(key: string, { name, description, config, catalog: { checkers: own, plans } }: ResolvedSystem): CatalogueItem {
   return {
     name,
     description,
@@ -225,9 +225,9 @@ export const upstreamReport: RegExp = /([\w.-]+\/[\w.-]+)#(\d+)/g;
 
 function bugItem({ key, system, bug }: SystemBug): CatalogueItem {
   const { name, description, source, foundBy } = bug;
-  const plan = system.plans[name];
+  const plan = system.catalog.plans[name];
   // Drawn plans find more than the plan of a suite.
-  const command = plan === undefined && system.simulate !== undefined ? 'sim' : 'run';
+  const command = plan === undefined && system.nodes.simulate !== undefined ? 'sim' : 'run';
   return {
     name,
     description: [description, ...(source === '' ? [] : [`(${source.replace(upstreamReport, '$1')})`])].join(' '),

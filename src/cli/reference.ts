@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { localCapabilities, needsFuseDisk } from '../cluster/local/index.ts';
-import { type About, type Checker, faultKindOf, packageUrl, type System, type Workload, workloadDefaults } from '../core/index.ts';
+import { type About, type Checker, faultKindOf, packageUrl, type ResolvedSystem, type Workload, workloadDefaults } from '../core/index.ts';
 import { checkers, fileModelNames } from '../registry/index.ts';
 import { builtInChecks, builtInSystems, checkerNames, defaultSystemName, expandEntry, workloadsFor } from '../run/index.ts';
 import { parseSuite, suiteJsonSchema } from '../suite/index.ts';
@@ -43,11 +43,11 @@ function bugsPage(): string {
   return page(
     'Planted bugs',
     'Each bug replaces one rule of a correct node. Most follow a mistake that was reported in a real system, the others a paper or published teaching code. `faultline sim --bug NAME` plants it in every node, and generates plans without knowledge of it until one finds it; `--bug NAME@n2` plants it in one node. Some bugs also have a plan of their own: `faultline run --bug NAME` runs it, and `--plan NAME` runs it without the bug, which passes. `npx faultline bugs run` measures [how fast each bug is found](simulation.md#how-fast-bugs-are-found).',
-    ...[...builtInSystems.values()].filter(({ variants }) => variants.length > 0).map(describeBugs),
+    ...[...builtInSystems.values()].filter(({ catalog }) => catalog.variants.length > 0).map(describeBugs),
   );
 }
 
-function describeBugs({ name, variants, plans }: System): string {
+function describeBugs({ name, catalog: { variants, plans } }: ResolvedSystem): string {
   const system = name === defaultSystemName ? '' : ` --system ${name}`;
   const bugs = variants.map((bug) =>
     [
@@ -150,8 +150,8 @@ function describeFaults(section: string): string {
   ].join('\n\n');
 }
 
-function ownerOf(kind: string): System | undefined {
-  return [...builtInSystems.values()].find(({ faults = {} }) => Object.hasOwn(faults, kind));
+function ownerOf(kind: string): ResolvedSystem | undefined {
+  return [...builtInSystems.values()].find(({ catalog }) => Object.hasOwn(catalog.faults ?? {}, kind));
 }
 
 function worldOf(kind: string): string {

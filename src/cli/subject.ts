@@ -75,7 +75,7 @@ export async function subjectOf(suite: string | undefined, flags: SubjectFlags, 
   const { name, entries } = namedEntries(suite, flags, world, system, opened);
   const overrides = overridesOf(flags, system);
   const changed = entries.map((entry) => {
-    const { maxNodes = Number.POSITIVE_INFINITY } = findSystem(systems, system ?? entry.system) ?? {};
+    const { maxNodes = Number.POSITIVE_INFINITY } = findSystem(systems, system ?? entry.system)?.nodes ?? {};
     const isChosen = suite !== undefined && entry.open?.includes('nodes') !== true;
     const fewer = isChosen || entry.system.nodes.length <= maxNodes ? {} : { nodeCount: maxNodes };
     return overrideEntry(entry, { ...fewer, ...overrides }, systems);
@@ -108,7 +108,7 @@ function withSuitableFaults(entry: SuiteEntry, systems: Systems, world: WorldNam
   const system = findSystem(systems, entry.system);
   if (entry.nemesis.kind !== 'random' || system === undefined) return entry;
   const support = faultSupport(system, worldFor(system, world), { ...system.config, ...entry.system.config });
-  const { defaultFaults } = system;
+  const { defaultFaults } = system.catalog;
   const possible = possibleRandomFaults(defaultFaults, support).filter(([, { minNodes }]) => minNodes <= entry.system.nodes.length);
   const suitable = new Set(possible.map(([name]) => name));
   return {
@@ -192,7 +192,7 @@ function namedEntries(
     return { name, entries: [directedEntry(system, flags.plan, name, systems)] };
   }
   const directed = worldNamed(world).realProcesses && suite === undefined && flags.nemesis === undefined;
-  if (directed && bug !== undefined && findSystem(systems, system)?.plans[bug] !== undefined)
+  if (directed && bug !== undefined && findSystem(systems, system)?.catalog.plans[bug] !== undefined)
     return { name: `bug-${bug}`, entries: [directedEntry(system, bug, `bug-${bug}`, systems)] };
   const file = suite ?? defaultSuite(system, systems);
   if (!existsSync(file)) throw badInput('no-such-suite', `expected a suite file, got "${file}", which does not exist`, { file });
@@ -210,7 +210,7 @@ function defaultSuite(system: SystemRef, systems: Systems): string {
   if (system.from !== undefined) return ownSystemSuite;
   if (existsSync(shippedSuite(system.name))) return shippedSuite(system.name);
   // The smoke suite demands service during its faults, which not every built-in system promises.
-  return findSystem(systems, system)?.whoServes === undefined ? ownSystemSuite : smokeSuite;
+  return findSystem(systems, system)?.promises.whoServes === undefined ? ownSystemSuite : smokeSuite;
 }
 
 function shippedSuite(name: string): string {
@@ -247,26 +247,27 @@ export function knownNames({ systems, failures }: OpenedSystems = noModules, use
     const system = systemOf(systems, { name: from });
     modules.set(from, {
       name: system.name,
-      bugs: system.variants.map(({ name }) => name),
-      roles: system.roles ?? [],
-      workloads: (system.workloads ?? []).map(({ name }) => name),
+      bugs: system.catalog.variants.map(({ name }) => name),
+      roles: system.observation.roles ?? [],
+      workloads: (system.catalog.workloads ?? []).map(({ name }) => name),
       checkers: checkersOf(system).map(({ name }) => name),
     });
   }
   for (const [from, { code, message }] of failures) modules.set(from, { code, message });
   const keys = [...new Set(used)];
-  const workloads = keys.flatMap((key) => builtInSystems.get(key)?.workloads ?? []);
-  const faults = keys.map((key) => systems.get(key)?.faults ?? {});
+  const workloads = keys.flatMap((key) => builtInSystems.get(key)?.catalog.workloads ?? []);
+  const checkers = keys.flatMap((key) => builtInSystems.get(key)?.catalog.checkers ?? []);
+  const faults = keys.map((key) => systems.get(key)?.catalog.faults ?? {});
   const systemFaults = [...new Set(faults.flatMap(Object.keys))];
   return {
     systems: [...builtInSystems.keys()],
-    workloads: [...workloadsFor({ workloads, checkers: [] }).keys()],
-    checkers: [...checkersFor({ workloads, checkers: keys.flatMap((key) => builtInSystems.get(key)?.checkers ?? []) }).keys()],
+    workloads: [...workloadsFor({ catalog: { workloads, checkers: [] } }).keys()],
+    checkers: [...checkersFor({ catalog: { workloads, checkers } }).keys()],
     faultKinds: [...randomFaults.keys(), ...systemFaults],
     systemFaults,
     lies: faults.flatMap(liesIn),
-    bugs: (name) => (systems.get(name)?.variants ?? []).map((variant) => variant.name),
-    roles: (name) => systems.get(name)?.roles ?? [],
+    bugs: (name) => (systems.get(name)?.catalog.variants ?? []).map((variant) => variant.name),
+    roles: (name) => systems.get(name)?.observation.roles ?? [],
     modules,
   };
 }

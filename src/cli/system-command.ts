@@ -44,13 +44,14 @@ export async function addSystemCommands(program: Command, word: string): Promise
   const failure = failures.get(from);
   if (failure !== undefined) throw failure;
   const system = systems.get(from);
-  if (system === undefined || (system.commands ?? system.test) === undefined)
+  if (system === undefined || (system.catalog.commands ?? system.catalog.test) === undefined)
     throw badInput('no-commands', `${word}: expected a system with commands (its field \`commands\`), got none`);
   addCommandsOf(program, word, { name: system.name, from }, systems);
 }
 
 function addCommandsOf(program: Command, name: string, ref: SystemRef, systems: Systems): void {
-  const { description, commands, test } = systemOf(systems, ref);
+  const { description, catalog } = systemOf(systems, ref);
+  const { commands, test } = catalog;
   if (test !== undefined) {
     const ofSystem = program.command(name).description(description).showHelpAfterError(`(faultline ${name} test --help shows more)`);
     addTestCommand(ofSystem, { word: name, ref, systems, test });

@@ -1,5 +1,5 @@
 /** Loads the system of the `--system` option. This is not part of `options.ts`, because `--help` must not load any system. */
-import { badInput, findSystem, type System } from '../core/index.ts';
+import { badInput, findSystem, type ResolvedSystem } from '../core/index.ts';
 import { builtInSystems, type OpenedSystems, openSystems, type SystemRef } from '../run/index.ts';
 import { isLikePath, isModulePath, moduleFrom } from '../suite/index.ts';
 
@@ -18,7 +18,7 @@ export async function systemNamed(text: string): Promise<SystemRef> {
 }
 
 /** The loaded system that `--system` names. */
-export async function openedSystem(text: string): Promise<System> {
+export async function openedSystem(text: string): Promise<ResolvedSystem> {
   const ref = await systemNamed(text);
   const { systems } = await openSystems(ref.from === undefined ? [] : [ref.from]);
   const system = findSystem(systems, ref);

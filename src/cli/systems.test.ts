@@ -5,7 +5,8 @@ import { systems } from '../../nodes/index.ts';
 import { testNode } from '../../nodes/maelstrom/test-runs.ts';
 import { debianPython, hasProgram } from '../../nodes/test-programs.ts';
 import { localCapabilities } from '../cluster/local/index.ts';
-import { defaultWorkloadOf, type System } from '../core/index.ts';
+import { defaultWorkloadOf } from '../core/index.ts';
+import { resolved } from '../system/test-resolve.ts';
 import { makeFolder, runBuilt } from './test-cli.ts';
 
 const folder = makeFolder();
@@ -27,7 +28,7 @@ it.concurrent.each(others)('%s works as real processes', async (name) => {
   // Other tests keep the machine busy. These systems take a node for dead, or for a liar, that does not answer in time.
   const timeoutFactor: Readonly<Record<string, object>> = { bully: { timeoutMs: 6000 }, pbft: { requestTimeoutMs: 6000 } };
   const config = name === 'maelstrom' ? { binary: testNode } : (timeoutFactor[name] ?? {});
-  const workload = defaultWorkloadOf(systems.get(name) as System) ?? 'kv';
+  const workload = defaultWorkloadOf(resolved(systems.get(name) ?? {})) ?? 'kv';
   const suite = {
     name,
     system: name,

@@ -2,6 +2,7 @@
 import { faultKindOf } from './faults/kinds.ts';
 import type { JsonObject } from './json.ts';
 import { allTogether, majority, type WhoServes } from './links.ts';
+import type { NodeId } from './operation.ts';
 import type { Timing } from './system.ts';
 import type {
   ServiceClient,
@@ -9,14 +10,19 @@ import type {
   ServiceObservation,
   ServiceProbes,
   ServicePromises,
-  System,
   SystemCatalog,
   SystemIdentity,
 } from './system-fields.ts';
 
+/** Its groups describe the nodes of all services together. What differs from node to node is only in the services: see `serviceOf`. */
 export interface ResolvedSystem extends SystemIdentity {
-  /** The first one takes clients. A system whose nodes are all alike has one service. */
+  /** A system whose nodes are all alike has one. */
   readonly services: readonly [ResolvedService, ...ResolvedService[]];
+  readonly nodes: Omit<ServiceNodes, 'launch' | 'setUp' | 'bootstrap' | 'sidecars' | 'stopSignal'>;
+  readonly clients: ServiceClient;
+  readonly probes: Omit<ServiceProbes, 'status' | 'ready'>;
+  readonly promises: ServicePromises;
+  readonly observation: Omit<ServiceObservation, 'readStatus' | 'readLog'>;
   readonly catalog: SystemCatalog;
 }
 
@@ -24,37 +30,53 @@ export interface ResolvedSystem extends SystemIdentity {
 export interface ResolvedService {
   readonly name: string;
   readonly nodes: ServiceNodes;
-  readonly client: ServiceClient;
+  readonly clients: ServiceClient;
   readonly probes: ServiceProbes;
   readonly promises: ServicePromises;
   readonly observation: ServiceObservation;
 }
 
+/** The nodes of a service are named after it (`db-1`), unless it is the only one. */
+export function serviceOf({ services }: Pick<ResolvedSystem, 'services'>, node: NodeId): ResolvedService {
+  return (services.length > 1 && services.find(({ name }) => name === node.replace(/-\d+$/, ''))) || services[0];
+}
+
+/** Whether some nodes report their roles in their status. */
+export function readsStatus({ services }: Pick<ResolvedSystem, 'services'>): boolean {
+  return services.some(({ observation }) => observation.readStatus !== undefined);
+}
+
 /** The systems that a command knows: Faultline's own by name, those of the user's modules by the plan's `from`. */
-export type Systems = ReadonlyMap<string, System>;
+export type Systems = ReadonlyMap<string, ResolvedSystem>;
 
 /** Finds the system that a plan is for. No name looks like a path, so names and paths cannot be confused. */
-export function findSystem(systems: Systems, { name, from }: { readonly name: string; readonly from?: string }): System | undefined {
+export function findSystem(
+  systems: Systems,
+  { name, from }: { readonly name: string; readonly from?: string },
+): ResolvedSystem | undefined {
   return systems.get(from ?? name);
 }
 
 /** The workload of a system if none is chosen; undefined if it has none of its own. */
-export function defaultWorkloadOf({ defaultWorkload, workloads }: SystemCatalog): string | undefined {
+export function defaultWorkloadOf({ catalog: { defaultWorkload, workloads } }: Pick<ResolvedSystem, 'catalog'>): string | undefined {
   return defaultWorkload ?? workloads?.[0]?.name;
 }
 
+/** A system, or one of its services. */
+type Promising = Pick<ResolvedService, 'promises'>;
+
 /** Whether the system promises to survive this kind of fault with these settings: see `tolerates`. */
-export function isTolerated({ tolerates, whoServes }: ServicePromises, kind: string, settings: JsonObject): boolean {
+export function isTolerated({ promises: { tolerates, whoServes } }: Promising, kind: string, settings: JsonObject): boolean {
   if (faultKindOf(kind)?.isUnnoticeable === true) return false;
   return tolerates?.(kind, settings) ?? (whoServes !== undefined || faultKindOf(kind)?.damagesDisk !== true);
 }
 
 /** Which nodes must be able to serve with these settings. `majority` is returned itself, so that messages can name it. */
-export function whoServesWith({ whoServes = allTogether }: ServicePromises, settings: JsonObject): WhoServes {
+export function whoServesWith({ promises: { whoServes = allTogether } }: Promising, settings: JsonObject): WhoServes {
   return whoServes === majority ? majority : (view) => whoServes(view, settings);
 }
 
 /** How quickly a system reacts with these settings; a system without `timing` is treated as slow. */
-export function timingOf(promises: ServicePromises, settings: JsonObject): Timing {
+export function timingOf({ promises }: Promising, settings: JsonObject): Timing {
   return promises.timing?.(settings) ?? { roundMs: 100, failoverMs: [500, 1000] };
 }

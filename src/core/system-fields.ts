@@ -36,7 +36,7 @@ import type { Workload } from './workload.ts';
 export interface FieldGroups {
   readonly identity: SystemIdentity;
   readonly nodes: ServiceNodes;
-  readonly client: ServiceClient;
+  readonly clients: ServiceClient;
   readonly probes: ServiceProbes;
   readonly promises: ServicePromises;
   readonly observation: ServiceObservation;

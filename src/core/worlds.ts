@@ -39,6 +39,6 @@ export function worldNamed(name: string | undefined): World {
 }
 
 /** The world in which real processes of this system run. Nodes that all have the same ports cannot share an address. */
-export function worldFor(system: { readonly ports?: unknown }, wanted: WorldName): WorldName {
-  return system.ports !== undefined && worlds[wanted].realProcesses ? 'namespaces' : wanted;
+export function worldFor(system: { readonly nodes: { readonly ports?: unknown } }, wanted: WorldName): WorldName {
+  return system.nodes.ports !== undefined && worlds[wanted].realProcesses ? 'namespaces' : wanted;
 }

@@ -1,12 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { localCapabilities } from '../cluster/local/index.ts';
 import { type FaultSpec, faultKinds, type LinkEnd } from '../core/index.ts';
+import { resolved } from '../system/test-resolve.ts';
 import { checkSchedule } from './check-schedule.ts';
 import { supportOf } from './fault-needs.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
 const system = { name: 'mine', traced: true, framed: true, notesDurable: true, observe: () => undefined };
-const support = { local: supportOf(system, localCapabilities('linux')), simulated: supportOf(system) };
+const support = { local: supportOf(resolved(system), localCapabilities('linux')), simulated: supportOf(resolved(system)) };
 
 function check(spec: FaultSpec, world?: 'local' | 'simulated'): void {
   checkSchedule([{ ...spec, id: 'f1', when: { atMs: 0 } }], nodes, world === undefined ? undefined : support[world]);

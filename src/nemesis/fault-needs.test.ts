@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { localCapabilities } from '../cluster/local/index.ts';
 import { type Access, type FaultSpec, type FaultStep, type JsonObject, randomFaults } from '../core/index.ts';
+import { resolved } from '../system/test-resolve.ts';
 import { type FaultSupport, supportOf, unmetByRandomFault, unmetNeed } from './fault-needs.ts';
 import { drawSchedule } from './schedule.ts';
 
@@ -18,8 +19,8 @@ function possible(support: FaultSupport): string[] {
 
 describe('faults drawn for a minimal system', () => {
   it.each([
-    ['on real processes', supportOf(plain, processes)],
-    ['in the simulated world', supportOf(plain)],
+    ['on real processes', supportOf(resolved(plain), processes)],
+    ['in the simulated world', supportOf(resolved(plain))],
   ])('never target a role that needs a leader, and have no other unmet need, %s', (_, support) => {
     const drawn = possible(support);
     const shapes = new Set<string>();
@@ -42,13 +43,13 @@ describe('faults drawn for a minimal system', () => {
   it('exclude exactly the random faults that can never come into force', () => {
     const ofLeader = ['partition-leader', 'kill-leader', 'pause-leader'];
     const without = (...impossible: string[]): string[] => [...randomFaults.keys()].filter((name) => !impossible.includes(name));
-    expect(possible(supportOf(whole))).toEqual(without());
-    expect(possible(supportOf(plain))).toEqual(without(...ofLeader));
+    expect(possible(supportOf(resolved(whole)))).toEqual(without());
+    expect(possible(supportOf(resolved(plain)))).toEqual(without(...ofLeader));
     const others = ['clock', 'clock-jump', 'clock-drift', 'skipped-fsync', 'full-disk', 'misdirected-write'];
-    expect(possible(supportOf(whole, processes))).toEqual(without(...others));
+    expect(possible(supportOf(resolved(whole), processes))).toEqual(without(...others));
     const ofMessages = ['drop', 'duplicate', 'reorder', 'corrupt'];
     const ofPower = ['power-cut', 'power-cut-majority', 'power-cut-all'];
-    expect(possible(supportOf(plain, processes))).toEqual(without(...others, ...ofLeader, ...ofMessages, ...ofPower));
+    expect(possible(supportOf(resolved(plain), processes))).toEqual(without(...others, ...ofLeader, ...ofMessages, ...ofPower));
   });
 
   it('are refused if the user requests them, with the name of a random fault that affects any node', () => {
@@ -58,7 +59,7 @@ describe('faults drawn for a minimal system', () => {
       intervalMs: 500,
       durationMs: 300,
       safetyMs: 9000,
-      support: supportOf(plain, processes),
+      support: supportOf(resolved(plain), processes),
     };
     for (const [name, instead] of [
       ['partition-leader', 'partition-isolate'],
@@ -73,7 +74,7 @@ describe('faults drawn for a minimal system', () => {
 });
 
 describe('a step', () => {
-  const local = supportOf(plain, processes);
+  const local = supportOf(resolved(plain), processes);
   const link = { from: 'nodes', to: 'nodes' } as const;
 
   it.each<[string, FaultStep, readonly string[], string]>([
@@ -108,14 +109,17 @@ describe('a step', () => {
   });
 
   it('that needs a clock is refused for a system whose nodes read only the monotonic one', () => {
-    const support = supportOf({ ...plain, simulate: () => expect.fail() }, localCapabilities('linux', { setsClocks: () => true }));
+    const support = supportOf(
+      resolved({ ...plain, simulate: () => expect.fail() }),
+      localCapabilities('linux', { setsClocks: () => true }),
+    );
     const why = expect.stringContaining('only the monotonic clock');
     expect(unmetNeed({ id: 'a', when, kind: 'clock', target: 'one', offsetMs: 5 }, support)).toMatchObject({ why });
   });
 
   it('that needs single messages is refused if the settings of the system turn on TLS', () => {
     const access = ({ ca }: JsonObject): Access => (typeof ca === 'string' ? { caFile: ca } : {});
-    const encrypted = supportOf({ ...whole, access }, processes, { ca: 'ca.crt' });
+    const encrypted = supportOf(resolved({ ...whole, access }), processes, { ca: 'ca.crt' });
     const steps: FaultStep[] = [
       { id: 'a', when, kind: 'duplicate', ...link },
       { id: 'a', when, kind: 'drop', from: 'clients', to: 'nodes', match: { type: 'request' } },
@@ -123,8 +127,8 @@ describe('a step', () => {
     ];
     for (const step of steps) {
       expect(unmetNeed(step, encrypted), JSON.stringify(step)).toMatchObject({ why: expect.stringContaining('uses TLS') });
-      expect(unmetNeed(step, supportOf({ ...whole, access }, processes, {}))).toBeUndefined();
-      expect(unmetNeed(step, supportOf({ ...whole, access }, undefined, { ca: 'ca.crt' }))).toBeUndefined();
+      expect(unmetNeed(step, supportOf(resolved({ ...whole, access }), processes, {}))).toBeUndefined();
+      expect(unmetNeed(step, supportOf(resolved({ ...whole, access }), undefined, { ca: 'ca.crt' }))).toBeUndefined();
     }
     expect(unmetNeed({ kind: 'drop', from: 'clients', to: 'nodes' }, encrypted)).toBeUndefined();
   });
@@ -157,6 +161,6 @@ it('a fault belongs to each system that defines it, even if their kinds are copi
   });
   const systems = [systemWith('/one'), systemWith('/one')];
   const step = { kind: 'slow-index', target: 'one', id: 'f1', when: { atMs: 0 } } as unknown as FaultStep;
-  for (const system of systems) expect(unmetNeed(step, supportOf(system))).toBeUndefined();
-  expect(unmetNeed(step, supportOf(whole))?.why).toContain('another system defines this fault');
+  for (const system of systems) expect(unmetNeed(step, supportOf(resolved(system)))).toBeUndefined();
+  expect(unmetNeed(step, supportOf(resolved(whole)))?.why).toContain('another system defines this fault');
 });

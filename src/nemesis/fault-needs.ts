@@ -19,9 +19,10 @@ import {
   type LinkEnd,
   linkRuleOf,
   type RandomFault,
+  type ResolvedSystem,
   randomFaultsWith,
+  readsStatus,
   type ServiceFault,
-  type System,
   type SystemFaults,
   type Target,
   type When,
@@ -70,46 +71,32 @@ export interface FaultSupport {
  * `runsPrograms`: whether the nodes are programs of their own, not classes over `Env`.
  */
 export function supportOf(
-  system: Pick<
-    System,
-    | 'name'
-    | 'traced'
-    | 'framed'
-    | 'stdio'
-    | 'messageTypes'
-    | 'notesDurable'
-    | 'observe'
-    | 'readStatus'
-    | 'roles'
-    | 'faults'
-    | 'whoServes'
-    | 'tolerates'
-    | 'access'
-    | 'simulate'
-  > &
-    Pick<System, 'transport'>,
+  system: ResolvedSystem,
   capabilities?: Capabilities,
   settings: JsonObject = {},
   runsPrograms = false,
 ): FaultSupport {
-  const { name, traced, framed, messageTypes = [], notesDurable, observe, readStatus, roles = [], faults = {} } = system;
+  const { name } = system;
+  const { traced, messageTypes = [], observe, roles = [] } = system.observation;
+  const { framed, notesDurable, access, simulate, stdio } = system.nodes;
+  const { faults = {} } = system.catalog;
   const isSimulated = capabilities === undefined;
   // The simulation sees the messages and events of classes over `Env`. Other programs are as opaque as on real processes.
   const seesAll = isSimulated && !runsPrograms;
-  const isEncrypted = !isSimulated && system.access?.(settings)?.caFile !== undefined;
+  const isEncrypted = !isSimulated && access?.(settings)?.caFile !== undefined;
   return {
     system: name,
     can(kind) {
       if (Object.hasOwn(faults, kind)) return true;
-      const isMonotonic = !isSimulated && system.simulate !== undefined && faultKindOf(kind)?.acts?.on === 'clocks';
+      const isMonotonic = !isSimulated && simulate !== undefined && faultKindOf(kind)?.acts?.on === 'clocks';
       return isMonotonic ? `the nodes of "${name}" use only the monotonic clock, which nobody can set` : (capabilities?.can(kind) ?? true);
     },
-    leader: ((seesAll || traced) && observe !== undefined) || readStatus !== undefined,
+    leader: ((seesAll || traced) && observe !== undefined) || readsStatus(system),
     trace: seesAll || traced,
-    messages: seesAll || system.stdio !== undefined || (!isSimulated && framed === true && !isEncrypted),
+    messages: seesAll || stdio !== undefined || (!isSimulated && framed === true && !isEncrypted),
     messageTypes,
-    clientMessages: system.stdio !== undefined,
-    clientStreams: system.transport === 'stream',
+    clientMessages: stdio !== undefined,
+    clientStreams: system.clients.transport === 'stream',
     isEncrypted,
     durable: isSimulated || notesDurable === true || (capabilities.separateDisks?.() ?? 'their disks are not known'),
     roles,

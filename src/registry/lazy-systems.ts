@@ -1,13 +1,13 @@
 /** Systems that are loaded when they are first used, so that a new system does not slow the commands that do not name it. */
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
-import { packageUrl, type System, type Systems } from '../core/index.ts';
+import { packageUrl, type System } from '../core/index.ts';
 
 /** `keys` and `has` load no system, `get` loads one, and an iteration loads all. */
-export function lazySystems(keys: Iterable<string>, load: (key: string) => System | undefined): Systems {
+export function lazySystems<T>(keys: Iterable<string>, load: (key: string) => T | undefined): ReadonlyMap<string, T> {
   const known = new Set(keys);
-  const get = (key: string): System | undefined => (known.has(key) ? load(key) : undefined);
-  const all = (): Systems => new Map([...known].map((key) => [key, load(key) as System]));
+  const get = (key: string): T | undefined => (known.has(key) ? load(key) : undefined);
+  const all = (): Map<string, T> => new Map([...known].map((key) => [key, load(key) as T]));
   return {
     size: known.size,
     keys: () => known.keys(),
@@ -24,7 +24,7 @@ export function lazySystems(keys: Iterable<string>, load: (key: string) => Syste
  * The built-in systems as the bundled program has them: `src/cli/build.mjs` puts this in place of `nodes/index.ts`. Systems are looked up
  * by synchronous code, so they are loaded with `require`.
  */
-export async function bundledSystems(names: readonly string[]): Promise<Systems> {
+export async function bundledSystems(names: readonly string[]): Promise<ReadonlyMap<string, System>> {
   const urlOf = (name: string): URL => packageUrl(`dist/nodes/${name}/system.js`);
   const require = createRequire(import.meta.url);
   const modules = new Map<string, object>();

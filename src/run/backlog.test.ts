@@ -1,11 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { isJsonObject, type Json, type Plan, type System } from '../core/index.ts';
+import { flat, resolved } from '../system/test-resolve.ts';
 import { Backlog } from './backlog.ts';
 import { runPlan, simulatedPlan } from './test-simulated.ts';
 
 describe('a backlog', () => {
   const renewals = (...bounds: (number | undefined)[][]) => {
-    const backlog = new Backlog({ backlog: (bodies) => Number(bodies.get('n1')) });
+    const backlog = new Backlog(resolved({ backlog: (bodies: Map<string, unknown>) => Number(bodies.get('n1')) }));
     return bounds.map((statuses) => {
       for (const status of statuses) backlog.note(new Map([['n1', status]]));
       return backlog.renewBound();
@@ -33,7 +34,8 @@ describe.each([
         return backlogOf(pollsLeft);
       },
     });
-    return runPlan({ ...simulatedPlan, ...more }, (expansion) => ({ ...expansion, system: busy(expansion.system) })).verdict;
+    return runPlan({ ...simulatedPlan, ...more }, (expansion) => ({ ...expansion, system: resolved(busy(flat(expansion.system))) }))
+      .verdict;
   };
 
   it('passes as slow if the backlog falls', () => {

@@ -1,17 +1,17 @@
-import type { Json, NodeId, System } from '../core/index.ts';
+import type { Json, NodeId, ResolvedSystem } from '../core/index.ts';
 
 /**
  * Follows a system's `backlog` during one liveness check. The bound begins again whenever the backlog is lower than at its last beginning.
  * A backlog is a natural number, so the check still ends.
  */
 export class Backlog {
-  readonly #system: Pick<System, 'backlog'>;
+  readonly #system: ResolvedSystem;
   #latest: number | undefined;
   /** The backlog must fall below this to renew the bound. In the first bound it is the highest value seen, as work may show up late. */
   #toBeat = 0;
   #bounds = 1;
 
-  constructor(system: Pick<System, 'backlog'>) {
+  constructor(system: ResolvedSystem) {
     this.#system = system;
   }
 
@@ -22,10 +22,10 @@ export class Backlog {
 
   /** Statuses count only if all nodes answered, because a missing one could hide work. */
   note(bodies: ReadonlyMap<NodeId, Json | undefined>): void {
-    if (this.#system.backlog === undefined) return;
+    if (this.#system.probes.backlog === undefined) return;
     const known = new Map([...bodies].flatMap(([node, body]) => (body === undefined ? [] : [[node, body] as const])));
     if (known.size < bodies.size) return;
-    this.#latest = this.#system.backlog(known);
+    this.#latest = this.#system.probes.backlog(known);
     if (this.#bounds === 1) this.#toBeat = Math.max(this.#toBeat, this.#latest ?? 0);
   }
 

@@ -19,9 +19,9 @@ import {
   operationErrors,
   otherKeys,
   type Plan,
+  type ResolvedSystem,
   revealed,
   roundMs,
-  type System,
   type Timer,
   type Workload,
   type WorkloadPlan,
@@ -32,7 +32,7 @@ import type { Recorder } from './recorder.ts';
 interface ThreadsOptions {
   readonly plan: Plan;
   readonly cluster: Cluster;
-  readonly system: System;
+  readonly system: ResolvedSystem;
   readonly workload: Workload;
   readonly recorder: Recorder;
   readonly note: (note: { readonly [field: string]: Json }) => void;
@@ -44,7 +44,7 @@ interface ThreadsOptions {
 export function openThreads({ plan, cluster, system, workload, recorder, note, warn }: ThreadsOptions): ClientThread[] {
   const { clock } = cluster;
   const { nodes, config } = plan.system;
-  const errors = { ...operationErrors, ...system.errors };
+  const errors = { ...operationErrors, ...system.clients.errors };
   const ofRun = { ...workload, ...workload.forRun?.(plan) };
   const routes = new ClientRoutes(cluster);
   return Array.from({ length: plan.load.concurrency }, (_, thread) => {
@@ -65,17 +65,17 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, w
       seed: plan.seed,
       nodes,
       clock,
-      client: cluster.client?.(name, context, (own) => system.client(own)) ?? system.client(context),
+      client: cluster.client?.(name, context, (own) => system.clients.client(own)) ?? system.clients.client(context),
       recorder,
       workload: ofRun,
       workloadPlan: plan.workload,
       load: plan.load,
-      appliesOnce: system.appliesOnce === true,
-      singleAttempt: system.singleAttempt === true,
+      appliesOnce: system.clients.appliesOnce === true,
+      singleAttempt: system.clients.singleAttempt === true,
       errors,
       note,
       routes,
-      mayDiscover: system.ports !== undefined,
+      mayDiscover: system.nodes.ports !== undefined,
     });
   });
 }

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { FaultStep, Operation, Plan, System } from '../core/index.ts';
+import { flat, resolved } from '../system/test-resolve.ts';
 import { holdMs } from './core-phase.ts';
 import { builtInSystems } from './systems.ts';
 import { clientEventsIn, phasesOf, runPlan, simulatedPlan } from './test-simulated.ts';
@@ -108,7 +109,7 @@ describe('a core that does not serve', () => {
   const stuck = (plan: Plan, refused?: (operation: Operation) => boolean, laterMs?: number) => {
     const { verdict } = runPlan(plan, (expansion) => ({
       ...expansion,
-      system: refused === undefined ? expansion.system : refusing(expansion.system, refused, laterMs),
+      system: refused === undefined ? expansion.system : resolved(refusing(flat(expansion.system), refused, laterMs)),
     }));
     const { verdict: liveness, findings } = verdict.results['liveness'] ?? { verdict: 'none', findings: [] };
     return { outcome: verdict.outcome, liveness, finding: findings[0] };

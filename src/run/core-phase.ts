@@ -17,7 +17,7 @@ import {
   type NodeId,
   otherKeys,
   type Plan,
-  type System,
+  type ResolvedSystem,
   timingOf,
   type WhoServes,
   type Workload,
@@ -82,7 +82,7 @@ function hold(
 }
 
 /** How long a core that served is held before it is checked again. */
-export function holdMs(plan: Plan, system: System): Ms {
+export function holdMs(plan: Plan, system: ResolvedSystem): Ms {
   return HELD_FAILOVERS * timingOf(system, plan.system.config).failoverMs[1];
 }
 
@@ -90,7 +90,7 @@ interface CoreOptions {
   readonly plan: Plan;
   readonly core: CorePlan;
   readonly cluster: Cluster;
-  readonly system: System;
+  readonly system: ResolvedSystem;
   readonly workload: Workload;
   /** All of them idle. */
   readonly threads: readonly ClientThread[];
@@ -305,7 +305,7 @@ export type Convergence =
 
 interface ConvergenceOptions {
   readonly cluster: Cluster;
-  readonly system: System;
+  readonly system: ResolvedSystem;
   /** The nodes that must hold the same data. Called before every status request, since a node can be lost in the meantime. */
   readonly asked: () => readonly NodeId[];
   readonly boundMs: Ms;
@@ -346,14 +346,14 @@ export function timeoutFactorOf(plan: Plan, violationFound: boolean): number {
 }
 
 /** Whether all of these nodes answered and hold the same data. */
-function holdTheSame(system: System, nodes: readonly NodeId[], bodies: StatusResponses): boolean {
+function holdTheSame(system: ResolvedSystem, nodes: readonly NodeId[], bodies: StatusResponses): boolean {
   const known = new Map<NodeId, Json>();
   for (const node of nodes) {
     const body = bodies.get(node);
     if (body === undefined) return false;
     known.set(node, body);
   }
-  return system.converged(known);
+  return system.probes.converged(known);
 }
 
 /** Maps each node that can never start again to the reason. */

@@ -15,7 +15,7 @@ import {
   minorityOf,
   type NodeId,
   type Plan,
-  type System,
+  type ResolvedSystem,
   type SystemPlan,
   type Timing,
   whoServesWith,
@@ -34,7 +34,7 @@ export function localCoreMs({ failoverMs }: Timing): Ms {
 }
 
 /** Draws the core phase of a plan. A suite can switch it off; `coreMs` is 0 then. */
-export function withCore({ core: _, ...plan }: Plan, system: System): Plan {
+export function withCore({ core: _, ...plan }: Plan, system: ResolvedSystem): Plan {
   return plan.phases.coreMs === 0 ? plan : { ...plan, core: drawCore(plan.seed, plan.system, plan.faults, system) };
 }
 
@@ -42,7 +42,7 @@ export function withCore({ core: _, ...plan }: Plan, system: System): Plan {
  * Draws which nodes are left out of the core, and which links inside it are cut one way. Nodes with damaged disks are left out first:
  * otherwise the core could lose its majority to them, and no protocol could serve.
  */
-function drawCore(seed: number, { nodes, config }: SystemPlan, faults: readonly FaultStep[], system: System): CorePlan {
+function drawCore(seed: number, { nodes, config }: SystemPlan, faults: readonly FaultStep[], system: ResolvedSystem): CorePlan {
   const whoServes = whoServesWith(system, config);
   const canBeCut = isTolerated(system, 'partition', config);
   const damaged = damagedBy(faults);
@@ -63,11 +63,11 @@ interface Liars {
   readonly seed: number;
   readonly faults: readonly FaultStep[];
   readonly damaged: readonly NodeId[];
-  readonly system: System;
+  readonly system: ResolvedSystem;
 }
 
 function withLiars(stops: readonly CoreStop[], { seed, faults, damaged, system }: Liars): CoreStop[] {
-  const lies = liesIn(system.faults);
+  const lies = liesIn(system.catalog.faults);
   const struck = faults.flatMap((step) => (lies.includes(step.kind) && 'target' in step && Array.isArray(step.target) ? step.target : []));
   const liars = [...new Set(struck)].filter((node) => !damaged.includes(node));
   if (liars.length === 0 || !drawItem(liarsShare, seed, 'core', 'liars')) return [...stops];

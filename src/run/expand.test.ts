@@ -2,10 +2,11 @@ import { describe, expect, it } from 'vitest';
 import { raft } from '../../nodes/raft/system.ts';
 import { testEntry } from '../campaign/explore/test-entry.ts';
 import type { System } from '../core/index.ts';
+import { resolved } from '../system/test-resolve.ts';
 import { directedEntry, expandEntry, overrideEntry } from './expand.ts';
 import { builtInSystems } from './systems.ts';
 
-const withSystem = (changes: Partial<System>) => new Map([...builtInSystems, ['raft', { ...raft, ...changes }]]);
+const withSystem = (changes: Partial<System>) => new Map([...builtInSystems, ['raft', resolved({ ...raft, ...changes })]]);
 
 describe('the operations of a plan', () => {
   it('are those that the client of the system supports', () => {

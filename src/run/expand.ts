@@ -17,7 +17,7 @@ import {
   type Plan,
   type Probe,
   planFormat,
-  type System,
+  type ResolvedSystem,
   type SystemPlan,
   type Systems,
   type Workload,
@@ -53,7 +53,7 @@ import {
 /** A plan with the objects that its names refer to. */
 export interface Expansion {
   readonly plan: Plan;
-  readonly system: System;
+  readonly system: ResolvedSystem;
   readonly workload: Workload;
   readonly checkers: readonly Checker[];
 }
@@ -85,7 +85,7 @@ export function expandEntry(entry: SuiteEntry, seed: number, systems: Systems = 
 }
 
 /** The faults that are possible with this system, with these settings, in this world. */
-export function faultSupport(system: System, world: WorldName, settings: JsonObject = {}): FaultSupport {
+export function faultSupport(system: ResolvedSystem, world: WorldName, settings: JsonObject = {}): FaultSupport {
   return supportOf(
     system,
     worldNamed(world).realProcesses ? realCapabilities(worldNamed(world)) : undefined,
@@ -118,12 +118,12 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
   const { system, workload } = subjectsOf(entry, systems);
   const phases = { ...defaultPhases, ...defined({ settleMs: workload.settleMs, readyTimeoutMs: readyTimeoutOf(system) }), ...entry.phases };
   const config = { ...system.config, ...entry.system.config };
-  const lies = liesIn(system.faults);
-  if (system.traceContains !== undefined) {
+  const lies = liesIn(system.catalog.faults);
+  if (system.observation.traceContains !== undefined) {
     const declarations = [...checkersFor(system).values()].flatMap(({ traceFormat }) => traceFormat?.declarations ?? []);
-    requireDeclarations(system.traceContains, declarations, `${entry.system.from ?? system.name}: traceContains`);
+    requireDeclarations(system.observation.traceContains, declarations, `${entry.system.from ?? system.name}: traceContains`);
   }
-  const checkers = entry.checkers ?? [...new Set(checkerNames([...workload.checkers, ...system.checkers]))];
+  const checkers = entry.checkers ?? [...new Set(checkerNames([...workload.checkers, ...system.catalog.checkers]))];
   const checksQueues = checkers.some((name) => name === 'total-queue' || name === 'at-least-once-queue');
   const plan: Plan = {
     format: planFormat,
@@ -133,10 +133,12 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
     world: worldFor(system, world),
     system: {
       ...entry.system,
-      ...(entry.system.from === undefined ? {} : defined({ traced: system.traced, traceContains: system.traceContains })),
-      ...(entry.system.from === undefined || system.epochName === undefined ? {} : { epochName: system.epochName }),
+      ...(entry.system.from === undefined
+        ? {}
+        : defined({ traced: system.observation.traced, traceContains: system.observation.traceContains })),
+      ...(entry.system.from === undefined || system.observation.epochName === undefined ? {} : { epochName: system.observation.epochName }),
       ...(entry.system.from === undefined || lies.length === 0 ? {} : { lies }),
-      ...defined({ roles: system.roles }),
+      ...defined({ roles: system.observation.roles }),
       config,
     },
     workload: supported(system, workload, {
@@ -144,7 +146,7 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
       ...(isOfSystem(workload, system) ? storedWorkload(workload) : {}),
       ...entry.workload,
       ...defined({ consistency: levelOf(entry, system, config, [...checkerNames(workload.checkers), ...checkers]) }),
-      ...defined({ queue: checksQueues ? system.queue?.(config) : undefined }),
+      ...defined({ queue: checksQueues ? system.promises.queue?.(config) : undefined }),
     }),
     load: { ...defaultLoad, ...entry.load },
     phases,
@@ -156,22 +158,27 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
   return withCore(plan, system);
 }
 
-function readyTimeoutOf({ name, readyTimeout }: System): Ms | undefined {
+function readyTimeoutOf({ name, nodes: { readyTimeout } }: ResolvedSystem): Ms | undefined {
   return typeof readyTimeout === 'string' ? parseDuration(readyTimeout, `${name}: readyTimeout`) : readyTimeout;
 }
 
 /** The system and the workload that an entry names. */
-export function subjectsOf(entry: SuiteEntry, systems: Systems): { readonly system: System; readonly workload: Workload } {
+export function subjectsOf(entry: SuiteEntry, systems: Systems): { readonly system: ResolvedSystem; readonly workload: Workload } {
   const system = systemOf(systems, entry.system);
   return { system, workload: workloadNamed(entry.workload.name, system) };
 }
 
 /** The level that the transactions of a run are held to; undefined if none of these checkers has levels. */
-function levelOf(entry: SuiteEntry, system: System, settings: JsonObject, checkers: readonly string[]): ConsistencyLevel | undefined {
+function levelOf(
+  entry: SuiteEntry,
+  system: ResolvedSystem,
+  settings: JsonObject,
+  checkers: readonly string[],
+): ConsistencyLevel | undefined {
   const { consistency, workload } = entry;
   if (checkers.some((name) => checksTransactions(name, system))) {
     // The system is asked in any case, so that it refuses wrong settings before it starts.
-    const promised = system.consistency?.(settings);
+    const promised = system.promises.consistency?.(settings);
     return consistency ?? workload.consistency ?? promised ?? defaultConsistency;
   }
   if (consistency === undefined) return undefined;
@@ -182,8 +189,9 @@ function levelOf(entry: SuiteEntry, system: System, settings: JsonObject, checke
 }
 
 /** Leaves out the operations that the system's client does not support. */
-function supported(system: System, { operations: kinds, checkers }: Workload, workload: WorkloadPlan): WorkloadPlan {
-  const { name, operations, onlyWorkloads } = system;
+function supported(system: ResolvedSystem, { operations: kinds, checkers }: Workload, workload: WorkloadPlan): WorkloadPlan {
+  const { name } = system;
+  const { operations, onlyWorkloads } = system.catalog;
   if (onlyWorkloads?.includes(workload.name) === false)
     throw badInput(
       'unsupported-workload',
@@ -200,7 +208,7 @@ function supported(system: System, { operations: kinds, checkers }: Workload, wo
   throw badInput('unsupported-workload', `${expected}, got "${workload.name}", which has ${Object.keys(workload.mix).join(', ')}`);
 }
 
-function isOfSystem(workload: Workload, { workloads = [] }: System): boolean {
+function isOfSystem(workload: Workload, { catalog: { workloads = [] } }: ResolvedSystem): boolean {
   return workloads.includes(workload);
 }
 
@@ -219,28 +227,29 @@ export function resolvePlan(plan: Plan, systems: Systems = builtInSystems): Expa
   const system = systemOf(systems, plan.system);
   const workload = workloadNamed(plan.workload.name, system);
   for (const variant of Object.values(plan.system.variants)) {
-    const known = system.variants.map(({ name }) => name);
+    const known = system.catalog.variants.map(({ name }) => name);
     if (!known.includes(variant)) throw badInput('unknown-bug', `expected a bug of ${system.name} (${known.join(', ')}), got "${variant}"`);
   }
-  const { maxNodes = Number.POSITIVE_INFINITY } = system;
+  const { maxNodes = Number.POSITIVE_INFINITY } = system.nodes;
   if (plan.system.nodes.length > maxNodes)
     throw badInput('too-many-nodes', `nodes: expected at most ${maxNodes} for ${system.name}, got ${plan.system.nodes.length}`);
   const { realProcesses } = worldNamed(plan.world);
-  if (system.ports !== undefined && !worldNamed(plan.world).privateNamespaces) throw needsSeparateAddresses(system, plan.world);
+  if (system.nodes.ports !== undefined && !worldNamed(plan.world).privateNamespaces) throw needsSeparateAddresses(system, plan.world);
   const obstacle = !realProcesses && runsPrograms(system) ? whyNoProgramSimulation(system, plan) : undefined;
   if (obstacle !== undefined)
     throw badInput('world-unavailable', `expected a system that can be simulated, got "${system.name}": ${obstacle}`);
-  const unsupported = (['status', 'ready'] as const).find((name) => system[name] !== undefined && !isRequest(system[name]));
+  const { probes } = system.services[0];
+  const unsupported = (['status', 'ready'] as const).find((name) => probes[name] !== undefined && !isRequest(probes[name]));
   if (!realProcesses && !runsPrograms(system) && unsupported !== undefined)
     throw badInput(
       'world-unavailable',
       `expected a path or a request for \`${unsupported}\` of a simulated system, got a function or a command in "${system.name}": a simulated node has no process`,
     );
-  checkSchedule(plan.faults, plan.system.nodes, faultSupport(system, plan.world, plan.system.config), system.roles);
+  checkSchedule(plan.faults, plan.system.nodes, faultSupport(system, plan.world, plan.system.config), system.observation.roles);
   return { plan, system, workload, checkers: chooseCheckers(plan.checkers, system) };
 }
 
-export function needsSeparateAddresses({ name }: System, world: WorldName): Error {
+export function needsSeparateAddresses({ name }: ResolvedSystem, world: WorldName): Error {
   return badInput(
     'world-unavailable',
     `expected the world "namespaces" for ${name}, got "${world}": all its nodes listen on the same ports, so each needs an address of its own`,
@@ -251,11 +260,11 @@ export function needsSeparateAddresses({ name }: System, world: WorldName): Erro
 export function directedEntry(ref: string | SystemRef, planName: string, entryName: string, systems: Systems = builtInSystems): SuiteEntry {
   const { name: systemName, ...from } = typeof ref === 'string' ? { name: ref } : ref;
   const system = systemOf(systems, { name: systemName, ...from });
-  const plan = system.plans[planName];
+  const plan = system.catalog.plans[planName];
   if (plan === undefined)
     throw badInput(
       'unknown-plan',
-      `expected a directed plan of ${systemName} (${Object.keys(system.plans).join(', ')}), got "${planName}"`,
+      `expected a directed plan of ${systemName} (${Object.keys(system.catalog.plans).join(', ')}), got "${planName}"`,
     );
   return {
     name: entryName,
@@ -302,7 +311,7 @@ function faultsOf(entry: SuiteEntry, seed: number, safetyMs: number, support: Fa
 }
 
 /** Throws bad input for an unknown system. */
-export function systemOf(systems: Systems, ref: SystemRef): System {
+export function systemOf(systems: Systems, ref: SystemRef): ResolvedSystem {
   const system = findSystem(systems, ref);
   if (system !== undefined) return system;
   throw badInput('unknown-system', `expected a system (${[...systems.keys()].join(', ')}), got "${ref.from ?? ref.name}"`);
@@ -391,7 +400,7 @@ function nemesisOf(entry: SuiteEntry, randomFaults: readonly string[] | undefine
 }
 
 function variantsOf(bugs: readonly string[], ref: SystemRef, nodes: readonly NodeId[], systems: Systems): Record<NodeId, string> {
-  const known = findSystem(systems, ref)?.variants.map(({ name }) => name) ?? [];
+  const known = findSystem(systems, ref)?.catalog.variants.map(({ name }) => name) ?? [];
   const variants: Record<NodeId, string> = {};
   for (const bug of bugs) {
     const [name = '', node] = bug.split('@');

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type Host, isClientEvent, type NodeId, type Plan, type SimulatedLaunch, type System } from '../core/index.ts';
+import { flat, resolved } from '../system/test-resolve.ts';
 import { clientEventsIn, runPlan, simulatedPlan } from './test-simulated.ts';
 
 const killed = (target: NodeId): Plan => ({
@@ -67,7 +68,7 @@ function overloadedAtTheEnd(system: System): System {
 }
 
 function livenessOfRun(plan: Plan, change: (system: System) => System = (system) => system) {
-  const { verdict, history } = runPlan(plan, (expansion) => ({ ...expansion, system: change(expansion.system) }));
+  const { verdict, history } = runPlan(plan, (expansion) => ({ ...expansion, system: resolved(change(flat(expansion.system))) }));
   const { verdict: liveness, findings } = verdict.results['liveness'] ?? expect.fail();
   return { outcome: verdict.outcome, liveness, findings, note: verdict.note ?? '', finalReads: clientEventsIn(history, 'final-reads') };
 }

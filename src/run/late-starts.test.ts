@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { FaultStep, Plan, System } from '../core/index.ts';
+import { flat, resolved } from '../system/test-resolve.ts';
 import { phasesOf, runPlan, simulatedPlan } from './test-simulated.ts';
 
 const kill = (node: string, atMs: number): FaultStep => ({ id: `kill-${node}`, kind: 'kill', target: [node], when: { atMs }, forMs: 300 });
@@ -19,7 +20,7 @@ function hanging(system: System, hangs: (node: string, boot: number) => boolean)
 }
 
 const run = (plan: Plan, hangs: (node: string, boot: number) => boolean) =>
-  runPlan(plan, (expansion) => ({ ...expansion, system: hanging(expansion.system, hangs) }));
+  runPlan(plan, (expansion) => ({ ...expansion, system: resolved(hanging(flat(expansion.system), hangs)) }));
 
 describe('a node that was killed and does not become ready again', () => {
   it('is a violation, and the other nodes are still checked', () => {

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { raft } from '../../nodes/raft/system.ts';
 import type { Json, Plan } from '../core/index.ts';
+import { resolved } from '../system/test-resolve.ts';
 import type { CoreResult } from './core-phase.ts';
 import { REAL_TIME_FACTOR, timeoutFactorOf } from './core-phase.ts';
 import type { NodeAnswers } from './final-reads.ts';
@@ -34,17 +35,17 @@ const converged: LivenessEvidence['convergence'] = { state: 'converged', afterMs
 
 describe('the liveness result', () => {
   it('is unknown if the run ended before convergence', () => {
-    expect(livenessOf({}, plan, raft)).toMatchObject({ verdict: 'unknown', findings: [] });
-    expect(livenessOf({ core: { state: 'served', afterMs: 1, againMs: 1 } }, plan, raft).verdict).toBe('unknown');
+    expect(livenessOf({}, plan, resolved(raft))).toMatchObject({ verdict: 'unknown', findings: [] });
+    expect(livenessOf({ core: { state: 'served', afterMs: 1, againMs: 1 } }, plan, resolved(raft)).verdict).toBe('unknown');
   });
 
   it("is unknown if no operation of a user's system was ever answered ok", () => {
     const mine: Plan = { ...plan, system: { ...plan.system, from: './mine.mjs' } };
     const silent: NodeAnswers = { okCount: 0, errors: ['timeout', 'timeout'] };
     const answers = new Map([['n1', silent]]);
-    expect(livenessOf({ convergence: converged, answers, okCount: 0 }, plan, raft).verdict).toBe('invalid');
-    expect(livenessOf({ convergence: converged, answers, okCount: 1 }, mine, raft).verdict).toBe('invalid');
-    expect(livenessOf({ convergence: converged, answers, okCount: 0 }, mine, raft)).toMatchObject({
+    expect(livenessOf({ convergence: converged, answers, okCount: 0 }, plan, resolved(raft)).verdict).toBe('invalid');
+    expect(livenessOf({ convergence: converged, answers, okCount: 1 }, mine, resolved(raft)).verdict).toBe('invalid');
+    expect(livenessOf({ convergence: converged, answers, okCount: 0 }, mine, resolved(raft))).toMatchObject({
       verdict: 'unknown',
       reason: expect.stringContaining('nothing shows that the client of ./mine.mjs can talk to the system'),
     });
@@ -52,9 +53,9 @@ describe('the liveness result', () => {
 
   it("is unknown if `converged` of a user's system was false even before the load", () => {
     const mine: Plan = { ...plan, system: { ...plan.system, from: './mine.mjs' } };
-    expect(livenessOf({ convergence: apart, togetherAtStart: true, okCount: 9 }, mine, raft).verdict).toBe('invalid');
-    expect(livenessOf({ convergence: apart, togetherAtStart: false, okCount: 9 }, plan, raft).verdict).toBe('invalid');
-    expect(livenessOf({ convergence: apart, togetherAtStart: false, okCount: 9 }, mine, raft)).toMatchObject({
+    expect(livenessOf({ convergence: apart, togetherAtStart: true, okCount: 9 }, mine, resolved(raft)).verdict).toBe('invalid');
+    expect(livenessOf({ convergence: apart, togetherAtStart: false, okCount: 9 }, plan, resolved(raft)).verdict).toBe('invalid');
+    expect(livenessOf({ convergence: apart, togetherAtStart: false, okCount: 9 }, mine, resolved(raft))).toMatchObject({
       verdict: 'unknown',
       reason: expect.stringContaining('`converged` of ./mine.mjs may compare values that differ from node to node'),
     });
@@ -68,7 +69,7 @@ describe('the liveness result', () => {
         ['n2', second],
       ]);
     const at = (second: Json | undefined) =>
-      livenessOf({ convergence: { state: 'apart', waitedMs: 9, bodies: bodies(second) }, okCount: 9 }, plan, guessed);
+      livenessOf({ convergence: { state: 'apart', waitedMs: 9, bodies: bodies(second) }, okCount: 9 }, plan, resolved(guessed));
     expect(at({ version: 3, served: 8 })).toMatchObject({ verdict: 'unknown', reason: expect.stringContaining('at the end (served): ') });
     expect(at(undefined).verdict).toBe('invalid');
   });
@@ -77,21 +78,21 @@ describe('the liveness result', () => {
     const sends: NodeAnswers = { okCount: 0, errors: ['not-leader', 'not-leader'] };
     const answered = (okCount: number) =>
       new Map([['n1', sends] as const, ['n2', { okCount, errors: okCount > 0 ? [] : sends.errors }] as const]);
-    expect(livenessOf({ convergence: converged, answers: answered(2), okCount: 9 }, plan, raft).verdict).toBe('valid');
-    expect(livenessOf({ convergence: converged, answers: answered(0), okCount: 9 }, plan, raft).verdict).toBe('invalid');
+    expect(livenessOf({ convergence: converged, answers: answered(2), okCount: 9 }, plan, resolved(raft)).verdict).toBe('valid');
+    expect(livenessOf({ convergence: converged, answers: answered(0), okCount: 9 }, plan, resolved(raft)).verdict).toBe('invalid');
   });
 
   it('does not count reads that a node refers to another one as failed', () => {
     const verdictWith = (errors: NodeAnswers['errors']) => {
       const answers = new Map([['n1', { okCount: 0, errors }] as const, ['n2', { okCount: 2, errors: [] }] as const]);
-      return livenessOf({ convergence: converged, answers, okCount: 9 }, plan, raft).verdict;
+      return livenessOf({ convergence: converged, answers, okCount: 9 }, plan, resolved(raft)).verdict;
     };
     expect(verdictWith(['not-leader', 'timeout', 'not-leader'])).toBe('valid');
     expect(verdictWith(['not-leader', 'timeout', 'timeout'])).toBe('invalid');
   });
 
   it('is valid if the healed cluster converged, and the core served or could not serve in theory', () => {
-    expect(livenessOf({ convergence: converged }, plan, raft)).toEqual({
+    expect(livenessOf({ convergence: converged }, plan, resolved(raft))).toEqual({
       verdict: 'valid',
       findings: [],
       data: { afterMs: 12, state: 'converged' },
@@ -100,12 +101,19 @@ describe('the liveness result', () => {
       { state: 'served', afterMs: 1, againMs: 1 },
       { state: 'unavailable', why: 'so' },
     ] as const)
-      expect(livenessOf({ core, convergence: converged }, plan, raft)).toMatchObject({ verdict: 'valid', data: { core: core.state } });
+      expect(livenessOf({ core, convergence: converged }, plan, resolved(raft))).toMatchObject({
+        verdict: 'valid',
+        data: { core: core.state },
+      });
   });
 
   it('is invalid for a stuck core, with its missing nodes, the reason and the status of each node', () => {
     for (const convergence of [undefined, converged, { state: 'unavailable', why: 'so' }] as const) {
-      const { verdict, findings } = livenessOf({ core: stuck, ...(convergence === undefined ? {} : { convergence }) }, plan, raft);
+      const { verdict, findings } = livenessOf(
+        { core: stuck, ...(convergence === undefined ? {} : { convergence }) },
+        plan,
+        resolved(raft),
+      );
       expect([verdict, findings.map(({ rule }) => rule)]).toEqual(['invalid', ['core-stuck']]);
       expect(findings[0]?.title).toBe('a healthy majority did not serve: the applied index differs (n1: 0, n2: 82)');
       expect(findings[0]?.message).toBe(
@@ -117,7 +125,7 @@ describe('the liveness result', () => {
 
   it('names the failed probe, and how long the core was held', () => {
     const core = { ...stuck, waitedFor: 'write', heldMs: 900, trouble: 'the last, at n1, ended with no-leader' } as const;
-    expect(livenessOf({ core }, plan, raft).findings[0]?.message).toContain(
+    expect(livenessOf({ core }, plan, resolved(raft)).findings[0]?.message).toContain(
       'The core (n1, n2; n3 cut off) served at first, but 0.9 s later it did not serve again within 1.0 s of virtual time: ' +
         'no write was answered ok (the last, at n1, ended with no-leader). n1 follows',
     );
@@ -127,7 +135,7 @@ describe('the liveness result', () => {
     const nodes = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6', 'n7'];
     const messageOf = (more: (node: string) => Json | undefined) => {
       const all = new Map(nodes.map((node) => [node, more(node)]));
-      const { findings } = livenessOf({ convergence: { state: 'apart', waitedMs: 2034, bodies: all } }, plan, raft);
+      const { findings } = livenessOf({ convergence: { state: 'apart', waitedMs: 2034, bodies: all } }, plan, resolved(raft));
       expect(findings[0]?.evidence?.['states']).toHaveLength(7);
       return findings[0]?.message ?? '';
     };
@@ -152,20 +160,20 @@ describe('the liveness result', () => {
 
   it('names the values that differ if the system does not describe its statuses', () => {
     const { describeStatus: _status, describeApart: _apart, ...plain } = raft;
-    expect(livenessOf({ convergence: apart }, plan, plain).findings[0]?.message).toBe(
+    expect(livenessOf({ convergence: apart }, plan, resolved(plain)).findings[0]?.message).toBe(
       'With every fault ended and every node running, the nodes did not converge within 2.0 s of virtual time: node is "n1" on n1, "n2" on n2; role is "follower" on n1, "leader" on n2; appliedIndex is 0 on n1, 82 on n2.',
     );
-    expect(livenessOf({ convergence: apart }, { ...plan, world: 'local' }, plain).findings[0]?.message).toContain(
+    expect(livenessOf({ convergence: apart }, { ...plan, world: 'local' }, resolved(plain)).findings[0]?.message).toContain(
       'within the 2.0 s that are allowed: ',
     );
     const patient = { ...apart, waitedMs: 6010 };
-    expect(livenessOf({ convergence: patient }, { ...plan, world: 'local' }, raft).findings[0]?.message).toContain(
+    expect(livenessOf({ convergence: patient }, { ...plan, world: 'local' }, resolved(raft)).findings[0]?.message).toContain(
       'within the 2.0 s that are allowed, nor within three times as long (waited 6.0 s): ',
     );
   });
 
   it('has both findings if neither the core served nor the healed cluster converged', () => {
-    const { findings, reason } = livenessOf({ core: stuck, convergence: apart }, plan, raft);
+    const { findings, reason } = livenessOf({ core: stuck, convergence: apart }, plan, resolved(raft));
     expect(findings.map(({ rule }) => rule)).toEqual(['core-stuck', 'no-convergence']);
     expect(reason).toBe(findings.map(({ message }) => message).join(' '));
   });
@@ -179,13 +187,13 @@ describe('the liveness result', () => {
       ['n3', { okCount: 0, errors: [] }],
     ]);
     for (const convergence of [converged, { state: 'slow', afterMs: 2500 }] as const) {
-      const { verdict, findings } = livenessOf({ convergence, answers }, plan, raft);
+      const { verdict, findings } = livenessOf({ convergence, answers }, plan, resolved(raft));
       expect([verdict, findings.length]).toEqual(['invalid', 1]);
       expect(findings[0]?.message).toContain('n2 was up');
       expect(findings[0]?.message).toContain('none of its 3 final reads was answered: timeout (2), no-leader (1).');
     }
     // Nodes that did not converge are reported for that alone.
-    expect(livenessOf({ convergence: apart, answers }, plan, raft).findings.map(({ rule }) => rule)).toEqual(['no-convergence']);
+    expect(livenessOf({ convergence: apart, answers }, plan, resolved(raft)).findings.map(({ rule }) => rule)).toEqual(['no-convergence']);
   });
 
   it('needs two failed final reads', () => {
@@ -193,12 +201,15 @@ describe('the liveness result', () => {
       convergence: converged,
       answers: new Map([['n1', { okCount: 0, errors }]]),
     });
-    expect(livenessOf(failed('timeout'), plan, raft).verdict).toBe('valid');
-    expect(livenessOf(failed('timeout', 'timeout'), plan, raft).verdict).toBe('invalid');
+    expect(livenessOf(failed('timeout'), plan, resolved(raft)).verdict).toBe('valid');
+    expect(livenessOf(failed('timeout', 'timeout'), plan, resolved(raft)).verdict).toBe('invalid');
   });
 
   it('is valid for a cluster that could not recover in theory', () => {
-    expect(livenessOf({ convergence: { state: 'unavailable', why: 'so' } }, plan, raft)).toMatchObject({ verdict: 'valid', reason: 'so' });
+    expect(livenessOf({ convergence: { state: 'unavailable', why: 'so' } }, plan, resolved(raft))).toMatchObject({
+      verdict: 'valid',
+      reason: 'so',
+    });
   });
 
   it('has notes on phases that were slow or impossible', () => {

@@ -12,8 +12,8 @@ import {
   type Ms,
   type NodeId,
   type Plan,
+  type ResolvedSystem,
   type RuleExplanation,
-  type System,
   stateUnder,
   whoServesWith,
   worldNamed,
@@ -58,7 +58,7 @@ const noConvergence: RuleExplanation = {
  * Checks that the core served, that the healed cluster converged, and that each of its nodes answers. If the run ended before convergence,
  * the result is unknown unless there is a finding.
  */
-export function livenessOf(evidence: LivenessEvidence, plan: Plan, system: System): CheckerResult {
+export function livenessOf(evidence: LivenessEvidence, plan: Plan, system: ResolvedSystem): CheckerResult {
   const { core, convergence } = evidence;
   const findings = [
     ...coreFindings(evidence, plan, system),
@@ -122,7 +122,7 @@ function describeBypass({ bypassed = [] }: LivenessEvidence): string {
   return `the client chooses nodes itself, so the final reads for ${bypassed.join(', ')} may have gone to other nodes`;
 }
 
-function coreFindings(evidence: LivenessEvidence, plan: Plan, system: System): Finding[] {
+function coreFindings(evidence: LivenessEvidence, plan: Plan, system: ResolvedSystem): Finding[] {
   const { core, togetherAtStart } = evidence;
   if (core === undefined || plan.core === undefined || neverAnswered(evidence, plan)) return [];
   const states: Readonly<Record<string, string>> = { dead: 'dead', 'cut-off': 'cut off' };
@@ -136,7 +136,7 @@ function coreFindings(evidence: LivenessEvidence, plan: Plan, system: System): F
   }
   if (core.state !== 'stuck' || (core.waitedFor === 'agreement' && describeException(core.bodies) !== undefined)) return [];
   // If there is no `converged`, or it was false before there was any data, it is unknown which values must be equal.
-  if (core.waitedFor === 'agreement' && plan.system.from !== undefined && (togetherAtStart === false || system.comparesAll === true))
+  if (core.waitedFor === 'agreement' && plan.system.from !== undefined && (togetherAtStart === false || system.probes.comparesAll === true))
     return [];
   const within = bound(core.waitedMs, plan.phases.coreMs, plan);
   const what =
@@ -155,7 +155,7 @@ function coreFindings(evidence: LivenessEvidence, plan: Plan, system: System): F
   ];
 }
 
-function whyStuck(core: Extract<CoreResult, { state: 'stuck' }>, plan: Plan, system: System): string {
+function whyStuck(core: Extract<CoreResult, { state: 'stuck' }>, plan: Plan, system: ResolvedSystem): string {
   const { waitedFor, trouble } = core;
   const last = trouble === undefined ? '' : ` (${trouble})`;
   switch (waitedFor) {
@@ -170,7 +170,7 @@ function whyStuck(core: Extract<CoreResult, { state: 'stuck' }>, plan: Plan, sys
   }
 }
 
-function convergenceFindings(evidence: LivenessEvidence, plan: Plan, system: System): Finding[] {
+function convergenceFindings(evidence: LivenessEvidence, plan: Plan, system: ResolvedSystem): Finding[] {
   const { convergence } = evidence;
   if (convergence?.state !== 'apart' || neverConverged(evidence, plan)) return [];
   if (onlyDiffers(evidence, system) || didNotComeBack(evidence.late)) return [];
@@ -207,7 +207,7 @@ function neverConverged({ convergence, togetherAtStart }: LivenessEvidence, { sy
  * Whether the statuses differ, every node answers, and the system does not define what must be equal. Checkers find real differences in the
  * final reads.
  */
-function onlyDiffers({ convergence }: LivenessEvidence, { comparesAll }: System): boolean {
+function onlyDiffers({ convergence }: LivenessEvidence, { probes: { comparesAll } }: ResolvedSystem): boolean {
   if (comparesAll !== true || convergence?.state !== 'apart') return false;
   return [...convergence.bodies.values()].every((body) => body !== undefined);
 }
@@ -353,12 +353,12 @@ const MESSAGE_CHARS_MAX = 300;
 const LAST_PROBE = 'The last probe of';
 
 /** The sentence, followed by what each node reports about itself, as far as there is room. */
-function describeNodes(sentence: string, system: System, bodies: StatusResponses): string {
+function describeNodes(sentence: string, system: ResolvedSystem, bodies: StatusResponses): string {
   const silentFirst = [...bodies].sort(([a], [b]) => Number(bodies.failures?.has(b) === true) - Number(bodies.failures?.has(a) === true));
   const statuses = silentFirst.flatMap(([node, body]) => {
     const failure = bodies.failures?.get(node);
     if (body === undefined) return [failure === undefined ? `${node} does not answer` : `${LAST_PROBE} ${node}: ${quoteFailure(failure)}`];
-    return system.describeStatus === undefined ? [] : [system.describeStatus(body)];
+    return system.probes.describeStatus === undefined ? [] : [system.probes.describeStatus(body)];
   });
   let message = sentence;
   for (const [i, each] of statuses.entries()) {
@@ -371,17 +371,17 @@ function describeNodes(sentence: string, system: System, bodies: StatusResponses
 }
 
 /** What differs between the nodes, as the end of a sentence. */
-function describeDifference(system: System, bodies: StatusResponses): string {
+function describeDifference(system: ResolvedSystem, bodies: StatusResponses): string {
   const known = new Map<NodeId, Json>();
   for (const [node, body] of bodies) if (body !== undefined) known.set(node, body);
   const silent = silentNodes(bodies);
   if (silent.length > 0) return `${silent.join(', ')} ${silent.length === 1 ? 'does' : 'do'} not answer`;
-  if (system.converged(known)) return 'they held the same data only after the time was over';
-  return system.describeApart?.(known) ?? describeValues(known) ?? 'their statuses are equal, but `converged` does not accept them';
+  if (system.probes.converged(known)) return 'they held the same data only after the time was over';
+  return system.probes.describeApart?.(known) ?? describeValues(known) ?? 'their statuses are equal, but `converged` does not accept them';
 }
 
 /** What differs between the nodes of a core. If links inside it are cut, only the first group of nodes that could serve is compared. */
-function describeCoreDifference(system: System, { system: { nodes, config }, core }: Plan, bodies: StatusResponses): string {
+function describeCoreDifference(system: ResolvedSystem, { system: { nodes, config }, core }: Plan, bodies: StatusResponses): string {
   const whoServes = whoServesWith(system, config);
   const [group] = whoServes({ nodes, up: [...bodies.keys()], cuts: core?.cuts ?? [] });
   return describeDifference(system, group === undefined ? bodies : new Map(group.map((node) => [node, bodies.get(node)])));

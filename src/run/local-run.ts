@@ -19,10 +19,11 @@ import {
   isJsonObject,
   type NodeId,
   type Plan,
+  type ResolvedSystem,
   type RunSummary,
   type RunVerdict,
   roundMs,
-  type System,
+  serviceOf,
   type Workload,
   worldNamed,
 } from '../core/index.ts';
@@ -55,7 +56,7 @@ export interface LocalRunOptions {
   readonly plan: Plan;
   /** The results folder. */
   readonly root: string;
-  readonly system: System;
+  readonly system: ResolvedSystem;
   readonly workload: Workload;
   readonly checkers: readonly Checker[];
   /** The one command that repeats the run, given the run's folder. */
@@ -81,7 +82,7 @@ export interface LocalRunOptions {
  */
 export async function runLocally(options: LocalRunOptions): Promise<RunVerdict> {
   const { system, plan } = options;
-  const credentials = readCredentials(system.access?.(plan.system.config) ?? {});
+  const credentials = readCredentials(system.nodes.access?.(plan.system.config) ?? {});
   const writer = createRun({ root: options.root, plan: options.plan, startedAt: new Date(), keepsLatest: options.keepsLatest });
   for (const warning of writer.warnings) process.stderr.write(`faultline: ${warning}\n`);
   options.started?.(writer.dir);
@@ -115,10 +116,14 @@ class LocalRun {
     this.#system = new RunSystem(plan, system, workload);
     this.#writer = writer;
     this.#exhaustion = new ExhaustionWatch(plan, writer, (error) => this.#phases?.fail(error));
-    this.#secrets = new Secrets({ ...options.environment, ...defined({ 'client token': credentials.token }) }, reservedWords(plan, system));
+    this.#secrets = new Secrets(
+      { ...options.environment, ...defined({ 'client token': credentials.token }) },
+      reservedWords(plan, system),
+      system.nodes.publicEnv,
+    );
     this.#record = new RunRecord({
       workload: this.#system.workload,
-      ...{ plan, checkers, writer, traced: system.traced, system: this.#system.system, secrets: this.#secrets },
+      ...{ plan, checkers, writer, traced: system.observation.traced, system: this.#system.system, secrets: this.#secrets },
       found: (checker, finding) => this.#found(checker, finding),
       writeFailed: (error) => this.#phases?.fail(error),
     });
@@ -196,7 +201,7 @@ class LocalRun {
   #readLogs({ nodes, clock }: LocalCluster, dataFolderOf?: (node: NodeId) => string | undefined): void {
     for (const node of nodes) {
       const dataFolder = dataFolderOf?.(node);
-      const logs = dataFolder === undefined ? undefined : this.#system.system.readLog?.({ node, dataFolder });
+      const logs = dataFolder === undefined ? undefined : serviceOf(this.#system.system, node).observation.readLog?.({ node, dataFolder });
       for (const log of [logs ?? []].flat()) this.#record.observation({ node, atMs: roundMs(clock.now()), log });
     }
   }
@@ -217,7 +222,7 @@ class LocalRun {
 
   #openCluster(): Promise<LocalCluster> {
     const { plan } = this.#options;
-    const system = this.#secrets.watch(this.#system.system);
+    const system = this.#system.system;
     const world = worldNamed(plan.world);
     const kinds = plan.faults.map(({ kind }) => kind);
     const settings = {

@@ -18,7 +18,6 @@ import {
   isJsonObject,
   type Ms,
   type NodeId,
-  type System,
   withoutColors,
 } from '../core/index.ts';
 import { formatSeconds } from '../report/index.ts';
@@ -60,7 +59,7 @@ export class LogCheck {
   readonly #matched = new Map<string, Message>();
   readonly #others = new Map<string, Message>();
 
-  constructor({ logPatterns = [] }: Pick<System, 'logPatterns'>) {
+  constructor(logPatterns: readonly RegExp[] = []) {
     // With the flags g and y, a pattern would continue where it matched last.
     this.#patterns = logPatterns.map(({ source, flags }) => new RegExp(source, flags.replace(/[gy]/g, '')));
   }

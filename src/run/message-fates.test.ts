@@ -3,6 +3,7 @@ import { drawPlan, type ExploreStrategy } from '../campaign/explore/index.ts';
 import { testEntry } from '../campaign/explore/test-entry.ts';
 import type { HistoryEvent, Plan, RunVerdict, TraceEvent } from '../core/index.ts';
 import { collectReport, type MessageColumns, type MessageOutcome, messageOutcomeCodes } from '../report/index.ts';
+import { flat, resolved } from '../system/test-resolve.ts';
 import { simulateRun } from './simulated-run.ts';
 import { MessageWitness, type WitnessedMessage } from './test-message-witness.ts';
 
@@ -55,7 +56,7 @@ function watch(strategy: ExploreStrategy, seed: number): Watched {
   const witness = new MessageWitness();
   const trace: TraceEvent[] = [];
   const { history, verdict } = simulateRun({
-    expansion: { ...expansion, system: witness.watch(expansion.system) },
+    expansion: { ...expansion, system: resolved(witness.watch(flat(expansion.system))) },
     reproduce: () => '',
     onEvent: (line) => witness.line(line),
     onTrace: (item) => {

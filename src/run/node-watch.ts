@@ -1,5 +1,14 @@
 import type { Cluster, ClusterObserver, NodeDeath } from '../cluster/index.ts';
-import { type Ms, type NodeId, type NodeObservation, type Plan, roundMs, type System } from '../core/index.ts';
+import {
+  type Ms,
+  type NodeId,
+  type NodeObservation,
+  type Plan,
+  type ResolvedSystem,
+  readsStatus,
+  roundMs,
+  serviceOf,
+} from '../core/index.ts';
 import type { Nemesis } from '../nemesis/index.ts';
 import { LateStarts, type LivenessEvidence } from './liveness.ts';
 import type { Recorder } from './recorder.ts';
@@ -11,7 +20,7 @@ const STATUS_INTERVAL_MS = 200;
 export interface NodeWatchOptions {
   readonly plan: Plan;
   readonly cluster: Cluster;
-  readonly system: System;
+  readonly system: ResolvedSystem;
   readonly recorder: Recorder;
   /** The time on the clock of trace events when the run's time is zero. */
   readonly monotonicStartMs: Ms;
@@ -51,7 +60,7 @@ export class NodeWatch {
       trace: (item) => {
         if (item.kind !== 'event') return;
         const { event } = item;
-        const observation = system.observe?.(event);
+        const observation = system.observation.observe?.(event);
         if (observation !== undefined)
           this.#observed(Object.assign({ node: event.node, boot: event.boot, atMs: roundMs(event.at - monotonicStartMs) }, observation));
         this.#nemesis.trace(event);
@@ -70,8 +79,7 @@ export class NodeWatch {
   pollStatuses(): void {
     const { cluster, system } = this.#options;
     const { clock } = cluster;
-    const { readStatus } = system;
-    if (this.#isOver || readStatus === undefined) return;
+    if (this.#isOver || !readsStatus(system)) return;
     const askedAtMs = roundMs(clock.now());
     const boots = new Map(this.fitNodes().map((node) => [node, cluster.boot(node)]));
     askNodes(cluster, system, [...boots.keys()], (bodies) => {
@@ -82,7 +90,7 @@ export class NodeWatch {
       for (const [node, body] of bodies) {
         const boot = cluster.boot(node);
         const polled = boot === boots.get(node) ? { askedAtMs, boot } : { askedAtMs };
-        const observation = body === undefined ? undefined : readStatus.call(system, body);
+        const observation = body === undefined ? undefined : serviceOf(system, node).observation.readStatus?.(body);
         if (observation !== undefined) this.#observed({ node, atMs: roundMs(clock.now()), ...observation, polled });
       }
       clock.timer(STATUS_INTERVAL_MS, () => this.pollStatuses());

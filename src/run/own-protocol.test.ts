@@ -1,4 +1,5 @@
 /** A protocol with typed messages, defined as in a user's file. */
+
 import { expect, it } from 'vitest';
 import { SeedRunner } from '../campaign/sim/seed-runner.ts';
 import { smallEntry } from '../campaign/sim/test-seeds.ts';
@@ -17,6 +18,7 @@ import {
   type Response,
   writeResponse,
 } from '../system/index.ts';
+import { resolved } from '../system/test-resolve.ts';
 import { builtInSystems } from './systems.ts';
 
 type Message =
@@ -93,7 +95,7 @@ it('a restarted node receives no answers to requests from before it was killed',
     },
     limits: { minOkDuringFaults: 0 },
   };
-  const systems = new Map([...builtInSystems, ['forwarding', forwarding]]);
+  const systems = new Map([...builtInSystems, ['forwarding', resolved(forwarding)]]);
   const runner = new SeedRunner({ entries: [entry], strategy: 'random', fixed: {} }, systems);
   for (let seed = 1; seed <= 10; seed += 1)
     expect(runner.run({ position: seed - 1, seed, entry: 0 }).run).toMatchObject({ seed, outcome: 'pass' });

@@ -1,16 +1,16 @@
 /** Connects runs to the simulator of ordinary Node programs. It is large, so it is loaded only with a module that may need it. */
 import { setFlagsFromString } from 'node:v8';
-import { getOrInsert, type Plan, type System } from '../core/index.ts';
+import { getOrInsert, type Plan, type ResolvedSystem } from '../core/index.ts';
 import * as systemExports from '../system/index.ts';
 
 type Simulator = typeof import('../cluster/simulated/programs/index.ts');
 
 let loaded: Simulator | undefined;
-const reasons = new Map<System, Map<string, string | undefined>>();
+const reasons = new Map<ResolvedSystem, Map<string, string | undefined>>();
 
 /** Whether the nodes of the system are programs of their own, not classes over `Env`. */
-export function runsPrograms(system: Pick<System, 'simulate'>): boolean {
-  return system.simulate === undefined;
+export function runsPrograms(system: ResolvedSystem): boolean {
+  return system.nodes.simulate === undefined;
 }
 
 export async function loadProgramSimulator(): Promise<void> {
@@ -31,9 +31,9 @@ export function programSimulator(): Simulator {
 }
 
 /** Why the programs of this plan cannot be simulated, as far as that is known before they start. */
-export function whyNoProgramSimulation(system: System, plan: Plan): string | undefined {
+export function whyNoProgramSimulation(system: ResolvedSystem, plan: Plan): string | undefined {
   const { from, config } = plan.system;
-  if ((from === undefined && system.stdio === undefined) || loaded === undefined) return 'it runs as real processes only';
+  if ((from === undefined && system.nodes.stdio === undefined) || loaded === undefined) return 'it runs as real processes only';
   const known = getOrInsert(reasons, system, () => new Map());
   const key = JSON.stringify(config);
   if (!known.has(key)) known.set(key, loaded.whyNotSimulated(system, plan));
@@ -49,7 +49,7 @@ export const providedModules: Readonly<Record<string, object>> = {
  * Calls a function that simulates runs of this system. A simulation of programs runs promise jobs, which V8 allows only outside of another
  * one. So code that has awaited something must simulate through this function.
  */
-export function inNewTask<Result>(system: Pick<System, 'simulate'> | undefined, simulate: () => Result): Promise<Result> {
+export function inNewTask<Result>(system: ResolvedSystem | undefined, simulate: () => Result): Promise<Result> {
   return new Promise((resolve, reject) => {
     const run = (): void => {
       try {

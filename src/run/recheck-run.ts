@@ -15,8 +15,8 @@ import {
   type JsonObject,
   messageOf,
   type Plan,
+  type ResolvedSystem,
   type RunVerdict,
-  type System,
   type TraceItem,
   type Workload,
   worldNamed,
@@ -50,7 +50,7 @@ interface RecheckOptions {
   /** Used instead of the level that the system promised. */
   readonly consistency?: ConsistencyLevel;
   /** The run's own system, if its module is loaded: the module's checkers then run again. Absent: their results from the run are kept. */
-  readonly system?: System;
+  readonly system?: ResolvedSystem;
 }
 
 /**
@@ -153,7 +153,7 @@ function fromHere(path: string): string {
 }
 
 /** Passes a run's stored events and traces to these checkers. */
-function readRecord(plan: Plan, reader: RunReader, names: readonly string[], system: System | undefined): RunRecord {
+function readRecord(plan: Plan, reader: RunReader, names: readonly string[], system: ResolvedSystem | undefined): RunRecord {
   const workload = system === undefined ? recordedWorkload(plan) : guardedWorkload(plan, system);
   const checkers = chooseCheckers(names, system ?? (plan.system.from === undefined ? builtInSystems.get(plan.system.name) : undefined));
   const traced = tracedOf(plan);
@@ -167,7 +167,7 @@ function readRecord(plan: Plan, reader: RunReader, names: readonly string[], sys
 }
 
 /** An error in a user's workload ends the check, with the name of the module and of its function. */
-function guardedWorkload({ workload, system: { from } }: Plan, system: System): Workload {
+function guardedWorkload({ workload, system: { from } }: Plan, system: ResolvedSystem): Workload {
   const named = workloadNamed(workload.name, system);
   if (from === undefined) return named;
   return guardWorkload(named, from, (error) => {

@@ -1,4 +1,4 @@
-import { exitCodes, isJsonObject, type Json, operationErrors, type Plan, type System } from '../core/index.ts';
+import { exitCodes, isJsonObject, type Json, operationErrors, type Plan, type ResolvedSystem } from '../core/index.ts';
 import { checkersFor, epochNameOf } from './systems.ts';
 
 /**
@@ -36,7 +36,7 @@ const storedWords: readonly string[] = [
  * Words that are never masked: those above, those of checkers and of the system's errors, and every word of the plan. A plan is stored
  * unchanged, so nothing in it is a secret.
  */
-export function reservedWords(plan: Plan, system?: System): ReadonlySet<string> {
+export function reservedWords(plan: Plan, system?: ResolvedSystem): ReadonlySet<string> {
   const ofCheckers = [...checkersFor(system).values()].flatMap(({ name, rules = {}, words: own = [] }) => [
     name,
     ...Object.keys(rules),
@@ -46,7 +46,7 @@ export function reservedWords(plan: Plan, system?: System): ReadonlySet<string> 
     ...storedWords,
     ...ofCheckers,
     ...Object.keys(exitCodes),
-    ...Object.keys({ ...operationErrors, ...system?.errors }),
+    ...Object.keys({ ...operationErrors, ...system?.clients.errors }),
   ]);
   const epochName = epochNameOf(plan);
   for (const word of [epochName, `${epochName}Before`, `${epochName}After`]) words.add(word);

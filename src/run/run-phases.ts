@@ -15,13 +15,15 @@ import {
   type NodeId,
   type PhaseName,
   type Plan,
-  type System,
+  type ResolvedSystem,
+  readsStatus,
   type Workload,
   whoServesWith,
 } from '../core/index.ts';
 import { createNemesis, type Nemesis } from '../nemesis/index.ts';
 import { readable } from '../report/index.ts';
-import { guardSystem, guardWorkload } from '../system/index.ts';
+import { guardWorkload } from '../system/index.ts';
+import { guardResolved } from '../system/resolve.ts';
 import { openThreads } from './client-thread.ts';
 import { awaitConvergence, checkCoreAvailability, coreNodes, lostNodes, timeoutFactorOf, whyNoRecovery } from './core-phase.ts';
 import { readEverywhere } from './final-reads.ts';
@@ -130,14 +132,14 @@ class Phases implements RunPhases {
     this.#done = done;
     const whoServes = whoServesWith(system, plan.system.config);
     // After several times this long without its leader, a cluster must have another one: the nemesis then expects a higher epoch.
-    const failoverMaxMs = system.timing?.(plan.system.config).failoverMs[1];
+    const failoverMaxMs = system.promises.timing?.(plan.system.config).failoverMs[1];
     this.#nemesis = createNemesis({
       plan,
       cluster,
       startOptions: (node) => this.#startOptions(node),
       record: (f, value) => recorder.nemesis(f, value),
       failed: (error) => this.#finish(error),
-      ...defined({ failoverMaxMs, epochName: system.epochName, faults: system.faults }),
+      ...defined({ failoverMaxMs, epochName: system.observation.epochName, faults: system.catalog.faults }),
       whoServes,
     });
     this.#threads = openThreads(options);
@@ -173,7 +175,7 @@ class Phases implements RunPhases {
       leftMs: this.#safetyEndsAt === undefined ? undefined : Math.max(0, this.#safetyEndsAt - cluster.clock.now()),
       faults: this.#nemesis.active(),
       leader: this.#nemesis.leader(),
-      reportsRoles: system.observe !== undefined || system.readStatus !== undefined,
+      reportsRoles: system.observation.observe !== undefined || readsStatus(system),
     };
   }
 
@@ -361,17 +363,17 @@ const unknownLiveness: CheckerResult = { verdict: 'unknown', reason: 'the descri
 
 /** The system and the workload of one run. Those of a user's module are guarded: their errors end the run as a failure of the harness. */
 export class RunSystem {
-  readonly system: System;
+  readonly system: ResolvedSystem;
   readonly workload: Workload;
   readonly #from: string | undefined;
   #failure: FaultlineError | undefined;
   #phases: RunPhases | undefined;
 
-  constructor({ system: { from } }: Plan, system: System, workload: Workload) {
+  constructor({ system: { from } }: Plan, system: ResolvedSystem, workload: Workload) {
     this.#from = from;
-    const isBrought = from !== undefined && system.workloads?.includes(workload) === true;
+    const isBrought = from !== undefined && system.catalog.workloads?.includes(workload) === true;
     this.workload = isBrought ? guardWorkload(workload, from, (error) => this.#failed(error)) : workload;
-    this.system = from === undefined ? system : guardSystem(system, from, (error) => this.#failed(error));
+    this.system = from === undefined ? system : guardResolved(system, from, (error) => this.#failed(error));
   }
 
   /** The first error in the description of the system. */

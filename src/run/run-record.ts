@@ -10,9 +10,9 @@ import {
   type Ms,
   type NodeObservation,
   type Plan,
+  type ResolvedSystem,
   type RunSummary,
   type RunVerdict,
-  type System,
   type TraceItem,
   toError,
   type Workload,
@@ -39,7 +39,7 @@ interface RunRecordOptions {
   readonly traced: boolean;
   readonly checkers: readonly Checker[];
   /** The system whose nodes run. Absent for a stored run: its traces can no longer be compared with messages and files. */
-  readonly system?: System;
+  readonly system?: ResolvedSystem;
   /** Receives each certain finding while the run goes on. */
   readonly found?: (checker: string, finding: Finding) => void;
   /** Absent: nothing is stored. */
@@ -88,8 +88,8 @@ export class RunRecord {
     this.#canWrite = options.writer !== undefined;
     this.coverage = new FaultCoverage(readOnlyOperations(plan, workload), workload.operations);
     this.#checkers = openCheckers({ plan, model: workload.model, traced, checkers, found });
-    this.assertions = new AssertionCheck(options.system?.sometimes ?? [], (finding) => found('assertions', finding));
-    this.logs = new LogCheck(options.system ?? {});
+    this.assertions = new AssertionCheck(options.system?.observation.sometimes ?? [], (finding) => found('assertions', finding));
+    this.logs = new LogCheck(options.system?.observation.logPatterns);
     if (options.system === undefined || !traced) return;
     this.#traceCheck = new TraceCheck({ plan, system: options.system, found: (finding) => found('trace', finding) });
   }
@@ -129,8 +129,8 @@ export class RunRecord {
   checkerResults(): Record<string, CheckerResult> {
     const { system } = this.#options;
     const results = this.#checkers.finish();
-    if (system?.noteOn === undefined) return results;
-    const noted = (finding: Finding): Finding => ({ ...finding, ...defined({ note: system.noteOn?.(finding) }) });
+    if (system?.catalog.noteOn === undefined) return results;
+    const noted = (finding: Finding): Finding => ({ ...finding, ...defined({ note: system.catalog.noteOn?.(finding) }) });
     return Object.fromEntries(Object.entries(results).map(([name, result]) => [name, { ...result, findings: result.findings.map(noted) }]));
   }
 

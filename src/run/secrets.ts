@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { unescape as percentDecoded } from 'node:querystring';
 import type { NodeSecrets } from '../cluster/local/index.ts';
-import { badInput, isJsonObject, type Json, type NodeLaunch, type Plan, parseJson, type System, worldNamed } from '../core/index.ts';
+import { badInput, isJsonObject, type Json, type LaunchCommand, type NodeLaunch, type Plan, parseJson, worldNamed } from '../core/index.ts';
 
 const MASK = '***';
 
@@ -27,38 +27,30 @@ export class Secrets {
   readonly #reservedWords: ReadonlySet<string>;
   /** The names, addresses and folders of the nodes. */
   readonly #places = new Set<string>();
-  #publicNames: readonly string[] = [];
+  readonly #publicNames: readonly string[];
 
-  /** `reservedWords`: a string or field name in JSON that equals one of these words is not masked. */
-  constructor(environment: NodeEnvironment, reservedWords: ReadonlySet<string> = new Set()) {
+  /** `reservedWords`: a string or field name in JSON that equals one of these words is not masked. `publicNames`: see `publicEnv`. */
+  constructor(environment: NodeEnvironment, reservedWords: ReadonlySet<string> = new Set(), publicNames: readonly string[] = []) {
+    this.#publicNames = publicNames;
     this.#reservedWords = reservedWords;
     this.#add(Object.values(environment));
   }
 
-  /** The same system. The secrets in the environment of each command that it launches are masked from then on. */
-  watch(system: System): System {
-    const { setUp, publicEnv = [] } = system;
-    this.#publicNames = publicEnv;
-    return {
-      ...system,
-      ...(setUp && {
-        setUp: (launch, cluster) => {
-          this.#notePlaces(launch);
-          return setUp.call(system, launch, cluster);
-        },
-      }),
-      launch: (launch) => {
-        this.#notePlaces(launch);
-        const command = system.launch(launch);
-        for (const { env = {} } of [command, ...Object.values(command.sidecars ?? {})]) this.learn(env);
-        return command;
-      },
-    };
+  /** The secrets in the environment of a node's command are masked from now on. The node's names and folders are no secrets. */
+  launched({ node, hosts = {}, dataFolder }: NodeLaunch, command?: LaunchCommand): void {
+    for (const place of [node, dataFolder, ...Object.entries(hosts).flat()]) this.#places.add(place);
+    for (const program of [command, ...Object.values(command?.sidecars ?? {})]) this.learn(program?.env ?? {});
   }
 
   /** What a cluster needs to keep the secrets out of its nodes' logs. `environment`: the variables that every node gets. */
   forNodes(environment: NodeEnvironment): NodeSecrets {
-    return { environment, filter: (line) => this.maskLine(line), isEmpty: () => this.isEmpty, learn: (more) => this.learn(more) };
+    return {
+      environment,
+      filter: (line) => this.maskLine(line),
+      isEmpty: () => this.isEmpty,
+      learn: (more) => this.learn(more),
+      launched: (launch, command) => this.launched(launch, command),
+    };
   }
 
   /** Adds the secrets among variables that a module sets. */
@@ -66,10 +58,6 @@ export class Secrets {
     const isPlain = (value: string): boolean => this.#reservedWords.has(value) || isMadeOf(value, this.#places);
     const variables = Object.entries(environment).filter(([name]) => !this.#publicNames.includes(name));
     this.#add(variables.flatMap(([name, value]) => secretsInVariable(name, String(value ?? ''), isPlain)));
-  }
-
-  #notePlaces({ node, hosts = {}, dataFolder }: NodeLaunch): void {
-    for (const place of [node, dataFolder, ...Object.entries(hosts).flat()]) this.#places.add(place);
   }
 
   #add(values: readonly string[]): void {

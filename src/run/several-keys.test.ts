@@ -1,4 +1,3 @@
-/** Operations that touch several keys: their final reads, what they observe, and the hooks of a user's workload. */
 import { describe, expect, it } from 'vitest';
 import { transfers } from '../../nodes/two-phase-commit/client.ts';
 import { txn } from '../../workloads/txn.ts';
@@ -13,6 +12,8 @@ import {
   type Workload,
 } from '../core/index.ts';
 import { checkDefinition } from '../system/index.ts';
+import { resolveSystem } from '../system/resolve.ts';
+import { flat } from '../system/test-resolve.ts';
 import { FaultCoverage } from './built-in-checks.ts';
 import type { SimulatedRun } from './simulated-run.ts';
 import { clientEventsIn, runPlan, simulatedPlan } from './test-simulated.ts';
@@ -60,15 +61,15 @@ function runWith(workload: Workload, answer = listStore({ keepsAppends: true }))
     ...expansion,
     plan: { ...expansion.plan, system: { ...expansion.plan.system, from: './mine.mjs' } },
     workload,
-    system: {
-      ...expansion.system,
+    system: resolveSystem({
+      ...flat(expansion.system),
       workloads: [workload],
       client: ({ clock }) => ({
         attempt: (_node, operation, _identity, done) => void clock.timer(1, () => done(answer(operation))),
         abandon: () => {},
         close: () => {},
       }),
-    },
+    }),
   }));
 }
 

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { raft } from '../../nodes/raft/system.ts';
 import { type FaultStep, type Host, type Plan, planFormat, type SimulatedLaunch, type System } from '../core/index.ts';
+import { resolved } from '../system/test-resolve.ts';
 import { type Expansion, resolvePlan } from './expand.ts';
 import { simulateRun } from './simulated-run.ts';
 
@@ -149,7 +150,7 @@ function play(plan: Plan, change: (expansion: Expansion) => Expansion = (expansi
 function hostWith(change: (launch: SimulatedLaunch) => SimulatedLaunch): (expansion: Expansion) => Expansion {
   const simulate = (launch: SimulatedLaunch): Host => raft.simulate?.(change(launch)) ?? expect.fail();
   const system: System = { ...raft, simulate };
-  return (expansion) => ({ ...expansion, system });
+  return (expansion) => ({ ...expansion, system: resolved(system) });
 }
 
 function firstDifference(a: readonly string[], b: readonly string[]): readonly [string | undefined, string | undefined] {

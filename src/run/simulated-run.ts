@@ -14,6 +14,7 @@ import {
   type TraceItem,
 } from '../core/index.ts';
 import { createRun, type RunWriter } from '../store/index.ts';
+import { mapServices } from '../system/resolve.ts';
 import type { Expansion } from './expand.ts';
 import { programSimulator, providedModules, runsPrograms } from './programs.ts';
 import { Recorder } from './recorder.ts';
@@ -105,12 +106,16 @@ class Simulation {
     this.#plan = plan;
     const { from } = plan.system;
     this.#module = from !== undefined && runsPrograms(system) ? new (programSimulator().ModuleProcess)(from, providedModules) : undefined;
-    this.#system = new RunSystem(plan, this.#module?.bridge(system) ?? system, workload);
-    this.#secrets = this.#module === undefined ? undefined : new Secrets({}, reservedWords(plan, system));
+    this.#system = new RunSystem(
+      plan,
+      mapServices(system, (service) => this.#module?.bridge(service) ?? {}),
+      workload,
+    );
+    this.#secrets = this.#module === undefined ? undefined : new Secrets({}, reservedWords(plan, system), system.nodes.publicEnv);
     this.#record = new RunRecord({
       ...defined({ secrets: this.#secrets }),
       workload: this.#system.workload,
-      ...{ plan, checkers, writer, traced: system.traced, system: this.#system.system },
+      ...{ plan, checkers, writer, traced: system.observation.traced, system: this.#system.system },
       found: () => this.#found(),
       writeFailed: (error) => this.#phases?.fail(error),
     });
@@ -125,7 +130,8 @@ class Simulation {
     };
     const options = {
       plan: this.#plan,
-      system: this.#secrets?.watch(this.#system.system) ?? this.#system.system,
+      system: this.#system.system,
+      launched: this.#secrets?.launched.bind(this.#secrets),
       ...(writer === undefined && onEvent === undefined ? {} : { onEvent: line }),
     };
     const module = this.#module;

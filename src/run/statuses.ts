@@ -1,6 +1,6 @@
 /** Asks nodes for their status, and says in words why some gave none or how the others differ. */
 import type { Cluster, ProbeFailure } from '../cluster/index.ts';
-import { brief, isJsonObject, type Json, type NodeId, probeThrew, type System } from '../core/index.ts';
+import { brief, isJsonObject, type Json, type NodeId, probeThrew, type ResolvedSystem, serviceOf } from '../core/index.ts';
 
 const REASON_CHARS_MAX = 240;
 const VALUE_CHARS_MAX = 40;
@@ -10,13 +10,18 @@ const FIELDS_MAX = 3;
 export type StatusResponses = ReadonlyMap<NodeId, Json | undefined> & { readonly failures?: ReadonlyMap<NodeId, ProbeFailure> };
 
 /** Asks these nodes for their status. The requests bypass all links. */
-export function askNodes(cluster: Cluster, system: System, nodes: readonly NodeId[], done: (bodies: StatusResponses) => void): void {
+export function askNodes(
+  cluster: Cluster,
+  system: ResolvedSystem,
+  nodes: readonly NodeId[],
+  done: (bodies: StatusResponses) => void,
+): void {
   const failures = new Map<NodeId, ProbeFailure>();
   const bodies = Object.assign(new Map<NodeId, Json | undefined>(nodes.map((node) => [node, undefined])), { failures });
   let left = nodes.length;
   if (left === 0) done(bodies);
   for (const node of nodes) {
-    cluster.ask(node, system.status, (error, answer) => {
+    cluster.ask(node, serviceOf(system, node).probes.status, (error, answer) => {
       bodies.set(node, answer);
       if (error !== undefined) {
         const reason = typeof error.cause === 'string' ? error.cause : error.message;

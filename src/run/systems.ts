@@ -16,10 +16,11 @@ import {
   monotonicStartOf,
   type NodeObservation,
   type Plan,
+  type ResolvedSystem,
   randomFaults,
   randomFaultsWith,
   roundMs,
-  type System,
+  type SystemCatalog,
   type Systems,
   type Workload,
 } from '../core/index.ts';
@@ -33,7 +34,8 @@ import {
 } from '../registry/index.ts';
 import type { RunReader } from '../store/index.ts';
 import { reservedNames } from '../suite/index.ts';
-import { checkDefinition, completeSystem, type SystemDefinition, withCheckedAnswers } from '../system/index.ts';
+import { checkDefinition, completeSystem, type SystemDefinition } from '../system/index.ts';
+import { resolveSystem } from '../system/resolve.ts';
 import { packedFile } from './build-id.ts';
 import { builtInChecks } from './built-in-checks.ts';
 import { loadProgramSimulator, runsPrograms } from './programs.ts';
@@ -59,7 +61,7 @@ export interface OpenedSystems {
  * them need the simulator of programs. Never throws: see `failures`.
  */
 export async function openSystems(modules: readonly string[], names: readonly string[] = []): Promise<OpenedSystems> {
-  const loaded = new Map<string, System>();
+  const loaded = new Map<string, ResolvedSystem>();
   const failures = new Map<string, FaultlineError>();
   for (const from of new Set(modules)) {
     try {
@@ -68,7 +70,7 @@ export async function openSystems(modules: readonly string[], names: readonly st
       failures.set(from, error instanceof FaultlineError ? error : badInput('system-module-broken', String(error)));
     }
   }
-  if (names.some((name) => builtInSystems.get(name)?.stdio !== undefined)) await loadProgramSimulator();
+  if (names.some((name) => builtInSystems.get(name)?.nodes.stdio !== undefined)) await loadProgramSimulator();
   const systems = lazySystems([...builtInSystems.keys(), ...loaded.keys()], (key) => loaded.get(key) ?? builtInSystems.get(key));
   return { systems, failures };
 }
@@ -78,12 +80,12 @@ export async function openSystems(modules: readonly string[], names: readonly st
  * module. Undefined for an unknown system.
  */
 export function tracedOf({ system }: Plan): boolean | undefined {
-  return system.from === undefined ? builtInSystems.get(system.name)?.traced : (system.traced ?? false);
+  return system.from === undefined ? builtInSystems.get(system.name)?.observation.traced : (system.traced ?? false);
 }
 
 /** What the system of a recorded run declares about its trace. */
 export function traceContainsOf({ system }: Plan): readonly string[] {
-  return (system.from === undefined ? builtInSystems.get(system.name)?.traceContains : system.traceContains) ?? [];
+  return (system.from === undefined ? builtInSystems.get(system.name)?.observation.traceContains : system.traceContains) ?? [];
 }
 
 /** Throws bad input for a word of a declaration that is not among the known ones. */
@@ -99,18 +101,18 @@ export function requireDeclarations(
 
 /** The name that the system of a recorded run uses for its epochs. */
 export function epochNameOf({ system }: Plan): string {
-  return (system.from === undefined ? builtInSystems.get(system.name)?.epochName : system.epochName) ?? 'epoch';
+  return (system.from === undefined ? builtInSystems.get(system.name)?.observation.epochName : system.epochName) ?? 'epoch';
 }
 
 /** The faults that make a node lie in the system of a recorded run. */
 export function liesOf({ system }: Plan): readonly string[] {
-  return system.from === undefined ? liesIn(builtInSystems.get(system.name)?.faults) : (system.lies ?? []);
+  return system.from === undefined ? liesIn(builtInSystems.get(system.name)?.catalog.faults) : (system.lies ?? []);
 }
 
 /** Descriptions of the bugs planted in a recorded run, by name. Empty for a user's system, whose module may be missing. */
 export function describeBugs({ system: { name, from, variants } }: Plan): Record<string, string> {
   const planted = Object.values(variants);
-  const known = from === undefined ? (builtInSystems.get(name)?.variants ?? []) : [];
+  const known = from === undefined ? (builtInSystems.get(name)?.catalog.variants ?? []) : [];
   return Object.fromEntries(known.filter((bug) => planted.includes(bug.name)).map((bug) => [bug.name, bug.description]));
 }
 
@@ -123,20 +125,20 @@ export function* observationsOf(reader: RunReader): Generator<NodeObservation> {
   const stored = reader.observations();
   if (stored !== undefined) return yield* stored;
   const system = from === undefined ? builtInSystems.get(name) : undefined;
-  if (system?.observe === undefined) return;
+  if (system?.observation.observe === undefined) return;
   const startMs = monotonicStartOf(reader.history());
   for (const item of reader.trace()) {
-    const observation = item.kind === 'event' ? system.observe(item.event) : undefined;
+    const observation = item.kind === 'event' ? system.observation.observe(item.event) : undefined;
     if (item.kind === 'event' && observation !== undefined)
       yield { node: item.event.node, boot: item.event.boot, atMs: roundMs(item.event.at - startMs), ...observation };
   }
 }
 
 /** Loaded systems by file. A module is checked once, however often it is requested. */
-const opened = new Map<string, System>();
+const opened = new Map<string, ResolvedSystem>();
 
 /** The system that this module exports. Throws bad input that says what is wrong with it. */
-async function loadSystem(from: string): Promise<System> {
+async function loadSystem(from: string): Promise<ResolvedSystem> {
   const file = resolve(from);
   const known = opened.get(file);
   if (known !== undefined) return known;
@@ -155,20 +157,20 @@ async function loadSystem(from: string): Promise<System> {
   }
   const problems = checkDefinition(exported['default']);
   if (problems.length > 0) throw badInput('system-module-invalid', `${from}: its default export is no system:\n  ${problems.join('\n  ')}`);
-  const system = withCheckedAnswers(completeSystem(exported['default'] as SystemDefinition, pathToFileURL(file).href), from);
-  const unknownModels = (system.workloads ?? []).flatMap(({ name, model }) =>
+  const system = resolveSystem(completeSystem(exported['default'] as SystemDefinition, pathToFileURL(file).href), from);
+  const unknownModels = (system.catalog.workloads ?? []).flatMap(({ name, model }) =>
     typeof model !== 'string' || modelNames.includes(model)
       ? []
       : [`workload ${name}: expected a model (${modelNames.join(', ')}), got "${model}"`],
   );
-  const unknown = system.otherWorkloads?.find((name) => !builtInWorkloads.has(name));
+  const unknown = system.catalog.otherWorkloads?.find((name) => !builtInWorkloads.has(name));
   if (unknown !== undefined)
     throw badInput(
       'unknown-workload',
       `${from}: otherWorkloads: expected workloads of Faultline (${[...builtInWorkloads.keys()].join(', ')}), got "${unknown}"`,
     );
   if (unknownModels.length > 0) throw badInput('unknown-model', `${from}: ${unknownModels.join('\n  ')}`);
-  const unmarked = (system.workloads ?? []).flatMap(unmarkedReads);
+  const unmarked = (system.catalog.workloads ?? []).flatMap(unmarkedReads);
   if (unmarked.length > 0) throw badInput('system-module-invalid', `${from}: ${unmarked.join('\n  ')}`);
   const taken = takenNames(system);
   if (taken.length > 0)
@@ -176,8 +178,8 @@ async function loadSystem(from: string): Promise<System> {
       'name-taken',
       `${from}: expected unused names, got the ${taken.join(' and the ')}, which ${taken.length === 1 ? 'exists' : 'exist'} already`,
     );
-  const faults = [...randomFaultsWith(system.faults).keys()];
-  const stray = system.defaultFaults?.find((name) => !faults.includes(name));
+  const faults = [...randomFaultsWith(system.catalog.faults).keys()];
+  const stray = system.catalog.defaultFaults?.find((name) => !faults.includes(name));
   if (stray !== undefined) throw badInput('unknown-fault', `${from}: defaultFaults: expected some of ${faults.join(', ')}, got "${stray}"`);
   if (runsPrograms(system)) await loadProgramSimulator();
   opened.set(file, system);
@@ -196,13 +198,17 @@ export function checksTransactions(checker: string, system: SystemPlugins): bool
 }
 
 /** Names in a user's system that Faultline already uses. */
-function takenNames(system: System): string[] {
+function takenNames(system: ResolvedSystem): string[] {
   return [
-    ...(system.roles ?? []).filter((role) => reservedNames.includes(role) || /^[nc]\d+$/.test(role)).map((role) => `role "${role}"`),
-    ...(system.workloads ?? []).flatMap(({ name }) =>
+    ...(system.observation.roles ?? [])
+      .filter((role) => reservedNames.includes(role) || /^[nc]\d+$/.test(role))
+      .map((role) => `role "${role}"`),
+    ...(system.catalog.workloads ?? []).flatMap(({ name }) =>
       builtInWorkloads.has(name) && !transactionNames.includes(name) ? [`workload "${name}"`] : [],
     ),
-    ...Object.keys(system.faults ?? {}).flatMap((name) => (isFaultlinesKind(name) || randomFaults.has(name) ? [`fault "${name}"`] : [])),
+    ...Object.keys(system.catalog.faults ?? {}).flatMap((name) =>
+      isFaultlinesKind(name) || randomFaults.has(name) ? [`fault "${name}"`] : [],
+    ),
     ...checkersOf(system).flatMap((checker) => {
       const other = checkersFor().get(checker.name) ?? builtInChecks.find(({ name }) => name === checker.name);
       return other === undefined || other === checker || transactionNames.includes(checker.name) ? [] : [`checker "${checker.name}"`];
@@ -271,13 +277,13 @@ function syntaxErrorOf(file: string): string | undefined {
 }
 
 /** The workloads and checkers of a system. Names in a plan refer to these and to Faultline's own. */
-type SystemPlugins = Pick<System, 'workloads' | 'checkers'>;
+type SystemPlugins = { readonly catalog: Pick<SystemCatalog, 'workloads' | 'checkers'> };
 
-const noPlugins: SystemPlugins = { checkers: [] };
+const noPlugins: SystemPlugins = { catalog: { checkers: [] } };
 
 /** Faultline's shared workloads, and those of this system; without one, those of all built-in systems. */
 export function workloadsFor(system?: SystemPlugins): ReadonlyMap<string, Workload> {
-  const ofSystems = (system === undefined ? [...builtInSystems.values()] : [system]).flatMap(({ workloads = [] }) => workloads);
+  const ofSystems = (system === undefined ? [...builtInSystems.values()] : [system]).flatMap(({ catalog }) => catalog.workloads ?? []);
   return new Map([...builtInWorkloads, ...ofSystems.map((workload) => [workload.name, workload] as const)]);
 }
 
@@ -289,7 +295,7 @@ export function checkersFor(system: SystemPlugins = noPlugins): ReadonlyMap<stri
 }
 
 /** The checkers that a system defines, for itself and for its workloads. */
-export function checkersOf({ checkers, workloads = [] }: SystemPlugins): Checker[] {
+export function checkersOf({ catalog: { checkers, workloads = [] } }: SystemPlugins): Checker[] {
   return [checkers, ...workloads.map((workload) => workload.checkers)].flat().filter((checker) => typeof checker !== 'string');
 }
 

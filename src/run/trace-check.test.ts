@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Finding, Host, JsonObject, Link, SentFrame, SimulatedLaunch, System, TraceEvent } from '../core/index.ts';
+import { flat, resolved } from '../system/test-resolve.ts';
 import { runPlan, simulatedPlan } from './test-simulated.ts';
 import { TraceCheck } from './trace-check.ts';
 
@@ -86,8 +87,10 @@ describe('the files of a node', () => {
     const invented = { kind: 'invented', by: 'the node' };
     const { verdict } = runPlan(plan, (expansion) => ({
       ...expansion,
-      system: tracing(expansion.system, (event) =>
-        event.event === 'persist' ? { ...event, records: [...(event['records'] as JsonObject[]), invented] } : event,
+      system: resolved(
+        tracing(flat(expansion.system), (event) =>
+          event.event === 'persist' ? { ...event, records: [...(event['records'] as JsonObject[]), invented] } : event,
+        ),
       ),
     }));
     const message = expect.stringMatching(/^The trace of n2 says that {"kind":"invented","by":"the node"} is durable in its file /);
@@ -113,7 +116,7 @@ describe('the files of a node', () => {
 });
 
 function openCheck(system: Pick<System, 'describeFile'> = {}, found: (finding: Finding) => void = () => {}): TraceCheck {
-  return new TraceCheck({ plan: { ...simulatedPlan, world: 'local' }, system, found });
+  return new TraceCheck({ plan: { ...simulatedPlan, world: 'local' }, system: resolved(system), found });
 }
 
 function checked(events: readonly TraceEvent[], messages: readonly Sent[], order = 'trace first') {
@@ -134,18 +137,20 @@ function converse(): Conversation {
   const messages: Sent[] = [];
   runPlan(restarts, (expansion) => ({
     ...expansion,
-    system: withPorts(expansion.system, ({ node, ports }) => ({
-      ...ports,
-      trace: (step) => {
-        events.push(...(JSON.parse(JSON.stringify(step)) as TraceEvent[]));
-        ports.trace?.(step);
-      },
-      send: (to, bytes, described) => {
-        const frame = expansion.system.describeFrame(bytes);
-        if (frame !== undefined) messages.push([{ from: node, to }, frame]);
-        ports.send(to, bytes, described);
-      },
-    })),
+    system: resolved(
+      withPorts(flat(expansion.system), ({ node, ports }) => ({
+        ...ports,
+        trace: (step) => {
+          events.push(...(JSON.parse(JSON.stringify(step)) as TraceEvent[]));
+          ports.trace?.(step);
+        },
+        send: (to, bytes, described) => {
+          const frame = expansion.system.observation.describeFrame(bytes);
+          if (frame !== undefined) messages.push([{ from: node, to }, frame]);
+          ports.send(to, bytes, described);
+        },
+      })),
+    ),
   }));
   return { events, messages };
 }

@@ -9,8 +9,8 @@ import {
   type Link,
   type NodeId,
   type Plan,
+  type ResolvedSystem,
   type SentFrame,
-  type System,
   sameJson,
   type TraceEvent,
   type TraceItem,
@@ -27,7 +27,7 @@ const ownFields: ReadonlySet<string> = new Set(['node', 'boot', 'seq', 'at', 'ev
 
 interface TraceCheckOptions {
   readonly plan: Pick<Plan, 'world' | 'seed'> & { readonly system: Pick<Plan['system'], 'nodes'> };
-  readonly system: Pick<System, 'describeFile'>;
+  readonly system: Pick<ResolvedSystem, 'observation'>;
   readonly found: (finding: Finding) => void;
 }
 
@@ -108,12 +108,12 @@ export class TraceCheck {
   /** All nodes have ended, and their traces are complete. */
   ended(read: (node: NodeId, file: string) => Uint8Array | undefined): void {
     const { system } = this.#options;
-    if (system.describeFile === undefined) return;
+    if (system.observation.describeFile === undefined) return;
     for (const [name, node] of this.#nodes) {
       for (const [file, { records }] of node.files) {
         if (node.hasGap || records.length === 0) continue;
         const bytes = read(name, file);
-        const stored = bytes === undefined ? undefined : system.describeFile(file, bytes);
+        const stored = bytes === undefined ? undefined : system.observation.describeFile(file, bytes);
         if (stored === undefined) continue;
         this.#counts.records += records.length;
         const missing = lastMissing(records, stored);

@@ -1,11 +1,13 @@
 /** The workloads of transactions in whole runs, and the level that a plan holds them to. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { makeFolder } from '../cli/test-cli.ts';
-import type { System, Systems, WorldName } from '../core/index.ts';
+import type { Systems, WorldName } from '../core/index.ts';
 import { transactionsOf } from '../findings/index.ts';
 import { parsePlan } from '../suite/index.ts';
+import { flat, resolved } from '../system/test-resolve.ts';
 import { directedEntry, expandEntry, type Overrides, overrideEntry } from './expand.ts';
 import { simulateRun } from './simulated-run.ts';
 import { builtInSystems, openSystems } from './systems.ts';
@@ -88,6 +90,6 @@ it.each([
 });
 
 it('refuses the bank for a client that can only read and write registers', () => {
-  const systems = new Map([['raft', { ...(builtInSystems.get('raft') as System), operations: ['read', 'write'] }]]);
+  const systems = new Map([['raft', resolved({ ...flat(builtInSystems.get('raft') ?? expect.fail()), operations: ['read', 'write'] })]]);
   expect(() => expand({ workload: 'bank' }, systems)).toThrow(/expected a workload whose changes the client of "raft" supports/);
 });

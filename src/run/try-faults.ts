@@ -12,6 +12,7 @@ import {
   messageOf,
   type NodeId,
   type NodeObservation,
+  serviceOf,
   stateUnder,
 } from '../core/index.ts';
 import { createNemesis, type Nemesis, unmetNeed } from '../nemesis/index.ts';
@@ -50,13 +51,13 @@ export async function tryFaults(
   const { nodes, config } = plan.system;
   const support = faultSupport(system, plan.world, config);
   const trial = new FaultTrial(expansion, cluster);
-  for (const name of [...Object.keys(system.faults ?? {}), ...tried].sort((a, b) => Number(endsNodes(a)) - Number(endsNodes(b)))) {
+  for (const name of [...Object.keys(system.catalog.faults ?? {}), ...tried].sort((a, b) => Number(endsNodes(a)) - Number(endsNodes(b)))) {
     const randomFault = support.randomFaults.get(name);
     if (randomFault === undefined || randomFault.minNodes > nodes.length) continue;
     const drawn = randomFault.draw(plan.seed, name, nodes, support.leader);
     const { kind } = drawn;
-    const { isInstant, needsSeparateDisk } = faultKindOf(kind, system.faults) ?? {};
-    if (needsSeparateDisk === true && !separateDisks && system.notesDurable === true) continue;
+    const { isInstant, needsSeparateDisk } = faultKindOf(kind, system.catalog.faults) ?? {};
+    if (needsSeparateDisk === true && !separateDisks && system.nodes.notesDurable === true) continue;
     const target = isFaultlinesKind(kind) ? { target: [trial.serving] } : {};
     const step = { ...drawn, ...target, id: name, when: { atMs: 0 }, forMs: isInstant === true ? 0 : FAULT_MS } as FaultStep;
     const why = support.tolerates(kind) ? unmetNeed(step, support)?.why : `${system.name} does not promise to survive it`;
@@ -98,7 +99,7 @@ class FaultTrial {
     cluster.observe({
       died: ({ node, diskFailed }) => this.#nemesis?.died(node, diskFailed),
       trace: (item) => {
-        if (item.kind === 'event') this.#observe(item.event.node, system.observe?.(item.event));
+        if (item.kind === 'event') this.#observe(item.event.node, system.observation.observe?.(item.event));
       },
     });
   }
@@ -138,7 +139,7 @@ class FaultTrial {
       awaitConvergence({ cluster, system, asked: () => nodes, boundMs: plan.phases.convergenceMs, timeoutFactor: 1 }, resolve),
     );
     const bodies = await new Promise<ReadonlyMap<NodeId, Json | undefined>>((resolve) => askNodes(cluster, system, nodes, resolve));
-    for (const [node, body] of bodies) if (body !== undefined) this.#observe(node, system.readStatus?.(body));
+    for (const [node, body] of bodies) if (body !== undefined) this.#observe(node, serviceOf(system, node).observation.readStatus?.(body));
   }
 
   #observe(node: NodeId, observation: Omit<NodeObservation, 'node' | 'atMs'> | undefined): void {
@@ -160,7 +161,7 @@ class FaultTrial {
           ...{
             plan: { ...plan, faults: [{ ...step, when: { atMs: FAULT_MS / 2 } }] },
             cluster: this.#cluster,
-            faults: system.faults ?? {},
+            faults: system.catalog.faults ?? {},
           },
           startOptions: () => ({ args, config }),
           record: () => {},

@@ -28,6 +28,7 @@ import {
   type Operation,
   operationErrors,
   type Plan,
+  serviceOf,
   worldNamed,
 } from '../core/index.ts';
 import { formatDuration } from '../report/index.ts';
@@ -62,7 +63,7 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
   const runSystem = new RunSystem(plan, expansion.system, expansion.workload);
   const runFolder = mkdtempSync(join(tmpdir(), 'faultline-doctor-'));
   const state: { cluster?: LocalCluster; thread?: ClientThread } = {};
-  const secrets = new Secrets({}, new Set([...reservedWords(plan, expansion.system), 'works', 'advice']));
+  const secrets = new Secrets({}, new Set([...reservedWords(plan, expansion.system), 'works', 'advice']), expansion.system.nodes.publicEnv);
   let works = true;
   const report = (step: TriedStep): void => {
     works &&= step.works;
@@ -72,8 +73,8 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
   };
   try {
     await runSystem.during(async () => {
-      const system = secrets.watch(runSystem.system);
-      const credentials = readCredentials(system.access?.(plan.system.config) ?? {});
+      const { system } = runSystem;
+      const credentials = readCredentials(system.nodes.access?.(plan.system.config) ?? {});
       const settings = {
         runId: `doctor-${process.pid}-${Date.now()}`,
         runFolder,
@@ -83,7 +84,7 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
         seed: plan.seed,
         forStdio: { config: plan.system.config, workload: plan.workload.name },
       };
-      const separateClocks = canSetClocks() === true && system.simulate === undefined;
+      const separateClocks = canSetClocks() === true && system.nodes.simulate === undefined;
       const world = worldNamed(plan.world);
       const diskMethod = chooseDiskMethod(world, system, realCapabilities(world).separateDisks?.() === true ? TRIED_DISK_FAULTS : []);
       const version = await readVersion(system, plan.system.config);
@@ -97,8 +98,8 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
       );
       state.cluster = cluster;
       // Errors of the client are reported with the operation that caused them.
-      const { client } = expansion.system;
-      const trial = new Trial({ ...expansion, system: { ...system, client }, workload: runSystem.workload }, cluster, report);
+      const { clients } = expansion.system;
+      const trial = new Trial({ ...expansion, system: { ...system, clients }, workload: runSystem.workload }, cluster, report);
       await trial.run();
       if (separateClocks) await trial.changeClock();
       if (works) await tryFaults({ ...expansion, system, workload: runSystem.workload }, cluster, diskMethod !== 'folder', report);
@@ -182,7 +183,7 @@ class Trial {
     const what = this.#nodes.length === 1 ? 'a node starts, listens and answers' : `${this.#nodes.length} nodes start, listen and answer`;
     if (failed !== undefined) this.#stop(what, describeFailure(failed));
     this.#report({ what: `${what} (${formatDuration(performance.now() - from)})`, works: true });
-    if (this.#expansion.system.bootstrap === undefined) return;
+    if (this.#expansion.system.services[0].nodes.bootstrap === undefined) return;
     const notFormed = await this.#call((done) => this.#cluster.bootstrap?.(this.#options().config, done));
     if (notFormed !== undefined) this.#stop('the cluster is bootstrapped', describeFailure(notFormed));
     this.#report({ what: 'the cluster is bootstrapped', works: true });
@@ -290,7 +291,8 @@ class Trial {
     const { error } = completion;
     // A compare-and-swap that found another value was carried out as well.
     if (error === 'precondition-failed') return { value: null };
-    const { meaning = 'an error of the system' } = { ...operationErrors, ...this.#expansion.system.errors }[error as CommonError] ?? {};
+    const { meaning = 'an error of the system' } =
+      { ...operationErrors, ...this.#expansion.system.clients.errors }[error as CommonError] ?? {};
     const attempts = this.#attempts.size > 1 ? [`Its attempts ended with ${[...this.#attempts].join(', ')}.`] : [];
     return [`failed with the error \`${error}\` (${meaning}).`, ...attempts, ...new Set(this.#warnings)].join(' ');
   }
@@ -311,7 +313,7 @@ class Trial {
 
   async #findPeers(): Promise<void> {
     // Nodes on standard streams have no other way than their links.
-    if (this.#pairs.length === 0 || this.#expansion.system.stdio !== undefined) return;
+    if (this.#pairs.length === 0 || this.#expansion.system.nodes.stdio !== undefined) return;
     const isUsed = (link: Link): boolean => this.#cluster.links.effect(nameOf(link)).seen > 0;
     await this.#until(() => this.#pairs.some(isUsed) || this.#cluster.bypasses().length > 0);
     // In many systems, followers never talk to each other.
@@ -347,7 +349,7 @@ class Trial {
     const answers = new Map<NodeId, Json>();
     for (const node of this.#nodes) {
       const failure = await this.#call((done) =>
-        this.#cluster.ask(node, this.#expansion.system.status, (error, answer = null) => {
+        this.#cluster.ask(node, serviceOf(this.#expansion.system, node).probes.status, (error, answer = null) => {
           if (error === undefined) answers.set(node, answer);
           done(error);
         }),
@@ -361,7 +363,7 @@ class Trial {
     let found: ReadonlyMap<NodeId, Json> | string = '';
     const works = await this.#until(async () => {
       found = await this.#statuses();
-      return typeof found !== 'string' && this.#expansion.system.converged(found);
+      return typeof found !== 'string' && this.#expansion.system.probes.converged(found);
     });
     return { works, found };
   }
@@ -391,8 +393,8 @@ class Trial {
     const isLost = JSON.stringify(value) !== JSON.stringify(written.value);
     if (isLost && !isTolerated(this.#expansion.system, 'kill', this.#options().config))
       return this.#report({ what: 'the data has not survived the kill, as `tolerates` says', works: true });
-    const { stdio, defaultFaults } = this.#expansion.system;
-    if (isLost && stdio !== undefined && defaultFaults?.some((name) => name.startsWith('kill')) === false)
+    const { nodes, catalog } = this.#expansion.system;
+    if (isLost && nodes.stdio !== undefined && catalog.defaultFaults?.some((name) => name.startsWith('kill')) === false)
       return this.#report({ what: 'the data has not survived the kill, so test it only with other faults', works: true });
     const inMemory =
       "If it keeps its data only in memory, add this to the module: tolerates: (kind) => !['kill', 'restart', 'power-cut'].includes(kind)";

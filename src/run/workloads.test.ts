@@ -1,9 +1,11 @@
 /** Runs each workload on our systems: correct ones pass, and planted bugs that the workload can show are found. */
+
 import { describe, expect, it } from 'vitest';
 import { workloads } from '../../workloads/index.ts';
 import { SeedRunner } from '../campaign/sim/seed-runner.ts';
 import { smallEntry } from '../campaign/sim/test-seeds.ts';
-import { isJsonObject, type Request, type SimulatedLaunch, type System } from '../core/index.ts';
+import { isJsonObject, type Request, type SimulatedLaunch } from '../core/index.ts';
+import { flat, resolved } from '../system/test-resolve.ts';
 import { builtInSystems, checkerNames, workloadNamed } from './systems.ts';
 
 const seeds = Array.from({ length: 6 }, (_, i) => i + 1);
@@ -36,14 +38,14 @@ function isFound(workload: string, system: string, bug?: string, systems = built
 
 /** Raft nodes with a mistake: they carry out other requests than they receive. */
 function withMistake(change: (request: Request) => Request): typeof builtInSystems {
-  const raft = builtInSystems.get('raft') as System;
+  const raft = flat(builtInSystems.get('raft') ?? expect.fail());
   const simulate = (launch: SimulatedLaunch) => {
     const host = raft.simulate?.(launch) ?? expect.fail();
     const { request } = host;
     host.request = (received, respond) => request.call(host, change(received), respond);
     return host;
   };
-  return new Map([['raft', { ...raft, simulate }]]);
+  return new Map([['raft', resolved({ ...raft, simulate })]]);
 }
 
 describe.each([...workloads.keys()])('workload %s', (workload) => {

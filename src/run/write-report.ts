@@ -6,11 +6,11 @@ import {
   isClientEvent,
   isJsonObject,
   type Plan,
+  type ResolvedSystem,
   type RunSummary,
   type RunVerdict,
   roundMs,
   type ScriptedOperation,
-  type System,
   type TraceEvent,
   type TraceItem,
 } from '../core/index.ts';
@@ -146,7 +146,7 @@ function nameOf(dir: string, plan: Plan): string {
  * from it. Final reads and the probes of the core phase are not included, because these phases perform them again. Throws `badInput` for a
  * plan whose workload is not known.
  */
-export function scriptOf(history: readonly HistoryEvent[], plan: Plan, system?: System): ScriptedOperation[] {
+export function scriptOf(history: readonly HistoryEvent[], plan: Plan, system?: ResolvedSystem): ScriptedOperation[] {
   const workload = workloadNamed(plan.workload.name, system);
   const isReadOnly = readOnlyOperations(plan, workload);
   const script: ScriptedOperation[] = [];

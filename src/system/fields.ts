@@ -122,7 +122,7 @@ export const fieldGroups: Table = {
     },
     simulate: { ...returning(z.unknown()), settings: (launch: SimulatedLaunch) => launch },
   },
-  client: {
+  clients: {
     client: { schema: aFunction, settings: completeContext, guard: (open, guard, _name, { errors }) => guardClients(open, guard, errors) },
     transport: { schema: is.oneOf(['http', 'stream']) },
     errors: { schema: is.errors },
@@ -144,7 +144,7 @@ export const fieldGroups: Table = {
   promises: {
     whoServes: promising(1, answers.groupsOf, []),
     tolerates: promising(1, trueOrFalse, true),
-    timing: promising(0, answers.timing, timingOf({}, {})),
+    timing: promising(0, answers.timing, timingOf({ promises: {} }, {})),
     consistency: promising(0, is.oneOf(consistencyLevels)),
     queue: promising(0, answers.queue),
   },

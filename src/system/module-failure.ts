@@ -36,7 +36,7 @@ export function named<T>(name: string, act: () => T): T {
  */
 export function moduleFailure(from: string, name: string, error: unknown, hint?: string): FaultlineError {
   if (error instanceof FunctionFailure) return moduleFailure(from, error.function, error.thrown, hint);
-  if (error instanceof FaultlineError && error.code === code) return error;
+  if (error instanceof FaultlineError && (error.code === code || error.code === 'platform-unsupported')) return error;
   const what = error instanceof Unexpected ? `${name} returned an invalid value: ${error.message}` : `${name} threw: ${whereOf(error)}`;
   const message = `${from}: ${what}\nThis is a mistake in the description of the system, so the run proves nothing against the system.${hint === undefined ? '' : ` ${hint}`}`;
   return new FaultlineError(code, message, { cause: error });

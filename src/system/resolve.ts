@@ -1,5 +1,14 @@
 /** Turns the flat description of a system into what the harness uses, and guards the functions of a user's module. */
-import { type FaultlineError, type FieldGroups, majority, type ResolvedService, type ResolvedSystem, type System } from '../core/index.ts';
+import {
+  type FaultlineError,
+  type FieldGroups,
+  majority,
+  type ResolvedService,
+  type ResolvedSystem,
+  type System,
+  type SystemCatalog,
+  type SystemIdentity,
+} from '../core/index.ts';
 import type { System as PublicSystem } from './deprecated.ts';
 import { fieldGroups, fields } from './fields.ts';
 import { Guard } from './module-failure.ts';
@@ -9,17 +18,30 @@ type Failed = (error: FaultlineError) => void;
 /** `from`: the module of a user's system. Its functions then throw errors that name it, if they fail while a plan is made. */
 export function resolveSystem(system: System, from?: string): ResolvedSystem {
   const checked = from === undefined ? system : withCheckedAnswers(system, from);
-  return { ...groupOf(checked, 'identity'), services: [serviceOf(checked)], catalog: groupOf(checked, 'catalog') };
+  return combine(groupOf(checked, 'identity'), [groupsOf(checked)], groupOf(checked, 'catalog'));
 }
 
 /** `guardSystem` for a resolved system. */
 export function guardResolved(system: ResolvedSystem, from: string, failed: Failed): ResolvedSystem {
-  const guarded = <Fields extends object>(flat: Fields): System => guardFields(flat as System, new Guard(from, failed), true);
-  const services = system.services.map(({ nodes, client, probes, promises, observation, ...service }) => ({
-    ...service,
-    ...serviceOf(guarded({ name: service.name, ...nodes, ...client, ...probes, ...promises, ...observation })),
-  }));
-  return { ...system, services: services as unknown as ResolvedSystem['services'], catalog: guarded(system.catalog) };
+  const guarded = (flat: object): System => guardFields(flat as System, new Guard(from, failed), true);
+  return {
+    ...mapServices(system, ({ name, nodes, clients, probes, promises, observation }) =>
+      groupsOf(guarded({ name, ...nodes, ...clients, ...probes, ...promises, ...observation })),
+    ),
+    catalog: guarded(system.catalog),
+  };
+}
+
+/** The same system with some groups of each service replaced. */
+export function mapServices(system: ResolvedSystem, change: (service: ResolvedService) => Partial<ResolvedService>): ResolvedSystem {
+  const [first, ...others] = system.services;
+  const changed = (service: ResolvedService): ResolvedService => ({ ...service, ...change(service) });
+  return combine(system, [changed(first), ...others.map(changed)], system.catalog);
+}
+
+function combine(identity: SystemIdentity, services: ResolvedSystem['services'], catalog: SystemCatalog): ResolvedSystem {
+  const { name, description, config } = identity;
+  return { ...services[0], name, description, config, services, catalog };
 }
 
 /**
@@ -49,11 +71,11 @@ function guardFields(system: System, guard: Guard, isRun: boolean): System {
   return { ...system, ...Object.fromEntries(guarded) };
 }
 
-function serviceOf(system: System): ResolvedService {
+function groupsOf(system: System): ResolvedService {
   return {
     name: system.name,
     nodes: groupOf(system, 'nodes'),
-    client: groupOf(system, 'client'),
+    clients: groupOf(system, 'clients'),
     probes: groupOf(system, 'probes'),
     promises: groupOf(system, 'promises'),
     observation: groupOf(system, 'observation'),

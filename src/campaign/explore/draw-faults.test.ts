@@ -1,11 +1,12 @@
 import { expect, it } from 'vitest';
 import { builtInSystems } from '../../run/systems.ts';
+import { flat } from '../../system/test-resolve.ts';
 import { servedMs } from './draw-faults.ts';
 import { drawPlan } from './draw-plan.ts';
 import { testEntry } from './test-entry.ts';
 
 it('adds a fault that lets a majority serve if the drawn faults leave it little time', () => {
-  const { timing, faults: own = {} } = builtInSystems.get('raft') ?? {};
+  const { timing, faults: own = {} } = flat(builtInSystems.get('raft') ?? expect.fail());
   if (timing === undefined) throw new Error('raft has no timing');
   const tooShort = Array.from({ length: 250 }, (_, i) => i + 1).filter((seed) => {
     const { system, faults } = drawPlan(testEntry, seed, 'swarm').plan;

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { type AnyFault, defaultSimulation, describeFaults, faultKinds, type Plan } from '../../core/index.ts';
 import { subjectsOf } from '../../run/expand.ts';
 import { builtInSystems } from '../../run/systems.ts';
+import { flat, resolved } from '../../system/test-resolve.ts';
 import { drawPlan, type ExploreStrategy } from './draw-plan.ts';
 import { testEntry } from './test-entry.ts';
 import { expectSound } from './test-plan-rules.ts';
@@ -33,7 +34,7 @@ describe.each(strategies)('plans drawn by %s', (strategy) => {
     // The entry names all faults. Only `random` keeps to that: the others leave out what no system survives.
     const isDrawn = ({ drawn, isUnnoticeable }: AnyFault): boolean =>
       Object.keys(drawn).length > 0 && (strategy === 'random' || isUnnoticeable !== true);
-    const possible = [...Object.entries(faultKinds), ...describeFaults(builtInSystems.get('raft')?.faults)].filter(([, kind]) =>
+    const possible = [...Object.entries(faultKinds), ...describeFaults(builtInSystems.get('raft')?.catalog.faults)].filter(([, kind]) =>
       isDrawn(kind),
     );
     expect([...kinds].sort()).toEqual(possible.map(([kind]) => kind).sort());
@@ -173,8 +174,8 @@ describe('a pct plan', () => {
 });
 
 describe('plans for a system that reports no leader', () => {
-  const { observe: _, ...leaderless } = subjectsOf(testEntry, builtInSystems).system;
-  const systems = new Map([['./mine.mjs', { ...leaderless, name: 'mine' }]]);
+  const { observe: _, ...leaderless } = flat(subjectsOf(testEntry, builtInSystems).system);
+  const systems = new Map([['./mine.mjs', resolved({ ...leaderless, name: 'mine' })]]);
   const system = { ...testEntry.system, name: 'mine', from: './mine.mjs' };
   const nemesis = { kind: 'random', randomFaults: ['partition', 'partition-one-way', 'kill'], intervalMs: 1500, durationMs: 1000 } as const;
 

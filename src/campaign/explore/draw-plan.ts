@@ -22,10 +22,10 @@ import {
   type PhasesPlan,
   type Plan,
   type PriorityPlan,
+  type ResolvedSystem,
   roundMs,
   type SimulatedDiskPlan,
   type SimulationPlan,
-  type System,
   type SystemPlan,
   type Systems,
   type Timing,
@@ -135,7 +135,8 @@ function swarmPlan(entry: SuiteEntry, seed: number, strategy: 'swarm' | 'pct', k
     limits: {
       ...plan.limits,
       // If a system does not define `whoServes`, no operations are required while some nodes are down.
-      minOkDuringFaults: system.whoServes === undefined ? 0 : okDemanded(servedMs(timed, nodes.length, timing, support.faults), plan.load),
+      minOkDuringFaults:
+        system.promises.whoServes === undefined ? 0 : okDemanded(servedMs(timed, nodes.length, timing, support.faults), plan.load),
       ...kept.limits,
     },
   };
@@ -161,7 +162,7 @@ function swarmEntry(entry: SuiteEntry, seed: number, kept: Kept, systems: System
     ? entry.system.nodes
     : nodeNames(
         Math.max(
-          Math.min(drawNodeCount(seed), worldNamed(world).randomNodesMax, system.maxNodes ?? Infinity),
+          Math.min(drawNodeCount(seed), worldNamed(world).randomNodesMax, system.nodes.maxNodes ?? Infinity),
           leastNodes(kept.faults, faultSupport(system, world)),
         ),
       );
@@ -267,8 +268,8 @@ function drawNodeCount(seed: number): number {
 }
 
 /** The settings of a run: `kept` stays unchanged, the system draws others, and the rest comes from `config`. */
-function drawSettings(system: System, seed: number, config: JsonObject, kept: JsonObject): JsonObject {
-  const drawn = system.drawSettings?.((name, values) => drawFromTable(seed, name, values), kept);
+function drawSettings(system: ResolvedSystem, seed: number, config: JsonObject, kept: JsonObject): JsonObject {
+  const drawn = system.catalog.drawSettings?.((name, values) => drawFromTable(seed, name, values), kept);
   return { ...config, ...drawn, ...kept };
 }
 
@@ -346,7 +347,7 @@ function withBusyTimes(load: LoadPlan, seed: number, begins: Ms[], { failoverMs 
 /** One run in eight uses another workload than usual: some mistakes concern only locks, queues or transactions. */
 const otherChoices = [true, ...Array.from({ length: 7 }, () => false)];
 
-function drawOther(seed: number, usual: string, { otherWorkloads = [] }: System): string {
+function drawOther(seed: number, usual: string, { catalog: { otherWorkloads = [] } }: ResolvedSystem): string {
   const others = otherWorkloads.filter((name) => name !== usual);
   return others.length > 0 && drawFromTable(seed, 'other', otherChoices) ? drawFromTable(seed, 'workload', others) : usual;
 }
@@ -475,7 +476,7 @@ const driftsPpm = [0, 0, 50, -200, 500, -5000, 20_000, -50_000];
  * Network, disk and clocks of the simulation while no fault is at work. The network loses, duplicates and reorders messages only if the system
  * tolerates that.
  */
-function drawSimulation(seed: number, nodes: readonly NodeId[], system: System, config: JsonObject): SimulationPlan {
+function drawSimulation(seed: number, nodes: readonly NodeId[], system: ResolvedSystem, config: JsonObject): SimulationPlan {
   const timing = timingOf(system, config);
   const tolerates = (kind: string): boolean => isTolerated(system, kind, config);
   const minLatencyMs = latencyOf(timing.roundMs * drawFromTable(seed, 'min-latency', minLatencyShares));

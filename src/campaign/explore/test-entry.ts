@@ -14,7 +14,7 @@ export const testEntry: SuiteEntry = {
   phases: {},
   nemesis: {
     kind: 'random',
-    randomFaults: [...randomFaultsWith(builtInSystems.get('raft')?.faults).keys()],
+    randomFaults: [...randomFaultsWith(builtInSystems.get('raft')?.catalog.faults).keys()],
     intervalMs: 1500,
     durationMs: 1000,
   },

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { FaultStep, Plan } from '../../core/index.ts';
+import type { DrawSetting, FaultStep, Plan } from '../../core/index.ts';
+import { resolved } from '../../system/test-resolve.ts';
 import { nameTargets, reduceRoles } from './plan-edits.ts';
 import {
   cutOperations,
@@ -122,14 +123,16 @@ describe('settings', () => {
   });
 
   it('are tried with each value that the system draws', () => {
-    const drawn = drawnSettings({
-      drawSettings: (draw) => {
-        const heartbeatMs = draw('heartbeat', [10, 20]);
-        return { heartbeatMs, timeoutMs: 3 * heartbeatMs, batch: draw('batch', [1, 1, 8]) };
-      },
-    });
+    const drawn = drawnSettings(
+      resolved({
+        drawSettings: (draw: DrawSetting) => {
+          const heartbeatMs = draw('heartbeat', [10, 20]);
+          return { heartbeatMs, timeoutMs: 3 * heartbeatMs, batch: draw('batch', [1, 1, 8]) };
+        },
+      }),
+    );
     expect(drawn).toEqual([{ heartbeatMs: 20, timeoutMs: 60 }, { batch: 8 }]);
-    expect(drawnSettings({})).toEqual([]);
+    expect(drawnSettings(resolved({}))).toEqual([]);
   });
 });
 

@@ -9,9 +9,9 @@ import {
   type Ms,
   type NodeId,
   type Plan,
+  type ResolvedSystem,
   type ScriptedOperation,
   type SimulationPlan,
-  type System,
   type When,
 } from '../../core/index.ts';
 import { inOrder, keepSteps, nameTargets, withCore, withFaults, withPhases, withScript, withSimulation } from './plan-edits.ts';
@@ -183,7 +183,7 @@ function moved(step: FaultStep, ms: Ms): FaultStep {
 }
 
 /** Each setting that the system draws for a random run, with each of its values. */
-export function drawnSettings({ drawSettings }: Pick<System, 'drawSettings'>): JsonObject[] {
+export function drawnSettings({ catalog: { drawSettings } }: ResolvedSystem): JsonObject[] {
   if (drawSettings === undefined) return [];
   const choices: { name: string; at: number }[] = [];
   const first = drawSettings((name, values) => {

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { defaultSimulation, type FaultStep, type JsonObject, type Plan } from '../../core/index.ts';
 import { builtInSystems } from '../../run/systems.ts';
+import { resolved } from '../../system/test-resolve.ts';
 import { isSound } from './soundness.ts';
 import { smallPlan } from './test-plans.ts';
 
@@ -43,7 +44,7 @@ describe('a reduced plan is sound', () => {
       system: { ...smallPlan.system, config: { leaseReads } },
     });
     const clock: FaultStep = { id: 'f1', kind: 'clock', target: ['n1'], offsetMs: 300, when: { atMs: 1 } };
-    const system = { tolerates: (kind: string, { leaseReads }: JsonObject) => kind !== 'clock' || leaseReads !== true };
+    const system = resolved({ tolerates: (kind: string, { leaseReads }: JsonObject) => kind !== 'clock' || leaseReads !== true });
     expect(isSound(withConfig(true, clock), withConfig(false, clock), seen, system)).toBe(false);
     expect(isSound(withConfig(true), withConfig(false, clock), seen, system)).toBe(true);
     expect(isSound(withConfig(true, clock), withConfig(true, clock), seen, system)).toBe(true);

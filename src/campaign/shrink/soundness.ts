@@ -7,8 +7,8 @@ import {
   minorityOf,
   type NodeId,
   type Plan,
+  type ResolvedSystem,
   type SimulationPlan,
-  type System,
 } from '../../core/index.ts';
 import type { FailureClass } from './failure-class.ts';
 
@@ -17,13 +17,15 @@ import type { FailureClass } from './failure-class.ts';
  * disks than a minority, more liars than the system can bear, settings with which the system does not promise to survive the faults, or a simulation too slow for the system's
  * time-outs. Such conditions are accepted if the original plan already has them.
  */
-export function isSound(plan: Plan, original: Plan, failure: FailureClass, system: Pick<System, 'tolerates' | 'faults'> = {}): boolean {
+export function isSound(plan: Plan, original: Plan, failure: FailureClass, system?: ResolvedSystem): boolean {
   const damagesDisk = (kind: string): boolean => faultKindOf(kind)?.damagesDisk === true;
   const isRecoverable = (of: Plan): boolean => struckCount(of, damagesDisk) <= minorityOf(of.system.nodes.length);
   if (isRecoverable(original) && !isRecoverable(plan)) return false;
-  const isBearable = (of: Plan): boolean => struckCount(of, (kind) => liesIn(system.faults).includes(kind)) <= liarsMaxOf(of, system);
+  const isBearable = (of: Plan): boolean =>
+    struckCount(of, (kind) => liesIn(system?.catalog.faults).includes(kind)) <= liarsMaxOf(of, system);
   if (isBearable(original) && !isBearable(plan)) return false;
-  const survives = ({ system: { config } }: Plan): boolean => kindsOf(plan).every((kind) => system.tolerates?.(kind, config) !== false);
+  const survives = ({ system: { config } }: Plan): boolean =>
+    kindsOf(plan).every((kind) => system?.promises.tolerates?.(kind, config) !== false);
   if (survives(original) && !survives(plan)) return false;
   if (failure.checker !== 'liveness') return true;
   const isTuned = JSON.stringify(plan.system.config) === JSON.stringify(original.system.config);
@@ -41,8 +43,8 @@ function stepsOf({ faults, core }: Plan): FaultStep[] {
 }
 
 /** How many nodes may lie in this plan. No limit if none does. */
-function liarsMaxOf(plan: Plan, { faults = {} }: Pick<System, 'faults'>): number {
-  return Math.min(...stepsOf(plan).flatMap(({ kind }) => faults[kind]?.liarsMax?.(plan.system.nodes.length) ?? []));
+function liarsMaxOf(plan: Plan, system: ResolvedSystem | undefined): number {
+  return Math.min(...stepsOf(plan).flatMap(({ kind }) => system?.catalog.faults?.[kind]?.liarsMax?.(plan.system.nodes.length) ?? []));
 }
 
 /** The largest possible number of nodes that suffer faults of the kinds that count: a role may be a different node each time. */

@@ -8,8 +8,8 @@ import {
   type JsonObject,
   type Ms,
   type NodeId,
+  type ResolvedSystem,
   type RunState,
-  type System,
   type ThreadId,
 } from '../../core/index.ts';
 import { type Credentials, createLinkTable, type LinkTable } from '../../network/index.ts';
@@ -42,7 +42,7 @@ export interface LocalClusterOptions {
   readonly runId: string;
   /** Contains `trace/`, `logs/` and `work/`. `work/` is removed when the cluster is closed. */
   readonly runFolder: string;
-  readonly system: System;
+  readonly system: ResolvedSystem;
   /** What clients need to reach the nodes. Default: nothing. */
   readonly credentials?: Credentials;
   readonly nodes: readonly NodeId[];
@@ -103,7 +103,7 @@ export function openParts(options: LocalClusterOptions, guard: Guard): ClusterPa
   const places = openPlaces(base, options.machines);
   const traceFile = (node: NodeId): string => places.outputs.of(node).traceFile;
   const addresses = new NodeAddresses(nodes, system, places.machines);
-  const follower = followTraces(new Map(system.traced ? nodes.map((node) => [node, traceFile(node)]) : []), clock, (item) => {
+  const follower = followTraces(new Map(system.observation.traced ? nodes.map((node) => [node, traceFile(node)]) : []), clock, (item) => {
     for (const observer of [...observers]) observer.trace?.(item);
   });
   return { ...base, ...places, addresses, hosts: addresses.hosts, follower, stdio: openStdio(base, traceFile), disks: openDisks(base) };
@@ -136,7 +136,7 @@ function createBookkeeping({ machines: _, ...options }: LocalClusterOptions, gua
 /** The user, folders, machines, clocks and output files of the nodes. */
 function openPlaces(base: Bookkeeping, createMachines: LocalClusterOptions['machines']) {
   const { system, nodes, runId, runFolder, table, clock, secrets, observers, localNodes } = base;
-  const user = findNodeUser(system.user);
+  const user = findNodeUser(system.nodes.user);
   let clocks: NodeClocks | undefined;
   try {
     const workFolder = createWorkFolder(runFolder, runId, user);
@@ -148,7 +148,7 @@ function openPlaces(base: Bookkeeping, createMachines: LocalClusterOptions['mach
       const isRunning = (node: NodeId): boolean => localNodes.get(node)?.state() === 'up';
       clocks = createNodeClocks({ folder: join(runFolder, 'work'), runId, clock, isRunning, isPublic: machines !== undefined }, nodes);
     }
-    const expose = system.traced ? machines?.expose : undefined;
+    const expose = system.observation.traced ? machines?.expose : undefined;
     const outputs = openNodeOutputs({
       runFolder,
       nodes,
@@ -166,16 +166,16 @@ function openPlaces(base: Bookkeeping, createMachines: LocalClusterOptions['mach
 
 function openStdio(base: Bookkeeping, traceFile: (node: NodeId) => string): StdioNodes | undefined {
   const { system, nodes, seed, table, clock, forStdio = { config: system.config, workload: '' } } = base;
-  if (system.stdio === undefined) return undefined;
+  if (system.nodes.stdio === undefined) return undefined;
   return new StdioNodes({
     ...forStdio,
-    open: system.stdio,
+    open: system.nodes.stdio,
     nodes,
     seed,
     table,
     clock,
     state: base.runState,
-    isTraced: system.traced,
+    isTraced: system.observation.traced,
     traceZeroMs: base.runClock.monotonicStartMs,
     ...defined({ filter: base.secrets?.filter }),
     traceFile,
@@ -186,7 +186,8 @@ function openStdio(base: Bookkeeping, traceFile: (node: NodeId) => string): Stdi
   });
 }
 
-function openDisks({ diskMethod, runId, runFolder, seed, clock, nodes, localNodes, system: { fileSystem } }: Bookkeeping): NodeDisks {
+function openDisks({ diskMethod, runId, runFolder, seed, clock, nodes, localNodes, system }: Bookkeeping): NodeDisks {
+  const { fileSystem } = system.nodes;
   const pids = (node: NodeId): number[] => localNodes.get(node)?.pids() ?? [];
   const folders = createNodeDisks({ runId, runFolder, seed, fileSystem, clock, separateDisks: diskMethod === 'image', pids });
   return diskMethod === 'fuse' ? withFuseDisks(folders, { runFolder, seed, fileSystem, nodes }) : folders;

@@ -17,7 +17,7 @@ import {
 } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { FaultlineError, type Ms, type System } from '../../core/index.ts';
+import { FaultlineError, type Ms, type ServiceNodes } from '../../core/index.ts';
 import { loadExeca } from './process.ts';
 
 /** The file is sparse: it takes only the space of what nodes write. */
@@ -72,7 +72,7 @@ function tryToMount(): true | string {
 }
 
 /** Mounts an empty disk on the folder. `image`: the file that holds it. */
-export async function openDiskImage(folder: string, image: string, fileSystem?: System['fileSystem']): Promise<DiskImage> {
+export async function openDiskImage(folder: string, image: string, fileSystem?: ServiceNodes['fileSystem']): Promise<DiskImage> {
   // ext4 saves the bytes of a file that replaces another, which would hide a missing fsync.
   const options = fileSystem === 'ext4' ? MOUNT_OPTIONS : `${MOUNT_OPTIONS},noauto_da_alloc`;
   let commits: NodeJS.Timeout | undefined;

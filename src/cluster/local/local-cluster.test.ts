@@ -3,6 +3,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { Connection, Json, NodeLaunch, Program, Reply, System, TraceItem } from '../../core/index.ts';
+import { resolved } from '../../system/test-resolve.ts';
 import { deadline } from '../../test-wait.ts';
 import type { NodeDeath } from '../cluster.ts';
 import { createLocalCluster, type LocalCluster } from './index.ts';
@@ -323,7 +324,9 @@ async function openRun(changes: { stopTimeoutMs?: number; guardProgram?: string;
     ...changes,
   };
   const cluster = await new Promise<LocalCluster>((resolve, reject) => {
-    createLocalCluster(options, (error, opened) => (opened === undefined ? reject(error) : resolve(opened)));
+    createLocalCluster({ ...options, system: resolved(options.system) }, (error, opened) =>
+      opened === undefined ? reject(error) : resolve(opened),
+    );
   });
   const run: Run = { cluster, runId, runFolder, items: [], deaths: [] };
   cluster.observe({ trace: (item) => run.items.push(item), died: (death) => run.deaths.push(death) });

@@ -9,18 +9,18 @@ import {
   type Ms,
   type NodeId,
   type RunningCluster,
+  serviceOf,
   toError,
 } from '../../core/index.ts';
 import { type Cluster, isRefusal, refusedNow, unknownNode } from '../cluster.ts';
 import { type ClusterParts, closeParts, type LocalClusterOptions, openParts } from './cluster-parts.ts';
 import { startGuard } from './guard.ts';
 import { createLocalNode, type LocalNode } from './local-node.ts';
-import { withDeclaredPorts } from './machines.ts';
 import { createModuleCalls, type ModuleCalls } from './module-calls.ts';
 import { type NodeContext, spawnOptionsOf } from './node-context.ts';
 import { notRestoredCode } from './node-disks.ts';
 import type { Outage } from './outages.ts';
-import { realCapabilities, requirePlatform, withPlatformLimits } from './platform.ts';
+import { realCapabilities, requirePlatform } from './platform.ts';
 import { dialledPorts, findHolder } from './procfs.ts';
 import { openProxies, type Proxies } from './proxies.ts';
 import { probeNode, statusOf } from './readiness.ts';
@@ -70,7 +70,7 @@ export function createLocalCluster(options: LocalClusterOptions, done: (error: E
     if (guard === undefined) return done(error);
     let parts: ClusterParts;
     try {
-      parts = openParts({ ...options, system: withDeclaredPorts(withPlatformLimits(options.system)), runFolder }, guard);
+      parts = openParts({ ...options, runFolder }, guard);
     } catch (failure) {
       return guard.done(() => done(toError(failure)));
     }
@@ -126,9 +126,11 @@ function moduleCallsOf(parts: ClusterParts, proxies: Proxies): ModuleCalls {
 }
 
 function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
-  const { system, addresses, proxies, disks, observers } = open;
+  const { addresses, proxies, disks, observers } = open;
+  const service = serviceOf(open.system, node);
   return {
     ...open,
+    service,
     output: open.outputs.of(node),
     peers: () => addresses.peers(proxies, node),
     addresses: () => addresses.shared(proxies),
@@ -139,7 +141,8 @@ function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
       const act = async (running: RunningCluster): Promise<void> => {
         // An earlier set-up may have been interrupted.
         disks.erase(launch);
-        await system.setUp?.(launch, running);
+        open.secrets?.launched?.(launch);
+        await service.nodes.setUp?.(launch, running);
         await disks.sync(node);
       };
       return open.calls.call({ name: `setUp of ${node}`, config: launch.config, timeoutMs, act }, done);
@@ -191,7 +194,7 @@ function clusterOf(open: OpenCluster): LocalCluster {
     ports: (node) => localNodes.get(node)?.ports(),
     state: (node) => localNodes.get(node)?.state() ?? 'down',
     boot: (node) => localNodes.get(node)?.boot() ?? 0,
-    bypasses: () => (open.system.ports === undefined ? nodes : []).flatMap((from) => bypassesOf(open, from)),
+    bypasses: () => (open.system.nodes.ports === undefined ? nodes : []).flatMap((from) => bypassesOf(open, from)),
     outageOf: (node) => open.outages.of(node),
     logTimeOf: (node, line) => open.outputs.of(node).lines?.timeOf(line),
     observe(observer) {
@@ -206,9 +209,10 @@ function clusterOf(open: OpenCluster): LocalCluster {
 function systemCalls({ system, nodes, disks, calls, drive, readyTimeoutMs }: OpenCluster): Pick<Cluster, 'bootstrap' | 'control'> {
   return {
     bootstrap(config, done) {
-      if (system.bootstrap === undefined) return done();
+      const { bootstrap } = system.services[0].nodes;
+      if (bootstrap === undefined) return done();
       const act = async (running: RunningCluster): Promise<void> => {
-        await system.bootstrap?.(running);
+        await bootstrap(running);
         await Promise.all(nodes.map(disks.sync));
       };
       calls.call({ name: 'bootstrap', config, timeoutMs: readyTimeoutMs, act }, drive.bound(done));

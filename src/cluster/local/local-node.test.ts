@@ -2,6 +2,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { System } from '../../core/index.ts';
+import { resolved } from '../../system/test-resolve.ts';
 import { deadline } from '../../test-wait.ts';
 import type { LateStart, NodeDeath } from '../cluster.ts';
 import { createLocalClock, type LocalClock } from './clock.ts';
@@ -91,7 +92,7 @@ describe('a node as a process', () => {
     const program = join(ground.folder, 'not-executable');
     writeFileSync(program, '');
     const system = { ...ground.system, launch: () => ({ file: program, args: [] }) };
-    const broken = createLocalNode('n1', context({ system }));
+    const broken = createLocalNode('n1', context({ service: resolved(system).services[0] }));
     await expect(started([], broken)).rejects.toMatchObject({ code: 'node-not-spawned', message: expect.stringContaining(program) });
     expect([broken.state(), broken.boot()]).toEqual(['down', 0]);
   });
@@ -118,7 +119,7 @@ describe('a node as a process', () => {
         return { file: 'sh', args: ['-c', '"$0" "$@"; true', file, ...args] };
       },
     };
-    node = createLocalNode('n1', context({ system: wrapped }));
+    node = createLocalNode('n1', context({ service: resolved(wrapped).services[0] }));
     await started();
     const { pid } = await status();
     await completed((done) => node.pause(done));
@@ -177,7 +178,7 @@ describe('a node as a process', () => {
       const { file, args, ...rest } = ground.system.launch(start);
       return { ...rest, file: 'sh', args: ['-c', '"$@"; exit', 'wrapper', file, ...args] };
     };
-    const wrapped = createLocalNode('n1', context({ system: { ...ground.system, launch } }));
+    const wrapped = createLocalNode('n1', context({ service: resolved({ ...ground.system, launch }).services[0] }));
     await started(['stubborn'], wrapped);
     await completed((done) => wrapped.stop(200, done));
     expect([wrapped.state(), deaths]).toEqual(['down', []]);
@@ -193,7 +194,7 @@ function openImpatientNode(starts: number): LocalNode {
 
 function context(changes: Partial<Parameters<typeof createLocalNode>[1]>): Parameters<typeof createLocalNode>[1] {
   return {
-    system: ground.system,
+    service: resolved(ground.system).services[0],
     credentials: {},
     seed: 1,
     runId,

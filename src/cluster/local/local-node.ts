@@ -19,7 +19,7 @@ import {
   type StartOptions,
   tooLate,
 } from '../cluster.ts';
-import { foldersOf, type NodeContext, prepareLaunch, spawnOptionsOf } from './node-context.ts';
+import { commandOf, foldersOf, type NodeContext, prepareLaunch, spawnOptionsOf } from './node-context.ts';
 import { checkFree } from './ports.ts';
 import type { ProcessExit } from './process.ts';
 import { type NamedTree, type ProcessTree, stopTrees } from './process-tree.ts';
@@ -62,13 +62,13 @@ export interface LocalNode {
 }
 
 export function createLocalNode(node: NodeId, context: NodeContext): LocalNode {
-  const { system, clock, guard, output, sharedMemory, machines } = context;
+  const { service, clock, guard, output, sharedMemory, machines } = context;
   const { shownLogFile } = output;
   const { dataFolder, notesFolder } = foldersOf(node, context.workFolder);
   let state: NodeState = 'down';
   let boot = 0;
   let wasReady = false;
-  let isSetUp = system.setUp === undefined;
+  let isSetUp = service.nodes.setUp === undefined;
   /** Set while the node is set up. It ends the set-up, and calls back when that has ended. */
   let abortSetUp: ((done: Done) => void) | undefined;
   /** `close` was called: the node must not start again. */
@@ -104,7 +104,7 @@ export function createLocalNode(node: NodeId, context: NodeContext): LocalNode {
       if (state !== 'paused') current?.resume();
     },
     forgetSetUp() {
-      isSetUp = system.setUp === undefined;
+      isSetUp = service.nodes.setUp === undefined;
     },
     stop,
     close(graceMs, done) {
@@ -119,7 +119,7 @@ export function createLocalNode(node: NodeId, context: NodeContext): LocalNode {
     try {
       const launch = prepareLaunch(node, boot + 1, options, context);
       if (!isSetUp) return setUp(launch, options, (error) => (error === undefined ? start(options, done) : done(error)));
-      command = system.launch(launch);
+      command = commandOf(launch, context);
     } catch (error) {
       return later(done, toError(error));
     }
@@ -190,7 +190,7 @@ export function createLocalNode(node: NodeId, context: NodeContext): LocalNode {
     const { listens } = command;
     const { runId, credentials, runState } = context;
     // A node that prints a ready line need not be asked. With TLS it is asked nevertheless, so that a wrong certificate is reported here.
-    const ready = system.ready ?? (listens === undefined && credentials.ca === undefined ? undefined : system.status);
+    const ready = service.probes.ready ?? (listens === undefined && credentials.ca === undefined ? undefined : service.probes.status);
     const refusals = refusalsFrom(node, context.refusals);
     const sidecarPorts = Object.entries(context.sidecars(node)).map(([name, { port }]): [string, number] => [name, port]);
     const allowedMs = context.readyTimeoutMs;
@@ -252,7 +252,7 @@ export function createLocalNode(node: NodeId, context: NodeContext): LocalNode {
   function spawn(command: LaunchCommand): NodePrograms {
     const process = spawnPrograms({
       ...spawnOptionsOf(node, context),
-      ...{ command, guard, name: system.name, heading: `${node}, start ${boot + 1}` },
+      ...{ command, guard, name: service.name, heading: `${node}, start ${boot + 1}` },
       isOnMachine: machines?.runs.bind(machines, node),
       isStarting: () => state === 'starting',
       pipeFolder: context.stdio === undefined ? undefined : context.workFolder,
@@ -327,7 +327,7 @@ export function createLocalNode(node: NodeId, context: NodeContext): LocalNode {
       clock.cancel(timeout);
       done();
     });
-    process.askToEnd(system.stopSignal ?? 'SIGTERM');
+    process.askToEnd(service.nodes.stopSignal ?? 'SIGTERM');
     process.resume();
   }
 }

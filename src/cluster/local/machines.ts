@@ -3,7 +3,17 @@
  * share the controller's loopback interface, and all their traffic passes the proxies.
  */
 import type { Socket } from 'node:net';
-import type { Address, Done, Endpoint, Listening, NodeId, ProgramCommand, System, ThreadId } from '../../core/index.ts';
+import type {
+  Address,
+  Done,
+  Endpoint,
+  Listening,
+  NodeId,
+  ProgramCommand,
+  ResolvedSystem,
+  ServiceNodes,
+  ThreadId,
+} from '../../core/index.ts';
 import type { LinkTable } from '../../network/index.ts';
 import type { Cluster } from '../cluster.ts';
 import type { NodeUser } from './node-user.ts';
@@ -36,7 +46,7 @@ export interface Machines {
 
 export interface MachinesOptions {
   readonly nodes: readonly NodeId[];
-  readonly system: System;
+  readonly system: ResolvedSystem;
   readonly table: LinkTable;
   readonly user: NodeUser | undefined;
   /** A temporary folder of the run. */
@@ -66,14 +76,8 @@ export interface ProxyPort {
   readonly dialler?: NodeId;
 }
 
-/** A system that declares its ports need not repeat them in each command. */
-export function withDeclaredPorts(system: System): System {
-  if (system.ports === undefined) return system;
-  return { ...system, launch: (launch) => ({ ...system.launch(launch), listens: launch.ports }) };
-}
-
 /** The names of the ports that get proxies besides the peer port: those of sidecars, and the declared ones, each port once. */
-export function otherPortNames({ ports, sidecars = [] }: Pick<System, 'ports' | 'sidecars'>): string[] {
+export function otherPortNames({ ports, sidecars = [] }: ServiceNodes): string[] {
   const seen = new Set([ports?.peer, ...sidecars.map((name) => ports?.[name])]);
   const declared = Object.entries(ports ?? {}).filter(([, port]) => port !== undefined && !seen.has(port) && seen.add(port));
   return [...sidecars, ...declared.map(([name]) => name)];

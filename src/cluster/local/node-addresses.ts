@@ -1,4 +1,4 @@
-import type { Done, Listening, NodeId, NodeLaunch, System } from '../../core/index.ts';
+import type { Done, Listening, NodeId, NodeLaunch, ResolvedSystem, ServiceNodes } from '../../core/index.ts';
 import type { Machines } from './machines.ts';
 import type { PortPool } from './ports.ts';
 import type { Proxies } from './proxies.ts';
@@ -12,11 +12,12 @@ type Addresses = Readonly<Record<NodeId, string>>;
 export class NodeAddresses {
   readonly hosts: Addresses;
   readonly #nodes: readonly NodeId[];
-  readonly #declared: System['ports'];
+  readonly #declared: ServiceNodes['ports'];
   readonly #sidecars: readonly string[];
   readonly #reserved = new Map<NodeId, { ports: Required<Listening>; sidecars: Map<string, number> }>();
 
-  constructor(nodes: readonly NodeId[], { ports, sidecars = [] }: System, machines: Machines | undefined) {
+  constructor(nodes: readonly NodeId[], system: ResolvedSystem, machines: Machines | undefined) {
+    const { ports, sidecars = [] } = system.services[0].nodes;
     this.hosts = Object.fromEntries(nodes.map((node) => [node, machines?.hostOf(node) ?? '127.0.0.1']));
     this.#nodes = nodes;
     this.#declared = ports;

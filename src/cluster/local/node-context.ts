@@ -5,12 +5,13 @@ import {
   type Done,
   defined,
   deriveSeed,
+  type LaunchCommand,
   type Listening,
   type Ms,
   type NodeId,
   type NodeLaunch,
+  type ResolvedService,
   type RunState,
-  type System,
 } from '../../core/index.ts';
 import type { Credentials } from '../../network/index.ts';
 import type { LateStart, NodeDeath, StartOptions } from '../cluster.ts';
@@ -19,6 +20,7 @@ import type { NodeOutput } from './log-file.ts';
 import type { Machines } from './machines.ts';
 import type { NodeClocks } from './node-clocks.ts';
 import type { NodeUser } from './node-user.ts';
+import { onThisPlatform } from './platform.ts';
 import type { SpawnOptions } from './process.ts';
 import type { Refusals } from './proxies.ts';
 import type { SharedMemory } from './shared-memory.ts';
@@ -26,7 +28,7 @@ import type { StdioNodes } from './stdio-nodes.ts';
 
 /** What a node gets from its cluster. */
 export interface NodeContext {
-  readonly system: System;
+  readonly service: ResolvedService;
   readonly credentials: Credentials;
   readonly seed: number;
   readonly runId: string;
@@ -78,6 +80,8 @@ export interface NodeSecrets {
   readonly isEmpty?: () => boolean;
   /** Called with the variables of a command that the system runs for a node, before the command starts. */
   readonly learn?: (environment: Readonly<Record<string, string>>) => void;
+  /** Called before a node is set up, and with its command before that starts. */
+  readonly launched?: (launch: NodeLaunch, command?: LaunchCommand) => void;
 }
 
 export function foldersOf(node: NodeId, workFolder: string): Pick<NodeLaunch, 'dataFolder' | 'notesFolder'> {
@@ -87,14 +91,14 @@ export function foldersOf(node: NodeId, workFolder: string): Pick<NodeLaunch, 'd
 /** Creates the node's folders and returns what the system needs for this boot. */
 export function prepareLaunch(node: NodeId, boot: number, options: StartOptions, context: NodeContext): NodeLaunch {
   const { variant, args, config } = options;
-  const { user, output, system, runState = {}, hosts = {} } = context;
+  const { user, output, service, runState = {}, hosts = {} } = context;
   const { traceFile } = output;
   const folders = foldersOf(node, context.workFolder);
   for (const folder of [...Object.values(folders), dirname(traceFile)]) mkdirSync(folder, { recursive: true });
   if (user !== undefined) {
     chmodSync(dirname(folders.dataFolder), 0o711);
-    if (system.traced) writeFileSync(traceFile, '', { flag: 'a' });
-    for (const path of [...Object.values(folders), ...(system.traced ? [traceFile] : [])]) chownSync(path, user.uid, user.gid);
+    if (service.observation.traced) writeFileSync(traceFile, '', { flag: 'a' });
+    for (const path of [...Object.values(folders), ...(service.observation.traced ? [traceFile] : [])]) chownSync(path, user.uid, user.gid);
   }
   return {
     node,
@@ -113,6 +117,13 @@ export function prepareLaunch(node: NodeId, boot: number, options: StartOptions,
     config,
     state: runState,
   };
+}
+
+/** The command of one boot. A service that declares its ports need not repeat them in it. */
+export function commandOf(launch: NodeLaunch, { service, secrets }: NodeContext): LaunchCommand {
+  const command = service.nodes.launch(onThisPlatform(launch, service.name));
+  secrets?.launched?.(launch, command);
+  return service.nodes.ports === undefined ? command : { ...command, listens: launch.ports };
 }
 
 type SpawnContext = Pick<

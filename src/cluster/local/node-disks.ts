@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Clock, type Done, deriveSeed, FaultlineError, messageOf, type NodeId, type System, toError } from '../../core/index.ts';
+import { type Clock, type Done, deriveSeed, FaultlineError, messageOf, type NodeId, type ServiceNodes, toError } from '../../core/index.ts';
 import { areNotesKept, restoreDurable } from '../../runtime/process/index.ts';
 import { type DiskEffect, type DiskRule, isLasting, type PowerCutLoss } from '../cluster.ts';
 import { damageFile } from './damage-file.ts';
@@ -63,7 +63,7 @@ interface NodeDisksOptions {
   readonly clock: Clock;
   /** Whether each node gets a disk of its own. */
   readonly separateDisks: boolean;
-  readonly fileSystem?: System['fileSystem'];
+  readonly fileSystem?: ServiceNodes['fileSystem'];
   /** All processes of a node. */
   readonly pids: (node: NodeId) => readonly number[];
 }

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { Done, Listening, NodeLaunch, System } from '../../core/index.ts';
+import { resolved } from '../../system/test-resolve.ts';
 import { deadline } from '../../test-wait.ts';
 import type { NodeDeath } from '../cluster.ts';
 import { createLocalClock, type LocalClock } from './clock.ts';
@@ -164,7 +165,7 @@ let launchedBy = system;
 function openNode(readyTimeoutMs = deadline.timeout, by = clock): LocalNode {
   launchedBy = system;
   return createLocalNode('n1', {
-    system: { ...system, launch: (launch) => launchedBy.launch(launch) },
+    service: resolved({ ...system, launch: (launch: NodeLaunch) => launchedBy.launch(launch) }).services[0],
     credentials: {},
     seed: 1,
     runId,

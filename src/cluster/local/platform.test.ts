@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { NodeLaunch, System } from '../../core/index.ts';
+import type { NodeLaunch } from '../../core/index.ts';
 import { canSetClocks } from './node-clocks.ts';
-import { localCapabilities, requirePlatform, withPlatformLimits } from './platform.ts';
+import { localCapabilities, onThisPlatform, requirePlatform } from './platform.ts';
 
 describe('platforms', () => {
   it('supports Linux and macOS, and refuses others with advice', () => {
@@ -36,10 +36,8 @@ describe('platforms', () => {
   it('refuses on macOS a system whose nodes dial shared addresses, and no other', () => {
     const addresses = { n1: '127.0.0.1:1', n2: '127.0.0.1:2' };
     const given: Partial<NodeLaunch> = { node: 'n1', addresses, peers: { n2: '127.0.0.1:3' }, sidecars: { agent: { port: 4, addresses } } };
-    const launch = (platform: NodeJS.Platform, argsOf: (node: NodeLaunch) => string[]) => {
-      const system: Partial<System> = { name: 'store', launch: (node) => ({ file: 'store', args: argsOf(node) }) };
-      return withPlatformLimits(system as System, platform).launch(given as NodeLaunch).args;
-    };
+    const launch = (platform: NodeJS.Platform, argsOf: (node: NodeLaunch) => string[]) =>
+      argsOf(onThisPlatform(given as NodeLaunch, 'store', platform));
     const reason = 'store uses `addresses`, which need Linux';
     expect(() => launch('darwin', (node) => Object.values(node.addresses))).toThrow(reason);
     expect(() => launch('darwin', (node) => [`${node.sidecars['agent']?.addresses['n2']}`])).toThrow(reason);

@@ -1,5 +1,15 @@
 import { performance } from 'node:perf_hooks';
-import { type Clock, type CpuUse, FaultlineError, faultKindOf, type Ms, type System, type Timer, type World } from '../../core/index.ts';
+import {
+  type Clock,
+  type CpuUse,
+  FaultlineError,
+  faultKindOf,
+  type Ms,
+  type NodeLaunch,
+  type ResolvedSystem,
+  type Timer,
+  type World,
+} from '../../core/index.ts';
 import { canMountFuse } from '../fuse/index.ts';
 import type { Capabilities } from '../index.ts';
 import { canTrace } from './disk-faults.ts';
@@ -18,30 +28,22 @@ export function requirePlatform(platform: NodeJS.Platform = process.platform): v
 
 /**
  * Without /proc, a proxy cannot tell which node has dialled one of the shared `addresses`, so the nodes would never reach each other. There,
- * the returned system refuses to launch a node that uses the address of another one.
+ * the returned launch throws if the system reads the address of another node.
  */
-export function withPlatformLimits(system: System, platform: NodeJS.Platform = process.platform): System {
-  if (platform === 'linux') return system;
-  return {
-    ...system,
-    launch(launch) {
-      let isUsed = false;
-      const watched = <T extends object>(addresses: T): T =>
-        new Proxy(addresses, {
-          get(target, node) {
-            isUsed ||= node !== launch.node && Object.hasOwn(target, node);
-            return Reflect.get(target, node);
-          },
-        });
-      const sidecars = Object.entries(launch.sidecars).map(([name, each]) => [name, { ...each, addresses: watched(each.addresses) }]);
-      const command = system.launch({ ...launch, addresses: watched(launch.addresses), sidecars: Object.fromEntries(sidecars) });
-      if (!isUsed) return command;
-      throw new FaultlineError(
-        'platform-unsupported',
-        `${system.name} uses \`addresses\`, which need Linux: Faultline reads from /proc which node has dialled one, and ${platform} has no /proc. Run it in a Linux virtual machine or container, or give the nodes the addresses in \`peers\`.`,
-      );
-    },
-  };
+export function onThisPlatform(launch: NodeLaunch, system: string, platform: NodeJS.Platform = process.platform): NodeLaunch {
+  if (platform === 'linux') return launch;
+  const watched = <T extends object>(addresses: T): T =>
+    new Proxy(addresses, {
+      get(target, node) {
+        if (node === launch.node || !Object.hasOwn(target, node)) return Reflect.get(target, node);
+        throw new FaultlineError(
+          'platform-unsupported',
+          `${system} uses \`addresses\`, which need Linux: Faultline reads from /proc which node has dialled one, and ${platform} has no /proc. Run it in a Linux virtual machine or container, or give the nodes the addresses in \`peers\`.`,
+        );
+      },
+    });
+  const sidecars = Object.entries(launch.sidecars).map(([name, each]) => [name, { ...each, addresses: watched(each.addresses) }]);
+  return { ...launch, addresses: watched(launch.addresses), sidecars: Object.fromEntries(sidecars) };
 }
 
 /** What this machine has, for tests. Default: looked up when a fault needs it. */
@@ -101,7 +103,11 @@ export function needsFuseDisk(kind: string): boolean {
 export type DiskMethod = 'folder' | 'image' | 'fuse';
 
 /** The simplest method that supports these kinds of faults. */
-export function chooseDiskMethod({ privateNamespaces }: World, { notesDurable }: System, kinds: readonly string[]): DiskMethod {
+export function chooseDiskMethod(
+  { privateNamespaces }: World,
+  { nodes: { notesDurable } }: ResolvedSystem,
+  kinds: readonly string[],
+): DiskMethod {
   const needsDisk = (kind: string): boolean =>
     (kind === 'power-cut' && notesDurable !== true) ||
     (privateNamespaces ? needsFuseDisk(kind) : faultKindOf(kind)?.needsSeparateDisk === true);

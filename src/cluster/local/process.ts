@@ -9,7 +9,7 @@ import {
   messageOf,
   type NodeId,
   type ProgramCommand,
-  type System,
+  type ResolvedSystem,
 } from '../../core/index.ts';
 import { openLogPart, readLastLines } from './log-file.ts';
 import { type LogLines, openLogPipe } from './log-pipe.ts';
@@ -276,8 +276,8 @@ const VERSION_MAX_MS: Ms = 10_000;
 const VERSION_CHARS_MAX = 200;
 
 /** The first line that the system's `version` command prints. Undefined if that fails: the start of the nodes then says what is wrong. */
-export async function readVersion(system: Pick<System, 'version'>, config: JsonObject): Promise<string | undefined> {
-  const command = system.version?.(config);
+export async function readVersion(system: ResolvedSystem, config: JsonObject): Promise<string | undefined> {
+  const command = system.nodes.version?.(config);
   if (command === undefined) return undefined;
   const { file, args, env = {} } = command;
   const options = { env, reject: false, all: true, stdin: 'ignore', timeout: VERSION_MAX_MS, killSignal: 'SIGKILL' } as const;

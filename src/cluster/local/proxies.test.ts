@@ -2,6 +2,7 @@ import { connect, createServer, type Server } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import type { NodeId, System } from '../../core/index.ts';
 import { createLinkTable, type LinkTable } from '../../network/index.ts';
+import { resolved } from '../../system/test-resolve.ts';
 import { createLocalClock } from './clock.ts';
 import { createPortPool } from './ports.ts';
 import { openProxies, type Proxies } from './proxies.ts';
@@ -26,7 +27,7 @@ async function openEcho(system: Partial<System>, diallerOf = (): NodeId | undefi
   const proxies = await new Promise<Proxies>((done, refused) => {
     const options = {
       nodes: ['n1', 'n2'],
-      system: { describeFrame: () => undefined, ...system } as System,
+      system: resolved({ describeFrame: () => undefined, ...system }),
       credentials: {},
       table,
       portPool: createPortPool(),

@@ -7,8 +7,8 @@ import {
   type Link,
   type Listening,
   type NodeId,
+  type ResolvedSystem,
   type SentFrame,
-  type System,
   type ThreadId,
 } from '../../core/index.ts';
 import {
@@ -56,7 +56,7 @@ export interface Refusals {
 
 interface ProxiesOptions {
   readonly nodes: readonly NodeId[];
-  readonly system: System;
+  readonly system: ResolvedSystem;
   readonly credentials: Credentials;
   readonly table: LinkTable;
   readonly portPool: PortPool;
@@ -139,7 +139,9 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
       closeAll();
     },
   };
-  const doors: readonly Door[] = [undefined, ...otherPortNames(system)].flatMap((sidecar) => nodes.map((node) => ({ node, sidecar })));
+  const doors: readonly Door[] = [undefined, ...otherPortNames(system.services[0].nodes)].flatMap((sidecar) =>
+    nodes.map((node) => ({ node, sidecar })),
+  );
   openPeers();
 
   function portOf(node: NodeId, sidecar: string | undefined): number | undefined {
@@ -159,13 +161,13 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
     if (left === 0) return openSharedListeners(undefined);
     for (const { dialler, target, sidecar } of pairs) {
       // Other protocols are a stream: if their bytes were read as frames, the proxy could wait forever for the rest of a frame.
-      const framing = system.framed === true && !isEncrypted && sidecar === undefined ? lengthPrefixed : stream;
+      const framing = system.nodes.framed === true && !isEncrypted && sidecar === undefined ? lengthPrefixed : stream;
       const link = { from: dialler, to: target };
       const sent = (payload: Uint8Array): void => {
-        const frame = system.describeFrame(payload);
+        const frame = system.observation.describeFrame(payload);
         if (frame !== undefined) options.sent(link, frame);
       };
-      const peer = { dialler, target, framing, describe: (payload: Uint8Array) => system.describeFrame(payload), sent };
+      const peer = { dialler, target, framing, describe: (payload: Uint8Array) => system.observation.describeFrame(payload), sent };
       const targetAddress = () => addressOf(dialler, target, portOf(target, sidecar));
       open({ ...peer, table, targetAddress, onError: options.failed }, sidecar === undefined, (error, proxy) => {
         failure ??= error;

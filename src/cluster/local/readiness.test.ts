@@ -1,5 +1,6 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { Json, NodeLaunch, Probe, System } from '../../core/index.ts';
+import { resolved } from '../../system/test-resolve.ts';
 import { parseReadyLine } from '../index.ts';
 import { createLocalCluster, type LocalCluster } from './local-cluster.ts';
 import { prepareTestGround, type TestGround } from './test-system.ts';
@@ -72,7 +73,7 @@ describe('nodes that serve only with a quorum', () => {
     const options = {
       runId: `run-quorum-${process.pid}-${clusters.length}`,
       runFolder,
-      system,
+      system: resolved(system),
       guardProgram,
       nodes: ['n1', 'n2', 'n3'],
       seed: 1,

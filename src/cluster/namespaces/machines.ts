@@ -38,7 +38,7 @@ export function namespaceMachines(traffic: Traffic): (options: MachinesOptions) 
 
 function createMachines(options: MachinesOptions, traffic: Traffic): Machines {
   const { nodes, system, user } = options;
-  const { ports: declared } = system;
+  const { ports: declared } = system.nodes;
   const failed = (error: unknown): void => void setImmediate(options.failed, toError(error));
   const addresses = new Addresses(nodes);
   const network = createNetwork(options, addresses, traffic, failed);

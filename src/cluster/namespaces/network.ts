@@ -60,7 +60,7 @@ export interface Network {
 
 export function createNetwork(options: MachinesOptions, addresses: Addresses, traffic: Traffic, failed: (error: unknown) => void): Network {
   const { nodes, system, table, folder } = options;
-  const sharesLoopback = system.ports === undefined;
+  const sharesLoopback = system.nodes.ports === undefined;
   const rules = `faultline${addresses.id}`;
   const holders = new Map<NodeId, Holder>();
   const clientPorts = new Map<NodeId, number>();
@@ -199,7 +199,7 @@ export function createNetwork(options: MachinesOptions, addresses: Addresses, tr
     return proxyPorts
       .filter(({ dialler }) => dialler === undefined)
       .map(({ node, name, port }) => {
-        const own = name === undefined ? system.ports?.peer : portOf(node, name);
+        const own = name === undefined ? system.nodes.ports?.peer : portOf(node, name);
         return `ip daddr ${addresses.node(node)} tcp dport ${own} dnat to ${LOOPBACK}:${port}`;
       })
       .join('\n');

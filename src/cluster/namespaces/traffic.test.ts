@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import type { FaultStep, LinkEnd } from '../../core/index.ts';
+import { resolved } from '../../system/test-resolve.ts';
 import { trafficOf } from './traffic.ts';
 
 const when = { atMs: 0 };
@@ -22,7 +23,7 @@ it.each<[string, object[], object, string[]]>([
   ['a fault that may reset connections', [{ id: 'f1', kind: 'failover', when }], failover, ['peers']],
   ['a fault that only sends a request', [{ id: 'f1', kind: 'flush', when }], failover, []],
 ])('a plan with %s gets only the proxies that it needs', (_, faults, system, proxied) => {
-  expect(trafficOf({ faults: faults as FaultStep[] }, system)).toEqual({
+  expect(trafficOf({ faults: faults as FaultStep[] }, resolved(system))).toEqual({
     proxiesPeers: proxied.includes('peers'),
     proxiesClients: proxied.includes('clients'),
   });
@@ -30,5 +31,5 @@ it.each<[string, object[], object, string[]]>([
 
 it('frames pass the proxies if the core phase cuts a link one way', () => {
   const core = { stops: [], cuts: [{ from: 'n1', to: 'n2' }] };
-  expect(trafficOf({ faults: [], core }, { framed: true }).proxiesPeers).toBe(true);
+  expect(trafficOf({ faults: [], core }, resolved({ framed: true })).proxiesPeers).toBe(true);
 });

@@ -1,5 +1,5 @@
 /** The kernel can cut a link, but only a proxy can do more to it. Proxies are slow, so a run uses them only where its plan needs them. */
-import { type FaultStep, isClient, type LinkEnd, type Plan, type System } from '../../core/index.ts';
+import { type FaultStep, isClient, type LinkEnd, type Plan, type ResolvedSystem } from '../../core/index.ts';
 
 export interface Traffic {
   /** Whether the connections between nodes pass the proxies. */
@@ -10,16 +10,16 @@ export interface Traffic {
 
 export const allProxied: Traffic = { proxiesPeers: true, proxiesClients: true };
 
-export function trafficOf({ faults, core }: Pick<Plan, 'faults' | 'core'>, system: Pick<System, 'faults' | 'framed'>): Traffic {
+export function trafficOf({ faults, core }: Pick<Plan, 'faults' | 'core'>, system: ResolvedSystem): Traffic {
   if (faults.some(awaitsMessage)) return allProxied;
   // TCP stalls in both directions, so only a proxy lets frames pass in one.
   const cutsOneWay = (core?.cuts.length ?? 0) > 0 || faults.some((step) => step.kind === 'partition' && step.shape === 'one-way');
   const mayReset = ({ kind }: FaultStep): boolean => {
-    const begin = system.faults?.[kind]?.begin;
+    const begin = system.catalog.faults?.[kind]?.begin;
     return typeof begin === 'object' && 'control' in begin;
   };
   return {
-    proxiesPeers: faults.some((step) => strikesPeers(step) || mayReset(step)) || (system.framed === true && cutsOneWay),
+    proxiesPeers: faults.some((step) => strikesPeers(step) || mayReset(step)) || (system.nodes.framed === true && cutsOneWay),
     proxiesClients: faults.some(strikesClients),
   };
 }

@@ -4,8 +4,8 @@ import {
   type NodeId,
   type Plan,
   type Probe,
+  type ResolvedSystem,
   type Response,
-  type System,
   toError,
 } from '../../core/index.ts';
 import { type Cluster, isRefusal, refusedNow, tooLate } from '../cluster.ts';
@@ -22,7 +22,7 @@ const ASK_TIMEOUT_MS = 1000;
 
 export interface SimulatedClusterOptions {
   readonly plan: Plan;
-  readonly system: System;
+  readonly system: ResolvedSystem;
   /** Called with a line for each event that the digest covers. */
   readonly onEvent?: (line: string) => void;
 }

@@ -4,9 +4,9 @@ import {
   type JsonObject,
   type NodeId,
   type Request,
+  type ResolvedSystem,
   type Response,
   type SimulatedLaunch,
-  type System,
   type Timer,
   type TraceEvent,
   type WorldPorts,
@@ -24,7 +24,7 @@ const STOP_MAX_US = 5_000_000;
 export interface SimulatedNodeOptions {
   readonly node: NodeId;
   readonly peers: readonly NodeId[];
-  readonly system: System;
+  readonly system: ResolvedSystem;
   readonly seed: number;
   readonly readyTimeoutMs: number;
   readonly loop: EventLoop;
@@ -89,7 +89,7 @@ export class SimulatedNode {
       journal.record(loop.nowUs, 'start', node, boot, variant ?? '');
       const ports = this.#ports(boot);
       const launch: SimulatedLaunch = { node, boot, peers, seed, config, ports, ...(variant === undefined ? {} : { variant }) };
-      const host = system.simulate?.(launch);
+      const host = system.nodes.simulate?.(launch);
       if (host === undefined) throw new FaultlineError('not-simulated', `The system ${system.name} cannot be simulated.`);
       this.#host = host;
       host.start(() => this.#ready(boot));

@@ -9,6 +9,7 @@ import {
   type TraceItem,
 } from '../../core/index.ts';
 import { createHost, type Env, type Request } from '../../runtime/index.ts';
+import { resolved } from '../../system/test-resolve.ts';
 import { createSimulatedCluster, type SimulatedCluster } from './index.ts';
 
 /** An action that a test runs in a toy node, as a step of that node. */
@@ -44,7 +45,7 @@ export function createToy(options: ToyOptions = {}): Toy {
   const actions: ToyAction[] = [];
   const own: { onRequest: ToyAction | undefined } = { onRequest: undefined };
   const system: System = { ...toySystem(log, actions, own, options), name: 'toy' };
-  const cluster = createSimulatedCluster({ plan: toyPlan(nodes, options), system, onEvent: (line) => lines.push(line) });
+  const cluster = createSimulatedCluster({ plan: toyPlan(nodes, options), system: resolved(system), onEvent: (line) => lines.push(line) });
   cluster.observe({
     trace: (item) => traced.push(item),
     died: ({ node, how, diskFailed }) => deaths.push(`${node}: ${how}${diskFailed === true ? ' after a failed disk call' : ''}`),

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { parseEnv } from 'node:util';
-import { type LaunchCommand, orUndefined, type Plan, type System } from '../../../core/index.ts';
+import { type LaunchCommand, orUndefined, type Plan, type ResolvedSystem, serviceOf } from '../../../core/index.ts';
 import { launchOf } from './layout.ts';
 import { type Invocation, isNpm, scriptOf, wordsOf } from './package-scripts.ts';
 
@@ -98,13 +98,14 @@ function parseNodeCommand({ words: given, env, folder }: Invocation, read: ReadF
 const NOWHERE = '/dev/null';
 
 /** Why the system cannot be simulated, as far as its description shows. */
-export function whyNotSimulated(system: System, plan: Plan): string | undefined {
-  const command = (['status', 'ready'] as const).find((name) => typeof system[name] === 'object' && 'file' in system[name]);
-  if (command !== undefined) return `its \`${command}\` is a command`;
-  if (system.traced && system.stdio === undefined) return 'its nodes write a trace to a file';
+export function whyNotSimulated(system: ResolvedSystem, plan: Plan): string | undefined {
   const { nodes, args, config } = plan.system;
+  const { probes, observation, nodes: how } = serviceOf(system, nodes[0] ?? '');
+  const command = (['status', 'ready'] as const).find((name) => typeof probes[name] === 'object' && 'file' in probes[name]);
+  if (command !== undefined) return `its \`${command}\` is a command`;
+  if (observation.traced && how.stdio === undefined) return 'its nodes write a trace to a file';
   const launch = launchOf(plan, nodes[0] ?? '', { boot: 1, state: {}, args, config }, NOWHERE);
   // A file of variables may be written by `setUp`.
-  const found = orUndefined(() => nodeCommandOf(system.launch(launch), () => ''));
+  const found = orUndefined(() => nodeCommandOf(how.launch(launch), () => ''));
   return typeof found === 'string' ? found : undefined;
 }

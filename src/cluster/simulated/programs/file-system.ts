@@ -8,7 +8,7 @@
  */
 import { constants, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { posix } from 'node:path';
-import { type NodeId, orUndefined, type System } from '../../../core/index.ts';
+import { type NodeId, orUndefined, type ServiceNodes } from '../../../core/index.ts';
 import type { DiskRule } from '../../cluster.ts';
 import { type DiskTally, Ext4Journal, type Loss, NameJournal, needsBlock } from '../../disk-model/index.ts';
 import { SimulatedDisk } from '../disk.ts';
@@ -136,7 +136,7 @@ export class FileSystem {
   readonly #ext4: Ext4Journal<readonly EntryChange[]> | undefined;
   #writesThrough = false;
 
-  constructor(world: ProgramWorld, node: NodeId, dataFolder: string, fileSystem?: System['fileSystem']) {
+  constructor(world: ProgramWorld, node: NodeId, dataFolder: string, fileSystem?: ServiceNodes['fileSystem']) {
     const { seed, plan, loop, journal } = world;
     this.disk = new SimulatedDisk({ node, seed, plan: plan.disk, loop, journal });
     const committed = (changes: readonly EntryChange[]): void => {

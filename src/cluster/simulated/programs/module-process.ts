@@ -17,6 +17,7 @@ import {
   type Probe,
   type ProbeFunction,
   type Request,
+  type ResolvedService,
   type RunState,
   type System,
   toError,
@@ -55,17 +56,22 @@ export class ModuleProcess {
     return this.#boot;
   }
 
-  /** The system, with the functions of this process in place of those that may do I/O. */
-  bridge(system: System): System {
+  /** The groups of the service, with the functions of this process in place of those that may do I/O. */
+  bridge({ nodes, clients, probes }: ResolvedService): Partial<ResolvedService> {
     const probeOf = (name: 'status' | 'ready'): Probe | undefined =>
-      typeof system[name] !== 'function' ? system[name] : async (node) => copied(await (this.#definition[name] as ProbeFunction)(node));
+      typeof probes[name] !== 'function' ? probes[name] : async (node) => copied(await (this.#definition[name] as ProbeFunction)(node));
     return {
-      ...system,
-      ...defined({ status: probeOf('status'), ready: probeOf('ready') }),
-      ...(system.setUp && { setUp: (launch, cluster) => this.#definition.setUp?.(launch, cluster) }),
-      ...(system.bootstrap && { bootstrap: (cluster) => this.#definition.bootstrap?.(cluster) }),
-      launch: (launch) => this.#call(() => copied((this.#definition as System).launch(launch))),
-      client: (context) => this.#client(system.stdio === undefined ? context : this.#withRoutedConnections(context)),
+      probes: { ...probes, ...defined({ status: probeOf('status'), ready: probeOf('ready') }) },
+      nodes: {
+        ...nodes,
+        ...(nodes.setUp && { setUp: (launch, cluster) => this.#definition.setUp?.(launch, cluster) }),
+        ...(nodes.bootstrap && { bootstrap: (cluster) => this.#definition.bootstrap?.(cluster) }),
+        launch: (launch) => this.#call(() => copied((this.#definition as System).launch(launch))),
+      },
+      clients: {
+        ...clients,
+        client: (context) => this.#client(nodes.stdio === undefined ? context : this.#withRoutedConnections(context)),
+      },
     };
   }
 

@@ -9,9 +9,10 @@ import {
   type NodeId,
   type Plan,
   type Probe,
+  type ResolvedSystem,
   type RunningCluster,
   type RunState,
-  type System,
+  serviceOf,
   type ThreadId,
   toError,
 } from '../../../core/index.ts';
@@ -26,7 +27,7 @@ import type { ProgramWorld } from './layout.ts';
 import { addressesOf, dataFolderOf, FIRST_CLIENT_ALIAS, hostsOf, LOOPBACK, launchOf, portsOf } from './layout.ts';
 import { type Answered, addressOf, type ModuleProcess } from './module-process.ts';
 import { Network } from './network.ts';
-import { ProgramNode } from './program-node.ts';
+import { ProgramNode, type ProgramNodeOptions } from './program-node.ts';
 import { expectNewTask, outsideSteps, runWatched } from './scheduler.ts';
 import { createSimulatedRouter } from './stdio-nodes.ts';
 
@@ -39,11 +40,13 @@ const UP_POLL_MS = 10;
 export interface ProgramClusterOptions {
   readonly plan: Plan;
   /** The system of `module.bridge`. */
-  readonly system: System;
+  readonly system: ResolvedSystem;
   /** Absent for a built-in system: its nodes are on standard streams, and its clients need no process. */
   readonly module: ModuleProcess | undefined;
   /** Called with a line for each event that the digest covers. */
   readonly onEvent?: (line: string) => void;
+  /** Called with the command of each boot. */
+  readonly launched?: ProgramNodeOptions['launched'];
   /** Called with each line of a node's output, and its virtual time. */
   readonly onLog?: (node: NodeId, atMs: number, line: string) => void;
 }
@@ -72,14 +75,14 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
     this.#network = new Network(this.#world, table, nodes);
     this.#state = module?.state ?? {};
     this.#router =
-      system.stdio &&
+      system.nodes.stdio &&
       createSimulatedRouter({
-        open: system.stdio,
+        open: system.nodes.stdio,
         plan,
         world: this.#world,
         table,
         state: this.#state,
-        isTraced: system.traced,
+        isTraced: system.observation.traced,
         trace(event) {
           for (const observer of observers) observer.trace?.({ kind: 'event', event });
         },
@@ -93,6 +96,7 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
 
   calls(): SimulatedCluster {
     const { system } = this.#options;
+    const { bootstrap } = system.services[0].nodes;
     const network = this.#network;
     const router = this.#router;
     return {
@@ -105,9 +109,7 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
         ),
       start: (node, options, done) =>
         this.#setUp(node, options, (error) => (error === undefined ? this.at(node).start(options, done) : done(error))),
-      ...(system.bootstrap && {
-        bootstrap: (config, done) => this.#callModule('bootstrap', config, (cluster) => system.bootstrap?.(cluster), done),
-      }),
+      ...(bootstrap && { bootstrap: (config, done) => this.#callModule('bootstrap', config, bootstrap, done) }),
       kill: (node, done) => this.#strike([node], done, () => done()),
       powerCut: (victims, done) =>
         this.#strike(victims, done, () =>
@@ -135,12 +137,13 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
     return new ProgramNode({
       world,
       node,
-      system,
+      service: serviceOf(system, node),
+      launched: this.#options.launched,
       network: this.#network,
       router: this.#router,
       firstPid: 1000 * (this.nodes.indexOf(node) + 1),
       readyTimeoutMs: plan.phases.readyTimeoutMs,
-      disk: new FileSystem(world, node, dataFolderOf(node), system.fileSystem),
+      disk: new FileSystem(world, node, dataFolderOf(node), system.nodes.fileSystem),
       clock: new ProgramClock(this.loop, world.plan.clocks[node]),
       launchOf: (boot, options) => launchOf(plan, node, { ...options, boot, state: this.#state }),
       ask: (probe, done) => this.#ask(node, probe, done),
@@ -158,7 +161,7 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
     const dataFolder = dataFolderOf('clients');
     const disk = new FileSystem(this.#world, 'clients', dataFolder);
     for (const [node, member] of members) disk.mount(member.disk, dirname(dataFolderOf(node)));
-    const credentials = readCredentials(system.access?.(plan.system.config) ?? {});
+    const credentials = readCredentials(system.nodes.access?.(plan.system.config) ?? {});
     const place = {
       world: this.#world,
       network: this.#network,
@@ -184,10 +187,11 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
 
   #setUp(node: NodeId, options: StartOptions, done: Done): void {
     const { plan, system } = this.#options;
-    if (system.setUp === undefined || this.#setUpNodes.has(node)) return void this.loop.soon(() => done());
+    const { setUp } = serviceOf(system, node).nodes;
+    if (setUp === undefined || this.#setUpNodes.has(node)) return void this.loop.soon(() => done());
     this.#setUpNodes.add(node);
     const launch = launchOf(plan, node, { ...options, boot: 1, state: this.#state });
-    this.#callModule(`setUp of ${node}`, options.config, (cluster) => system.setUp?.(launch, cluster), done);
+    this.#callModule(`setUp of ${node}`, options.config, (cluster) => setUp(launch, cluster), done);
   }
 
   #callModule(name: string, config: JsonObject, act: (cluster: RunningCluster) => unknown, done: Done): void {

@@ -5,12 +5,13 @@ import {
   explainLog,
   FaultlineError,
   type Json,
+  type LaunchCommand,
   type Listening,
   type NodeId,
   type NodeLaunch,
   type Probe,
   probeThrew,
-  type System,
+  type ResolvedService,
 } from '../../../core/index.ts';
 import type { StdioRouter, StdioStreams } from '../../../network/index.ts';
 import {
@@ -45,7 +46,8 @@ export interface ProgramNodeOptions {
   readonly network: Network;
   readonly node: NodeId;
   readonly firstPid: number;
-  readonly system: System;
+  readonly service: ResolvedService;
+  readonly launched: ((launch: NodeLaunch, command: LaunchCommand) => void) | undefined;
   readonly readyTimeoutMs: number;
   readonly disk: FileSystem;
   readonly clock: ProgramClock;
@@ -93,17 +95,18 @@ export class ProgramNode {
   }
 
   start(options: StartOptions, done: Started): void {
-    const { world, network, node, system, disk, clock, firstPid, failed, router } = this.#options;
+    const { world, network, node, service, disk, clock, firstPid, failed, router } = this.#options;
     const { loop, journal } = world;
     if (this.lost !== undefined) return done(this.#isLost());
     if (this.state !== 'down') return done(new FaultlineError('node-running', `Node ${node} runs already.`));
     this.#boot += 1;
     const number = this.#boot;
     const launch = this.#options.launchOf(number, options);
-    const launched = system.launch(launch);
+    const launched = service.nodes.launch(launch);
+    this.#options.launched?.(launch, launched);
     const command = nodeCommandOf(launched, (path) => disk.readText(path));
     if (typeof command === 'string')
-      return failed(new FaultlineError('cannot-simulate', `${system.name} cannot be simulated: ${command}.`));
+      return failed(new FaultlineError('cannot-simulate', `${service.name} cannot be simulated: ${command}.`));
     const unfinished = { 1: '', 2: '' };
     const process = new SimulatedProcess({
       ...{ world, network, node, number, disk, clock, command, failed },
@@ -133,7 +136,7 @@ export class ProgramNode {
       this.#options.log(loop.nowUs / 1000, `--- ${node}, boot ${number}`);
       this.#streams = router && this.#attach(router, process);
       process.start();
-      if (listens !== undefined && router === undefined) this.#probe(process, system.ready ?? system.status);
+      if (listens !== undefined && router === undefined) this.#probe(process, service.probes.ready ?? service.probes.status);
     });
     this.#expectReady(process, this.#options.readyTimeoutMs * (this.#wasReady ? (options.timeoutFactor ?? 1) : 1));
   }
@@ -166,7 +169,7 @@ export class ProgramNode {
     if (this.state === 'paused') this.resume();
     this.#record('stop');
     this.#stopped = done;
-    process?.signal(this.#options.system.stopSignal ?? 'SIGTERM');
+    process?.signal(this.#options.service.nodes.stopSignal ?? 'SIGTERM');
     this.#options.world.loop.after(STOP_MAX_US, () => this.process === process && this.kill());
   }
 
@@ -194,7 +197,7 @@ export class ProgramNode {
     if (streams !== undefined) return outsideSteps(() => streams.logged(line));
     if (this.ports !== undefined) return;
     this.ports = parseReadyLine(line);
-    if (this.ports !== undefined) process.world.loop.after(process.aheadUs, () => this.#probe(process, this.#options.system.ready));
+    if (this.ports !== undefined) process.world.loop.after(process.aheadUs, () => this.#probe(process, this.#options.service.probes.ready));
   }
 
   #probe(process: SimulatedProcess, probe: Probe | undefined): void {

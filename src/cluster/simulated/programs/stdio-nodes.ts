@@ -1,5 +1,5 @@
 /** The router of standard streams in the simulation: on its clock, with its latencies, and covered by its digest. */
-import { isClient, type Plan, type RunState, type System, type TraceEvent } from '../../../core/index.ts';
+import { isClient, type Plan, type RunState, type ServiceNodes, type TraceEvent } from '../../../core/index.ts';
 import { type LinkTable, StdioRouter } from '../../../network/index.ts';
 import { Latencies } from '../peer-network.ts';
 import type { ProgramWorld } from './layout.ts';
@@ -8,7 +8,7 @@ import type { ProgramWorld } from './layout.ts';
 export const MESSAGES_PER_SECOND_MAX = 100_000;
 
 interface SimulatedRouterOptions {
-  readonly open: NonNullable<System['stdio']>;
+  readonly open: NonNullable<ServiceNodes['stdio']>;
   readonly plan: Plan;
   readonly world: ProgramWorld;
   readonly table: LinkTable;
