@@ -1,5 +1,6 @@
 import {
   badInput,
+  type Client,
   defined,
   type JsonObject,
   majority,
@@ -10,7 +11,7 @@ import {
   type System,
   type Variant,
 } from '../core/index.ts';
-import { type DefinedSystem, type DeprecatedDefinition, fromLeads } from './deprecated.ts';
+import { type ClientContext, type DefinedSystem, type DeprecatedDefinition, fromLeads } from './deprecated.ts';
 import { type Field, fields } from './fields.ts';
 import { fromProtocol, type Protocol } from './protocol.ts';
 import * as is from './schemas.ts';
@@ -46,6 +47,12 @@ export interface SystemDefinition
   >;
   /** Variants of a node for `--bug`: each is a control, a bug that a suite expects the checkers to find. */
   readonly variants?: readonly (Pick<Variant, 'name'> & Partial<Variant>)[];
+}
+
+/** The description of a system, for `defineSystem`. Users import it as `SystemDefinition`. */
+export interface PublicDefinition extends SystemDefinition {
+  client(context: ClientContext): Client;
+  readonly launch?: DefinedSystem['launch'];
 }
 
 /** A `SystemDefinition` whose functions get settings of the type of its `config`. */
@@ -98,21 +105,22 @@ export function checkDefinition(value: unknown): string[] {
 export function completeSystem(definition: SystemDefinition, module?: string): DefinedSystem {
   const { name, protocol, converged, client, faults, sidecars, config = {} } = definition;
   // A field with the value undefined counts as absent, because JavaScript code may set one.
+  const given = defined({ ...definition });
   const system: Record<string, unknown> = {
     description: `${name}, a system of your own.`,
     ...(converged === undefined && { comparesAll: true }),
-    ...fromLeads(definition),
-    ...defined({ ...definition }),
+    ...fromLeads(given),
+    ...given,
     ...defined({ transport: Object(client).transport }),
     ...(protocol && fromProtocol(protocol, module)),
     ...(sidecars && { faults: { ...faultsOfPrograms(definition), ...faults } }),
   };
   for (const [name, field] of fields) {
-    const given = system[name] ?? field.default;
-    if (given !== undefined) system[name] = withSettings(field.complete?.(given as never) ?? given, field, config);
+    const value = system[name] ?? field.default;
+    if (value !== undefined) system[name] = withSettings(field.complete?.(value as never) ?? value, field, config);
   }
   // The default is not enumerable: a copy of this system must not look as if it could name its leader.
-  if (definition.leads === undefined) Object.defineProperty(system, 'leads', { value: () => undefined });
+  if (given.leads === undefined) Object.defineProperty(system, 'leads', { value: () => undefined });
   return system as unknown as DefinedSystem;
 }
 

@@ -3,7 +3,6 @@
  * newer fields. The harness uses none of it. docs/formats.md lists all deprecated spellings.
  */
 import type * as Core from '../core/index.ts';
-import type { SystemDefinition as Definition } from './define-system.ts';
 import { named } from './module-failure.ts';
 import { expectThat, that } from './schemas.ts';
 
@@ -41,12 +40,6 @@ type Lacking<T, Field extends keyof T & string> = Omit<T, Field> & { readonly [N
 export interface System extends Core.System, Partial<Leads> {
   client(context: ClientContext): Core.Client;
   launch(launch: NodeLaunch): Core.LaunchCommand;
-}
-
-/** The description of a system, for `defineSystem`. */
-export interface SystemDefinition extends Definition {
-  client(context: ClientContext): Core.Client;
-  readonly launch?: System['launch'];
 }
 
 export type DefinedSystem = System & Leads;

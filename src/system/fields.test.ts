@@ -42,3 +42,8 @@ it('takes the transport from the client, also in a copy of a system', () => {
   const transports = [stream, defineSystem({ ...stream }), defineSystem({ ...stream, client: least.client })].map((each) => each.transport);
   expect(transports).toEqual(['stream', 'stream', 'http']);
 });
+
+it('adds nothing to a system that is complete already', () => {
+  const once = defineSystem(least);
+  expect(Object.keys(defineSystem(once)).sort()).toEqual(Object.keys(once).sort());
+});

@@ -97,8 +97,8 @@ export {
   type WriteResult,
   writeResponse,
 } from '../state-machine/index.ts';
-export { checkDefinition, completeSystem, defineSystem } from './define-system.ts';
-export type { ClientContext, NodeLaunch, System, SystemDefinition } from './deprecated.ts';
+export { checkDefinition, completeSystem, defineSystem, type PublicDefinition as SystemDefinition } from './define-system.ts';
+export type { ClientContext, NodeLaunch, System } from './deprecated.ts';
 export { guardWorkload } from './guard-workload.ts';
 export { type AsyncClientOptions, asyncClient, type HttpClientOptions, type HttpRequest, httpClient } from './http-client.ts';
 export { attemptOnKey, type KeyValueClientOptions, keyValueClient } from './key-value-client.ts';

@@ -93,8 +93,9 @@ describe('the guard', () => {
       const script = `
       import { createLocalCluster } from './index.ts';
       import { toySystem } from './test-system.ts';
+      import { resolveSystem } from '../../system/resolve.ts';
       const [runId, runFolder, guardProgram, nodeProgram] = process.argv.slice(2);
-      const options = { runId, runFolder, system: toySystem(nodeProgram), nodes: ['n1', 'n2', 'n3'], seed: 1, readyTimeoutMs: 120000, guardProgram };
+      const options = { runId, runFolder, system: resolveSystem(toySystem(nodeProgram)), nodes: ['n1', 'n2', 'n3'], seed: 1, readyTimeoutMs: 120000, guardProgram };
       const completed = (call) => new Promise((resolve, reject) => call((error, value) => (error ? reject(error) : resolve(value))));
       const start = (node, args, done) => cluster.start(node, { args, config: {} }, done);
       const cluster = await completed((done) => createLocalCluster(options, done));
