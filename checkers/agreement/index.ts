@@ -25,6 +25,7 @@ type RuleName = 'one-per-slot' | 'one-vote' | 'no-gap' | 'equal-states' | 'certi
 const rules: Readonly<Record<RuleName, CheckerRule>> = {
   'one-per-slot': {
     holds: 'All replicas execute the same batch in a slot.',
+    anomaly: 'agreement violated',
     title: 'two replicas executed different batches in one slot',
     why: 'From then on their states differ, and clients get contradictory answers.',
     rank: 1,
@@ -49,6 +50,7 @@ const rules: Readonly<Record<RuleName, CheckerRule>> = {
   },
   'one-vote': {
     holds: 'A replica votes for one batch in each slot of a view, also after a restart.',
+    anomaly: 'equivocation',
     title: 'a replica voted for two batches in one slot',
     why: 'Two different batches can then both get a quorum.',
     rank: 5,

@@ -28,6 +28,7 @@ type RuleName = 'same-decision' | 'no-reversal' | 'commit-needs-votes' | 'votes-
 const rules: Readonly<Record<RuleName, CheckerRule>> = {
   'same-decision': {
     holds: 'All nodes that decide about a transaction decide alike.',
+    anomaly: 'atomicity violated',
     title: 'a transaction was committed on one node and aborted on another',
     why: 'A transaction takes effect on all its participants or on none. Otherwise one half of it is lost.',
     rank: 1,

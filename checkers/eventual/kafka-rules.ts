@@ -8,21 +8,25 @@ import { shown } from './values.ts';
 export const kafkaRules = {
   'conflicting-offset': {
     holds: 'All sends and polls agree on the message at an offset.',
+    anomaly: 'inconsistent offsets',
     title: 'two messages had the same offset',
     why: 'Consumers see different logs, or one message has overwritten another.',
   },
   'lost-send': {
     holds: 'An acknowledged message is polled if later ones are, and is in the final polls.',
+    anomaly: 'lost write',
     title: 'an acknowledged message was lost',
     why: 'The producer was told that the message was stored, and consumers do not get it.',
   },
   'missing-send': {
     holds: 'The final polls of every node return each acknowledged message.',
+    anomaly: 'divergence',
     title: 'a message never reached every node',
     why: 'After the faults have ended and the nodes have had time to recover, all of them must serve the same log.',
   },
   'duplicate-send': {
     holds: 'A message that was sent once has one offset.',
+    anomaly: 'duplicate',
     title: 'a message was stored at two offsets',
     why: 'Consumers would process it twice.',
   },
@@ -38,11 +42,13 @@ export const kafkaRules = {
   },
   'nonmonotonic-poll': {
     holds: 'The offsets that a poll returns increase, beginning no lower than its own.',
+    anomaly: 'nonmonotonic poll',
     title: 'a poll went backwards',
     why: 'The consumer gets messages again, or out of order.',
   },
   'nonmonotonic-send': {
     holds: 'The sends of one client to one node get increasing offsets.',
+    anomaly: 'nonmonotonic send',
     title: 'a later send got a lower offset',
     why: "Consumers see the producer's messages out of order.",
   },
@@ -53,6 +59,7 @@ export const kafkaRules = {
   },
   'committed-offset-lost': {
     holds: 'In the end, a node lists the offset of the last commit that it acknowledged, or that of a concurrent or later commit, or more.',
+    anomaly: 'lost write',
     title: 'a committed offset was lost',
     why: 'A consumer that resumes there processes messages again, although their commit was acknowledged.',
   },

@@ -11,11 +11,13 @@ import { counted, elementIn, itemsOf, shown, unknownOperation, ValueMap } from '
 const rules = {
   'lost-element': {
     holds: 'An element that was acknowledged or read is in a final read, or without those in the last read.',
+    anomaly: 'lost write',
     title: 'an element was lost',
     why: 'Clients were told that the element was stored, and in the end a client does not find it.',
   },
   'missing-element': {
     holds: 'An element that was acknowledged or read is in the final read of every node.',
+    anomaly: 'divergence',
     title: 'an element never reached every node',
     why: 'After the faults have ended and the nodes have had time to recover, all of them must hold the same elements.',
   },
@@ -26,11 +28,13 @@ const rules = {
   },
   'failed-element': {
     holds: 'No read returns an element whose add failed.',
+    anomaly: 'aborted read',
     title: 'a read returned an element whose add had failed',
     why: 'A definite error promises that the operation had no effect.',
   },
   'duplicate-element': {
     holds: 'A read returns each element once.',
+    anomaly: 'duplicate',
     title: 'a read returned an element twice',
     why: 'A set holds each element once, however often it is delivered.',
   },

@@ -10,6 +10,7 @@ import { counted, elementIn, itemsOf, shown, unknownOperation, ValueMap } from '
 const atLeastOnce = {
   'lost-enqueue': {
     holds: 'Every acknowledged element is dequeued, at the latest when the queue is drained.',
+    anomaly: 'lost write',
     title: 'an enqueued element was lost',
     why: 'The producer was told that the element was stored, and no consumer will ever get it.',
   },
@@ -24,6 +25,7 @@ const rules: Model<Rule>['rules'] = {
   ...atLeastOnce,
   'duplicate-dequeue': {
     holds: 'No element is dequeued more often than it was enqueued.',
+    anomaly: 'duplicate',
     title: 'an element was dequeued twice',
     why: 'Two consumers would process the same element. A system that promises only at-least-once delivery declares that; for a file, check at-least-once-queue.',
   },

@@ -7,6 +7,7 @@ import { badValue, counted, shown, unknownOperation, ValueMap } from './values.t
 const rules = {
   'repeated-id': {
     holds: 'No id is generated twice.',
+    anomaly: 'duplicate',
     title: 'an id was generated twice',
     why: 'Two clients would take different things for the same one.',
   },

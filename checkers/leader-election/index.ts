@@ -26,12 +26,14 @@ const about: About = {
 const rules = {
   'one-per-epoch': {
     holds: 'An epoch has at most one leader.',
+    anomaly: 'split brain',
     title: 'two nodes led in the same epoch',
     why: 'Nobody can tell which of the two is outdated.',
     rank: 1,
   },
   'two-leaders': {
     holds: 'A node leads only while no other node does.',
+    anomaly: 'split brain',
     title: 'two nodes led at the same time',
     why: 'Each of them decides without the other.',
     rank: 2,

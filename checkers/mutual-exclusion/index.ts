@@ -23,6 +23,7 @@ const about: About = {
 const rules = {
   'two-inside': {
     holds: 'While a node is in the critical section, no other node enters it.',
+    anomaly: 'mutual exclusion violated',
     title: 'two nodes were inside the same lock',
     why: 'Both of them may let a client use what the lock protects.',
     rank: 1,

@@ -34,6 +34,7 @@ export const raftRules: Readonly<Record<RuleName, CheckerRule>> = {
   },
   'log-matching': {
     holds: 'Entries with the same index and term are equal, and so are all entries before them.',
+    anomaly: 'log matching violated',
     title: 'two logs differed where they must be the same',
     why: 'If two logs have an entry in common, all entries before it must be equal too. Otherwise the nodes end up with different data.',
     rank: 4,
@@ -41,6 +42,7 @@ export const raftRules: Readonly<Record<RuleName, CheckerRule>> = {
   },
   'leader-completeness': {
     holds: 'Every leader has all entries that were committed in earlier terms, from the start of its term.',
+    anomaly: 'leader completeness violated',
     title: 'a leader lacked an entry that was committed',
     why: 'A committed entry may have been acknowledged to a client, so every later leader must have it. A leader without it makes the other nodes remove it too.',
     rank: 2,
@@ -49,6 +51,7 @@ export const raftRules: Readonly<Record<RuleName, CheckerRule>> = {
   },
   'state-machine-safety': {
     holds: 'All nodes apply the same entry at an index, and have the same state after it.',
+    anomaly: 'state machine safety violated',
     title: 'two nodes applied different things',
     why: 'All nodes must apply the same entry at the same index. From here on clients can read different data at different nodes.',
     rank: 3,

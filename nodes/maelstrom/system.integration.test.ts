@@ -88,7 +88,7 @@ it('a simulated run has faults by type, replays identically, and shrinks', async
   expect([outcome, faults.map(({ state }) => state)]).toEqual(['violation', ['in-force', 'in-force']]);
   expect(traceOf(dir, 'n2')).toContain('"event":"send","to":"n1","type":"write"');
   expect(JSON.parse((await runBuilt(folder.path, 'replay', dir, '--reporter', 'json')).stdout)).toMatchObject({ identical: true });
-  expect(await runBuilt(folder.path, 'check', dir)).toMatchObject({ code: 1, stdout: expect.stringMatching(/net +valid/) });
+  expect(await runBuilt(folder.path, 'check', dir, '--verbose')).toMatchObject({ code: 1, stdout: expect.stringMatching(/net +valid/) });
   await runBuilt(folder.path, 'shrink', dir);
   const shrunk = JSON.parse(readFileSync(join(folder.path, 'results/latest/plan.json'), 'utf8'));
   expect(shrunk.faults.map(({ kind }: { kind: string }) => kind)).toEqual(['kill']);

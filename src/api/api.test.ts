@@ -39,8 +39,8 @@ describe('run and simulate', () => {
     await expect(run({ signal: AbortSignal.abort(reason) })).rejects.toBe(reason);
   });
 
-  it('accept every option of `faultline run` except reporter, open and keepRunning', () => {
-    expectTypeOf<Exclude<keyof RunFlags, keyof RunOptions>>().toEqualTypeOf<'reporter' | 'open' | 'keepRunning'>();
+  it('accept every option of `faultline run` except reporter, verbose, open and keepRunning', () => {
+    expectTypeOf<Exclude<keyof RunFlags, keyof RunOptions>>().toEqualTypeOf<'reporter' | 'verbose' | 'open' | 'keepRunning'>();
     expectTypeOf<Exclude<keyof RunOptions, keyof RunFlags>>().toEqualTypeOf<'suite' | 'signal' | 'seeds'>();
   });
 });

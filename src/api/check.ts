@@ -4,7 +4,6 @@ import { findingLines } from '../report/index.ts';
 import { parseDuration } from '../suite/index.ts';
 
 /** How many invalid keys `problem` explains; `findings` has the others. */
-const FINDINGS_SHOWN_MAX = 3;
 const BUDGET = '60s';
 const MEMORY_BYTES = 2 ** 30;
 
@@ -90,10 +89,5 @@ export async function check(
 }
 
 function explain({ verdict, reason = verdict, findings, minimum, hint }: HistoryCheck): string {
-  return [
-    reason,
-    ...findings.slice(0, FINDINGS_SHOWN_MAX).flatMap(findingLines),
-    ...(minimum?.text ?? []),
-    ...(hint === undefined ? [] : [hint]),
-  ].join('\n');
+  return [reason, ...findingLines(findings), ...(minimum?.text ?? []), ...(hint === undefined ? [] : [hint])].join('\n');
 }

@@ -39,7 +39,7 @@ function suite(name: string, sometimes: string): string {
 }
 
 it('lists what no seed reached, and passes a gate that requires only the others', async () => {
-  const { code, stdout, stderr } = await runCli(project, 'sim', suite('named', '[a restart]'), '--jobs', '1');
+  const { code, stdout, stderr } = await runCli(project, 'sim', suite('named', '[a restart]'), '--jobs', '1', '--verbose');
   expect(stdout, stderr).toContain('sometimes   2 of 4 reached; never: "boot zero", "dead code"');
   expect(code).toBe(0);
 });
@@ -70,8 +70,8 @@ it('leaves the gate to merge, which counts the runs of all shards', async () => 
 
 it.each(['simulated', 'local'])('reports a false always as a violation in the %s world, also when checked again', async (world) => {
   const options = ['--system', './system.mjs', '--bug', 'early-answers', '--nodes', '2', '--nemesis', 'none', '--time-limit', '500ms'];
-  const ran = await runCli(project, 'run', ...options, '--world', world);
-  for (const { code, stdout } of [ran, await runCli(project, 'check', 'results/latest')]) {
+  const ran = await runCli(project, 'run', ...options, '--world', world, '--verbose');
+  for (const { code, stdout } of [ran, await runCli(project, 'check', 'results/latest', '--verbose')]) {
     expect(stdout).toContain('The assertion "n2 is never started" failed on n2');
     expect(stdout).toContain('{"boot":1}');
     expect(stdout).toContain('sometimes   1 of 4 reached');

@@ -27,17 +27,19 @@ it("prints what the manual shows for the manual's history, and has the same in J
   ]);
 });
 
-it('names the key of a finding, and says how many findings it leaves out', async () => {
+it('names the key of a finding, and counts its repetitions', async () => {
   const call = (f: string, key: string, value: number | null, answer = value) =>
     [
       { type: 'invoke', value },
       { type: 'ok', value: answer },
     ].map((event) => JSON.stringify({ process: 0, f, key, ...event }));
   saved('queues.jsonl', [...call('enqueue', 'a', 1), ...call('dequeue', 'b', null, 1)].join('\n'));
-  expect((await cli('check queues.jsonl --model total-queue')).stdout).toContain('not enqueued (key b):');
+  expect((await cli('check queues.jsonl --model total-queue')).stdout).toContain('not enqueued (key b)\n');
   const keys = ['a', 'b', 'c', 'd', 'e'];
   saved('registers.jsonl', keys.flatMap((key) => [...call('write', key, 1), ...call('read', key, null, 2)]).join('\n'));
-  expect((await cli('check registers.jsonl --model cas-register')).stdout).toContain('And 2 more; --reporter json has all findings.');
+  expect((await cli('check registers.jsonl --model cas-register')).stdout).toContain(
+    'Garbage read: a read of a saw a value that nobody wrote (and 4 more of this kind)',
+  );
 });
 
 it('keeps 64-bit ids exact in EDN and JSON', () => {

@@ -55,7 +55,6 @@ export interface FileFlags {
 }
 
 /** Maximum number of findings in the text about one history. The JSON document has all findings. */
-const SHOWN_FINDINGS = 3;
 
 const outcomes: Readonly<Record<Verdict, Outcome>> = { valid: 'pass', invalid: 'violation', unknown: 'inconclusive' };
 
@@ -204,8 +203,7 @@ function formatHistory(file: string, checked: HistoryCheck): string {
   const { verdict, operations, ms, reason, findings, minimum, hint } = checked;
   const below = [
     ...(reason === undefined ? [] : [reason]),
-    ...findings.slice(0, SHOWN_FINDINGS).flatMap(findingLines),
-    ...(findings.length > SHOWN_FINDINGS ? [`And ${findings.length - SHOWN_FINDINGS} more; --reporter json has all findings.`] : []),
+    ...findingLines(findings),
     ...(verdict === 'unknown' ? [] : levelLines(asResult(checked))),
     ...summaryLines(asResult(checked)),
     ...(minimum?.text ?? []),

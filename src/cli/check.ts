@@ -10,11 +10,12 @@ import { parseDuration } from '../suite/index.ts';
 import { checkFiles, type FileFlags } from './check-files.ts';
 import { checkTraces, type TraceFlags } from './check-traces.ts';
 import { escapeForLog } from './job-log.ts';
-import { campaignReporters, emitCampaign, isOnOutput, parseReporters, plainReporters, reporterOption } from './reporters.ts';
+import { campaignReporters, emitCampaign, isOnOutput, parseReporters, plainReporters, reporterOption, verboseOption } from './reporters.ts';
 import { openedSystem } from './system-option.ts';
 
 interface CheckOptions extends FileFlags, TraceFlags {
   readonly reporter: string[];
+  readonly verbose?: boolean;
 }
 
 /** `faultline check`: checks recorded data again, from run folders, history files or trace files. */
@@ -56,6 +57,7 @@ export function checkCommand(): Command {
     .option('--budget <time>', 'time limit for each history, like 30s', '60s')
     .option('--memory <size>', 'memory limit for each history file, or for the trace files, like 512m', '1g')
     .addOption(reporterOption('; for history files only text, json and html; for trace files text and json'))
+    .addOption(verboseOption())
     .action(async (paths: string[], options: CheckOptions) => {
       const folders = paths.filter((path) => isRunFolder(path, options));
       const missing = paths.find((path) => path !== '-' && !existsSync(path));
@@ -121,7 +123,9 @@ async function checkFolders(
     startedAt: new Date(),
     reasons: [],
   };
-  const fileText = (): string => `${verdicts.map((verdict) => formatVerdict(verdict, { ...reportOf(verdict), stepsOf })).join('\n')}\n`;
+  const { verbose } = options;
+  const fileText = (): string =>
+    `${verdicts.map((verdict) => formatVerdict(verdict, { ...reportOf(verdict), stepsOf, verbose })).join('\n')}\n`;
   return emitCampaign(reporters, document, { fileText, ...(isOnOutput(reporters, 'text') ? { summary: escapeForLog(fileText()) } : {}) });
 }
 

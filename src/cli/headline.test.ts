@@ -29,6 +29,8 @@ it.each([
   const { code, stdout } = await runCli(folder.path, 'run', file, '--reporter', 'json');
   const [run] = (JSON.parse(stdout) as CampaignSummary).runs;
   expect(code).toBe(1);
-  expect(run?.headline).toMatch(/^(n5 answered a read of k\d+ with an old value|A read of k\d+ from n5 missed an acknowledged write)$/);
+  expect(run?.headline).toMatch(
+    /^(Stale read: n5 answered a read of k\d+ with an old value|Stale read or lost write: a read of k\d+ from n5 missed an acknowledged write)$/,
+  );
   expect(run?.explanation).toContain('at n5');
 });

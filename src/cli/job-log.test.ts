@@ -100,11 +100,10 @@ describe.each([
     expect(summary[2]).toMatch(/^ {2}.* (an old value|an acknowledged write)/);
     expect(summary[3]).toBe('    first seen  jobs-bad seed 1');
     expect(summary.filter((line) => command.test(line))).toHaveLength(1);
-    expect(summary.slice(-5)).toEqual([
+    expect(summary.slice(-4)).toEqual([
       '  - 5 limits hold',
       '',
       '  runs        3: 1 with a violation, 1 that found the expected bug, 1 pass',
-      expect.stringMatching(/^ {2}sometimes {3}\d+ of \d+ reached/),
       expect.stringMatching(/^ {2}all runs {4}results\/jobs\/.*\.html$/),
     ]);
     expect(log.lines.filter((line) => line.startsWith('VIOLATION'))).toHaveLength(2);

@@ -3,7 +3,7 @@ import { Command } from 'commander';
 import { chooseCampaigns, findCampaigns, keepCampaignPage, mergeCampaigns } from '../campaign/index.ts';
 import { badInput } from '../core/index.ts';
 import type { CampaignDocument } from '../report/index.ts';
-import { campaignReporters, emitCampaign, openBrowser, parseReporters, reporterOption, textsOf } from './reporters.ts';
+import { campaignReporters, emitCampaign, openBrowser, parseReporters, reporterOption, textsOf, verboseOption } from './reporters.ts';
 
 /** `faultline merge`: one verdict over the shards of a campaign, or over several campaigns. */
 export function mergeCommand(): Command {
@@ -12,6 +12,7 @@ export function mergeCommand(): Command {
     .option('--out <folder>', 'write a page with all runs (index.html) to this folder')
     .option('--open', 'open that page in a browser')
     .addOption(reporterOption())
+    .addOption(verboseOption())
     .addHelpText(
       'after',
       `
@@ -33,9 +34,10 @@ interface MergeFlags {
   readonly reporter: string[];
   readonly out?: string;
   readonly open?: boolean;
+  readonly verbose?: boolean;
 }
 
-async function merge(folders: readonly string[], { reporter, out, open }: MergeFlags): Promise<number> {
+async function merge(folders: readonly string[], { reporter, out, open, verbose }: MergeFlags): Promise<number> {
   const reporters = parseReporters(reporter, campaignReporters);
   const page = out === undefined ? reporters.find(({ name }) => name === 'html')?.file : join(out, 'index.html');
   if (open === true && page === undefined) throw badInput('nothing-to-open', 'merge: --open opens the page that --out writes; add --out');
@@ -46,7 +48,7 @@ async function merge(folders: readonly string[], { reporter, out, open }: MergeF
     process.stderr.write(`faultline: ${chosen.older.length - OLDER_SHOWN_MAX} more campaigns are older, and are ignored\n`);
   const merged: CampaignDocument = mergeCampaigns(chosen);
   const document = out === undefined || page === undefined ? merged : keepCampaignPage(merged, page);
-  const { summary, fileText } = textsOf(document);
+  const { summary, fileText } = textsOf(document, verbose);
   const exitCode = emitCampaign(reporters, document, { summary, fileText: () => fileText });
   if (open === true && page !== undefined) await openBrowser(page);
   return exitCode;

@@ -88,10 +88,11 @@ interface CampaignFlags extends SubjectFlags, SelectionFlags {
   readonly keepGoing?: boolean;
   readonly open?: boolean;
   readonly reporter: string[];
+  readonly verbose?: boolean;
   readonly results: string;
 }
 
-/** Adds the options of `CampaignFlags` but `--reporter`. The two commands differ in their default seeds, and in what `--bail` counts. */
+/** Adds the options of `CampaignFlags` but those of the output. The two commands differ in their default seeds, and in what `--bail` counts. */
 export function addCampaignOptions(command: Command, defaultSeeds: string, failures: string): Command {
   command.option('--seeds, --seed <range>', `seeds to run, like 7, 1..5000 or 7,9..12; default: those of the suite, or ${defaultSeeds}`);
   for (const option of subjectOptions) command.addOption(option);

@@ -71,7 +71,7 @@ it('a module’s system, workload, checker and fault work in run, list, check an
     stdout: expect.stringContaining('✗ every-job-is-kept  invalid'),
   });
   writeFileSync(module, text.replace('lost.length <= unknownTakes', 'lost.length <= 1000'));
-  const rechecked = faultline('check', forgetful?.dir ?? '', '--system', './system.mjs');
+  const rechecked = faultline('check', forgetful?.dir ?? '', '--system', './system.mjs', '--verbose');
   expect([rechecked.status, rechecked.stdout]).toEqual([0, expect.stringContaining('✓ every-job-is-kept  valid')]);
   writeFileSync(module, text);
 });

@@ -115,7 +115,10 @@ describe('a run of an own system', () => {
     const module = join(project, 'faultline', 'system.mjs');
     renameSync(module, `${module}.away`);
     try {
-      expect(await builtCli('check', correctRun)).toMatchObject({ code: 0, stdout: expect.stringContaining('✓ linearizability  valid') });
+      expect(await builtCli('check', correctRun, '--verbose')).toMatchObject({
+        code: 0,
+        stdout: expect.stringContaining('✓ linearizability  valid'),
+      });
       expect(await builtCli('report', correctRun)).toMatchObject({ code: 0 });
       expect(await builtCli('report', correctRun, '--export', 'jepsen-edn')).toMatchObject({ code: 0 });
       expect(await builtCli('merge', 'results')).toMatchObject({

@@ -94,7 +94,7 @@ async function replayLocally(recorded: Plan, world: WorldName, systems: Systems,
   reportLeftOut(left);
   const expansion = resolvePlan(plan, systems);
   const reproduce = (): string => `npx faultline run ${quote(file)} --world ${world}`;
-  const view = createRunView({ verdicts: standardError, keepRunning: false, isSummarized: false });
+  const view = createRunView({ verdicts: standardError, isSummarized: false });
   try {
     const { summary } = await runCampaign({
       runs: Array.from({ length: times }, () => ({ expansion, reproduce })),

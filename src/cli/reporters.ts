@@ -44,6 +44,10 @@ export function reporterOption(more = ''): Option {
     .default([], 'text');
 }
 
+export function verboseOption(): Option {
+  return new Option('--verbose', 'also print each checker, rule, kind of fault and sometimes assertion');
+}
+
 /** `--reporter` for commands that support only text and JSON. */
 export function plainReporterOption(): Option {
   return new Option('--reporter <name[=file]>', 'output format: text, json; repeatable').argParser(collect).default([], 'text');
@@ -91,9 +95,12 @@ export function outputForPeople(reporters: readonly Reporter[]): { write(text: s
 }
 
 /** The summary of several runs, for the end of a job's log (`summary`) and for a file (`fileText`). */
-export function textsOf(document: CampaignDocument): { readonly summary: string; readonly fileText: string } {
+export function textsOf(document: CampaignDocument, verbose?: boolean): { readonly summary: string; readonly fileText: string } {
   const shown = { ...document, summary: { ...document.summary, runs: document.summary.runs.map(withRelativeDir) } };
-  return { summary: `\n${unfolded(escapeForLog(formatRuns(shown, { stepsOf })))}`, fileText: formatRuns(shown, { color: false, stepsOf }) };
+  return {
+    summary: `\n${unfolded(escapeForLog(formatRuns(shown, { stepsOf, verbose })))}`,
+    fileText: formatRuns(shown, { color: false, stepsOf, verbose }),
+  };
 }
 
 /** The texts of a campaign for people. */

@@ -26,7 +26,7 @@ export async function run(suite: string | undefined, flags: RunFlags): Promise<n
   return runPlanned(await planCampaign(suite, flags, environment), flags, reporters, environment);
 }
 
-type CampaignFlags = Pick<RunFlags, 'results' | 'keepRunning' | 'stopOnViolation' | 'bail' | 'open'>;
+type CampaignFlags = Pick<RunFlags, 'results' | 'keepRunning' | 'stopOnViolation' | 'bail' | 'open' | 'verbose'>;
 
 /** Runs a campaign, reports it, and returns the exit code. `ended` is called after each run, when its folder is complete. */
 export async function runPlanned(
@@ -40,7 +40,7 @@ export async function runPlanned(
   const hasOverallResult =
     planned.runs.length > 1 || planned.gated.some(({ expect, limits }) => expect !== undefined || limits !== undefined);
   const isSummarized = hasOverallResult || canFold();
-  const view = createRunView({ verdicts: outputForPeople(reporters), keepRunning: flags.keepRunning === true, isSummarized });
+  const view = createRunView({ verdicts: outputForPeople(reporters), verbose: flags.verbose, isSummarized });
   const startedAt = new Date();
   let keeper: CampaignKeeper | undefined;
   try {
@@ -64,7 +64,7 @@ export async function runPlanned(
     const summary = { ...campaign.summary, ...defined({ part: partRun(planned) }) };
     const base = closeCampaign({ ...planned, startedAt }, keeper, { ...campaign, summary });
     const document = planned.runs.length > 1 && keeper !== undefined ? keepCampaignPage(base, campaignPageOf(keeper.file)) : base;
-    const { summary: summaryText, fileText } = textsOf(document);
+    const { summary: summaryText, fileText } = textsOf(document, flags.verbose);
     // Printed before the summary, which comes last.
     if (planned.newBaselines.length > 0) outputForPeople(reporters).write(`${saveBaselines(planned, base.summary)}\n`);
     const exitCode = emitCampaign(reporters, document, {

@@ -20,7 +20,7 @@ export interface RunView {
 
 export interface RunViewOptions {
   readonly verdicts: { write(text: string): void };
-  readonly keepRunning: boolean;
+  readonly verbose?: boolean | undefined;
   /** Whether a summary with the details of failures follows. Then each run is only one line until the end. */
   readonly isSummarized: boolean;
 }
@@ -31,6 +31,7 @@ export interface RunViewOptions {
  */
 export function createRunView(options: RunViewOptions): RunView {
   const texts: string[] = [];
+  const style = { stepsOf, verbose: options.verbose };
   let control: { progress(): RunProgress; interrupt(why: string): void } | undefined;
   let release: (() => void) | undefined;
   let lastTick = { at: Date.now(), ok: 0 };
@@ -106,13 +107,9 @@ export function createRunView(options: RunViewOptions): RunView {
         control = undefined;
         line.clear();
         const shown = withRelativeDir(verdict);
-        texts.push(formatVerdict(shown, { color: false, stepsOf }));
-        if (canFold())
-          options.verdicts.write(folded(formatRunLine(shown), escapeForLog(`  ${setup}\n${formatRunDetails(shown, { stepsOf })}`)));
-        else
-          options.verdicts.write(
-            escapeForLog(options.isSummarized ? `${formatRunLine(shown)}\n` : `\n${formatVerdict(shown, { stepsOf })}`),
-          );
+        texts.push(formatVerdict(shown, { ...style, color: false }));
+        if (canFold()) options.verdicts.write(folded(formatRunLine(shown), escapeForLog(`  ${setup}\n${formatRunDetails(shown, style)}`)));
+        else options.verdicts.write(escapeForLog(options.isSummarized ? `${formatRunLine(shown)}\n` : `\n${formatVerdict(shown, style)}`));
       },
       failed: (message) => line.print(`faultline: ${message}`),
       interrupted: () => signals.interrupted(),

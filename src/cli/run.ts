@@ -1,7 +1,7 @@
 import { Command } from 'commander';
 import { maxRepeat } from '../suite/index.ts';
 import { addCampaignOptions, environmentOption, type RunFlags, wholeNumber, worldOption } from './options.ts';
-import { reporterOption } from './reporters.ts';
+import { reporterOption, verboseOption } from './reporters.ts';
 
 /** `faultline run`: runs a suite, a directed plan or a plan.json, on real processes or in the simulation. */
 export function runCommand(): Command {
@@ -18,6 +18,7 @@ export function runCommand(): Command {
     .option('--repeat <n>', 'run each seed n times', wholeNumber(1, maxRepeat))
     .option('--update-baseline', 'measure the performance baseline of the suite (gate.baseline); best with --repeat 5')
     .addOption(reporterOption())
+    .addOption(verboseOption())
     .action(async (suite: string | undefined, flags: RunFlags) => {
       const { run } = await import('./run-campaign.ts');
       process.exitCode = await run(suite, flags);

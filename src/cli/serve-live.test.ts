@@ -48,7 +48,7 @@ describe('the live view', () => {
     writeFileSync(join(dir, 'verdict.json'), violationText('k3'));
     rmSync(join(dir, 'running.json'));
     await events.ended;
-    expect(events.last()?.ended).toEqual({ standing: 'violation', headline: 'Not linearizable: key k3' });
+    expect(events.last()?.ended).toEqual({ standing: 'violation', headline: 'Not linearizable (key k3)' });
     // Status 204 tells a browser not to reconnect.
     expect((await get(site.server.port, `${live}/events`)).status).toBe(204);
     expect((await get(site.server.port, `${live}/live`)).head).toContain(`Location: ${live}`);

@@ -86,8 +86,8 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
     const document = withPage(closeCampaign(identity, keeper, campaign), campaign, keeper, flags.results);
     const shown = withRelativeDirs({ ...campaign.report, ...defined({ page: document.page }) });
     const exitCode = emitCampaign(reporters, document, {
-      summary: `\n${unfolded(escapeForLog(formatCampaign(shown, { stepsOf })))}`,
-      fileText: () => formatCampaign(shown, { color: false, stepsOf }),
+      summary: `\n${unfolded(escapeForLog(formatCampaign(shown, { stepsOf, verbose: flags.verbose })))}`,
+      fileText: () => formatCampaign(shown, { color: false, stepsOf, verbose: flags.verbose }),
     });
     if (flags.open === true) await openReport(document);
     return exitCode;

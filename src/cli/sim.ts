@@ -1,6 +1,6 @@
 import { Command } from 'commander';
 import { addCampaignOptions, DEFAULT_SEEDS, jobsOption, type SimFlags } from './options.ts';
-import { reporterOption } from './reporters.ts';
+import { reporterOption, verboseOption } from './reporters.ts';
 
 /** `faultline sim`: runs many seeds in the simulation, on all cores, and decides one outcome. */
 export function simCommand(): Command {
@@ -8,6 +8,7 @@ export function simCommand(): Command {
     .argument('[suite]', 'suite (YAML); default: the smoke suite')
     .addOption(jobsOption())
     .addOption(reporterOption())
+    .addOption(verboseOption())
     .addHelpText(
       'after',
       `

@@ -50,7 +50,7 @@ describe.skipIf(!programs.etcd)('etcd, an unmodified program', () => {
 
   it.concurrent('is linearizable while its leader is cut off', async () => {
     writeFileSync(join(folder.path, 'right.yaml'), JSON.stringify({ name: 'right', ...suite }));
-    const result = await runBuilt(folder.path, 'run', 'right.yaml', '--seed', '1', '--results', 'right');
+    const result = await runBuilt(folder.path, 'run', 'right.yaml', '--seed', '1', '--results', 'right', '--verbose');
     expect(result, result.stdout + result.stderr).toMatchObject({ code: 0, stdout: expect.stringContaining('1 of 1 in force') });
     expect(result.stdout).toMatch(/rules evaluated: election-safety, log-matching, state-machine-safety/);
   });
@@ -137,7 +137,7 @@ it.each(calm.filter(({ system }) => programs[system]))(
   async ({ system, ...more }) => {
     const suite = { name: system, system, ...more, nodes: 3, rate: 60, timeLimit: '3s', nemesis: 'none' };
     writeFileSync(join(folder.path, `${system}.yaml`), JSON.stringify(suite));
-    const result = await runBuilt(folder.path, 'run', `${system}.yaml`, '--seed', '1', '--results', system);
+    const result = await runBuilt(folder.path, 'run', `${system}.yaml`, '--seed', '1', '--results', system, '--verbose');
     expect(result, result.stdout + result.stderr).toMatchObject({ code: 0 });
     if (system === 'ovsdb') expect(result.stdout).toMatch(/rules evaluated: election-safety, log-matching, state-machine-safety/);
   },

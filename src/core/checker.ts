@@ -136,6 +136,8 @@ export interface Finding {
 
 /** Explains a rule to people who do not know it. */
 export interface RuleExplanation {
+  /** The standard name of the violation, which begins its headline: `lost write`. It must be true for every finding of the rule. */
+  readonly anomaly?: string;
   /** The violation of the rule, as a clause in the past tense: `an entry was committed that must not be`. */
   readonly title?: string;
   /** The consequence of the violation. */

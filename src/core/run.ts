@@ -36,6 +36,7 @@ export interface RunSummary {
     readonly checker: string;
     readonly rule: string;
     readonly kind?: string;
+    readonly anomaly?: string;
     readonly title?: string;
     readonly rank?: number;
   };

@@ -85,11 +85,11 @@ it('an element that is missing or lost is explained by the partition in which it
 });
 
 describe('an answer that misses a write', () => {
-  const plain = 'n5 answered a read of k1 with an old value';
+  const plain = 'Stale read: n5 answered a read of k1 with an old value';
 
   it('is reported with the node that gave it, and without a fault if there was none', () => {
     expect(headlines([missed('stale-read')])).toEqual([plain]);
-    expect(headlines([missed('missed-write')])).toEqual(['A read of k1 from n5 missed an acknowledged write']);
+    expect(headlines([missed('missed-write')])).toEqual(['Stale read or lost write: a read of k1 from n5 missed an acknowledged write']);
   });
 
   it('is explained by an earlier mistake that damaged its key, and by no other', () => {
@@ -134,7 +134,7 @@ describe('an answer that misses a write', () => {
     const { evidence, ...finding } = missed('stale-read');
     const anomaly = { kind: 'stale-read', missed: { ...operation('n2', 100), invoke: 3 }, wrote: { invoke: 2, complete: 5 } };
     expect(headlines([{ ...finding, evidence: { ...evidence, anomaly } }], [isolating('n5', [50, 300])])).toEqual([
-      'A read of k1 saw an old value',
+      'Stale read: a read of k1 saw an old value',
     ]);
   });
 
@@ -146,7 +146,7 @@ describe('an answer that misses a write', () => {
 
 describe('a lost write', () => {
   it('is reported with the node that had acknowledged it, and the fault that affected this node', () => {
-    const plain = 'Key k1 lost a write that n2 had acknowledged';
+    const plain = 'Lost write: key k1 lost a write that n2 had acknowledged';
     expect(headlines([missed('lost-write')])).toEqual([plain]);
     expect(headlines([missed('lost-write')], [fault('kill', ['n3'], [150, 180])])).toEqual([plain]);
     expect(headlines([missed('lost-write')], [fault('power-cut', ['n2', 'n3'], [150, 180])])).toEqual([`${plain} before n2 lost power`]);
@@ -190,17 +190,17 @@ describe('findings that share a cause', () => {
     expect(
       headlines([missed('lost-write'), missed('stale-read'), lacking, leaders, votes], [fault('kill', ['n3'], [50, 70])], [setUp]),
     ).toEqual([
-      'Key k1 lost a write that n2 had acknowledged, after term 4 had two leaders, n1 and n2',
-      'n5 answered a read of k1 with an old value, after term 4 had two leaders, n1 and n2',
+      'Lost write: key k1 lost a write that n2 had acknowledged, after term 4 had two leaders, n1 and n2',
+      'Stale read: n5 answered a read of k1 with an old value, after term 4 had two leaders, n1 and n2',
       'A leader lacked an entry that was committed, after term 4 had two leaders, n1 and n2',
-      'Term 4 had two leaders, n1 and n2, after n3 voted twice in term 4 and was killed in between',
+      'Split brain: term 4 had two leaders, n1 and n2, after n3 voted twice in term 4 and was killed in between',
       'n3 voted twice in term 4, after it was killed',
     ]);
   });
 
   it('do not name a mistake that happened later', () => {
     const late: Finding = { ...leaders, trace: [traceEvent('n1', 1, 250), traceEvent('n2', 1, 290)] };
-    expect(headlines([missed('lost-write'), late], [], [setUp])[0]).toBe('Key k1 lost a write that n2 had acknowledged');
+    expect(headlines([missed('lost-write'), late], [], [setUp])[0]).toBe('Lost write: key k1 lost a write that n2 had acknowledged');
   });
 
   it('name the node that lost data, and the fault that stopped it', () => {
@@ -213,7 +213,7 @@ describe('findings that share a cause', () => {
     };
     const killed = fault('kill', ['n3'], [120, 150]);
     expect(headlines([missed('lost-write'), forgot], [killed], [setUp])).toEqual([
-      'Key k1 lost a write that n2 had acknowledged, after n3 lost entries that it had acknowledged',
+      'Lost write: key k1 lost a write that n2 had acknowledged, after n3 lost entries that it had acknowledged',
       'n3 lost entries that it had acknowledged, after it was killed',
     ]);
   });

@@ -1,15 +1,15 @@
-import { brief, capitalize, defined, type Finding, type RunSummary } from '../core/index.ts';
+import { brief, capitalize, defined, type Finding, getOrInsert, type RunSummary } from '../core/index.ts';
 import { askKind } from './kinds/index.ts';
 import { KEY_CHARS_MAX } from './kinds/linearizability.ts';
 
 const TITLE_CHARS_MAX = 160;
 
 /** The parts of a finding that its description uses. */
-type DescribedFinding = Pick<Finding, 'rule' | 'key' | 'evidence' | 'title' | 'about' | 'cause'>;
+type DescribedFinding = Pick<Finding, 'rule' | 'key' | 'evidence' | 'title' | 'about' | 'cause' | 'harm'>;
 
 /**
- * One sentence for a finding: what is wrong, with its key and node, and the cause if known. `when` (` at 3.14 s`) is inserted between the
- * two.
+ * One sentence for a finding: the name of the anomaly, what is wrong, with its key and node, and the cause if known. `when` (` at 3.14 s`)
+ * is inserted before the cause.
  */
 export function describeFinding(finding: DescribedFinding, when = ''): string {
   const { clause } = finding.cause ?? {};
@@ -25,7 +25,26 @@ function describeWhat(finding: DescribedFinding): string {
   // What the evidence shows is plainer than the name of the rule.
   const headline = askKind(finding, (kind, parsed) => kind.headline?.(parsed, key, title));
   const isNamed = key === undefined || `${title} `.includes(`key ${key} `);
-  return capitalize(headline ?? (isNamed ? title : `${title}: key ${brief(key, KEY_CHARS_MAX)}`));
+  const what = headline ?? (isNamed ? title : `${title} (key ${brief(key, KEY_CHARS_MAX)})`);
+  const name = nameOfAnomaly(finding);
+  return capitalize(name === undefined ? what : `${brief(name, TITLE_CHARS_MAX)}: ${what}`);
+}
+
+/** `stale read`; undefined if the field has no name for the finding. */
+export function nameOfAnomaly(finding: DescribedFinding): string | undefined {
+  if (finding.harm === 'split') return 'split brain';
+  return finding.about?.anomaly ?? askKind(finding, (kind, parsed) => kind.name?.(parsed));
+}
+
+/** The first finding of each rule and anomaly, with its position and the number of its repetitions. */
+export function oneOfEachKind(findings: readonly Finding[]): { finding: Finding; position: number; repeats: number }[] {
+  const kinds = new Map<string, { finding: Finding; position: number; repeats: number }>();
+  for (const [position, finding] of findings.entries()) {
+    // Different assertions of a node share one rule.
+    const name = finding.rule === 'assertion-failed' ? finding.title?.match(/".*"/)?.[0] : nameOfAnomaly(finding);
+    getOrInsert(kinds, `${finding.rule} ${name}`, () => ({ finding, position, repeats: -1 })).repeats += 1;
+  }
+  return [...kinds.values()];
 }
 
 /** The problem as part of a sentence: `n2 answered a read without asking the leader`. */
@@ -34,12 +53,7 @@ export function titleOfFinding({ rule, title, about }: Pick<Finding, 'rule' | 't
 }
 
 /** The part of a finding that a campaign stores, converted to a finding so that it can be described. */
-export function leadAsFinding({
-  rule,
-  kind,
-  title,
-  rank,
-}: NonNullable<RunSummary['leading']>): Pick<Finding, 'rule' | 'evidence' | 'about'> {
-  const about = { ...defined({ title, rank }) };
+export function leadAsFinding({ rule, kind, anomaly, title, rank }: NonNullable<RunSummary['leading']>): DescribedFinding {
+  const about = defined({ anomaly, title, rank });
   return kind === undefined ? { rule, about } : { rule, about, evidence: { anomaly: { kind } } };
 }

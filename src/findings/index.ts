@@ -4,7 +4,7 @@
  */
 export { unseenSyncRemarks, withCauses } from './causes.ts';
 export { describeClientLoss, nodeToBlame } from './consequences.ts';
-export { describeFinding, leadAsFinding, titleOfFinding } from './headline.ts';
+export { describeFinding, leadAsFinding, nameOfAnomaly, oneOfEachKind, titleOfFinding } from './headline.ts';
 export { collectFailedNodes, describeFailedNode } from './kinds/crash.ts';
 export { failureKindOf, operationsOf, otherFieldsOf } from './kinds/index.ts';
 export { anomalyKindOf, describeLoss, wrongAnswerOf } from './kinds/linearizability.ts';

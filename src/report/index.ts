@@ -47,6 +47,7 @@ export {
   describeDuration,
   describeGate,
   describeLimit,
+  describeOps,
   describeRules,
   describeStruck,
   describeTarget,

@@ -5,6 +5,7 @@ import {
   type CampaignDocument,
   countRuns,
   describeCampaign,
+  describeOps,
   describeRepeats,
   describeSometimes,
   explainRun,
@@ -42,7 +43,8 @@ export function renderMarkdown(document: CampaignDocument): string {
   const part = shard === undefined ? '' : `, shard ${shard}`;
   const parts = [
     `## ${exitCode === 0 ? '✅' : '❌'} Faultline: ${escapeMarkdown(suite)}${part}: ${outcomeTitle(summary).toUpperCase()}`,
-    escapeMarkdown(describeCampaign(document)),
+    // Each run that did not pass is explained below.
+    escapeMarkdown(describeCampaign(document, false)),
     ...reasons.map((reason) => `- ${escapeMarkdown(brief(reason, EXPLANATION_CHARS_MAX))}`),
     ...(rerun.length === 0 ? [] : ['To run what is missing:', codeBlock(rerun.join('\n'))]),
     ...(page === undefined ? [] : [`All runs on one page: ${escapeMarkdown(page)}`]),
@@ -78,7 +80,7 @@ function runTable(runs: readonly RunSummary[], repeatOf: (run: RunSummary) => st
       signs[state],
       `${nameRun(run)}${repeatOf(run)}`,
       state === 'expected' ? 'violation, expected' : state,
-      `${formatCount(ops.ok)} ok, ${formatCount(ops.fail)} fail, ${formatCount(ops.info)} unknown`,
+      describeOps(ops),
       faults.length === 0 ? 'none' : `${inForce} of ${faults.length} in force`,
       durationMs === undefined ? '' : formatDuration(durationMs),
     ]);

@@ -26,11 +26,11 @@ const failed = (seen: Json): Event => [0, 'fail', 'cas', ['b', 'c'], seen];
 
 /** OVSDB applies a transaction, applies it again, and reports the result of the second time. */
 describe('a cas that took effect and was reported as failed', () => {
-  const tookEffect = /^A failed cas of k3 took effect: a client saw "c"/;
+  const tookEffect = /^Aborted read: a failed cas of k3 took effect, and a client saw "c"/;
 
   it('is the headline, and not the loss of the write that it replaced', () => {
     const replaced = [...write('put', 'b'), called, ...read('c'), ...write('append', ' d'), ...read('c d')];
-    expect(headlineOf(...replaced, failed('c d'))).toBe('A failed cas of k3 took effect: a client saw "c" at n3');
+    expect(headlineOf(...replaced, failed('c d'))).toBe('Aborted read: a failed cas of k3 took effect, and a client saw "c" at n3');
   });
 
   it('is the headline if only its own answer shows it', () => {
@@ -45,6 +45,6 @@ describe('a cas that took effect and was reported as failed', () => {
 
   it('is not claimed if another write explains the value', () => {
     const lost = [...write('put', 'c'), called, failed('c'), ...write('put', 'b'), ...write('append', ' d'), ...read('c d')];
-    expect(headlineOf(...lost)).toMatch(/^Key k3 lost a write/);
+    expect(headlineOf(...lost)).toMatch(/^Lost write: key k3 lost a write/);
   });
 });

@@ -57,7 +57,7 @@ const killed: FaultStep = { id: 'f1', kind: 'kill', target: 'leader', when: { at
  * with two reads during two concurrent writes.
  */
 const wrong =
-  /^(n5 answered a read of k\d+ with an old value|A read of k\d+ saw an old value|A read of k\d+( from n5)? missed an acknowledged write|A read of k\d+ saw .*, which contradicts other answers|n5 answered a read without asking whether it still led)$/;
+  /^(Stale read: n5 answered a read of k\d+ with an old value|Stale read: a read of k\d+ saw an old value|Stale read or lost write: a read of k\d+( from n5)? missed an acknowledged write|Not linearizable: a read of k\d+ saw .*, which contradicts other answers|n5 answered a read without asking whether it still led)$/;
 const headlines: string[] = [];
 
 describe.each(seeds)('a node that answers stale reads, seed %i', (seed) => {
@@ -88,7 +88,7 @@ describe.each(seeds)('a node that answers stale reads, seed %i', (seed) => {
     const { headline, answeredBy, faults } = headlineOf(planOf(seed, [cut], leader));
     expect(headline).toMatch(
       new RegExp(
-        `(^${leader} answered .* with an old value|from ${leader} missed an acknowledged write), while ${leader} was cut off from all others$`,
+        `(^Stale read: ${leader} answered .* with an old value|from ${leader} missed an acknowledged write), while ${leader} was cut off from all others$`,
       ),
     );
     expect(answeredBy).toBe(leader);

@@ -42,6 +42,7 @@ export interface LivenessEvidence {
 }
 
 const coreStuck: RuleExplanation = {
+  anomaly: 'liveness violated',
   title: 'a healthy majority did not serve',
   why: 'A majority whose nodes run and reach each other must be able to agree and answer clients.',
 };

@@ -52,6 +52,8 @@ const staleReads: Plan = {
   faults: [isolated('f0', 700), isolated('f1', 1900)],
 };
 
+const withoutRepetitions = (text: string): string => text.replace(/ \(and \d+ more of this kind\)$/gm, '');
+
 /** One node has the same bug. The others acknowledge writes before they are on disk, and all lose power: one of many wrong keys lost a write. */
 const lostWrite: Plan = {
   ...base,
@@ -61,12 +63,12 @@ const lostWrite: Plan = {
 };
 
 describe.each([
-  ['stale reads', staleReads, 'stale-read', /^n\d answered a read of k\d+ with an old value$/],
+  ['stale reads', staleReads, 'stale-read', /^Stale read: n\d answered a read of k\d+ with an old value$/],
   [
     'stale reads and a lost write',
     lostWrite,
     'lost-write',
-    /^Key k\d+ lost a write that n\d had acknowledged before all 3 nodes lost power$/,
+    /^Lost write: key k\d+ lost a write that n\d had acknowledged before all 3 nodes lost power$/,
   ],
 ] as const)('a recorded run with wrong answers for several keys: %s', (_, plan, kind, words) => {
   const root = mkdtempSync(join(tmpdir(), 'faultline-headline-'));
@@ -107,7 +109,7 @@ describe.each([
 
   it('has the same headline in the terminal, Markdown, JUnit and annotations', () => {
     expect(formatVerdict(verdict, { color: false })).toMatch(new RegExp(`^VIOLATION {2}${headline}\n`));
-    expect(formatVerdict(verdict, { color: false })).toContain(`\n  ${headline}\n`);
+    expect(withoutRepetitions(formatVerdict(verdict, { color: false }))).toContain(`\n  ${headline}\n`);
     expect(renderMarkdown(campaign)).toContain(headline);
     expect(renderJunit(campaign)).toContain(`message="${headline}"`);
     expect(renderAnnotations(campaign).split('\n')[0]).toContain(headline);
@@ -143,7 +145,7 @@ describe.each([
     expect(sentences.length).toBeGreaterThan(2);
     const steps = sentences.map((sentence, i) => `    ${i + 1}. ${sentence}\n`).join('');
     const text = formatVerdict(verdict, { color: false, stepsOf });
-    expect(text).toContain(`\n  ${headline}\n${steps}`);
+    expect(withoutRepetitions(text)).toContain(`\n  ${headline}\n${steps}`);
     expect(text).not.toMatch(/process \d/i);
     expect(formatRuns(campaign, { color: false, stepsOf })).toContain(steps);
   });

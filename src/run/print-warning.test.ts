@@ -6,9 +6,5 @@ it('prints at most three different warnings, each as one line without control ch
   const { printWarning } = await import('./run-phases.ts');
   const lines: string[] = [];
   for (const words of ['a\n::error::b', 'a\n::error::b', '\u001b[2Jgone', 'c', 'd']) printWarning(words, (line) => lines.push(line));
-  expect(lines).toEqual([
-    'faultline: a\\u000a::error::b\n',
-    'faultline: \\u001b[2Jgone\n',
-    'faultline: c (further warnings are not shown)\n',
-  ]);
+  expect(lines).toEqual(['faultline: a ::error::b\n', 'faultline: \\u001b[2Jgone\n', 'faultline: c (further warnings are not shown)\n']);
 });

@@ -21,7 +21,7 @@ import {
   whoServesWith,
 } from '../core/index.ts';
 import { createNemesis, type Nemesis } from '../nemesis/index.ts';
-import { readable } from '../report/index.ts';
+import { oneLine, readable } from '../report/index.ts';
 import { guardWorkload } from '../system/index.ts';
 import { guardResolved } from '../system/resolve.ts';
 import { openThreads } from './client-thread.ts';
@@ -412,6 +412,6 @@ export function printWarning(message: string, write: (line: string) => void = (l
   if (printedWarnings.size >= WARNINGS_MAX || printedWarnings.has(message)) return;
   printedWarnings.add(message);
   write(
-    `faultline: ${readable(message).replaceAll('##[', '##\\[')}${printedWarnings.size === WARNINGS_MAX ? ' (further warnings are not shown)' : ''}\n`,
+    `faultline: ${readable(oneLine(message)).replaceAll('##[', '##\\[')}${printedWarnings.size === WARNINGS_MAX ? ' (further warnings are not shown)' : ''}\n`,
   );
 }

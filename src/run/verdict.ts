@@ -26,6 +26,7 @@ import {
   collectFailedNodes,
   describeClientLoss,
   leadingFinding,
+  nameOfAnomaly,
   orderFindings,
   unseenSyncRemarks,
   withCauses,
@@ -164,7 +165,7 @@ function leadOf({ outcome, results }: RunVerdict): Pick<RunSummary, 'leading'> {
     leading: {
       checker,
       rule: finding.rule,
-      ...defined({ kind, title, rank }),
+      ...defined({ kind, anomaly: kind === undefined ? nameOfAnomaly(finding) : undefined, title, rank }),
     },
   };
 }

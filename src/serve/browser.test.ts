@@ -89,7 +89,7 @@ describe.skipIf(!hasBrowser())('the results in a browser', () => {
 
   it('shows a run, and its working report in a sandbox', async () => {
     const { page, complaints } = await open(`/runs/nightly/${nameOf(20)}`);
-    expect(await page.locator('h1').textContent()).toBe('n2 answered a read of k3 with an old value');
+    expect(await page.locator('h1').textContent()).toBe('Stale read: n2 answered a read of k3 with an old value');
     await page.locator('a.way', { hasText: 'Report' }).click();
     await page.locator('h1').waitFor();
     expect(await page.title()).toContain('violation');
@@ -115,7 +115,7 @@ describe.skipIf(!hasBrowser())('the results in a browser', () => {
     await expect.poll(() => page.locator('.runs .again button').textContent()).toBe('copied');
     await page.locator('.runs tbody a').click();
     await page.waitForURL(`**/runs/nightly/${nameOf(20)}/report`);
-    expect(await page.locator('h1').textContent()).toMatch(/^n2 answered a read of k3/);
+    expect(await page.locator('h1').textContent()).toMatch(/^Stale read: n2 answered a read of k3/);
     expect(complaints).toEqual([]);
   });
 

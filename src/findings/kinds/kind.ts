@@ -15,6 +15,8 @@ export interface EvidenceKind<Parsed> {
   readonly type: EvidenceType;
   /** Undefined if the fields are not of this kind. It checks each field, because another build or a user's checker may have written them. */
   parse(fields: JsonObject, rule: string | undefined): Parsed | undefined;
+  /** The standard name of the anomaly, as far as the evidence proves it. */
+  name?(parsed: Parsed): string | undefined;
   /** What went wrong, as a clause in the past tense. `title` is the title of the finding or of its rule. */
   headline?(parsed: Parsed, key: string | undefined, title: string): string | undefined;
   /** The severity, below `RANKS_OF_KINDS`; lower is worse. */

@@ -48,7 +48,7 @@ const meaningOf = (finding: Finding) => ({
 describe('the kinds of evidence', () => {
   it('give a finding its headline and its operations', () => {
     expect(meaningOf(staleRead())).toMatchObject({
-      headline: 'n3 answered a read of k with an old value',
+      headline: 'Stale read: n3 answered a read of k with an old value',
       node: 'n3',
       operations: [
         { event: 0, role: 'the older value' },
@@ -78,6 +78,6 @@ describe('the kinds of evidence', () => {
 
   it.each(['crash', 'overdraft', 7])("leave a user's own evidence whole, also with the type %s", (type) => {
     const finding = { rule: 'no-overdraft', message: 'Below zero.', key: 'a', evidence: { type, balance: -1 } };
-    expect(meaningOf(finding)).toMatchObject({ headline: 'No overdraft: key a', operations: [], otherFields: finding.evidence });
+    expect(meaningOf(finding)).toMatchObject({ headline: 'No overdraft (key a)', operations: [], otherFields: finding.evidence });
   });
 });

@@ -6,9 +6,22 @@ import { type Call, parseWrongAnswer, type WrongAnswer } from './parse-lineariza
 export const KEY_CHARS_MAX = 60;
 const VALUE_CHARS_MAX = 48;
 
+/** Where the record leaves two anomalies possible, both are named. */
+const names: Readonly<Record<AnomalyKind, string>> = {
+  'lost-write': 'lost write',
+  'applied-twice': 'duplicate write',
+  'out-of-nowhere': 'garbage read',
+  'failed-write-seen': 'aborted read',
+  'from-the-future': 'future read',
+  'stale-read': 'stale read',
+  'value-returned': 'stale read or duplicate write',
+  'missed-write': 'stale read or lost write',
+};
+
 export const linearizability: EvidenceKind<WrongAnswer> = {
   type: 'linearizability',
   parse: parseWrongAnswer,
+  name: ({ kind, isOwnRule, answer }) => (kind === undefined ? (isOwnRule && answer ? 'not linearizable' : undefined) : names[kind]),
   headline(wrong, key) {
     if (wrong.kind !== undefined) return describeAnomaly(wrong.kind, wrong, key);
     return wrong.isOwnRule && wrong.answer !== undefined ? describeUnexplained(wrong.answer, key) : undefined;
@@ -63,7 +76,9 @@ function describeAnomaly(kind: AnomalyKind, wrong: WrongAnswer, key: string | un
     case 'failed-write-seen': {
       // Several nodes may have been asked, and any of them may have caused it.
       const seen =
-        wrote === undefined ? '' : `: a client saw ${writtenText(wrote)}${node === undefined ? '' : ` at ${brief(node, KEY_CHARS_MAX)}`}`;
+        wrote === undefined
+          ? ''
+          : `, and a client saw ${writtenText(wrote)}${node === undefined ? '' : ` at ${brief(node, KEY_CHARS_MAX)}`}`;
       if (wrote?.f === 'cas') return `a failed cas${of} took effect${seen}`;
       return `a write${to} that was reported as failed took effect${seen}`;
     }

@@ -14,8 +14,10 @@ import { asTransactions, operations } from './operations.ts';
 export const transactions: EvidenceKind<TransactionsEvidence> = {
   type: 'transactions',
   parse: (fields) => (isEvidence(fields) ? fields : undefined),
-  // The title has both names of the anomaly. A key would name only a part of it.
-  headline: (_, _key, title) => title,
+  // Without a level the evidence is of a bank, whose wrong total does not show which anomaly caused it.
+  name: ({ kind, commonName: name, level }) => (!level ? undefined : kind === name.replaceAll(' ', '-') ? name : `${name} (${kind})`),
+  // The title ends with both names of the anomaly. A key would name only a part of it.
+  headline: ({ level }, _key, title) => (level ? title.replace(/ \(.*\)$/, '') : title),
   // Clients saw it, so it comes before broken rules of nodes. The checker has put the worst one first.
   rank: () => anomalyKinds.length,
   operations: (evidence) => evidence.transactions.map(({ invoke, name }) => ({ event: invoke, role: name })),

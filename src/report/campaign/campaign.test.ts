@@ -12,7 +12,7 @@ const pageOf = (document: CampaignDocument): CampaignPage => collectCampaign(doc
 const stale = (seed: number, key: string, more: Partial<RunSummary> = {}): Partial<RunSummary> => ({
   seed,
   outcome: 'violation',
-  headline: `A read of ${key} saw an old value`,
+  headline: `Stale read: a read of ${key} saw an old value`,
   explanation: `Client 7 read ${key}.`,
   leading: { checker: 'linearizability', rule: 'not-linearizable', kind: 'stale-read' },
   ...more,
@@ -27,14 +27,16 @@ const twoLeaders = (seed: number): Partial<RunSummary> => ({
 describe('the headline and the groups of a campaign', () => {
   it('begin with the headline of the run with the worst finding', () => {
     const page = pageOf(makeCampaign('violation', [{}, twoLeaders(2), twoLeaders(3), stale(4, 'k9'), stale(5, 'k1')]));
-    expect(page.headline).toBe('A read of k9 saw an old value, in nightly-kv seed 4, and the same in 1 more run');
+    expect(page.headline).toBe('Stale read: a read of k9 saw an old value, in nightly-kv seed 4, and the same in 1 more run');
     expect(page.lede).toEqual(['4 of 5 runs found a violation, 2 different kinds of findings.', 'Client 7 read k9.']);
   });
 
   it('begin with the same run in the terminal and on the page', () => {
     const document = makeCampaign('violation', [twoLeaders(2), stale(4, 'k9'), { outcome: 'violation', headline: 'Of an old build' }]);
-    expect(describeCampaign(document)).toMatch(/^3 of 3 runs found a violation: nightly-kv seed 4: A read of k9 saw an old value/);
-    expect(pageOf(document).headline).toMatch(/^A read of k9 saw an old value, in nightly-kv seed 4$/);
+    expect(describeCampaign(document)).toMatch(
+      /^3 of 3 runs found a violation: nightly-kv seed 4: Stale read: a read of k9 saw an old value/,
+    );
+    expect(pageOf(document).headline).toMatch(/^Stale read: a read of k9 saw an old value, in nightly-kv seed 4$/);
   });
 
   it('describe the campaign if no run found a violation', () => {
@@ -54,7 +56,12 @@ describe('the headline and the groups of a campaign', () => {
     ];
     const { groups, rows } = pageOf(makeCampaign('violation', runs));
     expect(groups).toHaveLength(1);
-    expect(groups[0]).toMatchObject({ title: 'A read saw an old value', count: 40, first: { seed: 3 }, entries: ['nightly-kv'] });
+    expect(groups[0]).toMatchObject({
+      title: 'Stale read: a read saw an old value',
+      count: 40,
+      first: { seed: 3 },
+      entries: ['nightly-kv'],
+    });
     expect(rows.filter(({ group }) => group === 0)).toHaveLength(40);
   });
 
@@ -88,7 +95,7 @@ describe('the headline and the groups of a campaign', () => {
 
   it('have groups by headline for runs of old builds', () => {
     const { leading: _, ...old } = stale(1, 'k1');
-    const { groups } = pageOf(makeCampaign('violation', [old, { ...old, headline: 'A read of k22 saw an old value' }]));
+    const { groups } = pageOf(makeCampaign('violation', [old, { ...old, headline: 'Stale read: a read of k22 saw an old value' }]));
     expect(groups.map(({ count }) => count)).toEqual([2]);
   });
 });

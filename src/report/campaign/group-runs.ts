@@ -53,7 +53,7 @@ export function resultKey(run: RunSummary): string {
   switch (state) {
     case 'violation':
     case 'expected':
-      return JSON.stringify([state, ...(run.leading === undefined ? [withoutNumbers(run.headline ?? '')] : kindOf(run.leading))]);
+      return JSON.stringify([state, run.leading === undefined ? withoutNumbers(run.headline ?? '') : kindOf(run.leading)]);
     case 'inconclusive':
       return JSON.stringify([state, run.vacuous === true, undecidedCheckers(run)]);
     default:
@@ -61,8 +61,8 @@ export function resultKey(run: RunSummary): string {
   }
 }
 
-function kindOf({ checker, rule, kind }: NonNullable<RunSummary['leading']>): (string | null)[] {
-  return [checker, rule, kind ?? null];
+function kindOf({ checker, rule, kind, anomaly }: NonNullable<RunSummary['leading']>): (string | undefined)[] {
+  return [checker, rule, kind ?? anomaly];
 }
 
 function titleOfGroup(run: RunSummary, count: number): string {

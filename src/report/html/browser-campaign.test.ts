@@ -14,13 +14,15 @@ describe.skipIf(!hasBrowser())('the page of a campaign in a browser', () => {
   it('shows the outcome, each finding once, the gate, the matrix and every run', async () => {
     const { page, complaints } = await open(manyRuns(60));
     expect(await page.title()).toBe('violation: nightly, 60 runs (Faultline)');
-    expect(await page.locator('h1').textContent()).toBe('A read of k1 saw an old value, in kv-nodes-5 seed 2, and the same in 5 more runs');
+    expect(await page.locator('h1').textContent()).toBe(
+      'Stale read: a read of k1 saw an old value, in kv-nodes-5 seed 2, and the same in 5 more runs',
+    );
     expect(await page.locator('.missing li').allTextContents()).toContain('nightly: shard 3/5 is missing: its runs are not checked');
     expect(await page.locator('.group h3').allTextContents()).toEqual([
-      'A read saw an old value',
+      'Stale read: a read saw an old value',
       'Two nodes led in one term, or one that was not elected',
       'Could not be checked by linearizability',
-      'A read of k0 saw an old value',
+      'Stale read: a read of k0 saw an old value',
     ]);
     expect(await page.locator('.group').first().textContent()).toContain('found in 6 of 60 runs, of 4 entries, first seed 2');
     expect(await page.locator('main h2').allTextContents()).toEqual([
@@ -44,7 +46,7 @@ describe.skipIf(!hasBrowser())('the page of a campaign in a browser', () => {
     await page.keyboard.press('/');
     await page.keyboard.type('stale !expected k3');
     await expect.poll(() => foundText(page)).toMatch(/^\d+ of 60 runs$/);
-    for (const text of await rows(page).allTextContents()) expect(text).toContain('A read of k3 saw');
+    for (const text of await rows(page).allTextContents()) expect(text).toContain('Stale read: a read of k3 saw');
     await expect.poll(() => page.evaluate(() => window.location.hash)).toBe('#q=stale%20!expected%20k3');
     await page.keyboard.press('Escape');
     expect(await page.evaluate(() => document.activeElement?.tagName)).toBe('BODY');

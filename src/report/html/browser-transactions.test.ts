@@ -133,7 +133,7 @@ describe.skipIf(!hasBrowser())('a cycle on the page of a history file', () => {
     const { cases = [] } = evidence;
     expect(cases).toHaveLength(2);
     for (const [i, { edges }] of cases.entries()) expect(await endsOfEdges(page, i)).toEqual(expectedEnds({ ...evidence, edges }));
-    const printed = findings.flatMap(findingLines).map((line) => line.trim().replace(/T\d -\w+-> T\d: /, ''));
+    const printed = findingLines(findings).map((line) => line.trim().replace(/T\d -\w+-> T\d: /, ''));
     expect(await page.locator('.assumption, .cycle .sentence, .conclusion').allTextContents()).toEqual(printed.slice(3));
     await page.locator('.cycle .sentence').last().hover();
     await expect.poll(() => page.locator('.step.lit').allTextContents()).toEqual(['write both = a', 'write both = b']);

@@ -93,7 +93,9 @@ describe.skipIf(!hasBrowser())('the time axis in a browser', () => {
     await page.keyboard.press('.');
     await differs(page, first);
     expect(await page.locator('.steps').textContent()).toContain('finding 2 of 2');
-    expect(await page.locator('.spoken').textContent()).toContain('Finding 2 of 2: n2 and n4 had two different entries');
+    expect(await page.locator('.spoken').textContent()).toContain(
+      'Finding 2 of 2: Log matching violated: n2 and n4 had two different entries',
+    );
     await page.keyboard.press(',');
     await expect.poll(() => shown(page)).toBe(first);
     await page.getByLabel('Next finding').click();

@@ -9,7 +9,7 @@ describe.skipIf(!hasBrowser())('the report in a browser', () => {
 
   it('begins with the violation, its time and its effect on clients, and shows that moment', async () => {
     const { page, complaints } = await open({ operationCount: 2000, outcome: 'violation' });
-    expect(await page.locator('h1').textContent()).toMatch(/^n2 answered a read of k3 with an old value at \d\.\d\d s$/);
+    expect(await page.locator('h1').textContent()).toMatch(/^Stale read: n2 answered a read of k3 with an old value at \d\.\d\d s$/);
     expect(await page.locator('.answers dt').allTextContents()).toEqual(['Which node did it', 'What clients lost', 'Planted bug']);
     expect(await page.locator('.answers dd').allTextContents()).toEqual([
       'n2 gave the answer',
@@ -18,8 +18,8 @@ describe.skipIf(!hasBrowser())('the report in a browser', () => {
     ]);
     expect(await page.locator('.facts li').first().textContent()).toMatch(/^Client \d wrote .*; this was acknowledged at [^.]*\.\d+ s\.$/);
     expect(await page.locator('.finding h3').allTextContents()).toEqual([
-      'n2 answered a read of k3 with an old value',
-      expect.stringMatching(/^n2 and n4 had two different entries of term 6 at index 2, at /),
+      'Stale read: n2 answered a read of k3 with an old value',
+      expect.stringMatching(/^Log matching violated: n2 and n4 had two different entries of term 6 at index 2, at /),
     ]);
     expect(await page.locator('.command code').textContent()).toContain('--seed 7 --bug stale-read@n2');
     expect(await page.locator('.finding').first().locator('.diagram').first().locator('text.note.stuck').textContent()).toBe('old value');

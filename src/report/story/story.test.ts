@@ -122,7 +122,7 @@ it('a lost write is explained by the answer that misses it', () => {
   const anomaly = { kind: 'lost-write', missed: { invoke: 3 }, wrote: null, witness: { invoke: 7 }, answer: { invoke: 5 } };
   const evidence = { order: [], stuck: 1, anomaly };
   const story = storyOf(openRun(data), { rule: 'not-linearizable', message: 'Wrong.', key: 'k', events: [1, 2], evidence });
-  expect(story?.headline).toMatch(/^Key k lost a write that was acknowledged at 0\.20 s/);
+  expect(story?.headline).toMatch(/^Lost write: key k lost a write that was acknowledged at 0\.20 s/);
   expect(story?.sentences.join(' ')).toContain('called at 0.300 s, 99 ms after that write was done');
   // A read that itself proves the loss did not change anything.
   const proof = { order: [], stuck: 1, anomaly: { ...anomaly, witness: { invoke: 5 } } };
@@ -146,7 +146,7 @@ it('a failed write that was seen comes first, then the answer with its value', (
   const anomaly = { kind: 'failed-write-seen', missed: null, wrote: { invoke: 1, f: 'put', input: 'new', node: 'n1' }, witness: null };
   const evidence = { order: [], stuck: 3, anomaly };
   const story = storyOf(openRun(data), { rule: 'not-linearizable', message: 'Wrong.', key: 'k', events: [1, 3], evidence });
-  expect(story?.headline).toBe('A write to k that was reported as failed took effect: a client saw "new" at 0.20 s');
+  expect(story?.headline).toBe('Aborted read: a write to k that was reported as failed took effect, and a client saw "new" at 0.20 s');
   expect(story?.sentences.slice(0, 2)).toEqual([
     'Client 0 wrote "new" to k at n1 at 0.100 s, and was told that it failed.',
     'Client 1 read k at n2 at 0.200 s and saw "new" at 0.201 s. Only a call that was reported as failed wrote that value.',

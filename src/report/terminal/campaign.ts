@@ -71,7 +71,7 @@ export function formatRuns(document: CampaignDocument, options: TerminalOptions 
     ...(limits.length === 0 ? [] : ['', ...limits]),
     '',
     `  runs        ${formatCount(sumOfCounts(counts))}${states.length === 0 ? '' : `: ${states.join(', ')}`}${shard === undefined ? '' : ` (shard ${shard})`}`,
-    ...sometimesLine(summary.sometimes),
+    ...sometimesLine(summary.sometimes, options),
     ...commandForLimit(document, colors),
     ...(document.rerun ?? []).map((command) => `  run missing ${colors.bold(readable(command))}`),
     ...(page === undefined ? [] : [pageLine(page, colors)]),
@@ -79,9 +79,9 @@ export function formatRuns(document: CampaignDocument, options: TerminalOptions 
   return `${lines.join('\n')}\n`;
 }
 
-/** The line about `sometimes` assertions, if there are any. */
-export function sometimesLine(counts: readonly SometimesCount[] = []): string[] {
-  return counts.length === 0 ? [] : [`  sometimes   ${readable(describeSometimes(counts))}`];
+/** The line about `sometimes` assertions, for `--verbose`; the campaign's page always has them. */
+export function sometimesLine(counts: readonly SometimesCount[] | undefined, { verbose }: TerminalOptions): string[] {
+  return verbose !== true || counts === undefined || counts.length === 0 ? [] : [`  sometimes   ${readable(describeSometimes(counts))}`];
 }
 
 /** The line with the path of the campaign's page. */

@@ -1,9 +1,8 @@
 import picocolors from 'picocolors';
 import type { Finding, Ms, NodeId, Outcome, RunSummary, RunVerdict, SimulationRates } from '../../core/index.ts';
-import { transactionsOf } from '../../findings/index.ts';
+import { describeFinding, oneOfEachKind, transactionsOf } from '../../findings/index.ts';
 import {
   brief,
-  capitalize,
   describeTarget,
   explainOutcome,
   formatCount,
@@ -75,14 +74,23 @@ export function simProgressLine(state: SimProgress, options: TerminalOptions = {
   return fitLine(
     [
       { text: `${formatCount(done)}/${formatCount(total)} seeds`, paint: colors.bold },
-      { text: `${formatCount(rates.seedsPerSecond)} seeds/s` },
-      { text: `${formatCount(rates.simulatedSecondsPerSecond)} simulated s/s` },
-      { text: `${formatCount(rates.eventsPerSecond)} events/s` },
+      ...describeRates(rates).map((text) => ({ text })),
       failureCount === 0 ? { text: 'no finding', paint: colors.dim } : { text: plural(failureCount, 'finding'), paint: colors.red },
       ...(leftMs === undefined ? [] : [{ text: `${formatDuration(leftMs)} left`, paint: colors.dim }]),
     ],
     options.width,
   );
+}
+
+export function describeRates({ seedsPerSecond: seeds, simulatedSecondsPerSecond: time, eventsPerSecond }: SimulationRates): string[] {
+  return [`${formatCount(seeds)} seeds/s`, `${formatCount(time)} simulated s/s`, `${formatCount(eventsPerSecond)} events/s`];
+}
+
+/** `7 of 10 in force, 1 idle, 2 merged`. */
+export function describeFaultStates(inForce: number, others: Readonly<Record<'idle' | 'merged' | 'missing', number>>): string {
+  const total = inForce + others.idle + others.merged + others.missing;
+  const rest = Object.entries(others).flatMap(([state, count]) => (count === 0 ? [] : [`, ${formatCount(count)} ${state}`]));
+  return total === 0 ? 'none planned' : `${formatCount(inForce)} of ${formatCount(total)} in force${rest.join('')}`;
 }
 
 interface LinePart {
@@ -175,6 +183,8 @@ function show(line: string | undefined, otherwise: string): string {
 export interface TerminalOptions {
   /** Default: true if standard output is a terminal and NO_COLOR is not set. */
   readonly color?: boolean;
+  /** Adds each checker, rule, kind of fault and `sometimes` assertion. */
+  readonly verbose?: boolean | undefined;
   /** Width of the terminal in columns; longer progress lines are cut. */
   readonly width?: number;
   /** The steps that the run's page shows for each finding, the worst first. A finding without steps is told by its checker's message. */
@@ -198,12 +208,21 @@ export function transactionLines(finding: Pick<Finding, 'rule' | 'evidence'>): s
   return evidence === undefined ? undefined : stepLines(stepsOfTransactions(evidence));
 }
 
-/** A finding of a history file: its message, or for transactions their steps under a heading. */
-export function findingLines(finding: Finding): string[] {
-  const steps = transactionLines(finding);
-  if (steps === undefined) return [finding.message];
-  const key = finding.key === undefined || finding.evidence?.['type'] !== 'operations' ? '' : ` (key ${readable(finding.key)})`;
-  return [`${capitalize(finding.title ?? finding.rule)}${key}:`, ...steps.map((line) => `  ${line}`)];
+/** The findings of a history file: for one of each kind its headline, and its message or the steps of its transactions. */
+export function findingLines(findings: readonly Finding[]): string[] {
+  return oneOfEachKind(findings).flatMap(({ finding, repeats }) => [
+    `${readable(describeFinding(finding))}${describeRepetitions(repeats)}`,
+    ...(transactionLines(finding) ?? [finding.message]).map((line) => `  ${line}`),
+  ]);
+}
+
+export function describeRepetitions(count: number): string {
+  return count === 0 ? '' : ` (and ${formatCount(count)} more of this kind)`;
+}
+
+/** Lines in the second column, with the label before the first of them. */
+export function labeled(label: string, lines: readonly string[]): string[] {
+  return lines.map((line, i) => `  ${(i === 0 ? label : '').padEnd(12)}${line}`);
 }
 
 export type Colors = ReturnType<typeof picocolors.createColors>;

@@ -15,7 +15,16 @@ import {
   readable,
 } from '../words/index.ts';
 import { limitLines, pageLine, sometimesLine } from './campaign.ts';
-import { colorsOf, paintOutcome, realReplayLine, stepLines, type TerminalOptions } from './progress.ts';
+import {
+  colorsOf,
+  describeFaultStates,
+  describeRates,
+  labeled,
+  paintOutcome,
+  realReplayLine,
+  stepLines,
+  type TerminalOptions,
+} from './progress.ts';
 
 const MESSAGE_CHARS_MAX = 600;
 const RANGES_SHOWN_MAX = 8;
@@ -74,19 +83,20 @@ export interface CampaignReport {
 /** The short verdict at the end of a campaign. */
 export function formatCampaign(report: CampaignReport, options: TerminalOptions = {}): string {
   const colors = colorsOf(options);
-  const { rates, first } = report;
-  const share = report.seedCount === 0 ? 0 : (report.vacuousCount / report.seedCount) * 100;
+  const { rates, first, vacuousCount, seedCount } = report;
+  const share = (vacuousCount / seedCount) * 100;
+  const broken = report.brokenCount === 0 ? '' : `, and ${formatCount(report.brokenCount)} broken`;
   const lines = [
     `${paintOutcome(report.outcome, colors, outcomeTitle(report).toUpperCase())}  ${readable(headline(report))}`,
     ...report.reasons.map((reason) => `  ${colors.yellow(readable(brief(oneLine(reason), MESSAGE_CHARS_MAX)))}`),
     '',
     `  seeds       ${seedsLine(report)}`,
-    `  violations  ${formatCount(report.violationCount)}${report.brokenCount === 0 ? '' : `, and ${formatCount(report.brokenCount)} broken`}`,
-    `  vacuous     ${formatCount(report.vacuousCount)} of ${formatCount(report.seedCount)} (${share.toFixed(1)} %)`,
+    ...(first === undefined ? [] : [`  violations  ${formatCount(report.violationCount)}${broken}`]),
+    ...(vacuousCount === 0 ? [] : [`  vacuous     ${formatCount(vacuousCount)} of ${formatCount(seedCount)} (${share.toFixed(1)} %)`]),
     ...vacuousLines(report),
-    ...faultLines(report.faults),
-    ...sometimesLine(report.sometimes),
-    `  rates       ${formatCount(rates.seedsPerSecond)} seeds/s, ${formatCount(rates.simulatedSecondsPerSecond)} simulated s/s, ${formatCount(rates.eventsPerSecond)} events/s`,
+    ...faultLines(report.faults, options),
+    ...sometimesLine(report.sometimes, options),
+    ...labeled('rates', options.verbose === true ? [describeRates(rates).join(', ')] : []),
   ];
   if (first !== undefined) {
     const by = first.finding === undefined ? 'broken' : `found by ${first.finding.checker}`;
@@ -160,9 +170,14 @@ function seedsLine({ seedRanges, seedCount, plannedCount, stoppedAtViolation, vi
   return `${[...ranges, ...more].join(', ')}: ${ran} in ${formatDuration(elapsedMs)}${stopped}`;
 }
 
-/** A table of the outcomes of faults, by kind. */
-function faultLines(faults: readonly FaultTally[]): string[] {
-  if (faults.length === 0) return ['  faults      none planned'];
+/** The outcomes of all faults, and the kinds that were never in force; for `--verbose` a table by kind. */
+function faultLines(faults: readonly FaultTally[], { verbose }: TerminalOptions): string[] {
+  if (verbose !== true || faults.length === 0) {
+    const total = (state: 'inForce' | 'idle' | 'merged' | 'missing'): number => faults.reduce((sum, each) => sum + each[state], 0);
+    const never = faults.flatMap(({ kind, inForce }) => (inForce === 0 ? [kind] : []));
+    const states = describeFaultStates(total('inForce'), { idle: total('idle'), merged: total('merged'), missing: total('missing') });
+    return [`  faults      ${states}${never.length === 0 ? '' : `; never in force: ${readable(never.join(', '))}`}`];
+  }
   const width = Math.max(...faults.map(({ kind }) => kind.length));
   const row = (name: string, cells: readonly string[]): string => `  ${name}  ${cells.map((cell) => cell.padStart(8)).join('  ')}`;
   return [

@@ -19,9 +19,9 @@ const verdictOf = (outcome: Outcome, hostile?: string) =>
 describe('the verdict in the terminal', () => {
   it('has outcome, checkers, findings, report and command in less than 25 lines', () => {
     const text = formatVerdict(verdictOf('violation'), { color: false });
-    expect(text).toMatch(/^VIOLATION {2}n2 answered a read of k3 with an old value\n/);
+    expect(text).toMatch(/^VIOLATION {2}Stale read: n2 answered a read of k3 with an old value\n/);
     expect(text).toContain('✗ linearizability  invalid  1 of 8 keys are not linearizable');
-    expect(text).toContain('✓ performance      valid');
+    expect(text).not.toContain('performance');
     expect(text).toContain('5 of 5 in force');
     const faults = [{ id: 'core-n3', kind: 'kill', target: ['n3'], state: 'in-force', ofCore: true }] as const;
     expect(formatVerdict({ ...verdictOf('pass'), faults }, { color: false })).toMatch(/faults +none planned, and 1 of the core phase\n/);
@@ -41,21 +41,42 @@ describe('the verdict in the terminal', () => {
     expect(formatVerdict(verdictOf(outcome), { color: false })).toMatch(expected);
   });
 
-  it('shows three findings and counts the rest', () => {
+  it('tells a pass in a few lines, with what limits it, and names rules only if verbose', () => {
+    const results = {
+      rules: { verdict: 'valid', findings: [], rules: { kept: 3, unseen: 0 }, notEvaluated: { unseen: 'a restart' } },
+      set: { verdict: 'valid', findings: [], figures: { stableLatencyMaxMs: 812 } },
+    } as const;
+    const verdict = { ...verdictOf('pass'), results, sometimes: { rare: false } };
+    const text = formatVerdict(verdict, { color: false });
+    expect(text.match(/^ {2}\w+/gm)?.join('')).toBe('  checked  operations  faults  figures  report  again');
+    expect(text).toContain('  checked     rules (1 of 2 rules), set\n');
+    expect(text).toContain('  figures     stable latency max 812 ms\n');
+    const verbose = formatVerdict(verdict, { color: false, verbose: true });
+    for (const part of ['unseen  not evaluated, needs a restart', 'sometimes   0 of 1 reached', '812 ms (stableLatencyMaxMs)'])
+      expect(verbose).toContain(part);
+  });
+
+  it('shows one finding of each kind, and counts its repetitions', () => {
     const verdict = verdictOf('violation');
     const finding = { rule: 'x', message: 'This is wrong.' };
     const text = formatVerdict({ ...verdict, results: { a: { verdict: 'invalid', findings: Array(12).fill(finding) } } }, { color: false });
-    expect(text.match(/This is wrong\./g)).toHaveLength(3);
-    expect(text).toContain('and 9 more in the report');
+    expect(text.match(/This is wrong\./g)).toHaveLength(1);
+    expect(text).toContain('X (and 11 more of this kind)');
   });
 
   it('shows the finding of the headline first', () => {
     const early = { rule: 'vote-durability', message: 'Nothing was durable.' };
     const second = { rule: 'election-safety', message: 'n3 voted twice.', about: { rank: 1 } };
-    const worst = { rule: 'election-safety', message: 'Two led.', title: 'term 2 had two leaders, n1 and n2', about: { rank: 0 } };
+    const worst = {
+      rule: 'election-safety',
+      message: 'Two led.',
+      title: 'term 2 had two leaders, n1 and n2',
+      harm: 'split',
+      about: { rank: 0 },
+    } as const;
     const findings = [early, early, early, early, second, worst];
     const text = formatVerdict({ ...verdictOf('violation'), results: { a: { verdict: 'invalid', findings } } }, { color: false });
-    expect(text).toMatch(/^VIOLATION {2}Term 2 had two leaders, n1 and n2\n/);
+    expect(text).toMatch(/^VIOLATION {2}Split brain: term 2 had two leaders, n1 and n2\n/);
     const shown = ['Two led.', 'n3 voted twice.', 'Nothing was durable.'].map((message) => text.indexOf(message));
     expect(Math.min(...shown)).toBeGreaterThan(0);
     expect(shown).toEqual([...shown].sort((a, b) => a - b));
@@ -174,7 +195,8 @@ describe('a campaign in the simulation', () => {
       '    two\n    lines',
     ])
       expect(text).toContain(part);
-    expect(text).toMatch(/kill +1,234 +0 +2 +0\n/);
+    expect(text).toContain('  faults      1,234 of 1,236 in force, 2 merged\n');
+    expect(formatCampaign(report, { color: false, verbose: true })).toMatch(/kill +1,234 +0 +2 +0\n/);
     expect(text).toContain('report      results/x/1/report.html\n  again       npx faultline run --world simulated --seed 17');
   });
 });
@@ -206,14 +228,14 @@ describe('the summary over several runs', () => {
     const stale = (key: string) =>
       ({
         outcome: 'violation',
-        headline: `A read of ${key} saw an old value`,
+        headline: `Stale read: a read of ${key} saw an old value`,
         explanation: `Key ${key} is wrong.`,
         leading: { checker: 'linearizability', rule: 'not-linearizable', kind: 'stale-read' },
       }) as const;
     const text = formatRuns(makeCampaign('violation', [{}, stale('k1'), stale('k2'), { outcome: 'violation', expected: true }]), plain);
     expect(text).toMatch(/^VIOLATION {2}Your service gave wrong answers in 2 of 4 runs\n/);
     expect(text).toContain(
-      '\n  A read saw an old value\n    first seen  nightly-kv seed 2, and the same in 1 more run\n    Key k1 is wrong.\n    run again   npx faultline run nightly.yaml --seed 2\n',
+      '\n  Stale read: a read saw an old value\n    first seen  nightly-kv seed 2, and the same in 1 more run\n    Key k1 is wrong.\n    run again   npx faultline run nightly.yaml --seed 2\n',
     );
     expect(text).not.toContain('Key k2');
     expect(text).toContain('runs        4: 2 with a violation, 1 that found the expected bug, 1 pass\n');

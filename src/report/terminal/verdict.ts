@@ -1,26 +1,40 @@
 import { join } from 'node:path';
 import type { CheckerResult, FaultReport, Finding, RunVerdict, Verdict } from '../../core/index.ts';
-import { describeFinding, describeLoss, findingsInOrder } from '../../findings/index.ts';
+import { describeFinding, describeLoss, findingsInOrder, oneOfEachKind } from '../../findings/index.ts';
 import {
   brief,
   describeDuration,
   describeFigures,
+  describeOps,
   describeRules,
   explainOutcome,
   failedNodeLines,
   firstSentences,
-  formatCount,
   levelLines,
   nameRun,
+  onlyMeasures,
+  plural,
   readable,
   reasonOf,
+  type Step,
   scheduledFaults,
   summaryLines,
   titleOfChecker,
 } from '../words/index.ts';
-import { type Colors, colorsOf, paintOutcome, realReplayLine, stepLines, type TerminalOptions, transactionLines } from './progress.ts';
+import {
+  type Colors,
+  colorsOf,
+  describeFaultStates,
+  describeRepetitions,
+  labeled,
+  paintOutcome,
+  realReplayLine,
+  stepLines,
+  type TerminalOptions,
+  transactionLines,
+} from './progress.ts';
 
-const FINDINGS_SHOWN_MAX = 3;
+const KINDS_SHOWN_MAX = 8;
 const MESSAGE_CHARS_MAX = 320;
 const FINDING_CHARS_MAX = 500;
 const signs: Readonly<Record<Verdict, string>> = { valid: '✓', invalid: '✗', unknown: '?' };
@@ -30,10 +44,7 @@ export interface VerdictOptions extends TerminalOptions {
   readonly reportBy?: string;
 }
 
-/**
- * The short verdict at the end of a run: its outcome, the verdict of each checker, the path of the report and the command to repeat the
- * run.
- */
+/** The short verdict at the end of a run: its outcome, what was checked, the path of the report and the command to repeat the run. */
 export function formatVerdict(verdict: RunVerdict, options: VerdictOptions = {}): string {
   const colors = colorsOf(options);
   const headline = readable(explainOutcome(verdict).headline);
@@ -58,45 +69,25 @@ export function formatRunLine(verdict: RunVerdict, options: TerminalOptions = {}
 /** Everything below the headline of a run. */
 export function formatRunDetails(verdict: RunVerdict, options: VerdictOptions = {}): string {
   const colors = colorsOf(options);
-  const { lede } = explainOutcome(verdict);
-  // The headline describes the first finding, so this order ensures that the finding is shown.
-  const findings = findingsInOrder(verdict.results).map(({ finding }) => finding);
-  // The effects of a planted bug would look like bugs of the system, so only the report shows them.
-  const shown = verdict.expected === true ? [] : findings.slice(0, FINDINGS_SHOWN_MAX);
-  const more = verdict.expected === true ? 0 : findings.length - shown.length;
-  const steps = shown.length === 0 ? [] : options.stepsOf?.(verdict);
-  const names = Object.keys(verdict.results);
-  const nameWidth = Math.max(0, ...names.map((name) => titleOfChecker(name).length));
+  const { outcome, reason, results, ops, note } = verdict;
+  const { verbose = false } = options;
+  const findings = findingsInOrder(results).map(({ finding }) => finding);
+  const reached = Object.values(verdict.sometimes ?? {});
   const lines = [
-    ...(findings.length > 0 || verdict.outcome === 'pass' || verdict.reason === undefined
+    ...(findings.length > 0 || outcome === 'pass' || reason === undefined
       ? []
-      : [indented(readable(verdict.outcome === 'broken' ? lede : verdict.reason, { lines: true }), '  ')]),
+      : [indented(readable(outcome === 'broken' ? explainOutcome(verdict).lede : reason, { lines: true }), '  ')]),
     ...failedNodeLines(verdict).map((line) => `  ${readable(line, { lines: true })}`),
     '',
-    ...names.flatMap((name) => [
-      checkerLine(titleOfChecker(name).padEnd(nameWidth), verdict.results[name], reasonOf(verdict, name), colors),
-      ...summaryLines(verdict.results[name] ?? {}).map((line) => `      ${line}`),
-      ...ruleLines(verdict.results[name], colors),
-    ]),
-    '',
-    `  operations  ${formatCount(verdict.ops.ok)} ok, ${formatCount(verdict.ops.fail)} fail, ${formatCount(verdict.ops.info)} unknown in ${describeDuration(verdict)}`,
+    ...checkerLines(verdict, verbose, colors),
+    `  operations  ${describeOps(ops)} in ${describeDuration(verdict)}`,
     `  faults      ${faultsLine(verdict.faults)}`,
-    ...sometimesLine(verdict),
-    ...describeFigures(verdict.results).map((figure, i) => `  ${(i === 0 ? 'figures' : '').padEnd(12)}${readable(figure)}`),
-    ...Object.values(verdict.results)
-      .flatMap(levelLines)
-      .map((line, i) => `  ${(i === 0 ? 'levels' : '').padEnd(12)}${line}`),
-    ...(verdict.note === undefined
-      ? []
-      : [`  note        ${indented(readable(verdict.note, { lines: true }), '              ').trimStart()}`]),
-    ...shown.flatMap((finding, i) => [
-      '',
-      `  ${colors.red(readable(describeFinding(finding)))}`,
-      indented((stepLines(steps?.[i]) ?? transactionLines(finding))?.join('\n') ?? messageOf(finding), '    '),
-      ...(finding.note === undefined ? [] : [`    ${readable(finding.note)}`]),
-    ]),
-    ...(more > 0 ? ['', `  and ${formatCount(more)} more in the report`] : []),
-    '',
+    ...(verbose && reached.length > 0 ? [`  sometimes   ${reached.filter(Boolean).length} of ${reached.length} reached`] : []),
+    ...labeled('figures', describeFigures(results, verbose)),
+    ...labeled('levels', Object.values(results).flatMap(levelLines)),
+    ...labeled('note', note === undefined ? [] : readable(note, { lines: true }).split('\n')),
+    // The effects of a planted bug would look like bugs of the system, so only the report shows them.
+    ...(findings.length === 0 || verdict.expected === true ? [] : [...kindLines(findings, options.stepsOf?.(verdict), colors), '']),
     ...reportLine(verdict.noReport === true ? undefined : verdict.dir, options.reportBy, colors),
     `  again       ${colors.bold(readable(verdict.reproduce))}`,
     ...realReplayLine(verdict, colors),
@@ -104,11 +95,43 @@ export function formatRunDetails(verdict: RunVerdict, options: VerdictOptions = 
   return `${lines.join('\n')}\n`;
 }
 
-/** One run reaches few rare states, so only campaigns name the others. */
-function sometimesLine({ sometimes }: RunVerdict): string[] {
-  if (sometimes === undefined) return [];
-  const all = Object.values(sometimes);
-  return [`  sometimes   ${formatCount(all.filter(Boolean).length)} of ${formatCount(all.length)} reached`];
+/** A line for each checker that has something to say, and one line for all others. */
+function checkerLines(verdict: RunVerdict, verbose: boolean, colors: Colors): string[] {
+  const all = Object.entries(verdict.results).filter(([name, result]) => !onlyMeasures(name, result));
+  const told = all.filter(([, each]) => verbose || each.verdict !== 'valid' || each.reason !== undefined || summaryLines(each).length > 0);
+  const width = Math.max(0, ...told.map(([name]) => titleOfChecker(name).length));
+  const quiet = all.filter((entry) => !told.includes(entry)).map(([name, result]) => `${titleOfChecker(name)}${ruleShare(result)}`);
+  return [
+    ...told.flatMap(([name, result]) => [
+      checkerLine(titleOfChecker(name).padEnd(width), result, reasonOf(verdict, name), colors),
+      ...summaryLines(result).map((line) => `      ${line}`),
+      ...(verbose && result.verdict !== 'invalid' ? describeRules(result).map((line) => `      ${colors.dim(readable(line))}`) : []),
+    ]),
+    ...(told.length === 0 ? [] : ['']),
+    ...labeled(verdict.outcome === 'pass' ? 'checked' : 'valid', quiet.length === 0 ? [] : [readable(quiet.join(', '))]),
+  ];
+}
+
+/** A rule that was never evaluated limits what a pass means. */
+function ruleShare({ rules = {}, notEvaluated = {} }: CheckerResult): string {
+  const counts = Object.values(rules);
+  return Object.keys(notEvaluated).length === 0 ? '' : ` (${counts.filter((count) => count > 0).length} of ${counts.length} rules)`;
+}
+
+/** One finding of each kind in full, in the order of the findings, so the first is that of the headline. */
+function kindLines(findings: readonly Finding[], steps: readonly (readonly Step[])[] | undefined, colors: Colors): string[] {
+  const kinds = oneOfEachKind(findings);
+  const lines = kinds
+    .slice(0, KINDS_SHOWN_MAX)
+    .flatMap(({ finding, position, repeats }) => [
+      '',
+      `  ${colors.red(readable(describeFinding(finding)))}${describeRepetitions(repeats)}`,
+      indented((stepLines(steps?.[position]) ?? transactionLines(finding))?.join('\n') ?? messageOf(finding), '    '),
+      ...(finding.note === undefined ? [] : [`    ${readable(finding.note)}`]),
+    ]);
+  return kinds.length > KINDS_SHOWN_MAX
+    ? [...lines, '', `  and ${plural(kinds.length - KINDS_SHOWN_MAX, 'more kind')} in the report`]
+    : lines;
 }
 
 function messageOf(finding: Finding): string {
@@ -125,26 +148,15 @@ function indented(text: string, indent: string): string {
   return `${indent}${text.replaceAll('\n', `\n${indent}`)}`;
 }
 
-function checkerLine(name: string, result: CheckerResult | undefined, why: string | undefined, colors: Colors): string {
-  if (result === undefined) return `  ? ${name}`;
+function checkerLine(name: string, result: CheckerResult, why: string | undefined, colors: Colors): string {
   const paint = { valid: colors.green, invalid: colors.red, unknown: colors.yellow }[result.verdict];
   const reason = why === undefined ? '' : `  ${colors.dim(brief(readable(why), MESSAGE_CHARS_MAX))}`;
   return `  ${paint(signs[result.verdict])} ${name}  ${paint(result.verdict)}${reason}`;
 }
 
-/** What a checker without a finding has covered. */
-function ruleLines(result: CheckerResult | undefined, colors: Colors): string[] {
-  if (result === undefined || result.verdict === 'invalid') return [];
-  return describeRules(result).map((line) => `      ${colors.dim(readable(line))}`);
-}
-
 function faultsLine(all: readonly FaultReport[]): string {
   const faults = scheduledFaults(all);
   const ofCore = all.length === faults.length ? '' : `, and ${all.length - faults.length} of the core phase`;
-  if (faults.length === 0) return `none planned${ofCore}`;
-  const others = (['idle', 'merged', 'missing'] as const)
-    .map((state) => ({ state, count: faults.filter((fault) => fault.state === state).length }))
-    .filter(({ count }) => count > 0)
-    .map(({ state, count }) => `, ${count} ${state}`);
-  return `${faults.filter(({ state }) => state === 'in-force').length} of ${faults.length} in force${others.join('')}${ofCore}`;
+  const count = (wanted: FaultReport['state']): number => faults.filter(({ state }) => state === wanted).length;
+  return describeFaultStates(count('in-force'), { idle: count('idle'), merged: count('merged'), missing: count('missing') }) + ofCore;
 }

@@ -128,7 +128,7 @@ function runNumber(i: number, hostile: string | undefined): Partial<RunSummary> 
       ...(isControl ? { expected: true } : {}),
       checkers: { linearizability: { verdict: 'invalid' }, 'raft-safety': { verdict: 'valid' } },
       leading: { checker: 'linearizability', rule: 'not-linearizable', kind: 'stale-read' },
-      headline: `A read of ${hostile ?? `k${i % 5}`} saw an old value`,
+      headline: `Stale read: a read of ${hostile ?? `k${i % 5}`} saw an old value`,
       explanation: `Client 7 read ${hostile ?? `k${i % 5}`} from n2, 310 ms after client 2's write had been acknowledged by n4. 2 more findings.`,
     };
   if (i % 29 === 3)

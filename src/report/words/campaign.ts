@@ -161,8 +161,8 @@ export function outcomeTitle({ outcome, violated, gate = [] }: Pick<CampaignSumm
     : 'violation of a limit';
 }
 
-/** The outcome of a campaign in one sentence. */
-export function describeCampaign(document: Pick<CampaignDocument, 'summary' | 'reasons' | 'beyond'>): string {
+/** The outcome of a campaign in one sentence. `explains`: it includes the explanation of the worst run. */
+export function describeCampaign(document: Pick<CampaignDocument, 'summary' | 'reasons' | 'beyond'>, explains = true): string {
   const { summary, reasons } = document;
   const { outcome, runs, gate = [], error } = summary;
   const counts = countRuns(document);
@@ -171,7 +171,7 @@ export function describeCampaign(document: Pick<CampaignDocument, 'summary' | 'r
   const of = (state: RunState): readonly RunSummary[] => runs.filter((run) => stateOfRun(run) === state);
   const first = (state: RunState): string => {
     const run = worstRun(of(state));
-    return run === undefined ? '' : `: ${nameRun(run)}: ${brief(explainBriefly(run), SENTENCE_CHARS_MAX)}`;
+    return run === undefined || !explains ? '' : `: ${nameRun(run)}: ${brief(explainBriefly(run), SENTENCE_CHARS_MAX)}`;
   };
   switch (outcome) {
     case 'pass': {

@@ -1,4 +1,4 @@
-import { brief, type CheckerResult, capitalize, type FaultReport, type LoadPlan, type RunVerdict } from '../../core/index.ts';
+import { brief, type CheckerResult, capitalize, type FaultReport, type LoadPlan, type RunVerdict, readable } from '../../core/index.ts';
 import { describeFinding, describeLoss, findingsInOrder, leadingFinding, levelsOf } from '../../findings/index.ts';
 import { causeOfFailure, explainFailure } from './readable.ts';
 import { levelLines, summaryLines } from './transactions.ts';
@@ -140,6 +140,16 @@ export function titleOfChecker(name: string): string {
   return name === 'vacuity' ? 'enough happened' : name;
 }
 
+/** Whether the checker cannot fail, so that its `valid` says nothing. */
+export function onlyMeasures(name: string, { verdict }: CheckerResult): boolean {
+  return name === 'performance' && verdict === 'valid';
+}
+
+/** `2,317 ok, 225 fail, 7 unknown`. */
+export function describeOps({ ok, fail, info }: RunVerdict['ops']): string {
+  return `${formatCount(ok)} ok, ${formatCount(fail)} fail, ${formatCount(info)} unknown`;
+}
+
 /** Beginning of the reason of a run in which too little happened. */
 export const provesNothing = 'the run proves nothing: ';
 
@@ -205,9 +215,11 @@ export function formatFigure(name: string, value: number): string {
   return name.endsWith('Ms') ? formatMs(value) : formatNumber(value);
 }
 
-/** One text for each figure. It has the name that a gate uses: `stableLatencyMaxMs 812`. */
-export function describeFigures(results: Readonly<Record<string, CheckerResult>>): string[] {
-  return Object.entries(checkerFigures(results)).map(([name, value]) => `${name} ${formatNumber(value)}`);
+/** One text for each figure: `stable latency max 812 ms`. `withKeys` adds the name that gates and JSON use. */
+export function describeFigures(results: Readonly<Record<string, CheckerResult>>, withKeys = false): string[] {
+  return Object.entries(checkerFigures(results)).map(([key, value]) =>
+    readable(`${spaced(key.replace(/Ms$/, ''))} ${formatFigure(key, value)}${withKeys ? ` (${key})` : ''}`),
+  );
 }
 
 function trimZeros(text: string): string {

@@ -147,29 +147,33 @@ describe('the sentence for a wrong answer', () => {
   it('names the write and where its value was seen', () => {
     const wrote = { f: 'put', input: 'b' };
     expect(sentence({ kind: 'failed-write-seen', wrote })).toBe(
-      'A write to k1 that was reported as failed took effect: a client saw "b" at n2',
+      'Aborted read: a write to k1 that was reported as failed took effect, and a client saw "b" at n2',
     );
     // Histories of other tools have no nodes, and those of old builds no write.
     expect(sentence({ kind: 'failed-write-seen', wrote }, { node: null })).toBe(
-      'A write to k1 that was reported as failed took effect: a client saw "b"',
+      'Aborted read: a write to k1 that was reported as failed took effect, and a client saw "b"',
     );
-    expect(sentence({ kind: 'failed-write-seen' })).toBe('A write to k1 that was reported as failed took effect');
+    expect(sentence({ kind: 'failed-write-seen' })).toBe('Aborted read: a write to k1 that was reported as failed took effect');
   });
 
   it('names the append that was applied twice, and a value that came back', () => {
-    expect(sentence({ kind: 'applied-twice', wrote: { f: 'append', input: ' x' } })).toBe('The append of " x" to k1 was applied twice');
+    expect(sentence({ kind: 'applied-twice', wrote: { f: 'append', input: ' x' } })).toBe(
+      'Duplicate write: the append of " x" to k1 was applied twice',
+    );
     expect(sentence({ kind: 'value-returned', wrote: { f: 'cas', input: ['a', 'b'] } })).toBe(
-      'A read of k1 saw "b" again after a newer write',
+      'Stale read or duplicate write: a read of k1 saw "b" again after a newer write',
     );
   });
 
   it('names the answer if no kind of anomaly is certain', () => {
     const end = 'which contradicts other answers';
-    expect(sentence({ kind: 'unexplained' })).toBe(`A read of k1 saw "b", ${end}`);
-    expect(sentence({ kind: 'unexplained' }, { f: 'enqueue', input: 7, output: 7 })).toBe(`An enqueue of k1 succeeded, ${end}`);
-    expect(sentence({ kind: 'unexplained' }, { f: 'dequeue', output: 7 })).toBe(`A dequeue of k1 returned 7, ${end}`);
+    expect(sentence({ kind: 'unexplained' })).toBe(`Not linearizable: a read of k1 saw "b", ${end}`);
+    expect(sentence({ kind: 'unexplained' }, { f: 'enqueue', input: 7, output: 7 })).toBe(
+      `Not linearizable: an enqueue of k1 succeeded, ${end}`,
+    );
+    expect(sentence({ kind: 'unexplained' }, { f: 'dequeue', output: 7 })).toBe(`Not linearizable: a dequeue of k1 returned 7, ${end}`);
     expect(sentence({ kind: 'unexplained' }, { f: 'cas', input: ['a', 'b'], outcome: 'fail', seen: 'c' })).toBe(
-      `A cas of k1 saw "c", ${end}`,
+      `Not linearizable: a cas of k1 saw "c", ${end}`,
     );
   });
 });
@@ -214,7 +218,7 @@ describe('the explanation of an outcome', () => {
   it('leads with the first finding of a violation and counts the others', () => {
     const results = { linearizability: { verdict: 'invalid', findings: [finding, finding, finding] } } as const;
     expect(explainOutcome({ ...verdict, outcome: 'violation', results })).toEqual({
-      headline: 'Not linearizable: key k3',
+      headline: 'Not linearizable (key k3)',
       lede: 'n2 told client 7 of 41 after 44 was acknowledged. 2 more findings.',
     });
   });

@@ -1,5 +1,5 @@
 import { worldNamed } from '../../core/index.ts';
-import { describeTarget, formatCount, formatDuration, formatMs, plural } from '../../report/index.ts';
+import { describeOps, describeTarget, formatCount, formatDuration, formatMs, plural } from '../../report/index.ts';
 import type { LiveItem, LiveView } from '../live/live-state.ts';
 import type { ShownVerdict } from '../runs/read-run.ts';
 import { RUN_FILES_MAX, type RunFiles } from '../runs/run-files.ts';
@@ -55,7 +55,7 @@ function facts({ world, system, workload, bugs, seed, durationMs, ops, faultCoun
     ...bugs.map((bug) => `bug ${bug}`),
     `seed ${seed}`,
     durationMs === undefined ? '' : formatDuration(durationMs),
-    ops === undefined ? '' : `${formatCount(ops.ok)} ok, ${formatCount(ops.fail)} fail, ${formatCount(ops.info)} unknown`,
+    ops === undefined ? '' : describeOps(ops),
     faultCount === undefined ? '' : plural(faultCount, 'fault'),
   ].filter((fact) => fact !== '');
 }

@@ -140,15 +140,16 @@ function findingsOf(results: JsonObject): ShownFinding[] {
 /** The parts of a finding that are shown, both for stored findings and in live views. */
 export function shownFinding(checker: string, finding: Finding): ShownFinding {
   const rule = brief(textAt(finding as unknown as JsonObject, 'rule'), HEADLINE_CHARS_MAX);
-  const { evidence, cause } = finding;
-  const ruleTitle = isJsonObject(finding.about) ? finding.about['title'] : undefined;
+  const { evidence, cause, harm } = finding;
+  const ofRule = isJsonObject(finding.about) ? finding.about : {};
   const key = typeof finding.key === 'string' ? finding.key : undefined;
   const about = { rule, ...defined({ key }) };
   const title = describeFinding({
     ...about,
+    ...defined({ harm }),
     ...(isJsonObject(evidence) ? { evidence } : {}),
     ...(typeof finding.title === 'string' ? { title: finding.title } : {}),
-    ...(typeof ruleTitle === 'string' ? { about: { title: ruleTitle } } : {}),
+    about: { ...optionalText('title', ofRule), ...optionalText('anomaly', ofRule) },
     ...(isJsonObject(cause) && typeof cause['clause'] === 'string' ? { cause: { clause: cause['clause'], faults: [] } } : {}),
   });
   return {

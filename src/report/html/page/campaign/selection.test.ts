@@ -14,7 +14,7 @@ describe('the selection of runs', () => {
   });
 
   it('has runs that match every word and no negated word', () => {
-    expect(selected({ text: 'OLD k3' }).every(({ headline }) => headline === 'A read of k3 saw an old value')).toBe(true);
+    expect(selected({ text: 'OLD k3' }).every(({ headline }) => headline === 'Stale read: a read of k3 saw an old value')).toBe(true);
     expect(selected({ text: 'OLD k3' })).not.toHaveLength(0);
     expect(selected({ text: '"two leaders"' })).toHaveLength(2);
     expect(selected({ text: '!pass !expected' })).toHaveLength(10);

@@ -8,6 +8,7 @@ import {
   describeDuration,
   describeFigures,
   describeLoad,
+  describeOps,
   explainOutcome,
   failedNodeLines,
   formatCount,
@@ -15,6 +16,7 @@ import {
   formatMs,
   formatNumber,
   levelLines,
+  onlyMeasures,
   plural,
   readable,
   reasonOf,
@@ -116,13 +118,13 @@ function coverage(run: Run): string[] {
   const rules = ruleFigures(run);
   const inForce = verdict.faults.filter(({ state }) => state === 'in-force').length;
   return [
-    `${formatCount(verdict.ops.ok)} ok, ${formatCount(verdict.ops.fail)} fail, ${formatCount(verdict.ops.info)} unknown`,
+    describeOps(verdict.ops),
     verdict.faults.length === 0 ? 'no faults planned' : `${inForce} of ${plural(verdict.faults.length, 'fault')} in force`,
     elections === 0 ? '' : plural(elections, 'election'),
     affected === 0 ? '' : `${plural(affected, 'message')} cut, delayed, doubled or held`,
     rules.count === 0 ? '' : `${rules.exercised} of ${plural(rules.count, 'safety rule')} checked`,
     operations.keys.length === 0 ? '' : plural(operations.keys.length, 'key'),
-    ...describeFigures(verdict.results).map((figure) => readable(figure)),
+    ...describeFigures(verdict.results),
     operations.omitted === 0 ? '' : `${formatCount(operations.omitted)} operations are not drawn`,
     lags.length === 0 ? '' : `the harness was late ${lags.length === 1 ? 'once' : plural(lags.length, 'time')}`,
     verdict.digest === undefined ? '' : `digest ${readable(verdict.digest)}`,
@@ -135,7 +137,7 @@ const COUNTS_SHOWN_MAX = 20;
 
 /** Each checker's verdict, its reason, and how much it checked. */
 export function Checkers({ run }: { readonly run: Run }): VNode {
-  const results = Object.entries(run.data.verdict.results);
+  const results = Object.entries(run.data.verdict.results).filter(([name, result]) => !onlyMeasures(name, result));
   return (
     <section aria-labelledby="checkers">
       <h2 id="checkers">Verdict by checker</h2>
