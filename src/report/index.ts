@@ -11,11 +11,10 @@ export {
   type MessageOutcome,
   messageOutcomeCodes,
   type ReportData,
-  type ReportSource,
 } from './data/index.ts';
-export { type ExportFormat, type ExportOptions, type ExportSource, type ExportWindow, exportFormats } from './export/index.ts';
+export { type ExportFormat, type ExportSource, type ExportWindow, exportFormats } from './export/index.ts';
 export { renderAnnotations, stepSummary } from './github.ts';
-export { type CheckedHistories, type RenderOptions, renderBugs, renderCampaign, renderHistories, renderReport } from './html/index.ts';
+export { renderBugs, renderCampaign, renderHistories, renderReport } from './html/index.ts';
 export { renderJunit } from './junit.ts';
 export { renderMarkdown } from './markdown.ts';
 export { stepsOfFindings } from './story/story.ts';
@@ -31,10 +30,8 @@ export {
   type OtherViolation,
   type ProgressState,
   progressLine,
-  type ReplayReport,
   type SimProgress,
   simProgressLine,
-  type TerminalOptions,
   type VacuousSeed,
 } from './terminal/index.ts';
 export {
@@ -66,7 +63,6 @@ export {
   levelLines,
   nameAssertions,
   nameSearch,
-  type OutcomeText,
   oneLine,
   plural,
   provesNothing,
@@ -76,6 +72,5 @@ export {
   readableJson,
   type SearchTerm,
   searchTerms,
-  stateOfRun,
   summaryLines,
 } from './words/index.ts';

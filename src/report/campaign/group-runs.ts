@@ -11,6 +11,7 @@ import {
   runStates,
   stateOfRun,
   weightOfRun,
+  withoutNumbers,
 } from '../words/index.ts';
 
 export interface RunGroup {
@@ -90,10 +91,6 @@ function compare(a: number, b: number): number {
 /** The checkers without a verdict. */
 function undecidedCheckers({ checkers }: RunSummary): string[] {
   return Object.entries(checkers).flatMap(([name, { verdict }]) => (verdict === 'unknown' ? [name] : []));
-}
-
-function withoutNumbers(text: string): string {
-  return text.replace(/\d+/g, '#');
 }
 
 const TITLE_CHARS_MAX = 120;

@@ -5,19 +5,15 @@
 export { collectReport, type ReportSource } from './collect.ts';
 export { describeRemovedFrom } from './power-cuts.ts';
 export type {
-  DeathMark,
   FaultInterval,
   IndexSeries,
   MessageColumns,
   MessageOutcome,
-  NodeStateSpan,
   NodeTimeline,
   OperationColumns,
-  OutcomeCode,
-  PhaseSpan,
   ReportData,
   RoleChange,
   Span,
   TraceLine,
 } from './report-data.ts';
-export { absent, columnNames, messageColumnNames, messageOutcomeCodes, outcomeCodes } from './report-data.ts';
+export { absent, columnNames, lowerBound, lowerBoundBy, messageColumnNames, messageOutcomeCodes, outcomeCodes } from './report-data.ts';

@@ -1,5 +1,5 @@
 import { type ClientEvent, type Json, type JsonObject, roundMs } from '../../core/index.ts';
-import { absent, columnNames, type OperationColumns, outcomeCodes, type Span, shorten } from './report-data.ts';
+import { absent, columnNames, lowerBound, type OperationColumns, outcomeCodes, type Span, shorten } from './report-data.ts';
 
 /** The report draws at most this many operations; the others are counted and reported as left out. */
 export const OPERATIONS_MAX = 1_000_000;
@@ -122,18 +122,6 @@ export function lastTimeMs(operations: OperationColumns): number {
     lastUs = Math.max(lastUs, (operations.startUs[row] ?? 0) + Math.max(0, operations.durationUs[row] ?? 0));
   }
   return roundMs(lastUs / 1000);
-}
-
-/** The first row whose value is not below this one, in a column that only grows. */
-function lowerBound(column: ArrayLike<number>, value: number): number {
-  let low = 0;
-  let high = column.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((column[middle] ?? 0) < value) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }
 
 /** Distinct texts in order of first appearance. */

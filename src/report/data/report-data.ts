@@ -57,7 +57,6 @@ interface Omitted {
 
 /** In ascending order of importance: where several operations share a pixel, the highest code is drawn. */
 export const outcomeCodes = { ok: 0, fail: 1, info: 2, open: 3 } as const;
-export type OutcomeCode = (typeof outcomeCodes)[keyof typeof outcomeCodes];
 
 /** Marks an empty cell of a column: no key, no node, no error, no completion. */
 export const absent = -1;
@@ -263,4 +262,21 @@ export function shorten(text: string, chars: number): string {
 export interface Removed {
   readonly all: readonly string[];
   readonly briefly: readonly string[];
+}
+
+/** The first row whose value is not below this one, in a column that only grows. */
+export function lowerBound(column: ArrayLike<number>, value: number): number {
+  return lowerBoundBy(column.length, (i) => (column[i] ?? 0) >= value);
+}
+
+/** The first index for which the predicate holds; it must hold for all later indexes too. */
+export function lowerBoundBy(count: number, holds: (index: number) => boolean): number {
+  let low = 0;
+  let high = count;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (holds(middle)) high = middle;
+    else low = middle + 1;
+  }
+  return low;
 }

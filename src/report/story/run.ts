@@ -1,6 +1,6 @@
 import { type Json, parseJson } from '../../core/index.ts';
 import { describeFinding, findingsInOrder, type ReportedFinding } from '../../findings/index.ts';
-import { absent, type NodeTimeline, outcomeCodes, type ReportData, type RoleChange } from '../data/index.ts';
+import { absent, lowerBound, lowerBoundBy, type NodeTimeline, outcomeCodes, type ReportData, type RoleChange } from '../data/index.ts';
 import { readable } from '../words/index.ts';
 
 /** The data of a run, with lookups for the page. Each row is an operation. */
@@ -58,10 +58,10 @@ export function openRun(data: ReportData): Run {
     lane: (row) => columns.lane[row] ?? 0,
     startMs: (row) => columns.startMs[row] ?? 0,
     endMs: (row) => columns.endMs[row] ?? 0,
-    firstRow: (atMs) => lowerBound(columns.startMs, operations.count, atMs - longestMs),
+    firstRow: (atMs) => lowerBound(columns.startMs, atMs - longestMs),
     shade: (row) => (columns.shade[row] ?? shades.open) as Shade,
     rowOfEvent(index) {
-      const row = lowerBound(operations.invokeIndex, operations.count, index);
+      const row = lowerBound(operations.invokeIndex, index);
       if (operations.invokeIndex[row] === index) return row;
       rowsByCompletion ??= new Map(Array.from({ length: operations.count }, (_, i) => [operations.completionIndex[i] ?? absent, i]));
       return index < 0 ? undefined : rowsByCompletion.get(index);
@@ -107,18 +107,6 @@ export function valueAt(series: NodeTimeline['applied'], atMs: number): number |
   return series.value[lowerBoundBy(series.atMs.length, (i) => (series.atMs[i] ?? 0) > atMs) - 1];
 }
 
-/** The first index for which the predicate holds; it must hold for all later indexes too. */
-export function lowerBoundBy(count: number, holds: (index: number) => boolean): number {
-  let low = 0;
-  let high = count;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (holds(middle)) high = middle;
-    else low = middle + 1;
-  }
-  return low;
-}
-
 /** Errors with which a healthy system refuses a request. */
 const refusalErrors: readonly (string | undefined)[] = [undefined, 'precondition-failed', 'not-a-string', 'rolled-back'];
 const shadeByOutcome: readonly Shade[] = [shades.ok, shades.fail, shades.info, shades.open];
@@ -153,10 +141,6 @@ function columnsOf(
     if (lane >= laneCount) laneCount = lane + 1;
   }
   return { columns, longestMs, laneCount };
-}
-
-function lowerBound(values: ArrayLike<number>, count: number, value: number): number {
-  return lowerBoundBy(count, (i) => (values[i] ?? 0) >= value);
 }
 
 /** An operation as text; all fields are safe to display. */

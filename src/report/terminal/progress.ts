@@ -102,7 +102,7 @@ interface LinePart {
 function fitLine(parts: readonly LinePart[], width: number = WIDTH_DEFAULT): string {
   let left = width;
   const shown: string[] = [];
-  for (const { text, paint = plain } of parts) {
+  for (const { text, paint = String } of parts) {
     const clean = readable(text);
     if (clean.length > left) {
       if (left > 1) shown.push(paint(`${clean.slice(0, left - 1)}…`));
@@ -112,10 +112,6 @@ function fitLine(parts: readonly LinePart[], width: number = WIDTH_DEFAULT): str
     left -= clean.length + 2;
   }
   return shown.join('  ');
-}
-
-function plain(text: string): string {
-  return text;
 }
 
 function seconds(ms: Ms): string {

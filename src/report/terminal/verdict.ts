@@ -3,6 +3,7 @@ import type { CheckerResult, FaultReport, Finding, RunVerdict, Verdict } from '.
 import { describeFinding, describeLoss, findingsInOrder, oneOfEachKind } from '../../findings/index.ts';
 import {
   brief,
+  countRules,
   describeDuration,
   describeFigures,
   describeOps,
@@ -113,9 +114,8 @@ function checkerLines(verdict: RunVerdict, verbose: boolean, colors: Colors): st
 }
 
 /** A rule that was never evaluated limits what a pass means. */
-function ruleShare({ rules = {}, notEvaluated = {} }: CheckerResult): string {
-  const counts = Object.values(rules);
-  return Object.keys(notEvaluated).length === 0 ? '' : ` (${counts.filter((count) => count > 0).length} of ${counts.length} rules)`;
+function ruleShare(result: CheckerResult): string {
+  return Object.keys(result.notEvaluated ?? {}).length === 0 ? '' : ` (${countRules(result)})`;
 }
 
 /** One finding of each kind in full, in the order of the findings, so the first is that of the headline. */

@@ -1,5 +1,5 @@
 import type { CampaignSummary, FaultKind, GatedEntry, GateLimitName, GateResult, RunSummary } from '../../core/index.ts';
-import { brief } from '../../core/index.ts';
+import { brief, getOrInsert } from '../../core/index.ts';
 import { leadAsFinding, weightOf } from '../../findings/index.ts';
 import { formatCount, plural } from './outcome.ts';
 import { explainFailure, firstLine, oneLine } from './readable.ts';
@@ -238,12 +238,7 @@ export function describeRepeats(runs: readonly RunSummary[]): (run: RunSummary) 
 /** The items by key. Keys are in order of their first item, and the items of a key keep their order. */
 export function groupBy<T>(items: Iterable<T>, keyOf: (item: T) => string): Map<string, T[]> {
   const groups = new Map<string, T[]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [item]);
-    else group.push(item);
-  }
+  for (const item of items) getOrInsert(groups, keyOf(item), () => []).push(item);
   return groups;
 }
 

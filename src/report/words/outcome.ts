@@ -48,6 +48,7 @@ function explainPass(verdict: RunVerdict): OutcomeText {
   const keys = results['linearizability']?.counts?.['keys'];
   // A rule that was never evaluated proves nothing, so it is not counted as kept.
   const rules = [...(evaluatedRules(results)?.values() ?? [])].filter((count) => count > 0);
+  const times = rules.reduce((total, count) => total + count, 0);
   const safe = rules.length > 0 && withRules.every((result) => result.verdict === 'valid');
   const claims = [
     linearizable
@@ -55,7 +56,7 @@ function explainPass(verdict: RunVerdict): OutcomeText {
       : undefined,
     ...Object.values(results).flatMap(levelLines),
     ...Object.values(results).flatMap(summaryLines),
-    safe ? `The nodes violated no rule: ${plural(rules.length, 'rule')} checked, ${plural(sum(rules), 'time')} in all.` : undefined,
+    safe ? `The nodes violated no rule: ${plural(rules.length, 'rule')} checked, ${plural(times, 'time')} in all.` : undefined,
     `${capitalize(plural(verdict.ops.ok, 'operation'))} succeeded, ${formatCount(verdict.ops.fail)} failed and ${formatCount(verdict.ops.info)} ended unknown, in ${describeDuration(verdict)}${describeFaultsInForce(verdict)}.`,
     verdict.note === undefined ? undefined : asSentence(verdict.note),
   ];
@@ -116,10 +117,6 @@ function asSentence(text: string): string {
 
 function withFullStop(text: string): string {
   return /[.!?]$/.test(text) ? text : `${text}.`;
-}
-
-function sum(values: readonly number[]): number {
-  return values.reduce((total, value) => total + value, 0);
 }
 
 /** Duration of a run: `31.4 s`, or `8.9 s of virtual time (0.1 s)` with the real time in parentheses. */

@@ -8,6 +8,11 @@ export function firstSentences(text: string, chars: number): string {
   return end < 0 ? brief(text, chars) : `${text.slice(0, end + 1)} …`;
 }
 
+/** Equal for texts that differ only in their nodes, keys and indexes. */
+export function withoutNumbers(text: string): string {
+  return text.replace(/\d+/g, '#');
+}
+
 /** Quotes a text for a shell, unless all its characters are safe. */
 export function quote(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;

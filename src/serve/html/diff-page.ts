@@ -1,5 +1,5 @@
 import type { Json } from '../../core/index.ts';
-import { brief, formatCount, formatDuration, formatMs, plural, readableJson } from '../../report/index.ts';
+import { brief, formatCount, formatDuration, formatMs, groupBy, plural, readableJson } from '../../report/index.ts';
 import type { Comparison } from '../compare-runs.ts';
 import type { ShownFinding } from '../runs/read-run.ts';
 import type { ListedRun } from '../runs/run-index.ts';
@@ -98,14 +98,8 @@ function findings({ findings: { both, before, after } }: Comparison): Part {
 
 /** Groups findings with the same checker, rule and key, so that each group is listed once. */
 function grouped(found: readonly ShownFinding[]): { readonly finding: ShownFinding; readonly count: number }[] {
-  const groups = new Map<string, { finding: ShownFinding; count: number }>();
-  for (const finding of found) {
-    const same = JSON.stringify([finding.checker, finding.rule, finding.key ?? null]);
-    const group = groups.get(same);
-    if (group === undefined) groups.set(same, { finding, count: 1 });
-    else group.count += 1;
-  }
-  return [...groups.values()];
+  const groups = groupBy(found, ({ checker, rule, key }) => JSON.stringify([checker, rule, key ?? null]));
+  return [...groups.values()].flatMap(([finding, ...others]) => (finding === undefined ? [] : [{ finding, count: others.length + 1 }]));
 }
 
 function latency({ latency: rows }: Comparison): Markup {

@@ -1,6 +1,7 @@
 import type { RefObject, VNode } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { lowerBoundBy, type Run } from '../../story/run.ts';
+import { lowerBoundBy } from '../../data/index.ts';
+import type { Run } from '../../story/run.ts';
 import { type Filter, filterHelp } from './filter.ts';
 import type { Hit } from './timeline/layout.ts';
 import { centerOn, panBy, type View, wholeRun, zoomAt } from './timeline/layout.ts';

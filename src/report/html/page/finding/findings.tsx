@@ -5,7 +5,7 @@ import type { TraceLine } from '../../../data/index.ts';
 import { proofOf, sceneOf } from '../../../story/explanation.ts';
 import type { Run, TitledFinding } from '../../../story/run.ts';
 import { anchorOf, describeClient, linesOf, type Story, storyOf } from '../../../story/story.ts';
-import { formatSeconds, plural, readable, readableJson } from '../../../words/index.ts';
+import { formatSeconds, plural, readable, readableJson, withoutNumbers } from '../../../words/index.ts';
 import { Tree } from '../parts/tree.tsx';
 import { Contradiction, Operations } from './views/linearizability.tsx';
 import { Logs } from './views/logs.tsx';
@@ -48,11 +48,6 @@ export function Findings({ run, from, to, current, show }: FindingsProps): VNode
       )}
     </section>
   );
-}
-
-/** Equal for findings that differ only in their nodes, keys and indexes. */
-function withoutNumbers(title: string): string {
-  return title.replace(/\d+/g, '#');
 }
 
 interface FindingPanelProps {

@@ -16,6 +16,7 @@ import {
 import { serviceOf } from '../timeline/draw-nodes.ts';
 import { centerOn, type View } from '../timeline/layout.ts';
 import { type FaultFigures, faultFigures, limitsReached, messagesAffected, ruleFigures } from './figures.ts';
+import { Facts } from './tree.tsx';
 
 interface FaultsProps {
   readonly run: Run;
@@ -157,14 +158,7 @@ export function Coverage({ run }: { readonly run: Run }): VNode {
     <section aria-labelledby="coverage">
       <h2 id="coverage">Coverage</h2>
       <div class="panel">
-        <dl>
-          {rowsOf(run).map(([name, value]) => (
-            <div key={name}>
-              <dt>{name}</dt>
-              <dd>{value}</dd>
-            </div>
-          ))}
-        </dl>
+        <Facts rows={rowsOf(run)} />
       </div>
     </section>
   );

@@ -183,7 +183,7 @@ function RulesNotEvaluated({ result }: { readonly result: CheckerResult }): VNod
   if (others.length === 0) return null;
   return (
     <details>
-      <summary>{countRules(result)}; what the others need</summary>
+      <summary>{countRules(result)} evaluated; what the others need</summary>
       <ul>
         {others.map(([rule, needs]) => (
           <li key={rule}>

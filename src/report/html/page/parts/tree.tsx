@@ -198,3 +198,19 @@ function copyByHand(text: string): void {
   area.remove();
   if (!done) throw new Error('the browser refused to copy');
 }
+
+/** Named values; empty ones are left out. */
+export function Facts({ rows }: { readonly rows: readonly (readonly [string, string])[] }): VNode {
+  return (
+    <dl>
+      {rows
+        .filter(([, value]) => value !== '')
+        .map(([name, value]) => (
+          <div key={name}>
+            <dt>{name}</dt>
+            <dd>{value}</dd>
+          </div>
+        ))}
+    </dl>
+  );
+}

@@ -3,6 +3,7 @@ import { absent } from '../../../data/index.ts';
 import { describeAttempts, epochText, type Run, valueAt } from '../../../story/run.ts';
 import { faultClause, faultsDuring, leadersAt } from '../../../story/story.ts';
 import { brief, describeStruck, formatMs, formatSeconds, readable } from '../../../words/index.ts';
+import { Facts } from '../parts/tree.tsx';
 import { messageEnds, outcomeSentence, sentMs } from './draw-messages.ts';
 import { offsetAt } from './draw-nodes.ts';
 import { conditionOf } from './hit.ts';
@@ -167,20 +168,5 @@ function Moment({ run, atMs }: { readonly run: Run; readonly atMs: number }): VN
         ]}
       />
     </>
-  );
-}
-
-function Facts({ rows }: { readonly rows: readonly (readonly [string, string])[] }): VNode {
-  return (
-    <dl>
-      {rows
-        .filter(([, value]) => value !== '')
-        .map(([name, value]) => (
-          <div key={name}>
-            <dt>{name}</dt>
-            <dd>{value}</dd>
-          </div>
-        ))}
-    </dl>
   );
 }

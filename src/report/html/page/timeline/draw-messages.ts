@@ -1,5 +1,5 @@
-import { absent, type MessageOutcome, messageOutcomeCodes } from '../../../data/index.ts';
-import { lowerBoundBy, type Run, roleAt } from '../../../story/run.ts';
+import { absent, lowerBoundBy, type MessageOutcome, messageOutcomeCodes } from '../../../data/index.ts';
+import { type Run, roleAt } from '../../../story/run.ts';
 import { formatCount, formatSeconds, readable } from '../../../words/index.ts';
 import { label, type Stage, smallFont, type Theme, type View, xOf } from './layout.ts';
 

@@ -1,5 +1,5 @@
-import type { IndexSeries, NodeTimeline, RoleChange, Span } from '../../../data/index.ts';
-import { epochText, hasRoles, lowerBoundBy, type Run, readyMs, shades, valueAt } from '../../../story/run.ts';
+import { type IndexSeries, lowerBoundBy, type NodeTimeline, type RoleChange, type Span } from '../../../data/index.ts';
+import { epochText, hasRoles, type Run, readyMs, shades, valueAt } from '../../../story/run.ts';
 import { formatCount, formatMs, readable } from '../../../words/index.ts';
 import type { Filter } from '../filter.ts';
 import { hatch, label, labelWithin, type Stage, smallFont, spanOf, type Theme, type View, xOf } from './layout.ts';
