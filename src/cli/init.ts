@@ -186,7 +186,7 @@ function jobFiles(folder: string, { slurm, kubernetes }: InitFlags): NewFile[] |
   const names = slurm === true ? ['slurm.sh'] : ['kubernetes.yaml', 'kubernetes-merge.yaml', 'Dockerfile', 'Dockerfile.dockerignore'];
   const values = existsSync(join(folder, SUITE))
     ? { subject: SUITE, sim: `npx faultline sim ${SUITE}` }
-    : { subject: "Faultline's own Raft (name your suite after `sim`, below)", sim: 'npx faultline sim' };
+    : { subject: 'the reference Raft (name your suite after `sim`, below)', sim: 'npx faultline sim' };
   return names.map((name) => ({ part: 'job', path: join(folder, OWN_FOLDER, name), text: fillTemplate(name, values) }));
 }
 

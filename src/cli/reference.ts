@@ -71,7 +71,7 @@ function describeBugs({ name, catalog: { variants, plans } }: ResolvedSystem): s
 function checkersPage(): string {
   return page(
     'Checkers',
-    'A checker examines a recorded run and returns `valid`, `invalid` or `unknown`, with a reason and the evidence. If it reaches its time or memory limit (`limits.checkerBudget`, `limits.checkerMemoryMiB`), it returns `unknown`, never a wrong verdict. `npx faultline check results/latest` checks a recorded run again, and `npx faultline list linearizability` prints the section about `linearizability`.',
+    'A checker examines a recorded run and returns `valid`, `invalid` or `unknown`, with a reason and the evidence. If it reaches [a limit of time or memory](limits.md#verdicts), it returns `unknown`, never a wrong verdict. `npx faultline check results/latest` checks a recorded run again, and `npx faultline list linearizability` prints the section about `linearizability`.',
     'A run uses the checkers of its workload and its system, or those in the suite (`checkers: [...]`) or in `--checkers`.',
     '## By name',
     ...[...checkers.values()].map(describeChecker),

@@ -64,7 +64,7 @@ function blamed(node: NodeId, faults: readonly FaultReport[]): string {
   const own = new Set(faults.flatMap(({ kind, target }) => (isFaultlinesKind(kind) || !target.includes(node) ? [] : [kind])));
   return own.size === 0
     ? 'Nothing in this run'
-    : `Nothing in this run but perhaps ${[...own].join(' or ')}, a fault of the system's own module,`;
+    : `Nothing in this run but perhaps ${[...own].join(' or ')}, a fault of the system's module,`;
 }
 
 function eventOf({ node, boot }: NodeDeath, history: readonly HistoryEvent[]): HistoryEvent | undefined {

@@ -61,7 +61,7 @@ const knobs = {
       error: `expected the number of nodes (1 to ${maxNodeCount}), or a list of their names`,
     })
     .describe('The number of nodes (n1, n2, ...), or their names'),
-  config: jsonObject.describe("The system's own settings, for all nodes"),
+  config: jsonObject.describe("The system's settings, for all nodes"),
   args: z.array(z.string()).describe("Added to every node's command line"),
   bug: z
     .union([bug, z.array(bug)], { error: 'expected NAME, NAME@NODE, or a list of those' })
@@ -110,8 +110,8 @@ const knobs = {
       maxUnreachedNodes: z.exactOptional(
         z.int().min(0).describe('If more running nodes get no request during most faults, the run is inconclusive; default 0'),
       ),
-      checkerBudget: z.exactOptional(duration('Time limit for each checker')),
-      checkerMemoryMiB: z.exactOptional(z.int().min(1).describe('Memory limit for each checker')),
+      checkerBudget: z.exactOptional(duration('Time limit for each search of linearizability or transactions')),
+      checkerMemoryMiB: z.exactOptional(z.int().min(1).describe('Memory limit for each such search, and for raft-safety')),
       harnessLag: z.exactOptional(
         duration('A longer delay of the harness itself is shown in the report, and makes liveness findings inconclusive'),
       ),
