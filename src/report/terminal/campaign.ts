@@ -13,6 +13,7 @@ import {
   explainRun,
   failedLimits,
   failedNodeLines,
+  firstSentences,
   formatCount,
   nameLimit,
   nameRun,
@@ -159,18 +160,12 @@ function textLines({ title, state }: RunGroup, run: RunSummary): string[] {
   const lines = readable([text, ...log].join('\n'), { lines: true })
     .split('\n')
     .filter((line) => line.trim() !== '');
-  if (lines.length === 1) return lines.map((line) => wholeSentences(line, TEXT_CHARS_MAX));
+  if (lines.length === 1) return lines.map((line) => firstSentences(line, TEXT_CHARS_MAX));
   const shown =
     lines.length <= TEXT_LINES_MAX
       ? lines
       : [...lines.slice(0, 1), `(${lines.length - TEXT_LINES_MAX + 1} lines left out)`, ...lines.slice(2 - TEXT_LINES_MAX)];
   return shown.map((line, i) => brief(line, i === 0 ? TEXT_CHARS_MAX : LOG_LINE_CHARS_MAX));
-}
-
-/** As many complete sentences as fit; the report has the others. */
-function wholeSentences(text: string, chars: number): string {
-  const end = text.length <= chars ? text.length : text.lastIndexOf('. ', chars - 1) + 1;
-  return end === 0 ? brief(text, chars) : text.slice(0, end);
 }
 
 const signs: Readonly<Record<GateState, string>> = { met: '✓', failed: '✗', unmeasured: '?', deferred: '-' };
