@@ -106,35 +106,10 @@ export function createDiskCalls(runId: string, pidsOf: (node: NodeId) => readonl
     if (own.turns.length === 1) own.turns[0]?.();
   }
 
-  /** Lets the node go, if it is traced. */
-  function end(own: TracedNode, done: () => void): void {
-    const { tracer } = own;
-    own.tracer = undefined;
-    if (tracer === undefined || tracer.exitCode !== null || tracer.signalCode !== null) return void setImmediate(done);
-    tracer.once('exit', () => done());
-    tracer.kill('SIGTERM');
-  }
-
   function trace(node: NodeId, own: TracedNode, done: Done, tries = 1): void {
     const pids = own.rules.size === 0 ? [] : pidsOf(node);
     if (pids.length === 0) return void setImmediate(done);
-    const tracer = loadExeca()(
-      'strace',
-      [
-        '-f',
-        '-e',
-        `trace=${SYNCS}`,
-        '-e',
-        'signal=none',
-        '-e',
-        injection([...own.rules.values()]),
-        ...pids.flatMap((pid) => ['-p', `${pid}`]),
-      ],
-      {
-        ...{ reject: false, buffer: false, cleanup: false, stdin: 'ignore', stdout: 'ignore', stderr: 'pipe' },
-        ...{ env: { PATH: process.env['PATH'] ?? '', [RUN_VARIABLE]: runId }, extendEnv: false },
-      },
-    );
+    const tracer = startTracer(runId, pids, [...own.rules.values()]);
     own.tracer = tracer as unknown as ChildProcess;
     let said = '';
     let rest = '';
@@ -180,6 +155,22 @@ export function createDiskCalls(runId: string, pidsOf: (node: NodeId) => readonl
     for (const fault of responsible) own.rules.delete(fault);
     attach(node, () => {});
   }
+}
+
+/** Lets the node go, if it is traced. */
+function end(own: TracedNode, done: () => void): void {
+  const { tracer } = own;
+  own.tracer = undefined;
+  if (tracer === undefined || tracer.exitCode !== null || tracer.signalCode !== null) return void setImmediate(done);
+  tracer.once('exit', () => done());
+  tracer.kill('SIGTERM');
+}
+
+function startTracer(runId: string, pids: readonly number[], rules: readonly LastingDiskRule[]) {
+  const args = ['-f', '-e', `trace=${SYNCS}`, '-e', 'signal=none', '-e', injection(rules), ...pids.flatMap((pid) => ['-p', `${pid}`])];
+  const env = { PATH: process.env['PATH'] ?? '', [RUN_VARIABLE]: runId };
+  const stdio = ['ignore', 'ignore', 'pipe'] as const;
+  return loadExeca()('strace', args, { reject: false, buffer: false, cleanup: false, stdio, env, extendEnv: false });
 }
 
 /** One expression for all rules, because `strace` uses only the last one for a call. */

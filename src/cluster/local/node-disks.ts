@@ -115,7 +115,7 @@ export function createNodeDisks({ runId, runFolder, seed, clock, separateDisks, 
       lost.set(node, `the disk of ${node} is gone`);
       setImmediate(done);
     },
-    cutPower,
+    cutPower: (victims, events, done) => cutPower({ images, calls, clock, seed }, victims, events, done),
     lost: (node) => lost.get(node),
     hasLostData: (node) => lost.has(node) || damageOf(node) !== undefined,
     refused(node) {
@@ -131,7 +131,7 @@ export function createNodeDisks({ runId, runFolder, seed, clock, separateDisks, 
     },
   };
 
-  /** No free space is left: the harness has tried to write itself. */
+  /** Fills the node's image. The fault's effect is proven, because the harness writes until a write fails for lack of space. */
   function fill(node: NodeId, fault: string, done: Done): void {
     const image = images.get(node);
     if (image === undefined)
@@ -146,77 +146,80 @@ export function createNodeDisks({ runId, runFolder, seed, clock, separateDisks, 
       (error: unknown) => setImmediate(done, toError(error)),
     );
   }
+}
 
-  function cutPower(
-    victims: readonly LocalNode[],
-    events: PowerCutEvents,
-    done: (error: Error | undefined, loss?: PowerCutLoss) => void,
-  ): void {
-    const blind = victims.find(({ node, notesFolder }) => !images.has(node) && !areNotesKept(notesFolder));
-    if (blind !== undefined) return void setImmediate(() => done(notNoted(blind.node)));
-    const stopping = victims.flatMap((victim) => victim.freeze());
-    stopTrees(stopping, clock, (error) => {
-      if (error !== undefined) return thawAll(error);
-      signalTracers('SIGSTOP');
-      // Meanwhile a tracer may have let a thread continue.
-      stopTrees(stopping, clock, (moving) => (moving === undefined ? freezeAll() : thawAll(moving)));
-    });
+type Powered = Pick<NodeDisksOptions, 'clock' | 'seed'> & { readonly images: ReadonlyMap<NodeId, DiskImage>; readonly calls: DiskCalls };
 
-    function signalTracers(signal: 'SIGSTOP' | 'SIGCONT' | 'SIGKILL'): void {
-      for (const { node } of victims) calls.signal(node, signal);
+function cutPower(
+  { images, calls, clock, seed }: Powered,
+  victims: readonly LocalNode[],
+  events: PowerCutEvents,
+  done: (error: Error | undefined, loss?: PowerCutLoss) => void,
+): void {
+  const blind = victims.find(({ node, notesFolder }) => !images.has(node) && !areNotesKept(notesFolder));
+  if (blind !== undefined) return void setImmediate(() => done(notNoted(blind.node)));
+  const stopping = victims.flatMap((victim) => victim.freeze());
+  stopTrees(stopping, clock, (error) => {
+    if (error !== undefined) return thawAll(error);
+    signalTracers('SIGSTOP');
+    // Meanwhile a tracer may have let a thread continue.
+    stopTrees(stopping, clock, (moving) => (moving === undefined ? freezeAll() : thawAll(moving)));
+  });
+
+  function signalTracers(signal: 'SIGSTOP' | 'SIGCONT' | 'SIGKILL'): void {
+    for (const { node } of victims) calls.signal(node, signal);
+  }
+
+  function thawAll(error: Error): void {
+    signalTracers('SIGCONT');
+    for (const victim of victims) victim.thaw();
+    done(error);
+  }
+
+  function freezeAll(): void {
+    for (const { node } of victims) events.stopped(node);
+    const frozen = victims.map(({ node }) => images.get(node)?.freeze());
+    if (frozen.every((each) => each === undefined)) return killAll();
+    Promise.all(frozen).then(
+      () => setImmediate(killAll),
+      (error: unknown) => setImmediate(thawAll, toError(error)),
+    );
+  }
+
+  function killAll(): void {
+    for (const { node } of victims) events.lostPower(node);
+    let left = victims.length;
+    let failure: Error | undefined;
+    for (const victim of victims) {
+      victim.kill((error) => {
+        // A node that ended by itself at this moment is down as well, so this is no failure.
+        if (error !== undefined && victim.state() !== 'down') failure = error;
+        else events.killed(victim.node);
+        left -= 1;
+        if (left > 0) return;
+        if (failure === undefined) restoreAll();
+        else done(failure);
+      });
     }
+    // A traced process has ended only when its tracer has noticed, and a tracer first waits until its delays are over.
+    signalTracers('SIGKILL');
+  }
 
-    function thawAll(error: Error): void {
-      signalTracers('SIGCONT');
-      for (const victim of victims) victim.thaw();
-      done(error);
+  async function restore({ node, dataFolder, notesFolder, boot }: LocalNode): Promise<[NodeId, { lostBytes: number; torn: boolean }]> {
+    try {
+      const image = images.get(node);
+      if (image !== undefined) return [node, { lostBytes: await image.restore(), torn: false }];
+      return [node, restoreDurable({ dataFolder, notesFolder, seed: deriveSeed(seed, 'power-cut', node, boot()), node })];
+    } catch (cause) {
+      throw notRestored(node, dataFolder, cause);
     }
+  }
 
-    function freezeAll(): void {
-      for (const { node } of victims) events.stopped(node);
-      const frozen = victims.map(({ node }) => images.get(node)?.freeze());
-      if (frozen.every((each) => each === undefined)) return killAll();
-      Promise.all(frozen).then(
-        () => setImmediate(killAll),
-        (error: unknown) => setImmediate(thawAll, toError(error)),
-      );
-    }
-
-    function killAll(): void {
-      for (const { node } of victims) events.lostPower(node);
-      let left = victims.length;
-      let failure: Error | undefined;
-      for (const victim of victims) {
-        victim.kill((error) => {
-          // A node that ended by itself at this moment is down as well, so this is no failure.
-          if (error !== undefined && victim.state() !== 'down') failure = error;
-          else events.killed(victim.node);
-          left -= 1;
-          if (left > 0) return;
-          if (failure === undefined) restoreAll();
-          else done(failure);
-        });
-      }
-      // A traced process has ended only when its tracer has noticed, and a tracer first waits until its delays are over.
-      signalTracers('SIGKILL');
-    }
-
-    async function restore({ node, dataFolder, notesFolder, boot }: LocalNode): Promise<[NodeId, { lostBytes: number; torn: boolean }]> {
-      try {
-        const image = images.get(node);
-        if (image !== undefined) return [node, { lostBytes: await image.restore(), torn: false }];
-        return [node, restoreDurable({ dataFolder, notesFolder, seed: deriveSeed(seed, 'power-cut', node, boot()), node })];
-      } catch (cause) {
-        throw notRestored(node, dataFolder, cause);
-      }
-    }
-
-    function restoreAll(): void {
-      Promise.all(victims.map(restore)).then(
-        (losses) => setImmediate(() => done(undefined, Object.fromEntries(losses))),
-        (error: unknown) => setImmediate(() => done(toError(error))),
-      );
-    }
+  function restoreAll(): void {
+    Promise.all(victims.map(restore)).then(
+      (losses) => setImmediate(() => done(undefined, Object.fromEntries(losses))),
+      (error: unknown) => setImmediate(() => done(toError(error))),
+    );
   }
 }
 

@@ -69,7 +69,7 @@ interface ProxiesOptions {
   peerPort(node: NodeId): number | undefined;
   /** The port on which a sidecar of the node listens, or the declared port of this name. */
   sidecarPort(node: NodeId, sidecar: string): number | undefined;
-  /** Finds the caller of a connection to a shared listener. */
+  /** Finds the node or client thread that opened a connection to a shared listener. */
   diallerOf(socket: Socket): Endpoint | undefined;
   /** Called with each message that a node has sent, whatever happens to it on the way. Never for a stream. */
   sent(link: Link, frame: SentFrame): void;
@@ -78,21 +78,13 @@ interface ProxiesOptions {
 }
 
 export function openProxies(options: ProxiesOptions, done: (error: Error | undefined, proxies: Proxies) => void): void {
-  const { nodes, system, credentials, table, machines } = options;
-  const isEncrypted = credentials.ca !== undefined;
+  const { nodes, system, credentials, table } = options;
+  const listeners = createListeners(options.portPool);
+  const clients = createClientProxies(options, listeners);
   const peerProxies = new Map<NodeId, Record<NodeId, string>>(nodes.map((node) => [node, {}]));
-  const clientProxies = new Map<string, PendingConnection>();
-  const opened: LinkProxy[] = [];
   const sharedListeners: SharedListener[] = [];
   /** The proxies between nodes, by sidecar, dialler and target. */
   const betweenNodes = new Map<string, LinkProxy>();
-  /** The listeners that refuse connections while their node has no process. */
-  const gates: { readonly node: NodeId; readonly listener: Pick<Listener, 'setRefusing'> }[] = [];
-  const running = new Set<NodeId>();
-  /** Connections of clients that wait at a shared listener until their proxy is open. */
-  const callers = new Set<Socket>();
-  let opening = 0;
-  let closing: (() => void) | undefined;
 
   const proxies: Proxies = {
     peers: (dialler) => peerProxies.get(dialler) ?? {},
@@ -111,46 +103,27 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
         }),
       ),
     ],
-    connect(thread, node) {
-      const direct = machines?.clientAddress(node, 'connect');
-      if (direct === undefined) return connectWhenOpen(clientProxyOf(thread, node, 'connect'), credentials);
-      // A node's own address differs from run to run, so its certificate names its host.
-      const host = isEncrypted && direct.host !== LOOPBACK ? node : direct.host;
-      return createClientConnection({ address: { ...direct, host }, refused: () => false }, credentials);
-    },
-    address,
+    connect: clients.connect,
+    address: clients.address,
     refusals: (node) =>
-      opened
+      listeners.proxies
         .filter(({ dialler, target }) => nodes.includes(dialler) && (dialler === node || target === node))
         .map(({ dialler, target, statistics }) => {
           return { dialler, target, count: statistics.refusedConnections, reason: statistics.lastRefusal };
         }),
-    setRunning(node, isRunning) {
-      if (isRunning) running.add(node);
-      else running.delete(node);
-      for (const gate of gates) if (gate.node === node) gate.listener.setRefusing(!isRunning);
-    },
+    setRunning: listeners.setRunning,
     losePower(node) {
-      for (const proxy of opened) proxy.losePower(node);
+      for (const proxy of listeners.proxies) proxy.losePower(node);
     },
     close(closed) {
-      closing = closed;
-      for (const caller of callers) caller.destroy();
-      closeAll();
+      clients.dropCallers();
+      listeners.close(closed);
     },
   };
   const doors: readonly Door[] = [undefined, ...otherPortNames(system.services[0].nodes)].flatMap((sidecar) =>
     nodes.map((node) => ({ node, sidecar })),
   );
   openPeers();
-
-  function portOf(node: NodeId, sidecar: string | undefined): number | undefined {
-    return sidecar === undefined ? options.peerPort(node) : options.sidecarPort(node, sidecar);
-  }
-
-  function addressOf(dialler: Endpoint, node: NodeId, port: number | undefined): Address | undefined {
-    return port === undefined ? undefined : (machines?.route(dialler, node, port) ?? { host: LOOPBACK, port });
-  }
 
   function openPeers(): void {
     const pairs = doors.flatMap(({ node: target, sidecar }) =>
@@ -161,15 +134,15 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
     if (left === 0) return openSharedListeners(undefined);
     for (const { dialler, target, sidecar } of pairs) {
       // Other protocols are a stream: if their bytes were read as frames, the proxy could wait forever for the rest of a frame.
-      const framing = system.nodes.framed === true && !isEncrypted && sidecar === undefined ? lengthPrefixed : stream;
+      const framing = system.nodes.framed === true && credentials.ca === undefined && sidecar === undefined ? lengthPrefixed : stream;
       const link = { from: dialler, to: target };
       const sent = (payload: Uint8Array): void => {
         const frame = system.observation.describeFrame(payload);
         if (frame !== undefined) options.sent(link, frame);
       };
       const peer = { dialler, target, framing, describe: (payload: Uint8Array) => system.observation.describeFrame(payload), sent };
-      const targetAddress = () => addressOf(dialler, target, portOf(target, sidecar));
-      open({ ...peer, table, targetAddress, onError: options.failed }, sidecar === undefined, (error, proxy) => {
+      const targetAddress = () => targetOf(options, dialler, target, { sidecar });
+      listeners.open({ ...peer, table, targetAddress, onError: options.failed }, sidecar === undefined, (error, proxy) => {
         failure ??= error;
         const peers = peerProxies.get(dialler);
         if (proxy !== undefined) betweenNodes.set(pairKey(sidecar, dialler, target), proxy);
@@ -187,34 +160,40 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
     for (const { node: target, sidecar } of doors) {
       const pass = (caller: Socket): void => {
         const dialler = options.diallerOf(caller);
-        if (dialler === target) return passDirectly(caller, addressOf(dialler, target, portOf(target, sidecar)));
-        if (dialler !== undefined && !nodes.includes(dialler)) return passClient(caller, dialler, { node: target, sidecar });
+        if (dialler === target) return passDirectly(caller, targetOf(options, dialler, target, { sidecar }));
+        if (dialler !== undefined && !nodes.includes(dialler)) return clients.pass(caller, dialler, { node: target, sidecar });
         const proxy = dialler === undefined ? undefined : betweenNodes.get(pairKey(sidecar, dialler, target));
         // A connection of a process that is not a node would avoid the faults.
         if (proxy === undefined) caller.resetAndDestroy();
         else proxy.take(caller);
       };
-      opening += 1;
       const openOn: OpenOn<Listener> = (port, opened) => openListener({ port, accept: pass, onError: options.failed }, opened);
-      openGate(target, openOn, (error, listener) => {
-        opening -= 1;
+      listeners.openGate(target, openOn, (error, listener) => {
         if (listener !== undefined) sharedListeners.push({ node: target, sidecar, listener });
         else failed ??= notOpened('the others', target, error);
-        if (closing !== undefined) return closeAll();
         left -= 1;
         if (left === 0) done(failed, proxies);
       });
     }
   }
+}
 
-  function passClient(caller: Socket, thread: ThreadId, door: Door): void {
-    const state = clientProxyOf(thread, door.node, 'address', door);
-    if (state.proxy !== undefined) return state.proxy.take(caller);
-    caller.on('error', () => {});
-    callers.add(caller);
-    state.waiting.push(() => {
-      if (callers.delete(caller) && !caller.destroyed) state.proxy?.take(caller);
-    });
+/** The proxies of client threads. Each opens when it is first needed. */
+function createClientProxies(options: ProxiesOptions, listeners: ReturnType<typeof createListeners>) {
+  const { credentials, table, machines } = options;
+  const isEncrypted = credentials.ca !== undefined;
+  const clientProxies = new Map<string, PendingConnection>();
+  /** Connections of clients that wait at a shared listener until their proxy is open. */
+  const callers = new Set<Socket>();
+
+  return { connect: connectTo, address, pass, dropCallers };
+
+  function connectTo(thread: ThreadId, node: NodeId): Connection {
+    const direct = machines?.clientAddress(node, 'connect');
+    if (direct === undefined) return connectWhenOpen(clientProxyOf(thread, node, 'connect'), credentials);
+    // A node's own address differs from run to run, so its certificate names its host.
+    const host = isEncrypted && direct.host !== LOOPBACK ? node : direct.host;
+    return createClientConnection({ address: { ...direct, host }, refused: () => false }, credentials);
   }
 
   function address(thread: ThreadId, node: NodeId, done: (address: Address) => void): void {
@@ -228,6 +207,20 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
     else setImmediate(answer);
   }
 
+  function pass(caller: Socket, thread: ThreadId, door: Door): void {
+    const state = clientProxyOf(thread, door.node, 'address', door);
+    if (state.proxy !== undefined) return state.proxy.take(caller);
+    caller.on('error', () => {});
+    callers.add(caller);
+    state.waiting.push(() => {
+      if (callers.delete(caller) && !caller.destroyed) state.proxy?.take(caller);
+    });
+  }
+
+  function dropCallers(): void {
+    for (const caller of callers) caller.destroy();
+  }
+
   /** `door`: where the proxy leads, if not to the node's client port. */
   function clientProxyOf(thread: ThreadId, node: NodeId, use: ClientUse, door?: Door): PendingConnection {
     const key = `${thread}>${node} ${use}${door === undefined ? '' : `/${door.sidecar ?? ''}`}`;
@@ -235,41 +228,59 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
     if (known !== undefined) return known;
     const state: PendingConnection = { proxy: undefined, waiting: [] };
     clientProxies.set(key, state);
-    const targetAddress = () => addressOf(thread, node, door === undefined ? options.ports(node)?.client : portOf(node, door.sidecar));
+    const targetAddress = () => targetOf(options, thread, node, door);
     const framing = use === 'connect' && !isEncrypted ? http1 : stream;
     const heard = (): void => {
       // A driver that dials the nodes itself also hears from them in the background.
       if (door === undefined && state.proxy?.statistics.stalls === 0) options.heard(thread, node);
     };
     // Our own connections ask the proxy whether a reset was a refusal.
-    open(
-      { dialler: thread, target: node, framing, table, targetAddress, heard, onError: options.failed },
-      use === 'address',
-      (error, proxy) => {
-        if (error !== undefined) return options.failed(error);
-        state.proxy = proxy;
-        for (const ready of state.waiting.splice(0)) ready();
-      },
-    );
+    const link = { dialler: thread, target: node, framing, table, targetAddress, heard, onError: options.failed };
+    listeners.open(link, use === 'address', (error, proxy) => {
+      if (error !== undefined) return options.failed(error);
+      state.proxy = proxy;
+      for (const ready of state.waiting.splice(0)) ready();
+    });
     return state;
   }
+}
 
-  /** Counts the proxies that are being opened, so that `close` also closes those that open after it is called. */
-  function open(what: Parameters<typeof openProxy>[0], isGate: boolean, then: Opened<LinkProxy>): void {
-    opening += 1;
-    const conclude: Opened<LinkProxy> = (cause, proxy) => {
-      opening -= 1;
-      if (proxy !== undefined) opened.push(proxy);
-      if (closing !== undefined) return closeAll();
-      then(cause === undefined ? undefined : notOpened(what.dialler, what.target, cause), proxy);
-    };
-    if (isGate) openGate(what.target, (port, done) => openProxy({ ...what, port }, done), conclude);
-    else openProxy(what, conclude);
-  }
+/** Opens and closes everything that listens. `close` also closes what opens after it is called, and such an opening never calls back. */
+function createListeners(portPool: PortPool) {
+  const proxies: LinkProxy[] = [];
+  const opened: Gate[] = [];
+  /** The listeners that refuse connections while their node has no process. */
+  const gates: { readonly node: NodeId; readonly listener: Gate }[] = [];
+  const running = new Set<NodeId>();
+  let opening = 0;
+  let closing: (() => void) | undefined;
+
+  return {
+    proxies,
+    openGate,
+    open(what: Parameters<typeof openProxy>[0], isGate: boolean, then: Opened<LinkProxy>): void {
+      const conclude: Opened<LinkProxy> = (cause, proxy) => {
+        if (proxy !== undefined) proxies.push(proxy);
+        then(cause === undefined ? undefined : notOpened(what.dialler, what.target, cause), proxy);
+      };
+      if (isGate) openGate(what.target, (port, done) => openProxy({ ...what, port }, done), conclude);
+      else openProxy(what, counted(conclude));
+    },
+    setRunning(node: NodeId, isRunning: boolean): void {
+      if (isRunning) running.add(node);
+      else running.delete(node);
+      for (const gate of gates) if (gate.node === node) gate.listener.setRefusing(!isRunning);
+    },
+    close(closed: () => void): void {
+      closing = closed;
+      closeAll();
+    },
+  };
 
   /** Opens a listener that is unbound while its node has no process. Its port is reserved, so nobody else takes it meanwhile. */
-  function openGate<Gate extends Pick<Listener, 'setRefusing'>>(node: NodeId, openOn: OpenOn<Gate>, done: Opened<Gate>): void {
-    options.portPool.take(1, (none, [port]) => {
+  function openGate<T extends Gate>(node: NodeId, openOn: OpenOn<T>, then: Opened<T>): void {
+    const done = counted(then);
+    portPool.take(1, (none, [port]) => {
       if (port === undefined) return done(none);
       openOn(port, (error, listener) => {
         if (listener !== undefined) gates.push({ node, listener });
@@ -279,6 +290,16 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
     });
   }
 
+  function counted<T extends Gate>(then: Opened<T>): Opened<T> {
+    opening += 1;
+    return (error, listener) => {
+      opening -= 1;
+      if (listener !== undefined) opened.push(listener);
+      if (closing === undefined) then(error, listener);
+      else closeAll();
+    };
+  }
+
   function closeAll(): void {
     if (opening > 0) return;
     let left = opened.length + 1;
@@ -286,14 +307,19 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
       left -= 1;
       if (left === 0) closing?.();
     };
-    for (const proxy of opened.splice(0)) proxy.close(oneClosed);
-    for (const { listener } of sharedListeners.splice(0)) {
-      left += 1;
-      listener.close(oneClosed);
-    }
+    for (const listener of opened.splice(0)) listener.close(oneClosed);
     oneClosed();
   }
 }
+
+/** Where a proxy dials the port behind a door, on behalf of `dialler`. Without a door: the node's client port. */
+function targetOf(options: ProxiesOptions, dialler: Endpoint, node: NodeId, door?: Pick<Door, 'sidecar'>): Address | undefined {
+  const { ports, peerPort, sidecarPort, machines } = options;
+  const port = door === undefined ? ports(node)?.client : door.sidecar === undefined ? peerPort(node) : sidecarPort(node, door.sidecar);
+  return port === undefined ? undefined : (machines?.route(dialler, node, port) ?? { host: LOOPBACK, port });
+}
+
+type Gate = Pick<Listener, 'setRefusing' | 'close'>;
 
 /** What others dial: the port of each node for its peers, and those of its sidecars. Further declared ports count as sidecars. */
 interface Door {

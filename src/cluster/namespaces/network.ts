@@ -58,6 +58,17 @@ export interface Network {
   close(): Promise<void>;
 }
 
+/** What the nodes' namespaces and the rules of NAT are made from. */
+interface Layout extends Wiring, Pick<MachinesOptions, 'nodes' | 'system'> {
+  readonly addresses: Addresses;
+  readonly traffic: Traffic;
+  /** The name of the router's table. */
+  readonly rules: string;
+  readonly sharesLoopback: boolean;
+  readonly listening: ReadonlyMap<NodeId, Required<Listening>>;
+  readonly clientPorts: ReadonlyMap<NodeId, number>;
+}
+
 export function createNetwork(options: MachinesOptions, addresses: Addresses, traffic: Traffic, failed: (error: unknown) => void): Network {
   const { nodes, system, table, folder } = options;
   const sharesLoopback = system.nodes.ports === undefined;
@@ -70,7 +81,7 @@ export function createNetwork(options: MachinesOptions, addresses: Addresses, tr
   /** The nodes whose new ports are not in the router's rules yet. One update runs at a time. */
   const outdated = new Set<NodeId>();
   let updates = Promise.resolve();
-  let wired: Wiring | undefined;
+  let wired: Layout | undefined;
 
   return {
     pidOf: (node) => holders.get(node)?.pid ?? 0,
@@ -83,14 +94,15 @@ export function createNetwork(options: MachinesOptions, addresses: Addresses, tr
       await updates;
     },
     async build(wiring) {
-      wired = wiring;
+      const layout: Layout = { ...wiring, nodes, system, addresses, traffic, rules, sharesLoopback, listening, clientPorts };
+      wired = layout;
       if (sharesLoopback) await reserveClientPorts(wiring);
       // The nodes' interfaces get the router's defaults when they are created.
       configure({ ...commonSettings, 'ipv4/ip_forward': 1, 'ipv4/ip_local_port_range': ROUTER_PORTS.join(' ') });
-      for (const node of nodes) holders.set(node, startNode(node, wiring));
+      for (const node of nodes) holders.set(node, startNode(layout, node, failed));
       const started = Promise.all([...holders.values()].map(({ ready }) => ready));
       started.catch(() => {});
-      runNft(routerRules(wiring));
+      runNft(routerRules(layout));
       undo.push(() => runNft(`delete table ip ${rules}`));
       undo.push(followCuts(table, rules, addresses, failed));
       configure(optionalSettings, { isOptional: true });
@@ -112,10 +124,10 @@ export function createNetwork(options: MachinesOptions, addresses: Addresses, tr
   };
 
   async function updateLoopback(): Promise<void> {
-    const wiring = wired;
-    if (wiring === undefined || outdated.size === 0) return;
+    const layout = wired;
+    if (layout === undefined || outdated.size === 0) return;
     const chains = [...outdated].map(
-      (node) => `flush chain ip ${rules} ${chainOf(node)}\ntable ip ${rules} { ${loopbackChain(node, wiring)}\n}\n`,
+      (node) => `flush chain ip ${rules} ${chainOf(nodes, node)}\ntable ip ${rules} { ${loopbackChain(layout, node)}\n}\n`,
     );
     outdated.clear();
     await awaitNft(chains.join(''));
@@ -126,106 +138,6 @@ export function createNetwork(options: MachinesOptions, addresses: Addresses, tr
       portPool.take(nodes.length, (error, found) => (error === undefined ? resolve(found) : reject(error))),
     );
     for (const [i, node] of nodes.entries()) clientPorts.set(node, ports[i] ?? 0);
-  }
-
-  function startNode(node: NodeId, wiring: Wiring): Holder {
-    const settings = { ...commonSettings, 'ipv4/ip_unprivileged_port_start': 0, ...(sharesLoopback ? ownPortRange(node) : {}) };
-    const set = ([name, value]: [string, string | number]): string => `echo ${value} > /proc/sys/net/${name}`;
-    const script = [
-      'hostname "$NAME"',
-      ...Object.entries(settings).map(set),
-      'echo "$LINKS" | ip -batch -',
-      ...(sharesLoopback ? ['nft "$RULES"'] : []),
-      ...Object.entries(optionalSettings).map((setting) => `{ ${set(setting)}; } 2> /dev/null || true`),
-    ].join('\n');
-    const links = [
-      'link set lo up',
-      `link add eth0 mtu ${MTU} type veth peer name ${addresses.interfaceOf(node)} mtu ${MTU} netns ${process.pid}`,
-      `address add ${addresses.node(node)}/32 dev eth0`,
-      'link set eth0 up',
-      `route add ${addresses.subnet} via ${addresses.router} dev eth0 onlink`,
-    ];
-    return startHolder({
-      ...{ what: `the network of ${node}`, prefix: [pathOf('unshare'), '--net', '--uts', '--'], script, failed },
-      variables: { NAME: node, LINKS: links.join('\n'), RULES: sharesLoopback ? nodeRules(node, wiring) : '' },
-    });
-  }
-
-  function ownPortRange(node: NodeId): Record<string, string> {
-    const [lowest, highest] = NODE_PORTS;
-    const size = Math.floor((highest + 1 - lowest) / nodes.length);
-    const first = lowest + size * nodes.indexOf(node);
-    return { 'ipv4/ip_local_port_range': `${first} ${first + size - 1}` };
-  }
-
-  /** Programs may trust only callers from 127.0.0.1, so the caller's address is replaced too. */
-  function nodeRules(node: NodeId, { proxyPorts, reserved }: Wiring): string {
-    const dialled = proxyPorts.filter(({ dialler = node }) => dialler === node).map(({ port }) => port);
-    const foreign = [...dialled, ...nodes.filter((other) => other !== node).flatMap(reserved)];
-    const toRouter = foreign.length === 0 ? '' : `ip daddr ${LOOPBACK} tcp dport { ${foreign.join(', ')} } dnat to ${addresses.router};`;
-    return `table ip faultline {
-      chain dialled { type nat hook output priority -100; ${toRouter} }
-      chain leaving { type nat hook postrouting priority 100; oifname eth0 ip saddr 127.0.0.0/8 snat to ${addresses.node(node)}; }
-      chain arriving { type nat hook prerouting priority -100; ip daddr ${addresses.loopbackOf(node)} dnat to ${LOOPBACK}; }
-      chain accepted { type nat hook input priority 100; iifname eth0 ip daddr ${LOOPBACK} snat to ${LOOPBACK}; }
-    }`;
-  }
-
-  function routerRules(wiring: Wiring): string {
-    const { router, clients } = addresses;
-    const chains = sharesLoopback ? nodes.map((node) => loopbackChain(node, wiring)) : [`chain proxies {\n${proxyRules(wiring)}\n}`];
-    const toOwners = (address: string): string[] => nodes.map((node) => `ip daddr ${address} jump ${chainOf(node)}`);
-    const ofNodes = sharesLoopback
-      ? [...toOwners(router), `ip daddr ${router} dnat to ${LOOPBACK}`]
-      : traffic.proxiesPeers
-        ? ['jump proxies']
-        : [];
-    const ofController = sharesLoopback ? toOwners(LOOPBACK) : traffic.proxiesClients ? [`ip saddr ${clients} jump proxies`] : [];
-    return `table ip ${rules} {
-      ${cutChains}
-      ${chains.join('\n')}
-      chain arriving { type nat hook prerouting priority -100;\n${ofNodes.join('\n')}\n}
-      chain dialled { type nat hook output priority -100;\n${ofController.join('\n')}\n}
-      chain leaving {
-        type nat hook postrouting priority 100;
-        ${nodes.map((node) => `ip saddr ${addresses.standInFor(node)} snat to ${addresses.node(node)}`).join('\n')}
-        ip saddr 127.0.0.0/8 ip daddr ${addresses.subnet} snat to ${router}
-      }
-    }\n`;
-  }
-
-  /** Leads each declared port to its shared listener. */
-  function proxyRules({ proxyPorts, portOf }: Wiring): string {
-    return proxyPorts
-      .filter(({ dialler }) => dialler === undefined)
-      .map(({ node, name, port }) => {
-        const own = name === undefined ? system.nodes.ports?.peer : portOf(node, name);
-        return `ip daddr ${addresses.node(node)} tcp dport ${own} dnat to ${LOOPBACK}:${port}`;
-      })
-      .join('\n');
-  }
-
-  /** Leads the ports of 127.0.0.1 that belong to this node to it. */
-  function loopbackChain(node: NodeId, { proxyPorts, reserved, portOf }: Wiring): string {
-    const known = listening.get(node);
-    const there = addresses.loopbackOf(node);
-    const own = new Set([...reserved(node), ...Object.values(known ?? {})]);
-    const shortcuts = (traffic.proxiesPeers ? [] : proxyPorts.filter((proxy) => proxy.node === node)).flatMap(({ name, port }) => {
-      const target = name === undefined ? known?.peer : portOf(node, name);
-      // The router cannot send a node's packet back to it, so a node that dials itself still passes the shared listener.
-      return target === undefined ? [] : [`ip saddr != ${addresses.node(node)} tcp dport ${port} dnat to ${there}:${target}`];
-    });
-    return [
-      `chain ${chainOf(node)} {`,
-      `tcp dport { ${[...own].join(', ')} } dnat to ${there}`,
-      ...(known === undefined ? [] : [`tcp dport ${clientPorts.get(node)} dnat to ${there}:${known.client}`]),
-      ...shortcuts,
-      '}',
-    ].join('\n');
-  }
-
-  function chainOf(node: NodeId): string {
-    return `node${nodes.indexOf(node) + 1}`;
   }
 
   function joinNodes(): void {
@@ -254,6 +166,112 @@ export function createNetwork(options: MachinesOptions, addresses: Addresses, tr
     runTool('mount', ['--bind', file, '/etc/hosts']);
     undo.push(() => runTool('umount', ['--lazy', '/etc/hosts']));
   }
+}
+
+function startNode(layout: Layout, node: NodeId, failed: (error: unknown) => void): Holder {
+  const { nodes, addresses, sharesLoopback } = layout;
+  const settings = { ...commonSettings, 'ipv4/ip_unprivileged_port_start': 0, ...(sharesLoopback ? ownPortRange(nodes, node) : {}) };
+  const set = ([name, value]: [string, string | number]): string => `echo ${value} > /proc/sys/net/${name}`;
+  const script = [
+    'hostname "$NAME"',
+    ...Object.entries(settings).map(set),
+    'echo "$LINKS" | ip -batch -',
+    ...(sharesLoopback ? ['nft "$RULES"'] : []),
+    ...Object.entries(optionalSettings).map((setting) => `{ ${set(setting)}; } 2> /dev/null || true`),
+  ].join('\n');
+  const links = [
+    'link set lo up',
+    `link add eth0 mtu ${MTU} type veth peer name ${addresses.interfaceOf(node)} mtu ${MTU} netns ${process.pid}`,
+    `address add ${addresses.node(node)}/32 dev eth0`,
+    'link set eth0 up',
+    `route add ${addresses.subnet} via ${addresses.router} dev eth0 onlink`,
+  ];
+  return startHolder({
+    what: `the network of ${node}`,
+    prefix: [pathOf('unshare'), '--net', '--uts', '--'],
+    script,
+    failed,
+    variables: { NAME: node, LINKS: links.join('\n'), RULES: sharesLoopback ? nodeRules(layout, node) : '' },
+  });
+}
+
+function ownPortRange(nodes: readonly NodeId[], node: NodeId): Record<string, string> {
+  const [lowest, highest] = NODE_PORTS;
+  const size = Math.floor((highest + 1 - lowest) / nodes.length);
+  const first = lowest + size * nodes.indexOf(node);
+  return { 'ipv4/ip_local_port_range': `${first} ${first + size - 1}` };
+}
+
+/** Programs may trust only callers from 127.0.0.1, so the caller's address is replaced too. */
+function nodeRules({ nodes, addresses, proxyPorts, reserved }: Layout, node: NodeId): string {
+  const dialled = proxyPorts.filter(({ dialler = node }) => dialler === node).map(({ port }) => port);
+  const foreign = [...dialled, ...nodes.filter((other) => other !== node).flatMap(reserved)];
+  const toRouter = foreign.length === 0 ? '' : `ip daddr ${LOOPBACK} tcp dport { ${foreign.join(', ')} } dnat to ${addresses.router};`;
+  return `table ip faultline {
+      chain dialled { type nat hook output priority -100; ${toRouter} }
+      chain leaving { type nat hook postrouting priority 100; oifname eth0 ip saddr 127.0.0.0/8 snat to ${addresses.node(node)}; }
+      chain arriving { type nat hook prerouting priority -100; ip daddr ${addresses.loopbackOf(node)} dnat to ${LOOPBACK}; }
+      chain accepted { type nat hook input priority 100; iifname eth0 ip daddr ${LOOPBACK} snat to ${LOOPBACK}; }
+    }`;
+}
+
+function routerRules(layout: Layout): string {
+  const { nodes, addresses, traffic, rules, sharesLoopback } = layout;
+  const { router, clients } = addresses;
+  const chains = sharesLoopback ? nodes.map((node) => loopbackChain(layout, node)) : [`chain proxies {\n${proxyRules(layout)}\n}`];
+  const toOwners = (address: string): string[] => nodes.map((node) => `ip daddr ${address} jump ${chainOf(nodes, node)}`);
+  const ofNodes = sharesLoopback
+    ? [...toOwners(router), `ip daddr ${router} dnat to ${LOOPBACK}`]
+    : traffic.proxiesPeers
+      ? ['jump proxies']
+      : [];
+  const ofController = sharesLoopback ? toOwners(LOOPBACK) : traffic.proxiesClients ? [`ip saddr ${clients} jump proxies`] : [];
+  return `table ip ${rules} {
+      ${cutChains}
+      ${chains.join('\n')}
+      chain arriving { type nat hook prerouting priority -100;\n${ofNodes.join('\n')}\n}
+      chain dialled { type nat hook output priority -100;\n${ofController.join('\n')}\n}
+      chain leaving {
+        type nat hook postrouting priority 100;
+        ${nodes.map((node) => `ip saddr ${addresses.standInFor(node)} snat to ${addresses.node(node)}`).join('\n')}
+        ip saddr 127.0.0.0/8 ip daddr ${addresses.subnet} snat to ${router}
+      }
+    }\n`;
+}
+
+/** Leads each declared port to its shared listener. */
+function proxyRules({ system, addresses, proxyPorts, portOf }: Layout): string {
+  return proxyPorts
+    .filter(({ dialler }) => dialler === undefined)
+    .map(({ node, name, port }) => {
+      const own = name === undefined ? system.nodes.ports?.peer : portOf(node, name);
+      return `ip daddr ${addresses.node(node)} tcp dport ${own} dnat to ${LOOPBACK}:${port}`;
+    })
+    .join('\n');
+}
+
+/** Leads the ports of 127.0.0.1 that belong to this node to it. */
+function loopbackChain(layout: Layout, node: NodeId): string {
+  const { nodes, addresses, traffic, listening, clientPorts, proxyPorts, reserved, portOf } = layout;
+  const known = listening.get(node);
+  const there = addresses.loopbackOf(node);
+  const own = new Set([...reserved(node), ...Object.values(known ?? {})]);
+  const shortcuts = (traffic.proxiesPeers ? [] : proxyPorts.filter((proxy) => proxy.node === node)).flatMap(({ name, port }) => {
+    const target = name === undefined ? known?.peer : portOf(node, name);
+    // The router cannot send a node's packet back to it, so a node that dials itself still passes the shared listener.
+    return target === undefined ? [] : [`ip saddr != ${addresses.node(node)} tcp dport ${port} dnat to ${there}:${target}`];
+  });
+  return [
+    `chain ${chainOf(nodes, node)} {`,
+    `tcp dport { ${[...own].join(', ')} } dnat to ${there}`,
+    ...(known === undefined ? [] : [`tcp dport ${clientPorts.get(node)} dnat to ${there}:${known.client}`]),
+    ...shortcuts,
+    '}',
+  ].join('\n');
+}
+
+function chainOf(nodes: readonly NodeId[], node: NodeId): string {
+  return `node${nodes.indexOf(node) + 1}`;
 }
 
 function configure(settings: Readonly<Record<string, string | number>>, { isOptional = false } = {}): void {
