@@ -1,5 +1,6 @@
 import type { Cluster, StartOptions } from '../cluster/index.ts';
 import {
+  addTo,
   coreSteps,
   type Done,
   damagedBy,
@@ -18,10 +19,10 @@ import {
 import { createClockSkews, type Proof } from './active-fault.ts';
 import { checkSchedule } from './check-schedule.ts';
 import { holdOf } from './cluster-fault.ts';
-import { createLeadership } from './leadership.ts';
-import { createNodeKeeper } from './node-keeper.ts';
+import { createLeadership, type Leadership } from './leadership.ts';
+import { createNodeKeeper, type NodeKeeper } from './node-keeper.ts';
 import { isByLeader } from './service-fault.ts';
-import { createStep, type Step, type StepContext } from './step.ts';
+import { Step, type StepContext } from './step.ts';
 import { createTriggers } from './trigger.ts';
 
 export interface NemesisOptions {
@@ -88,8 +89,7 @@ export function createNemesis(options: NemesisOptions): Nemesis {
   checkSchedule([...plan.faults, ...ofCore], nodes, undefined, plan.system.roles);
   const leadership = createLeadership();
   const steps: Step[] = [];
-  const byId = new Map<string, Step>();
-  const waitingForBegin = new Map<string, { begun(fromMs: Ms): void; never(reason: string): void }[]>();
+  const waiting = new Waiters();
   let phaseAtMs: Ms = 0;
   /** The heal in progress: the one that begins the core phase, or the last one. */
   let healing: Healing | undefined;
@@ -100,40 +100,28 @@ export function createNemesis(options: NemesisOptions): Nemesis {
     changed: retryAll,
     failed: options.failed,
   });
-  const resolved = (step: string): readonly NodeId[] | undefined => byId.get(step)?.struck;
   const context: StepContext = {
-    seed: plan.seed,
-    nodes,
-    doomed: damagedBy(plan.faults),
-    faults,
-    config: plan.system.config,
-    threads: Array.from({ length: plan.load.concurrency }, (_, thread) => `c${thread}`),
-    clock: cluster.clock,
-    links: cluster.links,
-    keeper,
-    clocks: createClockSkews(cluster, plan.simulation?.clocks ?? {}),
-    disks: cluster,
-    cluster,
-    failed: options.failed,
-    leadership,
-    triggers: createTriggers(cluster.clock, cluster.links, { nodes, resolved }),
-    failoverMaxMs: options.failoverMaxMs ?? Number.POSITIVE_INFINITY,
-    epochName: options.epochName ?? 'epoch',
-    whoServes: options.whoServes ?? majority,
-    up: (node) => cluster.state(node) === 'up',
-    leader: () => leadership.leader(),
-    inRole: (role) => leadership.inRole(role),
-    resolved,
-    can: (kind) => Object.hasOwn(faults, kind) || cluster.capabilities.can(kind),
-    record: options.record,
-    whenBegun,
-    disturbed: (id) => steps.some((other) => other.id !== id && isAtWork(other)) || nodes.some((node) => cluster.state(node) !== 'up'),
+    ...worldOfSteps(options, leadership, keeper, steps),
+    whenBegun: (after, begun, never) =>
+      waiting.add(
+        steps.find(({ id }) => id === after),
+        phaseAtMs,
+        { begun, never },
+      ),
     ...(plan.faultsDrawn === true ? { endOfDrawn: () => phaseAtMs + plan.phases.safetyMs } : {}),
-    begun,
+    begun(step) {
+      for (const other of steps) if (other !== step) other.disturb();
+      for (const waiter of waiting.take(step)) waiter.begun(step.beganAtMs ?? phaseAtMs);
+      retryAll();
+    },
     inForce: reportHealed,
-    done,
+    done(step) {
+      if (step.beganAtMs === undefined) for (const waiter of waiting.take(step)) waiter.never(neverBegan(step));
+      options.onStepDone?.(step.report());
+      reportHealed();
+    },
   };
-  for (const [order, step] of plan.faults.entries()) addStep(createStep(step, order, context));
+  for (const [order, step] of plan.faults.entries()) steps.push(new Step(step, order, context));
 
   return {
     begin() {
@@ -168,8 +156,8 @@ export function createNemesis(options: NemesisOptions): Nemesis {
     const ended = [...steps];
     // Whether the core elects a leader is checked for the whole core phase, not for the stop that struck the leader.
     const coreContext: StepContext = { ...context, failoverMaxMs: Number.POSITIVE_INFINITY, correctProof: checkCoreProof, ofCore: true };
-    const stops = ofCore.map((step, i) => createStep(step, plan.faults.length + i, coreContext));
-    for (const stop of stops) addStep(stop);
+    const stops = ofCore.map((step, i) => new Step(step, plan.faults.length + i, coreContext));
+    steps.push(...stops);
     // The core stops begin before the other faults end, so that a node that must stay down is not started in between.
     for (const step of ended) step.giveUp();
     context.triggers.close();
@@ -190,39 +178,8 @@ export function createNemesis(options: NemesisOptions): Nemesis {
     heal(ownHolds, () => steps.every(isDone), done);
   }
 
-  function whenBegun(after: string | undefined, begun: (fromMs: Ms) => void, never: (reason: string) => void): void {
-    const step = after === undefined ? undefined : byId.get(after);
-    if (step === undefined) begun(phaseAtMs);
-    else if (step.beganAtMs !== undefined) begun(step.beganAtMs);
-    else if (step.state === 'done') never(neverBegan(step));
-    else waitingForBegin.set(step.id, [...(waitingForBegin.get(step.id) ?? []), { begun, never }]);
-  }
-
-  function begun(step: Step): void {
-    for (const other of steps) if (other !== step) other.disturb();
-    for (const waiting of takeWaiting(step)) waiting.begun(step.beganAtMs ?? phaseAtMs);
-    retryAll();
-  }
-
-  function done(step: Step): void {
-    if (step.beganAtMs === undefined) for (const waiting of takeWaiting(step)) waiting.never(neverBegan(step));
-    options.onStepDone?.(step.report());
-    reportHealed();
-  }
-
-  function takeWaiting(step: Step): { begun(fromMs: Ms): void; never(reason: string): void }[] {
-    const waiting = waitingForBegin.get(step.id) ?? [];
-    waitingForBegin.delete(step.id);
-    return waiting;
-  }
-
   function retryAll(): void {
     for (const step of steps) step.retry();
-  }
-
-  function addStep(step: Step): void {
-    steps.push(step);
-    byId.set(step.id, step);
   }
 
   /**
@@ -243,6 +200,61 @@ export function createNemesis(options: NemesisOptions): Nemesis {
     const { done: finished, nodes: healed } = healing;
     healing = undefined;
     finished(healed.error);
+  }
+}
+
+/** The part of a step's context that does not depend on the course of the schedule. */
+function worldOfSteps(options: NemesisOptions, leadership: Leadership, keeper: NodeKeeper, steps: readonly Step[]) {
+  const { plan, cluster, faults = {} } = options;
+  const { nodes } = plan.system;
+  const resolved = (step: string): readonly NodeId[] | undefined => steps.find(({ id }) => id === step)?.struck;
+  return {
+    seed: plan.seed,
+    nodes,
+    doomed: damagedBy(plan.faults),
+    faults,
+    config: plan.system.config,
+    threads: Array.from({ length: plan.load.concurrency }, (_, thread) => `c${thread}`),
+    clock: cluster.clock,
+    links: cluster.links,
+    keeper,
+    clocks: createClockSkews(cluster, plan.simulation?.clocks ?? {}),
+    disks: cluster,
+    cluster,
+    failed: options.failed,
+    leadership,
+    triggers: createTriggers(cluster.clock, cluster.links, { nodes, resolved }),
+    failoverMaxMs: options.failoverMaxMs ?? Number.POSITIVE_INFINITY,
+    epochName: options.epochName ?? 'epoch',
+    whoServes: options.whoServes ?? majority,
+    up: (node) => cluster.state(node) === 'up',
+    leader: () => leadership.leader(),
+    inRole: (role) => leadership.inRole(role),
+    resolved,
+    can: (kind) => Object.hasOwn(faults, kind) || cluster.capabilities.can(kind),
+    record: options.record,
+    disturbed: (id) => steps.some((other) => other.id !== id && isAtWork(other)) || nodes.some((node) => cluster.state(node) !== 'up'),
+  } satisfies Partial<StepContext>;
+}
+
+type Waiter = { begun(fromMs: Ms): void; never(reason: string): void };
+
+/** The triggers that wait for another step to begin. */
+class Waiters {
+  readonly #byStep = new Map<Step, Waiter[]>();
+
+  /** Without a step, the waiter's times count from `phaseAtMs`. */
+  add(step: Step | undefined, phaseAtMs: Ms, waiter: Waiter): void {
+    if (step === undefined) waiter.begun(phaseAtMs);
+    else if (step.beganAtMs !== undefined) waiter.begun(step.beganAtMs);
+    else if (step.state === 'done') waiter.never(neverBegan(step));
+    else addTo(this.#byStep, step, waiter);
+  }
+
+  take(step: Step): Waiter[] {
+    const waiters = this.#byStep.get(step) ?? [];
+    this.#byStep.delete(step);
+    return waiters;
   }
 }
 

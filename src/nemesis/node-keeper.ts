@@ -57,12 +57,8 @@ export function createNodeKeeper(
   startOptions: (node: NodeId) => StartOptions,
   events: NodeKeeperEvents,
 ): NodeKeeper {
-  const turns = createTurns();
-  const stateOf = createNodeStates(nodes);
-  let waiters: { readonly nodes: readonly NodeId[]; done(): void }[] = [];
-  let healing = false;
-  let settling = false;
-  let settleAgain = false;
+  const mover = createMover(cluster, nodes, startOptions, events);
+  const { turns, stateOf, settle, whenSettled } = mover;
 
   return {
     kill: (fault, targets, done, whileDown) => strikeEach(targets, 'downBy', cluster.kill, fault, done, whileDown),
@@ -82,14 +78,7 @@ export function createNodeKeeper(
       events.changed();
       settle();
     },
-    heal(kept, done) {
-      healing = true;
-      for (const node of nodes) stateOf(node).lift(kept);
-      whenSettled(nodes, () => {
-        healing = false;
-        done(notHealed());
-      });
-    },
+    heal: mover.heal,
   };
 
   function release(fault: string, done: () => void): void {
@@ -159,6 +148,32 @@ export function createNodeKeeper(
     events.changed();
     return { state: 'in-force' };
   }
+}
+
+/** Starts, pauses and resumes nodes until each is in the state that its holds require. */
+function createMover(cluster: Cluster, nodes: readonly NodeId[], startOptions: (node: NodeId) => StartOptions, events: NodeKeeperEvents) {
+  const turns = createTurns();
+  const stateOf = createNodeStates(nodes);
+  let waiters: { readonly nodes: readonly NodeId[]; done(): void }[] = [];
+  let healing = false;
+  let settling = false;
+  let settleAgain = false;
+
+  return { turns, stateOf, settle, whenSettled, heal };
+
+  function heal(kept: readonly string[], done: Done): void {
+    healing = true;
+    for (const node of nodes) stateOf(node).lift(kept);
+    whenSettled(nodes, () => {
+      healing = false;
+      done(
+        notHealed(
+          cluster,
+          nodes.filter((node) => stateOf(node).downBy.size === 0 && !stateOf(node).late),
+        ),
+      );
+    });
+  }
 
   function whenSettled(these: readonly NodeId[], done: () => void): void {
     waiters.push({ nodes: these, done });
@@ -182,7 +197,7 @@ export function createNodeKeeper(
 
   function moveOf(node: NodeId): 'start' | 'resume' | 'pause' | 'none' {
     const { downBy, pausedBy, diskFailsBy, barred, crashed } = stateOf(node);
-    if (barred || downBy.size > 0 || isLost(node)) return 'none';
+    if (barred || downBy.size > 0 || cluster.lost(node) !== undefined) return 'none';
     const state = cluster.state(node);
     if (state === 'down') return (crashed && !healing) || diskFailsBy.size > 0 ? 'none' : 'start';
     if (state === 'paused') return pausedBy.size > 0 ? 'none' : 'resume';
@@ -211,18 +226,9 @@ export function createNodeKeeper(
     const own = stateOf(node);
     own.crashed = false;
     if (healing) own.healStarts += 1;
-    if (own.healStarts > healStartsMax) {
-      const advice = 'look at the end of its log for why it ends.';
-      answer(
-        new FaultlineError(
-          'node-keeps-dying',
-          `Node ${node} was started ${healStartsMax} times to heal the cluster and died each time; ${advice}`,
-        ),
-      );
-    } else {
-      const options = startOptions(node);
-      cluster.start(node, { ...options, config: Object.assign({}, options.config, ...own.settings.values()) }, answer);
-    }
+    if (own.healStarts > healStartsMax) return answer(keepsDying(node));
+    const options = startOptions(node);
+    cluster.start(node, { ...options, config: Object.assign({}, options.config, ...own.settings.values()) }, answer);
   }
 
   function nodeStarted(node: NodeId, boot: number): void {
@@ -237,7 +243,7 @@ export function createNodeKeeper(
     // The node may have sent reports before it ended.
     if (move === 'start' && gone) events.down(node);
     // Already reported as the node's own death.
-    if (isLost(node) || (move === 'start' && stateOf(node).crashed)) return;
+    if (cluster.lost(node) !== undefined || (move === 'start' && stateOf(node).crashed)) return;
     if (error instanceof FaultlineError && error.code === notBack) notReadyAgain(node);
     else if (move === 'pause') stateOf(node).pausedBy.clear();
     // If a node ended before it could be resumed, this is not a failure: the next move starts it.
@@ -253,16 +259,16 @@ export function createNodeKeeper(
     own.barred = !healing || own.healStarts > 0;
     own.late = own.barred;
   }
+}
 
-  function notHealed(): Error | undefined {
-    const awaited = nodes.filter((node) => stateOf(node).downBy.size === 0 && !stateOf(node).late && !isLost(node));
-    const behind = awaited.filter((node) => cluster.state(node) !== 'up');
-    if (behind.length === 0) return undefined;
-    const states = behind.map((node) => `${node} is ${cluster.state(node)}`).join(', ');
-    return new FaultlineError('not-healed', `Every node should be up after the heal, but ${states}; the nodes' logs show why.`);
-  }
+function keepsDying(node: NodeId): FaultlineError {
+  const got = `Node ${node} was started ${healStartsMax} times to heal the cluster and died each time`;
+  return new FaultlineError('node-keeps-dying', `${got}; look at the end of its log for why it ends.`);
+}
 
-  function isLost(node: NodeId): boolean {
-    return cluster.lost(node) !== undefined;
-  }
+function notHealed(cluster: Cluster, awaited: readonly NodeId[]): Error | undefined {
+  const behind = awaited.filter((node) => cluster.lost(node) === undefined && cluster.state(node) !== 'up');
+  if (behind.length === 0) return undefined;
+  const states = behind.map((node) => `${node} is ${cluster.state(node)}`).join(', ');
+  return new FaultlineError('not-healed', `Every node should be up after the heal, but ${states}; the nodes' logs show why.`);
 }

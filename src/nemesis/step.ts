@@ -53,217 +53,200 @@ export interface StepContext extends ResolveContext {
   readonly ofCore?: true;
 }
 
-export interface Step {
-  readonly id: string;
-  /** For the progress display: the kind, and the nodes it struck. */
-  readonly title: string;
-  readonly state: StepState;
-  readonly beganAtMs: Ms | undefined;
-  readonly struck: readonly NodeId[] | undefined;
-  readonly reason: string | undefined;
-  /** Called when the phase begins: waits for the step's trigger. */
-  arm(): void;
-  /** Begins the step at once, without its trigger. */
-  strike(): void;
-  /** Called after a change that the step's targets may have waited for. */
-  retry(): void;
-  /** Called when another fault begins or a node dies. */
-  disturb(): void;
-  end(): void;
-  /** Ends the step as `missing` if it has not begun. */
-  giveUp(): void;
-  report(): FaultReport;
-}
-
 /** `waiting` for its trigger, `resolving` its targets, `beginning` until in force, `ending` until the affected nodes have recovered. */
 export type StepState = 'waiting' | 'resolving' | 'beginning' | 'active' | 'ending' | 'done';
 
 /** How long a role may take to be resolved, unless the step has its own limit. */
 const defaultResolveWithinMs = 5000;
 
-export function createStep(step: FaultStep, order: number, context: StepContext): Step {
-  const { clock } = context;
-  let state: StepState = 'waiting';
-  let resolved: ResolvedStep | undefined;
-  let waitsFor = '';
-  let reason: string | undefined;
-  let beganAtMs: Ms | undefined;
-  let inForceAtMs: Ms = 0;
-  let endedAtMs: Ms | undefined;
-  let endRequested = false;
-  let setOffBy: NodeId | undefined;
-  let absence: LeaderAbsence | undefined;
-  let timer: Timer | undefined;
-  const disarms: (() => void)[] = [];
+/** One step of a schedule, from its trigger to its report. */
+export class Step {
+  readonly id: string;
+  state: StepState = 'waiting';
+  beganAtMs: Ms | undefined;
+  /** Why the step is `missing`. */
+  reason: string | undefined;
+  readonly #step: FaultStep;
+  readonly #order: number;
+  readonly #context: StepContext;
+  readonly #disarms: (() => void)[] = [];
+  #resolved: ResolvedStep | undefined;
+  #waitsFor = '';
+  #inForceAtMs: Ms = 0;
+  #endedAtMs: Ms | undefined;
+  #endRequested = false;
+  #setOffBy: NodeId | undefined;
+  #absence: LeaderAbsence | undefined;
+  #timer: Timer | undefined;
 
-  const self: Step = {
-    id: step.id,
-    get title() {
-      return [step.kind, ...('shape' in step ? [step.shape] : []), ...(resolved?.struck ?? [])].join(' ');
-    },
-    get state() {
-      return state;
-    },
-    get beganAtMs() {
-      return beganAtMs;
-    },
-    get struck() {
-      return resolved?.struck;
-    },
-    get reason() {
-      return reason;
-    },
-    arm() {
-      // A drawn fault strikes in any case: its message only lets it strike earlier.
-      const giveUp = context.endOfDrawn === undefined ? miss : () => resolve();
-      armTrigger(step.when, { fire: resolve, gaveUp: giveUp, never: giveUp });
-    },
-    strike: () => resolve(),
-    retry() {
-      if (state === 'resolving') tryResolve();
-    },
-    disturb() {
-      if (absence !== undefined && (state === 'beginning' || state === 'active')) absence.disturbed = true;
-    },
-    end,
-    giveUp() {
-      if (state === 'waiting') miss('the schedule ended before what sets it off came');
-      else if (state === 'resolving') miss(`the schedule ended while it waited for ${waitsFor}`);
-    },
-    report,
-  };
-  return self;
+  constructor(step: FaultStep, order: number, context: StepContext) {
+    this.id = step.id;
+    this.#step = step;
+    this.#order = order;
+    this.#context = context;
+  }
 
-  function armTrigger(when: When, on: { fire(by?: NodeId): void; gaveUp(reason: string): void; never(reason: string): void }): void {
+  /** For the progress display: the kind, and the nodes it struck. */
+  get title(): string {
+    return [this.#step.kind, ...('shape' in this.#step ? [this.#step.shape] : []), ...(this.struck ?? [])].join(' ');
+  }
+
+  get struck(): readonly NodeId[] | undefined {
+    return this.#resolved?.struck;
+  }
+
+  /** Called when the phase begins: waits for the step's trigger. */
+  arm(): void {
+    // A drawn fault strikes in any case: its message only lets it strike earlier.
+    const giveUp = (why: string): void => (this.#context.endOfDrawn === undefined ? this.#miss(why) : this.strike());
+    this.#armTrigger(this.#step.when, { fire: (by) => this.strike(by), gaveUp: giveUp, never: giveUp });
+  }
+
+  /** Called after a change that the step's targets may have waited for. */
+  retry(): void {
+    if (this.state === 'resolving') this.#tryResolve();
+  }
+
+  /** Called when another fault begins or a node dies. */
+  disturb(): void {
+    if (this.#absence !== undefined && (this.state === 'beginning' || this.state === 'active')) this.#absence.disturbed = true;
+  }
+
+  /** Ends the step as `missing` if it has not begun. */
+  giveUp(): void {
+    if (this.state === 'waiting') this.#miss('the schedule ended before what sets it off came');
+    else if (this.state === 'resolving') this.#miss(`the schedule ended while it waited for ${this.#waitsFor}`);
+  }
+
+  /** A fault that is still beginning ends once it is in force: its effect must be complete before it can be undone. */
+  end(): void {
+    if (this.state === 'beginning') this.#endRequested = true;
+    if (this.state !== 'active' || this.#resolved === undefined) return;
+    this.state = 'ending';
+    this.#dropTriggers();
+    if (this.#absence !== undefined) this.#absence.awayMs = roundMs(this.#context.clock.now() - this.#inForceAtMs);
+    this.#resolved.fault.end(() => this.#finish());
+  }
+
+  report(): FaultReport {
+    const { state: outcome, effect, reason: why } = this.#proof();
+    return {
+      id: this.id,
+      kind: this.#step.kind,
+      target: this.#resolved?.target ?? [],
+      state: outcome,
+      ...defined({ beganAtMs: this.beganAtMs, endedAtMs: this.#endedAtMs }),
+      effect,
+      ...defined({ reason: why }),
+      ...(this.#context.ofCore === true ? { ofCore: true as const } : {}),
+    };
+  }
+
+  #armTrigger(when: When, on: { fire(by?: NodeId): void; gaveUp(reason: string): void; never(reason: string): void }): void {
     const live = { waiting: true };
-    disarms.push(() => {
+    this.#disarms.push(() => {
       live.waiting = false;
     });
     const begun = (fromMs: Ms): void => {
-      if (live.waiting) disarms.push(context.triggers.arm(when, fromMs, on));
+      if (live.waiting) this.#disarms.push(this.#context.triggers.arm(when, fromMs, on));
     };
-    context.whenBegun(when.after, begun, (why) => {
+    this.#context.whenBegun(when.after, begun, (why) => {
       if (live.waiting) on.never(why);
     });
   }
 
-  function resolve(by?: NodeId): void {
-    state = 'resolving';
+  /** Begins the step as soon as its targets are known. `by`: the sender of the message that set it off. */
+  strike(by?: NodeId): void {
+    this.state = 'resolving';
     // If a client sent the message, there is no node to strike.
-    setOffBy = by !== undefined && context.nodes.includes(by) ? by : undefined;
-    const can = context.can(step.kind);
-    if (can !== true) {
-      miss(can);
-      return;
-    }
-    const withinMs = step.resolveWithinMs ?? defaultResolveWithinMs;
-    const giveUp = (): void => miss(`waited ${withinMs} ms for ${waitsFor}`);
-    const endMs = context.endOfDrawn?.();
-    if (endMs === undefined) timer = clock.timer(withinMs, giveUp);
+    this.#setOffBy = by !== undefined && this.#context.nodes.includes(by) ? by : undefined;
+    const can = this.#context.can(this.#step.kind);
+    if (can !== true) return this.#miss(can);
+    const withinMs = this.#step.resolveWithinMs ?? defaultResolveWithinMs;
+    const giveUp = (): void => this.#miss(`waited ${withinMs} ms for ${this.#waitsFor}`);
+    const endMs = this.#context.endOfDrawn?.();
+    if (endMs === undefined) this.#timer = this.#context.clock.timer(withinMs, giveUp);
     else {
       // The latest start at which the fault can still last for its drawn duration.
-      const leftMs = Math.max(0, endMs - (step.forMs ?? 0) - clock.now());
-      timer = clock.timer(Math.min(withinMs, leftMs), () => {
-        tryResolve(onAnyNode(step, ['leader', 'follower']));
-        if (state === 'resolving') giveUp();
+      const leftMs = Math.max(0, endMs - (this.#step.forMs ?? 0) - this.#context.clock.now());
+      this.#timer = this.#context.clock.timer(Math.min(withinMs, leftMs), () => {
+        this.#tryResolve(onAnyNode(this.#step, ['leader', 'follower']));
+        if (this.state === 'resolving') giveUp();
       });
     }
-    tryResolve(endMs !== undefined && setOffBy === undefined ? onAnyNode(step, [triggerRole]) : step);
+    this.#tryResolve(endMs !== undefined && this.#setOffBy === undefined ? onAnyNode(this.#step, [triggerRole]) : this.#step);
   }
 
-  function tryResolve(requested: FaultStep = step): void {
-    const resolution = resolveStep(requested, order, { ...context, setOffBy });
-    if ('waitsFor' in resolution) waitsFor = resolution.waitsFor;
-    else if ('impossible' in resolution) miss(resolution.impossible);
-    else begin(resolution);
+  #tryResolve(requested: FaultStep = this.#step): void {
+    const resolution = resolveStep(requested, this.#order, { ...this.#context, setOffBy: this.#setOffBy });
+    if ('waitsFor' in resolution) this.#waitsFor = resolution.waitsFor;
+    else if ('impossible' in resolution) this.#miss(resolution.impossible);
+    else this.#begin(resolution);
   }
 
-  function begin(resolution: ResolvedStep): void {
-    dropTriggers();
-    resolved = resolution;
-    state = 'beginning';
-    beganAtMs = roundMs(clock.now());
-    absence = leaderStruck(resolution);
-    context.record('fault-begin', { id: step.id, kind: step.kind, target: resolution.target });
+  #begin(resolution: ResolvedStep): void {
+    this.#dropTriggers();
+    this.#resolved = resolution;
+    this.state = 'beginning';
+    this.beganAtMs = roundMs(this.#context.clock.now());
+    this.#absence = this.#leaderStruck(resolution);
+    this.#context.record('fault-begin', { id: this.id, kind: this.#step.kind, target: resolution.target });
     resolution.fault.begin(() => {
-      state = 'active';
-      inForceAtMs = clock.now();
-      if (endRequested || resolution.fault.proof().state === 'missing') end();
-      else if (step.forMs !== undefined) timer = clock.timer(step.forMs, end);
-      context.inForce();
+      this.state = 'active';
+      this.#inForceAtMs = this.#context.clock.now();
+      if (this.#endRequested || resolution.fault.proof().state === 'missing') this.end();
+      else if (this.#step.forMs !== undefined) this.#timer = this.#context.clock.timer(this.#step.forMs, () => this.end());
+      this.#context.inForce();
     });
-    if (step.until !== undefined && !isEnding()) armTrigger(step.until, { fire: () => end(), gaveUp: () => end(), never: () => {} });
-    context.begun(self);
+    if (this.#step.until !== undefined && !isOver(this.state))
+      this.#armTrigger(this.#step.until, { fire: () => this.end(), gaveUp: () => this.end(), never: () => {} });
+    this.#context.begun(this);
   }
 
-  function isEnding(): boolean {
-    return state === 'ending' || state === 'done';
+  #finish(): void {
+    this.state = 'done';
+    this.#endedAtMs = roundMs(this.#context.clock.now());
+    this.#recordEnd();
   }
 
-  /** A fault that is still beginning ends once it is in force: its effect must be complete before it can be undone. */
-  function end(): void {
-    if (state === 'beginning') endRequested = true;
-    if (state !== 'active' || resolved === undefined) return;
-    state = 'ending';
-    dropTriggers();
-    if (absence !== undefined) absence.awayMs = roundMs(clock.now() - inForceAtMs);
-    resolved.fault.end(() => finish());
+  #miss(why: string): void {
+    this.#dropTriggers();
+    this.state = 'done';
+    this.reason = why;
+    this.#recordEnd();
   }
 
-  function finish(): void {
-    state = 'done';
-    endedAtMs = roundMs(clock.now());
-    recordEnd();
+  #recordEnd(): void {
+    const { state: outcome, effect, reason: why } = this.#proof();
+    this.#context.record('fault-end', { id: this.id, state: outcome, effect, ...defined({ reason: why }) });
+    this.#context.done(this);
   }
 
-  function miss(why: string): void {
-    dropTriggers();
-    state = 'done';
-    reason = why;
-    recordEnd();
+  #dropTriggers(): void {
+    for (const disarm of this.#disarms.splice(0)) disarm();
+    if (this.#timer !== undefined) this.#context.clock.cancel(this.#timer);
+    this.#timer = undefined;
   }
 
-  function recordEnd(): void {
-    const { state: outcome, effect, reason: why } = proof();
-    context.record('fault-end', { id: step.id, state: outcome, effect, ...defined({ reason: why }) });
-    context.done(self);
-  }
-
-  function dropTriggers(): void {
-    for (const disarm of disarms.splice(0)) disarm();
-    if (timer !== undefined) clock.cancel(timer);
-    timer = undefined;
-  }
-
-  function leaderStruck({ struck }: ResolvedStep): LeaderAbsence | undefined {
-    const { leadership, nodes } = context;
+  #leaderStruck({ struck }: ResolvedStep): LeaderAbsence | undefined {
+    const { leadership, nodes } = this.#context;
     const leader = leadership.leader();
     const epoch = leadership.highestEpoch();
     if (leader === undefined || epoch === undefined || !struck.includes(leader)) return undefined;
     const others = nodes.filter((node) => !struck.includes(node));
-    const canLead = context.whoServes({ nodes, up: others, cuts: [] }).length > 0;
-    return beginAbsence(step, canLead, epoch, context.disturbed(step.id));
+    const canLead = this.#context.whoServes({ nodes, up: others, cuts: [] }).length > 0;
+    return beginAbsence(this.#step, canLead, epoch, this.#context.disturbed(this.id));
   }
 
-  function proof(): Proof {
-    if (resolved === undefined) return { state: 'missing', effect: {}, reason: reason ?? 'it has not begun' };
-    const proven = resolved.fault.proof();
-    const own = context.correctProof?.(proven) ?? proven;
-    const epoch = context.leadership.highestEpoch();
-    return absence === undefined || epoch === undefined ? own : withLeaderProof(own, absence, epoch, context);
+  #proof(): Proof {
+    if (this.#resolved === undefined) return { state: 'missing', effect: {}, reason: this.reason ?? 'it has not begun' };
+    const proven = this.#resolved.fault.proof();
+    const own = this.#context.correctProof?.(proven) ?? proven;
+    const epoch = this.#context.leadership.highestEpoch();
+    return this.#absence === undefined || epoch === undefined ? own : withLeaderProof(own, this.#absence, epoch, this.#context);
   }
+}
 
-  function report(): FaultReport {
-    const { state: outcome, effect, reason: why } = proof();
-    return {
-      id: step.id,
-      kind: step.kind,
-      target: resolved?.target ?? [],
-      state: outcome,
-      ...defined({ beganAtMs, endedAtMs }),
-      effect,
-      ...defined({ reason: why }),
-      ...(context.ofCore === true ? { ofCore: true as const } : {}),
-    };
-  }
+function isOver(state: StepState): boolean {
+  return state === 'ending' || state === 'done';
 }
