@@ -73,6 +73,8 @@ export class EdnToJson {
       start = recordTag.lastIndex;
     }
     for (;;) {
+      this.setPlace = undefined;
+      this.hasNewline = false;
       const end = this.map(source, start);
       if (end !== full) return end;
       this.bytes = new Uint8Array(4 * this.bytes.length);
@@ -84,8 +86,9 @@ export class EdnToJson {
     return parseExactJson(this.decoder.decode(this.bytes.subarray(0, this.length))) as Record<string, unknown>;
   }
 
-  /** Each item is written with a comma after it, which a bracket may replace. The loop is one function for speed. */
-  private map({ text, codes }: EdnText, from: number): number {
+  /** Each item is written with a comma after it, which a bracket may replace. Keywords and brackets stay in the loop, for speed. */
+  private map(source: EdnText, from: number): number {
+    const { text, codes } = source;
     // V8 folds local constants, but not those of a bundled module.
     const newline = 10,
       quote = 34,
@@ -94,11 +97,9 @@ export class EdnToJson {
       closeList = 41,
       comma = 44,
       minus = 45,
-      dot = 46,
       zero = 48,
       colon = 58;
     const openVector = 91,
-      backslash = 92,
       closeVector = 93,
       openMap = 123,
       closeMap = 125;
@@ -120,8 +121,6 @@ export class EdnToJson {
     let field = 0;
     bytes[0] = openMap;
     closers[1] = closeMap;
-    this.setPlace = undefined;
-    this.hasNewline = false;
     for (;;) {
       let code = codes[at++] as number;
       const kind = kindOf[code];
@@ -133,8 +132,9 @@ export class EdnToJson {
       if (out + 2 > bytes.length) return full;
       const isKey = collection === isMap && (count & 1) === 0;
       const start = out;
+      const isKeyword = code === colon;
       let sum = 0;
-      if (code === colon) {
+      if (isKeyword) {
         bytes[out++] = quote;
         for (; ; at += 1) {
           code = codes[at] as number;
@@ -145,25 +145,9 @@ export class EdnToJson {
         if (out === start + 1 || bytes[start + 1] === colon || kindOf[code] === other) return -1;
         bytes[out++] = quote;
       } else if ((code >= zero && code <= zero + 9) || code === minus) {
-        if (isKey) bytes[out++] = quote;
-        const first = code === minus ? at : at - 1;
-        sum = code;
-        bytes[out++] = code;
-        for (; ; at += 1) {
-          code = codes[at] as number;
-          if (code < zero || code > zero + 9) break;
-          bytes[out++] = code;
-          sum = (Math.imul(sum, 31) + code) | 0;
-        }
-        const digits = at - first;
-        if (digits === 0 || digits > (isKey ? exactDigits : digitsLimit)) return -1;
-        if (codes[first] === zero && (digits > 1 || (codes[first - 1] === minus && code !== dot))) return -1;
-        if (isKey) bytes[out++] = quote;
-        if ((kindOf[code] as number) < blank) {
-          const after = isKey ? -1 : endOfNumber(text, at);
-          if (after === -1) return -1;
-          for (; at < after; at += 1) if ((codes[at] as number) <= zero + 9) bytes[out++] = codes[at] as number;
-        }
+        at = this.number(source, at - 1, out, isKey);
+        if (at === -1) return -1;
+        out = this.length;
         // Jepsen uses the index -1 for an operation that has no position in a history yet.
         if (depth === 1 && bytes[start] === minus && !isKey && this.isField(field, '"index"')) {
           if (out !== start + 2 || bytes[start + 1] !== zero + 1) return -1;
@@ -186,16 +170,12 @@ export class EdnToJson {
         bytes[out++] = comma;
         continue;
       } else if (code === quote) {
-        this.length = out;
-        at = this.string(text, at);
+        at = this.string(text, at, out);
         if (at === -1) return -1;
         out = this.length;
         if (out > bytes.length) return full;
         // A key with an escape may equal one without.
-        for (let i = start + 1; isKey && i < out - 1; i += 1) {
-          if (bytes[i] === backslash) return -1;
-          sum = (Math.imul(sum, 31) + (bytes[i] as number)) | 0;
-        }
+        if (isKey && bytes.subarray(start, out).includes(0x5c)) return -1;
       } else if (isKey) return -1;
       else if (code === openVector || code === openMap || code === openList || code === hash) {
         if (depth === depthLimit || collection === isSet) return -1;
@@ -214,20 +194,49 @@ export class EdnToJson {
         continue;
       } else {
         const word = words[code === 0x6e ? 0 : code === 0x74 ? 1 : 2];
-        const edn = word[0];
-        const json = word[1];
-        for (let i = 0; i < edn.length; i += 1) if (codes[at - 1 + i] !== edn.charCodeAt(i)) return -1;
-        at += edn.length - 1;
+        if (!text.startsWith(word[0], at - 1)) return -1;
+        at += word[0].length - 1;
         if ((kindOf[codes[at] as number] as number) < blank) return -1;
-        for (let i = 0; i < json.length; i += 1) bytes[out++] = json.charCodeAt(i);
+        for (let i = 0; i < word[1].length; i += 1) bytes[out++] = word[1].charCodeAt(i);
       }
       if (isKey) {
-        if (!this.isNewKey(depth, count >> 1, sum)) return -1;
+        if (!this.isNewKey(depth, count >> 1, isKeyword ? sum : this.keyHash(start + 1, out - 1))) return -1;
         if (depth === 1) field = start;
       }
       bytes[out++] = isKey ? colon : comma;
       count += 1;
     }
+  }
+
+  /** Writes the number that begins at `from` to `start`, sets `length` to its end there, and returns the offset after it, or -1. */
+  private number({ text, codes }: EdnText, from: number, start: number, isKey: boolean): number {
+    const { bytes } = this;
+    const first = codes[from] === 0x2d ? from + 1 : from;
+    let at = from + 1;
+    let out = start;
+    if (isKey) bytes[out++] = 0x22;
+    bytes[out++] = codes[from] as number;
+    let code = codes[at] as number;
+    for (; code >= 0x30 && code <= 0x39; code = codes[++at] as number) bytes[out++] = code;
+    const digits = at - first;
+    if (digits === 0 || digits > (isKey ? exactDigits : digitsLimit)) return -1;
+    // JSON has no leading zeros, and the integer -0 would become another value.
+    if (codes[first] === 0x30 && (digits > 1 || (first > from && code !== 0x2e))) return -1;
+    if (isKey) bytes[out++] = 0x22;
+    if ((kinds[code] as number) < 2) {
+      const after = isKey ? -1 : endOfNumber(text, at);
+      if (after === -1) return -1;
+      for (; at < after; at += 1) if ((codes[at] as number) <= 0x39) bytes[out++] = codes[at] as number;
+    }
+    this.length = out;
+    return at;
+  }
+
+  /** The same hash as that of a keyword with these bytes. */
+  private keyHash(from: number, to: number): number {
+    let sum = 0;
+    for (let i = from; i < to; i += 1) sum = (Math.imul(sum, 31) + (this.bytes[i] as number)) | 0;
+    return sum;
   }
 
   private isField(from: number, quotedName: string): boolean {
@@ -248,10 +257,10 @@ export class EdnToJson {
     return (manyKeys[depth] as Set<number>).add(sum).size > count;
   }
 
-  /** Writes the string that continues at `from`, and returns the offset after it, or -1. */
-  private string(text: string, from: number): number {
+  /** Writes the string that continues at `from` to `start`, sets `length` to its end there, and returns the offset after it, or -1. */
+  private string(text: string, from: number, start: number): number {
     const { bytes } = this;
-    let out = this.length;
+    let out = start;
     bytes[out++] = 0x22;
     for (let at = from; at < text.length; at += 1) {
       const code = text.charCodeAt(at);
