@@ -1,14 +1,16 @@
-import type {
-  About,
-  CheckContext,
-  Checker,
-  CheckerResult,
-  CheckerRule,
-  CheckerSession,
-  Finding,
-  NodeId,
-  TraceEvent,
-  TraceItem,
+import {
+  type About,
+  type CheckContext,
+  type Checker,
+  type CheckerResult,
+  type CheckerRule,
+  type Finding,
+  type NodeId,
+  referTo,
+  type TraceEvent,
+  type TraceReader,
+  traceSession,
+  withVerdict,
 } from '../../src/core/index.ts';
 
 const about: About = {
@@ -20,9 +22,7 @@ const about: About = {
   from: 'Castro and Liskov, "Practical Byzantine Fault Tolerance and Proactive Recovery" (2002), section 4.',
 };
 
-type RuleName = 'one-per-slot' | 'one-vote' | 'no-gap' | 'equal-states' | 'certificate' | 'committed-kept';
-
-const rules: Readonly<Record<RuleName, CheckerRule>> = {
+const rules = {
   'one-per-slot': {
     holds: 'All replicas execute the same batch in a slot.',
     anomaly: 'agreement violated',
@@ -61,7 +61,9 @@ const rules: Readonly<Record<RuleName, CheckerRule>> = {
     why: 'It never carries out what the others carry out there.',
     rank: 6,
   },
-};
+} satisfies Record<string, CheckerRule>;
+
+type RuleName = keyof typeof rules;
 
 /** Maximum number of findings of one rule. */
 const FINDINGS_MAX = 5;
@@ -72,10 +74,10 @@ export const agreement: Checker = {
   about,
   rules,
   words: ['execute', 'checkpoint', 'restore', 'accept', 'voters', 'stable'],
-  open: (context) => new AgreementSession(context),
+  open: (context) => traceSession(context, new AgreementSession(context)),
 };
 
-class AgreementSession implements CheckerSession {
+class AgreementSession implements TraceReader {
   readonly #found: (finding: Finding) => void;
   /** The votes that decide among `n` replicas, of which a third may lie. */
   readonly #quorum: number;
@@ -94,34 +96,15 @@ class AgreementSession implements CheckerSession {
   /** What each replica has said about a slot: the first message of each kind with each digest, and who got one. */
   readonly #statements = new Map<number, Map<string, Statement>>();
   readonly #findings: Finding[] = [];
-  readonly #counts: Record<RuleName, number> = {
-    'one-per-slot': 0,
-    'equal-states': 0,
-    'committed-kept': 0,
-    certificate: 0,
-    'one-vote': 0,
-    'no-gap': 0,
-  };
-  /** Why not everything could be checked. */
-  #blindSpot: string | undefined;
+  readonly #counts = Object.fromEntries(Object.keys(rules).map((rule) => [rule, 0])) as Record<RuleName, number>;
 
-  constructor({ traced, plan, found }: CheckContext) {
+  constructor({ plan, found }: CheckContext) {
     const { length } = plan.system.nodes;
     this.#quorum = Math.ceil((length + Math.floor((length - 1) / 3) + 1) / 2);
     this.#found = found;
-    if (!traced) this.#blindSpot = 'the system writes no trace';
   }
 
-  history(): void {
-    // This checker uses only the trace of the nodes.
-  }
-
-  trace(item: TraceItem): void {
-    if (item.kind === 'gap') {
-      this.#blindSpot ??= `the trace of ${item.node} has a gap in boot ${item.boot} after event ${item.afterSeq}: ${item.reason}`;
-      return;
-    }
-    const { event } = item;
+  event(event: TraceEvent): void {
     const { node } = event;
     const slot = Number(event['slot']);
     switch (event.event) {
@@ -159,14 +142,11 @@ class AgreementSession implements CheckerSession {
     }
   }
 
-  finish(): CheckerResult {
+  finish(blindSpot: string | undefined): CheckerResult {
     // A vote that is missing in the trace may have been given.
-    if (this.#blindSpot === undefined) for (const event of this.#decisions) this.#checkCertificate(event, Number(event['slot']));
-    const [first] = this.#findings;
-    const common = { findings: this.#findings, counts: this.#counts };
-    if (first !== undefined) return { verdict: 'invalid', reason: first.message, ...common };
-    const reason = this.#blindSpot ?? (this.#executed.size === 0 ? 'no replica executed a batch' : undefined);
-    return reason === undefined ? { verdict: 'valid', ...common } : { verdict: 'unknown', reason, ...common };
+    if (blindSpot === undefined) for (const event of this.#decisions) this.#checkCertificate(event, Number(event['slot']));
+    const reason = blindSpot ?? (this.#executed.size === 0 ? 'no replica executed a batch' : undefined);
+    return withVerdict({ findings: this.#findings, counts: this.#counts }, reason);
   }
 
   #checkOrder(event: TraceEvent, slot: number): void {
@@ -259,7 +239,7 @@ class AgreementSession implements CheckerSession {
       rule,
       title,
       message: [`${title}.`, ...contradictions.map(describeContradiction)].join(' '),
-      trace: cited.map(({ node, boot, seq, at }) => ({ node, boot, seq, at })),
+      trace: cited.map(referTo),
       ...(cause === undefined ? {} : { node: cause[0].event.node }),
     };
     this.#findings.push(finding);

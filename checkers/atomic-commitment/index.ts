@@ -4,14 +4,16 @@ import {
   type Checker,
   type CheckerResult,
   type CheckerRule,
-  type CheckerSession,
   type Finding,
   type Json,
   type Ms,
   type NodeId,
+  referTo,
   roundMs,
   type TraceEvent,
-  type TraceItem,
+  type TraceReader,
+  traceSession,
+  withVerdict,
 } from '../../src/core/index.ts';
 
 const about: About = {
@@ -76,51 +78,40 @@ export const atomicCommitment: Checker = {
   about,
   rules,
   words: ['prepare', 'vote', 'decide', 'transaction', 'participants', 'votedYes', 'commit'],
-  open: (context) => new AtomicCommitmentSession(context),
+  open: (context) => traceSession(context, new AtomicCommitmentSession(context)),
 };
 
 /** Transactions are checked when all events are known, so the order in which the events of different nodes arrive does not matter. */
-class AtomicCommitmentSession implements CheckerSession {
+class AtomicCommitmentSession implements TraceReader {
   readonly #transactionsMax: number;
   readonly #transactions = new Map<Json, Transaction>();
   readonly #outages = new Outages();
   /** Why not everything could be checked. */
   #blindSpot: string | undefined;
 
-  constructor({ traced, plan }: CheckContext) {
+  constructor({ plan }: CheckContext) {
     this.#transactionsMax = Math.floor(plan.limits.checkerMemoryBytes / BYTES_PER_TRANSACTION);
-    if (!traced) this.#blindSpot = 'the system writes no trace';
   }
 
-  history(): void {
-    // This checker uses only the trace of the nodes.
-  }
-
-  trace(item: TraceItem): void {
-    if (item.kind === 'gap') {
-      this.#blindSpot ??= `the trace of ${item.node} has a gap in boot ${item.boot} after event ${item.afterSeq}: ${item.reason}`;
-      return;
-    }
-    const { event } = item;
+  event(event: TraceEvent): void {
     this.#outages.add(event);
     if (event.event === 'prepare') this.#transactionOf(event).begin = event;
     if (event.event === 'vote') this.#transactionOf(event).votes.push(event);
     if (event.event === 'decide') this.#transactionOf(event).decisions.push(event);
   }
 
-  finish(): CheckerResult {
+  finish(gap: string | undefined): CheckerResult {
+    const blindSpot = gap ?? this.#blindSpot;
     const counts = { 'same-decision': 0, 'no-reversal': 0, 'commit-needs-votes': 0, 'votes-commit': 0, blockedMs: 0 };
     const findings: Finding[] = [];
     for (const transaction of this.#transactions.values()) {
-      for (const [rule, violation] of evaluate(transaction, this.#blindSpot === undefined)) {
+      for (const [rule, violation] of evaluate(transaction, blindSpot === undefined)) {
         counts[rule] += 1;
         if (violation !== undefined && findings.length < FINDINGS_MAX) findings.push({ rule, ...violation });
       }
     }
     counts.blockedMs = roundMs(this.#outages.blockedMs([...this.#transactions.values()]));
-    if (findings.length > 0) return { verdict: 'invalid', reason: findings[0]?.message ?? '', findings, counts };
-    const reason = this.#blindSpot ?? (this.#transactions.size === 0 ? 'the trace has no transaction' : undefined);
-    return reason === undefined ? { verdict: 'valid', findings, counts } : { verdict: 'unknown', reason, findings, counts };
+    return withVerdict({ findings, counts }, blindSpot ?? (this.#transactions.size === 0 ? 'the trace has no transaction' : undefined));
   }
 
   #transactionOf({ transaction = null }: TraceEvent): Transaction {
@@ -171,7 +162,7 @@ function evaluate({ begin, votes, decisions }: Transaction, isComplete: boolean)
 
 function describe(events: readonly TraceEvent[], start: string, end = ''): Violation {
   const title = [start, `transaction ${String(events[0]?.['transaction'])}`, end].join(' ').trimEnd();
-  return { title, message: `${title}.`, trace: events.map(({ node, boot, seq, at }) => ({ node, boot, seq, at })) };
+  return { title, message: `${title}.`, trace: events.map(referTo) };
 }
 
 /** The times at which nodes were down: from the last event of a boot to the first one of the next. */

@@ -3,14 +3,16 @@ import {
   type Checker,
   type CheckerResult,
   type CheckerRule,
-  type CheckerSession,
   type Finding,
+  getOrInsert,
   type HistoryEvent,
   isClientEvent,
   type Ms,
   type NodeId,
+  referTo,
   type TraceEvent,
-  type TraceItem,
+  type TraceReader,
+  traceSession,
 } from '../../src/core/index.ts';
 
 const about: About = {
@@ -60,7 +62,7 @@ export const failureDetection: Checker = {
   about,
   rules,
   words: ['watch', 'suspect', 'alive'],
-  open: ({ traced }) => new FailureDetectionSession(traced),
+  open: (context) => traceSession(context, new FailureDetectionSession()),
 };
 
 interface Span {
@@ -107,17 +109,11 @@ interface Crash {
   readonly afterMs: Ms | undefined;
 }
 
-class FailureDetectionSession implements CheckerSession {
-  readonly #traced: boolean;
+class FailureDetectionSession implements TraceReader {
   readonly #boots = new Map<string, Boot>();
   readonly #faults = new Map<string, Span>();
   readonly #findings: Finding[] = [];
-  #gap: string | undefined;
   #endMs = 0;
-
-  constructor(traced: boolean) {
-    this.#traced = traced;
-  }
 
   history(event: HistoryEvent): void {
     if (isClientEvent(event)) return;
@@ -128,12 +124,7 @@ class FailureDetectionSession implements CheckerSession {
     if (fault !== undefined) fault.toMs = atMs;
   }
 
-  trace(item: TraceItem): void {
-    if (item.kind === 'gap') {
-      this.#gap ??= `the trace of ${item.node} has a gap: ${item.reason}`;
-      return;
-    }
-    const { event } = item;
+  event(event: TraceEvent): void {
     const boot = this.#bootOf(event);
     if (event.at - boot.toMs > boot.noticesWithinMs / 4) boot.pauses.push({ fromMs: boot.toMs, toMs: event.at });
     boot.toMs = event.at;
@@ -147,8 +138,7 @@ class FailureDetectionSession implements CheckerSession {
     else if (event.event === 'suspect' || event.event === 'alive') this.#judged(boot, event);
   }
 
-  finish(): CheckerResult {
-    const reason = this.#traced ? this.#gap : 'the system writes no trace';
+  finish(reason: string | undefined): CheckerResult {
     if (reason !== undefined && this.#findings.length === 0) return { verdict: 'unknown', reason, findings: [] };
     const boots = [...this.#boots.values()];
     const suspicions = boots.flatMap((watcher) => watcher.suspicions.map((suspicion) => ({ watcher, suspicion })));
@@ -180,14 +170,10 @@ class FailureDetectionSession implements CheckerSession {
   }
 
   #bootOf({ node, boot, at }: TraceEvent): Boot {
-    const name = `${node}/${boot}`;
-    let known = this.#boots.get(name);
-    if (known === undefined) {
+    return getOrInsert(this.#boots, `${node}/${boot}`, () => {
       const empty = { pauses: [], suspicions: [], latest: new Map(), receipts: [], sentAt: new Map() };
-      known = { node, boot, fromMs: at, toMs: at, noticesWithinMs: Number.POSITIVE_INFINITY, ...empty };
-      this.#boots.set(name, known);
-    }
-    return known;
+      return { node, boot, fromMs: at, toMs: at, noticesWithinMs: Number.POSITIVE_INFINITY, ...empty };
+    });
   }
 
   #judged(boot: Boot, event: TraceEvent): void {
@@ -284,10 +270,6 @@ function unnoticed(down: Boot, watcher: Boot): Finding {
 
 function findingOf(rule: Rule, title: string, events: readonly TraceEvent[], further = ''): Finding {
   return { rule, title, message: `${title}.${further}`, trace: events.map(referTo) };
-}
-
-function referTo({ node, boot, seq, at }: TraceEvent): { node: NodeId; boot: number; seq: number; at: Ms } {
-  return { node, boot, seq, at };
 }
 
 function overlapMs(a: Span, b: Span): Ms {

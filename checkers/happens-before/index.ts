@@ -3,12 +3,13 @@ import {
   type Checker,
   type CheckerResult,
   type CheckerRule,
-  type CheckerSession,
   type Finding,
   getOrInsert,
   isJsonObject,
+  referTo,
   type TraceEvent,
-  type TraceItem,
+  type TraceReader,
+  traceSession,
 } from '../../src/core/index.ts';
 
 const about: About = {
@@ -44,7 +45,7 @@ export const happensBefore: Checker = {
   description: 'The logical clocks of the nodes show which event happened before which.',
   about,
   rules,
-  open: ({ traced }) => new HappensBeforeSession(traced),
+  open: (context) => traceSession(context, new HappensBeforeSession(context.traced)),
 };
 
 /** What the messages prove about the last event of a process. */
@@ -62,8 +63,7 @@ interface Sent {
   readonly known: Readonly<Record<string, number>>;
 }
 
-class HappensBeforeSession implements CheckerSession {
-  readonly #traced: boolean;
+class HappensBeforeSession implements TraceReader {
   readonly #processes = new Map<string, Process>();
   /** By process and number of the event. */
   readonly #sent = new Map<string, Sent>();
@@ -72,34 +72,22 @@ class HappensBeforeSession implements CheckerSession {
   /** Processes whose vector clocks were wrong: they stay wrong. */
   readonly #wrong = new Set<string>();
   readonly #findings: Finding[] = [];
-  #gap: string | undefined;
+  readonly #traced: boolean;
   #count = 0;
 
   constructor(traced: boolean) {
     this.#traced = traced;
   }
 
-  history(): void {
-    // Clients have no clocks.
-  }
-
-  trace(item: TraceItem): void {
-    if (item.kind === 'gap') {
-      this.#gap ??= `the trace of ${item.node} has a gap: ${item.reason}`;
-      return;
-    }
-    const name = processOf(item.event.node, item.event.boot);
+  event(event: TraceEvent): void {
+    const name = processOf(event.node, event.boot);
     const process = getOrInsert(this.#processes, name, () => ({ name, known: {}, last: undefined, waiting: [] }));
-    process.waiting.push(item.event);
+    process.waiting.push(event);
     if (process.waiting.length === 1) this.#goOn(process);
   }
 
-  finish(): CheckerResult {
-    const reason = !this.#traced
-      ? 'the system writes no trace'
-      : this.#count === 0
-        ? 'the nodes have no logical clocks: the setting `clocks: true` adds them'
-        : this.#gap;
+  finish(blindSpot: string | undefined): CheckerResult {
+    const reason = this.#traced && this.#count === 0 ? 'the nodes have no logical clocks: the setting `clocks: true` adds them' : blindSpot;
     if (reason !== undefined && this.#findings.length === 0) return { verdict: 'unknown', reason, findings: [] };
     return {
       verdict: this.#findings.length === 0 ? 'valid' : 'invalid',
@@ -163,7 +151,7 @@ class HappensBeforeSession implements CheckerSession {
   }
 
   #found(rule: keyof typeof rules, events: readonly TraceEvent[], title: string, further = ''): void {
-    const trace = events.map(({ node, boot, seq, at }) => ({ node, boot, seq, at }));
+    const trace = events.map(referTo);
     // The clock of the last event is wrong.
     const node = events.at(-1)?.node ?? '';
     this.#findings.push({ rule, title, message: `${title.charAt(0).toUpperCase()}${title.slice(1)}.${further}`, node, trace });

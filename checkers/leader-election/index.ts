@@ -3,14 +3,16 @@ import {
   type Checker,
   type CheckerResult,
   type CheckerRule,
-  type CheckerSession,
   type Finding,
   type HistoryEvent,
   isClientEvent,
   isJsonObject,
   type NodeId,
+  referTo,
   type TraceEvent,
-  type TraceItem,
+  type TraceReader,
+  type TraceReference,
+  traceSession,
 } from '../../src/core/index.ts';
 
 const about: About = {
@@ -55,7 +57,7 @@ export const leaderElection: Checker = {
   about,
   rules,
   words: ['lead', 'step-down'],
-  open: ({ traced }) => new LeaderElectionSession(traced),
+  open: (context) => traceSession(context, new LeaderElectionSession()),
 };
 
 /** The time in which one node led. */
@@ -69,8 +71,6 @@ interface Leadership {
   readonly heard: { readonly from: NodeId; readonly at: number }[];
 }
 
-type TraceReference = NonNullable<Finding['trace']>[number];
-
 /** Who led in an epoch, and where that was first seen: in the answer to a client, or in the trace of the leader. */
 interface Claim {
   readonly leader: string;
@@ -78,18 +78,12 @@ interface Claim {
   readonly trace: readonly TraceReference[];
 }
 
-class LeaderElectionSession implements CheckerSession {
-  readonly #traced: boolean;
+class LeaderElectionSession implements TraceReader {
   readonly #leaderships: Leadership[] = [];
   /** By node: its leadership that has not ended. */
   readonly #current = new Map<NodeId, Leadership>();
   readonly #epochs = new Map<number, Claim>();
   readonly #findings: Finding[] = [];
-  #gap: string | undefined;
-
-  constructor(traced: boolean) {
-    this.#traced = traced;
-  }
 
   history(event: HistoryEvent): void {
     if (!isClientEvent(event) || event.type !== 'ok' || !isJsonObject(event.value)) return;
@@ -97,12 +91,7 @@ class LeaderElectionSession implements CheckerSession {
     if (typeof leader === 'string' && typeof epoch === 'number') this.#claim(epoch, { leader, events: [event.index], trace: [] });
   }
 
-  trace(item: TraceItem): void {
-    if (item.kind === 'gap') {
-      this.#gap ??= `the trace of ${item.node} has a gap: ${item.reason}`;
-      return;
-    }
-    const { event } = item;
+  event(event: TraceEvent): void {
     const { node, boot, at } = event;
     const current = this.#current.get(node);
     if (current !== undefined && current.lead.boot === boot) {
@@ -118,8 +107,7 @@ class LeaderElectionSession implements CheckerSession {
     this.#claim(Number(event['epoch']), { leader: node, events: [], trace: [referTo(event)] });
   }
 
-  finish(): CheckerResult {
-    const reason = this.#traced ? this.#gap : 'the system writes no trace';
+  finish(reason: string | undefined): CheckerResult {
     if (reason !== undefined && this.#findings.length === 0) return { verdict: 'unknown', reason, findings: [] };
     const overlaps = (reason === undefined ? this.#findOverlaps() : []).sort((a, b) => b.evidence.forMs - a.evidence.forMs);
     const lasting = overlaps.filter(({ evidence }) => evidence.lasts).length;
@@ -185,8 +173,4 @@ function findingOf(earlier: TraceEvent, later: TraceEvent, forMs: number): Overl
     trace: [earlier, later].map(referTo),
     evidence: { forMs: Math.round(forMs), lasts },
   };
-}
-
-function referTo({ node, boot, seq, at }: TraceEvent): TraceReference {
-  return { node, boot, seq, at };
 }

@@ -1,13 +1,15 @@
-import type {
-  About,
-  Checker,
-  CheckerResult,
-  CheckerRule,
-  CheckerSession,
-  Finding,
-  NodeId,
-  TraceEvent,
-  TraceItem,
+import {
+  type About,
+  type Checker,
+  type CheckerResult,
+  type CheckerRule,
+  type Finding,
+  getOrInsert,
+  type NodeId,
+  referTo,
+  type TraceEvent,
+  type TraceReader,
+  traceSession,
 } from '../../src/core/index.ts';
 
 const about: About = {
@@ -54,7 +56,7 @@ export const mutualExclusion: Checker = {
   about,
   rules,
   words: ['request', 'reply', 'enter', 'leave', 'lock', 'timestamp'],
-  open: ({ plan, traced }) => new MutualExclusionSession(plan.system.nodes, traced),
+  open: (context) => traceSession(context, new MutualExclusionSession(context.plan.system.nodes)),
 };
 
 /** A stay of a node inside a lock. */
@@ -66,9 +68,8 @@ interface Visit {
 /** More findings of one rule are counted, but not listed. */
 const FINDINGS_MAX = 10;
 
-class MutualExclusionSession implements CheckerSession {
+class MutualExclusionSession implements TraceReader {
   readonly #nodes: readonly NodeId[];
-  readonly #traced: boolean;
   /** By lock, in the order in which the events come. */
   readonly #visits = new Map<string, Visit[]>();
   /** When each message was sent for the first time. */
@@ -76,23 +77,12 @@ class MutualExclusionSession implements CheckerSession {
   /** Requests and replies of all entries, without repeated ones. */
   #messages = 0;
   #repeated = 0;
-  #gap: string | undefined;
 
-  constructor(nodes: readonly NodeId[], traced: boolean) {
+  constructor(nodes: readonly NodeId[]) {
     this.#nodes = nodes;
-    this.#traced = traced;
   }
 
-  history(): void {
-    // The nodes' traces show more than the clients, whom `linearizability` checks.
-  }
-
-  trace(item: TraceItem): void {
-    if (item.kind === 'gap') {
-      this.#gap ??= `the trace of ${item.node} has a gap: ${item.reason}`;
-      return;
-    }
-    const { event } = item;
+  event(event: TraceEvent): void {
     const visits = this.#visitsOf(event);
     if (event.event === 'enter') visits.push({ enter: event, leftAt: Number.POSITIVE_INFINITY });
     else if (event.event === 'leave') {
@@ -105,8 +95,7 @@ class MutualExclusionSession implements CheckerSession {
     }
   }
 
-  finish(): CheckerResult {
-    const reason = this.#traced ? this.#gap : 'the system writes no trace';
+  finish(reason: string | undefined): CheckerResult {
     if (reason !== undefined) return { verdict: 'unknown', reason, findings: [] };
     const entries = [...this.#visits.values()].reduce((sum, { length }) => sum + length, 0);
     const findings = [...this.#visits.values()].flatMap((visits) => this.#check(visits));
@@ -125,11 +114,7 @@ class MutualExclusionSession implements CheckerSession {
   }
 
   #visitsOf({ lock }: TraceEvent): Visit[] {
-    const known = this.#visits.get(String(lock));
-    if (known !== undefined || lock === undefined) return known ?? [];
-    const added: Visit[] = [];
-    this.#visits.set(String(lock), added);
-    return added;
+    return lock === undefined ? [] : getOrInsert(this.#visits, String(lock), () => []);
   }
 
   #check(visits: readonly Visit[]): Finding[] {
@@ -188,6 +173,6 @@ function findingOf(rule: Rule, title: string, events: readonly TraceEvent[]): Fi
     title,
     message: `${title}: ${lock} (timestamps of the requests: ${requests}).`,
     key: lock,
-    trace: events.map(({ node, boot, seq, at }) => ({ node, boot, seq, at })),
+    trace: events.map(referTo),
   };
 }

@@ -3,7 +3,6 @@ import {
   type CheckContext,
   type Checker,
   type CheckerResult,
-  type CheckerSession,
   getOrInsert,
   type HistoryEvent,
   type Lane,
@@ -11,7 +10,10 @@ import {
   type Ms,
   monotonicStartOf,
   roundMs,
-  type TraceItem,
+  type TraceEvent,
+  type TraceReader,
+  traceSession,
+  withVerdict,
   worldNamed,
 } from '../../src/core/index.ts';
 import { Evaluation, rules } from './rules.ts';
@@ -42,11 +44,11 @@ export const rangeOwnership: Checker = {
   about,
   rules,
   words: eventNames,
-  open: (context) => new RangeOwnershipSession(context),
+  open: (context) => traceSession(context, new RangeOwnershipSession(context)),
 };
 
 /** The rules are evaluated when all events are known, so the order in which the events of different nodes arrive does not matter. */
-class RangeOwnershipSession implements CheckerSession {
+class RangeOwnershipSession implements TraceReader {
   readonly #trace = new RangeTrace();
   readonly #itemsMax: number;
   readonly #hasOneClock: boolean;
@@ -55,26 +57,24 @@ class RangeOwnershipSession implements CheckerSession {
   /** Why not everything could be checked. */
   #blindSpot: string | undefined;
 
-  constructor({ traced, plan }: CheckContext) {
+  constructor({ plan }: CheckContext) {
     this.#itemsMax = plan.limits.checkerMemoryBytes / BYTES_PER_ITEM;
     this.#hasOneClock = worldNamed(plan.world).oneClock;
-    if (!traced) this.#blindSpot = 'the system writes no trace';
   }
 
   history(event: HistoryEvent): void {
     if (event.f === 'phase') this.#startMs ||= monotonicStartOf([event]);
   }
 
-  trace(item: TraceItem): void {
-    if (item.kind === 'gap')
-      this.#blindSpot ??= `the trace of ${item.node} has a gap in boot ${item.boot} after event ${item.afterSeq}: ${item.reason}`;
-    else if (this.#trace.size > this.#itemsMax)
+  event(event: TraceEvent): void {
+    if (this.#trace.size > this.#itemsMax)
       this.#blindSpot ??= 'the memory budget of the checker (plan.limits.checkerMemoryBytes) was spent, so later events were not checked';
-    else if (!this.#trace.add(item.event))
-      this.#blindSpot ??= `the event ${item.event.event} of ${item.event.node} (boot ${item.event.boot}, event ${item.event.seq}) lacks a field or has a wrong value`;
+    else if (!this.#trace.add(event))
+      this.#blindSpot ??= `the event ${event.event} of ${event.node} (boot ${event.boot}, event ${event.seq}) lacks a field or has a wrong value`;
   }
 
-  finish(): CheckerResult {
+  finish(gap: string | undefined): CheckerResult {
+    this.#blindSpot = gap ?? this.#blindSpot;
     const trace = this.#trace;
     const unknown = [...trace.accesses.values()].find(({ config }) => !trace.rings.has(config));
     if (unknown !== undefined) this.#blindSpot ??= `the trace has no ring of configuration ${unknown.config}`;
@@ -83,9 +83,7 @@ class RangeOwnershipSession implements CheckerSession {
     const certainty = { isComplete: this.#blindSpot === undefined, hasOneClock: this.#hasOneClock };
     const { findings, counts } = new Evaluation(trace, moves, certainty);
     const result = { findings, counts: { ...counts, ...countMoves(trace, moves) }, data: this.#lanesOf(parts) };
-    if (findings.length > 0) return { verdict: 'invalid', reason: findings[0]?.message ?? '', ...result };
-    const reason = this.#blindSpot ?? (trace.accesses.size === 0 ? 'the trace shows no key that was served' : undefined);
-    return reason === undefined ? { verdict: 'valid', ...result } : { verdict: 'unknown', reason, ...result };
+    return withVerdict(result, this.#blindSpot ?? (trace.accesses.size === 0 ? 'the trace shows no key that was served' : undefined));
   }
 
   #lanesOf(parts: readonly Part[]) {

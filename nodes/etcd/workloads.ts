@@ -1,4 +1,4 @@
-import { type Checker, type ClientEvent, isClientEvent, type Workload } from '../../src/core/index.ts';
+import { type Checker, type ClientEvent, isClientEvent, type Workload, withVerdict } from '../../src/core/index.ts';
 import { LEASE_SECONDS } from './client.ts';
 
 /** A renewal, or the grant of a lease, that was answered. */
@@ -47,13 +47,7 @@ const keptLeases: Checker = {
         findings.push(finding);
         found(finding);
       },
-      finish() {
-        const counts = { 'lease-lost': count };
-        if (findings.length > 0) return { verdict: 'invalid', reason: findings[0]?.message ?? '', findings, counts };
-        return count === 0
-          ? { verdict: 'unknown', reason: 'no lease was renewed', findings, counts }
-          : { verdict: 'valid', findings, counts };
-      },
+      finish: () => withVerdict({ findings, counts: { 'lease-lost': count } }, count === 0 ? 'no lease was renewed' : undefined),
     };
   },
 };

@@ -53,6 +53,7 @@ export * from './system-test.ts';
 export * from './text.ts';
 export * from './time.ts';
 export * from './trace.ts';
+export * from './trace-session.ts';
 export * from './transaction.ts';
 export * from './workload.ts';
 export * from './worlds.ts';
