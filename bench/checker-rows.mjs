@@ -2,7 +2,7 @@ import { closeSync, openSync, readdirSync, readFileSync, readSync, statSync } fr
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import * as checker from '../checkers/porcupine-wasm/dist/index.js';
-import { checkHistory, checkLongHistory, readHistory } from '../dist/checkers/index.js';
+import { checkHistoryFile } from '../dist/checkers/index.js';
 import { containerHistory } from './checker-container-histories.mjs';
 import { hardHistory } from './checker-hard-histories.mjs';
 import { asColumns, asEvents } from './checker-histories.mjs';
@@ -83,9 +83,7 @@ function jsonl({ path, limits }) {
 function file({ path, model, limits }) {
   const options = { budgetMs: limits.timeMs, memoryBytes: limits.memoryBytes };
   const started = process.cpuUsage();
-  const checked =
-    checkLongHistory(() => chunksOf(path), model, undefined, options) ??
-    checkHistory(readHistory(readFileSync(path, 'utf8'), path).events, model, options);
+  const checked = checkHistoryFile(path, model, options);
   const { user, system } = process.cpuUsage(started);
   const ms = (user + system) / 1000;
   return { ms, ...counted(checked.partitions.map(({ verdict }) => verdict)) };

@@ -18,7 +18,6 @@ import { bank, listAppend, rwRegister } from './transactions/index.ts';
 /** For `faultline check FILE --model NAME`, which checks a history file without a run. */
 export {
   checkHistory,
-  checkLongHistory,
   type FieldMap,
   FileError,
   fileFormats,
@@ -28,7 +27,6 @@ export {
   modelNames,
   parseExactJson,
   parseFieldMap,
-  readHistory,
   textOf,
 } from './linearizability/index.ts';
 export { checkHistoryFile, checkRecords, fileModelNames, type HistoryCheck, type HistoryFileOptions } from './recorded-histories.ts';

@@ -16,15 +16,23 @@ import {
   type ParsedCheck,
   type ParsedCheckOptions,
   type RecordedHistory,
-  readLongFile,
   withFailedCas,
   withInit,
 } from 'porcupine-wasm';
 import { readLongHistory } from 'porcupine-wasm/files';
-import type { SmallestProof } from '../../src/core/index.ts';
-import { badInput, type ClientEvent, defined, type Finding, type HistoryEvent, type Json, type Verdict } from '../../src/core/index.ts';
-import { asInputError, type HistoryChecker } from '../recorded/index.ts';
-import { type EventSource, formatNamed, numbered, sourceOf, sourceOfColumns } from './event-source.ts';
+import {
+  badInput,
+  type ClientEvent,
+  defined,
+  type Finding,
+  type HistoryEvent,
+  type Json,
+  roundMs,
+  type SmallestProof,
+  type Verdict,
+} from '../../src/core/index.ts';
+import type { HistoryChecker } from '../recorded/index.ts';
+import { type EventSource, numbered, sourceOf, sourceOfColumns } from './event-source.ts';
 import { asFinding, type ExplainedKey, explainWorst, worstKeys } from './finding.ts';
 
 /** Names of the models that a history can be checked against. */
@@ -44,8 +52,6 @@ export interface HistoryCheckOptions {
   readonly nil?: NilReads;
   /** Whether to look for the smallest history that is still invalid, within the same budget. */
   readonly minimize?: boolean;
-  /** Source of the events, for error messages: `lines[i]` is the line of event i. */
-  readonly source?: { readonly file: string; readonly lines: readonly number[] };
 }
 
 export interface HistoryCheck {
@@ -106,13 +112,7 @@ export function objectChecker(
 
 /** Checks events that are already in Faultline's own form. */
 export function checkHistory(events: readonly HistoryEvent[], model: string, options: HistoryCheckOptions = {}): HistoryCheck {
-  const { file, lines = events.map((_, i) => i + 1) } = options.source ?? {};
-  const unit = file === undefined ? undefined : 'line';
-  try {
-    return checkEvents(configuredModel(model, options), { events, lines, warnings: [] }, options, unit);
-  } catch (error) {
-    throw asInputError(error, file);
-  }
+  return checkEvents(configuredModel(model, options), { events, lines: events.map((_, i) => i + 1), warnings: [] }, options, undefined);
 }
 
 /** `unit`: how findings name an event; by its time if undefined. */
@@ -141,7 +141,7 @@ function rulesOf(options: HistoryCheckOptions): ParsedCheckOptions {
 function asHistoryCheck(checked: ParsedCheck<unknown>, source: EventSource, options: HistoryCheckOptions, started: number): HistoryCheck {
   const { model, result, operations, warnings, hint } = checked;
   const explained = explainResult(model, result, source, options);
-  return { model: model.name, ...explained, operations, ms: rounded(performance.now() - started), warnings, ...defined({ hint }) };
+  return { model: model.name, ...explained, operations, ms: roundMs(performance.now() - started), warnings, ...defined({ hint }) };
 }
 
 function configuredModel(given: string | Model, { init, failedCas }: HistoryCheckOptions): Model {
@@ -248,20 +248,10 @@ function reasonOf({ verdict, reason, partitions }: CheckResult, shown: number): 
 }
 
 /**
- * Checks a long file of JSON lines without creating an object for each event, even if the history is invalid: only events that a finding
- * names become objects. Undefined if the file cannot be read this way or has an error: then it is read as events.
+ * Checks a long file without creating an object for each event, even if the history is invalid: only events that a finding names become
+ * objects. Undefined if the file cannot be read this way or has an error: then it is read as events.
  */
-export function checkLongHistory(
-  chunks: () => Iterable<Uint8Array>,
-  model: string | Model,
-  format: string | undefined,
-  options: HistoryCheckOptions = {},
-): HistoryCheck | undefined {
-  const read = () => readLongFile(chunks(), format === undefined ? undefined : formatNamed(format));
-  return checkColumns(configuredModel(model, options), read, options);
-}
-
-function checkColumns(
+export function checkColumns(
   configured: Model,
   readColumns: () => ColumnHistory | undefined,
   options: HistoryCheckOptions,
@@ -271,8 +261,4 @@ function checkColumns(
   const started = performance.now();
   const checked = checkParsedColumns(configured, read, rulesOf(options));
   return checked === undefined ? undefined : asHistoryCheck(checked, sourceOfColumns(checked.history), options, started);
-}
-
-function rounded(ms: number): number {
-  return Math.round(ms * 1000) / 1000;
 }

@@ -1,14 +1,14 @@
+import { parseHistory, readLongFile } from 'porcupine-wasm';
 import { expect, it } from 'vitest';
 import type { HistoryEvent } from '../../src/core/index.ts';
-import { checkHistory, checkLongHistory, readHistory } from './index.ts';
+import { checkColumns, modelNamed, objectChecker } from './check-history.ts';
 import { recordAsyncStore } from './test-async-store.ts';
 
-/** The result of one file from `checkLongHistory` and from `checkHistory`. */
+/** The result of one file as columns and as events. */
 function both(events: readonly object[], model: string): [long: unknown, other: unknown] {
   const text = `${events.map((event) => JSON.stringify(event)).join('\n')}\n`;
-  const long = checkLongHistory(() => [new TextEncoder().encode(text)], model, 'jsonl');
-  const read = readHistory(text, 'h.jsonl');
-  const other = checkHistory(read.events, model, { source: { file: 'h.jsonl', lines: read.lines } });
+  const long = checkColumns(modelNamed(model) ?? expect.fail(), () => readLongFile([new TextEncoder().encode(text)], 'jsonl'), {});
+  const other = objectChecker(model, {}).checkRead(parseHistory(text), 'line');
   expect(long?.verdict).toBe(other.verdict);
   return [long, { ...other, warnings: [], ms: expect.any(Number) }];
 }

@@ -1,19 +1,6 @@
-import {
-  type ColumnHistory,
-  type Evidence,
-  eventAt,
-  eventTypes,
-  type FormatName,
-  formats,
-  HistoryReader,
-  hasSeveralLines,
-  nothing,
-  type ParsedEvent,
-  type ParsedHistory,
-  ParseError,
-} from 'porcupine-wasm';
+import { type ColumnHistory, type Evidence, eventAt, eventTypes, hasSeveralLines, nothing, type ParsedEvent } from 'porcupine-wasm';
 import type { Contradiction } from '../../src/core/index.ts';
-import { badInput, type ClientEvent, defined, type HistoryEvent, type Json, type OperationView } from '../../src/core/index.ts';
+import { type ClientEvent, defined, type HistoryEvent, type Json, type OperationView } from '../../src/core/index.ts';
 import { type Places, viewOf } from './operation-view.ts';
 
 const typeOk = eventTypes.indexOf('ok');
@@ -154,50 +141,6 @@ export function canonicalText(value: Json): string {
   if (Array.isArray(value)) return `[${value.map(canonicalText).join()}]`;
   const entries = Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1));
   return `{${entries.map(([name, item]) => `${JSON.stringify(name)}:${canonicalText(item as Json)}`).join()}}`;
-}
-
-export interface ReadHistory {
-  readonly format: FormatName;
-  readonly events: readonly HistoryEvent[];
-  /** The line of each event in its file. */
-  readonly lines: readonly number[];
-  readonly warnings: readonly string[];
-  /** The initial value of every key, if the format contains it. */
-  readonly init?: Json;
-}
-
-/**
- * Reads a history file, as a whole or in pieces. The format is Faultline's own or that of another tool, and is detected from the content
- * unless given. Throws FaultlineError with file:line:col for malformed content. If the file has no event numbers, events are numbered here;
- * if it has no times, all times are 0.
- */
-export function readHistory(text: string | Iterable<string>, file: string, format?: string): ReadHistory {
-  const parsed = parse(typeof text === 'string' ? [text] : text, file, format);
-  const { events, lines, warnings, init } = parsed;
-  return {
-    format: parsed.format,
-    events: numbered(events),
-    lines,
-    warnings: warnings.map((warning) => `${file}: ${warning}`),
-    ...(init === undefined ? {} : { init: init as Json }),
-  };
-}
-
-function parse(chunks: Iterable<string>, file: string, format: string | undefined): ParsedHistory {
-  const reader = new HistoryReader(format === undefined ? {} : { format: formatNamed(format) });
-  try {
-    for (const chunk of chunks) reader.push(chunk);
-    return reader.end();
-  } catch (error) {
-    if (!(error instanceof ParseError)) throw error;
-    throw badInput(error.code, error.message, { file, line: error.line, column: error.column });
-  }
-}
-
-export function formatNamed(name: string): FormatName {
-  const found = formats.find((format) => format === name);
-  if (found === undefined) throw badInput('unknown-format', `expected a format out of ${formats.join(', ')}, got '${name}'`);
-  return found;
 }
 
 /** The events keep their own indexes if these increase; otherwise their positions are their indexes. */

@@ -4,7 +4,6 @@ export { type FieldMap, type Model, parseExactJson, parseFieldMap } from 'porcup
 export { FileError, fileFormats, historyInStore, textOf } from 'porcupine-wasm/files';
 export {
   checkHistory,
-  checkLongHistory,
   fileModelNames,
   type HistoryCheck,
   type HistoryCheckOptions,
@@ -13,4 +12,3 @@ export {
   objectChecker,
 } from './check-history.ts';
 export { linearizability } from './checker.ts';
-export { readHistory } from './event-source.ts';

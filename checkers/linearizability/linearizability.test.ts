@@ -1,4 +1,8 @@
-import { expect, test } from 'vitest';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseHistory } from 'porcupine-wasm';
+import { expect, onTestFinished, test } from 'vitest';
 import {
   type CheckContext,
   type CheckerResult,
@@ -10,7 +14,9 @@ import {
   type Plan,
   pairOperations,
 } from '../../src/core/index.ts';
-import { checkHistory, linearizability, modelNames, readHistory } from './index.ts';
+import { checkSource } from '../recorded/index.ts';
+import { numbered } from './event-source.ts';
+import { checkHistory, linearizability, modelNames, objectChecker } from './index.ts';
 
 const plan: Plan = {
   format: 1,
@@ -297,9 +303,15 @@ test('the verdict is unknown, with a reason, if a history cannot be checked', ()
 
 test('a file is read and checked, and errors in a malformed file have its line and column', () => {
   const text = staleRead.map((event) => `${JSON.stringify(event)}\n`).join('');
-  const read = readHistory(text, 'h.jsonl');
-  expect(read).toMatchObject({ events: staleRead, warnings: [], format: 'jsonl' });
-  const checked = checkHistory(read.events, 'kv', { budgetMs: 600_000 });
+  const folder = mkdtempSync(join(tmpdir(), 'faultline-history-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const file = join(folder, 'h.jsonl');
+  const checkText = (content: string, model = 'kv') => {
+    writeFileSync(file, content);
+    return checkSource(file, objectChecker(model, { budgetMs: 600_000 }), {});
+  };
+  expect(parseHistory(text)).toMatchObject({ events: staleRead, warnings: [], format: 'jsonl' });
+  const checked = checkText(text);
   expect(checked).toMatchObject({ verdict: 'invalid', operations: 4, partitions: [{ key: 'x', verdict: 'invalid' }] });
   expect(checked.findings).toHaveLength(1);
   const containers = ['set', 'counter', 'queue', 'stack', 'priority-queue'];
@@ -314,8 +326,8 @@ test('a file is read and checked, and errors in a malformed file have its line a
     'multi-register',
     'log',
   ]);
-  const torn = readHistory(text.slice(0, -2), 'h.jsonl');
-  expect(torn.warnings).toEqual([expect.stringMatching(/^h.jsonl: line 7 has no newline/)]);
+  const torn = checkText(text.slice(0, -2));
+  expect(torn.warnings).toEqual([expect.stringMatching(/^line 7 has no newline/)]);
 
   const failure = (act: () => unknown): unknown => {
     try {
@@ -324,25 +336,24 @@ test('a file is read and checked, and errors in a malformed file have its line a
       return error;
     }
   };
-  expect(failure(() => readHistory('{"process":0,\n', 'h.jsonl'))).toBeInstanceOf(FaultlineError);
-  expect(failure(() => readHistory('{"process":0,\n', 'h.jsonl'))).toMatchObject({
+  expect(failure(() => checkText('{"process":0,\n'))).toBeInstanceOf(FaultlineError);
+  expect(failure(() => checkText('{"process":0,\n'))).toMatchObject({
     code: 'malformed-json',
     exitCode: 254,
-    place: { file: 'h.jsonl', line: 1, column: 14 },
+    place: { file, line: 1, column: 14 },
   });
-  expect(failure(() => checkHistory(read.events, 'ledger'))).toMatchObject({ code: 'unknown-model', exitCode: 254 });
-  const source = { file: 'h.jsonl', lines: read.lines };
-  expect(failure(() => checkHistory(read.events, 'register', { source }))).toMatchObject({
+  expect(failure(() => checkText(text, 'ledger'))).toMatchObject({ code: 'unknown-model', exitCode: 254 });
+  expect(failure(() => checkText(text, 'register'))).toMatchObject({
     code: 'bad-operation',
-    place: { file: 'h.jsonl', line: 1 },
+    place: { file, line: 1 },
   });
 });
 
 test('a history of another tool may have no times, and may have an initial value', () => {
   const lines = ['{:process 1, :type :invoke, :f :get, :key "0", :value nil}', '{:process 1, :type :ok, :f :get, :key "0", :value "a"}'];
-  const { events, init } = readHistory(`${lines.join('\n')}\n`, 'c.txt');
+  const { events, init } = parseHistory(`${lines.join('\n')}\n`);
   expect(init).toBe('');
-  const { findings } = checkHistory(events, 'kv', { init: '' });
+  const { findings } = checkHistory(numbered(events), 'kv', { init: '' });
   expect(findings[0]?.message).toContain(
     'Process 1 read it (events 0 and 1) and saw "a". When it was answered the value can only have been ""',
   );

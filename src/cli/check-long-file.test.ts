@@ -36,7 +36,7 @@ const nemesis = '{"index":0,"time":0,"process":"nemesis","type":"info","f":"phas
 const afterNemesis = (text: string) =>
   nemesis + text.replaceAll(/"index":(\d+),/g, (_, index) => `"index":${Number(index) + 10},"node":"n1",`);
 
-/** Each history is checked as a short file and as a long one. Long files are read in a different way if possible (`checkLongHistory`). */
+/** Each history is checked as a short file and as a long one. Long files are read in a different way if possible (`checkColumns`). */
 describe.each([
   ['a linearizable history', operations - 2, '', 0],
   ['a stale read', operations - 6, '', 1],

@@ -1,18 +1,19 @@
+import { parseHistory } from 'porcupine-wasm';
 import { describe, expect, it } from 'vitest';
-import { checkHistory, readHistory } from '../../../checkers/index.ts';
+import { checkHistory } from '../../../checkers/index.ts';
 import { type HistoryEvent, isClientEvent } from '../../core/index.ts';
 import { writeJepsenEdn } from './jepsen-edn.ts';
 import { recordedSource, sourceFrom, sourceOf, written } from './test-source.ts';
 
 const plan = sourceOf({ operationCount: 2, outcome: 'pass' }).plan;
 const exported = (events: readonly HistoryEvent[]) => written(writeJepsenEdn, sourceFrom(plan, events, [])).text;
-const readBack = (text: string) => readHistory(text, 'history.edn').events;
+const readBack = (text: string) => parseHistory(text).events as HistoryEvent[];
 
 describe('the history as EDN', () => {
   it('can be read back without a difference, including the nemesis', () => {
     const source = recordedSource();
     const text = written(writeJepsenEdn, source).text;
-    expect(readHistory(text, 'history.edn').format).toBe('jepsen-edn');
+    expect(parseHistory(text).format).toBe('jepsen-edn');
     expect(readBack(text)).toEqual([...source.history()]);
   });
 
