@@ -2,6 +2,7 @@
 
 import { getOrInsert, type NodeId, type NodeLog, type NodeObservation, type TraceEvent, type TraceItem } from '../../src/core/index.ts';
 import type { EntryFact } from './facts.ts';
+import { entriesOf } from './rules/reports.ts';
 import type { StorageBody } from './storage-check.ts';
 import { type DurableRecord, type RaftTraceEvent, readEvent } from './trace.ts';
 
@@ -108,10 +109,6 @@ function raftEvents(items: readonly TraceItem[]): RaftTraceEvent[] {
     const event = item.kind === 'event' ? readEvent(item.event) : 'unknown';
     return typeof event === 'string' ? [] : [event];
   });
-}
-
-function entriesOf(firstIndex: number, { terms, hashes }: { terms: readonly number[]; hashes: readonly string[] }): EntryFact[] {
-  return terms.map((term, at) => ({ index: firstIndex + at, term, digest: hashes[at] ?? '' }));
 }
 
 function renumbered(events: readonly TraceEvent[]): TraceItem[] {

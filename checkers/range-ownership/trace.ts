@@ -1,5 +1,5 @@
 /** What the groups of a sharded store have done, collected from the traces of all their replicas. */
-import { getOrInsert, type Json, type Ms, type TraceEvent } from '../../src/core/index.ts';
+import { firstIndex, getOrInsert, type Json, type Ms, type TraceEvent } from '../../src/core/index.ts';
 
 /** The fields of each event besides `group`, `config` and `index`. */
 const fieldsOf = {
@@ -91,14 +91,7 @@ export class RangeTrace {
 
   ownerAt(config: number, position: number): string | undefined {
     const ranges = this.rings.get(config) ?? [];
-    let low = 0;
-    let high = ranges.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((ranges[middle]?.[0] ?? 0) <= position) low = middle + 1;
-      else high = middle;
-    }
-    return ranges.at(low - 1)?.[1];
+    return ranges.at(firstIndex(ranges.length, (i) => (ranges[i]?.[0] ?? 0) > position) - 1)?.[1];
   }
 
   /** The moves of a position, in order. */

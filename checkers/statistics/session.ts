@@ -2,6 +2,7 @@ import {
   type CheckerResult,
   type CheckerSession,
   type ClientEvent,
+  getOrInsert,
   type HistoryEvent,
   isClientEvent,
   isJsonObject,
@@ -49,8 +50,7 @@ export class StatisticsSession implements CheckerSession {
     const operations = new Map<string, Outcomes>();
     for (const kinds of phases.values())
       for (const [f, outcomes] of kinds) {
-        const sum = operations.get(f) ?? { ok: 0, fail: 0, info: 0 };
-        operations.set(f, sum);
+        const sum = getOrInsert(operations, f, () => ({ ok: 0, fail: 0, info: 0 }));
         add(sum, outcomes);
         add(total, outcomes);
       }
@@ -84,12 +84,9 @@ export class StatisticsSession implements CheckerSession {
 
   #outcomes(f: string): Outcomes {
     const phase = nameIn(this.#phases, this.#phase);
-    const kinds = this.#phases.get(phase) ?? new Map<string, Outcomes>();
-    this.#phases.set(phase, kinds);
+    const kinds = getOrInsert(this.#phases, phase, () => new Map<string, Outcomes>());
     const kind = nameIn(kinds, f);
-    const outcomes = kinds.get(kind) ?? { ok: 0, fail: 0, info: 0 };
-    kinds.set(kind, outcomes);
-    return outcomes;
+    return getOrInsert(kinds, kind, () => ({ ok: 0, fail: 0, info: 0 }));
   }
 }
 

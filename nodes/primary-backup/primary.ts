@@ -1,9 +1,8 @@
-import type { Env, EnvTimer, NodeId, RequestId } from '../../src/runtime/index.ts';
+import { type Env, type EnvTimer, majorityOf, type NodeId, type RequestId } from '../../src/runtime/index.ts';
 import { type ClientCommand, errorResponse, type WriteResult, writeResponse } from '../../src/state-machine/index.ts';
 import type { CommandLog } from './log.ts';
 import type { LogEntry, Message } from './messages.ts';
-import type { PrimaryBackupConfig } from './rules.ts';
-import { majorityOf, type Rules } from './rules.ts';
+import type { PrimaryBackupConfig, Rules } from './rules.ts';
 
 /** Maximum number of requests that wait on a primary. Further ones get `temporarily-unavailable`. */
 const MAX_WAITING = 4096;

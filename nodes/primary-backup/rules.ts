@@ -2,7 +2,7 @@
  * The decisions that keep a primary and its backups safe, each as a small function or a flag. A correct node uses `correctRules`. A planted
  * bug replaces one of them, and is named after a real incident.
  */
-import type { JsonObject, PlantedBug } from '../../src/runtime/index.ts';
+import { type JsonObject, majorityOf, type PlantedBug } from '../../src/runtime/index.ts';
 
 export interface Rules {
   /** How many nodes must have a command on disk before it takes effect and its client is answered. */
@@ -61,10 +61,6 @@ export function rulesOf(replication: Replication, bug?: string): Rules | undefin
   const planted = plantedBugs.find(({ name }) => name === bug);
   if (bug !== undefined && planted === undefined) return undefined;
   return { ...correctRules, ...(replication === 'asynchronous' ? answersFromOneDisk : {}), ...planted?.replaces };
-}
-
-export function majorityOf(nodeCount: number): number {
-  return Math.floor(nodeCount / 2) + 1;
 }
 
 /** Settings of one node. All nodes of a cluster should have the same. */

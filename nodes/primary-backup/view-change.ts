@@ -1,8 +1,7 @@
-import type { Env, EnvTimer, NodeId } from '../../src/runtime/index.ts';
+import { type Env, type EnvTimer, majorityOf, type NodeId } from '../../src/runtime/index.ts';
 import type { CommandLog } from './log.ts';
 import type { Message } from './messages.ts';
-import type { PrimaryBackupConfig } from './rules.ts';
-import { majorityOf, type Rules } from './rules.ts';
+import type { PrimaryBackupConfig, Rules } from './rules.ts';
 
 export interface ViewChangeOptions {
   readonly env: Env<Message>;

@@ -1,4 +1,4 @@
-import { type ByteReader, ByteWriter, chainHash } from '../../src/runtime/index.ts';
+import { type ByteReader, ByteWriter, chainHash, firstIndex } from '../../src/runtime/index.ts';
 import { type Command, readValue, writeCommand, writeValue } from '../../src/state-machine/index.ts';
 import { type Members, nobody, readMembers } from './members.ts';
 
@@ -197,14 +197,8 @@ export class RaftLog {
 
   /** The last index whose entry is of this term or an earlier one; that of the base if none is. */
   lastIndexOfTermAtMost(term: number): number {
-    let low = this.#base.index;
-    let high = this.lastIndex;
-    while (low < high) {
-      const middle = Math.ceil((low + high) / 2);
-      if (this.termAt(middle) <= term) low = middle;
-      else high = middle - 1;
-    }
-    return low;
+    const base = this.#base.index;
+    return base + firstIndex(this.lastIndex - base, (i) => this.termAt(base + i + 1) > term);
   }
 
   /** The first index whose entry is of the same term as the one at `index`. */

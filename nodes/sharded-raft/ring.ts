@@ -2,7 +2,7 @@
  * Consistent hashing (Karger et al., 1997). Keys and virtual nodes are hashed to positions on a ring. Each virtual node owns the range from
  * its position up to the next one. So a group that joins takes ranges only for itself, and a group that leaves gives away only its own.
  */
-import { hash64 } from '../../src/runtime/index.ts';
+import { firstIndex, hash64 } from '../../src/runtime/index.ts';
 
 /** Positions are 0 to this number, exclusive. */
 export const RING_SIZE: number = 2 ** 32;
@@ -42,14 +42,7 @@ export class Ring {
 
   /** Undefined if the ring has no groups. */
   ownerAt(position: number): string | undefined {
-    let low = 0;
-    let high = this.ranges.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.ranges[middle]?.[0] ?? 0) <= position) low = middle + 1;
-      else high = middle;
-    }
-    return this.ranges.at(low - 1)?.[1];
+    return this.ranges.at(firstIndex(this.ranges.length, (i) => (this.ranges[i]?.[0] ?? 0) > position) - 1)?.[1];
   }
 
   /** The part of the ring that the group owns, 0 to 1. */

@@ -1,9 +1,9 @@
-import { accessSync, constants, existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { localCapabilities, realCapabilities } from '../cluster/local/index.ts';
 import { canUseNamespaces } from '../cluster/namespaces/index.ts';
-import { badInput, defined, exitCodes, faultKinds, type WorldName, worldNamed, worldNames } from '../core/index.ts';
+import { badInput, defined, exitCodes, faultKinds, orUndefined, type WorldName, worldNamed, worldNames } from '../core/index.ts';
 import type { TriedStep } from '../run/index.ts';
 import { standardOutput } from './ending.ts';
 import { enterWorld } from './enter-world.ts';
@@ -98,7 +98,7 @@ function showMachine(): void {
   const checks: [string, true | string][] = [
     [`node ${process.versions.node}`, nodeIsNewEnough() || 'Node 20.19 or newer is needed'],
     [`platform ${process.platform}`, process.platform === 'linux' || 'some faults need Linux'],
-    ['/proc', readable('/proc/self/stat') || 'needed to observe the states of processes'],
+    ['/proc', orUndefined(() => readFileSync('/proc/self/stat')) !== undefined || 'needed to observe the states of processes'],
     [
       `file descriptors (${openFileLimit() ?? 'unknown'})`,
       (openFileLimit() ?? Number.POSITIVE_INFINITY) >= 1024 || 'expected 1024 or more: raise the limit with ulimit -n',
@@ -115,15 +115,6 @@ function showMachine(): void {
 function nodeIsNewEnough(): boolean {
   const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
   return major > 20 || (major === 20 && minor >= 19);
-}
-
-function readable(path: string): boolean {
-  try {
-    accessSync(path, constants.R_OK);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 function openFileLimit(): number | undefined {

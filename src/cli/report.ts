@@ -1,11 +1,11 @@
-import { closeSync, fstatSync, mkdirSync, openSync, renameSync, rmSync, statSync, writeSync } from 'node:fs';
+import { closeSync, fstatSync, mkdirSync, openSync, renameSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { Command, Option } from 'commander';
 import { rebuildCampaignPage } from '../campaign/index.ts';
 import { badInput, defined } from '../core/index.ts';
 import { type ExportFormat, type ExportWindow, exportFormats } from '../report/index.ts';
 import { exportRun, rebuildReport } from '../run/index.ts';
-import { findCampaign, findRun, temporaryBeside } from '../store/index.ts';
+import { findCampaign, findRun, temporaryBeside, writeAll } from '../store/index.ts';
 import { parseDuration } from '../suite/index.ts';
 import { standardOutput } from './ending.ts';
 import { escapeDocument, escapeForLog } from './job-log.ts';
@@ -117,12 +117,7 @@ function writeAtomically(file: string, pieces: Iterable<string>): void {
   const fd = orUnwritable('export-unwritable', file, () => openSync(unfinished, 'w'));
   let isComplete = false;
   try {
-    for (const text of inLargeChunks(pieces)) {
-      const bytes = Buffer.from(text);
-      orUnwritable('export-unwritable', file, () => {
-        for (let at = 0; at < bytes.length; ) at += writeSync(fd, bytes, at);
-      });
-    }
+    for (const text of inLargeChunks(pieces)) orUnwritable('export-unwritable', file, () => writeAll(fd, text));
     isComplete = true;
   } finally {
     closeSync(fd);

@@ -1,7 +1,11 @@
 /** Operations on maps and lists that the standard library of Node 20 lacks. */
 
 /** The value of `key`. If the map has none, `create` makes one, and the map keeps it. */
-export function getOrInsert<Key, Value>(map: Map<Key, Value>, key: Key, create: () => NoInfer<Value>): Value {
+export function getOrInsert<Key, Value>(
+  map: { get(key: Key): Value | undefined; set(key: Key, value: Value): unknown },
+  key: Key,
+  create: () => NoInfer<Value>,
+): Value {
   const known = map.get(key);
   if (known !== undefined) return known;
   const value = create();

@@ -2,17 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { encodeFrame, MAX_FRAME_BYTES } from '../runtime/index.ts';
-import {
-  decodeResponse,
-  encodeRequest,
-  type Framing,
-  framingSupports,
-  http1,
-  lengthPrefixed,
-  type Message,
-  type Splitter,
-  stream,
-} from './framings.ts';
+import { decodeResponse, encodeRequest, type Framing, http1, lengthPrefixed, type Message, type Splitter, stream } from './framings.ts';
 
 const frame = (text: string): Buffer => Buffer.from(encodeFrame(Buffer.from(text)));
 const response = (head: string, body = ''): Buffer => Buffer.from(`HTTP/1.1 ${head}\r\n\r\n${body}`);
@@ -156,10 +146,10 @@ it('decodes responses', () => {
 });
 
 it('gives the reason why a framing does not support a fault', () => {
-  expect(framingSupports(lengthPrefixed, 'corrupt')).toBe(true);
-  expect(framingSupports(http1, 'duplicate')).toBe(true);
-  expect(framingSupports(http1, 'reorder')).toMatch(/by their order/);
-  expect(framingSupports(http1, 'corrupt')).toMatch(/checksum/);
-  expect(framingSupports(stream, 'duplicate')).toMatch(/not damaged/);
-  expect(framingSupports(stream, 'reset')).toBe(true);
+  expect(lengthPrefixed.refusals.corrupt).toBeUndefined();
+  expect(http1.refusals.duplicate).toBeUndefined();
+  expect(http1.refusals.reorder).toMatch(/by their order/);
+  expect(http1.refusals.corrupt).toMatch(/checksum/);
+  expect(stream.refusals.duplicate).toMatch(/not damaged/);
+  expect(stream.refusals.reset).toBeUndefined();
 });

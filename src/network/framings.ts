@@ -43,11 +43,6 @@ export interface Message {
 /** The type of a piece of a stream, and of a message that the system does not recognize: a greeting, or invalid data. */
 export const UNDESCRIBED = 'undescribed';
 
-/** Whether this framing supports rules of this kind; a string is the reason why not. */
-export function framingSupports(framing: Framing, kind: LinkRuleKind): true | string {
-  return framing.refusals[kind] ?? true;
-}
-
 /** Maximum of unanswered requests on one connection; with more, the connection is passed on in pieces. */
 const MAX_PIPELINED_REQUESTS = 1024;
 /** Maximum length of a chunk's size line, including extensions. */

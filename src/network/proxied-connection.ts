@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
-import type { Address, Endpoint, Frame, Link } from '../core/index.ts';
+import { type Address, type Endpoint, type Frame, type Link, orUndefined } from '../core/index.ts';
 import type { Framing } from './framings.ts';
 import { Lane } from './lane.ts';
 import type { LinkTable } from './link-table.ts';
@@ -314,11 +314,7 @@ let sockets: ReadonlyMap<string, SocketState> | undefined;
 function listSockets(): ReadonlyMap<string, SocketState> | undefined {
   if (sockets !== undefined) return sockets;
   const lines = ['/proc/net/tcp', '/proc/net/tcp6'].flatMap((file) => {
-    try {
-      return readFileSync(file, 'latin1').trim().split('\n').slice(1);
-    } catch {
-      return [];
-    }
+    return orUndefined(() => readFileSync(file, 'latin1').trim().split('\n').slice(1)) ?? [];
   });
   // The list always contains the connection that is looked up, so it is empty only if the kernel provides no list.
   if (lines.length === 0) return undefined;

@@ -15,6 +15,7 @@ import {
   liesIn,
   monotonicStartOf,
   type NodeObservation,
+  orUndefined,
   type Plan,
   type ResolvedSystem,
   randomFaults,
@@ -230,11 +231,7 @@ function unmarkedReads({ name, model, operations }: Workload): string[] {
 }
 
 function isObserving(model: Model | undefined, f: string): boolean {
-  try {
-    return model?.observes?.({ f, input: null, value: null, outcome: 'ok' }) === true;
-  } catch {
-    return false;
-  }
+  return orUndefined(() => model?.observes?.({ f, input: null, value: null, outcome: 'ok' }) === true) ?? false;
 }
 
 async function importModule(from: string, file: string): Promise<Readonly<Record<string, unknown>>> {

@@ -2,6 +2,7 @@ import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
 import {
   defined,
+  getOrInsert,
   type HistoryEvent,
   isClientEvent,
   isJsonObject,
@@ -51,9 +52,7 @@ const stepsByRun = new WeakMap<RunVerdict | RunSummary, Steps>();
 
 /** The steps that the page of a run shows for each finding, read from the run's folder. Empty if the folder cannot be read. */
 export function stepsOf(run: RunVerdict | RunSummary): Steps {
-  const steps = stepsByRun.get(run) ?? readSteps(run);
-  stepsByRun.set(run, steps);
-  return steps;
+  return getOrInsert(stepsByRun, run, () => readSteps(run));
 }
 
 function readSteps(run: RunVerdict | RunSummary): Steps {

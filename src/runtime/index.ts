@@ -4,12 +4,11 @@
  */
 
 export type { FrameDescription, Json, JsonObject, Request, Response, TraceEvent } from '../core/index.ts';
-export { isJsonObject, orUndefined, parseJson, sameJson } from '../core/index.ts';
+export { firstIndex, isJsonObject, majorityOf, orUndefined, parseJson, sameJson } from '../core/index.ts';
 export { always, sometimes } from './assertions.ts';
 export { ByteReader, ByteWriter, chainHash, crc32, hash64, type MemberHash, SetHash } from './bytes.ts';
 export type {
   Disk,
-  DiskDone,
   Env,
   EnvTimer,
   Host,
@@ -23,19 +22,9 @@ export type {
   WorldPorts,
 } from './env.ts';
 export { nodeAccess, nodeArguments } from './env.ts';
-export {
-  describeStamped,
-  encodeFrame,
-  FRAME_HEADER_BYTES,
-  FrameDecoder,
-  MAX_FRAME_BYTES,
-  readStamped,
-  type StampedMessage,
-  stampMessage,
-} from './frames.ts';
-export { type GroupLinks, groupEnv } from './group-env.ts';
-export { createHost, FATAL_EXIT_CODE, type HostOptions, MAX_TIMER_MS } from './host.ts';
+export { describeStamped, encodeFrame, FRAME_HEADER_BYTES, FrameDecoder, MAX_FRAME_BYTES, readStamped, stampMessage } from './frames.ts';
+export { groupEnv } from './group-env.ts';
+export { createHost, FATAL_EXIT_CODE } from './host.ts';
 export { type ClockRules, clocksOf, correctClockRules } from './logical-clocks.ts';
 export { type PlantedBug, withBug } from './planted-bug.ts';
-export { RequestMetrics } from './request-metrics.ts';
 export { decodeRecords, encodeRecord, jsonRecords, type RecordCodec, WriteAheadLog } from './write-ahead-log.ts';

@@ -24,6 +24,6 @@ export {
   writeCampaignPage,
 } from './campaigns.ts';
 export { createRun, pointLatest, type RunWriter } from './create-run.ts';
-export { isRunning, parseRunName, runFiles, temporaryBeside, writeAtomically } from './files.ts';
+export { isRunning, parseRunName, runFiles, temporaryBeside, writeAll, writeAtomically } from './files.ts';
 export { cleanRuns, findRun, listRunFolders, listRuns, type RunFolder, removeRuns } from './list-runs.ts';
 export { openRun, parseObservation, type RunReader } from './open-run.ts';

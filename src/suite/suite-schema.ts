@@ -2,6 +2,7 @@ import * as z from 'zod';
 import {
   type CorePlan,
   consistencyLevels,
+  getOrInsert,
   isJsonObject,
   type JsonObject,
   planNamePattern,
@@ -25,12 +26,10 @@ export function suiteSchema(systemFaults: readonly string[] = []): z.ZodType<Sui
 /** The JSON Schema (draft-07) of a suite file: for editors, and for the known keys in error messages. */
 export function suiteJsonSchema(systemFaults: readonly string[] = []): Record<string, unknown> {
   const key = systemFaults.join(' ');
-  const known = jsonSchemas.get(key);
-  if (known !== undefined) return known;
-  const converted = z.toJSONSchema(suiteSchema(systemFaults), { target: 'draft-7', io: 'input', override: unwrap });
-  const schema = { title: 'A Faultline suite', ...converted };
-  jsonSchemas.set(key, schema);
-  return schema;
+  return getOrInsert(jsonSchemas, key, () => {
+    const converted = z.toJSONSchema(suiteSchema(systemFaults), { target: 'draft-7', io: 'input', override: unwrap });
+    return { title: 'A Faultline suite', ...converted };
+  });
 }
 
 /** By the faults of the systems. A conversion takes long. */

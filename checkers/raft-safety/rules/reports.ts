@@ -107,6 +107,6 @@ export function reportedEntries(context: RuleContext): Rule {
   }
 }
 
-function entriesOf(firstIndex: number, { terms, hashes }: { terms: readonly number[]; hashes: readonly string[] }): EntryFact[] {
+export function entriesOf(firstIndex: number, { terms, hashes }: { terms: readonly number[]; hashes: readonly string[] }): EntryFact[] {
   return terms.map((term, at) => ({ index: firstIndex + at, term, digest: hashes[at] ?? '' }));
 }

@@ -3,7 +3,6 @@
  * `shrinkPlan` the search; each `reduce*` function removes one kind of thing from the plan.
  */
 
-export type { PlanSize } from './search.ts';
 export { describeSize } from './search.ts';
 export type { FailureRate, ShrinkProgress, ShrunkRun } from './shrink-result.ts';
 export { shrinkRun } from './shrink-run.ts';

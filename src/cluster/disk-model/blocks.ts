@@ -1,4 +1,5 @@
 import { constants } from 'node:fs';
+import { firstIndex } from '../../core/index.ts';
 
 /** ext4's usual block size. Space is allocated in whole blocks. */
 export const BLOCK_BYTES = 4096;
@@ -73,12 +74,6 @@ export class Blocks {
 
   /** Number of bounds that are not after this block. It is odd if the block is in the set. */
   #countUpTo(block: number): number {
-    let [low, high] = [0, this.#bounds.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#bounds[middle] ?? 0) <= block) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return firstIndex(this.#bounds.length, (i) => (this.#bounds[i] ?? 0) > block);
   }
 }

@@ -6,7 +6,7 @@ import { constants, read, statfsSync, writev, writevSync } from 'node:fs';
 import { constants as system } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import type { Ms } from '../../core/index.ts';
+import { getOrInsert, type Ms } from '../../core/index.ts';
 import { BLOCK_BYTES, Blocks, needsBlock } from '../disk-model/index.ts';
 import type { FaultyDisk } from './faulty-disk.ts';
 import { type Inode, type Place, Refusal, refuse } from './inode.ts';
@@ -254,9 +254,7 @@ export class Session {
   }
 
   #pagesOf(inode: Inode): Blocks {
-    const pages = this.#readPages.get(inode) ?? new Blocks();
-    this.#readPages.set(inode, pages);
-    return pages;
+    return getOrInsert(this.#readPages, inode, () => new Blocks());
   }
 
   #setAttributes(inode: Inode, request: Request): void {

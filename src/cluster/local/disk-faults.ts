@@ -1,5 +1,5 @@
 import { type ChildProcess, spawnSync } from 'node:child_process';
-import { type Done, FaultlineError, type LastingDiskRule, type NodeId } from '../../core/index.ts';
+import { type Done, FaultlineError, getOrInsert, type LastingDiskRule, type NodeId } from '../../core/index.ts';
 import { findProgram, loadExeca } from './process.ts';
 import { RUN_VARIABLE } from './process-tree.ts';
 import { readTracers } from './procfs.ts';
@@ -63,8 +63,7 @@ export function createDiskCalls(runId: string, pidsOf: (node: NodeId) => readonl
 
   return {
     set(node, fault, rule, done) {
-      const own = nodes.get(node) ?? { rules: new Map(), tracer: undefined, turns: [] };
-      nodes.set(node, own);
+      const own = getOrInsert(nodes, node, () => ({ rules: new Map(), tracer: undefined, turns: [] }));
       if (rule === undefined) own.rules.delete(fault);
       else own.rules.set(fault, rule);
       attach(node, done);

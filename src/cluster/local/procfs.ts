@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { performance } from 'node:perf_hooks';
+import { orUndefined } from '../../core/index.ts';
 
 /**
  * Start time of a process in clock ticks since the machine booted (field 22 of /proc/PID/stat). Pids are used again, but pid and start
@@ -138,20 +139,12 @@ function fieldsAfterName(file: string): string[] | undefined {
 }
 
 function listNumbers(folder: string): number[] {
-  try {
-    return readdirSync(folder).map(Number).filter(Number.isInteger);
-  } catch {
-    return [];
-  }
+  return orUndefined(() => readdirSync(folder).map(Number).filter(Number.isInteger)) ?? [];
 }
 
 /** Returns undefined on an error: a process may end before its file is read, or may belong to another user. Both are normal. */
 export function readQuietly(file: string): Buffer | undefined {
-  try {
-    return readFileSync(file);
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => readFileSync(file));
 }
 
 /** Whether a signal has stopped every thread of the process. The state is t instead of T while `strace` is attached. */
@@ -234,11 +227,7 @@ function socketsOf(pid: number): string[] {
 }
 
 function readLinkQuietly(path: string): string | undefined {
-  try {
-    return readlinkSync(path);
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => readlinkSync(path));
 }
 
 function isGone(state: string): boolean {

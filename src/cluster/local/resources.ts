@@ -1,6 +1,8 @@
 /** Evidence that the machine has run out of something. Each function returns a clause that says what, or undefined. */
+
 import { closeSync, openSync, readdirSync, readFileSync, realpathSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { orUndefined } from '../../core/index.ts';
 import { findProcessesOfRun } from './process-tree.ts';
 import { mountsBelow } from './procfs.ts';
 
@@ -31,7 +33,7 @@ export function resourceNamedIn(line: string): string | undefined {
 
 /** Whether `statfs` shows no room. It is cheap, but knows nothing of quotas or of blocks that are reserved for root. */
 export function looksFull(folder: string): boolean {
-  const stats = quietly(() => statfsSync(folder));
+  const stats = orUndefined(() => statfsSync(folder));
   if (stats === undefined) return false;
   return (stats.blocks > 0 && stats.bavail * stats.bsize < FREE_BYTES_MIN) || (stats.files > 0 && stats.ffree === 0);
 }
@@ -40,7 +42,7 @@ export function looksFull(folder: string): boolean {
 export function probeDisk(folder: string): string | undefined {
   const file = join(folder, '.probe');
   const resource = lackedBy(() => writeFileSync(file, Buffer.alloc(FREE_BYTES_MIN, 1)));
-  quietly(() => rmSync(file));
+  orUndefined(() => rmSync(file));
   return resource && `the run ran out of ${resource} in the results folder`;
 }
 
@@ -55,14 +57,14 @@ export function probeDescriptors(): string | undefined {
 }
 
 export function findFullImage(folder: string): string | undefined {
-  const full = quietly(() => mountsBelow(realpathSync(folder)))?.find(looksFull);
+  const full = orUndefined(() => mountsBelow(realpathSync(folder)))?.find(looksFull);
   return full && `a node ran out of ${diskSpace} on its disk image, ${full}`;
 }
 
 export function findProcessWithoutDescriptors(runId: string): string | undefined {
   for (const pid of findProcessesOfRun(runId)) {
     const limit = Number(/^Max open files +(\d+)/m.exec(read(`/proc/${pid}/limits`))?.[1]);
-    const openCount = quietly(() => readdirSync(`/proc/${pid}/fd`).length) ?? 0;
+    const openCount = orUndefined(() => readdirSync(`/proc/${pid}/fd`).length) ?? 0;
     if (limit - openCount < FREE_DESCRIPTORS_MIN)
       return `a node ran out of file descriptors (ulimit -n): it has ${openCount} of ${limit} open`;
   }
@@ -108,13 +110,5 @@ function lackedBy(act: () => void): string | undefined {
 }
 
 function read(file: string): string {
-  return quietly(() => readFileSync(file, 'utf8')) ?? '';
-}
-
-function quietly<T>(act: () => T): T | undefined {
-  try {
-    return act();
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => readFileSync(file, 'utf8')) ?? '';
 }

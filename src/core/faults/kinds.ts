@@ -1,3 +1,4 @@
+import { getOrInsert } from '../collections.ts';
 import type { LinkRule } from '../links.ts';
 import type { NodeId } from '../operation.ts';
 import { drawItem, drawOrder } from '../random.ts';
@@ -82,13 +83,11 @@ interface Described {
 const described = new WeakMap<SystemFaults, Described>();
 
 function describedOf(faults: SystemFaults): Described {
-  const known = described.get(faults);
-  if (known !== undefined) return known;
-  const own = new Map(Object.entries(faults).map(([name, fault]) => [name, describeServiceFault(name, fault)]));
-  const drawn = [...own.values()].flatMap((kind) => Object.entries(kind.drawn));
-  const result = { kinds: own, randomFaults: new Map([...randomFaults, ...drawn]) };
-  described.set(faults, result);
-  return result;
+  return getOrInsert(described, faults, () => {
+    const own = new Map(Object.entries(faults).map(([name, fault]) => [name, describeServiceFault(name, fault)]));
+    const drawn = [...own.values()].flatMap((kind) => Object.entries(kind.drawn));
+    return { kinds: own, randomFaults: new Map([...randomFaults, ...drawn]) };
+  });
 }
 
 /** The kinds that make a node of this system lie. */

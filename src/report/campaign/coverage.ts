@@ -1,4 +1,4 @@
-import type { FaultKind, FaultReport, GatedEntry, MatrixPlace, RunSummary } from '../../core/index.ts';
+import { type FaultKind, type FaultReport, type GatedEntry, getOrInsert, type MatrixPlace, type RunSummary } from '../../core/index.ts';
 import { type CampaignCoverage, type FaultTally, groupBy, scheduledFaults } from '../words/index.ts';
 import type { EntryRow, MatrixGrid } from './page-data.ts';
 
@@ -19,8 +19,7 @@ export class CoverageCounts {
     if (rules !== undefined) this.#measuredRuns += 1;
     for (const rule of rules ?? []) this.#rules.set(rule, (this.#rules.get(rule) ?? 0) + 1);
     for (const [name, { verdict }] of Object.entries(run.checkers)) {
-      const count = this.#checkers.get(name) ?? { name, valid: 0, invalid: 0, unknown: 0 };
-      this.#checkers.set(name, count);
+      const count = getOrInsert(this.#checkers, name, () => ({ name, valid: 0, invalid: 0, unknown: 0 }));
       count[verdict] += 1;
     }
   }
@@ -46,8 +45,7 @@ export class FaultCounts {
     const seen = new Set<FaultKind>();
     // Faults of the core phase are left out: they would hide a kind that never takes effect under load.
     for (const { kind, state } of scheduledFaults(faults)) {
-      const count = this.#kinds.get(kind) ?? { kind, seeds: 0, inForce: 0, idle: 0, merged: 0, missing: 0 };
-      this.#kinds.set(kind, count);
+      const count = getOrInsert(this.#kinds, kind, () => ({ kind, seeds: 0, inForce: 0, idle: 0, merged: 0, missing: 0 }));
       if (!seen.has(kind)) count.seeds += 1;
       seen.add(kind);
       switch (state) {

@@ -1,4 +1,4 @@
-import type { RunSummary } from '../../core/index.ts';
+import { getOrInsert, type RunSummary } from '../../core/index.ts';
 import { type RunState, type RunsBeyond, stateOfRun } from '../words/index.ts';
 import { CoverageCounts } from './coverage.ts';
 import { resultKey } from './group-runs.ts';
@@ -54,8 +54,7 @@ export class RunList {
   #count(run: RunSummary): void {
     const plan = run.plan ?? '';
     const state = stateOfRun(run);
-    const counts = this.#entries.get(plan) ?? { violation: 0, broken: 0, inconclusive: 0, expected: 0, pass: 0 };
-    this.#entries.set(plan, counts);
+    const counts = getOrInsert(this.#entries, plan, () => ({ violation: 0, broken: 0, inconclusive: 0, expected: 0, pass: 0 }));
     counts[state] += 1;
     if (state === 'pass') return;
     const key = resultKey(run);

@@ -8,6 +8,7 @@ import {
   type NodeId,
   type NodeObservation,
   type Plan,
+  roundMs,
   type TraceEvent,
 } from '../../core/index.ts';
 
@@ -218,7 +219,7 @@ export function* nodeSteps(source: ExportSource, { warn }: ExportOptions): Gener
   const startMs = source.monotonicStartMs ?? monotonicStartOf(source.history());
   for (const event of mergeTraces(source.traces)) {
     const { node } = event;
-    const atMs = round(event.at - startMs);
+    const atMs = roundMs(event.at - startMs);
     if (event.event === 'receive' && traced !== undefined) {
       const message = traced.arrivedBy(event);
       if (message !== undefined) yield { kind: 'receive', node, atMs, message };
@@ -269,8 +270,4 @@ class LoggedReceipts {
 
 function keyOf({ from, to, type }: { readonly from: string; readonly to: string; readonly type: string }, content: string): string {
   return `${from} ${to} ${type} ${content}`;
-}
-
-function round(ms: number): number {
-  return Math.round(ms * 1000) / 1000;
 }

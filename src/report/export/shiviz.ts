@@ -1,4 +1,4 @@
-import type { NodeId } from '../../core/index.ts';
+import { getOrInsert, type NodeId } from '../../core/index.ts';
 import { brief, formatCount, readable } from '../words/index.ts';
 import { contentOf, type ExportOptions, type ExportSource, isInside, type NodeStep, nodeSteps, type SentMessage } from './export-source.ts';
 
@@ -42,8 +42,7 @@ class Clocks {
   /** Counts the step and returns the clock after it. */
   tick(step: NodeStep): Record<string, number> {
     const host = hostOf(step.node);
-    const clock = this.#nodes.get(step.node) ?? new Map<string, number>();
-    this.#nodes.set(step.node, clock);
+    const clock = getOrInsert(this.#nodes, step.node, () => new Map<string, number>());
     if (step.kind === 'receive') this.#learn(clock, step.message);
     clock.set(host, (clock.get(host) ?? 0) + 1);
     if (step.kind === 'send') this.#sent.set(step.message, new Map(clock));

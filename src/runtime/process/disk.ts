@@ -1,6 +1,7 @@
 import { constants, mkdirSync, read, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { getOrInsert } from '../../core/index.ts';
 import type { StoragePort } from '../env.ts';
 import { fileNamePattern, requireFileName } from '../host-disk.ts';
 import {
@@ -178,12 +179,10 @@ class FolderDisk implements RealDisk {
   }
 
   #file(name: string): OpenFile {
-    const known = this.#files.get(name);
-    if (known !== undefined) return known;
-    requireFileName(name);
-    const file = { name, content: undefined, failed: undefined, last: Promise.resolve() };
-    this.#files.set(name, file);
-    return file;
+    return getOrInsert(this.#files, name, () => {
+      requireFileName(name);
+      return { name, content: undefined, failed: undefined, last: Promise.resolve() };
+    });
   }
 
   #existing(file: OpenFile): Content {

@@ -1,4 +1,5 @@
 import { useEffect, useRef } from 'preact/hooks';
+import { roundMs } from '../../../core/index.ts';
 import type { Run } from '../../story/run.ts';
 import type { Hit } from './timeline/layout.ts';
 import { isWhole, type View, wholeRun } from './timeline/layout.ts';
@@ -106,7 +107,7 @@ export function readHash(hash: string, endMs: number): Shared {
 
 export function writeHash({ view, pinned, filter, finding }: Shared): string {
   const parts = [
-    ...(view === undefined ? [] : [`t=${round(view.fromMs)},${round(view.toMs)}`]),
+    ...(view === undefined ? [] : [`t=${roundMs(view.fromMs)},${roundMs(view.toMs)}`]),
     ...(pinned === undefined ? [] : [`op=${pinned}`]),
     ...(filter === undefined || filter === '' ? [] : [`filter=${encodeURIComponent(filter)}`]),
     ...(finding === undefined ? [] : [`finding=${finding + 1}`]),
@@ -116,8 +117,4 @@ export function writeHash({ view, pinned, filter, finding }: Shared): string {
 
 function integerOf(text: string | null): number | undefined {
   return text !== null && /^\d{1,15}$/.test(text) ? Number(text) : undefined;
-}
-
-function round(ms: number): number {
-  return Math.round(ms * 1000) / 1000;
 }
