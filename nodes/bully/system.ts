@@ -1,13 +1,12 @@
 import {
-  badInput,
   type ClusterView,
   type DirectedPlan,
   isJsonObject,
   type Json,
-  type JsonObject,
   type NodeId,
   type Observation,
   type System,
+  settingsReader,
   type TraceEvent,
   type Workload,
 } from '../../src/core/index.ts';
@@ -39,12 +38,10 @@ const tolerated: readonly string[] = ['kill', 'power-cut', 'restart', 'duplicate
 
 const defaultConfig: BullyConfig = { heartbeatMs: 100, timeoutMs: 1000 };
 
-function readConfig(settings: JsonObject): BullyConfig {
-  const { heartbeatMs, timeoutMs } = { ...defaultConfig, ...settings };
-  if (heartbeatMs >= 1 && timeoutMs > heartbeatMs && timeoutMs <= 600_000) return { heartbeatMs, timeoutMs };
-  const expected = 'expected a heartbeatMs of 1 or more, and a greater timeoutMs of at most 600000';
-  throw badInput('bad-config', `system config: ${expected}, got ${heartbeatMs} and ${timeoutMs}`);
-}
+const readConfig = settingsReader(defaultConfig, ({ heartbeatMs, timeoutMs }) => {
+  if (heartbeatMs >= 1 && timeoutMs > heartbeatMs && timeoutMs <= 600_000) return undefined;
+  return `expected a heartbeatMs of 1 or more, and a greater timeoutMs of at most 600000, got ${heartbeatMs} and ${timeoutMs}`;
+});
 
 /** What the algorithm does not promise to survive, as a plan that correct nodes do not pass. */
 const splitBrain: DirectedPlan = {
@@ -65,7 +62,7 @@ export const bully: System = defineSystem(
     description: 'Leader election by the bully algorithm. It survives crashes; with lost messages or long pauses, two nodes may lead.',
     protocol: { create: (env, { config, variant }) => new BullyNode(env, readConfig(config), rulesOf(variant)) },
     messageTypes: ['election', 'answer', 'coordinator'],
-    config: { ...defaultConfig },
+    config: defaultConfig,
     client: httpClient({
       request: ({ f }) => (f === 'elect' ? { method: 'POST', path: '/election' } : { method: 'GET', path: '/leader' }),
       result: (_, { status, body }) => (status === 200 ? ok(body) : error('no-leader')),

@@ -1,4 +1,4 @@
-import { badInput, isJsonObject, type Json, type JsonObject, type NodeId, type System, type Workload } from '../../src/core/index.ts';
+import { isJsonObject, type Json, type NodeId, type System, settingsReader, type Workload } from '../../src/core/index.ts';
 import { defineSystem, error, httpClient, ok } from '../../src/system/index.ts';
 import { type DetectorConfig, detectors, noticesWithinMs } from './detector.ts';
 import { WatchingNode } from './node.ts';
@@ -20,15 +20,12 @@ const whoIsDead: Workload = {
 
 const defaultConfig: DetectorConfig = { detector: 'phi-accrual', intervalMs: 100, timeoutMs: 2000, threshold: 8 };
 
-function readConfig(settings: JsonObject): DetectorConfig {
-  const config = { ...defaultConfig, ...settings };
-  const { detector, intervalMs, timeoutMs, threshold } = config;
-  if (!detectors.includes(detector))
-    throw badInput('bad-config', `system config: detector must be ${detectors.join(', ')}, not ${String(detector)}`);
-  if (intervalMs >= 3 && timeoutMs > intervalMs && timeoutMs <= 600_000 && threshold > 0) return config;
+const readConfig = settingsReader(defaultConfig, ({ detector, intervalMs, timeoutMs, threshold }) => {
+  if (!detectors.includes(detector)) return `detector must be ${detectors.join(', ')}, not ${String(detector)}`;
+  if (intervalMs >= 3 && timeoutMs > intervalMs && timeoutMs <= 600_000 && threshold > 0) return undefined;
   const expected = 'expected an intervalMs of 3 or more, a greater timeoutMs of at most 600000, and a threshold above 0';
-  throw badInput('bad-config', `system config: ${expected}, got ${intervalMs}, ${timeoutMs} and ${threshold}`);
-}
+  return `${expected}, got ${intervalMs}, ${timeoutMs} and ${threshold}`;
+});
 
 /** Everything, as they may be wrong for a while. But they have no data, so faults of disks would prove nothing. */
 const tolerated: readonly string[] = [
@@ -43,7 +40,7 @@ export const failureDetector: System = defineSystem(
     description: 'Nodes that watch each other, by a fixed timeout, phi-accrual or SWIM, and say which of them have probably crashed.',
     protocol: { create: (env, { config, variant }) => new WatchingNode(env, readConfig(config), rulesOf(variant)) },
     messageTypes: ['heartbeat', 'ping', 'ack'],
-    config: { ...defaultConfig },
+    config: defaultConfig,
     client: httpClient({
       request: () => ({ method: 'GET', path: '/nodes' }),
       result: (_, { status, body }) => (status === 200 ? ok(body) : error('bad-request')),

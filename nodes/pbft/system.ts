@@ -2,11 +2,11 @@ import {
   badInput,
   isJsonObject,
   type Json,
-  type JsonObject,
   type NodeId,
   type Observation,
   quorum,
   type System,
+  settingsReader,
   type TraceEvent,
 } from '../../src/core/index.ts';
 import { defineSystem } from '../../src/system/index.ts';
@@ -16,7 +16,9 @@ import { Liar } from './liar.ts';
 import { messageCodec, messageTypes } from './messages.ts';
 import { PbftNode } from './node.ts';
 import { plans } from './plans.ts';
-import { configError, defaultConfig, type PbftConfig, plantedBugs, quorumOf, rulesOf } from './rules.ts';
+import { configError, defaultConfig, plantedBugs, quorumOf, rulesOf } from './rules.ts';
+
+const readConfig = settingsReader(defaultConfig, configError);
 
 /** Practical Byzantine Fault Tolerance as a system under test. */
 export const pbft: System = defineSystem(
@@ -37,7 +39,7 @@ export const pbft: System = defineSystem(
     plans,
     faults: byzantineFaults,
     checkers: ['agreement'],
-    config: { ...defaultConfig },
+    config: defaultConfig,
     client: createQuorumClient,
     // Locks do not expire here: the replicas have no common clock.
     otherWorkloads: ['register', 'set', 'queue', 'counter', 'lock', 'txn'],
@@ -70,14 +72,6 @@ export const pbft: System = defineSystem(
   },
   import.meta.url,
 );
-
-/** The settings of a plan, with the defaults. */
-function readConfig(settings: JsonObject): PbftConfig {
-  const config = { ...defaultConfig, ...settings } as PbftConfig;
-  const wrong = configError(config);
-  if (wrong !== undefined) throw badInput('bad-config', `system config: ${wrong}`);
-  return config;
-}
 
 function observe({ event, node, view, isActive, primary, slot }: TraceEvent): Observation | undefined {
   switch (event) {

@@ -3,13 +3,13 @@ import {
   badInput,
   isJsonObject,
   type Json,
-  type JsonObject,
   majority,
   type NodeId,
   type Observation,
   packageUrl,
   roundMs,
   type System,
+  settingsReader,
   type TraceEvent,
 } from '../../src/core/index.ts';
 import { clocksOf, createHost, describeStamped, nodeAccess, nodeArguments } from '../../src/runtime/index.ts';
@@ -19,7 +19,9 @@ import { describeLog, LOG_FILE } from './log.ts';
 import { messageCodec, messageTypes } from './messages.ts';
 import { PrimaryBackupNode } from './node.ts';
 import { plans } from './plans.ts';
-import { configError, defaultConfig, type PrimaryBackupConfig, plantedBugs, readConfig, rulesOf } from './rules.ts';
+import { configError, defaultConfig, plantedBugs, readConfig, rulesOf } from './rules.ts';
+
+const checkedConfig = settingsReader(defaultConfig, configError);
 
 /** A replicated state machine with a primary and backups, as a system under test. */
 export const primaryBackup: System = defineSystem({
@@ -49,12 +51,12 @@ export const primaryBackup: System = defineSystem({
       ],
     };
   },
-  simulate({ node, boot, peers, seed, variant, config, ports }) {
+  simulate({ variant, config, ...launch }) {
     const settings = checkedConfig(config);
     const rules = rulesOf(settings.replication, variant);
     if (rules === undefined) throw badInput('unknown-bug', `expected a bug of primary-backup, got "${variant}"`);
     return createHost({
-      ...{ node, boot, peers, seed, ports },
+      ...launch,
       codec: messageCodec,
       clocks: clocksOf(config),
       create: (env) => new PrimaryBackupNode(env, settings, rules),
@@ -83,13 +85,6 @@ export const primaryBackup: System = defineSystem({
   describeStatus,
   describeApart,
 });
-
-function checkedConfig(config: JsonObject): PrimaryBackupConfig {
-  const settings = readConfig(config);
-  const wrong = configError(settings);
-  if (wrong !== undefined) throw badInput('bad-config', `system config: ${wrong}`);
-  return settings;
-}
 
 /** Status fields that must be equal on all nodes, and the text for a difference. A difference comes before those that it can cause. */
 const compared = {

@@ -12,7 +12,6 @@ import {
   packageUrl,
   roundMs,
   type System,
-  type Timing,
   type TraceEvent,
 } from '../../src/core/index.ts';
 import { clocksOf, createHost, describeStamped, nodeAccess, nodeArguments } from '../../src/runtime/index.ts';
@@ -27,6 +26,8 @@ import { RaftNode } from './node.ts';
 import { raftPlans } from './plans.ts';
 import { situations } from './situations.ts';
 import { describeWal, WAL_FILE } from './storage.ts';
+
+const { firstVoters: _, ...defaultSettings } = defaultRaftConfig;
 
 /** Our own Raft key-value store as a system under test. */
 export const raft: System = defineSystem({
@@ -43,41 +44,29 @@ export const raft: System = defineSystem({
   plans: raftPlans,
   commands: raftCommands,
   faults: raftFaults,
-  config: {
-    heartbeatMs: 100,
-    electionTimeoutMs: [500, 1000],
-    maxBatchEntries: defaultRaftConfig.maxBatchEntries,
-    maxBatchBytes: defaultRaftConfig.maxBatchBytes,
-    appendWindow: defaultRaftConfig.appendWindow,
-    snapshotEntries: defaultRaftConfig.snapshotEntries,
-    snapshotPartBytes: defaultRaftConfig.snapshotPartBytes,
-    leaseReads: defaultRaftConfig.leaseReads,
-    protocolVersion: defaultRaftConfig.protocolVersion,
-  },
+  config: { ...defaultSettings, heartbeatMs: 100, electionTimeoutMs: [500, 1000] },
   client: createKeyValueClient,
   otherWorkloads: keyValueWorkloads,
   access: nodeAccess,
   launch(launch) {
     const { variant, config } = launch;
-    const flags = Object.entries(flagOf).flatMap(([setting, flag]) => (config[setting] === undefined ? [] : [flag, config[setting]]));
-    const [low, high] = Array.isArray(config['electionTimeoutMs']) ? config['electionTimeoutMs'] : [];
-    const timeout = low === undefined || high === undefined ? [] : ['--election-timeout', `${low}-${high}`];
-    const args = [...flags, ...timeout, ...(variant === undefined ? [] : ['--bug', variant])];
+    const flags = Object.entries(flagOf).flatMap(([setting, flag]) => [flag, config[setting]]);
+    const args = [
+      ...flags,
+      '--election-timeout',
+      readConfig(config).electionTimeoutMs.join('-'),
+      ...(variant === undefined ? [] : ['--bug', variant]),
+    ];
     return {
       file: process.execPath,
       args: [fileURLToPath(packageUrl('dist/nodes/raft/main.js')), ...nodeArguments(launch), ...args.map(String), ...launch.args],
     };
   },
-  simulate({ node, boot, peers, seed, variant, config, ports }) {
+  simulate({ variant, config, ...launch }) {
     const settings = readConfig(config);
     const rules = rulesOf(variant);
     if (rules === undefined) throw badInput('unknown-bug', `expected a bug of raft, got "${variant}"`);
-    return createHost({
-      ...{ node, boot, peers, seed, ports },
-      codec: messageCodec,
-      clocks: clocksOf(config),
-      create: (env) => new RaftNode(env, settings, rules),
-    });
+    return createHost({ ...launch, codec: messageCodec, clocks: clocksOf(config), create: (env) => new RaftNode(env, settings, rules) });
   },
   messageTypes,
   describeFrame: (payload) => describeStamped(messageCodec, payload),
@@ -86,14 +75,13 @@ export const raft: System = defineSystem({
   epochName: 'term',
   whoServes: majority,
   timing(settings) {
-    // Invalid settings are the user's mistake, so they must not wait until a run has begun.
-    readConfig(settings);
-    return timing(settings);
+    const { heartbeatMs, electionTimeoutMs, maxBatchEntries, maxBatchBytes } = readConfig(settings);
+    const operationsPerRound = Math.min(maxBatchEntries, Math.ceil(maxBatchBytes / ENTRY_BYTES));
+    return { roundMs: heartbeatMs, failoverMs: electionTimeoutMs, operationsPerRound };
   },
   drawSettings,
   // A lease counts on clocks that measure time alike.
   tolerates: (kind, { leaseReads }) => kind !== 'clock' || leaseReads !== true,
-  status: { method: 'GET', path: '/status' },
   converged,
   describeStatus,
   describeApart,
@@ -146,18 +134,8 @@ function heartbeatBeside(kept: JsonObject, drawnMs: Ms): Ms {
   if (typeof kept['heartbeatMs'] === 'number') return kept['heartbeatMs'];
   if (kept['electionTimeoutMs'] === undefined) return drawnMs;
   const [leastFactor = 1] = electionFactors;
-  return Math.max(1, Math.min(drawnMs, Math.floor(timing(kept).failoverMs[0] / leastFactor)));
-}
-
-function timing({ heartbeatMs, electionTimeoutMs, maxBatchEntries, maxBatchBytes }: JsonObject): Timing {
-  const [low, high] = Array.isArray(electionTimeoutMs) ? electionTimeoutMs : [];
-  return {
-    roundMs: typeof heartbeatMs === 'number' ? heartbeatMs : 100,
-    failoverMs: [typeof low === 'number' ? low : 500, typeof high === 'number' ? high : 1000],
-    ...(typeof maxBatchEntries === 'number' && typeof maxBatchBytes === 'number'
-      ? { operationsPerRound: Math.min(maxBatchEntries, Math.ceil(maxBatchBytes / ENTRY_BYTES)) }
-      : {}),
-  };
+  const [lowMs] = Array.isArray(kept['electionTimeoutMs']) ? kept['electionTimeoutMs'] : [];
+  return Math.max(1, Math.min(drawnMs, Math.floor((typeof lowMs === 'number' ? lowMs : 500) / leastFactor)));
 }
 
 /** Reads the settings of a plan, adds the defaults, and checks the result. */

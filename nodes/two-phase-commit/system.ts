@@ -1,18 +1,19 @@
 import {
-  badInput,
   isJsonObject,
   type Json,
-  type JsonObject,
   type NodeId,
   type Observation,
   type System,
+  settingsReader,
   type TraceEvent,
 } from '../../src/core/index.ts';
 import { defineSystem } from '../../src/system/index.ts';
 import { createClient, transfers } from './client.ts';
 import { TwoPhaseCommitNode } from './node.ts';
 import { plans } from './plans.ts';
-import { configError, defaultConfig, plantedBugs, rulesOf, type TwoPhaseCommitConfig } from './rules.ts';
+import { configError, defaultConfig, plantedBugs, rulesOf } from './rules.ts';
+
+const readConfig = settingsReader(defaultConfig, configError);
 
 /**
  * Two-phase commit as a system under test. No fault makes it carry out a transaction in part. But it serves only while all nodes run and
@@ -27,7 +28,7 @@ export const twoPhaseCommit: System = defineSystem(
     protocol: { create: (env, { config, variant }) => new TwoPhaseCommitNode(env, readConfig(config), rulesOf(variant)) },
     variants: plantedBugs.map(({ replaces: _, ...variant }) => variant),
     plans,
-    config: { ...defaultConfig },
+    config: defaultConfig,
     client: createClient,
     errors: {
       aborted: {
@@ -60,14 +61,6 @@ export const twoPhaseCommit: System = defineSystem(
   },
   import.meta.url,
 );
-
-/** The settings of a plan, with the defaults. */
-function readConfig(settings: JsonObject): TwoPhaseCommitConfig {
-  const config = { ...defaultConfig, ...settings } as TwoPhaseCommitConfig;
-  const wrong = configError(config);
-  if (wrong !== undefined) throw badInput('bad-config', `system config: ${wrong}`);
-  return config;
-}
 
 function observe({ event, role, term }: TraceEvent): Observation | undefined {
   if (event === 'lead') return { role: 'coordinator', leads: true, epoch: Number(term) };

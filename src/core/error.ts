@@ -66,3 +66,16 @@ export function toError(thrown: unknown): Error {
 export function formatLocation(place: SourceLocation): string {
   return [place.file, place.line, place.column].filter((part) => part !== undefined).join(':');
 }
+
+/** Returns a function that adds the defaults to some settings, and throws bad input if `problemIn` describes one. */
+export function settingsReader<Config extends object>(
+  defaults: Config,
+  problemIn: (config: Config) => string | undefined,
+): (settings: object) => Config {
+  return (settings) => {
+    const config = { ...defaults, ...settings };
+    const problem = problemIn(config);
+    if (problem !== undefined) throw badInput('bad-config', `system config: ${problem}`);
+    return config;
+  };
+}
