@@ -71,6 +71,9 @@ describe('mutual-exclusion', () => {
 
   it('returns unknown if events are missing', () => {
     const gap = { kind: 'gap', node: 'n1', boot: 1, afterSeq: 3, reason: 'event 4 is missing' } as const;
-    expect(check('3 n1 enter 1', [gap])).toMatchObject({ verdict: 'unknown', reason: 'the trace of n1 has a gap in boot 1 after event 3: event 4 is missing' });
+    expect(check('3 n1 enter 1', [gap])).toMatchObject({
+      verdict: 'unknown',
+      reason: 'the trace of n1 has a gap in boot 1 after event 3: event 4 is missing',
+    });
   });
 });

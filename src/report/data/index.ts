@@ -16,4 +16,4 @@ export type {
   Span,
   TraceLine,
 } from './report-data.ts';
-export { absent, columnNames, lowerBound, lowerBoundBy, messageColumnNames, messageOutcomeCodes, outcomeCodes } from './report-data.ts';
+export { absent, columnNames, lowerBound, messageColumnNames, messageOutcomeCodes, outcomeCodes } from './report-data.ts';

@@ -1,5 +1,6 @@
 import {
   type FaultState,
+  firstIndex,
   isJsonObject,
   type Json,
   type JsonObject,
@@ -266,17 +267,5 @@ export interface Removed {
 
 /** The first row whose value is not below this one, in a column that only grows. */
 export function lowerBound(column: ArrayLike<number>, value: number): number {
-  return lowerBoundBy(column.length, (i) => (column[i] ?? 0) >= value);
-}
-
-/** The first index for which the predicate holds; it must hold for all later indexes too. */
-export function lowerBoundBy(count: number, holds: (index: number) => boolean): number {
-  let low = 0;
-  let high = count;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (holds(middle)) high = middle;
-    else low = middle + 1;
-  }
-  return low;
+  return firstIndex(column.length, (i) => (column[i] ?? 0) >= value);
 }

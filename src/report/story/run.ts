@@ -1,6 +1,6 @@
-import { type Json, parseJson } from '../../core/index.ts';
+import { firstIndex, type Json, parseJson } from '../../core/index.ts';
 import { describeFinding, findingsInOrder, type ReportedFinding } from '../../findings/index.ts';
-import { absent, lowerBound, lowerBoundBy, type NodeTimeline, outcomeCodes, type ReportData, type RoleChange } from '../data/index.ts';
+import { absent, lowerBound, type NodeTimeline, outcomeCodes, type ReportData, type RoleChange } from '../data/index.ts';
 import { readable } from '../words/index.ts';
 
 /** The data of a run, with lookups for the page. Each row is an operation. */
@@ -93,7 +93,7 @@ export function readyMs({ data: { phases } }: Pick<Run, 'data'>): number | undef
 
 /** The node's role at this time. */
 export function roleAt(node: NodeTimeline, atMs: number): RoleChange | undefined {
-  const next = lowerBoundBy(node.roles.length, (i) => (node.roles[i]?.atMs ?? 0) > atMs);
+  const next = firstIndex(node.roles.length, (i) => (node.roles[i]?.atMs ?? 0) > atMs);
   return node.roles[next - 1];
 }
 
@@ -104,7 +104,7 @@ export function stateAt(node: NodeTimeline, atMs: number): 'down' | 'paused' | u
 
 /** The value of a step line at this time. */
 export function valueAt(series: NodeTimeline['applied'], atMs: number): number | undefined {
-  return series.value[lowerBoundBy(series.atMs.length, (i) => (series.atMs[i] ?? 0) > atMs) - 1];
+  return series.value[firstIndex(series.atMs.length, (i) => (series.atMs[i] ?? 0) > atMs) - 1];
 }
 
 /** Errors with which a healthy system refuses a request. */

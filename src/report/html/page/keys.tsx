@@ -1,6 +1,6 @@
 import type { RefObject, VNode } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { lowerBoundBy } from '../../data/index.ts';
+import { firstIndex } from '../../../core/index.ts';
 import type { Run } from '../../story/run.ts';
 import { type Filter, filterHelp } from './filter.ts';
 import type { Hit } from './timeline/layout.ts';
@@ -64,7 +64,7 @@ export function pageKeys(context: KeyContext): Readonly<Record<string, () => voi
 /** Pins the next or previous operation, starting from the pinned one or from the left edge of the view. The view follows if necessary. */
 function pinNext({ run, view, pinned, filter, setView, setPinned }: KeyContext, direction: 1 | -1): void {
   const { count } = run.data.operations;
-  const first = lowerBoundBy(count, (row) => run.startMs(row) >= view.fromMs) - (direction === 1 ? 1 : 0);
+  const first = firstIndex(count, (row) => run.startMs(row) >= view.fromMs) - (direction === 1 ? 1 : 0);
   let row = (pinned?.kind === 'operation' ? pinned.row : first) + direction;
   while (row >= 0 && row < count && filter !== undefined && filter.rows[row] !== 1) row += direction;
   if (row < 0 || row >= count) return;

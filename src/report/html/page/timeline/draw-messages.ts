@@ -1,4 +1,5 @@
-import { absent, lowerBoundBy, type MessageOutcome, messageOutcomeCodes } from '../../../data/index.ts';
+import { firstIndex } from '../../../../core/index.ts';
+import { absent, type MessageOutcome, messageOutcomeCodes } from '../../../data/index.ts';
 import { type Run, roleAt } from '../../../story/run.ts';
 import { formatCount, formatSeconds, readable } from '../../../words/index.ts';
 import { label, type Stage, smallFont, type Theme, type View, xOf } from './layout.ts';
@@ -210,8 +211,8 @@ export function arrivalMs(run: Run, message: number): number {
 export function visibleMessages(run: Run, { fromMs, toMs }: View): { readonly first: number; readonly end: number } {
   const { atUs, count } = run.data.messages;
   return {
-    first: lowerBoundBy(count, (i) => (atUs[i] ?? 0) >= (fromMs - UNDER_WAY_MAX_MS) * 1000),
-    end: lowerBoundBy(count, (i) => (atUs[i] ?? 0) > toMs * 1000),
+    first: firstIndex(count, (i) => (atUs[i] ?? 0) >= (fromMs - UNDER_WAY_MAX_MS) * 1000),
+    end: firstIndex(count, (i) => (atUs[i] ?? 0) > toMs * 1000),
   };
 }
 

@@ -1,4 +1,5 @@
-import { type IndexSeries, lowerBoundBy, type NodeTimeline, type RoleChange, type Span } from '../../../data/index.ts';
+import { firstIndex } from '../../../../core/index.ts';
+import type { IndexSeries, NodeTimeline, RoleChange, Span } from '../../../data/index.ts';
 import { epochText, hasRoles, type Run, readyMs, shades, valueAt } from '../../../story/run.ts';
 import { formatCount, formatMs, readable } from '../../../words/index.ts';
 import type { Filter } from '../filter.ts';
@@ -30,7 +31,7 @@ export function drawNodes(stage: Stage): void {
 function drawRoles(stage: Stage, { roles }: NodeTimeline, y: number, height: number): void {
   const { context, view, theme, run } = stage;
   const ordinary = run.ordinaryRole;
-  const first = Math.max(0, lowerBoundBy(roles.length, (i) => (roles[i]?.atMs ?? 0) > view.fromMs) - 1);
+  const first = Math.max(0, firstIndex(roles.length, (i) => (roles[i]?.atMs ?? 0) > view.fromMs) - 1);
   for (let i = first; i < roles.length; i += 1) {
     const change = roles[i];
     if (change === undefined || change.atMs > view.toMs) break;
@@ -152,7 +153,7 @@ export function drawApplied(stage: Stage): void {
 
 function drawSteps(stage: Stage, { atMs, value }: IndexSeries, yOf: (value: number) => number): void {
   const { context, layout, view } = stage;
-  const from = Math.max(0, lowerBoundBy(atMs.length, (i) => (atMs[i] ?? 0) > view.fromMs) - 1);
+  const from = Math.max(0, firstIndex(atMs.length, (i) => (atMs[i] ?? 0) > view.fromMs) - 1);
   let y = 0;
   context.beginPath();
   for (let i = from; i < atMs.length && (i === from || (atMs[i - 1] ?? 0) <= view.toMs); i += 1) {
@@ -214,7 +215,7 @@ export function drawClocks(stage: Stage): void {
 
 /** The clock's offset at this time: linear between points, and the later of two points with the same time. */
 export function offsetAt({ atMs, value }: IndexSeries, ms: number): number | undefined {
-  const next = lowerBoundBy(atMs.length, (i) => (atMs[i] ?? 0) > ms);
+  const next = firstIndex(atMs.length, (i) => (atMs[i] ?? 0) > ms);
   const [fromMs, toMs, from, to] = [atMs[next - 1], atMs[next], value[next - 1], value[next]];
   if (from === undefined || fromMs === undefined) return undefined;
   if (to === undefined || toMs === undefined || toMs === fromMs) return from;
