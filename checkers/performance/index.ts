@@ -72,10 +72,6 @@ class PerformanceSession implements CheckerSession {
     else this.#completed(event, atMs);
   }
 
-  trace(): void {
-    // Only operations of clients are measured.
-  }
-
   finish(): CheckerResult {
     const { lags, isTruncated } = this.#nemesis;
     const load = this.#nemesis.loadSpan();

@@ -3,7 +3,6 @@
  * for, chooses the reader, checks each reading of an unclear history, and turns errors into messages. docs/histories.md has the rules.
  */
 export {
-  asInputError,
   checkSource,
   type HistoryChecker,
   type HistoryOptions,

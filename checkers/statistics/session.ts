@@ -38,10 +38,6 @@ export class StatisticsSession implements CheckerSession {
     else if (event.f === 'phase' && isJsonObject(event.value)) this.#phase = String(event.value['name']);
   }
 
-  trace(): void {
-    // Only operations of clients are counted.
-  }
-
   finish(): CheckerResult {
     const phases = new Map(
       [...this.#phases].map(([phase, kinds]) => [phase, new Map([...kinds].map(([f, outcomes]) => [f, { ...outcomes }]))]),
