@@ -50,7 +50,10 @@ function unknownIn(line: string): string[] {
   if (name.startsWith('-') || name.startsWith('./')) return [];
   const command = program.commands.find((each) => each.name() === name);
   if (command === undefined) return [name];
-  const known = new Set(['--help', ...[command, ...command.commands].flatMap(({ options }) => options.map(({ long }) => long))]);
+  const known = new Set([
+    '--help',
+    ...[command, ...command.commands].flatMap(({ options }) => options.flatMap(({ long, short }) => [long, short])),
+  ]);
   return words.flatMap((word) => (word.startsWith('--') && !known.has(word.split('=')[0] ?? '') ? [`${name} ${word}`] : []));
 }
 
