@@ -98,9 +98,6 @@ const adapters = new Set([
   'zookeeper',
 ]);
 
-/** Imports of types that still close a circle. Each is to be removed, and none added. */
-const knownCycles = ['src/core/system.ts -> src/core/running-cluster.ts', 'src/system/deprecated.ts -> src/system/define-system.ts'];
-
 const root = fileURLToPath(new URL('../', import.meta.url));
 const tops = ['src', 'nodes', 'workloads', 'checkers'];
 
@@ -145,8 +142,7 @@ describe('the layers of the architecture', () => {
   });
 
   it('has no circular imports, not even of types', () => {
-    const all = tops.flatMap((top) => allSources(top)).flatMap(importsOf);
-    expect(findCycle(all.filter(({ file, target }) => !knownCycles.includes(`${file} -> ${target}`)))).toBeUndefined();
+    expect(findCycle(tops.flatMap(allSources).flatMap(importsOf))).toBeUndefined();
   });
 
   it('has protocol code that uses only Env', () => {

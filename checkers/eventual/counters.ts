@@ -3,7 +3,7 @@
  * whose outcome is unknown. Beyond Maelstrom, a node without a successful final read leaves the verdict unknown, and no read at any time may
  * lie outside what the adds so far can reach.
  */
-import { addIntegers, firstIndex, type Integer, integerAsJson, type Json } from '../../src/core/index.ts';
+import { addIntegers, firstIndex, getOrInsert, type Integer, integerAsJson, type Json } from '../../src/core/index.ts';
 import { aboutKey, type Citation, type Conclusion, citing, type Model, type Violations } from './model.ts';
 import { gapInFinalReads, type Operation, type OperationLog } from './operations.ts';
 import { includesSum, type Range, subsetSums } from './subset-sums.ts';
@@ -148,8 +148,7 @@ function groupsOf({ adds }: Counter, finals: readonly Operation[]): Operation[][
   for (const read of finals) {
     const ended = firstIndex(ends.length, (i) => (ends[i] ?? 0) > read.invoke);
     const begun = firstIndex(adds.length, (i) => (adds[i]?.invoke ?? 0) > read.complete);
-    const group = groups.get(`${ended} ${begun}`) ?? [];
-    groups.set(`${ended} ${begun}`, group);
+    const group = getOrInsert(groups, `${ended} ${begun}`, () => []);
     group.push(read);
   }
   return [...groups.values()];

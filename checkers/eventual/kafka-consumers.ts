@@ -1,6 +1,5 @@
 /** Where each consumer must continue, for Jepsen's polls, which do not name their offsets. */
-import type { Json } from '../../src/core/index.ts';
-import { addIntegers, type Integer, isJsonObject } from '../../src/core/index.ts';
+import { addIntegers, getOrInsert, type Integer, isJsonObject, type Json } from '../../src/core/index.ts';
 import type { Operation, OperationLog } from './operations.ts';
 
 /** The offset at which the next poll must begin, and the poll from which that follows. */
@@ -73,8 +72,7 @@ export class Consumers {
   }
 
   private of(process: number): Consumer {
-    const consumer = this.ofProcess.get(process) ?? { isInGroup: this.hasGroup, positions: new Map() };
-    this.ofProcess.set(process, consumer);
+    const consumer = getOrInsert(this.ofProcess, process, () => ({ isInGroup: this.hasGroup, positions: new Map() }));
     return consumer;
   }
 }

@@ -1,6 +1,6 @@
 /** Reads the operations on Kafka-style logs, in Faultline's form and in Jepsen's, and sorts what they say by key. */
 
-import { type Integer, isJsonObject, type Json, type JsonObject, sameJson } from '../../src/core/index.ts';
+import { getOrInsert, type Integer, isJsonObject, type Json, type JsonObject, sameJson } from '../../src/core/index.ts';
 import type { Poll, Polled } from './kafka-consumers.ts';
 import { Consumers, type Position, positionAfter } from './kafka-consumers.ts';
 import { HistoryError, type Operation, type OperationLog } from './operations.ts';
@@ -89,12 +89,7 @@ class KafkaReader implements KafkaOperations {
   }
 
   private of(key: string): KeyOperations {
-    let operations = this.byKey.get(key);
-    if (operations === undefined) {
-      operations = { sends: [], polls: [], commits: [], listings: [] };
-      this.byKey.set(key, operations);
-    }
-    return operations;
+    return getOrInsert(this.byKey, key, () => ({ sends: [], polls: [], commits: [], listings: [] }));
   }
 
   /** The completion of an operation that did not succeed may have the answers of its steps too. */

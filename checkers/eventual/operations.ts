@@ -1,5 +1,5 @@
 /** Pairs the events of a history into operations, and tells which of them are final reads. */
-import { integerOf, isJsonObject, type Json } from '../../src/core/index.ts';
+import { addTo, integerOf, isJsonObject, type Json } from '../../src/core/index.ts';
 import { Budget } from './budget.ts';
 
 /** An event of a run or of a file. */
@@ -128,9 +128,7 @@ export class OperationLog {
     if (f === 'assign') this.details.set(operation, event);
     this.open.set(process, operation);
     this.count += 1;
-    const ofKey = this.byKey.get(key);
-    if (ofKey === undefined) this.byKey.set(key, [operation]);
-    else ofKey.push(operation);
+    addTo(this.byKey, key, operation);
   }
 
   private complete(event: OperationEvent, process: number, position: number): void {

@@ -2,7 +2,7 @@
  * Jepsen's bank test. Transfers move money between accounts and never overdraw one, and a read returns all balances. So every read has the
  * same accounts, the same total, and no negative balance. The check is incomplete: a transfer that is lost as a whole keeps the total.
  */
-import { badInput, type ConsistencyLevel, type Json, type TransactionView, type Verdict } from '../../src/core/index.ts';
+import { badInput, type ConsistencyLevel, getOrInsert, type Json, type TransactionView, type Verdict } from '../../src/core/index.ts';
 import {
   type Amount,
   type Balances,
@@ -136,8 +136,7 @@ export class Bank {
     const listed = new Set(accounts);
     if (listed.size < accounts.length) return this.note('wrong-accounts', view, 'an account twice');
     const total = sumOf(amounts as readonly Amount[]);
-    const first = this.firstReads.get(bank) ?? { view: view(), accounts: listed, total };
-    this.firstReads.set(bank, first);
+    const first = getOrInsert(this.firstReads, bank, () => ({ view: view(), accounts: listed, total }));
     if (listed.size !== first.accounts.size || accounts.some((account) => !first.accounts.has(account)))
       return this.note('wrong-accounts', view, `the accounts ${excerpt(accounts)}, but ${first.view.name} read others`, first.view);
     const expected = options.total ?? first.total;

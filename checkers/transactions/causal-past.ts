@@ -4,7 +4,8 @@
  * matters. One pass for each chain finds these prefixes. This costs as much time as vector clocks, but needs only one number per transaction.
  */
 
-import { addTo, Column, NONE } from './columns.ts';
+import { addTo } from '../../src/core/index.ts';
+import { Column, NONE } from './columns.ts';
 import { Components } from './components.ts';
 import type { Cycles } from './cycles.ts';
 import type { Graph } from './graph.ts';

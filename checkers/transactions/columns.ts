@@ -95,9 +95,3 @@ function hash(first: number, second: number): number {
   const spread = Math.imul(mixed ^ (mixed >>> 15), 0xc2b2ae35);
   return spread ^ (spread >>> 16);
 }
-
-export function addTo<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: Item): void {
-  const list = lists.get(key);
-  if (list === undefined) lists.set(key, [item]);
-  else list.push(item);
-}

@@ -2,7 +2,8 @@
  * The dependencies of lists. The longest read of a key gives the order of its appends. Committed appends that nobody read come after it, in
  * an unknown order.
  */
-import { addTo, Column, NONE } from './columns.ts';
+import { addTo } from '../../src/core/index.ts';
+import { Column, NONE } from './columns.ts';
 import { addDependency, connectAll, type Graph, RW, WW, WW_PRESUMED } from './graph.ts';
 import { FAIL, OK } from './history.ts';
 import { type Analysis, noteFutureRead, type Reads } from './reads.ts';

@@ -6,8 +6,9 @@
  * - a value that a transaction left or saw comes before a different one that a later transaction finds or writes. "Later" means in the same
  *   client or in real time, so this holds only at the levels that promise that order. The edges that follow from it have kinds of their own.
  */
+import { addTo } from '../../src/core/index.ts';
 import type { Witness } from './anomalies.ts';
-import { addTo, Column, NONE, PairTable } from './columns.ts';
+import { Column, NONE, PairTable } from './columns.ts';
 import { Components } from './components.ts';
 import { connectAll, Graph, type Link, PROCESS, REALTIME, RW, RW_BY_PROCESS, RW_BY_REALTIME, WR } from './graph.ts';
 import { OK } from './history.ts';

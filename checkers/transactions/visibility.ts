@@ -6,7 +6,7 @@
  * The order of a list is known, so each constraint is checked at once. For registers the constraints are collected in a graph.
  */
 
-import type { ConsistencyLevel } from '../../src/core/index.ts';
+import { type ConsistencyLevel, getOrInsert } from '../../src/core/index.ts';
 import { anomalyKinds, type Witness } from './anomalies.ts';
 import type { Dependencies, Visit } from './causal-past.ts';
 import { visitCausalPast } from './causal-past.ts';
@@ -50,8 +50,7 @@ export function checkVisibility(
   const results = new Map<Visibility, Result>();
   const resultOf = (visibility: Visibility): Result => {
     const budget = levelOf(visibility) === promised ? Number.POSITIVE_INFINITY : CAUSAL_BUDGET;
-    const result = results.get(visibility) ?? check(dependencies, visibility, budget);
-    results.set(visibility, result);
+    const result = getOrInsert(results, visibility, () => check(dependencies, visibility, budget));
     return result;
   };
   for (const visibility of visibilities) {

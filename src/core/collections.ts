@@ -66,3 +66,14 @@ export function joinBytes(parts: readonly Uint8Array[]): Uint8Array {
   }
   return joined;
 }
+
+/** Calls `act` for all items at once, and `done` when all have finished: at once if there are none. */
+export function forAll<Item>(items: readonly Item[], act: (item: Item, done: () => void) => void, done: () => void): void {
+  let left = items.length;
+  if (left === 0) return done();
+  for (const item of items)
+    act(item, () => {
+      left -= 1;
+      if (left === 0) done();
+    });
+}

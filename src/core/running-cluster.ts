@@ -1,13 +1,8 @@
 /** What a system's own code sees of a cluster of real processes: while it sets up a node, bootstraps the cluster, or carries out a fault. */
+
 import type { Json, JsonObject } from './json.ts';
 import type { NodeId } from './operation.ts';
-import type { Listening, ProgramCommand } from './system.ts';
-
-/**
- * What a system remembers during one run, like the name of its primary. It is empty when the run begins. Several runs may share a process,
- * so variables of the module do not work for this.
- */
-export type RunState = Record<string, unknown>;
+import type { Listening, ProgramCommand, RunState } from './system.ts';
 
 export interface RunningCluster {
   readonly nodes: readonly NodeId[];

@@ -5,8 +5,7 @@
 import type { JsonObject } from './json.ts';
 import type { FrameDescription } from './links.ts';
 import type { NodeId, ThreadId } from './operation.ts';
-import type { RunState } from './running-cluster.ts';
-import type { Request, Response } from './system.ts';
+import type { Request, Response, RunState } from './system.ts';
 import type { Ms } from './time.ts';
 
 /** `type` and `fields` are for faults, triggers and the report. */

@@ -1,7 +1,6 @@
 /** What the functions of a system get and return: requests, clients, launch commands and probes. */
 import type { Json, JsonObject } from './json.ts';
 import type { AttemptResult, NodeId, Operation } from './operation.ts';
-import type { RunState } from './running-cluster.ts';
 import type { Clock, Ms } from './time.ts';
 
 /** A client's request, in the form of HTTP in both worlds, so that nodes parse the same thing. */
@@ -240,3 +239,9 @@ export interface CommandContext {
 
 export const stopSignals = ['SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGHUP', 'SIGUSR1', 'SIGUSR2'] as const;
 export type StopSignal = (typeof stopSignals)[number];
+
+/**
+ * What a system remembers during one run, like the name of its primary. It is empty when the run begins. Several runs may share a process,
+ * so variables of the module do not work for this.
+ */
+export type RunState = Record<string, unknown>;

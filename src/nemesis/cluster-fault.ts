@@ -5,6 +5,7 @@ import {
   type ControlledCluster,
   type Done,
   FaultlineError,
+  forAll,
   type Json,
   type LinkRule,
   type Links,
@@ -143,12 +144,7 @@ export function createClusterFault(
 
   function undo(done: () => void): void {
     for (const node of nodes) heal(node);
-    let left = nodes.length;
-    for (const node of nodes)
-      keeper.release(holdOf(id, node), () => {
-        left -= 1;
-        if (left === 0) done();
-      });
+    forAll(nodes, (node, released) => keeper.release(holdOf(id, node), released), done);
   }
 
   function halfDone(cause: Error): FaultlineError {

@@ -4,6 +4,7 @@ import {
   type Done,
   FaultlineError,
   type FaultRequest,
+  forAll,
   type Json,
   type LeaderRequest,
   type Ms,
@@ -110,21 +111,10 @@ export function createServiceFault(
   }
 
   return {
-    begin: (done) => forEach(nodes, beginOn, done),
-    end: (done) => forEach(nodes.filter(mayLast), endOn, done),
+    begin: (done) => forAll(nodes, beginOn, done),
+    end: (done) => forAll(nodes.filter(mayLast), endOn, done),
     proof: () => proveStrikes(strikes, { answers: { ...answers } }),
   };
-}
-
-/** Calls `act` for all nodes at once, and `done` when all have finished. */
-function forEach(nodes: readonly NodeId[], act: (node: NodeId, done: () => void) => void, done: () => void): void {
-  let left = nodes.length;
-  if (left === 0) return done();
-  for (const node of nodes)
-    act(node, () => {
-      left -= 1;
-      if (left === 0) done();
-    });
 }
 
 /**

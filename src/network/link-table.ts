@@ -288,8 +288,7 @@ class RuledLinks implements LinkTable {
   }
 
   #insert(state: LinkState, { record, ordinals: kept }: FaultEntry, rules: readonly LinkRule[]): void {
-    const ordinals = kept.get(state.key) ?? new Map<string, number>();
-    kept.set(state.key, ordinals);
+    const ordinals = getOrInsert(kept, state.key, () => new Map<string, number>());
     const there = { fault: record, linkKey: state.key, rules, sequence: this.#applyCount, ordinals, heldCounts: new Map(), freeMs: 0 };
     const order = (fault: FaultRecord): number => this.#orders.get(fault) ?? 0;
     // A new list each time: `decide` may be iterating over the old one. Sorting is stable, so faults of equal order stay in the order of

@@ -2,8 +2,9 @@
  * Explains why a few transactions violate a level, in Adya's terms. If the known dependencies have no forbidden cycle, it takes two
  * transactions that wrote one key, and shows a cycle for either order of their writes, or further cases.
  */
+import { addTo } from '../../../src/core/index.ts';
 import { type Anomaly, type Case, type Rule, rules, type Witness } from '../anomalies.ts';
-import { addTo, NONE } from '../columns.ts';
+import { NONE } from '../columns.ts';
 import { isAntiDependency, ruleOf, simpleCycle, withJoinedOrder } from '../cycles.ts';
 import { type Link, PROCESS, REALTIME, RW, WR, WW } from '../graph.ts';
 import { OK } from '../history.ts';

@@ -11,7 +11,10 @@ export interface DiskTally {
 
 export type DiskError = 'EIO' | 'ENOSPC';
 
-/** The rules of the faults that strike one disk. Each question about a call counts as an effect of the faults that change it. */
+/**
+ * The rules of the faults that strike one disk. `failure`, `skips` and `slowed` also count the disk call in the tally of each fault that
+ * changes it, so the disk must call each of them at most once for a call.
+ */
 export class DiskRules {
   readonly #seed: number;
   readonly #node: NodeId;

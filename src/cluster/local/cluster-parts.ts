@@ -5,6 +5,7 @@ import {
   type Done,
   defined,
   FaultlineError,
+  forAll,
   type JsonObject,
   type Ms,
   type NodeId,
@@ -200,20 +201,15 @@ function openDisks({ diskMethod, runId, runFolder, seed, clock, nodes, localNode
 export function closeParts(parts: ClusterParts, proxies: Proxies, ended: () => void, done: Done): void {
   const { localNodes, disks, machines, follower, outputs, guard, sharedMemory, runId, runFolder, workFolder, stopTimeoutMs } = parts;
   let failure: Error | undefined;
-  let left = localNodes.size;
   const note = (error: Error | undefined): void => {
     failure ??= error;
   };
-  disks.calls.close(() => {
-    for (const localNode of localNodes.values()) {
-      localNode.close(stopTimeoutMs, (error) => {
-        note(error);
-        left -= 1;
-        if (left === 0) sweepAll();
-      });
-    }
-    if (left === 0) sweepAll();
-  });
+  const closeNode = (localNode: LocalNode, closed: () => void): void =>
+    localNode.close(stopTimeoutMs, (error) => {
+      note(error);
+      closed();
+    });
+  disks.calls.close(() => forAll([...localNodes.values()], closeNode, sweepAll));
 
   function sweepAll(): void {
     const swept = (survivors: readonly number[]): void => {

@@ -1,5 +1,5 @@
 import { type ChildProcess, spawnSync } from 'node:child_process';
-import { type Done, FaultlineError, getOrInsert, type LastingDiskRule, type NodeId } from '../../core/index.ts';
+import { type Done, FaultlineError, forAll, getOrInsert, type LastingDiskRule, type NodeId } from '../../core/index.ts';
 import { findProgram, loadExeca } from './process.ts';
 import { RUN_VARIABLE } from './process-tree.ts';
 import { readTracers } from './procfs.ts';
@@ -72,15 +72,7 @@ export function createDiskCalls(runId: string, pidsOf: (node: NodeId) => readonl
     detach,
     signal: (node, signal) => void nodes.get(node)?.tracer?.kill(signal),
     effect: (fault) => calls.get(fault) ?? 0,
-    close(done) {
-      let left = nodes.size;
-      if (left === 0) return done();
-      for (const node of nodes.keys())
-        detach(node, () => {
-          left -= 1;
-          if (left === 0) done();
-        });
-    },
+    close: (done) => forAll([...nodes.keys()], detach, done),
   };
 
   function attach(node: NodeId, done: Done): void {

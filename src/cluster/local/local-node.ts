@@ -88,8 +88,8 @@ interface NodeRecord extends ReturnType<typeof createRefusals> {
 
 export function createLocalNode(node: NodeId, context: NodeContext): LocalNode {
   const { shownLogFile } = context.output;
-  const refusals = createRefusals(node, shownLogFile, () => own.state);
-  const own: NodeRecord = {
+  const refusals = createRefusals(node, shownLogFile, () => self.state);
+  const self: NodeRecord = {
     ...refusals,
     node,
     context,
@@ -101,108 +101,103 @@ export function createLocalNode(node: NodeId, context: NodeContext): LocalNode {
   return {
     node,
     ...foldersOf(node, context.workFolder),
-    boot: () => own.boot,
-    state: () => own.state,
-    ports: () => own.ports,
-    trees: () => own.current?.trees().map(({ tree }) => tree) ?? [],
-    pids: () => own.current?.trees().flatMap(({ tree }) => tree.pids()) ?? [],
-    programs: () => own.current?.controls ?? {},
-    peerPort: () => own.ports?.peer ?? own.current?.listens?.peer,
-    start: (options, done) => start(own, options, done),
-    kill: (done) => (own.current === undefined ? later(done, own.isDown('kill')) : endProcess(own, own.current, done)),
-    pause: (done) => pause(own, done),
-    resume: (done) => resume(own, done),
-    freeze: () => own.current?.hold() ?? [],
+    boot: () => self.boot,
+    state: () => self.state,
+    ports: () => self.ports,
+    trees: () => self.current?.trees().map(({ tree }) => tree) ?? [],
+    pids: () => self.current?.trees().flatMap(({ tree }) => tree.pids()) ?? [],
+    programs: () => self.current?.controls ?? {},
+    peerPort: () => self.ports?.peer ?? self.current?.listens?.peer,
+    start: (options, done) => start(self, options, done),
+    kill: (done) => (self.current === undefined ? later(done, self.isDown('kill')) : endProcess(self, self.current, done)),
+    pause: (done) => pause(self, done),
+    resume: (done) => resume(self, done),
+    freeze: () => self.current?.hold() ?? [],
     thaw() {
-      if (own.state !== 'paused') own.current?.resume();
+      if (self.state !== 'paused') self.current?.resume();
     },
     forgetSetUp() {
-      own.isSetUp = context.service.nodes.setUp === undefined;
+      self.isSetUp = context.service.nodes.setUp === undefined;
     },
-    stop: (graceMs, done) => stop(own, graceMs, done),
+    stop: (graceMs, done) => stop(self, graceMs, done),
     close(graceMs, done) {
-      own.closed = true;
-      stop(own, graceMs, done);
+      self.closed = true;
+      stop(self, graceMs, done);
     },
   };
 }
 
-function start(own: NodeRecord, options: StartOptions, done: Started): void {
-  const { node, context } = own;
+function start(self: NodeRecord, options: StartOptions, done: Started): void {
+  const { node, context } = self;
   const { clock, machines } = context;
-  if (own.state !== 'down') return later(done, own.wrongState('start', 'down'));
+  if (self.state !== 'down') return later(done, self.wrongState('start', 'down'));
   let command: LaunchCommand;
   try {
-    const launch = prepareLaunch(node, own.boot + 1, options, context);
-    if (!own.isSetUp) return setUp(own, launch, options, (error) => (error === undefined ? start(own, options, done) : done(error)));
+    const launch = prepareLaunch(node, self.boot + 1, options, context);
+    if (!self.isSetUp) return setUp(self, launch, options, (error) => (error === undefined ? start(self, options, done) : done(error)));
     command = commandOf(launch, context);
   } catch (error) {
     return later(done, toError(error));
   }
   const { listens } = command;
   const begin = (error: Error | undefined, release?: () => void): void => {
-    own.state = 'down';
+    self.state = 'down';
     if (error !== undefined) done(error);
-    else if (own.closed) done(isClosed(own));
-    else startProcess(own, command, options, done);
-    if (own.current === undefined) release?.();
-    else own.current.whenExited(() => release?.());
+    else if (self.closed) done(isClosed(self));
+    else startProcess(self, command, options, done);
+    if (self.current === undefined) release?.();
+    else self.current.whenExited(() => release?.());
   };
-  if (machines === undefined && listens === undefined) return startProcess(own, command, options, done);
-  own.state = 'starting';
+  if (machines === undefined && listens === undefined) return startProcess(self, command, options, done);
+  self.state = 'starting';
   if (machines !== undefined) machines.hold(node, begin);
-  else if (listens !== undefined) checkFree(node, portsOf(own, listens), clock, begin);
+  else if (listens !== undefined) checkFree(node, portsOf(self, listens), clock, begin);
 }
 
-function setUp(own: NodeRecord, launch: NodeLaunch, { timeoutFactor = 1 }: StartOptions, done: Done): void {
-  const { node, context, shownLogFile } = own;
+function setUp(self: NodeRecord, launch: NodeLaunch, { timeoutFactor = 1 }: StartOptions, done: Done): void {
+  const { node, context, shownLogFile } = self;
   const { clock } = context;
   const allowedMs = context.readyTimeoutMs;
   const fromMs = clock.now();
   let aborted: Done | undefined;
-  own.state = 'starting';
-  const abort = context.setUp?.(launch, allowedMs * (own.wasReady ? timeoutFactor : 1), (error) => {
-    own.state = 'down';
-    own.abortSetUp = undefined;
-    own.isSetUp = error === undefined;
-    if (own.wasReady && error instanceof FaultlineError && error.code === tooLate) {
+  self.state = 'starting';
+  const abort = context.setUp?.(launch, allowedMs * (self.wasReady ? timeoutFactor : 1), (error) => {
+    self.state = 'down';
+    self.abortSetUp = undefined;
+    self.isSetUp = error === undefined;
+    if (self.wasReady && error instanceof FaultlineError && error.code === tooLate) {
       // A rebuilt node may need the others, which faults can keep from it.
       const times = { fromMs, allowedMs, waitedMs: clock.now() - fromMs };
-      notReadyAgain(
-        own,
-        { node, boot: launch.boot, ...times, isReady: false, lastLines: [error.message], logFile: shownLogFile },
-        undefined,
-        error,
-        done,
-      );
-    } else done(error ?? (own.closed ? isClosed(own) : undefined));
+      const late = { node, boot: launch.boot, ...times, isReady: false, lastLines: [error.message], logFile: shownLogFile };
+      notReadyAgain(self, late, undefined, error, done);
+    } else done(error ?? (self.closed ? isClosed(self) : undefined));
     aborted?.();
   });
-  own.abortSetUp = (whenEnded) => {
+  self.abortSetUp = (whenEnded) => {
     aborted = whenEnded;
     abort?.();
   };
 }
 
-function isClosed(own: NodeRecord): FaultlineError {
-  return new FaultlineError('node-state', `Node ${own.node} was stopped for good, and cannot be started.`);
+function isClosed(self: NodeRecord): FaultlineError {
+  return new FaultlineError('node-state', `Node ${self.node} was stopped for good, and cannot be started.`);
 }
 
-function startProcess(own: NodeRecord, command: LaunchCommand, { timeoutFactor = 1 }: StartOptions, done: Started): void {
-  const { node, context, shownLogFile } = own;
+function startProcess(self: NodeRecord, command: LaunchCommand, { timeoutFactor = 1 }: StartOptions, done: Started): void {
+  const { node, context, shownLogFile } = self;
   let process: NodePrograms;
   try {
-    process = spawn(own, command);
+    process = spawn(self, command);
   } catch (error) {
     return later(done, toError(error));
   }
-  const ownBoot = own.boot;
-  own.current = process;
-  own.state = 'starting';
-  own.ending = undefined;
-  own.wasAskedToEnd = false;
+  const ownBoot = self.boot;
+  self.current = process;
+  self.state = 'starting';
+  self.ending = undefined;
+  self.wasAskedToEnd = false;
   context.spawned?.(node);
-  process.whenExited((exit) => exited(own, process, exit));
+  process.whenExited((exit) => exited(self, process, exit));
   const { listens } = command;
   const { service, clock, sharedMemory, machines, runId, credentials, runState } = context;
   // A node that prints a ready line need not be asked. With TLS it is asked nevertheless, so that a wrong certificate is reported here.
@@ -210,149 +205,149 @@ function startProcess(own: NodeRecord, command: LaunchCommand, { timeoutFactor =
   const refusals = refusalsFrom(node, context.refusals);
   const sidecarPorts = Object.entries(context.sidecars(node)).map(([name, { port }]): [string, number] => [name, port]);
   const allowedMs = context.readyTimeoutMs;
-  const timeoutMs = allowedMs * (own.wasReady ? timeoutFactor : 1);
+  const timeoutMs = allowedMs * (self.wasReady ? timeoutFactor : 1);
   const fromMs = clock.now();
   const concluded = (error: Error | undefined, listening?: Required<Listening>, lastFailure?: ProbeFailure): void => {
     const waitedMs = clock.now() - fromMs;
     const common = { node, boot: ownBoot, fromMs, allowedMs, waitedMs, logFile: shownLogFile };
     const late = (isReady: boolean): LateStart => ({ ...common, isReady, lastLines: process.lastLines(), ...defined({ lastFailure }) });
     if (listening !== undefined) {
-      own.ports = listening;
-      own.state = 'up';
+      self.ports = listening;
+      self.state = 'up';
       // A node that crashes can no longer show what it had mapped.
       for (const { tree } of process.trees()) sharedMemory?.note(tree.pids());
-      if (own.wasReady && waitedMs > allowedMs) context.late(late(true));
-      own.wasReady = true;
+      if (self.wasReady && waitedMs > allowedMs) context.late(late(true));
+      self.wasReady = true;
       done(undefined, { boot: ownBoot });
     } else if (process.exit() === undefined)
-      endProcess(own, process, (stuck) => {
-        if (stuck === undefined && !own.wasReady && lastFailure?.isException === true) done(probeNeverWorked(node, lastFailure));
-        else if (stuck !== undefined || !own.wasReady || waitedMs < timeoutMs) done(stuck ?? error);
-        else notReadyAgain(own, late(false), listens, error, done);
+      endProcess(self, process, (stuck) => {
+        if (stuck === undefined && !self.wasReady && lastFailure?.isException === true) done(probeNeverWorked(node, lastFailure));
+        else if (stuck !== undefined || !self.wasReady || waitedMs < timeoutMs) done(stuck ?? error);
+        else notReadyAgain(self, late(false), listens, error, done);
       });
     else if (listens === undefined) done(error);
-    else endedUnready(own, listens, error, done);
+    else endedUnready(self, listens, error, done);
   };
   const wait = { node, runId, credentials, runState, process, sidecarPorts, clock, timeoutMs, ready, refusals };
   const place = { host: context.hosts?.[node], listens: machines?.listens.bind(machines, node) };
   if (context.stdio === undefined) awaitReady({ ...wait, ...place }, concluded);
-  else context.stdio.attach({ ...wait, boot: own.boot }, (error) => concluded(error, error ? undefined : context.ports(node)));
+  else context.stdio.attach({ ...wait, boot: self.boot }, (error) => concluded(error, error ? undefined : context.ports(node)));
 }
 
 /** The node was ready before, so its set-up is correct and the late start is reported, unless another process uses its ports. */
-function notReadyAgain(own: NodeRecord, late: LateStart, listens: Listening | undefined, error: Error | undefined, done: Done): void {
-  const { node, context } = own;
+function notReadyAgain(self: NodeRecord, late: LateStart, listens: Listening | undefined, error: Error | undefined, done: Done): void {
+  const { node, context } = self;
   const { clock } = context;
   const conclude = (taken?: Error): void => {
     if (taken === undefined) context.late(late);
     done(taken ?? new FaultlineError(notBack, `${error?.message}`));
   };
   if (listens === undefined) conclude();
-  else checkFree(node, portsOf(own, listens), clock, conclude);
+  else checkFree(node, portsOf(self, listens), clock, conclude);
 }
 
 /** Reports the death of a node that ended before it was ready. If another process uses its ports, the system is not at fault. */
-function endedUnready(own: NodeRecord, listens: Listening, error: Error | undefined, done: Done): void {
-  const { node, context } = own;
+function endedUnready(self: NodeRecord, listens: Listening, error: Error | undefined, done: Done): void {
+  const { node, context } = self;
   const { clock } = context;
-  const death = own.unreportedDeath;
-  own.unreportedDeath = undefined;
-  checkFree(node, portsOf(own, listens), clock, (taken) => {
+  const death = self.unreportedDeath;
+  self.unreportedDeath = undefined;
+  checkFree(node, portsOf(self, listens), clock, (taken) => {
     if (taken === undefined && death !== undefined) context.died(death, true);
     done(taken ?? error);
   });
 }
 
 /** All ports on which the node's programs listen, and which another process could take. */
-function portsOf(own: NodeRecord, { client, peer, status = client }: Listening): number[] {
-  const { node, context } = own;
+function portsOf(self: NodeRecord, { client, peer, status = client }: Listening): number[] {
+  const { node, context } = self;
   const { machines } = context;
   if (machines !== undefined) return [];
   return [client, peer, status, ...Object.values(context.sidecars(node)).map(({ port }) => port)];
 }
 
-function spawn(own: NodeRecord, command: LaunchCommand): NodePrograms {
-  const { node, context } = own;
+function spawn(self: NodeRecord, command: LaunchCommand): NodePrograms {
+  const { node, context } = self;
   const { service, guard, machines } = context;
   const process = spawnPrograms({
     ...spawnOptionsOf(node, context),
     command,
     guard,
     name: service.name,
-    heading: `${node}, start ${own.boot + 1}`,
+    heading: `${node}, start ${self.boot + 1}`,
     isOnMachine: machines?.runs.bind(machines, node),
-    isStarting: () => own.state === 'starting',
+    isStarting: () => self.state === 'starting',
     pipeFolder: context.stdio === undefined ? undefined : context.workFolder,
   });
-  own.boot += 1;
+  self.boot += 1;
   return process;
 }
 
-function exited(own: NodeRecord, process: NodePrograms, exit: ProcessExit): void {
-  const { node, context, shownLogFile } = own;
+function exited(self: NodeRecord, process: NodePrograms, exit: ProcessExit): void {
+  const { node, context, shownLogFile } = self;
   // If a node ends during its first start, the set-up is wrong; this is no failure of the system.
-  const isStarting = own.state === 'starting';
-  const neverUp = isStarting && own.boot === 1;
-  const byItself = own.ending === undefined || (!own.wasAskedToEnd && exit.signal !== 'SIGKILL');
-  own.current = undefined;
-  own.ports = undefined;
-  own.state = 'down';
+  const isStarting = self.state === 'starting';
+  const neverUp = isStarting && self.boot === 1;
+  const byItself = self.ending === undefined || (!self.wasAskedToEnd && exit.signal !== 'SIGKILL');
+  self.current = undefined;
+  self.ports = undefined;
+  self.state = 'down';
   context.exited(node);
   if (!byItself || neverUp) return;
-  const death = { node, boot: own.boot, how: exit.how, lastLines: process.lastLines(), logFile: shownLogFile };
-  if (isStarting && process.listens !== undefined) own.unreportedDeath = death;
+  const death = { node, boot: self.boot, how: exit.how, lastLines: process.lastLines(), logFile: shownLogFile };
+  if (isStarting && process.listens !== undefined) self.unreportedDeath = death;
   else context.died(death, isStarting);
 }
 
-function endProcess(own: NodeRecord, process: NodePrograms, done: Done): void {
-  own.ending = 'kill';
+function endProcess(self: NodeRecord, process: NodePrograms, done: Done): void {
+  self.ending = 'kill';
   let late = false;
-  const deadline = own.context.clock.timer(KILL_MAX_MS, () => {
+  const deadline = self.context.clock.timer(KILL_MAX_MS, () => {
     late = true;
-    done(own.notEnded(process.pid, KILL_MAX_MS));
+    done(self.notEnded(process.pid, KILL_MAX_MS));
   });
   process.whenExited(() => {
-    own.context.clock.cancel(deadline);
+    self.context.clock.cancel(deadline);
     if (!late) done();
   });
   process.kill();
 }
 
-function pause(own: NodeRecord, done: Done): void {
-  const process = own.current;
-  if (process === undefined) return later(done, own.isDown('pause'));
-  if (own.state !== 'up') return later(done, own.wrongState('pause', 'up'));
-  stopTrees(process.hold(), own.context.clock, (error) => {
-    if (process.exit() !== undefined) return done(own.isDown('pause'));
-    if (error === undefined) own.state = 'paused';
+function pause(self: NodeRecord, done: Done): void {
+  const process = self.current;
+  if (process === undefined) return later(done, self.isDown('pause'));
+  if (self.state !== 'up') return later(done, self.wrongState('pause', 'up'));
+  stopTrees(process.hold(), self.context.clock, (error) => {
+    if (process.exit() !== undefined) return done(self.isDown('pause'));
+    if (error === undefined) self.state = 'paused';
     else process.resume();
     done(error);
   });
 }
 
-function resume(own: NodeRecord, done: Done): void {
-  const process = own.current;
-  if (process === undefined) return later(done, own.isDown('resume'));
-  if (own.state !== 'paused') return later(done, own.wrongState('resume', 'paused'));
+function resume(self: NodeRecord, done: Done): void {
+  const process = self.current;
+  if (process === undefined) return later(done, self.isDown('resume'));
+  if (self.state !== 'paused') return later(done, self.wrongState('resume', 'paused'));
   // SIGCONT takes effect in the call that sends it.
   process.resume();
-  own.context.clock.timer(0, () => {
-    if (process.exit() !== undefined) return done(own.isDown('resume'));
-    own.state = 'up';
+  self.context.clock.timer(0, () => {
+    if (process.exit() !== undefined) return done(self.isDown('resume'));
+    self.state = 'up';
     done();
   });
 }
 
-function stop(own: NodeRecord, graceMs: Ms, done: Done): void {
-  const { service, clock } = own.context;
-  const process = own.current;
-  if (own.abortSetUp !== undefined) return own.abortSetUp(done);
+function stop(self: NodeRecord, graceMs: Ms, done: Done): void {
+  const { service, clock } = self.context;
+  const process = self.current;
+  if (self.abortSetUp !== undefined) return self.abortSetUp(done);
   if (process === undefined) return later(done);
-  own.ending = 'stop';
-  own.wasAskedToEnd = true;
-  const timeout = clock.timer(graceMs, () => endProcess(own, process, done));
+  self.ending = 'stop';
+  self.wasAskedToEnd = true;
+  const timeout = clock.timer(graceMs, () => endProcess(self, process, done));
   process.whenExited(() => {
-    if (own.ending === 'kill') return;
+    if (self.ending === 'kill') return;
     clock.cancel(timeout);
     done();
   });

@@ -26,7 +26,7 @@ export interface Machines {
   hostOf(node: NodeId): string;
   /** How a proxy dials a port of the node on behalf of `dialler`. */
   route(dialler: Endpoint, node: NodeId, port: number): Address;
-  /** The node or client thread that has dialled a socket which a shared listener accepted. */
+  /** Finds the node or client thread that opened this connection to a shared listener. */
   diallerOf(socket: Socket): Endpoint | undefined;
   /** Called when the ports of a node's process are known. Calls back when they can be dialled. */
   listens(node: NodeId, ports: Required<Listening>, done: () => void): void;

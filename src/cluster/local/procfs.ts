@@ -53,7 +53,7 @@ export function readSession(pid: number): number {
 
 /** Identifies one of the namespaces in /proc/PID/ns. */
 export function readNamespace(pid: number, kind: string): string | undefined {
-  return readLinkQuietly(`/proc/${pid}/ns/${kind}`);
+  return orUndefined(() => readlinkSync(`/proc/${pid}/ns/${kind}`));
 }
 
 /** The soft limit RLIMIT_LOCKS. */
@@ -222,12 +222,8 @@ function inodeIn(connections: string, { localPort = 0, remotePort = 0 }: Accepte
 
 /** The inodes of the sockets that a process has open. */
 function socketsOf(pid: number): string[] {
-  const links = listNumbers(`/proc/${pid}/fd`).map((descriptor) => readLinkQuietly(`/proc/${pid}/fd/${descriptor}`));
+  const links = listNumbers(`/proc/${pid}/fd`).map((descriptor) => orUndefined(() => readlinkSync(`/proc/${pid}/fd/${descriptor}`)));
   return links.flatMap((link) => /^socket:\[(\d+)\]$/.exec(link ?? '')?.[1] ?? []);
-}
-
-function readLinkQuietly(path: string): string | undefined {
-  return orUndefined(() => readlinkSync(path));
 }
 
 function isGone(state: string): boolean {

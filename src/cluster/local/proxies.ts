@@ -4,6 +4,7 @@ import {
   type Connection,
   type Endpoint,
   FaultlineError,
+  forAll,
   type Link,
   type Listening,
   type NodeId,
@@ -301,14 +302,7 @@ function createListeners(portPool: PortPool) {
   }
 
   function closeAll(): void {
-    if (opening > 0) return;
-    let left = opened.length + 1;
-    const oneClosed = (): void => {
-      left -= 1;
-      if (left === 0) closing?.();
-    };
-    for (const listener of opened.splice(0)) listener.close(oneClosed);
-    oneClosed();
+    if (opening === 0) forAll(opened.splice(0), (listener, closed) => listener.close(closed), closing ?? (() => {}));
   }
 }
 

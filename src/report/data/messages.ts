@@ -2,6 +2,7 @@ import {
   type AffectedLink,
   defaultSimulation,
   faultStepOf,
+  getOrInsert,
   type JsonObject,
   type LinkRule,
   type LinkRuleKind,
@@ -179,10 +180,7 @@ function detailOf(event: TraceEvent, epochName: string): string {
 }
 
 function indexIn(table: Map<string, number>, text: string): number {
-  const known = table.get(text);
-  if (known !== undefined) return known;
-  table.set(text, table.size);
-  return table.size - 1;
+  return getOrInsert(table, text, () => table.size);
 }
 
 /** Receipts are kept for this many events of each boot of a sender; whether later messages arrived is unknown. */

@@ -19,7 +19,8 @@
  *
  * This keeps valid histories valid, but could leave a stale read without the write of its value: correct, but useless for a reader. So
  * there are two more conditions. While any remaining operation detects the drop, one operation that does the same as the dropped one stays.
- * And the w or the stand-ins that excused a drop stay, or others that excuse it.
+ * And each drop must remain justified: the operation w or the stand-ins that allowed it may be dropped later only if other remaining
+ * operations allow it too.
  */
 
 import { identity } from '../canonical.ts';

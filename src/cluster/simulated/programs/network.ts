@@ -78,15 +78,6 @@ export class Network {
     });
   }
 
-  /** The node that this port of `peers` or `addresses` leads to. */
-  nodeBehind(port: number): NodeId | undefined {
-    return this.aliases.get(port)?.node;
-  }
-
-  peerPortOf(node: NodeId): number | undefined {
-    return [...this.aliases.values()].find((alias) => alias.node === node && alias.thread === undefined)?.target();
-  }
-
   listen(port: number, listener: Listener): void {
     this.listeners.set(port, listener);
     this.#served.add(port);
