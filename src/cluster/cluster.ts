@@ -132,6 +132,10 @@ export function unknownNode(node: NodeId, nodes: readonly NodeId[]): FaultlineEr
   return new FaultlineError('unknown-node', `Expected one of the nodes ${nodes.join(', ')}; got "${node}".`);
 }
 
+export function nodeLost(node: NodeId, reason: string): FaultlineError {
+  return new FaultlineError('node-lost', `Node ${node} cannot start again: ${reason}.`);
+}
+
 /** The error of a first start in which the node ran, and the module's function that asks it kept throwing. */
 export function probeNeverWorked(node: NodeId, { reason }: ProbeFailure): FaultlineError {
   return new FaultlineError('system-module-failed', `${reason}\n${node} was running, but this function never said that it is ready.`);

@@ -88,12 +88,7 @@ class HttpConnection implements Connection {
   }
 
   send(request: Parameters<Connection['send']>[0], done: Done): void {
-    if (this.#waiting !== undefined) {
-      throw new FaultlineError(
-        'connection-busy',
-        `Expected one request at a time, got ${request.method} ${request.path} during another one.`,
-      );
-    }
+    if (this.#waiting !== undefined) throw connectionBusy(request);
     if (!this.#isOpen) {
       setImmediate(() => {
         if (!this.#isClosed) done({ ok: false, error: 'refused' });
@@ -174,4 +169,8 @@ class HttpConnection implements Connection {
 
 function startsAsHttp(bytes: Buffer | undefined): boolean {
   return bytes !== undefined && 'HTTP/1.'.startsWith(bytes.toString('latin1', 0, 7));
+}
+
+export function connectionBusy({ method, path }: Parameters<Connection['send']>[0]): FaultlineError {
+  return new FaultlineError('connection-busy', `Expected one request at a time, got ${method} ${path} during another one.`);
 }

@@ -13,6 +13,7 @@ const UNSENT_POLL_MS = 10;
 const END_SENT_MS = 100;
 
 export interface ProxiedConnectionOptions {
+  /** Bytes from the dialler follow the rules of the link dialler > target, bytes back those of target > dialler. */
   readonly dialler: Endpoint;
   readonly target: Endpoint;
   readonly framing: Framing;
@@ -22,7 +23,7 @@ export interface ProxiedConnectionOptions {
   readonly sent?: ((payload: Uint8Array) => void) | undefined;
   /** Called when bytes of the target arrive. */
   readonly heard?: (() => void) | undefined;
-  /** Where the target listens now; undefined if it is down. */
+  /** Where the target listens now; called for each dial. Undefined if it is down. */
   readonly targetAddress: () => Address | undefined;
   readonly replay: (bytes: Buffer) => void;
   readonly paused: () => void;

@@ -1,31 +1,19 @@
 import { connect, type Socket } from 'node:net';
 import type { Address, Done, Endpoint, Frame, Link } from '../core/index.ts';
 import type { Framing } from './framings.ts';
-import type { LinkTable } from './link-table.ts';
 import { type Listener, openListener } from './listener.ts';
-import { ProxiedConnection } from './proxied-connection.ts';
+import { ProxiedConnection, type ProxiedConnectionOptions } from './proxied-connection.ts';
 
 /**
  * Maximum of refused callers that are remembered. A forgotten one is reported as a broken connection, which is always a safe assumption.
  */
 const MAX_REMEMBERED_REFUSALS = 1024;
 
-export interface ProxyOptions {
-  /** Bytes from the dialler follow the rules of the link dialler > target, bytes back those of target > dialler. */
-  readonly dialler: Endpoint;
-  readonly target: Endpoint;
-  readonly framing: Framing;
-  readonly table: LinkTable;
+export interface ProxyOptions extends Omit<ProxiedConnectionOptions, 'describe' | 'replay' | 'paused' | 'refused' | 'closed'> {
   /** Describes a payload; called only when a rule or watcher needs it. Absent: only the framing describes messages. */
   readonly describe?: (payload: Uint8Array) => Pick<Frame, 'type' | 'fields'> | undefined;
-  /** Called with the payload of each whole message of the dialler, before its fate is decided. */
-  readonly sent?: ((payload: Uint8Array) => void) | undefined;
-  /** Called when bytes of the target arrive at the proxy. */
-  readonly heard?: (() => void) | undefined;
   /** A reserved port to listen on. Default: one that the kernel chooses. */
   readonly port?: number | undefined;
-  /** Where the target listens now; called for each dial. Undefined if the target is down. */
-  readonly targetAddress: () => Address | undefined;
   /** Called when the listener fails after it has opened. */
   readonly onError: (error: Error) => void;
 }

@@ -8,14 +8,13 @@ import {
   FaultlineError,
   isClient,
   type Json,
-  type JsonObject,
   type Ms,
   type NodeId,
   type Reply,
   type Request,
-  type RunState,
   type StdioMessage,
   type StdioMistake,
+  type StdioNetwork,
   type StdioProtocol,
   type System,
   type ThreadId,
@@ -40,13 +39,8 @@ const SHOWN_CHARS_MAX = 160;
 const WARNINGS_MAX = 5;
 const PROBE_TIMEOUT_MS: Ms = 2000;
 
-export interface StdioRouterOptions {
+export interface StdioRouterOptions extends Pick<StdioNetwork, 'nodes' | 'config' | 'workload' | 'seed' | 'state'> {
   readonly open: NonNullable<System['stdio']>;
-  readonly nodes: readonly NodeId[];
-  readonly config: JsonObject;
-  readonly workload: string;
-  readonly seed: number;
-  readonly state: RunState;
   readonly table: LinkTable;
   readonly clock: Clock;
   /** Whether the system has a trace. */

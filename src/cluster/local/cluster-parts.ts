@@ -16,7 +16,7 @@ import {
 import { type Credentials, createLinkTable, type LinkTable } from '../../network/index.ts';
 import type { ClusterObserver } from '../cluster.ts';
 import { createLocalClock, type LocalClock } from './clock.ts';
-import { createDrive, type Drive } from './drive.ts';
+import { callBack, createDrive, type Drive } from './drive.ts';
 import { withFuseDisks } from './fuse-disks.ts';
 import { type Guard, removeInside, SWEEP_MAX_MS, sweepRun } from './guard.ts';
 import type { LocalNode } from './local-node.ts';
@@ -212,18 +212,11 @@ export function closeParts(parts: ClusterParts, proxies: Proxies, ended: () => v
   disks.calls.close(() => forAll([...localNodes.values()], closeNode, sweepAll));
 
   function sweepAll(): void {
-    const swept = (survivors: readonly number[]): void => {
-      if (survivors.length > 0) note(notSwept(survivors));
-      closeProxies();
-    };
-    // setImmediate leaves the promise, so that an error in a callback does not become a rejection that nobody handles.
-    sweepRun(runId, sharedMemory).then(
-      (survivors) => setImmediate(swept, survivors),
-      () => setImmediate(swept, []),
-    );
+    callBack(sweepRun(runId, sharedMemory), (_, survivors = []) => closeRest(survivors));
   }
 
-  function closeProxies(): void {
+  function closeRest(survivors: readonly number[]): void {
+    if (survivors.length > 0) note(notSwept(survivors));
     follower.close();
     ended();
     disks.close(() => proxies.close(() => (machines === undefined ? clear() : machines.close(clear))));

@@ -57,3 +57,11 @@ export function createDrive(stopClock: () => void): Drive {
     abandon: finish,
   };
 }
+
+/** Calls back outside the promise, so that an error in the callback does not become a rejection that nobody handles. */
+export function callBack<Result>(promise: Promise<Result>, done: (error: Error | undefined, result?: Result) => void): void {
+  promise.then(
+    (result) => setImmediate(done, undefined, result),
+    (error: unknown) => setImmediate(done, toError(error)),
+  );
+}

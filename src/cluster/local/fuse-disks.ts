@@ -1,11 +1,11 @@
 /** Gives each node a FUSE disk, which then takes the power cuts and disk faults in place of images and `strace`. */
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type Done, FaultlineError, type Ms, type NodeId, toError } from '../../core/index.ts';
+import { FaultlineError, type Ms, type NodeId, toError } from '../../core/index.ts';
 import { isLasting, type PowerCutLoss } from '../cluster.ts';
 import { DiskServer, type DiskSettings } from '../fuse/index.ts';
 import type { LocalNode } from './local-node.ts';
-import { type DiskOwner, type NodeDisks, notRestoredCode, type PowerCutEvents } from './node-disks.ts';
+import { type DiskOwner, killVictim, type NodeDisks, notRestoredCode, type PowerCutEvents } from './node-disks.ts';
 
 /** Nodes run on for this long after their last sync has ended, like on a disk that is slow at that moment. */
 const STALL_MS: Ms = 25;
@@ -67,7 +67,7 @@ export function withFuseDisks(folders: NodeDisks, { runFolder, nodes, ...setting
     await delay(STALL_MS);
     for (const { tree } of victims.flatMap((victim) => victim.freeze())) tree.signal('SIGSTOP');
     for (const { node } of victims) events.lostPower(node);
-    const ends = victims.map((victim) => kill(victim, events));
+    const ends = victims.map((victim) => new Promise<Error | undefined>((resolve) => killVictim(victim, events, resolve)));
     await Promise.all(victims.map(({ node }) => server.switchOff(node)));
     const failure = (await Promise.all(ends)).find((error) => error !== undefined);
     if (failure !== undefined) throw new FaultlineError(notRestoredCode, `A power-cut could not end its nodes. ${failure.message}`);
@@ -81,16 +81,4 @@ export function withFuseDisks(folders: NodeDisks, { runFolder, nodes, ...setting
       (error: unknown) => setImmediate(done, server.failure ?? toError(error)),
     );
   }
-}
-
-function kill(victim: LocalNode, events: PowerCutEvents): Promise<Error | undefined> {
-  return new Promise((resolve) => {
-    const ended: Done = (error) => {
-      // A node that ended by itself at this moment is down as well, so this is no failure.
-      if (error !== undefined && victim.state() !== 'down') return resolve(error);
-      events.killed(victim.node);
-      resolve(undefined);
-    };
-    victim.kill(ended);
-  });
 }

@@ -4,7 +4,7 @@
  */
 
 export { authorizationOf, type Credentials, readCredentials } from '../../network/index.ts';
-export type { LocalClusterOptions } from './cluster-parts.ts';
+export { callBack } from './drive.ts';
 export { createLocalCluster, type LocalCluster } from './local-cluster.ts';
 export { readLastLines } from './log-file.ts';
 export type { Machines, MachinesOptions, Wiring } from './machines.ts';

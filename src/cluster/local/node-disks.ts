@@ -1,11 +1,12 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Clock, type Done, deriveSeed, FaultlineError, messageOf, type NodeId, type ServiceNodes, toError } from '../../core/index.ts';
+import { type Clock, type Done, deriveSeed, FaultlineError, forAll, messageOf, type NodeId, type ServiceNodes } from '../../core/index.ts';
 import { areNotesKept, restoreDurable } from '../../runtime/process/index.ts';
-import { type DiskEffect, type DiskRule, isLasting, type PowerCutLoss } from '../cluster.ts';
+import { type DiskEffect, type DiskRule, isLasting, nodeLost, type PowerCutLoss } from '../cluster.ts';
 import { damageFile } from './damage-file.ts';
 import { createDiskCalls, type DiskCalls } from './disk-faults.ts';
 import { type DiskImage, openDiskImage } from './disk-image.ts';
+import { callBack } from './drive.ts';
 import type { LocalNode } from './local-node.ts';
 import { stopTrees } from './process-tree.ts';
 
@@ -84,15 +85,13 @@ export function createNodeDisks({ runId, runFolder, seed, clock, separateDisks, 
     calls,
     prepare({ node, dataFolder }, done) {
       const reason = lost.get(node);
-      if (reason !== undefined) return void setImmediate(() => done(isLost(node, reason)));
+      if (reason !== undefined) return void setImmediate(() => done(nodeLost(node, reason)));
       if (![...full.values()].includes(node)) failed.delete(node);
       if (!separateDisks || images.has(node)) return done();
-      openDiskImage(dataFolder, join(runFolder, 'work', `${node}.disk`), fileSystem).then(
-        (image) => {
-          images.set(node, image);
-          setImmediate(done);
-        },
-        (error: unknown) => setImmediate(done, toError(error)),
+      const opening = openDiskImage(dataFolder, join(runFolder, 'work', `${node}.disk`), fileSystem);
+      callBack(
+        opening.then((image) => void images.set(node, image)),
+        done,
       );
     },
     set({ node, dataFolder }, fault, rule, done) {
@@ -141,10 +140,7 @@ export function createNodeDisks({ runId, runFolder, seed, clock, separateDisks, 
     filled.add(fault);
     full.set(fault, node);
     failed.add(node);
-    image.fill().then(
-      () => setImmediate(done),
-      (error: unknown) => setImmediate(done, toError(error)),
-    );
+    callBack(image.fill(), done);
   }
 }
 
@@ -180,27 +176,19 @@ function cutPower(
     for (const { node } of victims) events.stopped(node);
     const frozen = victims.map(({ node }) => images.get(node)?.freeze());
     if (frozen.every((each) => each === undefined)) return killAll();
-    Promise.all(frozen).then(
-      () => setImmediate(killAll),
-      (error: unknown) => setImmediate(thawAll, toError(error)),
-    );
+    callBack(Promise.all(frozen), (error) => (error === undefined ? killAll() : thawAll(error)));
   }
 
   function killAll(): void {
     for (const { node } of victims) events.lostPower(node);
-    let left = victims.length;
     let failure: Error | undefined;
-    for (const victim of victims) {
-      victim.kill((error) => {
-        // A node that ended by itself at this moment is down as well, so this is no failure.
-        if (error !== undefined && victim.state() !== 'down') failure = error;
-        else events.killed(victim.node);
-        left -= 1;
-        if (left > 0) return;
-        if (failure === undefined) restoreAll();
-        else done(failure);
+    const killOne = (victim: LocalNode, killed: () => void): void =>
+      killVictim(victim, events, (error) => {
+        failure = error ?? failure;
+        killed();
       });
-    }
+    const restoreAll = (): void => callBack(Promise.all(victims.map(restore)).then(Object.fromEntries), done);
+    forAll(victims, killOne, () => (failure === undefined ? restoreAll() : done(failure)));
     // A traced process has ended only when its tracer has noticed, and a tracer first waits until its delays are over.
     signalTracers('SIGKILL');
   }
@@ -214,22 +202,20 @@ function cutPower(
       throw notRestored(node, dataFolder, cause);
     }
   }
+}
 
-  function restoreAll(): void {
-    Promise.all(victims.map(restore)).then(
-      (losses) => setImmediate(() => done(undefined, Object.fromEntries(losses))),
-      (error: unknown) => setImmediate(() => done(toError(error))),
-    );
-  }
+export function killVictim(victim: LocalNode, events: PowerCutEvents, done: Done): void {
+  victim.kill((error) => {
+    // A node that ended by itself at this moment is down as well, so this is no failure.
+    if (error !== undefined && victim.state() !== 'down') return done(error);
+    events.killed(victim.node);
+    done();
+  });
 }
 
 function erase({ dataFolder }: DiskOwner): void {
   // The folder itself stays, because a disk may be mounted on it.
   for (const name of existsSync(dataFolder) ? readdirSync(dataFolder) : []) rmSync(join(dataFolder, name), { recursive: true });
-}
-
-function isLost(node: NodeId, reason: string): FaultlineError {
-  return new FaultlineError('node-lost', `Node ${node} cannot start again: ${reason}.`);
 }
 
 /** Without notes, all data would count as unsynced, and a correct system would seem to lose data that it had acknowledged. */

@@ -35,13 +35,7 @@ const READY_OUTPUT_BYTES_MAX: number = 16 * 1024 * 1024;
 
 const LOOPBACK = '127.0.0.1';
 
-interface ReadyWait {
-  readonly node: NodeId;
-  readonly runId: string;
-  readonly credentials: Credentials;
-  readonly runState?: RunState | undefined;
-  /** Default: 127.0.0.1. */
-  readonly host?: string | undefined;
+interface ReadyWait extends Omit<ProbedNode, 'ports' | 'programs'> {
   /** Called once the node's ports are known. They are dialled only after `done`. */
   readonly listens?: ((ports: Required<Listening>, done: () => void) => void) | undefined;
   readonly process: NodePrograms;

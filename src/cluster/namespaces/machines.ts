@@ -4,7 +4,7 @@
  */
 import { writeFileSync } from 'node:fs';
 import { FaultlineError, getOrInsert, type NodeId, toError } from '../../core/index.ts';
-import { type Machines, type MachinesOptions, readNamespace, readSession } from '../local/index.ts';
+import { callBack, type Machines, type MachinesOptions, readNamespace, readSession } from '../local/index.ts';
 import { Addresses, NODES_MAX } from './addresses.ts';
 import { bindClients } from './client-addresses.ts';
 import { isInNamespaces } from './enter.ts';
@@ -48,13 +48,9 @@ function createMachines(options: MachinesOptions, traffic: Traffic): Machines {
   let isClosed = false;
 
   return {
-    // setImmediate leaves the promise, so that an error in a callback does not become a rejection that nobody handles.
     connect(wiring, done) {
       isOpen = true;
-      network.build(wiring).then(
-        () => setImmediate(done),
-        (error: unknown) => setImmediate(done, toError(error)),
-      );
+      callBack(network.build(wiring), done);
     },
     hostOf: (node) => (declared === undefined ? LOOPBACK : addresses.node(node)),
     route(dialler, node, port) {

@@ -1,16 +1,5 @@
-import {
-  type Connection,
-  type ConnectionError,
-  FaultlineError,
-  type Json,
-  type Link,
-  type NodeId,
-  type Reply,
-  type Request,
-  type Response,
-  type ThreadId,
-} from '../../core/index.ts';
-import { type Delivery, http1, type LinkDecision, type LinkTable, ruleApplies } from '../../network/index.ts';
+import type { Connection, ConnectionError, Json, Link, NodeId, Reply, Request, Response, ThreadId } from '../../core/index.ts';
+import { connectionBusy, type Delivery, http1, type LinkDecision, type LinkTable, ruleApplies } from '../../network/index.ts';
 import type { EventLoop } from './event-loop.ts';
 import type { Journal } from './journal.ts';
 import type { SimulatedNode } from './simulated-node.ts';
@@ -127,12 +116,7 @@ class SimulatedConnection implements Connection {
   }
 
   send(request: Request, done: Done): void {
-    if (this.#waiting !== undefined) {
-      throw new FaultlineError(
-        'connection-busy',
-        `Expected one request at a time, got ${request.method} ${request.path} during another one.`,
-      );
-    }
+    if (this.#waiting !== undefined) throw connectionBusy(request);
     this.#waiting = done;
     this.#turn += 1;
     const turn = this.#turn;

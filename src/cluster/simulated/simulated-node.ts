@@ -11,7 +11,7 @@ import {
   type TraceEvent,
   type WorldPorts,
 } from '../../core/index.ts';
-import { type LateStart, type NodeDeath, type NodeState, notBack, type StartOptions } from '../cluster.ts';
+import { type LateStart, type NodeDeath, type NodeState, nodeLost, notBack, type StartOptions } from '../cluster.ts';
 import type { SimulatedDisk } from './disk.ts';
 import type { EventLoop, NodeClock } from './event-loop.ts';
 import type { Journal } from './journal.ts';
@@ -78,7 +78,7 @@ export class SimulatedNode {
 
   start({ variant, config }: StartOptions, done: (error: Error | undefined, started?: { readonly boot: number }) => void): void {
     const { loop, node, peers, seed, system, journal } = this.#options;
-    if (this.#lost !== undefined) return void loop.soon(() => done(this.#isLost()));
+    if (this.#lost !== undefined) return void loop.soon(() => done(nodeLost(node, this.#lost ?? '')));
     if (this.#state !== 'down') return void loop.soon(() => done(new FaultlineError('node-running', `Node ${node} runs already.`)));
     this.#state = 'starting';
     this.#boot += 1;
@@ -242,7 +242,7 @@ export class SimulatedNode {
     const error =
       this.#lost === undefined
         ? new FaultlineError('node-failed-to-start', `Node ${node} ended while it started: ${line}`)
-        : this.#isLost();
+        : nodeLost(node, this.#lost);
     loop.soon(() => done(error));
   }
 
@@ -261,9 +261,5 @@ export class SimulatedNode {
   #record(kind: 'crash' | 'stop' | 'pause' | 'resume'): void {
     const { journal, loop, node } = this.#options;
     journal.record(loop.nowUs, kind, node, this.#boot);
-  }
-
-  #isLost(): FaultlineError {
-    return new FaultlineError('node-lost', `Node ${this.#options.node} cannot start again: ${this.#lost ?? ''}.`);
   }
 }

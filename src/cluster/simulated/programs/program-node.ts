@@ -18,6 +18,7 @@ import {
   type LateStart,
   type NodeDeath,
   type NodeState,
+  nodeLost,
   notBack,
   type ProbeFailure,
   probeNeverWorked,
@@ -97,7 +98,7 @@ export class ProgramNode {
   start(options: StartOptions, done: Started): void {
     const { world, network, node, service, disk, clock, firstPid, failed, router } = this.#options;
     const { loop, journal } = world;
-    if (this.lost !== undefined) return done(this.#isLost());
+    if (this.lost !== undefined) return done(nodeLost(node, this.lost));
     if (this.state !== 'down') return done(new FaultlineError('node-running', `Node ${node} runs already.`));
     this.#boot += 1;
     const number = this.#boot;
@@ -252,7 +253,11 @@ export class ProgramNode {
     // If the first start fails, the set-up is wrong. If a later start fails, the node cannot use its own data, and the system has failed.
     if (this.lost === undefined && (started === undefined || this.#boot > 1))
       died({ node, boot: this.#boot, how, lastLines: this.#lastLines, ...(hasFailed ? { diskFailed: true } : {}) });
-    started?.(this.lost === undefined ? this.#startError('node-failed-to-start', `${describeExit(how)} while it started`) : this.#isLost());
+    started?.(
+      this.lost === undefined
+        ? this.#startError('node-failed-to-start', `${describeExit(how)} while it started`)
+        : nodeLost(node, this.lost),
+    );
   }
 
   /** Ends the run if the first start has failed for want of something that the simulation lacks. */
@@ -273,9 +278,5 @@ export class ProgramNode {
   #record(kind: 'crash' | 'stop' | 'pause' | 'resume'): void {
     const { journal, loop } = this.#options.world;
     journal.record(loop.nowUs, kind, this.#options.node, this.#boot);
-  }
-
-  #isLost(): FaultlineError {
-    return new FaultlineError('node-lost', `Node ${this.#options.node} cannot start again: ${this.lost ?? ''}.`);
   }
 }
