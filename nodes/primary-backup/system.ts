@@ -23,8 +23,8 @@ import { configError, defaultConfig, plantedBugs, readConfig, rulesOf } from './
 
 const checkedConfig = settingsReader(defaultConfig, configError);
 
-/** A replicated state machine with a primary and backups, as a system under test. */
-export const primaryBackup: System = defineSystem({
+/** A setting that a plan leaves out, as shrunk plans do, has the node's default. */
+const described = defineSystem({
   name: 'primary-backup',
   description:
     'A key-value store with one primary and backups: synchronous replication, or asynchronous, which loses writes at a failover.',
@@ -34,7 +34,7 @@ export const primaryBackup: System = defineSystem({
   notesDurable: true,
   variants: plantedBugs.map(({ name, description, source, foundBy }) => ({ name, description, source, foundBy })),
   plans,
-  config: { ...defaultConfig, heartbeatMs: 100, failoverMs: [500, 1000] },
+  config: { ...defaultConfig },
   client: createKeyValueClient,
   otherWorkloads: keyValueWorkloads,
   access: nodeAccess,
@@ -85,6 +85,12 @@ export const primaryBackup: System = defineSystem({
   describeStatus,
   describeApart,
 });
+
+/** A replicated state machine with a primary and backups, as a system under test. */
+export const primaryBackup: System = {
+  ...described,
+  config: { ...described.config, heartbeatMs: 100, failoverMs: [500, 1000] },
+};
 
 /** Status fields that must be equal on all nodes, and the text for a difference. A difference comes before those that it can cause. */
 const compared = {

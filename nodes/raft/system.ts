@@ -29,8 +29,8 @@ import { describeWal, WAL_FILE } from './storage.ts';
 
 const { firstVoters: _, ...defaultSettings } = defaultRaftConfig;
 
-/** Our own Raft key-value store as a system under test. */
-export const raft: System = defineSystem({
+/** A setting that a plan leaves out, as shrunk plans do, has the node's default. */
+const described = defineSystem({
   name: 'raft',
   description: 'The reference node: a Raft key-value store with exactly-once writes and linearizable reads on every node.',
   traced: true,
@@ -44,7 +44,7 @@ export const raft: System = defineSystem({
   plans: raftPlans,
   commands: raftCommands,
   faults: raftFaults,
-  config: { ...defaultSettings, heartbeatMs: 100, electionTimeoutMs: [500, 1000] },
+  config: defaultSettings,
   client: createKeyValueClient,
   otherWorkloads: keyValueWorkloads,
   access: nodeAccess,
@@ -86,6 +86,12 @@ export const raft: System = defineSystem({
   describeStatus,
   describeApart,
 });
+
+/** Our own Raft key-value store as a system under test. */
+export const raft: System = {
+  ...described,
+  config: { ...described.config, heartbeatMs: 100, electionTimeoutMs: [500, 1000] },
+};
 
 /** The option of a node's program for each setting that is a single value. */
 const flagOf = {
