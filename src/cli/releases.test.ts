@@ -134,6 +134,8 @@ describe.each(readdirSync(fixtures))('release %s', (release) => {
           const ask = async (path: string, init?: RequestInit) =>
             (await (await fetch(`http://127.0.0.1:${clientPort}/kv/${path}`, init)).json()).value;
           await expect.poll(() => ask('x')).toBe(expected);
+          // Each group of a sharded node elects its leader separately.
+          for (const key of ['text', 'gone', 'json']) await expect.poll(() => ask(key)).toBeDefined();
           const headers = { 'faultline-session': 's', 'faultline-sequence': '1' };
           expect(await ask('text/append', { method: 'POST', body: '{"value":"once"}', headers })).toBe('once');
           expect([await ask('text'), await ask('gone'), await ask('json')]).toEqual(['once', null, { a: [-1.5, null, 'ü'] }]);
