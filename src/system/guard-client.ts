@@ -10,7 +10,7 @@ import {
   type ServiceClient,
 } from '../core/index.ts';
 import { expectFunctions } from './answers.ts';
-import { type Guard, Unexpected } from './module-failure.ts';
+import { FunctionFailure, type Guard, Unexpected } from './module-failure.ts';
 import { isJson, isText, isThenable, shown } from './values.ts';
 
 export function guardClients(open: ServiceClient['client'], guard: Guard, errors: ServiceClient['errors']): ServiceClient['client'] {
@@ -62,7 +62,8 @@ function expectResult(result: AttemptResult, { readOnly, answers }: Operation, e
     if (isJson(unchecked['value'])) return { type: 'ok', value: unchecked['value'] };
     throw new Unexpected(`expected the value of a successful read (null: the key has none), got ${shown(unchecked['value'])}`);
   }
-  const { error, seen, hint } = unchecked ?? {};
+  const { error, seen, hint, mistake } = unchecked ?? {};
+  if (mistake instanceof FunctionFailure) throw mistake;
   if (unchecked?.['type'] !== 'error') throw new Unexpected(`expected ok(value) or error(code), got ${shown(result)}`);
   if (!isOperationError(error) && !(isText(error) && Object.hasOwn(errors, error)))
     throw new Unexpected(`expected a code of operationErrors, or of the system (errors), got ${shown(error)}`);

@@ -16,7 +16,7 @@ import {
   type Response,
 } from '../core/index.ts';
 import { type ClientContext, completeContext } from './deprecated.ts';
-import { named, Unexpected } from './module-failure.ts';
+import { FunctionFailure, named, Unexpected } from './module-failure.ts';
 import { shown } from './values.ts';
 
 /** A request of a client: the body is any value that JSON can hold. */
@@ -228,7 +228,9 @@ class AsyncClient<Connection, Config> implements Client {
       // An abandoned attempt fails because its connection was closed here.
       if (number === this.#number) this.#warn(error);
       if (this.#connections.get(node) === opened) this.#drop(node);
-      return { type: 'error', error: 'internal' };
+      const unknown = { type: 'error', error: 'internal' } as const;
+      // The result is the only way to the guard of a module's client, which breaks the run for a `mistake`.
+      return error instanceof FunctionFailure ? Object.assign(unknown, { mistake: error }) : unknown;
     }
   }
 

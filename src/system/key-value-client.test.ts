@@ -1,5 +1,6 @@
 import { describe, expect, expectTypeOf, it } from 'vitest';
 import type { AttemptResult, Json, Operation } from '../core/index.ts';
+import { guardClients } from './guard-client.ts';
 import {
   asyncClient,
   type ClientContext,
@@ -10,6 +11,7 @@ import {
   keyValueClient,
   ok,
 } from './index.ts';
+import { Guard } from './module-failure.ts';
 
 interface Entry {
   readonly value: Json;
@@ -38,9 +40,9 @@ function openStore(changes: Partial<KeyValueClientOptions<null, Entry>> = {}) {
     },
     ...changes,
   });
-  const attempt = (operation: Partial<Operation>) =>
-    new Promise<AttemptResult>((done) =>
-      create(context).attempt(
+  const attempt = (operation: Partial<Operation>, isGuarded = false) =>
+    new Promise<AttemptResult>((done, failed) =>
+      (isGuarded ? guardClients(create, new Guard('mine.mjs', failed), {}) : create)(context).attempt(
         'n1',
         { f: 'read', key: 'x', value: null, readOnly: false, ...operation },
         { session: 's', sequence: 1 },
@@ -77,13 +79,20 @@ describe('keyValueClient', () => {
   it.each(['read', 'writeIf', 'write'])('ends with the error that `%s` returns, and is indefinite if it throws', async (name) => {
     const put = { f: 'put', value: 1 };
     expect(await openStore({ [name]: async () => error('not-leader') }).attempt(put)).toEqual(error('not-leader'));
-    expect(await openStore({ [name]: () => Promise.reject(new Error('lost')) }).attempt(put)).toEqual(error('internal'));
+    expect(await openStore({ [name]: () => Promise.reject(new Error('lost')) }).attempt(put, true)).toEqual(error('internal'));
   });
 
-  it.each(['read', 'writeIf'])('warns if `%s` returns nothing', async (name) => {
-    const { store, attempt } = openStore({ [name]: async () => {} });
-    expect(await attempt({ f: 'append', value: 'a' })).toEqual(error('internal'));
-    expect(store.warnings).toEqual([expect.stringContaining(`${name}: expected`)]);
+  it.each([
+    ['read', undefined],
+    ['read', 3],
+    ['read', { value: new Date(0) }],
+    ['writeIf', undefined],
+    ['writeIf', 'OK'],
+  ])('is a failure of the module if `%s` returns %j', async (name, returned) => {
+    await expect(openStore({ [name]: async () => returned }).attempt({ f: 'append', value: 'a' }, true)).rejects.toMatchObject({
+      exitCode: 255,
+      message: expect.stringContaining(`mine.mjs: ${name} returned an invalid value: expected`),
+    });
   });
 
   it('calls `onClose` when it is closed', () => {

@@ -1,9 +1,10 @@
 /** The workloads `register`, `kv` and `set` for a store that offers only reads and conditional writes. */
 import type { AttemptResult, Json, JsonObject, Operation } from '../core/index.ts';
 import { type AsyncClientOptions, asyncClient, type CallContext, type ClientFactory, type PerClient } from './http-client.ts';
+import { FunctionFailure, Unexpected } from './module-failure.ts';
 import { ok } from './results.ts';
 import { valueAfter } from './value-after.ts';
-import { shown } from './values.ts';
+import { isJson, shown } from './values.ts';
 
 /** What a read has found. `value` is null if the key has none. Further fields, like a version, are passed on to `writeIf`. */
 export interface Found {
@@ -65,8 +66,8 @@ export async function attemptOnKey<Read extends Found>(operation: Operation, acc
   for (;;) {
     const found = await access.read();
     if (isFailure(found)) return found;
-    const present: Json | undefined = Object(found).value;
-    if (present === undefined) throw new Error(`read: expected { value }, with null for a missing key, got ${shown(found)}`);
+    const present: unknown = Object(found).value;
+    if (!isJson(present)) throw invalid('read', '{ value } with a JSON value, or null for a missing key', found);
     if (readOnly === true) return ok(present);
     const after = valueAfter(operation, present);
     if ('type' in after) return after;
@@ -74,8 +75,12 @@ export async function attemptOnKey<Read extends Found>(operation: Operation, acc
     if (written === true) return ok(value);
     if (isFailure(written)) return written;
     // Taken for false, a forgotten result would apply the operation twice.
-    if (written !== false) throw new Error(`writeIf: expected true or false, got ${shown(written)}`);
+    if (written !== false) throw invalid('writeIf', 'true or false', written);
   }
+}
+
+function invalid(name: string, expected: string, returned: unknown): FunctionFailure {
+  return new FunctionFailure(name, new Unexpected(`expected ${expected}, got ${shown(returned)}`));
 }
 
 function isFailure(result: unknown): result is Failure {

@@ -10,7 +10,7 @@ const STACK_LINES = 4;
 export class Unexpected extends Error {}
 
 /** An error of a function that runs inside another one, like `request` inside `client.attempt`. It is reported with the inner name. */
-class FunctionFailure extends Error {
+export class FunctionFailure extends Error {
   readonly function: string;
   readonly thrown: unknown;
 
