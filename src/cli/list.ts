@@ -6,6 +6,7 @@ import {
   type Checker,
   defined,
   describeFaults,
+  didYouMean,
   faultKinds,
   type ResolvedSystem,
   type Systems,
@@ -15,7 +16,6 @@ import {
 import { groupBy, quote } from '../report/index.ts';
 import { builtInChecks, builtInSystems, checkerNames, checkersFor, defaultSystemName, openSystems, workloadsFor } from '../run/index.ts';
 import { listRuns } from '../store/index.ts';
-import { didYouMean } from '../suite/index.ts';
 import { standardOutput } from './ending.ts';
 import { type BugFlags, resultsOption } from './options.ts';
 import { matching } from './plan-runs.ts';

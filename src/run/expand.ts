@@ -6,6 +6,7 @@ import {
   defaultConsistency,
   defaultWorkloadOf,
   defined,
+  didYouMean,
   findSystem,
   type JsonObject,
   type LimitsPlan,
@@ -36,7 +37,7 @@ import {
   unmetByRandomFault,
   unmetNeed,
 } from '../nemesis/index.ts';
-import { didYouMean, parseDuration, type SuiteEntry } from '../suite/index.ts';
+import { parseDuration, type SuiteEntry } from '../suite/index.ts';
 import { buildId } from './build-id.ts';
 import { withCore } from './draw-core.ts';
 import { runsPrograms, whyNoProgramSimulation } from './programs.ts';

@@ -1,6 +1,15 @@
-import { type FaultStep, isClient, type JsonObject, type NodeId, type Target, targetRoles, triggerRole, type When } from '../core/index.ts';
+import {
+  didYouMean,
+  type FaultStep,
+  isClient,
+  type JsonObject,
+  type NodeId,
+  type Target,
+  targetRoles,
+  triggerRole,
+  type When,
+} from '../core/index.ts';
 import type { Path } from './problems.ts';
-import { didYouMean } from './values.ts';
 
 /** An unknown name in a schedule. `path` is relative to the step, with the field names of a plan. */
 export interface StepProblem {

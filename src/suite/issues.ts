@@ -1,8 +1,7 @@
 import type * as z from 'zod';
-import { isJsonObject } from '../core/index.ts';
+import { didYouMean, isJsonObject } from '../core/index.ts';
 import { type Path, type Problem, show } from './problems.ts';
 import { keysAt } from './suite-schema.ts';
-import { didYouMean } from './values.ts';
 
 type Issue = z.core.$ZodIssue;
 /** At run time zod's issue has the `options` of a discriminator, but its type does not. */

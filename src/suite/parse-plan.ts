@@ -5,6 +5,7 @@ import {
   canServe,
   consistencyLevels,
   deliveries,
+  didYouMean,
   type FaultlineError,
   type FaultStep,
   faultKinds,
@@ -46,7 +47,7 @@ import { type KnownNames, knownBeside } from './suite.ts';
 import type { Same } from './suite-schema.ts';
 import { coreSchema, maxConcurrency, maxNodeCount, scriptSchema, simulationSchema } from './suite-schema.ts';
 import { checkModule } from './system-module.ts';
-import { checkName, didYouMean, maxDurationMs } from './values.ts';
+import { checkName, maxDurationMs } from './values.ts';
 
 /** More than a suite may have, because its settings lie deeper in a plan. */
 const PLAN_DEPTH_MAX = 256;

@@ -35,7 +35,7 @@ import {
 } from './schemas.ts';
 import { isJson, isText, missingFunctions, shown } from './values.ts';
 
-export const timing: Schema = that('a number { roundMs } above 0 and { failoverMs: [shortest, longest] }', (value) => {
+export const timing: Schema = that('{ roundMs, failoverMs: [shortest, longest] } with numbers above 0', (value) => {
   const { roundMs, failoverMs, operationsPerRound = 1 }: Partial<Record<keyof Timing, unknown>> = Object(value);
   const [shortest, longest] = Array.isArray(failoverMs) ? failoverMs : [];
   return [roundMs, shortest, longest, operationsPerRound].every((each) => Number.isFinite(each) && Number(each) > 0) && shortest <= longest;

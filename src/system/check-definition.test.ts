@@ -22,11 +22,8 @@ describe('checkDefinition', () => {
     ['a name that is too long', { ...least, name: 'x'.repeat(41) }, 'name: '],
     ['no launch', { ...least, launch: undefined }, 'launch: expected a function, got nothing'],
     ['an invalid client', { ...least, client: { attempt: () => {} } }, 'client: expected a function, got '],
-    [
-      'a misspelt field',
-      { ...least, convergd: () => true },
-      'convergd: expected no field of this name; a system has name, client, description',
-    ],
+    ['a misspelt field', { ...least, convergd: () => true }, 'convergd: expected no field of this name; did you mean "converged"?'],
+    ['an unknown field', { ...least, zebra: 1 }, 'zebra: expected no field of this name; a system has name, client, description'],
     [
       'a relative status',
       { ...least, status: 'status' },

@@ -18,13 +18,13 @@ describe("the answers of a user's module", () => {
       'timing',
       { timing: () => ({ roundMs: 0, failoverMs: [1, 2] }) },
       (system) => system.timing?.({}),
-      'expected a number { roundMs } above 0',
+      'expected { roundMs, failoverMs: [shortest, longest] } with numbers above 0, got',
     ],
     [
       'timing',
       { timing: () => ({ roundMs: 50, failoverMs: [9, 2] }) },
       (system) => system.timing?.({}),
-      '{ failoverMs: [shortest, longest] }',
+      '{ roundMs, failoverMs: [shortest, longest] }',
     ],
     ['timing', { timing: () => fail() }, (system) => system.timing?.({}), 'timing threw: Error: no such setting'],
     [

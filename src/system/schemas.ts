@@ -1,6 +1,6 @@
 /** The schemas of the parts of a system's description. A problem is a sentence with the path, the expected value and the actual one. */
 import * as z from 'zod/mini';
-import { isJsonObject, isOperationError, type Request, type Workload } from '../core/index.ts';
+import { didYouMean, isJsonObject, isOperationError, type Request, type Workload } from '../core/index.ts';
 import { Unexpected } from './module-failure.ts';
 import { isJson, isPlainObject, isText, shown } from './values.ts';
 
@@ -15,7 +15,11 @@ export function problemsIn(schema: Schema, value: unknown): string[] {
   const describe = (issue: z.core.$ZodIssue, above: readonly PropertyKey[]): string[] => {
     const path = [...above, ...issue.path];
     const at = (...more: string[]): string => `${z.core.toDotPath([...path, ...more])}: `.replace(/^: /, '');
-    if (issue.code === 'unrecognized_keys') return issue.keys.map((key) => `${at(key)}expected no field of this name; ${issue.message}`);
+    if (issue.code === 'unrecognized_keys') {
+      // The message of `shape` ends with the list of the fields.
+      const known = issue.message.replace(/^.* has /, '').split(', ');
+      return issue.keys.map((key) => `${at(key)}expected no field of this name${didYouMean(key, known) || `; ${issue.message}`}`);
+    }
     // The last alternative is the one whose mistakes are worth telling.
     if (issue.code === 'invalid_union') return (issue.errors.at(-1) ?? []).flatMap((inner) => describe(inner, path));
     if (issue.code === 'invalid_key') return issue.issues.flatMap((inner) => describe(inner, path.slice(0, -1)));
