@@ -1,6 +1,8 @@
+import * as z from 'zod/mini';
 import {
   type Address,
   type AttemptResult,
+  badInput,
   type Client,
   type ClientContext as CompleteContext,
   type Connection,
@@ -17,6 +19,7 @@ import {
 } from '../core/index.ts';
 import { type ClientContext, completeContext } from './deprecated.ts';
 import { FunctionFailure, named, Unexpected } from './module-failure.ts';
+import { aFunction, problemsIn, type Schema } from './schemas.ts';
 import { shown } from './values.ts';
 
 /** A request of a client: the body is any value that JSON can hold. */
@@ -57,15 +60,37 @@ export interface HttpClientOptions<Context extends unknown[] = []> {
 export function httpClient<Config = JsonObject>(
   options: PerClient<HttpClientOptions<[context: CallContext<Config>]>, Config>,
 ): ClientFactory<Config> {
-  return Object.assign((context: ClientContext) => new HttpClient(...forClient(options, context)), { transport: 'http' });
+  const optionsOf = checkedOptions('httpClient', options, needing('request', 'result'));
+  return Object.assign((context: ClientContext) => new HttpClient(...forClient(optionsOf, context)), { transport: 'http' });
 }
 
-function forClient<Options extends object, Config>(
+/** Checks an object of options at once, and those that a function makes when a client opens. */
+export function checkedOptions<Options extends object, Config>(
+  name: string,
   options: PerClient<Options, Config>,
+  schema: Schema,
+): (context: CallContext<Config>) => Options {
+  const checked = (given: Options): Options => {
+    const problems = problemsIn(schema, given);
+    if (problems.length > 0) throw badInput('bad-system', problems.map((problem) => `${name}: ${problem}`).join('\n  '));
+    return given;
+  };
+  if (typeof options === 'function') return (context) => checked(options(context));
+  checked(options);
+  return () => options;
+}
+
+/** Only the functions without which no attempt can work. Released modules may have further fields, or no `close`. */
+function needing(...names: readonly string[]): Schema {
+  return z.object(Object.fromEntries(names.map((name) => [name, aFunction])), `an object with ${names.join(', ')}`);
+}
+
+function forClient<Options, Config>(
+  optionsOf: (context: CallContext<Config>) => Options,
   given: ClientContext,
 ): [Options, CallContext<Config>] {
   const context = completeContext(given) as CallContext<Config>;
-  return [typeof options === 'function' ? options(context) : options, context];
+  return [optionsOf(context), context];
 }
 
 class HttpClient<Config> implements Client {
@@ -159,12 +184,13 @@ export interface AsyncClientOptions<Connection, Context extends unknown[] = []> 
 export function asyncClient<Connection, Config = JsonObject>(
   options: PerClient<AsyncClientOptions<Connection, [context: CallContext<Config>]>, Config>,
 ): ClientFactory<Config> {
+  const optionsOf = checkedOptions('asyncClient', options, needing('open', 'attempt'));
   const create = (context: ClientContext): Client => {
     if (context.address === undefined)
       throw new Error(
         'expected a run on real processes: asyncClient dials nodes, and simulated nodes over Env have no sockets (httpClient works in both)',
       );
-    return new AsyncClient(...forClient(options, context));
+    return new AsyncClient(...forClient(optionsOf, context));
   };
   // `completeSystem` makes this the system's `transport`.
   return Object.assign(create, { transport: 'stream' });

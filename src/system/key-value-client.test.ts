@@ -102,6 +102,29 @@ describe('keyValueClient', () => {
   });
 });
 
+describe('the options of a client', () => {
+  const act = () => {};
+  const store = { open: act, close: act, read: act, writeIf: act };
+  it.each<[string, (options: never) => unknown, unknown]>([
+    ['keyValueClient: clse: expected no field of this name; did you mean "close"?', keyValueClient, { ...store, clse: act }],
+    ['keyValueClient: writeIf: expected a function, got nothing', keyValueClient, { open: act, close: act, read: act }],
+    ['asyncClient: attempt: expected a function, got nothing', asyncClient, { open: act, close: act }],
+    ['httpClient: result: expected a function, got 1', httpClient, { request: act, result: 1 }],
+  ])('are refused with "%s"', (message, create, options) => {
+    expect(() => create(options as never)).toThrow(expect.objectContaining({ exitCode: 254, message }));
+  });
+
+  it('are checked when a client opens, if a function makes them', () => {
+    const create = keyValueClient(() => ({ ...store, writeif: act }) as never);
+    expect(() => create({ address: act } as never)).toThrow('did you mean "writeIf"?');
+  });
+
+  it('may be inherited, have further fields, and lack `close` where an earlier release allowed that', () => {
+    expect(() => asyncClient(Object.create({ open: act, attempt: act }))).not.toThrow();
+    expect(() => httpClient({ request: act, result: act, count: 0 } as never)).not.toThrow();
+  });
+});
+
 it('gives functions and clients the type of `config`', () => {
   const base = { name: 'mine', launch: () => ({ file: 'server', args: [] }) };
   const config = { binary: 'server', tickMs: 100, token: null } as const;

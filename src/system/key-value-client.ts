@@ -1,8 +1,16 @@
 /** The workloads `register`, `kv` and `set` for a store that offers only reads and conditional writes. */
 import type { AttemptResult, Json, JsonObject, Operation } from '../core/index.ts';
-import { type AsyncClientOptions, asyncClient, type CallContext, type ClientFactory, type PerClient } from './http-client.ts';
+import {
+  type AsyncClientOptions,
+  asyncClient,
+  type CallContext,
+  type ClientFactory,
+  checkedOptions,
+  type PerClient,
+} from './http-client.ts';
 import { FunctionFailure, Unexpected } from './module-failure.ts';
 import { ok } from './results.ts';
+import { aFunction, shape } from './schemas.ts';
 import { valueAfter } from './value-after.ts';
 import { isJson, shown } from './values.ts';
 
@@ -29,12 +37,19 @@ export interface KeyValueClientOptions<Connection, Read extends Found, Config = 
   write?(connection: Connection, key: string, value: Json, context: CallContext<Config>): Promise<unknown>;
 }
 
+const optionsSchema = shape(
+  'a key-value client',
+  { open: aFunction, close: aFunction, read: aFunction, writeIf: aFunction },
+  { write: aFunction, onClose: aFunction },
+);
+
 /** An `asyncClient` that reads a key, computes its new value, and writes it if no other client has changed the key meanwhile. */
 export function keyValueClient<Connection, Read extends Found = Found, Config = JsonObject>(
   options: PerClient<KeyValueClientOptions<Connection, Read, Config>, Config>,
 ): ClientFactory<Config> {
+  const storeOf = checkedOptions('keyValueClient', options, optionsSchema);
   return asyncClient<Connection, Config>((context) => {
-    const store = typeof options === 'function' ? options(context) : options;
+    const store = storeOf(context);
     return {
       ...store,
       attempt(connection, operation) {
