@@ -6,7 +6,11 @@ import { fields } from './fields.ts';
 import { asyncClient, httpClient } from './http-client.ts';
 import { resolveSystem } from './resolve.ts';
 
-const least = { name: 'mine', launch: () => ({ file: 'x', args: [] }), client: httpClient({} as never) };
+const least = {
+  name: 'mine',
+  launch: () => ({ file: 'x', args: [] }),
+  client: httpClient({ request: () => expect.unreachable(), result: () => expect.unreachable() }),
+};
 
 it('documents every field, and nothing else', () => {
   const rows = [...(referencePages['module.md']?.() ?? '').matchAll(/^\| `(\w+)[^|]*\| (.{20,}) \|$/gm)];
@@ -38,7 +42,10 @@ it('keeps `this` and `majority`', () => {
 });
 
 it('takes the transport from the client, also in a copy of a system', () => {
-  const stream = defineSystem({ ...least, client: asyncClient({} as never) });
+  const stream = defineSystem({
+    ...least,
+    client: asyncClient({ open: async () => null, attempt: () => expect.unreachable(), close() {} }),
+  });
   const transports = [stream, defineSystem({ ...stream }), defineSystem({ ...stream, client: least.client })].map((each) => each.transport);
   expect(transports).toEqual(['stream', 'stream', 'http']);
 });
