@@ -94,7 +94,14 @@ interface CampaignFlags extends SubjectFlags, SelectionFlags {
 
 /** Adds the options of `CampaignFlags` but those of the output. The two commands differ in their default seeds, and in what `--bail` counts. */
 export function addCampaignOptions(command: Command, defaultSeeds: string, failures: string): Command {
-  command.option('--seeds, --seed <range>', `seeds to run, like 7, 1..5000 or 7,9..12; default: those of the suite, or ${defaultSeeds}`);
+  command.option(
+    '--seeds, --seed <range>',
+    `seeds to run, like 7, 1..5000 or 7,9..12; default: those of the suite, or ${defaultSeeds}`,
+    (range: string, earlier: string | undefined) => (earlier === undefined ? range : `${earlier},${range}`),
+  );
+  // Commander would take the suite in `--bail s.yaml` for the number.
+  const parse = command.parseOptions.bind(command);
+  command.parseOptions = (args) => parse(args.map((arg, i) => (arg === '--bail' && Number.isNaN(Number(args[i + 1])) ? '--bail=1' : arg)));
   for (const option of subjectOptions) command.addOption(option);
   return command
     .option('--grep <pattern>', 'select runs whose "ENTRY seed N" matches this regular expression')

@@ -105,6 +105,16 @@ describe('a user’s suite', () => {
   });
 });
 
+it('runs the seeds of all --seed options and a suite after --bail, and warns of a misspelt setting', async () => {
+  const config = '{ electionTimeoutMS: 300, zebra: 1 }';
+  writeFileSync(join(folder.path, 'slip.yaml'), `name: slip\nsystem: raft\nworkload: kv\nconfig: ${config}\n`);
+  const { stdout, stderr } = await runCli(folder.path, 'sim', '--seed', '1', '--seeds', '2..3', '--bail', 'slip.yaml', ...small);
+  expect((JSON.parse(stdout) as CampaignSummary).runs.map(({ seed }) => seed)).toEqual([1, 2, 3]);
+  expect(stderr.match(/.*declares no.*/g)).toEqual([
+    'faultline: slip.yaml: config: the system declares no setting "electionTimeoutMS"; did you mean "electionTimeoutMs"?',
+  ]);
+});
+
 describe('bad usage', () => {
   it.concurrent.each([
     [['sim', '--seeds', '5..1'], '--seeds'],

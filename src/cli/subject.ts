@@ -42,6 +42,7 @@ import {
   type KnownModule,
   type KnownNames,
   loadSuite,
+  misspeltSettings,
   modulesOfSuite,
   parseDuration,
   parsePlan,
@@ -80,6 +81,8 @@ export async function subjectOf(suite: string | undefined, flags: SubjectFlags, 
     const fewer = isChosen || entry.system.nodes.length <= maxNodes ? {} : { nodeCount: maxNodes };
     return overrideEntry(entry, { ...fewer, ...overrides }, systems);
   });
+  const warnings = changed.flatMap(({ system }) => misspeltSettings(system.config, findSystem(systems, system)?.config ?? {}));
+  for (const warning of new Set(warnings)) process.stderr.write(`faultline: ${suite ?? name}: ${warning}\n`);
   const used = changed.map(({ system: { name, from } }) => from ?? name);
   requireRandomFaults(overrides.randomFaults ?? [], knownNames(opened, used).faultKinds);
   return {

@@ -11,4 +11,13 @@ export type { FaultProblem } from './problems.ts';
 export type { KnownModule, KnownNames, Suite, SuiteEntry } from './suite.ts';
 export { suiteJsonSchema } from './suite-schema.ts';
 export { isLikePath, isModulePath, moduleFrom } from './system-module.ts';
-export { countSeeds, maxRepeat, maxSeedCount, parseDuration, parseSeedRanges, parseSeeds, type SeedRange } from './values.ts';
+export {
+  countSeeds,
+  maxRepeat,
+  maxSeedCount,
+  misspeltSettings,
+  parseDuration,
+  parseSeedRanges,
+  parseSeeds,
+  type SeedRange,
+} from './values.ts';

@@ -1,4 +1,4 @@
-import { badInput, capitalize, didYouMean, type Ms, roundMs } from '../core/index.ts';
+import { badInput, capitalize, didYouMean, type JsonObject, type Ms, roundMs } from '../core/index.ts';
 import type { Path, Problem } from './problems.ts';
 
 /** Node's timers are limited to 2^31 ms, almost 25 days. */
@@ -133,4 +133,12 @@ export function checkName(what: string, name: string, names: readonly string[], 
   const known = names.length === 0 ? none : `one of ${names.join(', ')}`;
   const message = `expected a ${what}, ${known}; got "${name}"${didYouMean(name, names)}`;
   problems.push({ code: `unknown-${what}`, path, message });
+}
+
+/** Warnings for settings that closely resemble declared ones. Other unknown settings get none, because a system need not declare all. */
+export function misspeltSettings(given: JsonObject, declared: JsonObject): string[] {
+  return Object.keys(given).flatMap((name) => {
+    const near = Object.hasOwn(declared, name) ? '' : didYouMean(name, Object.keys(declared), name.length < 8 ? 1 : 2);
+    return near === '' ? [] : [`config: the system declares no setting "${name}"${near}`];
+  });
 }
