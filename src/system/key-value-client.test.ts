@@ -42,7 +42,7 @@ function openStore(changes: Partial<KeyValueClientOptions<null, Entry>> = {}) {
   });
   const attempt = (operation: Partial<Operation>, isGuarded = false) =>
     new Promise<AttemptResult>((done, failed) =>
-      (isGuarded ? guardClients(create, new Guard('mine.mjs', failed), {}) : create)(context).attempt(
+      (isGuarded ? guardClients(create, new Guard('mine.mjs', failed), {})(context as never) : create(context)).attempt(
         'n1',
         { f: 'read', key: 'x', value: null, readOnly: false, ...operation },
         { session: 's', sequence: 1 },

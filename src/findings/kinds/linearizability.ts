@@ -54,7 +54,7 @@ function describeAnomaly(kind: AnomalyKind, wrong: WrongAnswer, key: string | un
   const from = node === undefined ? '' : ` from ${brief(node, KEY_CHARS_MAX)}`;
   const of = key === undefined ? '' : ` of ${nameKey(brief(key, KEY_CHARS_MAX))}`;
   const to = key === undefined ? '' : ` to ${nameKey(brief(key, KEY_CHARS_MAX))}`;
-  const it = key === undefined ? 'the history' : `key ${brief(key, KEY_CHARS_MAX)}`;
+  const it = key === undefined ? 'the system' : `key ${brief(key, KEY_CHARS_MAX)}`;
   const read = `${nameOperation(answer?.f)}${of}${from}`;
   switch (kind) {
     case 'stale-read':

@@ -28,7 +28,7 @@ import {
   sumOfCounts,
   worstRun,
 } from '../words/index.ts';
-import { type Colors, colorsOf, paintOutcome, stepLines, type TerminalOptions } from './progress.ts';
+import { type Colors, charsShown, colorsOf, paintOutcome, stepLines, type TerminalOptions } from './progress.ts';
 
 /**
  * Limits of the summary. A CI system shows the end of a job's log first, so the whole summary stays within 40 lines, including the last log
@@ -65,8 +65,10 @@ export function formatRuns(document: CampaignDocument, options: TerminalOptions 
   const { word, sentence } = outcomeOf(document);
   const limits = limitLines(gate, colors, document);
   const lines = [
-    `${paintOutcome(outcome, colors, word)}  ${brief(readable(oneLine(sentence)), SENTENCE_CHARS_MAX)}`,
-    ...reasons.slice(0, REASONS_MAX).map((reason) => `  ${colors.yellow(brief(readable(oneLine(reason)), SENTENCE_CHARS_MAX))}`),
+    `${paintOutcome(outcome, colors, word)}  ${brief(readable(oneLine(sentence)), charsShown(SENTENCE_CHARS_MAX, options))}`,
+    ...reasons
+      .slice(0, REASONS_MAX)
+      .map((reason) => `  ${colors.yellow(brief(readable(oneLine(reason)), charsShown(SENTENCE_CHARS_MAX, options)))}`),
     ...(reasons.length > REASONS_MAX ? [`  and ${plural(reasons.length - REASONS_MAX, 'more reason')} like these`] : []),
     ...findingLines(document, colors, options),
     ...(limits.length === 0 ? [] : ['', ...limits]),
@@ -130,7 +132,7 @@ function describeWorstFinding(runs: readonly RunSummary[]): string {
 }
 
 /** Each different finding once, the worst first and with its explanation; the others have only a title and a command. */
-function findingLines(document: CampaignDocument, colors: Colors, { stepsOf }: TerminalOptions): string[] {
+function findingLines(document: CampaignDocument, colors: Colors, options: TerminalOptions): string[] {
   const { runs, outcome } = document.summary;
   // Expected violations are only counted. If the campaign passes, the same holds for runs of a control that found nothing.
   const groups = groupRuns(document).filter(({ state }) => state !== 'expected' && outcome !== 'pass');
@@ -147,25 +149,25 @@ function findingLines(document: CampaignDocument, colors: Colors, { stepsOf }: T
       first.dir === undefined || first.noReport === true
         ? []
         : [`    report      ${colors.underline(readable(join(first.dir, 'report.html')))}`];
-    const text = stepLines(stepsOf?.(first)[0]) ?? textLines(group, first);
+    const text = stepLines(options.stepsOf?.(first)[0]) ?? textLines(group, first, options);
     return ['', `  ${title}`, `    first seen  ${seen}`, ...text.map((line) => `    ${line}`), ...report, again];
   });
   return groups.length > FINDINGS_MAX ? [...lines, `  and ${plural(groups.length - FINDINGS_MAX, 'more kind')} of findings`] : lines;
 }
 
 /** The reason for a run's outcome. The log lines of a node stay separate lines; if there are too many, those in the middle are left out. */
-function textLines({ title, state }: RunGroup, run: RunSummary): string[] {
+function textLines({ title, state }: RunGroup, run: RunSummary, options: TerminalOptions): string[] {
   const text = state === 'violation' ? (run.explanation ?? '') : textAfterTitle(title, run.explanation ?? explainRun(run));
   const log = failedNodeLines({ failedNodes: run.failedNodes?.slice(0, 1) ?? [] });
   const lines = readable([text, ...log].join('\n'), { lines: true })
     .split('\n')
     .filter((line) => line.trim() !== '');
-  if (lines.length === 1) return lines.map((line) => firstSentences(line, TEXT_CHARS_MAX));
+  if (lines.length === 1) return lines.map((line) => firstSentences(line, charsShown(TEXT_CHARS_MAX, options)));
   const shown =
     lines.length <= TEXT_LINES_MAX
       ? lines
       : [...lines.slice(0, 1), `(${lines.length - TEXT_LINES_MAX + 1} lines left out)`, ...lines.slice(2 - TEXT_LINES_MAX)];
-  return shown.map((line, i) => brief(line, i === 0 ? TEXT_CHARS_MAX : LOG_LINE_CHARS_MAX));
+  return shown.map((line, i) => brief(line, i === 0 ? charsShown(TEXT_CHARS_MAX, options) : LOG_LINE_CHARS_MAX));
 }
 
 const signs: Readonly<Record<GateState, string>> = { met: '✓', failed: '✗', unmeasured: '?', deferred: '-' };

@@ -255,3 +255,10 @@ export function realReplayLine({ outcome, digest, dir }: Pick<RunSummary, 'outco
   if (outcome !== 'violation' || digest === undefined || dir === undefined) return [];
   return [`  for real    ${colors.bold(readable(`npx faultline replay ${quote(dir)} --world local`))}`];
 }
+
+const VERBOSE_CHARS_MAX = 20_000;
+
+/** How many characters of an explanation are shown. */
+export function charsShown(usual: number, { verbose }: TerminalOptions): number {
+  return verbose === true ? VERBOSE_CHARS_MAX : usual;
+}

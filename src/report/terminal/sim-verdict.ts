@@ -16,6 +16,7 @@ import {
 } from '../words/index.ts';
 import { limitLines, pageLine, sometimesLine } from './campaign.ts';
 import {
+  charsShown,
   colorsOf,
   describeFaultStates,
   describeRates,
@@ -88,12 +89,12 @@ export function formatCampaign(report: CampaignReport, options: TerminalOptions 
   const broken = report.brokenCount === 0 ? '' : `, and ${formatCount(report.brokenCount)} broken`;
   const lines = [
     `${paintOutcome(report.outcome, colors, outcomeTitle(report).toUpperCase())}  ${readable(headline(report))}`,
-    ...report.reasons.map((reason) => `  ${colors.yellow(readable(brief(oneLine(reason), MESSAGE_CHARS_MAX)))}`),
+    ...report.reasons.map((reason) => `  ${colors.yellow(readable(brief(oneLine(reason), charsShown(MESSAGE_CHARS_MAX, options))))}`),
     '',
     `  seeds       ${seedsLine(report)}`,
     ...(first === undefined ? [] : [`  violations  ${formatCount(report.violationCount)}${broken}`]),
     ...(vacuousCount === 0 ? [] : [`  vacuous     ${formatCount(vacuousCount)} of ${formatCount(seedCount)} (${share.toFixed(1)} %)`]),
-    ...vacuousLines(report),
+    ...vacuousLines(report, options),
     ...faultLines(report.faults, options),
     ...sometimesLine(report.sometimes, options),
     ...labeled('rates', options.verbose === true ? [describeRates(rates).join(', ')] : []),
@@ -104,7 +105,9 @@ export function formatCampaign(report: CampaignReport, options: TerminalOptions 
     lines.push(
       '',
       `  ${colors.red(`seed ${first.run.seed}, ${readable(by)}`)}`,
-      ...(steps ?? brief(readable(first.message, { lines: true }), MESSAGE_CHARS_MAX).split('\n')).map((line) => `    ${line}`),
+      ...(steps ?? brief(readable(first.message, { lines: true }), charsShown(MESSAGE_CHARS_MAX, options)).split('\n')).map(
+        (line) => `    ${line}`,
+      ),
       ...failedNodeLines(first.run).map((line) => `    ${readable(line, { lines: true })}`),
       '',
       ...(first.run.dir === undefined || first.run.noReport === true
@@ -141,8 +144,10 @@ function headline({ outcome, violated, violationCount, seedCount, first, gate }:
   }
 }
 
-function vacuousLines({ vacuous, vacuousCount }: CampaignReport): string[] {
-  const lines = vacuous.map(({ seed, reason }) => `              seed ${seed}: ${brief(readable(reason), MESSAGE_CHARS_MAX)}`);
+function vacuousLines({ vacuous, vacuousCount }: CampaignReport, options: TerminalOptions): string[] {
+  const lines = vacuous.map(
+    ({ seed, reason }) => `              seed ${seed}: ${brief(readable(reason), charsShown(MESSAGE_CHARS_MAX, options))}`,
+  );
   const left = vacuousCount - vacuous.length;
   return left === 0 ? lines : [...lines, `              and ${formatCount(left)} more`];
 }

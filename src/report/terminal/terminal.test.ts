@@ -101,6 +101,24 @@ describe('the verdict in the terminal', () => {
     );
   });
 
+  it('cuts long explanations unless it is verbose', () => {
+    const long = `${'Something happened. '.repeat(60)}The end.`;
+    const results = {
+      a: { verdict: 'invalid', findings: [{ rule: 'own', message: long }] },
+      b: { verdict: 'unknown', reason: long, findings: [] },
+    } as const;
+    const text = (verbose: boolean) => formatVerdict({ ...verdictOf('violation'), results }, { color: false, verbose });
+    expect(text(false)).not.toContain('The end.');
+    expect(text(true).match(/The end\./g)).toHaveLength(2);
+  });
+
+  it('lists the checkers after a mistake of the module only if it is verbose', () => {
+    const results = { a: { verdict: 'unknown', reason: 'nothing to check', findings: [] } } as const;
+    const verdict = { ...verdictOf('broken'), code: 'system-module-failed', results };
+    expect(formatVerdict(verdict, { color: false })).not.toContain('nothing to check');
+    expect(formatVerdict(verdict, { color: false, verbose: true })).toContain('nothing to check');
+  });
+
   it('shows the command that creates a missing report', () => {
     const text = formatVerdict(verdictOf('inconclusive'), { color: false, reportBy: 'npx faultline report results/x' });
     expect(text).toContain('  report      npx faultline report results/x\n');

@@ -3,6 +3,7 @@ import type { CheckerResult, FaultReport, Finding, RunVerdict, Verdict } from '.
 import { describeFinding, describeLoss, findingsInOrder, oneOfEachKind } from '../../findings/index.ts';
 import {
   brief,
+  causeOfFailure,
   countRules,
   describeDuration,
   describeFigures,
@@ -24,6 +25,7 @@ import {
 } from '../words/index.ts';
 import {
   type Colors,
+  charsShown,
   colorsOf,
   describeFaultStates,
   describeRepetitions,
@@ -88,7 +90,7 @@ export function formatRunDetails(verdict: RunVerdict, options: VerdictOptions = 
     ...labeled('levels', Object.values(results).flatMap(levelLines)),
     ...labeled('note', note === undefined ? [] : readable(note, { lines: true }).split('\n')),
     // The effects of a planted bug would look like bugs of the system, so only the report shows them.
-    ...(findings.length === 0 || verdict.expected === true ? [] : [...kindLines(findings, options.stepsOf?.(verdict), colors), '']),
+    ...(findings.length === 0 || verdict.expected === true ? [] : [...kindLines(findings, options.stepsOf?.(verdict), options), '']),
     ...reportLine(verdict.noReport === true ? undefined : verdict.dir, options.reportBy, colors),
     `  again       ${colors.bold(readable(verdict.reproduce))}`,
     ...realReplayLine(verdict, colors),
@@ -98,13 +100,15 @@ export function formatRunDetails(verdict: RunVerdict, options: VerdictOptions = 
 
 /** A line for each checker that has something to say, and one line for all others. */
 function checkerLines(verdict: RunVerdict, verbose: boolean, colors: Colors): string[] {
+  // After a mistake of the module, the checkers only say that the run ended early.
+  if (!verbose && verdict.outcome === 'broken' && causeOfFailure(verdict.code) === 'module') return [];
   const all = Object.entries(verdict.results).filter(([name, result]) => !onlyMeasures(name, result));
   const told = all.filter(([, each]) => verbose || each.verdict !== 'valid' || each.reason !== undefined || summaryLines(each).length > 0);
   const width = Math.max(0, ...told.map(([name]) => titleOfChecker(name).length));
   const quiet = all.filter((entry) => !told.includes(entry)).map(([name, result]) => `${titleOfChecker(name)}${ruleShare(result)}`);
   return [
     ...told.flatMap(([name, result]) => [
-      checkerLine(titleOfChecker(name).padEnd(width), result, reasonOf(verdict, name), colors),
+      checkerLine(titleOfChecker(name).padEnd(width), result, reasonOf(verdict, name), verbose, colors),
       ...summaryLines(result).map((line) => `      ${line}`),
       ...(verbose && result.verdict !== 'invalid' ? describeRules(result).map((line) => `      ${colors.dim(readable(line))}`) : []),
     ]),
@@ -119,14 +123,15 @@ function ruleShare(result: CheckerResult): string {
 }
 
 /** One finding of each kind in full, in the order of the findings, so the first is that of the headline. */
-function kindLines(findings: readonly Finding[], steps: readonly (readonly Step[])[] | undefined, colors: Colors): string[] {
+function kindLines(findings: readonly Finding[], steps: readonly (readonly Step[])[] | undefined, options: TerminalOptions): string[] {
+  const colors = colorsOf(options);
   const kinds = oneOfEachKind(findings);
   const lines = kinds
     .slice(0, KINDS_SHOWN_MAX)
     .flatMap(({ finding, position, repeats }) => [
       '',
       `  ${colors.red(readable(describeFinding(finding)))}${describeRepetitions(repeats)}`,
-      indented((stepLines(steps?.[position]) ?? transactionLines(finding))?.join('\n') ?? messageOf(finding), '    '),
+      indented((stepLines(steps?.[position]) ?? transactionLines(finding))?.join('\n') ?? messageOf(finding, options), '    '),
       ...(finding.note === undefined ? [] : [`    ${readable(finding.note)}`]),
     ]);
   return kinds.length > KINDS_SHOWN_MAX
@@ -134,8 +139,8 @@ function kindLines(findings: readonly Finding[], steps: readonly (readonly Step[
     : lines;
 }
 
-function messageOf(finding: Finding): string {
-  return firstSentences(describeLoss(finding) + readable(finding.message, { lines: true }), FINDING_CHARS_MAX);
+function messageOf(finding: Finding, options: TerminalOptions): string {
+  return firstSentences(describeLoss(finding) + readable(finding.message, { lines: true }), charsShown(FINDING_CHARS_MAX, options));
 }
 
 function reportLine(dir: string | undefined, madeBy: string | undefined, colors: Colors): string[] {
@@ -148,9 +153,9 @@ function indented(text: string, indent: string): string {
   return `${indent}${text.replaceAll('\n', `\n${indent}`)}`;
 }
 
-function checkerLine(name: string, result: CheckerResult, why: string | undefined, colors: Colors): string {
+function checkerLine(name: string, result: CheckerResult, why: string | undefined, verbose: boolean, colors: Colors): string {
   const paint = { valid: colors.green, invalid: colors.red, unknown: colors.yellow }[result.verdict];
-  const reason = why === undefined ? '' : `  ${colors.dim(brief(readable(why), MESSAGE_CHARS_MAX))}`;
+  const reason = why === undefined ? '' : `  ${colors.dim(brief(readable(why), charsShown(MESSAGE_CHARS_MAX, { verbose })))}`;
   return `  ${paint(signs[result.verdict])} ${name}  ${paint(result.verdict)}${reason}`;
 }
 

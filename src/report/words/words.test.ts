@@ -165,6 +165,11 @@ describe('the sentence for a wrong answer', () => {
     );
   });
 
+  it('blames the system for a lost write without a key', () => {
+    const finding = { rule: 'not-linearizable', evidence: { anomaly: { kind: 'lost-write' } } };
+    expect(describeFinding(finding)).toBe('Lost write: the system lost a write that was acknowledged');
+  });
+
   it('names the answer if no kind of anomaly is certain', () => {
     const end = 'which contradicts other answers';
     expect(sentence({ kind: 'unexplained' })).toBe(`Not linearizable: a read of k1 saw "b", ${end}`);
