@@ -95,6 +95,12 @@ describe('keyValueClient', () => {
     });
   });
 
+  it.each(['read', 'writeIf'])('warns and is indefinite without a guard if `%s` returns nothing', async (name) => {
+    const { store, attempt } = openStore({ [name]: async () => {} });
+    expect(await attempt({ f: 'append', value: 'a' })).toMatchObject(error('internal'));
+    expect(store.warnings).toEqual([expect.stringContaining(`${name}: expected`)]);
+  });
+
   it('calls `onClose` when it is closed', () => {
     let count = 0;
     openStore({ onClose: () => count++ }).client.close();

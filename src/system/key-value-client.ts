@@ -82,7 +82,7 @@ export async function attemptOnKey<Read extends Found>(operation: Operation, acc
     const found = await access.read();
     if (isFailure(found)) return found;
     const present: unknown = Object(found).value;
-    if (!isJson(present)) throw invalid('read', '{ value } with a JSON value, or null for a missing key', found);
+    if (!isJson(present)) throw invalid('read', '{ value } with a JSON value ({ value: null } for a missing key)', found);
     if (readOnly === true) return ok(present);
     const after = valueAfter(operation, present);
     if ('type' in after) return after;

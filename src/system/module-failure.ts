@@ -1,5 +1,5 @@
 /** Turns what a function of a user's module throws or wrongly returns into an error that names it, and that is never a violation. */
-import { FaultlineError } from '../core/index.ts';
+import { FaultlineError, messageOf } from '../core/index.ts';
 import { shown } from './values.ts';
 
 const code = 'system-module-failed';
@@ -15,7 +15,7 @@ export class FunctionFailure extends Error {
   readonly thrown: unknown;
 
   constructor(name: string, thrown: unknown) {
-    super(`${name} threw`, { cause: thrown });
+    super(`${name}: ${messageOf(thrown)}`, { cause: thrown });
     this.function = name;
     this.thrown = thrown;
   }
