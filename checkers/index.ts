@@ -6,6 +6,7 @@ import { constantSum } from './constant-sum/index.ts';
 import { eventualCheckers } from './eventual/index.ts';
 import { failureDetection } from './failure-detection/index.ts';
 import { happensBefore } from './happens-before/index.ts';
+import { invariants } from './invariants/index.ts';
 import { leaderElection } from './leader-election/index.ts';
 import { linearizability } from './linearizability/index.ts';
 import { mutualExclusion } from './mutual-exclusion/index.ts';
@@ -44,6 +45,7 @@ export const checkers: ReadonlyMap<string, Checker> = new Map(
     rwRegister,
     bank,
     ...eventualCheckers,
+    invariants,
     mutualExclusion,
     leaderElection,
     failureDetection,

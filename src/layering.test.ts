@@ -20,11 +20,13 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   // What `import 'faultline/system'` gives a module of the user's: it may know nothing of the harness.
   'src/system': ['src/state-machine', 'src/runtime', 'src/core'],
   'src/nemesis': ['src/cluster', 'src/network', 'src/core'],
+  'src/application': ['src/suite', 'src/system', 'src/network', 'src/core'],
   'src/store': ['src/core'],
   'src/findings': ['src/core'],
   'src/report': ['src/findings', 'src/core'],
   'src/serve': ['src/report', 'src/findings', 'src/store', 'src/core'],
   'src/run': [
+    'src/application',
     'src/suite',
     'src/system',
     'src/nemesis',

@@ -26,6 +26,7 @@ const common: Readonly<Record<string, string>> = {
   isolation: 'the setting that --isolation changes, in any system',
   latencyMs: 'a field of the fault delay, and a figure of gates',
   fsync: 'a system call',
+  redis: 'the key under which the actions of an application give such commands, beside sql',
   'exactly-once': 'the delivery that any queue may promise',
   truncate: 'damage to a file',
   lastIndex: 'a field of the evidence that the report draws as logs side by side',

@@ -29,16 +29,18 @@ export const etcd: System = defineSystem({
   logPatterns: [/^(?:panic|fatal error): /],
   config: defaultConfig,
   version: ({ binary }) => ({ file: binary, args: ['--version'] }),
-  launch({ node, addresses, ports, dataFolder, config, args }) {
+  launch({ node, addresses, otherPorts, ports, dataFolder, config, args }) {
     const { binary, heartbeatMs, electionMs, snapshotCount } = config;
     const clientUrl = `http://127.0.0.1:${ports.client}`;
+    // Clients in other services learn this address from the cluster, so faults must strike it.
+    const announced = otherPorts === undefined ? clientUrl : `http://${otherPorts.clientAddresses[node]}`;
     const urlOf = (name: NodeId): string => `http://${addresses[name]}`;
     return {
       file: binary,
       args: [
         ...['--name', node, '--data-dir', `${dataFolder}/etcd`, '--logger', 'zap', '--log-outputs', 'stderr'],
         ...['--listen-peer-urls', `http://127.0.0.1:${ports.peer}`, '--initial-advertise-peer-urls', urlOf(node)],
-        ...['--listen-client-urls', clientUrl, '--advertise-client-urls', clientUrl],
+        ...['--listen-client-urls', clientUrl, '--advertise-client-urls', announced],
         ...[
           '--initial-cluster',
           Object.keys(addresses)

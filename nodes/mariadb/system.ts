@@ -3,6 +3,9 @@ import { delimiter, join } from 'node:path';
 import type { Connection } from 'mysql2/promise';
 import { type DirectedPlan, FaultlineError, type NodeLaunch, type RunningCluster, type System } from '../../src/core/index.ts';
 import { type Configured, defineSystem, type SqlDatabaseOptions, sqlDatabase } from '../../src/system/index.ts';
+import { asService } from './driver.ts';
+
+export { asService };
 
 export interface MariadbConfig {
   /** The program: a path, or a name that is searched in PATH and in /usr/sbin. */
@@ -74,6 +77,7 @@ export const mariadb: System = defineSystem({
     const level = database.consistency(settings);
     return level === 'repeatable-read' && settings.snapshotIsolation ? 'snapshot-isolation' : level;
   },
+  ...asService,
   maxNodes: 1,
   version: (settings) => ({ file: programOf(settings), args: ['--version'] }),
   // MariaDB refuses to run as root.

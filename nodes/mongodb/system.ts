@@ -35,6 +35,7 @@ const plans: Readonly<Record<string, DirectedPlan>> = {
 /** A replica set of unmodified MongoDB servers. */
 export const mongodb: System = defineSystem({
   name: 'mongodb',
+  url: 'mongodb://{address}',
   description: 'A MongoDB replica set: the unmodified program `mongod` in your PATH, and the official driver.',
   logPatterns: [/Invariant failure/, /Got signal: (?:4|6|7|8|11) /],
   config: defaultConfig,

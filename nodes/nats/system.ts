@@ -60,6 +60,7 @@ const powerCuts: DirectedPlan = {
 /** An unmodified nats-server (2.9 or newer) from the PATH: a key-value bucket of JetStream with up to three replicas. */
 export const nats: System = defineSystem({
   name: 'nats',
+  url: 'nats://{address}',
   description:
     'The key-value store of NATS JetStream: the unmodified program `nats-server` in your PATH. It does not promise fresh reads, even from the leader.',
   logPatterns: [/^(?:panic|fatal error): /],

@@ -1,6 +1,7 @@
 import { badInput, isJsonObject, type Json, type System } from '../../src/core/index.ts';
 import { defineSystem, sameStatus } from '../../src/system/index.ts';
 import { ask, database, schema } from './client.ts';
+import { driver, url } from './driver.ts';
 import { failover } from './failover.ts';
 import { plans } from './plans.ts';
 import { defaultConfig, launch, primaryOf, programOf, setUp } from './server.ts';
@@ -50,4 +51,6 @@ export const postgres: System = defineSystem({
   defaultFaults: ['partition-isolate', 'kill', 'pause', 'failover', 'power-cut'],
   plans,
   client: database.client,
+  url,
+  driver,
 });

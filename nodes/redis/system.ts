@@ -84,6 +84,20 @@ export const redis: System = defineSystem({
       faults: [{ id: 'f1', kind: 'partition', shape: 'isolate', target: 'leader', when: { atMs: 1000 }, forMs: 8000 }],
     },
   },
+  url: 'redis://{address}',
+  driver: {
+    language: 'redis',
+    async open(url) {
+      const { hostname, port } = new URL(url);
+      const connection = await connect({ host: hostname, port: Number(port) });
+      return {
+        query: ([name = '', ...args]) => connection.call(name, ...args),
+        isPrimary: async () => (await connection.role())[0] === 'master',
+        meaningOf: (cause) => (String(cause).includes('READONLY') ? 'not-leader' : undefined),
+        close: () => connection.disconnect(),
+      };
+    },
+  },
   client: asyncClient({
     open: connect,
     attempt: (connection, operation, _, { config }) => attempt(connection, operation, config),
@@ -234,8 +248,9 @@ function readState(address: Address): Promise<State & Record<string, Json>> {
     const inSync = role === 'master' || information.includes('master_link_status:up');
     const keys = (await connection.keys('*')).sort();
     const texts = keys.length === 0 ? [] : await connection.mget(keys);
-    // MGET returns null for a list.
-    const values = await Promise.all(keys.map((key, i) => texts[i] ?? connection.lrange(key, 0, -1)));
+    // MGET returns null for a list, and for the other types, which only an application uses.
+    const contents = (key: string): Promise<unknown> => connection.lrange(key, 0, -1).catch(() => connection.type(key));
+    const values = await Promise.all(keys.map((key, i) => texts[i] ?? contents(key)));
     const data = createHash('sha256')
       .update(JSON.stringify([keys, values]))
       .digest('hex');

@@ -51,6 +51,7 @@ interface InitFlags {
   readonly force?: boolean;
   readonly only?: Part;
   readonly own?: boolean;
+  readonly app?: boolean;
   readonly speaks?: Speaks;
 }
 
@@ -58,6 +59,9 @@ export function initCommand(): Command {
   return new Command('init')
     .argument('[folder]', 'project folder', '.')
     .option('--own', 'test your own system: also create a template of its description')
+    .addOption(
+      new Option('--app', 'create only an example of an application with its services').conflicts(['own', 'only', 'slurm', 'kubernetes']),
+    )
     .addOption(
       new Option('--speaks <how>', 'with --own: how clients talk to your program (otherwise you are asked)').choices(
         Object.keys(templates),
@@ -83,7 +87,11 @@ function init(folder: string, flags: InitFlags): number {
     );
   if (only === 'system' && !own)
     throw badInput('init-no-system', '--only system: expected --own too; a built-in system needs no description');
-  const files = jobs ?? (own ? ownFiles(folder, speaks) : filesFor(folder)).filter(({ part }) => only === undefined || part === only);
+  const files =
+    jobs ??
+    (flags.app === true ? appFiles(folder) : own ? ownFiles(folder, speaks) : filesFor(folder)).filter(
+      ({ part }) => only === undefined || part === only,
+    );
   const existing = files.filter(({ path }) => existsSync(path));
   if (existing.length > 0 && !force)
     throw badInput(
@@ -101,9 +109,32 @@ function init(folder: string, flags: InitFlags): number {
     );
     return 0;
   }
-  const next = [...(own ? ownNext(folder, speaks) : suiteNext(folder)), ...installNext(folder, files, own)];
+  const next = [
+    ...(flags.app === true ? appNext(folder) : own ? ownNext(folder, speaks) : suiteNext(folder)),
+    ...installNext(folder, files, own),
+  ];
   standardOutput.write(`${[...written, '', ...next, '', 'Runs are written to results/, which belongs in .gitignore.'].join('\n')}\n`);
   return 0;
+}
+
+function appFiles(folder: string): NewFile[] {
+  const textOf = (name: string): string => readFileSync(packageUrl(`docs/application/${name}`), 'utf8');
+  return ['shop.yaml', 'api.mjs', 'ledger.mjs'].map((name) => ({
+    part: 'system',
+    path: join(folder, OWN_FOLDER, name),
+    text: textOf(name),
+  }));
+}
+
+function appNext(folder: string): string[] {
+  const file = join(folder, OWN_FOLDER, 'shop.yaml');
+  const system = quote(isAbsolute(file) ? file : `./${file}`);
+  return [
+    `  npx faultline run --system ${system}     real processes, about 25 seconds`,
+    `  npx faultline sim --system ${system} --seeds 1..20     the same in the simulation`,
+    '',
+    'Then describe your services in that file: docs/applications.md explains how.',
+  ];
 }
 
 function suiteNext(folder: string): string[] {

@@ -86,9 +86,11 @@ export function createRunView(options: RunViewOptions): RunView {
         const which = count === 1 ? '' : `[${number}/${count}] `;
         const bugs = [...new Set(Object.values(plan.system.variants))];
         const bug = bugs.length === 0 ? '' : ` with bug ${bugs.join(', ')}`;
-        const { nodes, name } = plan.system;
+        const { nodes, name, services } = plan.system;
+        const parts = services?.map((each) => `${each.nodes.length} ${each.name}`).join(', ');
+        const cluster = parts === undefined ? plural(nodes.length, `${name} node`) : `${name} (${parts})`;
         const isSimulated = !worldNamed(plan.world).realProcesses;
-        setup = `${plan.name}: ${plural(nodes.length, `${name} node`)}${bug}, workload ${plan.workload.name}, ${faultCounts(plan)}${isSimulated ? ', simulated' : ''}, seed ${plan.seed}`;
+        setup = `${plan.name}: ${cluster}${bug}, workload ${plan.workload.name}, ${faultCounts(plan)}${isSimulated ? ', simulated' : ''}, seed ${plan.seed}`;
         // A simulated run is over at once, and its setup is in the folded details.
         if (!isSimulated || !canFold()) line.print(`${which}${setup}`);
         if (dir !== undefined && (line.isTerminal || count === 1)) line.print(`  ${relative('', dir)}`);

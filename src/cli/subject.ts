@@ -4,8 +4,10 @@ import { fileURLToPath } from 'node:url';
 import { type ExploreStrategy, type Fixed, possibleRandomFaults } from '../campaign/index.ts';
 import {
   badInput,
+  defaultWorkloadOf,
   defined,
   findSystem,
+  layoutOf,
   liesIn,
   type Ms,
   messageOf,
@@ -210,10 +212,12 @@ function namedEntries(
 
 /** A built-in system may have a suite of its name, with times that fit it. */
 function defaultSuite(system: SystemRef, systems: Systems): string {
+  const found = findSystem(systems, system);
+  if (found !== undefined && layoutOf(found) !== undefined) return shippedSuite('services');
   if (system.from !== undefined) return ownSystemSuite;
   if (existsSync(shippedSuite(system.name))) return shippedSuite(system.name);
   // The smoke suite demands service during its faults, which not every built-in system promises.
-  return findSystem(systems, system)?.promises.whoServes === undefined ? ownSystemSuite : smokeSuite;
+  return found?.promises.whoServes === undefined ? ownSystemSuite : smokeSuite;
 }
 
 function shippedSuite(name: string): string {
@@ -254,6 +258,7 @@ export function knownNames({ systems, failures }: OpenedSystems = noModules, use
       roles: system.observation.roles ?? [],
       workloads: (system.catalog.workloads ?? []).map(({ name }) => name),
       checkers: checkersOf(system).map(({ name }) => name),
+      ...(layoutOf(system) && defined({ nodes: layoutOf(system)?.nodes, defaultWorkload: defaultWorkloadOf(system) })),
     });
   }
   for (const [from, { code, message }] of failures) modules.set(from, { code, message });

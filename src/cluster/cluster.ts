@@ -34,13 +34,13 @@ export interface Cluster {
   readonly capabilities: Capabilities;
   /** The next four are absent for simulated nodes over `Env`. Simulated Node programs have the first two. */
   readonly runState?: RunState;
-  /** Calls the system's `bootstrap`, if it has one. */
-  bootstrap?(config: JsonObject, done: Done): void;
+  /** Calls the `bootstrap` of this node's service, if it has one. */
+  bootstrap?(node: NodeId, config: JsonObject, done: Done): void;
   /** Calls the function of a fault. The error has the code `refusedNow` if the function says that it cannot do this now. */
   control?(call: ControlCall, done: (error: Error | undefined, answer?: Json) => void): void;
   /** Deletes the data of a node that is down. The node is set up again before its next start. */
   rebuild?(node: NodeId, done: Done): void;
-  /** Calls back when the node can serve. It is an error to start a running node, or a `lost` node (code `node-lost`). */
+  /** Calls back when the node can serve, or when a job has succeeded. It is an error to start a running node, or a `lost` node (code `node-lost`). */
   start(node: NodeId, options: StartOptions, done: (error: Error | undefined, started?: { readonly boot: number }) => void): void;
   /** Sends SIGKILL and waits for the exit. If the node is already down, the error is `node-down`. */
   kill(node: NodeId, done: Done): void;
@@ -65,6 +65,9 @@ export interface Cluster {
   connect(thread: ThreadId, node: NodeId): Connection;
   /** The address that a client thread must dial so that the rules of its links apply. Absent for simulated nodes over `Env`. */
   address?(thread: ThreadId, node: NodeId, done: (error: Error | undefined, address?: Address) => void): void;
+  /** See `ClientContext`. */
+  readonly directAddress?: ClientContext['directAddress'];
+  readonly processEnv?: ClientContext['processEnv'];
   /** The host of each node's ports. Only for real processes. */
   readonly hosts?: Readonly<Record<NodeId, string>>;
   /** Makes a thread's client, in a world that must know which thread opens a connection. */
@@ -171,6 +174,8 @@ export interface NodeDeath {
   readonly how: string;
   /** The node's last output, at most 32 lines. If it ends with a longer stack trace, these are the first lines of the stack trace. */
   readonly lastLines: readonly string[];
+  /** It was not ready yet. */
+  readonly isStarting?: true;
   /** A fault had made a disk call of this boot fail. The node was right to end. */
   readonly diskFailed?: true;
   /** Only for real processes. */

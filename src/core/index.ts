@@ -44,6 +44,7 @@ export * from './random.ts';
 export * from './resolved-system.ts';
 export * from './run.ts';
 export * from './running-cluster.ts';
+export * from './services.ts';
 export * from './sometimes.ts';
 export * from './spans.ts';
 export * from './stdio.ts';

@@ -4,6 +4,7 @@ import type { JsonObject } from './json.ts';
 import type { Link } from './links.ts';
 import type { NodeId, Operation } from './operation.ts';
 import type { QueuePromises } from './queue-promises.ts';
+import type { InvariantPlan, ServicePlan } from './services.ts';
 import type { ClockRule, Ms } from './time.ts';
 import type { WorldName } from './worlds.ts';
 
@@ -135,6 +136,8 @@ export interface SystemPlan {
   /** The system's faults that make a node lie. Given if there is a `from`, and the system has any. */
   readonly lies?: readonly string[];
   readonly nodes: readonly NodeId[];
+  /** Each comes after those that it needs. Absent: all nodes are alike. */
+  readonly services?: readonly ServicePlan[];
   /** Added to every node's command line. */
   readonly args: readonly string[];
   /** The planted bug (or other variant) of each node that has one. */
@@ -161,6 +164,7 @@ export interface WorkloadPlan {
   readonly consistency?: ConsistencyLevel;
   /** What the system declares about its queues, if a checker of the run needs that. */
   readonly queue?: QueuePromises;
+  readonly invariants?: readonly InvariantPlan[];
 }
 
 /** In the busy times of a load, clients send this many times as many operations. */

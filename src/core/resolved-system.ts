@@ -3,6 +3,7 @@ import { faultKindOf } from './faults/kinds.ts';
 import type { JsonObject } from './json.ts';
 import { allTogether, majority, type WhoServes } from './links.ts';
 import type { NodeId } from './operation.ts';
+import type { ServicePlan } from './services.ts';
 import type { Timing } from './system.ts';
 import type {
   ServiceClient,
@@ -16,19 +17,21 @@ import type {
 
 /** Its groups describe the nodes of all services together. What differs from node to node is only in the services: see `serviceOf`. */
 export interface ResolvedSystem extends SystemIdentity {
-  /** A system whose nodes are all alike has one. */
+  /** Each comes after those that it needs. A system whose nodes are all alike has one. */
   readonly services: readonly [ResolvedService, ...ResolvedService[]];
   readonly nodes: Omit<ServiceNodes, 'launch' | 'setUp' | 'bootstrap' | 'sidecars' | 'stopSignal'>;
   readonly clients: ServiceClient;
   readonly probes: Omit<ServiceProbes, 'status' | 'ready'>;
   readonly promises: ServicePromises;
-  readonly observation: Omit<ServiceObservation, 'readStatus' | 'readLog'>;
+  readonly observation: Omit<ServiceObservation, 'readStatus' | 'readLog' | 'logPatterns'>;
   readonly catalog: SystemCatalog;
 }
 
 /** A group of like nodes. */
 export interface ResolvedService {
   readonly name: string;
+  /** Absent for a system that is not described as services. */
+  readonly layout?: ServicePlan;
   readonly nodes: ServiceNodes;
   readonly clients: ServiceClient;
   readonly probes: ServiceProbes;
@@ -36,9 +39,16 @@ export interface ResolvedService {
   readonly observation: ServiceObservation;
 }
 
-/** The nodes of a service are named after it (`db-1`), unless it is the only one. */
 export function serviceOf({ services }: Pick<ResolvedSystem, 'services'>, node: NodeId): ResolvedService {
-  return (services.length > 1 && services.find(({ name }) => name === node.replace(/-\d+$/, ''))) || services[0];
+  return services.find(({ layout }) => layout?.nodes.includes(node)) ?? services[0];
+}
+
+/** The nodes and services of every plan for this system. Undefined if a suite chooses the nodes. */
+export function layoutOf({ services }: Pick<ResolvedSystem, 'services'>): { nodes: NodeId[]; services: ServicePlan[] } | undefined {
+  const layouts = services.flatMap(({ layout }) => layout ?? []);
+  return layouts.length === 0
+    ? undefined
+    : { nodes: layouts.flatMap(({ runs, nodes }) => (runs === 'job' ? [] : nodes)), services: layouts };
 }
 
 /** Whether some nodes report their roles in their status. */

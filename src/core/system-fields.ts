@@ -19,6 +19,7 @@ import type {
   ClientContext,
   DeclaredPorts,
   DrawSetting,
+  Driver,
   LaunchCommand,
   NodeLaunch,
   Probe,
@@ -135,6 +136,10 @@ export interface ServiceClient {
    * `asyncClient` set it; give it only if you wrap their function.
    */
   readonly transport?: 'http' | 'stream';
+  /** As a [service](applications.md): what others get as `{NAME.url}`, with `{address}` for its host and port. Default: `http://{address}`. */
+  readonly url?: string;
+  /** As a service: carries out the `sql` or `redis` of actions and queries. */
+  readonly driver?: Driver;
   /** Error codes that its client returns in addition to those of `operationErrors`. */
   readonly errors?: Readonly<Record<string, ErrorMeaning>>;
   /**

@@ -11,6 +11,8 @@ export interface Request {
   readonly headers?: Readonly<Record<string, string>>;
   /** Undefined if there is no body. */
   readonly body?: Json;
+  /** Accepts a response whose body is not JSON, and returns that body as text. */
+  readonly acceptsText?: true;
 }
 
 export interface Response {
@@ -47,6 +49,10 @@ export interface ClientContext {
    * changes. `done` is called once. Absent for simulated nodes over `Env`, which have no sockets.
    */
   address?(node: NodeId, done: (error: Error | undefined, address?: Address) => void): void;
+  /** Where a node that runs listens for clients. Faults do not affect connections to it. Absent for simulated nodes over `Env`. */
+  directAddress?(node: NodeId): Address | undefined;
+  /** Give these variables to each process that the client starts, so that it ends with the run. Absent in the simulation. */
+  readonly processEnv?: Readonly<Record<string, string>>;
   /** Shows a warning to the user, for information that no result can carry. Absent if no user is watching. */
   warn?(message: string): void;
 }
@@ -115,6 +121,8 @@ export interface NodeLaunch {
    * it is led through the proxy of their link.
    */
   readonly addresses: Readonly<Record<NodeId, string>>;
+  /** Only in a system with services: `peers` for the client ports, and `addresses` for the client and status ports. */
+  readonly otherPorts?: Readonly<Record<'clientPeers' | 'clientAddresses' | 'statusAddresses', Readonly<Record<NodeId, string>>>>;
   /** For each of the system's `sidecars`, the port that is reserved for it, and its addresses on all nodes, as in `addresses`. */
   readonly sidecars: Readonly<Record<string, { readonly port: number; readonly addresses: Readonly<Record<NodeId, string>> }>>;
   /** Ports of `host` that are reserved for this node for all its boots, for programs that take their ports as settings. */
@@ -141,6 +149,8 @@ export interface ProgramCommand {
   readonly file: string;
   readonly args: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
+  /** The working folder. Default: that of Faultline. */
+  readonly cwd?: string;
 }
 
 export interface LaunchCommand extends ProgramCommand {
@@ -164,11 +174,7 @@ export type Probe = Request | ProbeCommand | ProbeFunction;
  * In `args`, `{client}`, `{peer}`, `{status}`, `{host}` and `{node}` stand for the node's ports, its address and its name. The command's
  * output is the answer: JSON, or text.
  */
-export interface ProbeCommand {
-  readonly file: string;
-  readonly args: readonly string[];
-  readonly env?: Readonly<Record<string, string>>;
-}
+export interface ProbeCommand extends ProgramCommand {}
 
 /**
  * `false` means that there is no answer, and so does an error of the network or one with an HTTP `status`. Any other error that it throws may
@@ -193,6 +199,32 @@ export interface Program {
   /** If the node itself is paused and resumed, the program is resumed too. */
   pause(): Promise<void>;
   resume(): Promise<void>;
+}
+
+/** How the actions and queries of an application talk to a database. */
+export interface Driver {
+  /** The key under which they give its statements: `sql`. */
+  readonly language: string;
+  /** If the database of the system's `url` must first be created: the URL of one that exists, and the statement. */
+  readonly create?: { readonly url: string; readonly statement: string };
+  open(url: string): Promise<DriverSession>;
+}
+
+/** One connection. It must neither reconnect nor repeat a statement by itself. */
+export interface DriverSession {
+  /**
+   * Resolves to the rows or the reply. In SQL, each of `values` stands between two `words`, and is sent as a parameter. Otherwise the words are
+   * those of a command, and there are no values.
+   */
+  query(words: readonly string[], values?: readonly Json[]): Promise<unknown>;
+  /** The statements that begin a transaction at this level, like `repeatable read`. Absent: it has no transactions. */
+  begin?(isolation: string | undefined): readonly string[];
+  /** False on a replica, whose data may be old. */
+  isPrimary(): Promise<boolean>;
+  /** What an error of `query` means if it proves that nothing was changed. */
+  meaningOf(error: unknown): 'rolled-back' | 'not-leader' | undefined;
+  /** Closes it at once, even during a statement. */
+  close(): void;
 }
 
 /** The speed of a system; the lengths of faults, phases and time-outs are derived from it. */

@@ -4,6 +4,7 @@ import { badInput } from './error.ts';
 import type { Json } from './json.ts';
 import type { Completion, Operation } from './operation.ts';
 import type { Plan, WorkloadPlan } from './plan.ts';
+import type { InvariantPlan } from './services.ts';
 
 /** The most client threads that a run can have. */
 const CLIENTS_MAX = 1000;
@@ -47,6 +48,8 @@ export interface OperationKind {
   readonly answers?: true;
   /** The operation concerns the whole system and has no key. */
   readonly keyless?: true;
+  /** In a system with services: the one to which it is sent. Default: the first that takes clients. */
+  readonly service?: string;
   /** Its argument. Default: null. */
   value?(context: OperationContext): Json;
   /**
@@ -99,6 +102,8 @@ export interface Workload {
   forRun?(plan: Plan): Pick<Workload, 'operations' | 'key' | 'remember'>;
   /** For a system that is only eventually consistent: the time without load or faults before the final reads. Default: 0. */
   readonly settleMs?: number;
+  /** For the workload that is made of a system's `actions`. */
+  readonly invariants?: readonly InvariantPlan[];
 }
 
 /** An operation of the workload. `key` is absent if the operation is keyless. Default of `value`: null. */
@@ -109,9 +114,9 @@ export interface FinalRead {
 }
 
 /** The workload's part of a plan, with its default values. */
-export function workloadDefaults({ name, operations, keyCount = 5, operationsPerRotation = 60 }: Workload): WorkloadPlan {
+export function workloadDefaults({ name, operations, keyCount = 5, operationsPerRotation = 60, invariants }: Workload): WorkloadPlan {
   const mix = Object.fromEntries(Object.entries(operations).map(([f, { weight }]) => [f, weight]));
-  return { name, keyCount, operationsPerRotation, mix };
+  return { name, keyCount, operationsPerRotation, mix, ...(invariants && { invariants }) };
 }
 
 export interface DrawContext {

@@ -40,8 +40,9 @@ export function nameOfAnomaly(finding: DescribedFinding): string | undefined {
 export function oneOfEachKind(findings: readonly Finding[]): { finding: Finding; position: number; repeats: number }[] {
   const kinds = new Map<string, { finding: Finding; position: number; repeats: number }>();
   for (const [position, finding] of findings.entries()) {
-    // Different assertions of a node share one rule.
-    const name = finding.rule === 'assertion-failed' ? finding.title?.match(/".*"/)?.[0] : nameOfAnomaly(finding);
+    // Different assertions of a node share one rule, and so do different invariants, whose titles begin with their names.
+    const isNamed = finding.rule === 'assertion-failed' || finding.title?.startsWith('"') === true;
+    const name = isNamed ? finding.title?.match(/".*"/)?.[0] : nameOfAnomaly(finding);
     getOrInsert(kinds, `${finding.rule} ${name}`, () => ({ finding, position, repeats: -1 })).repeats += 1;
   }
   return [...kinds.values()];

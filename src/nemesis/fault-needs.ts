@@ -17,6 +17,7 @@ import {
   isTolerated,
   type JsonObject,
   type LinkEnd,
+  layoutOf,
   linkRuleOf,
   type RandomFault,
   type ResolvedSystem,
@@ -99,7 +100,8 @@ export function supportOf(
     clientStreams: system.clients.transport === 'stream',
     isEncrypted,
     durable: isSimulated || notesDurable === true || (capabilities.separateDisks?.() ?? 'their disks are not known'),
-    roles,
+    // A service is a target without any report of its nodes, and has roles only if they report them.
+    roles: layoutOf(system) === undefined ? roles : [],
     faults,
     randomFaults: randomFaultsWith(faults),
     isSimulated,

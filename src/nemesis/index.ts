@@ -15,4 +15,5 @@ export {
 } from './fault-needs.ts';
 export { createNemesis, type Nemesis } from './nemesis.ts';
 export { drawSchedule } from './schedule.ts';
+export { drawServiceSchedule } from './service-schedule.ts';
 export { type Reference, readReference, referencesIn } from './targets.ts';

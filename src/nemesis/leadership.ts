@@ -1,4 +1,15 @@
-import { type FaultSpec, type JsonObject, type Ms, type NodeId, type NodeObservation, stateUnder } from '../core/index.ts';
+import {
+  type FaultSpec,
+  getOrInsert,
+  type JsonObject,
+  leadingService,
+  type Ms,
+  type NodeId,
+  type NodeObservation,
+  type SystemPlan,
+  servicePlanOf,
+  stateUnder,
+} from '../core/index.ts';
 import type { Proof } from './active-fault.ts';
 
 /**
@@ -15,6 +26,24 @@ export interface Leadership {
   inRole(role: string): NodeId[];
   /** The highest epoch in which a node has reported to lead; undefined before the first report, and if leaders have no epochs. */
   highestEpoch(): number | undefined;
+}
+
+/** The leadership of each service: their epochs have nothing to do with each other. */
+export class Leaderships {
+  readonly #system: SystemPlan;
+  readonly #byService = new Map<string | undefined, Leadership>();
+
+  constructor(system: SystemPlan) {
+    this.#system = system;
+  }
+
+  of(service: string | undefined = leadingService(this.#system)?.name): Leadership {
+    return getOrInsert(this.#byService, service, createLeadership);
+  }
+
+  ofNode(node: NodeId): Leadership {
+    return this.of(servicePlanOf(this.#system, node)?.name);
+  }
 }
 
 export function createLeadership(): Leadership {

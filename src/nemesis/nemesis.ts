@@ -5,12 +5,14 @@ import {
   type Done,
   damagedBy,
   type FaultReport,
+  type FaultStep,
   type Json,
   type Ms,
   majority,
   type NemesisEventName,
   type NodeId,
   type NodeObservation,
+  nodesNeededBy,
   type Plan,
   type ServiceFault,
   type TraceEvent,
@@ -19,7 +21,7 @@ import {
 import { createClockSkews, type Proof } from './active-fault.ts';
 import { checkSchedule } from './check-schedule.ts';
 import { holdOf } from './cluster-fault.ts';
-import { createLeadership, type Leadership } from './leadership.ts';
+import { Leaderships } from './leadership.ts';
 import { createNodeKeeper, type NodeKeeper } from './node-keeper.ts';
 import { isByLeader } from './service-fault.ts';
 import { Step, type StepContext } from './step.ts';
@@ -87,7 +89,7 @@ export function createNemesis(options: NemesisOptions): Nemesis {
   const { nodes } = plan.system;
   const ofCore = plan.core === undefined ? [] : coreSteps(plan.core);
   checkSchedule([...plan.faults, ...ofCore], nodes, undefined, plan.system.roles);
-  const leadership = createLeadership();
+  const leaderships = new Leaderships(plan.system);
   const steps: Step[] = [];
   const waiting = new Waiters();
   let phaseAtMs: Ms = 0;
@@ -95,13 +97,14 @@ export function createNemesis(options: NemesisOptions): Nemesis {
   let healing: Healing | undefined;
 
   const keeper = createNodeKeeper(cluster, nodes, options.startOptions, {
-    down: (node) => leadership.down(node),
-    started: (node, boot) => leadership.started(node, boot),
+    neededBy: (node) => nodesNeededBy(plan.system, node),
+    down: (node) => leaderships.ofNode(node).down(node),
+    started: (node, boot) => leaderships.ofNode(node).started(node, boot),
     changed: retryAll,
     failed: options.failed,
   });
   const context: StepContext = {
-    ...worldOfSteps(options, leadership, keeper, steps),
+    ...worldOfSteps(options, leaderships, keeper, steps),
     whenBegun: (after, begun, never) =>
       waiting.add(
         steps.find(({ id }) => id === after),
@@ -121,7 +124,7 @@ export function createNemesis(options: NemesisOptions): Nemesis {
       reportHealed();
     },
   };
-  for (const [order, step] of plan.faults.entries()) steps.push(new Step(step, order, context));
+  for (const [order, step] of plan.faults.entries()) steps.push(new Step(step, order, forTargetOf(step, context)));
 
   return {
     begin() {
@@ -129,6 +132,7 @@ export function createNemesis(options: NemesisOptions): Nemesis {
       for (const step of steps) step.arm();
     },
     observe(observation) {
+      const leadership = leaderships.ofNode(observation.node);
       const before = leadership.leader();
       leadership.observe(observation);
       if (leadership.leader() !== before) retryAll();
@@ -147,6 +151,7 @@ export function createNemesis(options: NemesisOptions): Nemesis {
     reports: () => steps.map((step) => step.report()),
     active: () => steps.filter(isAtWork).map((step) => step.title),
     leader() {
+      const leadership = leaderships.of();
       const node = leadership.leader();
       return node === undefined ? undefined : { node, epoch: leadership.highestEpoch() };
     },
@@ -204,7 +209,7 @@ export function createNemesis(options: NemesisOptions): Nemesis {
 }
 
 /** The part of a step's context that does not depend on the course of the schedule. */
-function worldOfSteps(options: NemesisOptions, leadership: Leadership, keeper: NodeKeeper, steps: readonly Step[]) {
+function worldOfSteps(options: NemesisOptions, leaderships: Leaderships, keeper: NodeKeeper, steps: readonly Step[]) {
   const { plan, cluster, faults = {} } = options;
   const { nodes } = plan.system;
   const resolved = (step: string): readonly NodeId[] | undefined => steps.find(({ id }) => id === step)?.struck;
@@ -222,19 +227,27 @@ function worldOfSteps(options: NemesisOptions, leadership: Leadership, keeper: N
     disks: cluster,
     cluster,
     failed: options.failed,
-    leadership,
+    leadership: leaderships.of(),
+    services: plan.system.services,
     triggers: createTriggers(cluster.clock, cluster.links, { nodes, resolved }),
     failoverMaxMs: options.failoverMaxMs ?? Number.POSITIVE_INFINITY,
     epochName: options.epochName ?? 'epoch',
     whoServes: options.whoServes ?? majority,
     up: (node) => cluster.state(node) === 'up',
-    leader: () => leadership.leader(),
-    inRole: (role) => leadership.inRole(role),
+    leader: (service) => leaderships.of(service).leader(),
+    inRole: (role, service) => leaderships.of(service).inRole(role),
     resolved,
     can: (kind) => Object.hasOwn(faults, kind) || cluster.capabilities.can(kind),
     record: options.record,
     disturbed: (id) => steps.some((other) => other.id !== id && isAtWork(other)) || nodes.some((node) => cluster.state(node) !== 'up'),
   } satisfies Partial<StepContext>;
+}
+
+/** A fault that asks the leader means the leader of the service that it targets. */
+function forTargetOf(step: FaultStep, context: StepContext): StepContext {
+  const [name] = 'target' in step && typeof step.target === 'string' ? step.target.split('.') : [];
+  const isOfService = context.services?.some((service) => service.name === name) === true;
+  return isOfService ? { ...context, leader: (service = name) => context.leader(service) } : context;
 }
 
 type Waiter = { begun(fromMs: Ms): void; never(reason: string): void };

@@ -40,6 +40,8 @@ export interface NodeKeeper {
 }
 
 export interface NodeKeeperEvents {
+  /** The nodes of each service that this node needs. */
+  neededBy?(node: NodeId): readonly (readonly NodeId[])[];
   down(node: NodeId): void;
   started(node: NodeId, boot: number): void;
   /** Called when a node's state has changed. */
@@ -205,9 +207,17 @@ function createMover(cluster: Cluster, nodes: readonly NodeId[], startOptions: (
     return state === 'up' && pausedBy.size > 0 ? 'pause' : 'none';
   }
 
+  /** A node starts after the services that it needs, unless they will not come back by themselves. */
+  function isAwaited(service: readonly NodeId[]): boolean {
+    const isMoving = (node: NodeId): boolean => !turns.free(node) || moveOf(node) !== 'none';
+    const isHeld = (node: NodeId): boolean => stateOf(node).downBy.size + stateOf(node).pausedBy.size > 0;
+    if (healing) return service.some(isMoving);
+    return service.every((node) => cluster.state(node) !== 'up') && service.some((node) => isMoving(node) || isHeld(node));
+  }
+
   function startMove(node: NodeId): void {
     const move = moveOf(node);
-    if (move === 'none') return;
+    if (move === 'none' || (move === 'start' && events.neededBy?.(node).some(isAwaited) === true)) return;
     turns.take([node], (finish) => {
       const answer = (error?: Error, started?: { readonly boot: number }): void => {
         if (error !== undefined) moveFailed(node, move, error);

@@ -9,6 +9,7 @@ import {
   type LinkEnd,
   linkRuleOf,
   type NodeId,
+  nodesForClients,
   type ServiceFault,
   type Target,
 } from '../core/index.ts';
@@ -109,7 +110,9 @@ function resolvePartition(step: FaultStep & { kind: 'partition' }, order: number
 }
 
 /** The same links for the client threads of each node. The home of thread i is node i mod n. */
-function linksOfClients(links: readonly Link[], { nodes, threads }: TargetContext): Link[] {
+function linksOfClients(links: readonly Link[], context: TargetContext): Link[] {
+  const { threads } = context;
+  const nodes = nodesForClients(context);
   const threadsOf = (node: Endpoint): Endpoint[] => threads.filter((_, i) => nodes[i % nodes.length] === node);
   return links.flatMap(({ from, to }) => [
     ...threadsOf(from).map((thread) => ({ from: thread, to })),
@@ -125,8 +128,10 @@ function resolveLinkFault(step: LinkStep, order: number, context: ResolveContext
   const to = resolveEnd(step.to, context, step.id, 'to');
   if ('waitsFor' in to) return to;
   const isNode = (end: Endpoint): boolean => context.nodes.includes(end);
+  const isListed = (a: Endpoint, b: Endpoint): boolean => from.ends.includes(a) && to.ends.includes(b);
   const links = from.ends
     .flatMap((a) => to.ends.map((b) => ({ from: a, to: b })))
+    .flatMap((link) => (step.bothWays === true && !isListed(link.to, link.from) ? [link, { from: link.to, to: link.from }] : [link]))
     .filter((link) => link.from !== link.to && (isNode(link.from) || isNode(link.to)));
   if (links.length === 0) return { impossible: `there is no link from ${describeTarget(step.from)} to ${describeTarget(step.to)}` };
   const named = [from.ends, to.ends].map((ends) => ends.filter(isNode));
@@ -136,7 +141,16 @@ function resolveLinkFault(step: LinkStep, order: number, context: ResolveContext
 
 function linkFault(step: FaultStep, order: number, links: readonly Link[], context: ResolveContext): ActiveFault {
   const rule = linkRuleOf(step);
-  return createLinkFault(step.id, order, context.links, rule === undefined ? [] : rulesFor(rule, links, context));
+  const fault = createLinkFault(step.id, order, context.links, rule === undefined ? [] : rulesFor(rule, links, context));
+  if (step.kind !== 'reset' || step.holdMs === undefined) return fault;
+  const { holdMs } = step;
+  const hold = createLinkFault(`${step.id} hold`, order, context.links, rulesFor({ kind: 'hold' }, links, context));
+  return {
+    // The reset comes before the end of the hold, so what was held is lost.
+    begin: (done) => hold.begin(() => context.clock.timer(holdMs, () => fault.begin(() => hold.end(done)))),
+    end: fault.end,
+    proof: () => ({ ...fault.proof(), effect: { ...fault.proof().effect, messagesLost: hold.proof().effect['affected'] ?? 0 } }),
+  };
 }
 
 function unresolvedMatch(step: FaultSpec, context: ResolveContext): { waitsFor: string } | undefined {

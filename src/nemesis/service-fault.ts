@@ -34,7 +34,7 @@ export interface ServiceFaultContext {
   readonly nodes: readonly NodeId[];
   /** Nodes that the run takes away for good, sooner or later, by damage to their disks. */
   readonly doomed: readonly NodeId[];
-  leader(): NodeId | undefined;
+  leader(service?: string): NodeId | undefined;
   /** Ends the run because a fault stays in force: the rest of the run would prove nothing. */
   failed(error: Error): void;
 }

@@ -10,7 +10,9 @@ import {
   type FaultStep,
   type JsonObject,
   type LinkEnd,
+  leadingService,
   type NodeId,
+  type ServicePlan,
   type Target,
   type ThreadId,
 } from '../core/index.ts';
@@ -18,14 +20,16 @@ import {
 export interface TargetContext {
   readonly seed: number;
   readonly nodes: readonly NodeId[];
+  readonly services?: readonly ServicePlan[] | undefined;
   readonly threads: readonly ThreadId[];
   /** The node that started the step: the node of the trace event, or the sender of the message. */
   readonly setOffBy?: NodeId | undefined;
   /** Whether the node runs: neither down nor paused. */
   up(node: NodeId): boolean;
-  leader(): NodeId | undefined;
+  /** Without a service: that of `leadingService`. */
+  leader(service?: string): NodeId | undefined;
   /** Nodes whose last report has this role of the system's own. */
-  inRole(role: string): readonly NodeId[];
+  inRole(role: string, service?: string): readonly NodeId[];
   /** Nodes that a step resolved to; undefined if it has not begun. */
   resolved(step: string): readonly NodeId[] | undefined;
 }
@@ -46,7 +50,11 @@ export function resolveTarget(target: Target, context: TargetContext, ...key: re
   if (typeof target !== 'string') return { ends: target };
   const reference = readReference(target);
   if (reference !== undefined) return resolveReference(reference, context);
-  if (target === 'leader' || target === 'follower' || target === 'followers') return resolveByLeader(target, context, key);
+  const [name, role] = target.split(/\.(.*)/);
+  const service = context.services?.find((each) => each.name === name);
+  if (service !== undefined) return resolveTarget(role ?? 'all', within(service, context), ...key);
+  if (target === 'leader' || target === 'follower' || target === 'followers')
+    return resolveByLeader(target, { ...context, nodes: leadingService(context)?.nodes ?? context.nodes }, key);
   const order = preferredOrder(context.nodes, context, key);
   switch (target) {
     case 'one':
@@ -62,6 +70,10 @@ export function resolveTarget(target: Target, context: TargetContext, ...key: re
     default:
       return context.nodes.includes(target) ? { ends: [target] } : resolveOwnRole(target, context);
   }
+}
+
+function within({ name, nodes }: ServicePlan, context: TargetContext): TargetContext {
+  return { ...context, nodes, services: undefined, leader: () => context.leader(name), inRole: (role) => context.inRole(role, name) };
 }
 
 function resolveOwnRole(role: string, context: TargetContext): Resolution<NodeId> {
@@ -108,7 +120,8 @@ export function resolveReference({ step, others }: Reference, context: Pick<Targ
 
 /** Returns the same fault on any node, if its target was one of these roles. */
 export function onAnyNode(step: FaultStep, roles: readonly Target[]): FaultStep {
-  const any = <T>(end: T): T | 'one' => (roles.some((role) => role === end) ? 'one' : end);
+  const any = (end: Target): Target =>
+    typeof end === 'string' ? end.replace(/[^.]+$/, (role) => (roles.includes(role) ? 'one' : role)) : end;
   if ('from' in step) return { ...step, from: any(step.from), to: any(step.to) };
   return step.target === undefined ? step : { ...step, target: any(step.target) };
 }

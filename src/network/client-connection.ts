@@ -75,6 +75,7 @@ class HttpConnection implements Connection {
   /** The received part of a response that ends with its connection. */
   #pieces: Buffer[] = [];
   #piecesBytes = 0;
+  #acceptsText = false;
   #isOpen = true;
   #isClosed = false;
 
@@ -96,6 +97,7 @@ class HttpConnection implements Connection {
       return;
     }
     this.#waiting = done;
+    this.#acceptsText = request.acceptsText === true;
     const bytes = encodeRequest({ ...request, headers: { ...authorizationOf(this.#credentials), ...request.headers } });
     this.#splitters.forward.push(bytes, () => {});
     if (this.#socket === undefined) this.#socket = this.#dial(bytes);
@@ -121,7 +123,7 @@ class HttpConnection implements Connection {
     socket.on('data', (chunk) => this.#splitters.back.push(chunk, (message) => this.#receive(message)));
     socket.on('end', () => {
       this.#isOpen = false;
-      if (this.#pieces.length > 0) this.#take(decodeEndedResponse(Buffer.concat(this.#pieces)));
+      if (this.#pieces.length > 0) this.#take(decodeEndedResponse(Buffer.concat(this.#pieces), this.#acceptsText));
     });
     // The 'close' event, which always follows, reports the error.
     socket.on('error', () => {});
@@ -131,7 +133,7 @@ class HttpConnection implements Connection {
 
   #receive({ bytes, isComplete }: Message): void {
     if (this.#waiting === undefined) return this.#fail('malformed');
-    if (isComplete) return this.#take(decodeResponse(bytes));
+    if (isComplete) return this.#take(decodeResponse(bytes, this.#acceptsText));
     this.#pieces.push(bytes);
     this.#piecesBytes += bytes.length;
     if (this.#piecesBytes > MAX_HTTP_MESSAGE_BYTES || !startsAsHttp(this.#pieces[0])) this.#fail('malformed');

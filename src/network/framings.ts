@@ -249,12 +249,13 @@ export interface DecodedResponse {
   readonly keepAlive: boolean;
 }
 
-/** Reads one whole response. An empty body is null. Undefined if the bytes are not a response or the body is not JSON. */
-export function decodeResponse(bytes: Buffer): DecodedResponse | undefined {
+/** Reads one whole response. An empty body is null. Undefined if the bytes are not a response or the body is not JSON, unless `acceptsText`. */
+export function decodeResponse(bytes: Buffer, acceptsText = false): DecodedResponse | undefined {
   const head = parseHead(bytes);
   if (head === undefined || head === 'more' || head.kind !== 'response') return undefined;
   const raw = bytes.subarray(head.headBytes);
-  const body = parseBody(head.chunked ? joinChunks(raw) : raw);
+  const whole = head.chunked ? joinChunks(raw) : raw;
+  const body = acceptsText ? (parseBody(whole) ?? whole.toString()) : parseBody(whole);
   return body === undefined ? undefined : { response: { status: head.status, body }, keepAlive: !head.closes };
 }
 
@@ -262,9 +263,10 @@ export function decodeResponse(bytes: Buffer): DecodedResponse | undefined {
  * Reads a response that ends with its connection. A killed node ends a connection in the same way, so the body is accepted only if it is
  * certainly complete: no longer JSON text begins with it. Undefined if it may be incomplete, or is not a response of this kind.
  */
-export function decodeEndedResponse(bytes: Buffer): DecodedResponse | undefined {
+export function decodeEndedResponse(bytes: Buffer, acceptsText = false): DecodedResponse | undefined {
   const head = parseHead(bytes);
   if (head === undefined || head === 'more' || head.chunked || head.contentLength !== undefined) return undefined;
+  if (acceptsText) return decodeResponse(bytes, true);
   const text = bytes.toString('utf8', head.headBytes);
   // A number may continue with more digits, unless something follows it.
   return text === '' || /\d$/.test(text) ? undefined : decodeResponse(bytes);

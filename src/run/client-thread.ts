@@ -6,8 +6,10 @@ import {
   type ClientContext,
   type Clock,
   type Completion,
+  continuation,
   type Draw,
   DrawSequence,
+  defined,
   drawOperation,
   drawUnit,
   type ErrorMeaning,
@@ -15,6 +17,7 @@ import {
   type LoadPlan,
   type Ms,
   type NodeId,
+  nodesForClients,
   type Operation,
   operationErrors,
   otherKeys,
@@ -43,7 +46,8 @@ interface ThreadsOptions {
 /** Opens the client threads of a run. Each has its own client of the system and its own connections. */
 export function openThreads({ plan, cluster, system, workload, recorder, note, warn }: ThreadsOptions): ClientThread[] {
   const { clock } = cluster;
-  const { nodes, config } = plan.system;
+  const { config } = plan.system;
+  const nodes = nodesForClients(plan.system);
   const errors = { ...operationErrors, ...system.clients.errors };
   const ofRun = { ...workload, ...workload.forRun?.(plan) };
   const routes = new ClientRoutes(cluster);
@@ -58,12 +62,13 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, w
       ...(cluster.hosts === undefined ? {} : { hosts: cluster.hosts }),
       connect: (node) => cluster.connect(name, node),
       ...(cluster.address === undefined ? {} : { address: (node, done) => cluster.address?.(name, node, done) }),
-      ...(warn === undefined ? {} : { warn }),
+      ...defined({ warn, directAddress: cluster.directAddress, processEnv: cluster.processEnv }),
     };
     return new ClientThread({
       thread,
       seed: plan.seed,
       nodes,
+      nodesOf: plan.system.services && (({ f }) => nodesForClients(plan.system, ofRun.operations[f]?.service)),
       clock,
       client: cluster.client?.(name, context, (own) => system.clients.client(own)) ?? system.clients.client(context),
       recorder,
@@ -74,8 +79,8 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, w
       singleAttempt: system.clients.singleAttempt === true,
       errors,
       note,
-      routes,
-      mayDiscover: system.nodes.ports !== undefined,
+      // Actions and queries go to the node that they are given.
+      ...(plan.workload.invariants === undefined && { routes, mayDiscover: system.nodes.ports !== undefined }),
     });
   });
 }
@@ -101,6 +106,8 @@ interface ThreadOptions {
   readonly thread: number;
   readonly seed: number;
   readonly nodes: readonly NodeId[];
+  /** The nodes of the service to which an operation goes. Default: `nodes`. */
+  readonly nodesOf?: ((operation: Operation) => readonly NodeId[]) | undefined;
   readonly clock: Clock;
   readonly client: Client;
   readonly recorder: Recorder;
@@ -187,6 +194,16 @@ export class ClientThread {
     return probeWrite({ workload, workloadPlan, seed, client: thread, attempt, key, lastSeen: (seen) => this.#lastSeen.get(seen) });
   }
 
+  /** The nodes that can answer this operation. */
+  nodesOf(operation: Operation): readonly NodeId[] {
+    return this.#options.nodesOf?.(operation) ?? this.#options.nodes;
+  }
+
+  /** The final read that continues a completed one, if any. */
+  continuation(operation: Operation, completion: Completion): Operation | undefined {
+    return continuation(this.#options.workload, operation, completion);
+  }
+
   close(): void {
     this.#generating = false;
     this.#options.client.close();
@@ -211,12 +228,15 @@ export class ClientThread {
     this.#busy = true;
     this.#sequence += 1;
     const isAway = !operation.readOnly && clock.now() < this.#awayUntilMs;
-    const first = at ?? (isAway ? this.#leader : undefined) ?? this.home;
+    const nodes = this.nodesOf(operation);
+    const home = homeOf(this.#options.thread, nodes);
+    const wanted = at ?? (isAway ? this.#leader : undefined) ?? home;
+    const first = nodes.includes(wanted) ? wanted : home;
     // A final read names the node that it is meant for, unless nothing will show whether that node has answered.
     const isNamed = this.#router === 'thread' || (stays && (this.#router === undefined || this.#namesNodes));
     const invocation = recorder.invoke(process, operation, isNamed ? first : undefined, otherKeys(this.#options.workload, operation));
     const deadline = clock.now() + load.operationTimeoutMs;
-    this.#attempts({ operation, process, invocation, stays, deadline }, first, (completion, node) => {
+    this.#attempts({ operation, process, invocation, stays, deadline, nodes, home }, first, (completion, node) => {
       recorder.complete(process, operation, completion, node);
       this.#rememberValue(operation, completion);
       this.#memory = this.#options.workload.remember?.(this.#memory, operation, completion);
@@ -242,7 +262,7 @@ export class ClientThread {
       this.#attempt(call.operation, node, Math.min(load.attemptTimeoutMs, left), (result) => {
         const answerer = this.#answererOf(node, result);
         if (result.type === 'ok') return done({ type: 'ok', value: result.value }, answerer);
-        if (node === this.home && !call.operation.readOnly) this.#awayUntilMs = clock.now() + AWAY_MS;
+        if (node === call.home && !call.operation.readOnly) this.#awayUntilMs = clock.now() + AWAY_MS;
         const { error, hint } = result;
         const { invocation, process } = call;
         const atMs = clock.now();
@@ -258,7 +278,7 @@ export class ClientThread {
         // If the operation must be answered by this node, `not-leader` is the node's final answer.
         const refusedForGood = call.stays && error === 'not-leader';
         if (retry && !singleAttempt && !refusedForGood && (!indefinite || repeatable) && clock.now() + backoff < call.deadline) {
-          clock.timer(backoff, () => next(withoutLoop(this.#nextNode(call, node, result), tried, this.#options.nodes, wasHinted)));
+          clock.timer(backoff, () => next(withoutLoop(this.#nextNode(call, node, result), tried, call.nodes, wasHinted)));
           return;
         }
         const seen = result.seen === undefined ? {} : { seen: result.seen };
@@ -304,15 +324,16 @@ export class ClientThread {
    * next node, unless the load says that clients stay.
    */
   #nextNode(call: OpenCall, node: NodeId, result: { readonly hint?: NodeId; readonly error: string }): NodeId {
-    const { nodes, load } = this.#options;
+    const { load } = this.#options;
+    const { nodes, home } = call;
     if (call.stays || (result.error === 'timeout' && load.staysAfterTimeout === true)) return node;
-    if (call.operation.readOnly && result.error !== 'not-leader') return this.home;
+    if (call.operation.readOnly && result.error !== 'not-leader') return home;
     if (result.hint !== undefined && nodes.includes(result.hint)) {
       this.#leader = result.hint;
       return result.hint;
     }
     this.#leader = undefined;
-    return nodes[(nodes.indexOf(node) + 1) % nodes.length] ?? this.home;
+    return nodes[(nodes.indexOf(node) + 1) % nodes.length] ?? home;
   }
 
   #rememberValue(operation: Operation, completion: Completion): void {
@@ -342,6 +363,8 @@ interface OpenCall {
   /** Whether all attempts go to the node of the first. */
   readonly stays: boolean;
   readonly deadline: Ms;
+  readonly nodes: readonly NodeId[];
+  readonly home: NodeId;
 }
 
 /**

@@ -35,6 +35,8 @@ export function localCoreMs({ failoverMs }: Timing): Ms {
 
 /** Draws the core phase of a plan. A suite can switch it off; `coreMs` is 0 then. */
 export function withCore({ core: _, ...plan }: Plan, system: ResolvedSystem): Plan {
+  // The core is probed with a read, and a query that fails is never a violation.
+  if (plan.workload.invariants !== undefined) return { ...plan, phases: { ...plan.phases, coreMs: 0 } };
   return plan.phases.coreMs === 0 ? plan : { ...plan, core: drawCore(plan.seed, plan.system, plan.faults, system) };
 }
 

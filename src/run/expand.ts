@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { realCapabilities } from '../cluster/local/index.ts';
 import {
   badInput,
@@ -11,6 +12,7 @@ import {
   type JsonObject,
   type LimitsPlan,
   type LoadPlan,
+  layoutOf,
   liesIn,
   type Ms,
   type NodeId,
@@ -19,6 +21,7 @@ import {
   type Probe,
   planFormat,
   type ResolvedSystem,
+  type ServicePlan,
   type SystemPlan,
   type Systems,
   type Workload,
@@ -31,6 +34,7 @@ import {
 import {
   checkSchedule,
   drawSchedule,
+  drawServiceSchedule,
   type FaultSupport,
   supportOf,
   type UnmetNeed,
@@ -140,6 +144,7 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
       ...(entry.system.from === undefined || system.observation.epochName === undefined ? {} : { epochName: system.observation.epochName }),
       ...(entry.system.from === undefined || lies.length === 0 ? {} : { lies }),
       ...defined({ roles: system.observation.roles }),
+      ...layoutOf(system),
       config,
     },
     workload: supported(system, workload, {
@@ -151,7 +156,7 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
     }),
     load: { ...defaultLoad, ...entry.load },
     phases,
-    faults: faultsOf(entry, seed, phases.safetyMs, faultSupport(system, world, config)),
+    faults: faultsOf(entry, seed, phases.safetyMs, faultSupport(system, world, config), layoutOf(system)?.services),
     ...(entry.nemesis.kind === 'random' ? { faultsDrawn: true as const } : {}),
     checkers,
     limits: { ...defaultLimits, ...entry.limits },
@@ -231,6 +236,11 @@ export function resolvePlan(plan: Plan, systems: Systems = builtInSystems): Expa
     const known = system.catalog.variants.map(({ name }) => name);
     if (!known.includes(variant)) throw badInput('unknown-bug', `expected a bug of ${system.name} (${known.join(', ')}), got "${variant}"`);
   }
+  if (!isDeepStrictEqual(plan.system.services, layoutOf(system)?.services))
+    throw badInput(
+      'services-changed',
+      `expected ${plan.system.from ?? system.name} to have the services and replicas of the plan, got others`,
+    );
   const { maxNodes = Number.POSITIVE_INFINITY } = system.nodes;
   if (plan.system.nodes.length > maxNodes)
     throw badInput('too-many-nodes', `nodes: expected at most ${maxNodes} for ${system.name}, got ${plan.system.nodes.length}`);
@@ -291,15 +301,21 @@ export function nodeNames(count: number): string[] {
   return Array.from({ length: count }, (_, i) => `n${i + 1}`);
 }
 
-function faultsOf(entry: SuiteEntry, seed: number, safetyMs: number, support: FaultSupport): Plan['faults'] {
+function faultsOf(
+  entry: SuiteEntry,
+  seed: number,
+  safetyMs: number,
+  support: FaultSupport,
+  services?: readonly ServicePlan[],
+): Plan['faults'] {
   const { nemesis } = entry;
   switch (nemesis.kind) {
     case 'none':
       return [];
     case 'schedule':
       return nemesis.steps;
-    case 'random':
-      return drawSchedule({
+    case 'random': {
+      const request = {
         seed,
         nodes: entry.system.nodes,
         randomFaults: [...nemesis.randomFaults],
@@ -307,7 +323,9 @@ function faultsOf(entry: SuiteEntry, seed: number, safetyMs: number, support: Fa
         durationMs: nemesis.durationMs,
         safetyMs,
         support,
-      });
+      };
+      return services === undefined ? drawSchedule(request) : drawServiceSchedule(request, services);
+    }
   }
 }
 
@@ -347,7 +365,11 @@ export function overrideEntry(entry: SuiteEntry, overrides: Overrides, systems: 
   const ref = overrides.system ?? { name, ...defined({ from }) };
   // Settings and bugs belong to one system and mean nothing to another one.
   const own = ref.name === name && ref.from === from ? rest : { ...rest, config: {}, variants: {}, args: [] };
-  const nodes = overrides.nodeCount === undefined ? entry.system.nodes : nodeNames(overrides.nodeCount);
+  const system = findSystem(systems, ref);
+  const fixed = system && layoutOf(system)?.nodes;
+  if (fixed !== undefined && overrides.nodeCount !== undefined)
+    throw badInput('nodes-of-services', `--nodes: ${ref.name} has services, so set \`replicas\` of each in ${ref.from} instead`);
+  const nodes = fixed ?? (overrides.nodeCount === undefined ? entry.system.nodes : nodeNames(overrides.nodeCount));
   const { concurrency, ratePerSecond, safetyMs, checkers, consistency } = overrides;
   return {
     ...entry,

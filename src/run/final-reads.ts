@@ -8,7 +8,7 @@ interface FinalReads {
   readonly nodes: readonly NodeId[];
   readonly operations: readonly Operation[];
   /** The read that continues a completed one at the same node, if any. */
-  readonly again?: (operation: Operation, completion: Completion) => Operation | undefined;
+  readonly again?: ((operation: Operation, completion: Completion) => Operation | undefined) | undefined;
   readonly clock: Clock;
   readonly boundMs: Ms;
 }
@@ -45,11 +45,12 @@ const READS_AGAIN = 3;
 export function readEverywhere(reads: FinalReads, done: (result: FinalReadsResult) => void): void {
   const { threads, nodes, clock } = reads;
   const queues = threads.map((): { operation: Operation; node: NodeId }[] => []);
+  const isFor = (node: NodeId) => (operation: Operation) => threads[0]?.nodesOf(operation).includes(node) !== false;
   let turn = 0;
   for (const node of nodes) {
     const atHome = queues.filter((_, thread) => threads[thread]?.home === node);
     const candidates = atHome.length > 0 ? atHome : queues;
-    for (const operation of reads.operations) {
+    for (const operation of reads.operations.filter(isFor(node))) {
       candidates[turn % candidates.length]?.push({ operation, node });
       turn += 1;
     }
@@ -91,7 +92,7 @@ export function readEverywhere(reads: FinalReads, done: (result: FinalReadsResul
         answers,
         bypassed: nodes.filter((each) => bypassed.has(each)),
       });
-    const operation = reads.operations.find((each) => referred.get(node)?.has(each) !== true);
+    const operation = reads.operations.filter(isFor(node)).find((each) => referred.get(node)?.has(each) !== true);
     const failures = errors.filter((error) => error !== 'not-leader');
     const isOverloaded = okCount === 0 && failures.length >= FAILED_READS_MIN && failures.every((error) => error === 'timeout');
     if (operation === undefined || !isOverloaded) return askAgain(others);

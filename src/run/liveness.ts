@@ -1,5 +1,4 @@
 import type { LateStart, NodeDeath } from '../cluster/index.ts';
-import type { StuckEvidence } from '../core/index.ts';
 import {
   type CheckerResult,
   defined,
@@ -9,11 +8,14 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
+  layoutOf,
   type Ms,
   type NodeId,
+  nodesNeededBy,
   type Plan,
   type ResolvedSystem,
   type RuleExplanation,
+  type StuckEvidence,
   stateUnder,
   whoServesWith,
   worldNamed,
@@ -21,6 +23,7 @@ import {
 import { formatDuration } from '../report/index.ts';
 import { type Convergence, type CoreResult, coreNodes, describeBound, unavailableResult } from './core-phase.ts';
 import { FAILED_READS_MIN, type NodeAnswers } from './final-reads.ts';
+import { recoveryFindings, type Unrecovered } from './recovery.ts';
 import { describeException, describeStatuses, describeValues, quoteFailure, type StatusResponses, silentNodes } from './statuses.ts';
 
 /** What the phases after safety have shown so far. A field is absent if its phase did not begin or did not finish. */
@@ -29,6 +32,8 @@ export interface LivenessEvidence {
   convergence?: Convergence | { readonly state: 'unavailable'; readonly why: string };
   /** Results of the final reads, for nodes that are up. */
   answers?: ReadonlyMap<NodeId, NodeAnswers>;
+  /** Replicas of an application that carried out no action after the faults. */
+  unrecovered?: readonly Unrecovered[];
   /** The nodes whose final reads a driver has sent where it liked. */
   bypassed?: readonly NodeId[];
   /** Whether all nodes held the same data before there was any load or fault. */
@@ -39,6 +44,8 @@ export interface LivenessEvidence {
   late?: readonly LateEvidence[];
   /** Number of operations in the whole run that were answered `ok`. */
   okCount?: number;
+  /** Whether an operation that changes something has succeeded. */
+  hasActed?: boolean;
 }
 
 const coreStuck: RuleExplanation = {
@@ -61,7 +68,10 @@ const noConvergence: RuleExplanation = {
  */
 export function livenessOf(evidence: LivenessEvidence, plan: Plan, system: ResolvedSystem): CheckerResult {
   const { core, convergence } = evidence;
+  const isExcused = neverAnswered(evidence, plan) || didNotComeBack(evidence.late) || evidence.hasActed === false;
+  const recovery = recoveryFindings(isExcused ? [] : (evidence.unrecovered ?? []), plan);
   const findings = [
+    ...recovery.findings,
     ...coreFindings(evidence, plan, system),
     ...lateFindings(evidence.late, plan),
     ...convergenceFindings(evidence, plan, system),
@@ -74,6 +84,7 @@ export function livenessOf(evidence: LivenessEvidence, plan: Plan, system: Resol
     const reason = `${exception}. That may be a mistake in ${plan.system.from}, so it is not held against the node. To say that a node gives no answer, return false`;
     return { verdict: 'unknown', reason, findings: [] };
   }
+  if (recovery.doubt !== undefined) return { verdict: 'unknown', reason: recovery.doubt, findings: [] };
   if (convergence === undefined) return { verdict: 'unknown', reason: 'the run ended before convergence was checked', findings: [] };
   if (convergence.state === 'unavailable') return unavailableResult(convergence.why);
   if (neverConverged(evidence, plan)) {
@@ -228,7 +239,13 @@ function differing(convergence: LivenessEvidence['convergence']): string {
  */
 function answerFindings(evidence: LivenessEvidence, plan: Plan): Finding[] {
   const { convergence, answers } = evidence;
-  if (answers === undefined || (convergence?.state !== 'converged' && convergence?.state !== 'slow')) return [];
+  // A query that fails is never a violation.
+  if (
+    answers === undefined ||
+    plan.workload.invariants !== undefined ||
+    (convergence?.state !== 'converged' && convergence?.state !== 'slow')
+  )
+    return [];
   if (neverAnswered(evidence, plan) || didNotComeBack(evidence.late)) return [];
   const isServed = [...answers.values()].some(({ okCount }) => okCount > 0);
   return [...answers].flatMap(([node, { okCount, errors }]): Finding[] => {
@@ -286,6 +303,10 @@ export class LateStarts {
     this.#healAtMs = atMs;
   }
 
+  get isHealed(): boolean {
+    return Number.isFinite(this.#healAtMs);
+  }
+
   add(start: LateStart, faults: readonly FaultReport[], deaths: readonly NodeDeath[]): void {
     const why = whyStarted(start, faults, new Set(deaths.map(({ node }) => node)));
     this.all.push({ start, isHealed: start.fromMs >= this.#healAtMs, why });
@@ -313,7 +334,12 @@ const notReadyAgain: RuleExplanation = {
 };
 
 function lateFindings(late: readonly LateEvidence[] = [], plan: Plan): Finding[] {
-  const counted = late.filter((each) => isFinding(each) && each.start.lastFailure?.isException !== true);
+  const gone = late.filter(isFinding).map(({ start }) => start.node);
+  const lacksNeed = ({ start }: LateEvidence): boolean =>
+    nodesNeededBy(plan.system, start.node)
+      .flat()
+      .some((node) => gone.includes(node));
+  const counted = late.filter((each) => isFinding(each) && !lacksNeed(each) && each.start.lastFailure?.isException !== true);
   return counted.map(({ start, why }) => {
     const { node, boot, fromMs, waitedMs, allowedMs, lastLines, logFile, lastFailure } = start;
     const shown = lastLines.slice(-LOG_LINES_MAX).map((line) => JSON.stringify(line.slice(0, LOG_LINE_CHARS_MAX)));
@@ -375,7 +401,14 @@ function describeNodes(sentence: string, system: ResolvedSystem, bodies: StatusR
 function describeDifference(system: ResolvedSystem, bodies: StatusResponses): string {
   const known = new Map<NodeId, Json>();
   for (const [node, body] of bodies) if (body !== undefined) known.set(node, body);
-  const silent = silentNodes(bodies);
+  const all = silentNodes(bodies);
+  // A node owes no answer while one that it needs gives none.
+  const silent = all.filter(
+    (node) =>
+      !nodesNeededBy(layoutOf(system) ?? {}, node)
+        .flat()
+        .some((needed) => all.includes(needed)),
+  );
   if (silent.length > 0) return `${silent.join(', ')} ${silent.length === 1 ? 'does' : 'do'} not answer`;
   if (system.probes.converged(known)) return 'they held the same data only after the time was over';
   return system.probes.describeApart?.(known) ?? describeValues(known) ?? 'their statuses are equal, but `converged` does not accept them';

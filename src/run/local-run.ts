@@ -12,12 +12,15 @@ import {
 import { namespaceMachines, trafficOf } from '../cluster/namespaces/index.ts';
 import {
   type Checker,
+  type CheckerResult,
   type CpuUse,
   defined,
   type Finding,
   type HistoryEvent,
   isJsonObject,
+  type Link,
   type NodeId,
+  nodesWithJobs,
   type Plan,
   type ResolvedSystem,
   type RunSummary,
@@ -27,6 +30,7 @@ import {
   type Workload,
   worldNamed,
 } from '../core/index.ts';
+import { provesNothing } from '../report/index.ts';
 import { createRun, type RunWriter } from '../store/index.ts';
 import { ExhaustionWatch } from './exhaustion.ts';
 import { FaultCheck } from './fault-check.ts';
@@ -108,6 +112,8 @@ class LocalRun {
   #measuringCpu: (() => CpuUse | undefined) | undefined;
   #cpu: CpuUse | undefined;
   #findings = 0;
+  /** A connection between services that passes no proxy. */
+  #bypass: Link | undefined;
 
   constructor(options: LocalRunOptions, credentials: Credentials, writer: RunWriter) {
     const { plan, workload, system, checkers } = options;
@@ -148,7 +154,7 @@ class LocalRun {
     const outcome = this.#system.withFailure(result);
     const checked = {
       outcome: { ...outcome, ...defined({ broken: outcome.broken ?? closeError }) },
-      results: this.#record.results(outcome),
+      results: { ...this.#record.results(outcome), ...(this.#bypass && { vacuity: bypassed(this.#bypass) }) },
     };
     const { history } = this.#record;
     return this.#record.conclude({
@@ -170,6 +176,7 @@ class LocalRun {
       (event) => faultCheck.event(event),
       (event) => record.event(event),
       (event) => this.#measureLoad(event),
+      (event) => this.#findBypass(cluster, event),
     ]);
     this.#exhaustion.watch(cluster);
     cluster.observe(record.observer());
@@ -213,6 +220,11 @@ class LocalRun {
     if (isJsonObject(value) && value['name'] === 'safety') this.#measuringCpu = measureCpu();
   }
 
+  /** A service may dial what it needs at an address that it has discovered, while faults are proven on its other connections. */
+  #findBypass(cluster: LocalCluster, { process: by, f }: HistoryEvent): void {
+    if (by === 'nemesis' && f === 'phase' && this.#options.plan.system.services !== undefined) this.#bypass ??= cluster.bypasses()[0];
+  }
+
   #found(checker: string, finding: Finding): void {
     if (this.#exhaustion.isExhausted || this.#faultCheck?.failure !== undefined) return;
     this.#findings += 1;
@@ -229,7 +241,7 @@ class LocalRun {
       runId: this.#writer.runId,
       runFolder: this.#writer.dir,
       system,
-      nodes: plan.system.nodes,
+      nodes: nodesWithJobs(plan.system),
       seed: plan.seed,
       readyTimeoutMs: plan.phases.readyTimeoutMs,
       stopTimeoutMs: plan.phases.stopMs,
@@ -246,6 +258,15 @@ class LocalRun {
       );
     });
   }
+}
+
+function bypassed({ from, to }: Link): CheckerResult {
+  const advice = 'Give it addresses from placeholders like {NAME.url}, and let nodes announce {address}, not {host}:{port}';
+  return {
+    verdict: 'unknown',
+    reason: `${provesNothing}${from} has dialled ${to} directly, so network faults miss that connection. ${advice}`,
+    findings: [],
+  };
 }
 
 function closed(cluster: LocalCluster): Promise<Error | undefined> {

@@ -3,7 +3,7 @@ import { explainLog, type FaultReport, type HistoryEvent } from '../core/index.t
 import { LogCheck } from './log-check.ts';
 
 function checked(log: string, { patterns = [] as RegExp[], faults = [] as FaultReport[], stopMs = 1e6, lastLines = [] as string[] } = {}) {
-  const check = new LogCheck(patterns);
+  const check = new LogCheck(() => patterns);
   for (const [i, line] of log.split('\n').entries()) check.logLine('n2', line, 1000 * (i + 1));
   const history: HistoryEvent[] = [{ index: 0, time: stopMs * 1e6, process: 'nemesis', type: 'info', f: 'phase', value: { name: 'stop' } }];
   return check.conclude({ faults, history, failed: [{ node: 'n2', lastLines }], dir: undefined });

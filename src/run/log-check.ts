@@ -45,6 +45,7 @@ interface Message {
 }
 
 interface LoggedRun {
+  readonly hasServices?: boolean;
   readonly faults: readonly FaultReport[];
   readonly history: readonly HistoryEvent[];
   /** The nodes whose last lines are reported anyway. */
@@ -54,14 +55,16 @@ interface LoggedRun {
 }
 
 export class LogCheck {
-  readonly #patterns: readonly RegExp[];
+  readonly #patternsOf: (node: NodeId) => readonly RegExp[];
   readonly #scanners = new Map<NodeId, ErrorScanner>();
   readonly #matched = new Map<string, Message>();
   readonly #others = new Map<string, Message>();
 
-  constructor(logPatterns: readonly RegExp[] = []) {
+  constructor(patternsOf: (node: NodeId) => readonly RegExp[] | undefined) {
     // With the flags g and y, a pattern would continue where it matched last.
-    this.#patterns = logPatterns.map(({ source, flags }) => new RegExp(source, flags.replace(/[gy]/g, '')));
+    const withoutState = ({ source, flags }: RegExp): RegExp => new RegExp(source, flags.replace(/[gy]/g, ''));
+    const known = new Map<NodeId, readonly RegExp[]>();
+    this.#patternsOf = (node) => getOrInsert(known, node, () => (patternsOf(node) ?? []).map(withoutState));
   }
 
   /** Reads the logs in a run's folder, after the nodes have ended. A log that cannot be read is left to `AssertionCheck` to report. */
@@ -94,7 +97,11 @@ export class LogCheck {
       if (excuse === undefined) findings.push(findingOf(message, run));
       else mentions.push(`${mention(message)}, which is no violation ${excuse}`);
     }
-    const others = [...this.#others.values()].filter(isNew).sort((a, b) => Number(b.isFatal) - Number(a.isFatal));
+    // Services are stopped all at once, so each loses what it needs.
+    const isExpected = (message: Message): boolean => run.hasServices === true && excuseOf(message, { ...run, faults: [] }) !== undefined;
+    const others = [...this.#others.values()]
+      .filter((message) => isNew(message) && !isExpected(message))
+      .sort((a, b) => Number(b.isFatal) - Number(a.isFatal));
     mentions.push(...others.map(mention));
     const leftOut = mentions.length - MENTIONS_MAX;
     return {
@@ -105,7 +112,7 @@ export class LogCheck {
 
   #scan(node: NodeId, whole: string, number: number | undefined, timeOf: (line: number) => Ms | undefined): void {
     const text = withoutColors(whole.slice(0, SEARCHED_CHARS_MAX)).trimEnd();
-    const pattern = this.#patterns.find((each) => each.test(text));
+    const pattern = this.#patternsOf(node).find((each) => each.test(text));
     const error = getOrInsert(this.#scanners, node, () => new ErrorScanner()).next(pattern === undefined ? text : '');
     const found = pattern === undefined ? error : { text, isFatal: true, linesBack: 0 };
     if (found === undefined) return;

@@ -6,6 +6,7 @@ import {
   isClientEvent,
   type Ms,
   type NodeId,
+  nodesForClients,
   type Plan,
   stateUnder,
   worldNamed,
@@ -24,7 +25,7 @@ export function whyNodesUntested(plan: Plan, faults: readonly FaultReport[], his
   const reached = timesReached(history);
   if (reached === undefined) return undefined;
   const inForce = faults.filter(({ state, ofCore }) => state === 'in-force' && ofCore !== true);
-  const untested = system.nodes.filter((node) => isUntested(plan, node, reached.get(node) ?? [], inForce));
+  const untested = nodesForClients(system).filter((node) => isUntested(plan, node, reached.get(node) ?? [], inForce));
   if (untested.length <= (limits.maxUnreachedNodes ?? 0)) return undefined;
   const more = load.concurrency < system.nodes.length ? `use at least ${system.nodes.length} clients (concurrency), or ` : '';
   return `no client reached ${untested.join(', ')} during most of the faults: ${more}allow that with limits.maxUnreachedNodes`;

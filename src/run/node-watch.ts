@@ -1,8 +1,10 @@
 import type { Cluster, ClusterObserver, NodeDeath } from '../cluster/index.ts';
 import {
+  leadingService,
   type Ms,
   type NodeId,
   type NodeObservation,
+  nodesNeededBy,
   type Plan,
   type ResolvedSystem,
   readsStatus,
@@ -39,6 +41,7 @@ export class NodeWatch {
   readonly #nemesis: Nemesis;
   readonly #evidence: LivenessEvidence;
   readonly #excused: NodeId[] = [];
+  readonly #unstarted = new Set<NodeId>();
   #lastLeader: NodeObservation | undefined;
   #isOver = false;
 
@@ -55,7 +58,7 @@ export class NodeWatch {
   }
 
   observer(): ClusterObserver {
-    const { cluster, system, recorder, monotonicStartMs } = this.#options;
+    const { plan, cluster, system, recorder, monotonicStartMs } = this.#options;
     return {
       trace: (item) => {
         if (item.kind !== 'event') return;
@@ -66,7 +69,10 @@ export class NodeWatch {
         this.#nemesis.trace(event);
       },
       died: (death) => {
-        if (cluster.lost(death.node) === undefined && death.diskFailed !== true) this.deaths.push(death);
+        // Many programs exit if they cannot connect at their start. The node must start once the faults have ended.
+        const lackedNeed = death.isStarting === true && nodesNeededBy(plan.system, death.node).length > 0 && !this.late.isHealed;
+        if (lackedNeed) this.#unstarted.add(death.node);
+        else if (cluster.lost(death.node) === undefined && death.diskFailed !== true) this.deaths.push(death);
         else this.#excused.push(death.node);
         recorder.nemesis('node-died', { node: death.node, boot: death.boot, how: death.how });
         this.#nemesis.died(death.node, death.diskFailed);
@@ -81,7 +87,11 @@ export class NodeWatch {
     const { clock } = cluster;
     if (this.#isOver || !readsStatus(system)) return;
     const askedAtMs = roundMs(clock.now());
-    const boots = new Map(this.fitNodes().map((node) => [node, cluster.boot(node)]));
+    const boots = new Map(
+      this.fitNodes()
+        .filter((node) => serviceOf(system, node).observation.readStatus !== undefined)
+        .map((node) => [node, cluster.boot(node)]),
+    );
     askNodes(cluster, system, [...boots.keys()], (bodies) => {
       if (this.#isOver) return;
       // A driver has its own errors for a node that a fault has struck. These classes are those of mistakes in code.
@@ -103,14 +113,19 @@ export class NodeWatch {
 
   remarks(): string[] {
     const excused = this.#excused;
-    if (excused.length === 0) return [];
+    const unstarted = [...this.#unstarted].map((node) => `${node} exited while it started during the faults, which is no violation`);
+    if (excused.length === 0) return unstarted;
     const often = excused.length === 1 ? 'once' : `${excused.length} times`;
-    return [`${[...new Set(excused)].join(', ')} exited ${often} after a fault had made the disk fail, which is no violation`];
+    return [
+      ...unstarted,
+      `${[...new Set(excused)].join(', ')} exited ${often} after a fault had made the disk fail, which is no violation`,
+    ];
   }
 
   #observed(observation: NodeObservation): void {
     const { leads, node, epoch } = observation;
-    if (leads === true && (this.#lastLeader?.node !== node || this.#lastLeader.epoch !== epoch)) {
+    const isCounted = leadingService(this.#options.plan.system)?.nodes.includes(node) !== false;
+    if (leads === true && isCounted && (this.#lastLeader?.node !== node || this.#lastLeader.epoch !== epoch)) {
       this.elections += 1;
       this.#lastLeader = observation;
     }

@@ -12,6 +12,8 @@ export class Recorder {
   readonly #keys = new Set<string>();
   readonly #otherKeys = new Set<string>();
   readonly #tally = { ok: 0, fail: 0, info: 0 };
+  /** Whether an operation that may change something has succeeded. */
+  hasChanged = false;
   #index = 0;
   #time = 0;
 
@@ -47,6 +49,7 @@ export class Recorder {
   /** Must be called when the client knows the completion. */
   complete(process: number, operation: Operation, completion: Completion, node: NodeId | undefined): void {
     this.#tally[completion.type] += 1;
+    this.hasChanged ||= completion.type === 'ok' && !operation.readOnly;
     const value = completion.type === 'ok' && (operation.readOnly || operation.answers === true) ? completion.value : operation.value;
     const event = this.#client(process, completion.type, operation, value, node);
     if (completion.type !== 'ok') event.error = completion.error;

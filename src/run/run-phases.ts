@@ -2,7 +2,6 @@ import type { NodeDeath, StartOptions } from '../cluster/index.ts';
 import {
   type CheckerResult,
   type CorePlan,
-  continuation,
   type Done,
   defined,
   FaultlineError,
@@ -29,6 +28,8 @@ import { awaitConvergence, checkCoreAvailability, coreNodes, lostNodes, timeoutF
 import { readEverywhere } from './final-reads.ts';
 import { type LivenessEvidence, livenessOf, livenessRemarks } from './liveness.ts';
 import { NodeWatch, type NodeWatchOptions } from './node-watch.ts';
+import { awaitRecovery } from './recovery.ts';
+import { startNodes } from './start-nodes.ts';
 import { catchingUncaught } from './uncaught.ts';
 
 export interface RunPhasesOptions extends NodeWatchOptions {
@@ -145,7 +146,13 @@ class Phases implements RunPhases {
     this.#threads = openThreads(options);
     this.#watch = new NodeWatch(options, this.#nemesis, this.#evidence);
     cluster.observe({ ...this.#watch.observer(), failed: (error) => this.#finish(error) });
-    this.#startNodes();
+    startNodes(
+      cluster,
+      plan.system,
+      (node) => this.#startOptions(node),
+      (error) => this.#bootstrapped(error),
+      () => this.#over,
+    );
   }
 
   interrupt(why: string): void {
@@ -187,21 +194,6 @@ class Phases implements RunPhases {
 
   #timeoutFactor(): number {
     return timeoutFactorOf(this.#options.plan, this.#options.violationFound());
-  }
-
-  #startNodes(): void {
-    const { plan, cluster } = this.#options;
-    let left = plan.system.nodes.length;
-    for (const node of plan.system.nodes) {
-      cluster.start(node, this.#startOptions(node), (error) => {
-        if (this.#over) return;
-        if (error !== undefined) return this.#finish(error);
-        left -= 1;
-        if (left > 0) return;
-        if (cluster.bootstrap === undefined) this.#bootstrapped();
-        else cluster.bootstrap(plan.system.config, (failure) => this.#bootstrapped(failure));
-      });
-    }
   }
 
   /** Waits for a leader, so that the load does not begin during an election. If there is none in time, the run goes on. */
@@ -304,11 +296,21 @@ class Phases implements RunPhases {
 
   #finalReads(): void {
     if (this.#over) return;
-    const { plan, cluster, workload, recorder } = this.#options;
-    const boundMs = plan.phases.finalReadsMs;
+    const { plan, cluster } = this.#options;
     this.#enter('final-reads');
+    if (plan.workload.invariants === undefined || this.#evidence.convergence?.state === 'apart') return this.#readEverywhere();
+    const boundMs = plan.phases.convergenceMs * this.#timeoutFactor();
+    awaitRecovery({ threads: this.#threads, nodes: this.#watch.fitNodes(), clock: cluster.clock, boundMs }, (left) => {
+      this.#evidence.unrecovered = left;
+      if (!this.#over) this.#readEverywhere();
+    });
+  }
+
+  #readEverywhere(): void {
+    const { plan, cluster, workload, recorder } = this.#options;
+    const boundMs = plan.phases.finalReadsMs + 2 * Math.max(0, ...(plan.workload.invariants ?? []).map(({ withinMs }) => withinMs));
     const operations = finalOperations(workload, recorder.keys);
-    const again = continuation.bind(undefined, workload);
+    const again = this.#threads[0]?.continuation.bind(this.#threads[0]);
     const reads = { threads: this.#threads, nodes: this.#watch.fitNodes(), operations, again, clock: cluster.clock, boundMs };
     readEverywhere(reads, ({ undone, answers, bypassed }) => {
       if (this.#over) return;
@@ -333,7 +335,7 @@ class Phases implements RunPhases {
     const remarks = [...this.#remarks, ...ofMessages, ...this.#watch.remarks()];
     this.#enter('stop', defined({ counts }));
     for (const thread of this.#threads) thread.close();
-    const evidence = { ...this.#evidence, okCount: recorder.tally.ok, late: this.#watch.late.all };
+    const evidence = { ...this.#evidence, okCount: recorder.tally.ok, hasActed: recorder.hasChanged, late: this.#watch.late.all };
     const isOutside = ({ state, kind }: FaultReport) => state === 'in-force' && !isTolerated(system, kind, plan.system.config);
     const faults = this.#nemesis.reports().map((fault): FaultReport => (isOutside(fault) ? { ...fault, isOutside: true } : fault));
     const outside = faults.filter(isOutside).map(({ id, kind }) => `${id} (${kind})`);

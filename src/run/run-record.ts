@@ -13,6 +13,7 @@ import {
   type ResolvedSystem,
   type RunSummary,
   type RunVerdict,
+  serviceOf,
   type TraceItem,
   toError,
   type Workload,
@@ -89,7 +90,7 @@ export class RunRecord {
     this.coverage = new FaultCoverage(readOnlyOperations(plan, workload), workload.operations);
     this.#checkers = openCheckers({ plan, model: workload.model, traced, checkers, found });
     this.assertions = new AssertionCheck(options.system?.observation.sometimes ?? [], (finding) => found('assertions', finding));
-    this.logs = new LogCheck(options.system?.observation.logPatterns);
+    this.logs = new LogCheck((node) => options.system && serviceOf(options.system, node).observation.logPatterns);
     if (options.system === undefined || !traced) return;
     this.#traceCheck = new TraceCheck({ plan, system: options.system, found: (finding) => found('trace', finding) });
   }
@@ -137,7 +138,13 @@ export class RunRecord {
   /** The results of all checks. Called once, after the phases. */
   results({ liveness, deaths, faults, broken }: RunPhasesResult): Record<string, CheckerResult> {
     const failed = [...deaths, ...(broken instanceof FaultlineError && broken.failedNode !== undefined ? [broken.failedNode] : [])];
-    const logged = this.logs.conclude({ faults, history: this.history, failed, dir: this.#options.writer?.dir });
+    const logged = this.logs.conclude({
+      faults,
+      history: this.history,
+      failed,
+      dir: this.#options.writer?.dir,
+      hasServices: this.#options.plan.system.services !== undefined,
+    });
     this.#logRemarks = logged.remarks;
     return {
       ...this.checkerResults(),

@@ -30,6 +30,7 @@ import {
 } from './run-phases.ts';
 import { RunRecord } from './run-record.ts';
 import { Secrets } from './secrets.ts';
+import { servicesInSimulation } from './systems.ts';
 
 export interface SimulatedRunOptions {
   readonly expansion: Expansion;
@@ -105,7 +106,10 @@ class Simulation {
     this.#writer = writer;
     this.#plan = plan;
     const { from } = plan.system;
-    this.#module = from !== undefined && runsPrograms(system) ? new (programSimulator().ModuleProcess)(from, providedModules) : undefined;
+    this.#module =
+      from !== undefined && runsPrograms(system)
+        ? new (programSimulator().ModuleProcess)(from, providedModules, servicesInSimulation(system))
+        : undefined;
     this.#system = new RunSystem(
       plan,
       mapServices(system, (service) => this.#module?.bridge(service) ?? {}),

@@ -5,12 +5,15 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Model } from 'porcupine-wasm';
+import type { Application } from '../application/index.ts';
 import {
   badInput,
   type Checker,
   defined,
   FaultlineError,
+  formatLocation,
   isFaultlinesKind,
+  isYamlPath,
   type Json,
   liesIn,
   monotonicStartOf,
@@ -34,7 +37,7 @@ import {
   modelNames,
 } from '../registry/index.ts';
 import type { RunReader } from '../store/index.ts';
-import { reservedNames } from '../suite/index.ts';
+import { type ApplicationSource, exportedApplication, readApplication, reservedNames } from '../suite/index.ts';
 import { checkDefinition, completeSystem, type SystemDefinition } from '../system/index.ts';
 import { resolveSystem } from '../system/resolve.ts';
 import { packedFile } from './build-id.ts';
@@ -68,7 +71,7 @@ export async function openSystems(modules: readonly string[], names: readonly st
     try {
       loaded.set(from, await loadSystem(from));
     } catch (error) {
-      failures.set(from, error instanceof FaultlineError ? error : badInput('system-module-broken', String(error)));
+      failures.set(from, error instanceof FaultlineError ? withPlace(error) : badInput('system-module-broken', String(error)));
     }
   }
   if (names.some((name) => builtInSystems.get(name)?.nodes.stdio !== undefined)) await loadProgramSimulator();
@@ -135,6 +138,11 @@ export function* observationsOf(reader: RunReader): Generator<NodeObservation> {
   }
 }
 
+/** The place of a mistake in a system's file goes into the message, because callers add the place that names the system. */
+function withPlace(error: FaultlineError): FaultlineError {
+  return error.place === undefined ? error : badInput(error.code, `${formatLocation(error.place)}: ${error.message}`);
+}
+
 /** Loaded systems by file. A module is checked once, however often it is requested. */
 const opened = new Map<string, ResolvedSystem>();
 
@@ -147,18 +155,7 @@ async function loadSystem(from: string): Promise<ResolvedSystem> {
     const where = file === from ? '' : ` (${file}: plans and --system look from the working folder, suites from their own)`;
     throw badInput('system-module-missing', `expected a module that describes a system, but there is no ${from}${where}`);
   }
-  const exported = await importModule(from, file);
-  if (exported['default'] === undefined) {
-    const names = Object.keys(exported);
-    const got = names.length === 0 ? 'exports nothing' : `exports only ${names.join(', ')}`;
-    throw badInput(
-      'system-module-invalid',
-      `${from}: expected a default export, as in \`export default defineSystem({ ... })\`; the module ${got}`,
-    );
-  }
-  const problems = checkDefinition(exported['default']);
-  if (problems.length > 0) throw badInput('system-module-invalid', `${from}: its default export is no system:\n  ${problems.join('\n  ')}`);
-  const system = resolveSystem(completeSystem(exported['default'] as SystemDefinition, pathToFileURL(file).href), from);
+  const system = isYamlPath(file) ? await loadApplication(readApplication(from), from) : await loadModule(from, file);
   const unknownModels = (system.catalog.workloads ?? []).flatMap(({ name, model }) =>
     typeof model !== 'string' || modelNames.includes(model)
       ? []
@@ -187,11 +184,43 @@ async function loadSystem(from: string): Promise<ResolvedSystem> {
   return system;
 }
 
+async function loadModule(from: string, file: string): Promise<ResolvedSystem> {
+  const exported = await importModule(from, file);
+  if (exported['default'] === undefined) {
+    const names = Object.keys(exported);
+    const got = names.length === 0 ? 'exports nothing' : `exports only ${names.join(', ')}`;
+    throw badInput(
+      'system-module-invalid',
+      `${from}: expected a default export, as in \`export default defineSystem({ ... })\`; the module ${got}`,
+    );
+  }
+  if (Object(exported['default']).services !== undefined) return loadApplication(exportedApplication(exported['default'], from), from);
+  const problems = checkDefinition(exported['default']);
+  if (problems.length > 0) throw badInput('system-module-invalid', `${from}: its default export is no system:\n  ${problems.join('\n  ')}`);
+  return resolveSystem(completeSystem(exported['default'] as SystemDefinition, pathToFileURL(file).href), from);
+}
+
+/** How a simulation gets the services of each application, by its list of services. */
+const applications = new WeakMap<object, Application['define']>();
+
+async function loadApplication(source: ApplicationSource, from: string): Promise<ResolvedSystem> {
+  const { resolveApplication } = await import('../application/index.ts');
+  const { system, define } = resolveApplication(source, from, builtInSystems);
+  applications.set(system.services, define);
+  return system;
+}
+
+export function servicesInSimulation({ services }: ResolvedSystem): Application['define'] | undefined {
+  return applications.get(services);
+}
+
 /**
  * The workloads of transactions, and their checkers. Users' modules had such names before Faultline did, so a module's own workload or
  * checker of one of these names replaces Faultline's.
  */
 export const transactionNames: readonly string[] = ['list-append', 'rw-register', 'bank'];
+
+const replaceableCheckers: readonly string[] = [...transactionNames, 'invariants'];
 
 /** Whether the name stands for one of Faultline's checkers that hold transactions to a consistency level. */
 export function checksTransactions(checker: string, system: SystemPlugins): boolean {
@@ -212,7 +241,7 @@ function takenNames(system: ResolvedSystem): string[] {
     ),
     ...checkersOf(system).flatMap((checker) => {
       const other = checkersFor().get(checker.name) ?? builtInChecks.find(({ name }) => name === checker.name);
-      return other === undefined || other === checker || transactionNames.includes(checker.name) ? [] : [`checker "${checker.name}"`];
+      return other === undefined || other === checker || replaceableCheckers.includes(checker.name) ? [] : [`checker "${checker.name}"`];
     }),
   ];
 }

@@ -12,6 +12,7 @@ import {
   messageOf,
   type NodeId,
   type NodeObservation,
+  nodesForClients,
   serviceOf,
   stateUnder,
 } from '../core/index.ts';
@@ -91,7 +92,7 @@ class FaultTrial {
     this.#expansion = { ...expansion, plan: { ...plan, load } };
     this.#cluster = cluster;
     this.#faultCheck = new FaultCheck(cluster, concurrency, () => {});
-    this.serving = plan.system.nodes[0] ?? '';
+    this.serving = nodesForClients(plan.system)[0] ?? '';
     const noteServing = (event: HistoryEvent): void => {
       if (event.type === 'ok' && workload.operations[event.f]?.readOnly !== true) this.serving = event.node ?? this.serving;
     };

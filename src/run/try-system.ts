@@ -19,14 +19,18 @@ import {
   type Done,
   defined,
   FaultlineError,
+  finalOperations,
   isTolerated,
   type Json,
   type Link,
   type Ms,
   messageOf,
   type NodeId,
+  nodesNeededBy,
+  nodesWithJobs,
   type Operation,
   operationErrors,
+  otherKeys,
   type Plan,
   serviceOf,
   worldNamed,
@@ -39,6 +43,7 @@ import { Recorder } from './recorder.ts';
 import { reservedWords } from './reserved-words.ts';
 import { RunSystem } from './run-phases.ts';
 import { Secrets } from './secrets.ts';
+import { startNodes } from './start-nodes.ts';
 import type { TriedStep } from './try-faults.ts';
 import { tryFaults } from './try-faults.ts';
 
@@ -51,6 +56,7 @@ const modelsOfValueAfter: readonly unknown[] = ['cas-register', 'kv', 'set'];
 /** How long a client tries an operation, and how long nodes may take to exchange something or to agree. */
 const WAIT_MAX_MS: Ms = 10_000;
 const LOOK_AGAIN_MS: Ms = 100;
+const ACTION_DRAWS_MAX = 1000;
 const OTHER_LINKS_MS: Ms = 1000;
 
 /**
@@ -80,7 +86,7 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
         runFolder,
         system,
         credentials,
-        nodes: plan.system.nodes,
+        nodes: nodesWithJobs(plan.system),
         seed: plan.seed,
         forStdio: { config: plan.system.config, workload: plan.workload.name },
       };
@@ -161,7 +167,10 @@ class Trial {
     this.#cluster = cluster;
     this.#report = report;
     this.#nodes = expansion.plan.system.nodes;
-    this.#pairs = this.#nodes.flatMap((from) => this.#nodes.filter((to) => to !== from).map((to) => ({ from, to })));
+    const { system } = expansion.plan;
+    const dialledBy = (node: NodeId): readonly NodeId[] =>
+      system.services === undefined ? this.#nodes : nodesNeededBy(system, node).flat();
+    this.#pairs = this.#nodes.flatMap((from) => dialledBy(from).flatMap((to) => (to === from ? [] : [{ from, to }])));
   }
 
   async run(): Promise<void> {
@@ -170,23 +179,25 @@ class Trial {
     await this.#start();
     // As in a run, clients wait for the first leader, and begin even if there is none in time.
     const before = (await this.#awaitAgreement()).found;
-    const written = await this.#useClient();
+    const hasActions = this.#expansion.plan.workload.invariants !== undefined;
+    const written = hasActions ? await this.#useActions() : await this.#useClient();
     await this.#findPeers();
-    await this.#agree(before);
+    if (!hasActions) await this.#agree(before);
     await this.#comeBack(written);
   }
 
   async #start(): Promise<void> {
     const from = performance.now();
-    const started = await Promise.all(this.#nodes.map((node) => this.#call((done) => this.#cluster.start(node, this.#options(), done))));
-    const failed = started.find((error) => error !== undefined);
+    const { plan, system } = this.#expansion;
+    // The failure of a bootstrap comes when all nodes of its service are up.
+    const failed = await this.#call((done) => startNodes(this.#cluster, plan.system, () => this.#options(), done));
+    const hasBootstrap = plan.system.services === undefined && system.services[0].nodes.bootstrap !== undefined;
+    const areUp = this.#nodes.every((node) => this.#cluster.state(node) === 'up');
     const what = this.#nodes.length === 1 ? 'a node starts, listens and answers' : `${this.#nodes.length} nodes start, listen and answer`;
-    if (failed !== undefined) this.#stop(what, describeFailure(failed));
+    if (failed !== undefined && !(hasBootstrap && areUp)) this.#stop(what, describeFailure(failed));
     this.#report({ what: `${what} (${formatDuration(performance.now() - from)})`, works: true });
-    if (this.#expansion.system.services[0].nodes.bootstrap === undefined) return;
-    const notFormed = await this.#call((done) => this.#cluster.bootstrap?.(this.#options().config, done));
-    if (notFormed !== undefined) this.#stop('the cluster is bootstrapped', describeFailure(notFormed));
-    this.#report({ what: 'the cluster is bootstrapped', works: true });
+    if (failed !== undefined) this.#stop('the cluster is bootstrapped', describeFailure(failed));
+    if (hasBootstrap) this.#report({ what: 'the cluster is bootstrapped', works: true });
   }
 
   #options(): StartOptions {
@@ -237,6 +248,27 @@ class Trial {
     this.#report({ what, works: true, ...(failed.length === 0 ? {} : { advice }) });
     const read = this.#readOf(done[0]?.key);
     return read === undefined ? undefined : { read, value: await this.#read(read, 'a client reads it') };
+  }
+
+  /** Tries each action of an application, and then each query. */
+  async #useActions(): Promise<undefined> {
+    const { workload } = this.#expansion;
+    const ids: string[] = [];
+    const report = async (thread: ClientThread, operation: Operation, what: string): Promise<void> => {
+      const answer = await this.#perform(thread, operation);
+      this.#report({ what, works: typeof answer !== 'string', ...(typeof answer === 'string' && { advice: `It ${answer}` }) });
+    };
+    const thread = this.#openThread();
+    const untried = new Set(Object.keys(workload.operations).filter((f) => workload.operations[f]?.readOnly !== true));
+    for (let draw = 0; untried.size > 0 && draw < ACTION_DRAWS_MAX; draw += 1) {
+      const action = thread.probeWrite(draw, undefined);
+      if (action === undefined || !untried.delete(action.f)) continue;
+      ids.push(...otherKeys(workload, action));
+      await report(thread, action, `the action ${action.f} is acknowledged`);
+    }
+    for (const query of finalOperations(workload, ids))
+      await report(thread, query, `the query of "${workload.invariants?.find(({ f }) => f === query.f)?.name}" is answered`);
+    thread.close();
   }
 
   /** The value of a key; undefined if it cannot be read. */
@@ -294,7 +326,8 @@ class Trial {
     const { meaning = 'an error of the system' } =
       { ...operationErrors, ...this.#expansion.system.clients.errors }[error as CommonError] ?? {};
     const attempts = this.#attempts.size > 1 ? [`Its attempts ended with ${[...this.#attempts].join(', ')}.`] : [];
-    return [`failed with the error \`${error}\` (${meaning}).`, ...attempts, ...new Set(this.#warnings)].join(' ');
+    const said = completion.type === 'fail' && typeof completion.seen === 'string' ? [completion.seen] : [];
+    return [`failed with the error \`${error}\` (${meaning}).`, ...said, ...attempts, ...new Set(this.#warnings)].join(' ');
   }
 
   /** Whether a partition stops any packet. Only the kernel sees what passes no proxy. */
@@ -331,7 +364,9 @@ class Trial {
     }
     if (silent.length === this.#pairs.length) {
       const advice =
-        'Nothing passes between the nodes. If they should replicate, `launch` must give them the addresses in `peers` or in `addresses`.';
+        this.#expansion.plan.system.services === undefined
+          ? 'Nothing passes between the nodes. If they should replicate, `launch` must give them the addresses in `peers` or in `addresses`.'
+          : 'Nothing passes between the services. Give each the address of what it needs, like `{db.url}`, in its `env` or `command`.';
       return this.#report({ what, works: false, advice });
     }
     const unused = silent.map(nameOf).join(', ');
@@ -340,7 +375,9 @@ class Trial {
       works: true,
       ...(silent.length === 0
         ? {}
-        : { advice: `Nothing has passed yet from ${unused}. This is normal if only a leader talks to the others.` }),
+        : {
+            advice: `Nothing has passed yet from ${unused}.${this.#expansion.plan.system.services === undefined ? ' This is normal if only a leader talks to the others.' : ''}`,
+          }),
     });
   }
 

@@ -39,6 +39,7 @@ import {
   type FileUntil,
   type KnownNames,
   knownBeside,
+  moduleOf,
   type OpenKey,
   type Share,
   type SuiteEntry,
@@ -78,7 +79,7 @@ export function buildEntry(expanded: ExpandedEntry, file: string, builtIn: Known
     name: expanded.name,
     ...defined({ description: entry.description }),
     system,
-    workload: buildWorkload(expanded, known, problems),
+    workload: buildWorkload(expanded, known, problems, moduleOf(system, known)?.defaultWorkload),
     load: buildLoad(expanded, problems),
     phases: buildPhases(expanded, problems),
     nemesis: buildNemesis(entry.nemesis, pathOf('nemesis'), system, known, problems),
@@ -103,7 +104,10 @@ function buildSystem({ entry, path, pathOf }: ExpandedEntry, file: string, known
   if (system === '') problems.push(missing('system', path, known.systems));
   const { ref, bugs } =
     system === '' ? { ref: { name: '' }, bugs: undefined } : knownSystem(system, file, known, pathOf('system'), problems);
-  const names = typeof nodes === 'number' ? Array.from({ length: nodes }, (_, i) => `n${i + 1}`) : nodes;
+  const fixed = moduleOf(ref, known)?.nodes;
+  if (fixed !== undefined && entry.nodes !== undefined)
+    problems.push(badValue(pathOf('nodes'), 'expected no nodes for a system with services, got some; each service has `replicas`'));
+  const names = fixed ?? (typeof nodes === 'number' ? Array.from({ length: nodes }, (_, i) => `n${i + 1}`) : nodes);
   for (const [i, node] of names.entries()) {
     const path = [...pathOf('nodes'), i];
     if (!/^[A-Za-z][A-Za-z0-9-]{0,31}$/.test(node) || /^c\d+$/.test(node) || reservedNames.includes(node)) {
@@ -138,8 +142,8 @@ function buildVariants(
   return variants;
 }
 
-function buildWorkload({ entry, path, pathOf }: ExpandedEntry, known: KnownNames, problems: Problem[]): EntryWorkload {
-  const { workload } = entry;
+function buildWorkload({ entry, path, pathOf }: ExpandedEntry, known: KnownNames, problems: Problem[], otherwise?: string): EntryWorkload {
+  const { workload = otherwise } = entry;
   if (workload === undefined) {
     problems.push(missing('workload', path, known.workloads));
     return { name: '' };
@@ -318,6 +322,7 @@ function buildSteps(steps: readonly FileStep[], path: Path, problems: Problem[])
 
 /** Converts the path of a field in a built step to its path in the file. */
 export function filePathOf(step: FileStep, [field, ...rest]: Path): Path {
+  if (step['between'] !== undefined && (field === 'from' || field === 'to')) return ['between', field === 'from' ? 0 : 1, ...rest];
   if (field === 'when') return rest[0] === 'after' ? rest : ['on', ...rest];
   return field === 'id' && step.id === undefined ? [] : [field ?? '', ...rest];
 }
@@ -373,7 +378,20 @@ function buildWhen({ at, event, match, occurrence, within, after }: FileUntil, b
   };
 }
 
-function buildFault(step: FileFault, builder: Builder): FaultSpec {
+/** `between` is a short form for `from`, `to` and `bothWays`. A partition between two ends drops all that they send each other. */
+function withoutBetween({ between, ...step }: FileFault, builder: Builder): FileFault {
+  const ends = step.kind === 'partition' ? ['shape'] : Object.hasOwn(faultKindOf(step.kind)?.fields ?? {}, 'from') ? ['from', 'to'] : [];
+  const wrong = [...ends, ...(between === undefined ? [] : ['target'])].find(
+    (end) => (step[end] === undefined) === (between === undefined),
+  );
+  if (wrong !== undefined)
+    builder.problem(`expected either \`between\` or \`${wrong}\`, got ${between === undefined ? 'neither' : 'both'}`);
+  if (!Array.isArray(between)) return step as FileFault;
+  return { ...step, kind: step.kind === 'partition' ? 'drop' : step.kind, from: between[0], to: between[1], bothWays: true };
+}
+
+function buildFault(given: FileFault, builder: Builder): FaultSpec {
+  const step = withoutBetween(given, builder);
   const { fields, either }: Pick<AnyFault, 'fields' | 'either'> = faultKindOf(step.kind) ?? { fields: onNodes };
   if (either?.every((field) => step[field] === undefined)) {
     builder.problem(`expected ${either.map((field) => `\`${field}\``).join(', ')} or both, got neither`);

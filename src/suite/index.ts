@@ -3,11 +3,13 @@
  * a `Plan`. The known names of systems, workloads, checkers, faults and bugs are passed in as data. Each mistake is reported with file,
  * line and column, the expected and the actual value, and the name that was probably meant.
  */
+
+export { type ApplicationSource, applicationJsonSchema, exportedApplication, readApplication } from './application-schema.ts';
 export { reservedNames } from './check-steps.ts';
 export { isPlanFile, readInputFile } from './input-file.ts';
 export { loadSuite, modulesOfSuite, parseSuite, suiteFaultError, systemsOfSuite } from './load-suite.ts';
 export { parsePlan, planFaultError } from './parse-plan.ts';
-export type { FaultProblem } from './problems.ts';
+export type { FaultProblem, Path, Problem } from './problems.ts';
 export type { KnownModule, KnownNames, Suite, SuiteEntry } from './suite.ts';
 export { suiteJsonSchema } from './suite-schema.ts';
 export { isLikePath, isModulePath, moduleFrom } from './system-module.ts';

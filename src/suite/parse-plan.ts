@@ -202,6 +202,18 @@ const plan = z.strictObject({
     epochName: z.exactOptional(name),
     lies: z.exactOptional(z.array(name)),
     nodes: z.array(name).min(1).max(maxNodeCount),
+    services: z.exactOptional(
+      z.array(
+        z.strictObject({
+          name,
+          nodes: z.array(name).min(1),
+          needs: z.array(name),
+          runs: z.enum(['server', 'worker', 'job']),
+          takesClients: z.boolean(),
+          hasLeader: z.boolean(),
+        }),
+      ),
+    ),
     args: z.array(z.string()),
     variants: z.record(z.string(), name),
     config: json,
@@ -215,6 +227,17 @@ const plan = z.strictObject({
     model: z.exactOptional(name),
     readOnly: z.exactOptional(z.array(name)),
     consistency: z.exactOptional(z.enum(consistencyLevels)),
+    invariants: z.exactOptional(
+      z.array(
+        z.strictObject({
+          name,
+          f: name,
+          kind: z.enum(['once', 'always', 'eventually']),
+          action: z.exactOptional(name),
+          withinMs: z.number().min(0),
+        }),
+      ),
+    ),
     queue: z.exactOptional(
       z.strictObject({ delivery: z.exactOptional(z.enum(deliveries)), unansweredDequeue: z.exactOptional(z.enum(unansweredDequeues)) }),
     ),

@@ -52,7 +52,7 @@ export function errorOf(problems: readonly PlacedProblem[]): FaultlineError | un
 /** Adds the place in the file to each problem, and the path to its message. */
 export function placeProblems(
   problems: readonly Problem[],
-  kind: 'suite' | 'plan',
+  kind: 'suite' | 'plan' | 'system',
   placeOf: (path: Path, at?: 'key') => SourceLocation,
 ): PlacedProblem[] {
   return problems.map(({ code, message, path, at }) => ({

@@ -74,12 +74,19 @@ export function stepUnion(
     Object.fromEntries(
       Object.entries(fields).map(([name, { holds, about = '', among = [], optional, otherwise }]) => {
         const schema = holds === 'choice' ? z.enum(among) : holds === 'flag' ? z.boolean().describe(about) : schemas[holds](about);
-        const mayMiss = optional === true || (where === 'suite' && otherwise !== undefined);
+        const mayMiss =
+          optional === true ||
+          (where === 'suite' && name === 'shape') ||
+          (where === 'suite' && (otherwise !== undefined || holds === 'links'));
         return [where === 'suite' ? nameInSuite(name) : name, mayMiss ? z.exactOptional(schema) : schema];
       }),
     );
   const kinds = [...Object.entries(faultKinds), ...systemFaults.map((kind) => [kind, { fields: onNodes }] as const)];
-  const [first, ...others] = kinds.map(([kind, { fields }]) => z.strictObject({ kind: z.literal(kind), ...shapeOf(fields), ...timing }));
+  const betweenOf = (kind: string, fields: object): z.ZodRawShape =>
+    where === 'suite' && ('from' in fields || kind === 'partition') ? { between } : {};
+  const [first, ...others] = kinds.map(([kind, { fields }]) =>
+    z.strictObject({ kind: z.literal(kind), ...shapeOf(fields), ...betweenOf(kind, fields), ...timing }),
+  );
   return first === undefined ? z.never() : z.discriminatedUnion('kind', [first, ...others]);
 }
 
@@ -124,6 +131,10 @@ const targetSchema: z.ZodType<Target> = z
 const end: z.ZodType<LinkEnd> = z
   .union([name, names], { error: 'expected an end of links: nodes, clients, any, a role, a node, or a list of nodes' })
   .meta({ id: 'linkEnd', description: 'One end of links: nodes, clients, any, or a target' });
+
+const between = z.exactOptional(
+  z.array(end).length(2).describe('The two ends of the links, like two services; both directions are struck'),
+);
 
 const match = z
   .strictObject({

@@ -9,6 +9,7 @@ import type {
   LoadPlan,
   MatrixPlace,
   Ms,
+  NodeId,
   PhasesPlan,
   SystemPlan,
   WorkloadPlan,
@@ -90,13 +91,21 @@ export interface KnownNames {
 export type KnownModule =
   | ({ readonly name: string; readonly bugs: readonly string[] } & Partial<Pick<KnownNames, 'workloads' | 'checkers'>> & {
         readonly roles?: readonly string[];
+        /** The next two only for a system with services. */
+        readonly nodes?: readonly NodeId[];
+        readonly defaultWorkload?: string;
       })
   | { readonly code: string; readonly message: string };
 
-/** The names that may be used with this system: the built-in ones, and those that its module adds. */
-export function knownBeside({ from }: Pick<SystemPlan, 'from'>, known: KnownNames): KnownNames {
+export function moduleOf({ from }: Pick<SystemPlan, 'from'>, known: KnownNames): Extract<KnownModule, { name: string }> | undefined {
   const module = from === undefined ? undefined : known.modules?.get(from);
-  if (module === undefined || !('name' in module)) return known;
+  return module !== undefined && 'name' in module ? module : undefined;
+}
+
+/** The names that may be used with this system: the built-in ones, and those that its module adds. */
+export function knownBeside(system: Pick<SystemPlan, 'from'>, known: KnownNames): KnownNames {
+  const module = moduleOf(system, known);
+  if (module === undefined) return known;
   const { workloads = [], checkers = [], roles = [] } = module;
   return {
     ...known,

@@ -11,7 +11,7 @@ export function isModulePath(system: string): boolean {
 
 /** Whether the text was probably meant as a path, although it does not begin like one. */
 export function isLikePath(system: string): boolean {
-  return !isModulePath(system) && (system.includes('/') || /\.[cm]?[jt]s$/.test(system));
+  return !isModulePath(system) && (system.includes('/') || /\.(?:[cm]?[jt]s|ya?ml)$/.test(system));
 }
 
 /** Converts a path relative to `folder` to the form that plans use. */

@@ -101,7 +101,7 @@ export function command(sidecars: readonly string[] = []): Schema {
   return shape(
     'a command',
     { ...program, ...(sidecars.length > 0 && further) },
-    { env: z.unknown(), listens, ...(sidecars.length === 0 && further) },
+    { env: z.unknown(), cwd: aString, listens, ...(sidecars.length === 0 && further) },
   );
 }
 

@@ -11,6 +11,7 @@ import {
   type System,
   type Variant,
 } from '../core/index.ts';
+import type { ApplicationDefinition } from './application.ts';
 import { type ClientContext, type DefinedSystem, type DeprecatedDefinition, fromLeads } from './deprecated.ts';
 import { type Field, fields } from './fields.ts';
 import { fromProtocol, type Protocol } from './protocol.ts';
@@ -64,11 +65,18 @@ type TypedDefinition<Config> = Omit<SystemDefinition, 'config' | keyof ReadsSett
  * with the description. A built-in system with a `protocol` passes `import.meta.url`; for a user's module the URL is known.
  */
 export function defineSystem<Config extends object = JsonObject>(definition: TypedDefinition<Config>, module?: string): DefinedSystem;
+/** A system with services is checked when it is loaded, because it may `use` the systems that Faultline ships. */
+export function defineSystem(definition: ApplicationDefinition): ApplicationDefinition;
 export function defineSystem(definition: SystemDefinition, module?: string): DefinedSystem;
-export function defineSystem(definition: SystemDefinition, module?: string): DefinedSystem {
+export function defineSystem(definition: SystemDefinition | ApplicationDefinition, module?: string): DefinedSystem | ApplicationDefinition {
+  if (hasServices(definition)) return definition;
   const problems = checkDefinition(definition);
   if (problems.length > 0) throw badInput('bad-system', problems.join('\n  '));
   return completeSystem(definition, module);
+}
+
+function hasServices(definition: unknown): definition is ApplicationDefinition {
+  return Object(definition).services !== undefined;
 }
 
 const definitionSchema = is.checked<SystemDefinition>(

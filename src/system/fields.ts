@@ -125,6 +125,14 @@ export const fieldGroups: Table = {
   clients: {
     client: { schema: aFunction, settings: completeContext, guard: (open, guard, _name, { errors }) => guardClients(open, guard, errors) },
     transport: { schema: is.oneOf(['http', 'stream']) },
+    url: { schema: aString },
+    driver: {
+      schema: is.shape(
+        'a driver',
+        { language: aName, open: aFunction },
+        { create: is.shape('a database to create', { url: aString, statement: aString }) },
+      ),
+    },
     errors: { schema: is.errors },
     appliesOnce: flag,
     singleAttempt: flag,

@@ -141,7 +141,10 @@ describe('a guarded system', () => {
     [undefined, 'expected a command: an object with file, args, got nothing'],
     [{ file: '/bin/x', args: ['--port', 4000] }, 'args[1]: expected a string, got 4000'],
     [{ file: '/bin/x', args: [], listen: {} }, 'listen: expected no field of this name; did you mean "listens"?'],
-    [{ file: '/bin/x', args: [], zebra: {} }, 'zebra: expected no field of this name; a command has file, args, env, listens, sidecars'],
+    [
+      { file: '/bin/x', args: [], zebra: {} },
+      'zebra: expected no field of this name; a command has file, args, env, cwd, listens, sidecars',
+    ],
     [{ file: '/bin/x', args: [], listens: { client: 4000 } }, 'listens: expected { client, peer, status? }'],
   ])('throws for the invalid launch command %j', (command, words) => {
     const { system } = guarded({ launch: () => command as never });

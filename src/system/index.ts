@@ -22,6 +22,8 @@ export type {
   ControlledCluster,
   DirectedPlan,
   DrawSetting,
+  Driver,
+  DriverSession,
   ErrorMeaning,
   FinalRead,
   Finding,
@@ -97,6 +99,7 @@ export {
   type WriteResult,
   writeResponse,
 } from '../state-machine/index.ts';
+export type * from './application.ts';
 export { checkDefinition, completeSystem, defineSystem, type PublicDefinition as SystemDefinition } from './define-system.ts';
 export type { ClientContext, NodeLaunch, System } from './deprecated.ts';
 export { guardWorkload } from './guard-workload.ts';

@@ -5,10 +5,10 @@ import {
   majority,
   type ResolvedService,
   type ResolvedSystem,
+  type ServicePlan,
   type System,
-  type SystemCatalog,
-  type SystemIdentity,
 } from '../core/index.ts';
+import { combine } from './combine.ts';
 import type { System as PublicSystem } from './deprecated.ts';
 import { fieldGroups, fields } from './fields.ts';
 import { Guard } from './module-failure.ts';
@@ -19,6 +19,20 @@ type Failed = (error: FaultlineError) => void;
 export function resolveSystem(system: System, from?: string): ResolvedSystem {
   const checked = from === undefined ? system : withCheckedAnswers(system, from);
   return combine(groupOf(checked, 'identity'), [groupsOf(checked)], groupOf(checked, 'catalog'));
+}
+
+/** `services`: each as a complete system, with its place among the others. `whole`: the name, the settings and the catalog. */
+export function resolveServices(
+  whole: System,
+  services: readonly (System & { readonly layout: ServicePlan })[],
+  from: string,
+): ResolvedSystem {
+  const resolved = services.map((service) => ({ ...groupsOf(withCheckedAnswers(service, from)), layout: service.layout }));
+  return combine(
+    groupOf(whole, 'identity'),
+    resolved as unknown as ResolvedSystem['services'],
+    groupOf(withCheckedAnswers(whole, from), 'catalog'),
+  );
 }
 
 /** `guardSystem` for a resolved system. */
@@ -37,11 +51,6 @@ export function mapServices(system: ResolvedSystem, change: (service: ResolvedSe
   const [first, ...others] = system.services;
   const changed = (service: ResolvedService): ResolvedService => ({ ...service, ...change(service) });
   return combine(system, [changed(first), ...others.map(changed)], system.catalog);
-}
-
-function combine(identity: SystemIdentity, services: ResolvedSystem['services'], catalog: SystemCatalog): ResolvedSystem {
-  const { name, description, config } = identity;
-  return { ...services[0], name, description, config, services, catalog };
 }
 
 /**

@@ -118,7 +118,11 @@ export const checkers: Schema = z.array(z.union([aString, checker]), 'a list of 
 const operation = shape(
   'an operation',
   { weight: notNegative },
-  { ...each(onlyTrue, 'readOnly', 'answers', 'keyless'), ...each(aFunction, 'value', 'leaves', 'keys', 'onlyReads', 'observed', 'again') },
+  {
+    ...each(onlyTrue, 'readOnly', 'answers', 'keyless'),
+    ...each(aFunction, 'value', 'leaves', 'keys', 'onlyReads', 'observed', 'again'),
+    service: aName,
+  },
 );
 
 /** The `Model` type of porcupine-wasm. */

@@ -17,6 +17,7 @@ import {
   type JsonObject,
   type LimitsPlan,
   type LoadPlan,
+  layoutOf,
   type Ms,
   type NodeId,
   type PhasesPlan,
@@ -107,6 +108,9 @@ function randomPlan(entry: SuiteEntry, seed: number, kept: Kept, systems: System
 }
 
 function swarmPlan(entry: SuiteEntry, seed: number, strategy: 'swarm' | 'pct', kept: Kept, systems: Systems, world: WorldName): Plan {
+  // Services have their own nodes, and a schedule that suits them.
+  if (layoutOf(subjectsOf(entry, systems).system) !== undefined)
+    return worldNamed(world).virtualTime ? randomPlan(entry, seed, kept, systems) : planOf(entry, seed, systems, world);
   const plan = planOf(swarmEntry(entry, seed, kept, systems, world), seed, systems, world);
   const { nodes, config } = plan.system;
   const { system } = subjectsOf(entry, systems);

@@ -11,6 +11,7 @@ import {
   type NodeId,
   type ResolvedSystem,
   type RunState,
+  serviceOf,
   type ThreadId,
 } from '../../core/index.ts';
 import { type Credentials, createLinkTable, type LinkTable } from '../../network/index.ts';
@@ -89,7 +90,10 @@ interface Bookkeeping extends Omit<LocalClusterOptions, 'machines'> {
   readonly stopTimeoutMs: Ms;
 }
 
-export interface ClusterParts extends Bookkeeping, Pick<NodeContext, 'user' | 'workFolder' | 'machines' | 'clocks' | 'stdio'> {
+export interface ClusterParts
+  extends Bookkeeping,
+    Pick<MachinesOptions, 'userOf'>,
+    Pick<NodeContext, 'workFolder' | 'machines' | 'clocks' | 'stdio'> {
   readonly outputs: NodeOutputs;
   readonly addresses: NodeAddresses;
   readonly hosts: NodeAddresses['hosts'];
@@ -137,14 +141,16 @@ function createBookkeeping({ machines: _, ...options }: LocalClusterOptions, gua
 /** The user, folders, machines, clocks and output files of the nodes. */
 function openPlaces(base: Bookkeeping, createMachines: LocalClusterOptions['machines']) {
   const { system, nodes, runId, runFolder, table, clock, secrets, observers, localNodes } = base;
-  const user = findNodeUser(system.nodes.user);
+  const users = new Map(system.services.map((service) => [service, findNodeUser(service.nodes.user)]));
+  const userOf = (node: NodeId) => users.get(serviceOf(system, node));
+  const user = [...users.values()].find((each) => each !== undefined);
   let clocks: NodeClocks | undefined;
   try {
     const workFolder = createWorkFolder(runFolder, runId, user);
     const dialled = (thread: ThreadId, node: NodeId): void => {
       for (const observer of observers) observer.dialled?.(thread, node);
     };
-    const machines = createMachines?.({ nodes, system, table, user, folder: workFolder, dialled, failed: base.drive.abandon });
+    const machines = createMachines?.({ nodes, system, table, userOf, folder: workFolder, dialled, failed: base.drive.abandon });
     if (base.separateClocks === true) {
       const isRunning = (node: NodeId): boolean => localNodes.get(node)?.state() === 'up';
       clocks = createNodeClocks({ folder: join(runFolder, 'work'), runId, clock, isRunning, isPublic: machines !== undefined }, nodes);
@@ -157,7 +163,7 @@ function openPlaces(base: Bookkeeping, createMachines: LocalClusterOptions['mach
       expose,
       ...defined({ filter: secrets?.filter, isEmpty: secrets?.isEmpty }),
     });
-    return { user, workFolder, machines, clocks, outputs };
+    return { userOf, workFolder, machines, clocks, outputs };
   } catch (error) {
     clocks?.close();
     if (user !== undefined) removeInside('/tmp', outsideWorkOf(runId));

@@ -21,6 +21,7 @@ import { type NodeContext, spawnOptionsOf } from './node-context.ts';
 import { notRestoredCode } from './node-disks.ts';
 import type { Outage } from './outages.ts';
 import { realCapabilities, requirePlatform } from './platform.ts';
+import { RUN_VARIABLE } from './process-tree.ts';
 import { dialledPorts, findHolder } from './procfs.ts';
 import { openProxies, type Proxies } from './proxies.ts';
 import { probeNode, statusOf } from './readiness.ts';
@@ -92,8 +93,8 @@ function openProxiesOf(parts: ClusterParts, done: (error: Error | undefined, pro
       ...parts,
       nodes: parts.stdio === undefined ? parts.nodes : [],
       ports: (node) => localNodes.get(node)?.ports(),
-      peerPort: (node) => localNodes.get(node)?.peerPort(),
-      sidecarPort: (node, name) => parts.addresses.namedPort(node, name),
+      peerPort: (node) => localNodes.get(node)?.listening()?.peer,
+      sidecarPort: (node, name) => parts.addresses.namedPort(node, name) ?? localNodes.get(node)?.listening()?.[name as keyof Listening],
       diallerOf: (socket) =>
         machines === undefined
           ? findHolder(socket, new Map([...localNodes].map(([node, localNode]) => [node, treesOf(localNode)])))
@@ -120,7 +121,7 @@ function moduleCallsOf(parts: ClusterParts, proxies: Proxies): ModuleCalls {
     isUp: (node) => localNodes.get(node)?.state() === 'up',
     spawnOptions(node, { env = {} }) {
       parts.secrets?.learn?.(env);
-      return spawnOptionsOf(node, { ...parts, output: parts.outputs.of(node) });
+      return spawnOptionsOf(node, { ...parts, user: parts.userOf(node), output: parts.outputs.of(node) });
     },
   });
 }
@@ -131,6 +132,8 @@ function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
   return {
     ...open,
     service,
+    user: open.userOf(node),
+    otherPorts: () => (service.layout === undefined ? undefined : addresses.otherPorts(proxies, node)),
     output: open.outputs.of(node),
     peers: () => addresses.peers(proxies, node),
     addresses: () => addresses.shared(proxies),
@@ -157,7 +160,8 @@ function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
     },
     died(death, isStarting) {
       if (isStarting && disks.refused(node)) return;
-      for (const observer of [...observers]) observer.died?.({ ...death, ...(disks.hasFailed(node) ? { diskFailed: true } : {}) });
+      for (const observer of [...observers])
+        observer.died?.({ ...death, ...(isStarting && { isStarting }), ...(disks.hasFailed(node) ? { diskFailed: true } : {}) });
     },
     late(start) {
       for (const observer of [...observers]) observer.late?.(start);
@@ -183,6 +187,11 @@ function clusterOf(open: OpenCluster): LocalCluster {
     capabilities: capabilitiesOf(open),
     monotonicStartMs: runClock.monotonicStartMs,
     hosts: open.hosts,
+    processEnv: { [RUN_VARIABLE]: open.runId },
+    directAddress(node) {
+      const port = localNodes.get(node)?.ports()?.client;
+      return port === undefined ? undefined : { host: open.hosts[node] ?? '', port };
+    },
     runState: open.runState,
     scheme: open.credentials.ca === undefined ? 'http' : 'https',
     ...defined({ client: machines?.client }),
@@ -208,14 +217,18 @@ function clusterOf(open: OpenCluster): LocalCluster {
 
 function systemCalls({ system, nodes, disks, calls, drive, readyTimeoutMs }: OpenCluster): Pick<Cluster, 'bootstrap' | 'control'> {
   return {
-    bootstrap(config, done) {
-      const { bootstrap } = system.services[0].nodes;
+    bootstrap(node, config, done) {
+      const { nodes: how, layout } = serviceOf(system, node);
+      const { bootstrap } = how;
       if (bootstrap === undefined) return done();
       const act = async (running: RunningCluster): Promise<void> => {
         await bootstrap(running);
-        await Promise.all(nodes.map(disks.sync));
+        await Promise.all((layout?.nodes ?? nodes).map(disks.sync));
       };
-      calls.call({ name: 'bootstrap', config, timeoutMs: readyTimeoutMs, act }, drive.bound(done));
+      calls.call(
+        { name: layout === undefined ? 'bootstrap' : `the set-up of ${layout.name}`, config, timeoutMs: readyTimeoutMs, act },
+        drive.bound(done),
+      );
     },
     control({ name, config, act }, done) {
       const answer = drive.bound(done);

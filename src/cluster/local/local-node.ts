@@ -1,6 +1,8 @@
 import {
   type Done,
   defined,
+  describeExit,
+  explainLog,
   FaultlineError,
   type LaunchCommand,
   type Listening,
@@ -44,8 +46,8 @@ export interface LocalNode {
   pids(): number[];
   /** For faults that strike a single program of the node. */
   programs(): NodePrograms['controls'];
-  /** The port of its current process for peers. If the launch command names it, it is known before the node is ready. */
-  peerPort(): number | undefined;
+  /** Like `ports`, but if the launch command names them, they are known before the node is ready. */
+  listening(): Listening | undefined;
   start(options: StartOptions, done: Started): void;
   kill(done: Done): void;
   pause(done: Done): void;
@@ -107,7 +109,7 @@ export function createLocalNode(node: NodeId, context: NodeContext): LocalNode {
     trees: () => self.current?.trees().map(({ tree }) => tree) ?? [],
     pids: () => self.current?.trees().flatMap(({ tree }) => tree.pids()) ?? [],
     programs: () => self.current?.controls ?? {},
-    peerPort: () => self.ports?.peer ?? self.current?.listens?.peer,
+    listening: () => self.ports ?? (self.current?.listens && { status: self.current.listens.client, ...self.current.listens }),
     start: (options, done) => start(self, options, done),
     kill: (done) => (self.current === undefined ? later(done, self.isDown('kill')) : endProcess(self, self.current, done)),
     pause: (done) => pause(self, done),
@@ -200,6 +202,7 @@ function startProcess(self: NodeRecord, command: LaunchCommand, { timeoutFactor 
   process.whenExited((exit) => exited(self, process, exit));
   const { listens } = command;
   const { service, clock, sharedMemory, machines, runId, credentials, runState } = context;
+  if (service.layout?.runs === 'job') return awaitJob(self, process, done);
   // A node that prints a ready line need not be asked. With TLS it is asked nevertheless, so that a wrong certificate is reported here.
   const ready = service.probes.ready ?? (listens === undefined && credentials.ca === undefined ? undefined : service.probes.status);
   const refusals = refusalsFrom(node, context.refusals);
@@ -229,9 +232,28 @@ function startProcess(self: NodeRecord, command: LaunchCommand, { timeoutFactor 
     else endedUnready(self, listens, error, done);
   };
   const wait = { node, runId, credentials, runState, process, sidecarPorts, clock, timeoutMs, ready, refusals };
-  const place = { host: context.hosts?.[node], listens: machines?.listens.bind(machines, node) };
+  const place = {
+    hasPorts: service.layout?.runs !== 'worker',
+    host: context.hosts?.[node],
+    listens: machines?.listens.bind(machines, node),
+  };
   if (context.stdio === undefined) awaitReady({ ...wait, ...place }, concluded);
   else context.stdio.attach({ ...wait, boot: self.boot }, (error) => concluded(error, error ? undefined : context.ports(node)));
+}
+
+function awaitJob({ node, context, shownLogFile }: NodeRecord, process: NodePrograms, done: Done): void {
+  const { clock, readyTimeoutMs } = context;
+  let late: string | undefined;
+  const deadline = clock.timer(readyTimeoutMs, () => {
+    late = `did not end within ${readyTimeoutMs} ms (readyTimeout)`;
+    process.kill();
+  });
+  process.whenExited(({ how }) => {
+    clock.cancel(deadline);
+    if (how === 'exit code 0') return done();
+    const failedNode = { node, what: late ?? describeExit(how), ...explainLog(process.lastLines()), logFile: shownLogFile };
+    done(new FaultlineError('job-failed', [`The job ${node} ${failedNode.what}.`, ...failedNode.lastLines].join('\n  '), { failedNode }));
+  });
 }
 
 /** The node was ready before, so its set-up is correct and the late start is reported, unless another process uses its ports. */
@@ -276,7 +298,8 @@ function spawn(self: NodeRecord, command: LaunchCommand): NodePrograms {
     name: service.name,
     heading: `${node}, start ${self.boot + 1}`,
     isOnMachine: machines?.runs.bind(machines, node),
-    isStarting: () => self.state === 'starting',
+    // A job is over when its command exits, whatever it has left running.
+    isStarting: () => self.state === 'starting' && service.layout?.runs !== 'job',
     pipeFolder: context.stdio === undefined ? undefined : context.workFolder,
   });
   self.boot += 1;

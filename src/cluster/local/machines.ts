@@ -10,8 +10,8 @@ import type {
   Listening,
   NodeId,
   ProgramCommand,
+  ResolvedService,
   ResolvedSystem,
-  ServiceNodes,
   ThreadId,
 } from '../../core/index.ts';
 import type { LinkTable } from '../../network/index.ts';
@@ -48,7 +48,7 @@ export interface MachinesOptions {
   readonly nodes: readonly NodeId[];
   readonly system: ResolvedSystem;
   readonly table: LinkTable;
-  readonly user: NodeUser | undefined;
+  userOf(node: NodeId): NodeUser | undefined;
   /** A temporary folder of the run. */
   readonly folder: string;
   /** See `ClusterObserver`. */
@@ -76,9 +76,12 @@ export interface ProxyPort {
   readonly dialler?: NodeId;
 }
 
-/** The names of the ports that get proxies besides the peer port: those of sidecars, and the declared ones, each port once. */
-export function otherPortNames({ ports, sidecars = [] }: ServiceNodes): string[] {
+/**
+ * The names of the ports that get proxies besides the peer port: those of sidecars, and the declared ones, each port once. In a system with
+ * services, nodes also dial each other's client and status ports.
+ */
+export function otherPortNames({ nodes: { ports, sidecars = [] }, layout }: ResolvedService): string[] {
   const seen = new Set([ports?.peer, ...sidecars.map((name) => ports?.[name])]);
   const declared = Object.entries(ports ?? {}).filter(([, port]) => port !== undefined && !seen.has(port) && seen.add(port));
-  return [...sidecars, ...declared.map(([name]) => name)];
+  return [...sidecars, ...declared.map(([name]) => name), ...(layout !== undefined && ports === undefined ? ['client', 'status'] : [])];
 }

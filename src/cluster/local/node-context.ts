@@ -50,6 +50,7 @@ export interface NodeContext {
   peers(node: NodeId): Readonly<Record<NodeId, string>>;
   /** The address at which every node can dial each node. */
   addresses(): Readonly<Record<NodeId, string>>;
+  otherPorts?(): NodeLaunch['otherPorts'];
   /** The port of each sidecar of this node, and its address on all nodes. */
   sidecars(node: NodeId): NodeLaunch['sidecars'];
   /** The refused connections between this node and its peers so far. */
@@ -112,7 +113,7 @@ export function prepareLaunch(node: NodeId, boot: number, options: StartOptions,
     addresses: context.addresses(),
     sidecars: context.sidecars(node),
     ports: context.ports(node),
-    ...defined({ variant }),
+    ...defined({ variant, otherPorts: context.otherPorts?.() }),
     args,
     config,
     state: runState,

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdirSync, rmdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { FaultlineError } from '../../core/index.ts';
+import { FaultlineError, type ProgramCommand } from '../../core/index.ts';
 
 export interface NodeUser {
   readonly name: string;
@@ -46,6 +46,11 @@ export function createWorkFolder(runFolder: string, runId: string, user: NodeUse
   rmdirSync(work);
   symlinkSync(outside, work);
   return outside;
+}
+
+/** The working folder of a command; undefined if it names none that its user may enter. */
+export function folderOf({ cwd }: ProgramCommand, user: NodeUser | undefined): string | undefined {
+  return cwd === undefined || (user !== undefined && !canEnter(user, cwd)) ? undefined : cwd;
 }
 
 function canEnter({ uid, gid }: Pick<NodeUser, 'uid' | 'gid'>, folder: string): boolean {

@@ -3,6 +3,7 @@ import { createRequire } from 'node:module';
 import { delimiter, join, resolve } from 'node:path';
 import {
   type Clock,
+  defined,
   FaultlineError,
   type JsonObject,
   type Ms,
@@ -13,7 +14,7 @@ import {
 } from '../../core/index.ts';
 import { openLogPart, readLastLines } from './log-file.ts';
 import { type LogLines, openLogPipe } from './log-pipe.ts';
-import type { NodeUser } from './node-user.ts';
+import { folderOf, type NodeUser } from './node-user.ts';
 import { openPipes, type Pipes } from './pipes.ts';
 import { hasMark, isOfRun, MARK_VARIABLE, NODE_VARIABLE, newMark, ProcessTree, RUN_VARIABLE, send, withLimitMark } from './process-tree.ts';
 import { isListening, readStartTime } from './procfs.ts';
@@ -97,7 +98,8 @@ export interface SpawnOptions {
 export function spawnProcess(options: SpawnOptions): NodeProcess {
   const { node, clock, command, runId, logFile, shownLogFile = logFile, environment, filter, heading, sharedMemory, user } = options;
   const mark = newMark(runId);
-  const program = { file: programOf(node, command), args: command.args };
+  const cwd = folderOf(command, user);
+  const program = { file: programOf(node, command), args: command.args, ...defined({ cwd }) };
   const { file, args } = withLimitMark(options.wrap?.(program) ?? program, mark);
   const log = openLogPart(logFile, heading, options.logPipe?.lines);
   const logPipe = options.logPipe && openLogPipe({ ...options.logPipe, name: node, user, log: log.fd });
@@ -116,6 +118,7 @@ export function spawnProcess(options: SpawnOptions): NodeProcess {
     stdout: stdout as 'pipe',
     stderr: descriptor,
     ...(user === undefined || options.wrap !== undefined ? {} : { uid: user.uid, gid: user.gid, cwd: user.cwd }),
+    ...defined({ cwd }),
     env: {
       ...inherited(user),
       ...command.env,

@@ -10,6 +10,7 @@ import {
   type NodeId,
   type ResolvedSystem,
   type SentFrame,
+  serviceOf,
   type ThreadId,
 } from '../../core/index.ts';
 import {
@@ -30,8 +31,8 @@ import type { PortPool } from './ports.ts';
 
 /** One proxy for each pair that communicates. Proxies between nodes open at the start, those of a client thread at its first connection. */
 export interface Proxies {
-  /** The addresses at which this node must dial every other node. They never change while the cluster is open. */
-  peers(dialler: NodeId): Readonly<Record<NodeId, string>>;
+  /** The addresses at which this node must dial every other node, or its client port. They never change while the cluster is open. */
+  peers(dialler: NodeId, port?: 'client'): Readonly<Record<NodeId, string>>;
   /** One address for each node, at which every node can dial it, or its sidecar of this name. They never change while the cluster is open. */
   addresses(sidecar?: string): Readonly<Record<NodeId, string>>;
   /** The ports behind `peers` and `addresses`. */
@@ -82,13 +83,14 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
   const { nodes, system, credentials, table } = options;
   const listeners = createListeners(options.portPool);
   const clients = createClientProxies(options, listeners);
-  const peerProxies = new Map<NodeId, Record<NodeId, string>>(nodes.map((node) => [node, {}]));
+  /** Nodes dial the proxies of these ports themselves; the others only through a shared listener. */
+  const directPorts: readonly (string | undefined)[] = system.services[0].layout === undefined ? [undefined] : [undefined, 'client'];
   const sharedListeners: SharedListener[] = [];
   /** The proxies between nodes, by sidecar, dialler and target. */
   const betweenNodes = new Map<string, LinkProxy>();
 
   const proxies: Proxies = {
-    peers: (dialler) => peerProxies.get(dialler) ?? {},
+    peers: (dialler, port) => Object.fromEntries(pairsOf(dialler, port).map(([node, { address }]) => [node, textOf(address)])),
     addresses: (sidecar) =>
       Object.fromEntries(
         sharedListeners
@@ -98,10 +100,7 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
     ports: () => [
       ...sharedListeners.map(({ node, sidecar, listener }) => ({ port: listener.address.port, node, name: sidecar })),
       ...nodes.flatMap((dialler) =>
-        nodes.flatMap((node) => {
-          const port = betweenNodes.get(pairKey(undefined, dialler, node))?.address.port;
-          return port === undefined ? [] : [{ port, node, name: undefined, dialler }];
-        }),
+        directPorts.flatMap((name) => pairsOf(dialler, name).map(([node, { address }]) => ({ port: address.port, node, name, dialler }))),
       ),
     ],
     connect: clients.connect,
@@ -121,14 +120,21 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
       listeners.close(closed);
     },
   };
-  const doors: readonly Door[] = [undefined, ...otherPortNames(system.services[0].nodes)].flatMap((sidecar) =>
-    nodes.map((node) => ({ node, sidecar })),
+  const doors = nodes.flatMap((node): Door[] =>
+    [undefined, ...otherPortNames(serviceOf(system, node))].map((sidecar) => ({ node, sidecar })),
   );
   openPeers();
 
+  function pairsOf(dialler: NodeId, port: string | undefined): [NodeId, LinkProxy][] {
+    return nodes.flatMap((node) => {
+      const proxy = betweenNodes.get(pairKey(port, dialler, node));
+      return proxy === undefined ? [] : [[node, proxy]];
+    });
+  }
+
   function openPeers(): void {
     const pairs = doors.flatMap(({ node: target, sidecar }) =>
-      nodes.filter((dialler) => dialler !== target).map((dialler) => ({ dialler, target, sidecar })),
+      nodes.filter((dialler) => mayDial(system, dialler, target)).map((dialler) => ({ dialler, target, sidecar })),
     );
     let left = pairs.length;
     let failure: Error | undefined;
@@ -143,11 +149,9 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
       };
       const peer = { dialler, target, framing, describe: (payload: Uint8Array) => system.observation.describeFrame(payload), sent };
       const targetAddress = () => targetOf(options, dialler, target, { sidecar });
-      listeners.open({ ...peer, table, targetAddress, onError: options.failed }, sidecar === undefined, (error, proxy) => {
+      listeners.open({ ...peer, table, targetAddress, onError: options.failed }, directPorts.includes(sidecar), (error, proxy) => {
         failure ??= error;
-        const peers = peerProxies.get(dialler);
         if (proxy !== undefined) betweenNodes.set(pairKey(sidecar, dialler, target), proxy);
-        if (proxy !== undefined && peers !== undefined && sidecar === undefined) peers[target] = textOf(proxy.address);
         left -= 1;
         if (left === 0) openSharedListeners(failure);
       });
@@ -177,6 +181,12 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
       });
     }
   }
+}
+
+/** A node dials the others of its service, and the nodes of the services that it needs. */
+function mayDial(system: ResolvedSystem, dialler: NodeId, target: NodeId): boolean {
+  const [from, to] = [serviceOf(system, dialler), serviceOf(system, target)];
+  return dialler !== target && (from === to || from.layout?.needs.includes(to.name) === true);
 }
 
 /** The proxies of client threads. Each opens when it is first needed. */

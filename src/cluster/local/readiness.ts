@@ -36,6 +36,8 @@ const READY_OUTPUT_BYTES_MAX: number = 16 * 1024 * 1024;
 const LOOPBACK = '127.0.0.1';
 
 interface ReadyWait extends Omit<ProbedNode, 'ports' | 'programs'> {
+  /** False if the node listens on none of its ports. */
+  readonly hasPorts?: boolean;
   /** Called once the node's ports are known. They are dialled only after `done`. */
   readonly listens?: ((ports: Required<Listening>, done: () => void) => void) | undefined;
   readonly process: NodePrograms;
@@ -110,7 +112,7 @@ export function awaitReady(
 
   /** Connects to the ports one after the other. */
   function dial([next, ...others]: readonly (readonly [whose: string, port: number])[], known: Required<Listening>, probe: Probe): void {
-    if (next === undefined) {
+    if (next === undefined || wait.hasPorts === false) {
       isReady = true;
       return;
     }
@@ -307,13 +309,14 @@ function sendRequest(
 }
 
 /** With exit code 0, the command's output is the answer. */
-async function runCommand({ file, args, env }: ProbeCommand, node: ProbedNode, signal: AbortSignal): Promise<ProbeResult> {
+async function runCommand({ file, args, env, cwd = '.' }: ProbeCommand, node: ProbedNode, signal: AbortSignal): Promise<ProbeResult> {
   const result = await loadExeca()(
     file,
     args.map((arg) => fillIn(arg, node)),
     {
       reject: false,
       stdin: 'ignore',
+      cwd,
       maxBuffer: ANSWER_BYTES_MAX,
       cancelSignal: signal,
       forceKillAfterDelay: 100,

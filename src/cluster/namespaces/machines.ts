@@ -3,7 +3,7 @@
  * so that no process and no System V segment outlives a kill.
  */
 import { writeFileSync } from 'node:fs';
-import { FaultlineError, getOrInsert, type NodeId, toError } from '../../core/index.ts';
+import { FaultlineError, getOrInsert, type NodeId, serviceOf, toError } from '../../core/index.ts';
 import { callBack, type Machines, type MachinesOptions, readNamespace, readSession } from '../local/index.ts';
 import { Addresses, NODES_MAX } from './addresses.ts';
 import { bindClients } from './client-addresses.ts';
@@ -37,12 +37,12 @@ export function namespaceMachines(traffic: Traffic): (options: MachinesOptions) 
 }
 
 function createMachines(options: MachinesOptions, traffic: Traffic): Machines {
-  const { nodes, system, user } = options;
-  const { ports: declared } = system.nodes;
+  const { nodes, system, userOf } = options;
+  const declaredBy = (node: NodeId) => serviceOf(system, node).nodes.ports;
   const failed = (error: unknown): void => void setImmediate(options.failed, toError(error));
   const addresses = new Addresses(nodes);
   const network = createNetwork(options, addresses, traffic, failed);
-  const clients = declared === undefined ? undefined : bindClients(addresses, traffic.proxiesClients, options.dialled);
+  const clients = system.nodes.ports === undefined ? undefined : bindClients(addresses, traffic.proxiesClients, options.dialled);
   const boots = new Map<NodeId, Boot>();
   const ending: Promise<void>[] = [];
   let isClosed = false;
@@ -52,15 +52,16 @@ function createMachines(options: MachinesOptions, traffic: Traffic): Machines {
       isOpen = true;
       callBack(network.build(wiring), done);
     },
-    hostOf: (node) => (declared === undefined ? LOOPBACK : addresses.node(node)),
+    hostOf: (node) => (declaredBy(node) === undefined ? LOOPBACK : addresses.node(node)),
     route(dialler, node, port) {
-      if (declared === undefined) return { host: addresses.loopbackOf(node), port };
+      if (declaredBy(node) === undefined) return { host: addresses.loopbackOf(node), port };
       const localAddress = dialler !== node && nodes.includes(dialler) ? addresses.standInFor(dialler) : addresses.router;
       return Object.assign({ host: addresses.node(node), port }, { localAddress });
     },
     diallerOf: (socket) => addresses.ownerOf(socket.remoteAddress ?? ''),
     listens: (node, ports, done) => void network.listens(node, ports).then(() => setImmediate(done), failed),
     clientAddress(node, use) {
+      const declared = declaredBy(node);
       // A driver gets the node's own address even if proxies are needed: the router redirects its connections.
       if (traffic.proxiesClients && (declared === undefined || use === 'connect')) return undefined;
       if (declared !== undefined) return { host: addresses.node(node), port: declared.client };
@@ -87,9 +88,18 @@ function createMachines(options: MachinesOptions, traffic: Traffic): Machines {
         },
       );
     },
-    wrap(node, { file, args }) {
+    wrap(node, { file, args, cwd }) {
+      const user = userOf(node);
       const pid = boots.get(node)?.holder.pid;
-      const namespaces = [`--target=${pid}`, '--net', '--uts', '--ipc', '--mount', `--pid=/proc/${pid}/ns/pid_for_children`, '--wd'];
+      const namespaces = [
+        `--target=${pid}`,
+        '--net',
+        '--uts',
+        '--ipc',
+        '--mount',
+        `--pid=/proc/${pid}/ns/pid_for_children`,
+        cwd === undefined ? '--wd' : `--wd=${cwd}`,
+      ];
       // The controller of an ordinary user has all capabilities in its namespaces, and nodes must not inherit them.
       const privileges = user === undefined ? ['--inh-caps=-all'] : [`--reuid=${user.uid}`, `--regid=${user.gid}`, '--clear-groups'];
       return { file: pathOf('nsenter'), args: [...namespaces, '--', pathOf('setpriv'), ...privileges, '--', file, ...args] };
@@ -120,7 +130,7 @@ function createMachines(options: MachinesOptions, traffic: Traffic): Machines {
   function startBoot(node: NodeId): Holder {
     const own = ['--pid', '--fork', '--kill-child', '--ipc', '--mount', '--propagation=slave', '--mount-proc'];
     return startHolder({
-      ...{ what: `the PID namespace of ${node}`, cwd: user?.cwd, failed: options.failed },
+      ...{ what: `the PID namespace of ${node}`, cwd: userOf(node)?.cwd, failed: options.failed },
       prefix: [pathOf('nsenter'), `--target=${network.pidOf(node)}`, '--net', '--uts', '--', pathOf('unshare'), ...own, '--'],
     });
   }

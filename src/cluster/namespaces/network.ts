@@ -1,16 +1,16 @@
 /**
  * The private network: each node has a network namespace, joined by a veth pair to that of the controller, which routes between them.
  *
- * A system that declares its ports uses the nodes' own addresses. If the plan needs proxies, the router redirects these ports to them.
+ * A service that declares its ports uses the nodes' own addresses. If the plan needs proxies, the router redirects these ports to them.
  *
- * Any other system was written for a shared loopback interface, and keeps that view: its programs listen on 127.0.0.1, and dial each other
+ * Any other service was written for a shared loopback interface, and keeps that view: its programs listen on 127.0.0.1, and dial each other
  * there. Each port belongs to one node or proxy, so NAT can carry the connection to its owner. If the plan needs no proxies, the port of
  * a proxy leads directly to the proxy's target.
  */
 import { chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import type { Listening, NodeId } from '../../core/index.ts';
+import { type Listening, type NodeId, serviceOf } from '../../core/index.ts';
 import type { MachinesOptions, Wiring } from '../local/index.ts';
 import type { Addresses } from './addresses.ts';
 import { cutChains, followCuts } from './cuts.ts';
@@ -64,14 +64,15 @@ interface Layout extends Wiring, Pick<MachinesOptions, 'nodes' | 'system'> {
   readonly traffic: Traffic;
   /** The name of the router's table. */
   readonly rules: string;
-  readonly sharesLoopback: boolean;
+  /** The nodes that declare no ports. */
+  readonly onLoopback: readonly NodeId[];
   readonly listening: ReadonlyMap<NodeId, Required<Listening>>;
   readonly clientPorts: ReadonlyMap<NodeId, number>;
 }
 
 export function createNetwork(options: MachinesOptions, addresses: Addresses, traffic: Traffic, failed: (error: unknown) => void): Network {
   const { nodes, system, table, folder } = options;
-  const sharesLoopback = system.nodes.ports === undefined;
+  const onLoopback = nodes.filter((node) => serviceOf(system, node).nodes.ports === undefined);
   const rules = `faultline${addresses.id}`;
   const holders = new Map<NodeId, Holder>();
   const clientPorts = new Map<NodeId, number>();
@@ -87,16 +88,16 @@ export function createNetwork(options: MachinesOptions, addresses: Addresses, tr
     pidOf: (node) => holders.get(node)?.pid ?? 0,
     clientPortOf: (node) => clientPorts.get(node),
     async listens(node, ports) {
-      if (!sharesLoopback || isDeepStrictEqual(listening.get(node), ports)) return;
+      if (!onLoopback.includes(node) || isDeepStrictEqual(listening.get(node), ports)) return;
       listening.set(node, ports);
       outdated.add(node);
       updates = updates.then(updateLoopback);
       await updates;
     },
     async build(wiring) {
-      const layout: Layout = { ...wiring, nodes, system, addresses, traffic, rules, sharesLoopback, listening, clientPorts };
+      const layout: Layout = { ...wiring, nodes, system, addresses, traffic, rules, onLoopback, listening, clientPorts };
       wired = layout;
-      if (sharesLoopback) await reserveClientPorts(wiring);
+      if (onLoopback.length > 0) await reserveClientPorts(wiring);
       // The nodes' interfaces get the router's defaults when they are created.
       configure({ ...commonSettings, 'ipv4/ip_forward': 1, 'ipv4/ip_local_port_range': ROUTER_PORTS.join(' ') });
       for (const node of nodes) holders.set(node, startNode(layout, node, failed));
@@ -169,7 +170,8 @@ export function createNetwork(options: MachinesOptions, addresses: Addresses, tr
 }
 
 function startNode(layout: Layout, node: NodeId, failed: (error: unknown) => void): Holder {
-  const { nodes, addresses, sharesLoopback } = layout;
+  const { nodes, addresses } = layout;
+  const sharesLoopback = layout.onLoopback.length > 0;
   const settings = { ...commonSettings, 'ipv4/ip_unprivileged_port_start': 0, ...(sharesLoopback ? ownPortRange(nodes, node) : {}) };
   const set = ([name, value]: [string, string | number]): string => `echo ${value} > /proc/sys/net/${name}`;
   const script = [
@@ -203,9 +205,9 @@ function ownPortRange(nodes: readonly NodeId[], node: NodeId): Record<string, st
 }
 
 /** Programs may trust only callers from 127.0.0.1, so the caller's address is replaced too. */
-function nodeRules({ nodes, addresses, proxyPorts, reserved }: Layout, node: NodeId): string {
+function nodeRules({ onLoopback, addresses, proxyPorts, reserved }: Layout, node: NodeId): string {
   const dialled = proxyPorts.filter(({ dialler = node }) => dialler === node).map(({ port }) => port);
-  const foreign = [...dialled, ...nodes.filter((other) => other !== node).flatMap(reserved)];
+  const foreign = [...dialled, ...onLoopback.filter((other) => other !== node).flatMap(reserved)];
   const toRouter = foreign.length === 0 ? '' : `ip daddr ${LOOPBACK} tcp dport { ${foreign.join(', ')} } dnat to ${addresses.router};`;
   return `table ip faultline {
       chain dialled { type nat hook output priority -100; ${toRouter} }
@@ -216,16 +218,13 @@ function nodeRules({ nodes, addresses, proxyPorts, reserved }: Layout, node: Nod
 }
 
 function routerRules(layout: Layout): string {
-  const { nodes, addresses, traffic, rules, sharesLoopback } = layout;
+  const { nodes, addresses, traffic, rules, onLoopback } = layout;
   const { router, clients } = addresses;
-  const chains = sharesLoopback ? nodes.map((node) => loopbackChain(layout, node)) : [`chain proxies {\n${proxyRules(layout)}\n}`];
-  const toOwners = (address: string): string[] => nodes.map((node) => `ip daddr ${address} jump ${chainOf(nodes, node)}`);
-  const ofNodes = sharesLoopback
-    ? [...toOwners(router), `ip daddr ${router} dnat to ${LOOPBACK}`]
-    : traffic.proxiesPeers
-      ? ['jump proxies']
-      : [];
-  const ofController = sharesLoopback ? toOwners(LOOPBACK) : traffic.proxiesClients ? [`ip saddr ${clients} jump proxies`] : [];
+  const chains = [...onLoopback.map((node) => loopbackChain(layout, node)), `chain proxies {\n${proxyRules(layout)}\n}`];
+  const toOwners = (address: string): string[] => onLoopback.map((node) => `ip daddr ${address} jump ${chainOf(nodes, node)}`);
+  const toProxies = onLoopback.length === 0 ? [] : [`ip daddr ${router} dnat to ${LOOPBACK}`];
+  const ofNodes = [...toOwners(router), ...toProxies, ...(traffic.proxiesPeers ? ['jump proxies'] : [])];
+  const ofController = [...toOwners(LOOPBACK), ...(traffic.proxiesClients ? [`ip saddr ${clients} jump proxies`] : [])];
   return `table ip ${rules} {
       ${cutChains}
       ${chains.join('\n')}
@@ -240,11 +239,11 @@ function routerRules(layout: Layout): string {
 }
 
 /** Leads each declared port to its shared listener. */
-function proxyRules({ system, addresses, proxyPorts, portOf }: Layout): string {
+function proxyRules({ onLoopback, addresses, proxyPorts, portOf }: Layout): string {
   return proxyPorts
-    .filter(({ dialler }) => dialler === undefined)
+    .filter(({ node, dialler }) => dialler === undefined && !onLoopback.includes(node))
     .map(({ node, name, port }) => {
-      const own = name === undefined ? system.nodes.ports?.peer : portOf(node, name);
+      const own = portOf(node, name ?? 'peer');
       return `ip daddr ${addresses.node(node)} tcp dport ${own} dnat to ${LOOPBACK}:${port}`;
     })
     .join('\n');
@@ -257,7 +256,7 @@ function loopbackChain(layout: Layout, node: NodeId): string {
   const there = addresses.loopbackOf(node);
   const own = new Set([...reserved(node), ...Object.values(known ?? {})]);
   const shortcuts = (traffic.proxiesPeers ? [] : proxyPorts.filter((proxy) => proxy.node === node)).flatMap(({ name, port }) => {
-    const target = name === undefined ? known?.peer : portOf(node, name);
+    const target = portOf(node, name ?? 'peer') ?? known?.[(name ?? 'peer') as keyof Listening];
     // The router cannot send a node's packet back to it, so a node that dials itself still passes the shared listener.
     return target === undefined ? [] : [`ip saddr != ${addresses.node(node)} tcp dport ${port} dnat to ${there}:${target}`];
   });

@@ -1,5 +1,5 @@
 /** What the two simulated clusters share: virtual time, links, observers, and the calls that do not depend on what a node is. */
-import { type Clock, type ClockRule, type Done, FaultlineError, type NodeId, type Plan } from '../../core/index.ts';
+import { type Clock, type ClockRule, type Done, FaultlineError, type NodeId, nodesWithJobs, type Plan } from '../../core/index.ts';
 import { createLinkTable, type LinkTable } from '../../network/index.ts';
 import {
   type Cluster,
@@ -54,7 +54,7 @@ export class VirtualCluster<Node extends VirtualNode> {
   outcome: { readonly error: Error | undefined } | undefined;
 
   constructor({ seed, system }: Plan, onEvent: ((line: string) => void) | undefined) {
-    this.nodes = system.nodes;
+    this.nodes = nodesWithJobs(system);
     this.journal = new Journal(onEvent);
     this.table = createLinkTable({ seed, now: this.clock.now, after: this.clock.timer });
   }

@@ -30,7 +30,10 @@ export function isClient(name: string): boolean {
 }
 
 /** A fault that applies a link rule of the same name, with the rule's fields, to every link from `from` to `to`. */
-export type LinkFault<Kind extends LinkRuleKind> = { readonly from: LinkEnd; readonly to: LinkEnd } & Extract<LinkRule, { kind: Kind }>;
+export type LinkFault<Kind extends LinkRuleKind> = { readonly from: LinkEnd; readonly to: LinkEnd; readonly bothWays?: boolean } & Extract<
+  LinkRule,
+  { kind: Kind }
+>;
 
 /** A fault of nodes that has no strength to set. */
 export interface NodeFault<Kind extends string> {

@@ -5,7 +5,7 @@ import { drawItem, drawOrder } from '../random.ts';
 import { clock } from './clock.ts';
 import { type FaultDescription, type FaultField, hard, onNodes, type RandomFaultOf, type ServiceFault, soft } from './description.ts';
 import { bitRot, diskLoss, failedFsync, fullDisk, misdirectedWrite, skippedFsync, slowDisk, truncatedFile } from './disks.ts';
-import { corrupt, delay, drop, duplicate, hold, reorder, reset } from './messages.ts';
+import { corrupt, delay, drop, duplicate, hold, links, reorder, reset } from './messages.ts';
 import { cutLinks, partition } from './partition.ts';
 import { kill, pause, powerCut, restart } from './processes.ts';
 import { throttle } from './throttle.ts';
@@ -140,9 +140,7 @@ export function linkRuleOf(spec: FaultSpec): LinkRule | undefined {
   if (spec.kind === 'partition') return { kind: 'drop' };
   if (!('from' in spec)) return undefined;
   const { fields }: AnyFault = kinds[spec.kind];
-  const ofRule = Object.entries(spec).filter(
-    ([name]) => name === 'kind' || (Object.hasOwn(fields, name) && fields[name]?.holds !== 'links'),
-  );
+  const ofRule = Object.entries(spec).filter(([name]) => name === 'kind' || (Object.hasOwn(fields, name) && !Object.hasOwn(links, name)));
   return Object.fromEntries(ofRule) as unknown as LinkRule;
 }
 

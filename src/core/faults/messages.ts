@@ -1,4 +1,5 @@
 import { drawInteger, drawUnit } from '../random.ts';
+import type { Ms } from '../time.ts';
 import { type FaultDescription, type FaultFamily, hard, type LinkFault, soft } from './description.ts';
 
 export const messages: FaultFamily = {
@@ -13,7 +14,11 @@ export const messages: FaultFamily = {
   },
 };
 
-export const links = { from: { holds: 'links' }, to: { holds: 'links' } } as const;
+export const links = {
+  from: { holds: 'links' },
+  to: { holds: 'links' },
+  bothWays: { holds: 'flag', optional: true, about: 'Also strikes the links from `to` to `from`; `between: [a, b]` sets all three' },
+} as const;
 export const match = { holds: 'match', optional: true } as const;
 const probability = { holds: 'share', optional: true, about: 'Share of the messages, 0 to 1; default all' } as const;
 
@@ -126,10 +131,14 @@ export const hold: FaultDescription<LinkFault<'hold'>> = {
   aimAt: (spec, target) => ({ ...spec, from: target }),
 };
 
-export const reset: FaultDescription<LinkFault<'reset'>> = {
+export const reset: FaultDescription<LinkFault<'reset'> & { readonly holdMs?: Ms }> = {
   family: messages,
   does: 'resets the connections, once',
-  fields: links,
+  fields: {
+    ...links,
+    holdMs: { holds: 'duration', optional: true, about: 'First holds what `from` sends for this long, so that just its replies are lost' },
+  },
+  detail: ({ holdMs }) => (holdMs === undefined ? '' : ' losing replies'),
   isInstant: true,
   drawn: { reset: soft('resets the connections between nodes once', () => ({ kind: 'reset', ...betweenNodes })) },
 };

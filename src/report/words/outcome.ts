@@ -61,7 +61,8 @@ function explainPass(verdict: RunVerdict): OutcomeText {
     verdict.note === undefined ? undefined : asSentence(verdict.note),
   ];
   const [levels] = Object.values(results).flatMap((result) => levelsOf(result) ?? []);
-  const otherwise = levels === undefined ? 'Passed: no checker found anything wrong' : `No anomaly that ${levels.consistency} forbids`;
+  const plain = results['invariants']?.verdict === 'valid' ? 'The invariants hold' : 'Passed: no checker found anything wrong';
+  const otherwise = levels === undefined ? plain : `No anomaly that ${levels.consistency} forbids`;
   const headline = linearizable ? (safe ? 'Linearizable and safe' : 'Linearizable') : otherwise;
   const { length: faultCount } = scheduledFaults(verdict.faults);
   return {

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { parseEnv } from 'node:util';
-import { type LaunchCommand, orUndefined, type Plan, type ResolvedSystem, serviceOf } from '../../../core/index.ts';
+import { type LaunchCommand, orUndefined, type Plan, type ResolvedService, type ResolvedSystem } from '../../../core/index.ts';
 import { launchOf } from './layout.ts';
 import { type Invocation, isNpm, scriptOf, wordsOf } from './package-scripts.ts';
 
@@ -47,9 +47,12 @@ export function isTracingHook(specifier: string): boolean {
 }
 
 /** The script that the command runs, or the reason why it cannot be simulated. */
-export function nodeCommandOf({ file, args, env = {}, sidecars = {} }: LaunchCommand, read: ReadFile = readReal): NodeCommand | string {
+export function nodeCommandOf(
+  { file, args, env = {}, sidecars = {}, cwd = process.cwd() }: LaunchCommand,
+  read: ReadFile = readReal,
+): NodeCommand | string {
   if (Object.keys(sidecars).length > 0) return 'its nodes have sidecars';
-  let invocation: Invocation | string = { words: [file, ...args], env, folder: process.cwd() };
+  let invocation: Invocation | string = { words: [file, ...args], env, folder: cwd };
   for (let depth = 0; typeof invocation !== 'string' && isNpm(invocation.words[0] ?? ''); depth += 1)
     invocation = depth < SCRIPT_DEPTH_MAX ? scriptOf(invocation) : 'its `launch` runs scripts of package.json that run each other';
   return typeof invocation === 'string' ? invocation : parseNodeCommand(invocation, read);
@@ -98,9 +101,17 @@ function parseNodeCommand({ words: given, env, folder }: Invocation, read: ReadF
 const NOWHERE = '/dev/null';
 
 /** Why the system cannot be simulated, as far as its description shows. */
-export function whyNotSimulated(system: ResolvedSystem, plan: Plan): string | undefined {
-  const { nodes, args, config } = plan.system;
-  const { probes, observation, nodes: how } = serviceOf(system, nodes[0] ?? '');
+export function whyNotSimulated({ services }: ResolvedSystem, plan: Plan): string | undefined {
+  for (const service of services) {
+    const why = whyServiceIsNot(service, plan);
+    if (why !== undefined) return service.layout === undefined ? why : `of the service ${service.name}: ${why}`;
+  }
+  return undefined;
+}
+
+function whyServiceIsNot({ probes, observation, nodes: how, layout }: ResolvedService, plan: Plan): string | undefined {
+  const { args, config } = plan.system;
+  const { nodes } = layout ?? plan.system;
   const command = (['status', 'ready'] as const).find((name) => typeof probes[name] === 'object' && 'file' in probes[name]);
   if (command !== undefined) return `its \`${command}\` is a command`;
   if (observation.traced && how.stdio === undefined) return 'its nodes write a trace to a file';

@@ -1,7 +1,7 @@
 /** The ports and folders of simulated nodes, and what `launch` is told about them. */
 
 import type { NodeId, NodeLaunch, Plan, SimulationPlan } from '../../../core/index.ts';
-import { defined } from '../../../core/index.ts';
+import { defined, nodesWithJobs } from '../../../core/index.ts';
 import type { StartOptions } from '../../cluster.ts';
 import type { EventLoop } from '../event-loop.ts';
 import type { Journal } from '../journal.ts';
@@ -26,8 +26,11 @@ export function portsOf(nodes: readonly NodeId[], node: NodeId): NodeLaunch['por
   return { client: first, peer: first + 1, status: first + 2, alias: first + 3 };
 }
 
-export function addressesOf(nodes: readonly NodeId[]): Record<NodeId, string> {
-  return Object.fromEntries(nodes.map((node) => [node, `${LOOPBACK}:${portsOf(nodes, node).alias}`]));
+/** The distance from a node's `alias` to the alias of each of its ports. */
+export const aliasOffsets = { peer: 0, client: 1, status: 2 } as const;
+
+export function addressesOf(nodes: readonly NodeId[], port: keyof typeof aliasOffsets = 'peer'): Record<NodeId, string> {
+  return Object.fromEntries(nodes.map((node) => [node, `${LOOPBACK}:${portsOf(nodes, node).alias + aliasOffsets[port]}`]));
 }
 
 export function hostsOf(nodes: readonly NodeId[]): Record<NodeId, string> {
@@ -39,17 +42,22 @@ export function dataFolderOf(node: NodeId, root: string = ROOT_FOLDER): string {
 }
 
 export function launchOf(
-  { seed, system: { nodes } }: Plan,
+  { seed, system }: Plan,
   node: NodeId,
   { boot, state, args, config, variant }: StartOptions & Pick<NodeLaunch, 'boot' | 'state'>,
   root: string = ROOT_FOLDER,
 ): NodeLaunch {
+  const nodes = nodesWithJobs(system);
   const addresses = addressesOf(nodes);
+  const clientAddresses = addressesOf(nodes, 'client');
   const { alias: _, ...ports } = portsOf(nodes, node);
   return {
     ...{ node, boot, seed, addresses, ports, args, config, state, sidecars: {}, ...defined({ variant }) },
     ...{ host: LOOPBACK, hosts: hostsOf(nodes) },
     ...{ dataFolder: dataFolderOf(node, root), notesFolder: `${root}/${node}/notes`, traceFile: `${root}/${node}/trace.jsonl` },
+    ...(system.services && {
+      otherPorts: { clientPeers: clientAddresses, clientAddresses, statusAddresses: addressesOf(nodes, 'status') },
+    }),
     peers: Object.fromEntries(Object.entries(addresses).filter(([peer]) => peer !== node)),
   };
 }

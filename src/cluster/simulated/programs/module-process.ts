@@ -3,6 +3,7 @@
  * its client library has simulated sockets and timers, and no state of an earlier run.
  */
 import { resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import {
   type Address,
   type Client,
@@ -11,11 +12,13 @@ import {
   defined,
   explainLog,
   FaultlineError,
+  isYamlPath,
   type Json,
   type NodeId,
   orUndefined,
   type Probe,
   type ProbeFunction,
+  packageUrl,
   type Request,
   type ResolvedService,
   type RunState,
@@ -43,12 +46,17 @@ export class ModuleProcess {
   readonly #provided: Readonly<Record<string, object>>;
   #credentials: Credentials = {};
   #boot: SimulatedProcess | undefined;
-  #definition: Partial<System> = {};
+  readonly #define: DefineServices | undefined;
+  #definitionOf: (service: string) => Partial<System> = () => ({});
 
-  /** `provided`: the modules of Faultline that the system's module may import, by name. */
-  constructor(from: string, provided: Readonly<Record<string, object>>) {
+  /**
+   * `provided`: the modules of Faultline that the system's module may import, by name. `define`: for a system with services, turns the
+   * module's export, or nothing for a file that is no module, into the fields of each service.
+   */
+  constructor(from: string, provided: Readonly<Record<string, object>>, define?: DefineServices) {
     this.#from = from;
     this.#provided = provided;
+    this.#define = define;
   }
 
   get boot(): SimulatedProcess {
@@ -57,20 +65,21 @@ export class ModuleProcess {
   }
 
   /** The groups of the service, with the functions of this process in place of those that may do I/O. */
-  bridge({ nodes, clients, probes }: ResolvedService): Partial<ResolvedService> {
+  bridge({ name: service, nodes, clients, probes }: ResolvedService): Partial<ResolvedService> {
+    const own = () => this.#definitionOf(service) as System;
     const probeOf = (name: 'status' | 'ready'): Probe | undefined =>
-      typeof probes[name] !== 'function' ? probes[name] : async (node) => copied(await (this.#definition[name] as ProbeFunction)(node));
+      typeof probes[name] !== 'function' ? probes[name] : async (node) => copied(await (own()[name] as ProbeFunction)(node));
     return {
       probes: { ...probes, ...defined({ status: probeOf('status'), ready: probeOf('ready') }) },
       nodes: {
         ...nodes,
-        ...(nodes.setUp && { setUp: (launch, cluster) => this.#definition.setUp?.(launch, cluster) }),
-        ...(nodes.bootstrap && { bootstrap: (cluster) => this.#definition.bootstrap?.(cluster) }),
-        launch: (launch) => this.#call(() => copied((this.#definition as System).launch(launch))),
+        ...(nodes.setUp && { setUp: (launch, cluster) => own().setUp?.(launch, cluster) }),
+        ...(nodes.bootstrap && { bootstrap: (cluster) => own().bootstrap?.(cluster) }),
+        launch: (launch) => this.#call(() => copied(own().launch(launch))),
       },
       clients: {
         ...clients,
-        client: (context) => this.#client(nodes.stdio === undefined ? context : this.#withRoutedConnections(context)),
+        client: (context) => this.#client(own(), nodes.stdio === undefined ? context : this.#withRoutedConnections(context)),
       },
     };
   }
@@ -82,7 +91,7 @@ export class ModuleProcess {
     const boot = new SimulatedProcess({
       ...context,
       ...{ node: 'clients', number: 1, pid: 100, title: `the module ${from}`, provided: this.#provided },
-      command: { script: resolve(from), args: [], preloads: [], env: process.env },
+      command: { script: isYamlPath(from) ? noModule : resolve(from), args: [], preloads: [], env: process.env },
       print: (_descriptor, text) => void output.splice(0, output.push(...text.trimEnd().split('\n')) - OUTPUT_LINES_MAX),
       exited(how) {
         const message = [`${from}: code of this module ended its process with ${how}`, ...explainLog(output).lastLines].join('\n');
@@ -93,7 +102,7 @@ export class ModuleProcess {
     boot.hold(1);
     boot.start((exports) => {
       const { default: definition } = Object(exports);
-      this.#definition = definition;
+      this.#definitionOf = this.#define?.(definition) ?? (() => definition);
       boot.world.loop.soon(loaded);
     });
   }
@@ -192,14 +201,14 @@ export class ModuleProcess {
     return { ...context, connect };
   }
 
-  #client(context: ClientContext): Client {
+  #client(definition: System, context: ClientContext): Client {
     const { boot } = this;
     const { clock } = context;
     const own: ClientContext = {
       ...context,
       clock: { ...clock, timer: (delayMs, fire) => clock.timer(delayMs, () => step(boot, fire)) },
     };
-    const client = this.#call(() => (this.#definition as System).client(own));
+    const client = this.#call(() => definition.client(own));
     if (typeof client?.attempt !== 'function') return client;
     const enter = <Result>(act: () => Result): Result | undefined => (boot.alive ? this.#call(act) : undefined);
     let attemptCount = 0;
@@ -234,3 +243,8 @@ export function addressOf(port: number): Address {
 function copied<T>(value: T): T {
   return orUndefined(() => structuredClone(value)) ?? value;
 }
+
+type DefineServices = (exported: unknown) => (service: string) => Partial<System>;
+
+/** What the process loads if the system is described by a YAML file: a module without imports or effects. */
+const noModule = fileURLToPath(packageUrl('dist/src/core/time.js'));

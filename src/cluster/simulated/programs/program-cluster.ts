@@ -24,7 +24,7 @@ import { FileSystem } from './file-system.ts';
 import { withHostPatches } from './host-patches.ts';
 import { foreignPort } from './lacks.ts';
 import type { ProgramWorld } from './layout.ts';
-import { addressesOf, dataFolderOf, FIRST_CLIENT_ALIAS, hostsOf, LOOPBACK, launchOf, portsOf } from './layout.ts';
+import { addressesOf, aliasOffsets, dataFolderOf, FIRST_CLIENT_ALIAS, hostsOf, LOOPBACK, launchOf, portsOf } from './layout.ts';
 import { type Answered, addressOf, type ModuleProcess } from './module-process.ts';
 import { Network } from './network.ts';
 import { ProgramNode, type ProgramNodeOptions } from './program-node.ts';
@@ -96,7 +96,6 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
 
   calls(): SimulatedCluster {
     const { system } = this.#options;
-    const { bootstrap } = system.services[0].nodes;
     const network = this.#network;
     const router = this.#router;
     return {
@@ -109,7 +108,14 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
         ),
       start: (node, options, done) =>
         this.#setUp(node, options, (error) => (error === undefined ? this.at(node).start(options, done) : done(error))),
-      ...(bootstrap && { bootstrap: (config, done) => this.#callModule('bootstrap', config, bootstrap, done) }),
+      ...(system.services.some(({ nodes }) => nodes.bootstrap) && {
+        bootstrap: (node, config, done) =>
+          this.#callModule('bootstrap', config, (cluster) => serviceOf(system, node).nodes.bootstrap?.(cluster), done),
+      }),
+      directAddress: (node) => {
+        const { ports, state } = this.at(node);
+        return ports === undefined || state === 'down' ? undefined : addressOf(ports.client);
+      },
       kill: (node, done) => this.#strike([node], done, () => done()),
       powerCut: (victims, done) =>
         this.#strike(victims, done, () =>
@@ -133,7 +139,9 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
   #createNode(node: NodeId): ProgramNode {
     const { plan, system, onLog } = this.#options;
     const world = this.#world;
-    this.#network.aliases.set(portsOf(this.nodes, node).alias, { node, target: () => this.at(node).ports?.peer });
+    const aliased = plan.system.services === undefined ? (['peer'] as const) : (['peer', 'client', 'status'] as const);
+    for (const port of aliased)
+      this.#network.aliases.set(portsOf(this.nodes, node).alias + aliasOffsets[port], { node, target: () => this.at(node).ports?.[port] });
     return new ProgramNode({
       world,
       node,

@@ -137,7 +137,8 @@ export class ProgramNode {
       this.#options.log(loop.nowUs / 1000, `--- ${node}, boot ${number}`);
       this.#streams = router && this.#attach(router, process);
       process.start();
-      if (listens !== undefined && router === undefined) this.#probe(process, service.probes.ready ?? service.probes.status);
+      if (listens !== undefined && router === undefined && service.layout?.runs !== 'job')
+        this.#probe(process, service.probes.ready ?? service.probes.status);
     });
     this.#expectReady(process, this.#options.readyTimeoutMs * (this.#wasReady ? (options.timeoutFactor ?? 1) : 1));
   }
@@ -205,7 +206,8 @@ export class ProgramNode {
     const { network, world, ask } = this.#options;
     const answered = (error: Error | undefined, _answer?: Json): void => {
       if (this.process !== process || !process.alive) return;
-      const silent = probe && [this.ports?.client, this.ports?.peer].find((port) => !network.isBound(port ?? 0));
+      const hasPorts = probe !== undefined && this.#options.service.layout?.runs !== 'worker';
+      const silent = !hasPorts ? undefined : [this.ports?.client, this.ports?.peer].find((port) => !network.isBound(port ?? 0));
       if (error === undefined && silent === undefined) return this.#ready();
       this.#lastAnswer = error?.message ?? `it answers, but nothing listens on port ${silent}`;
       this.#lastFailure = { reason: this.#lastAnswer, isException: errorCode(error) === probeThrew };
@@ -245,6 +247,10 @@ export class ProgramNode {
     const { disk, node, died } = this.#options;
     const started = this.#started;
     const wasAsked = this.#stopped !== undefined;
+    if (this.#options.service.layout?.runs === 'job' && how === 'exit code 0') {
+      this.kill();
+      return started?.(undefined);
+    }
     if (!wasAsked && this.#hasLackedSomething()) return;
     const { hasFailed, damage } = disk;
     this.kill();
@@ -252,7 +258,14 @@ export class ProgramNode {
     if (started !== undefined && damage !== undefined) this.lost = `${node} found its disk damaged: ${damage}`;
     // If the first start fails, the set-up is wrong. If a later start fails, the node cannot use its own data, and the system has failed.
     if (this.lost === undefined && (started === undefined || this.#boot > 1))
-      died({ node, boot: this.#boot, how, lastLines: this.#lastLines, ...(hasFailed ? { diskFailed: true } : {}) });
+      died({
+        node,
+        boot: this.#boot,
+        how,
+        lastLines: this.#lastLines,
+        ...(started && { isStarting: true }),
+        ...(hasFailed ? { diskFailed: true } : {}),
+      });
     started?.(
       this.lost === undefined
         ? this.#startError('node-failed-to-start', `${describeExit(how)} while it started`)

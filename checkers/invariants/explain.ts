@@ -1,0 +1,162 @@
+/** Findings about invariants: the rows, the actions that made them, and the faults on their connections at that time. */
+import {
+  brief,
+  type ClientEvent,
+  type Finding,
+  type HistoryEvent,
+  type InvariantPlan,
+  isJsonObject,
+  type Json,
+  type NodeId,
+  nodesNeededBy,
+  type OperationsEvidence,
+  type Plan,
+  parseLink,
+  type QueryAnswer,
+} from '../../src/core/index.ts';
+
+/** A finding cites at most so many actions, and so many rows. */
+const CITED_MAX = 3;
+const ROW_CHARS_MAX = 120;
+
+export interface Call {
+  readonly invocation: ClientEvent;
+  readonly completion?: ClientEvent | undefined;
+}
+
+interface Fault {
+  readonly id: string;
+  readonly name: string;
+  readonly target: readonly string[];
+  readonly from: number;
+  to: number;
+}
+
+export class Explainer {
+  readonly #plan: Plan;
+  readonly #actions: readonly Call[];
+  readonly #faults = new Map<string, Fault>();
+
+  constructor(plan: Plan, history: readonly HistoryEvent[], actions: readonly Call[]) {
+    this.#plan = plan;
+    this.#actions = actions;
+    for (const { process, f, value, time } of history) {
+      if (process !== 'nemesis' || !isJsonObject(value)) continue;
+      const id = String(value['id']);
+      const step = plan.faults.find((each) => each.id === id);
+      const name = `${value['kind']}${step !== undefined && 'holdMs' in step ? ' that lost replies' : ''}`;
+      const begun = this.#faults.get(id);
+      if (f === 'fault-begin')
+        this.#faults.set(id, { id, name, target: [value['target'] ?? []].flat().map(String), from: time, to: Number.POSITIVE_INFINITY });
+      else if (f === 'fault-end' && begun !== undefined) begun.to = time;
+    }
+  }
+
+  rows({ name, kind, withinMs }: InvariantPlan, { count, rows }: QueryAnswer, query: ClientEvent): Finding {
+    const shown = rows.slice(0, CITED_MAX).map((row) => brief(JSON.stringify(row), ROW_CHARS_MAX));
+    const listed = `${count} ${count === 1 ? 'row' : 'rows'}: ${shown.join(', ')}${count > shown.length ? ', ...' : ''}`;
+    const earlier = this.#actions.filter(({ invocation }) => invocation.index < query.index);
+    const makers = [...new Set(rows.slice(0, CITED_MAX).flatMap((row) => makersOf(row, earlier)))];
+    const answer = kind === 'always' ? `listed ${listed}` : `still listed ${listed}, ${withinMs / 1000} s after its last progress`;
+    return this.#finding(kind === 'always' ? 'rows-found' : 'rows-left', name, `"${name}" does not hold`, makers, query, answer, rows);
+  }
+
+  effects(
+    { name, action, withinMs }: InvariantPlan,
+    rule: string,
+    found: ReadonlyMap<Call, { readonly count: number; readonly query: ClientEvent }>,
+  ): Finding {
+    const calls = [...found.keys()];
+    const cited = [...found].slice(0, CITED_MAX);
+    const many = `${calls.length} ${calls.length === 1 ? 'call' : 'calls'} of ${action}`;
+    const what =
+      { 'effect-missing': `${many} had no effect, though acknowledged`, 'effect-repeated': `${many} took effect more than once` }[rule] ??
+      `${many} took effect, though refused`;
+    const rows = [...found].slice(0, 20).map(([{ invocation }, { count }]) => ({ id: Object(invocation.value).id, effects: count }));
+    const counted = rows.slice(0, CITED_MAX).map(({ id, effects }) => `${effects} for ${id}`);
+    const waited = rule === 'effect-missing' ? `, also after ${withinMs / 1000} s without progress` : '';
+    const query = cited[0]?.[1].query as ClientEvent;
+    return this.#finding(
+      rule,
+      name,
+      `"${name}" does not hold: ${what}`,
+      calls,
+      query,
+      `counted the effects: ${counted.join(', ')}${waited}`,
+      rows,
+    );
+  }
+
+  #finding(
+    rule: string,
+    name: string,
+    title: string,
+    calls: readonly Call[],
+    query: ClientEvent,
+    answer: string,
+    rows: readonly Json[],
+  ): Finding {
+    const cited = calls.slice(0, CITED_MAX);
+    const operations = cited.map((call) => citation(call, this.#describe(call)));
+    const conclusion = `The query of "${name}" on ${query.node} ${answer}.`;
+    const evidence = {
+      type: 'operations',
+      kind: `${rule} ${name}`,
+      count: Math.max(1, calls.length),
+      operations,
+      conclusion,
+    } satisfies OperationsEvidence;
+    const message = [...cited.map((call) => `${call.invocation.f} ${this.#describe(call)}.`), conclusion].join(' ');
+    const events = [...cited.map(({ invocation }) => invocation.index), query.index];
+    return { rule, title, message, events, evidence: operations.length === 0 ? { kind: evidence.kind, rows } : { ...evidence, rows } };
+  }
+
+  #describe({ invocation, completion }: Call): string {
+    const node = completion?.node ?? invocation.node ?? '';
+    const outcome =
+      completion?.type === 'ok'
+        ? 'was acknowledged'
+        : `${completion?.type === 'fail' ? 'was refused' : 'had an unknown outcome'} (${completion?.error ?? 'no answer'})`;
+    const faults = [...this.#faults.values()].filter(
+      ({ from, to }) => from <= (completion?.time ?? Number.POSITIVE_INFINITY) && to >= invocation.time,
+    );
+    // A delay lasts long and explains little, so it is named only if nothing else was in force.
+    const sharp = faults.filter(({ name }) => name !== 'delay');
+    const during = (sharp.length > 0 ? sharp : faults).flatMap((fault) => this.#onConnection(fault, node) ?? []).slice(0, CITED_MAX);
+    return `${JSON.stringify(invocation.value)} ${outcome}${during.length === 0 ? '' : `, during ${during.join(' and ')}`}`;
+  }
+
+  /** Describes the fault if it struck the node, one that the node needs, or a link of the node. */
+  #onConnection({ id, name, target }: Fault, node: NodeId): string | undefined {
+    const link = target.flatMap((text) => parseLink(text) ?? []).find(({ from, to }) => from === node || to === node);
+    if (link !== undefined) return `a ${name} between ${node} and ${link.from === node ? link.to : link.from} (${id})`;
+    const struck = target.filter((each) => each === node || nodesNeededBy(this.#plan.system, node).flat().includes(each));
+    return struck.length === 0 ? undefined : `a ${name} of ${struck.join(', ')} (${id})`;
+  }
+}
+
+/** The actions whose id is in the row. Without any: those that sent the same values as its columns of the same names. */
+function makersOf(row: Json, actions: readonly Call[]): Call[] {
+  const cells = new Set(JSON.stringify(row).match(/\d+/g));
+  const byId = actions.filter(({ invocation }) => cells.has(String(Object(invocation.value).id)));
+  if (byId.length > 0 || !isJsonObject(row)) return byId;
+  return actions.filter(({ invocation, completion }) => {
+    const shared = Object.entries(Object(invocation.value)).filter(([name]) => Object.hasOwn(row, name));
+    return completion?.type !== 'fail' && shared.length > 0 && shared.every(([name, value]) => String(row[name]) === String(value));
+  });
+}
+
+function citation({ invocation, completion }: Call, text: string): OperationsEvidence['operations'][number] {
+  const { index: invoke, process, f } = invocation;
+  const node = completion?.node ?? invocation.node;
+  return {
+    invoke,
+    complete: completion?.index ?? null,
+    process,
+    f,
+    outcome: completion?.type === 'ok' || completion?.type === 'fail' ? completion.type : 'info',
+    text: `${f} ${text}`,
+    isWrong: true,
+    ...(node && { node }),
+  };
+}

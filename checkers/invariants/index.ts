@@ -1,0 +1,176 @@
+/** Judges the queries of an application's invariants by what its actions were told. The history has both, and the plan says which is which. */
+import {
+  type About,
+  type Checker,
+  type CheckerResult,
+  type ClientEvent,
+  type FinalQuery,
+  type Finding,
+  type HistoryEvent,
+  type InvariantPlan,
+  isClientEvent,
+  isJsonObject,
+  type Json,
+  type Plan,
+  pairOperations,
+  type QueryAnswer,
+} from '../../src/core/index.ts';
+import { type Call, Explainer } from './explain.ts';
+
+const about: About = {
+  property:
+    '`always`: the query never lists a row. `eventually`: it lists none after the faults. `once`: an acknowledged action has exactly one effect, one with an unknown outcome at most one, and a refused one none.',
+  broken: 'The rows, the actions that made them, and the faults on their connections at that time.',
+  cannotSee:
+    'Rows that break `always` only between two queries. A query that asks the wrong question: if it never shows an id of its action, the result is unknown.',
+  from: "The data tests of dbt, whose queries list the rows that break a rule, and Jepsen's set workload.",
+};
+
+export const invariants: Checker = {
+  name: 'invariants',
+  description: 'The invariants of an application hold, as its queries show.',
+  about,
+  rules: {
+    'effect-missing': {
+      holds: 'An acknowledged action has an effect.',
+      anomaly: 'lost write',
+      why: 'The client was told that it had succeeded.',
+      rank: 1,
+    },
+    'effect-repeated': {
+      holds: 'No action has more than one effect.',
+      anomaly: 'duplicate write',
+      why: 'The client sent it only once.',
+      rank: 2,
+    },
+    'effect-refused': {
+      holds: 'A refused action has no effect.',
+      anomaly: 'aborted write',
+      why: 'The client was told that it had failed.',
+      rank: 3,
+    },
+    'rows-found': { holds: 'No query of `always` lists a row.', anomaly: 'broken invariant', rank: 0 },
+    'rows-left': { holds: 'After the faults, no query of `eventually` lists a row.', anomaly: 'broken invariant', rank: 4 },
+  },
+  open({ plan }) {
+    const history: HistoryEvent[] = [];
+    return { history: (event) => void history.push(event), finish: () => judge(plan, history) };
+  },
+};
+
+interface Query {
+  readonly final: FinalQuery | null;
+  readonly answer: QueryAnswer;
+  readonly completion: ClientEvent;
+}
+
+function judge(plan: Plan, history: readonly HistoryEvent[]): CheckerResult {
+  const { invariants: all = [] } = plan.workload;
+  if (all.length === 0) return { verdict: 'unknown', reason: 'the system has no invariants', findings: [] };
+  const calls: Call[] = [...pairOperations(history.filter(isClientEvent))];
+  const actions = calls.filter(({ invocation }) => !all.some(({ f }) => f === invocation.f));
+  const explainer = new Explainer(plan, history, actions);
+  const counts = { 'effect-missing': 0, 'effect-repeated': 0, 'effect-refused': 0, 'rows-found': 0, 'rows-left': 0 };
+  const results = all.map((invariant) => {
+    const own = calls.filter(({ invocation }) => invocation.f === invariant.f);
+    const queries = own.flatMap(({ invocation, completion }): Query[] =>
+      completion?.type === 'ok' && isAnswer(completion.value)
+        ? [{ final: invocation.value as FinalQuery | null, answer: completion.value, completion }]
+        : [],
+    );
+    const rules = {
+      once: ['effect-missing', 'effect-repeated', 'effect-refused'],
+      always: ['rows-found'],
+      eventually: ['rows-left'],
+    } as const;
+    for (const rule of rules[invariant.kind]) counts[rule] += queries.length;
+    const { findings, doubt } =
+      invariant.kind === 'once' ? judgeOnce(invariant, queries, actions, explainer) : judgeRows(invariant, queries, explainer);
+    const failure = own.findLast(({ completion }) => completion?.type !== 'ok')?.completion;
+    const unasked = `was not evaluated after the faults${failure === undefined ? '' : `: ${failure.seen ?? failure.error}`}`;
+    const why = queries.some(({ final }) => final !== null) ? doubt : unasked;
+    return { findings, doubt: why && `"${invariant.name}" ${why}` };
+  });
+  const findings = results.flatMap((result) => result.findings);
+  if (findings.length > 0)
+    return { verdict: 'invalid', reason: [...new Set(findings.map(({ title }) => title))].join('; '), findings, counts };
+  const doubts = [...results.flatMap(({ doubt }) => doubt ?? []), ...neverAcknowledged(actions)];
+  if (doubts.length > 0) return { verdict: 'unknown', reason: doubts.join('; '), findings, counts };
+  return { verdict: 'valid', findings, data: { summary: all.map(({ name }) => `"${name}" holds.`) } };
+}
+
+interface Judged {
+  readonly findings: Finding[];
+  /** The end of a sentence about the invariant. */
+  readonly doubt: string | undefined;
+}
+
+function judgeRows(invariant: InvariantPlan, queries: readonly Query[], explainer: Explainer): Judged {
+  const withRows = (invariant.kind === 'always' ? queries : lastQueries(queries)).filter(({ answer }) => answer.count > 0);
+  const proof = withRows.find((query) => invariant.kind === 'always' || isExhausted(invariant, query));
+  if (proof !== undefined) return { findings: [explainer.rows(invariant, proof.answer, proof.completion)], doubt: undefined };
+  return { findings: [], doubt: withRows[0] && `still had ${withRows[0].answer.count} rows when the time for final reads was over` };
+}
+
+function judgeOnce(invariant: InvariantPlan, queries: readonly Query[], actions: readonly Call[], explainer: Explainer): Judged {
+  const own = new Map(
+    actions.filter(({ invocation }) => invocation.f === invariant.action).map((call) => [String(Object(call.invocation.value).id), call]),
+  );
+  const wrong = { 'effect-missing': new Map(), 'effect-repeated': new Map(), 'effect-refused': new Map() } satisfies Record<
+    string,
+    Map<Call, unknown>
+  >;
+  const last = new Set(lastQueries(queries));
+  const undecided = new Set(own.keys());
+  const awaited = new Set<string>();
+  let isSeen = false;
+  for (const query of queries.filter(({ final }) => final !== null)) {
+    const effects = new Map<Json, number>();
+    for (const id of query.answer.rows) effects.set(id, (effects.get(id) ?? 0) + 1);
+    for (const id of query.final?.ids?.map(String) ?? own.keys()) {
+      const call = own.get(id);
+      const found = { count: effects.get(id) ?? 0, query: query.completion };
+      if (call === undefined) continue;
+      undecided.delete(id);
+      isSeen ||= found.count > 0;
+      if (found.count > 1) wrong['effect-repeated'].set(call, found);
+      else if (found.count > 0 && call.completion?.type === 'fail') wrong['effect-refused'].set(call, found);
+      if (found.count > 0 || call.completion?.type !== 'ok' || !last.has(query)) continue;
+      if (isExhausted(invariant, query)) wrong['effect-missing'].set(call, found);
+      else awaited.add(id);
+    }
+  }
+  if (!isSeen)
+    return {
+      findings: [],
+      doubt: `has a query that shows no id of ${invariant.action}: either it asks the wrong question, or nothing was stored`,
+    };
+  const findings = Object.entries(wrong).flatMap(([rule, calls]) => (calls.size === 0 ? [] : [explainer.effects(invariant, rule, calls)]));
+  const left = undecided.size + awaited.size;
+  return { findings, doubt: left === 0 ? undefined : `was not decided for ${left} ids when the time for final reads was over` };
+}
+
+/** After the faults, a query is repeated on its node until nothing is left, or nothing has changed for long. */
+function lastQueries(queries: readonly Query[]): Query[] {
+  return [
+    ...new Map(
+      queries.filter(({ final }) => final !== null).map((query) => [`${query.completion.node} ${query.final?.ids?.[0]}`, query]),
+    ).values(),
+  ];
+}
+
+function isExhausted({ withinMs }: InvariantPlan, { final }: Query): boolean {
+  return (final?.waitedMs ?? 0) >= withinMs;
+}
+
+/** An invariant holds trivially if an action never worked. */
+function neverAcknowledged(actions: readonly Call[]): string[] {
+  const names = new Set(actions.map(({ invocation }) => invocation.f));
+  for (const { invocation, completion } of actions) if (completion?.type === 'ok') names.delete(invocation.f);
+  const errorOf = (f: string): string | undefined => actions.findLast(({ invocation }) => invocation.f === f)?.completion?.error;
+  return actions.length === 0 ? ['no action was sent'] : [...names].map((f) => `${f} was never acknowledged (${errorOf(f)})`);
+}
+
+function isAnswer(value: Json): value is QueryAnswer {
+  return isJsonObject(value) && typeof value['count'] === 'number' && Array.isArray(value['rows']);
+}

@@ -1,0 +1,89 @@
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import type { HistoryEvent, InvariantPlan, Json, Plan } from '../../src/core/index.ts';
+import { invariants } from './index.ts';
+
+const once: InvariantPlan = { name: 'paid once', f: 'q', kind: 'once', action: 'pay', withinMs: 1000 };
+const always: InvariantPlan = { name: 'no orphan', f: 'q', kind: 'always', withinMs: 0 };
+const eventually: InvariantPlan = { ...always, kind: 'eventually', withinMs: 1000 };
+const services = [
+  { name: 'db', nodes: ['db-1'], needs: [] },
+  { name: 'api', nodes: ['api-1', 'api-2'], needs: ['db'] },
+];
+
+type Step = Partial<HistoryEvent>[];
+const pay = (id: number, type: 'ok' | 'fail' | 'info' = 'ok', ...meanwhile: Step): Step => {
+  const event = { process: id, f: 'pay', value: { id }, node: 'api-1' };
+  return [{ ...event, type: 'invoke' }, ...meanwhile, { ...event, type, ...(type !== 'ok' && { error: 'reset' }) }];
+};
+const query = (rows: Json[] | undefined, value: Json = { waitedMs: 1000 }): Step => [
+  { process: 0, f: 'q', type: 'invoke', value, node: 'db-1' },
+  rows === undefined
+    ? { process: 0, f: 'q', type: 'fail', value, error: 'query-failed', seen: 'no such table' }
+    : { process: 0, f: 'q', type: 'ok', value: { count: rows.length, rows }, node: 'db-1' },
+];
+const fault = (id: string, ...target: string[]): Step => [
+  { process: 'nemesis', type: 'info', f: 'fault-begin', value: { id, kind: 'reset', target } },
+  { process: 'nemesis', type: 'info', f: 'fault-end', value: { id } },
+];
+
+function check(invariant: InvariantPlan, ...steps: Step[]) {
+  const plan = { workload: { invariants: [invariant] }, system: { services }, faults: [] } as unknown as Plan;
+  const session = invariants.open({ plan, model: undefined, traced: false, found: () => {} });
+  for (const [index, event] of steps.flat().entries()) session.history({ index, time: index, ...event } as HistoryEvent);
+  return session.finish();
+}
+
+describe('once', () => {
+  it('agrees with the definition for any outcomes and effects', () => {
+    const call = fc.record({ type: fc.constantFrom('ok', 'fail', 'info'), effects: fc.nat(2) });
+    fc.assert(
+      fc.property(fc.array(call, { maxLength: 5 }), (drawn) => {
+        const calls = [{ type: 'ok', effects: 1 } as const, ...drawn];
+        const allowed = { ok: [1], info: [0, 1], fail: [0] };
+        const rows = calls.flatMap(({ effects }, i) => Array.from({ length: effects }, () => `${i + 1}`));
+        const { verdict } = check(once, ...calls.map(({ type }, i) => pay(i + 1, type)), query(rows));
+        expect(verdict).toBe(calls.every(({ type, effects }) => allowed[type].includes(effects)) ? 'valid' : 'invalid');
+      }),
+      { seed: 1, numRuns: 500 },
+    );
+  });
+
+  it('names the action, and only the faults on its connection at that time', () => {
+    const during = [...fault('r2', 'db-1 -> api-1'), ...fault('r3', 'db-1 -> api-2')];
+    const [finding] = check(once, fault('r1', 'db-1 -> api-1'), pay(1), pay(2, 'ok', ...during), query(['1'])).findings;
+    expect(finding).toMatchObject({ rule: 'effect-missing', title: expect.stringContaining('"paid once" does not hold: 1 call of pay') });
+    expect(finding?.message).toContain('pay {"id":2} was acknowledged, during a reset between api-1 and db-1 (r2). The query');
+  });
+
+  it('waits for an effect that comes late', () => {
+    expect(check(once, pay(1), pay(2), query(['1'], { waitedMs: 0 }), query(['1', '2'], { waitedMs: 500 })).verdict).toBe('valid');
+  });
+
+  it.each<[string, Step[], string]>([
+    ['the time was over first', [pay(1), pay(2), query(['1'], { waitedMs: 500 })], 'was not decided for 1 ids'],
+    ['an id was never asked for', [pay(1), pay(2), query(['1'], { waitedMs: 0, ids: [1] })], 'was not decided for 1 ids'],
+    ['the query shows other values', [pay(1), query(['7'])], 'shows no id of pay'],
+    ['the query fails', [pay(1), query(undefined)], 'was not evaluated after the faults: no such table'],
+    ['no action is acknowledged', [pay(1, 'info'), query(['1'])], 'pay was never acknowledged'],
+  ])('is unknown if %s', (_, steps, reason) => {
+    expect(check(once, ...steps)).toMatchObject({ verdict: 'unknown', reason: expect.stringContaining(reason) });
+  });
+});
+
+describe('always and eventually', () => {
+  it('always is broken by a row during the load, and shows the action that made it', () => {
+    const { findings } = check(always, pay(1), pay(2), query([{ id: 2 }], null), query([]));
+    expect(findings).toMatchObject([{ rule: 'rows-found', evidence: { rows: [{ id: 2 }], operations: [{ invoke: 2 }] } }]);
+  });
+
+  it.each<[InvariantPlan, Step[], string]>([
+    [always, [query([], null), query([])], 'valid'],
+    [always, [query([], null)], 'unknown'],
+    [eventually, [query([1], { waitedMs: 0 }), query([], { waitedMs: 500 })], 'valid'],
+    [eventually, [query([1], { waitedMs: 500 })], 'unknown'],
+    [eventually, [query([1], { waitedMs: 500 }), query([1])], 'invalid'],
+  ])('%#: the queries after the faults decide', (invariant, steps, verdict) => {
+    expect(check(invariant, pay(1), ...steps).verdict).toBe(verdict);
+  });
+});

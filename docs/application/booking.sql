@@ -1,0 +1,1 @@
+create table bookings (id int, slot int);

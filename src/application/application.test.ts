@@ -1,0 +1,109 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { afterAll, describe, expect, it } from 'vitest';
+import { layoutOf, type NodeLaunch, serviceOf } from '../core/index.ts';
+import { builtInSystems } from '../registry/index.ts';
+import { readApplication } from '../suite/index.ts';
+import { resolveApplication } from './index.ts';
+import { fill, parametersOf, wordsOf } from './templates.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'faultline-application-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const shop = `name: shop
+services:
+  api:
+    command: node "my server.mjs" --port {port}
+    replicas: 2
+    needs: [db, migrate]
+    env: { DB: '{db.url}', TEXT: '{{port}}', MAP: { node: '{node}' } }
+  migrate: { command: node migrate.mjs, job: true, needs: [db] }
+  db: { use: postgres, replicas: 3 }
+actions:
+  pay: { service: api, request: 'POST /op/{id}' }
+invariants:
+  paid once: { once: pay, query: { service: db, sql: select id from debits } }
+`;
+
+function load(text: string | Buffer) {
+  const file = join(folder, 'shop.yaml');
+  writeFileSync(file, text);
+  return resolveApplication(readApplication(file), file, builtInSystems).system;
+}
+
+describe('a system with services', () => {
+  it('has each service after those that it needs, and no node for a job', () => {
+    const { nodes, services = [] } = layoutOf(load(shop)) ?? {};
+    expect(nodes).toEqual(['db-1', 'db-2', 'db-3', 'api-1', 'api-2']);
+    expect(services.map(({ name, runs, takesClients, hasLeader }) => [name, runs, takesClients, hasLeader])).toEqual([
+      ['db', 'server', false, true],
+      ['migrate', 'job', false, false],
+      ['api', 'server', true, false],
+    ]);
+  });
+
+  it('fills in the addresses on which faults strike', () => {
+    const otherPorts = { clientPeers: { 'db-1': '127.0.0.1:9' }, clientAddresses: {}, statusAddresses: {} };
+    const launch = {
+      node: 'api-2',
+      ports: { client: 1, peer: 2, status: 3 },
+      peers: {},
+      addresses: {},
+      sidecars: {},
+      config: {},
+      otherPorts,
+    };
+    expect(serviceOf(load(shop), 'api-2').nodes.launch(launch as unknown as NodeLaunch)).toEqual({
+      file: 'node',
+      args: ['my server.mjs', '--port', '1'],
+      cwd: folder,
+      env: { DB: 'postgres://postgres@127.0.0.1:9/app', TEXT: '{port}', MAP: '{"node":"api-2"}' },
+      listens: { client: 1, peer: 1, status: 1 },
+    });
+  });
+
+  it('judges convergence for each service', () => {
+    const { converged, describeApart } = load(shop).probes;
+    const bodies = (data: string) => new Map(Object.entries({ 'db-1': { data: 'a' }, 'db-2': { data }, 'api-1': 1, 'api-2': 2 }));
+    expect([converged(bodies('a')), converged(bodies('b'))]).toEqual([true, false]);
+    expect(describeApart?.(bodies('b'))).toMatch(/^in db, /);
+  });
+
+  it('is the same as Windows saves it', () => {
+    const saved = Buffer.from(`\uFEFF${shop.replaceAll('\n', '\r\n')}`, 'utf16le');
+    expect(layoutOf(load(saved))).toEqual(layoutOf(load(shop)));
+  });
+
+  it.each([
+    ['replicas: 2', 'replica: 2', 5, 'did you mean "replicas"'],
+    ['use: postgres', 'use: postgress', 9, 'did you mean "postgres"'],
+    ['replicas: 3', 'config: { fsyn: false }', 9, 'did you mean "fsync"'],
+    ['[db, migrate]', '[migrate]', 7, 'add db to `needs`'],
+    ['job: true, needs: [db]', 'job: true, needs: [api]', 6, 'do not need api in turn'],
+    ['--port {port}', '--port {port} | tee log', 4, 'a command that needs no shell'],
+    [' --port {port}', '', 11, 'a service with a port'],
+    ['/op/{id}', '/op/{ids}', 11, 'got {ids}'],
+    ['/op/{id}', '/op', 13, 'an action that sends its {id}'],
+    ["request: 'POST /op/{id}'", "command: [sh, -c, 'pay {id}']", 11, '{id} as an argument, not in a script'],
+    ['service: db, sql', 'service: api, sql', 13, 'a service that understands sql'],
+    ['sql: select id from debits', `sql: "select 1 where id = '{id}'"`, 13, '{id} outside quotes'],
+    ['once: pay, ', '', 13, 'one of `once`, `always` and `eventually`'],
+  ])('refuses %s changed to %s, with its line', (old, changed, line, words) => {
+    const error = { exitCode: 254, place: expect.objectContaining({ line }), message: expect.stringContaining(words) };
+    expect(() => load(shop.replace(old, changed))).toThrow(expect.objectContaining(error));
+  });
+});
+
+describe('a generated value', () => {
+  it('is one argument and one parameter, whatever it contains', () => {
+    fc.assert(
+      fc.property(fc.string({ unit: fc.constantFrom(' ', "'", '"', '{', '}', 'x', '$', '&', ';') }), (x) => {
+        expect(wordsOf('run "a b" --x={x} {x}').map((word) => fill(word, { x }))).toEqual(['run', 'a b', `--x=${x}`, x]);
+        expect(parametersOf('select {x}, {{x}}, {x}', { x })).toEqual({ words: ['select ', ', {x}, ', ''], values: [x, x] });
+      }),
+      { seed: 1 },
+    );
+  });
+});

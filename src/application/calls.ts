@@ -1,0 +1,181 @@
+/** Carries out one action or query on one node: a request, a transaction, a command of a database, a program or a function. */
+import { setTimeout as delay } from 'node:timers/promises';
+import {
+  type Address,
+  type ClientContext,
+  type Connection,
+  type Driver,
+  type DriverSession,
+  jsonOrText,
+  messageOf,
+  type NodeId,
+} from '../core/index.ts';
+import { createClientConnection } from '../network/index.ts';
+import type { CallDefinition, CallValues, Computed } from '../system/index.ts';
+import { partsOf, programOf } from './services.ts';
+import { fill, fillJson, parametersOf, wordsOf } from './templates.ts';
+
+export const callKinds: readonly Exclude<keyof CallDefinition, 'service' | 'body' | 'headers' | 'isolation'>[] = [
+  'request',
+  'sql',
+  'redis',
+  'command',
+  'call',
+];
+/** The placeholders that tell a program where to dial. */
+export const placeNames: readonly string[] = ['url', 'address', 'host', 'port', 'node'];
+
+/** Without a pause between its statements, a transaction on loopback rarely overlaps another one. */
+const STATEMENT_PAUSE_MS = 5;
+const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
+
+/** A call that did not succeed. `error` is the code for the history, `code` what `refused` of an action may name. */
+export class CallFailure extends Error {
+  readonly error: string;
+  readonly code: string | number | undefined;
+
+  constructor(error: string, message: string = error, code?: string | number) {
+    super(message);
+    this.error = error;
+    this.code = code;
+  }
+}
+
+export interface CallOptions {
+  readonly context: ClientContext;
+  readonly folder: string;
+  readonly driver: Driver | undefined;
+  urlAt(address: string): string;
+}
+
+/** The connections of one client thread to one node. Those of queries are `direct`: faults do not affect them. */
+export class Caller {
+  readonly #options: CallOptions;
+  readonly #node: NodeId;
+  readonly #isDirect: boolean;
+  readonly #closing = new AbortController();
+  #connection: Connection | undefined;
+  #session: DriverSession | undefined;
+
+  constructor(options: CallOptions, node: NodeId, isDirect: boolean) {
+    this.#options = options;
+    this.#node = node;
+    this.#isDirect = isDirect;
+  }
+
+  /** Resolves to the body, the rows, the reply, the output or the result. Rejects with a `CallFailure`, unless a function throws. */
+  async call(call: CallDefinition, values: CallValues): Promise<unknown> {
+    const given = <Value>(part: Computed<Value, CallValues>): Value => (part instanceof Function ? part(values) : part);
+    this.#closing.signal.throwIfAborted();
+    if (call.request !== undefined) return this.#request(given(call.request), call, values);
+    if (call.sql !== undefined) return this.#transaction([given(call.sql)].flat(), call.isolation, values);
+    const { redis } = call;
+    if (redis !== undefined) return this.#inSession((session) => session.query(wordsOf(given(redis)).map((word) => fill(word, values))));
+    const { host, port } = await this.#address();
+    const place = { node: this.#node, host, port, url: this.#options.urlAt(`${host}:${port}`) };
+    if (call.command === undefined) return call.call?.(values, { ...place, signal: this.#closing.signal });
+    return this.#run(programOf(given(call.command), { ...values, ...partsOf(`${host}:${port}`), ...place }, this.#options.folder));
+  }
+
+  /** Also ends a call that is open. */
+  close(): void {
+    this.#closing.abort();
+    this.#connection?.close();
+    this.#session?.close();
+  }
+
+  async #request(line: string, { body, headers = {} }: CallDefinition, values: CallValues): Promise<unknown> {
+    const [method = '', path = ''] = line.split(' ');
+    const request = {
+      method,
+      path: fill(path, values, encodeURIComponent),
+      headers: Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, fill(value, values)])),
+      ...(body !== undefined && { body: fillJson(body, values) }),
+      acceptsText: true,
+    } as const;
+    if (this.#connection?.open !== true)
+      this.#connection = this.#isDirect
+        ? createClientConnection({ address: await this.#address(), refused: () => false })
+        : this.#options.context.connect(this.#node);
+    return new Promise((resolve, reject) =>
+      this.#connection?.send(request, (reply) => {
+        if (!reply.ok) return reject(new CallFailure(reply.error));
+        const { status, body: answer } = reply.response;
+        if (status >= 200 && status < 300) resolve(answer);
+        else reject(new CallFailure(`http-${status}`, `${method} ${path} was answered with ${status}: ${JSON.stringify(answer)}`, status));
+      }),
+    );
+  }
+
+  /** A query of one statement needs no transaction. Resolves to the rows of the last statement. */
+  #transaction(statements: readonly string[], isolation: string | undefined, values: CallValues): Promise<unknown> {
+    const isBare = this.#isDirect && statements.length === 1 && isolation === undefined;
+    return this.#inSession(async (session) => {
+      for (const statement of isBare ? [] : (session.begin?.(isolation?.replace('-', ' ')) ?? [])) await session.query([statement]);
+      let rows: unknown;
+      for (const statement of statements) {
+        const { words, values: parameters } = parametersOf(statement, values);
+        rows = await session.query(words, parameters);
+        if (!this.#isDirect) await delay(STATEMENT_PAUSE_MS);
+      }
+      if (!isBare) await session.query(['COMMIT']);
+      return rows;
+    });
+  }
+
+  /** After an error the session is closed, which ends its transaction without a commit. */
+  async #inSession(act: (session: DriverSession) => Promise<unknown>): Promise<unknown> {
+    const session = this.#session ?? (await this.#open());
+    try {
+      if (this.#isDirect && !(await session.isPrimary())) throw new CallFailure('not-leader');
+      return await act(session);
+    } catch (error) {
+      session.close();
+      this.#session = undefined;
+      if (error instanceof CallFailure) throw error;
+      const { code, errno, sqlState } = Object(error);
+      throw new CallFailure(session.meaningOf(error) ?? 'internal', messageOf(error), sqlState ?? code ?? errno);
+    }
+  }
+
+  async #open(): Promise<DriverSession> {
+    const { driver, urlAt } = this.#options;
+    const { host, port } = await this.#address();
+    const session = await driver
+      ?.open(urlAt(`${host}:${port}`))
+      .catch((error: unknown) => Promise.reject(new CallFailure('refused', messageOf(error))));
+    if (session === undefined || this.#closing.signal.aborted) {
+      session?.close();
+      throw new CallFailure('refused');
+    }
+    this.#session = session;
+    return session;
+  }
+
+  async #run({ file, args, cwd = '.' }: ReturnType<typeof programOf>): Promise<unknown> {
+    const { processEnv } = this.#options.context;
+    if (processEnv === undefined) throw new CallFailure('bad-request', 'a command cannot be simulated');
+    const { execa } = await import('execa');
+    const how = { cwd, env: processEnv, cancelSignal: this.#closing.signal, killSignal: 'SIGKILL', maxBuffer: OUTPUT_BYTES_MAX } as const;
+    const { exitCode, stdout, stderr, shortMessage, isMaxBuffer } = await execa(file, args, { ...how, reject: false, stdin: 'ignore' });
+    if (exitCode === undefined || isMaxBuffer) throw new CallFailure('internal', shortMessage);
+    if (exitCode !== 0)
+      throw new CallFailure(`exit-${exitCode}`, `${file} exited with ${exitCode}: ${stderr.trim().split('\n').at(-1)}`, exitCode);
+    const output = jsonOrText(stdout);
+    return Array.isArray(output)
+      ? output
+      : stdout
+          .split('\n')
+          .map((each) => each.trim())
+          .filter((each) => each !== '');
+  }
+
+  #address(): Promise<Address> {
+    const { context } = this.#options;
+    return new Promise((resolve, reject) => {
+      const found = (address?: Address): void => (address === undefined ? reject(new CallFailure('refused')) : resolve(address));
+      if (this.#isDirect || context.address === undefined) found(context.directAddress?.(this.#node));
+      else context.address(this.#node, (_error, address) => found(address));
+    });
+  }
+}

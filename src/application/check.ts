@@ -1,0 +1,209 @@
+/** Finds the mistakes that the form of a description does not show: names that refer to nothing, and fields that contradict each other. */
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { didYouMean, orUndefined, type Systems } from '../core/index.ts';
+import { type Path, type Problem, reservedNames } from '../suite/index.ts';
+import type { ActionDefinition, ApplicationDefinition, CallDefinition, ServiceDefinition, Words } from '../system/index.ts';
+import { callKinds, placeNames } from './calls.ts';
+import { driverOf, hasPort, neededNames, nodeNames } from './services.ts';
+import { namesIn, shellSyntaxIn, wordsOf } from './templates.ts';
+
+const SERVICES_MAX = 20;
+const serviceName = /^[A-Za-z][A-Za-z0-9-]{0,27}$/;
+const actionName = /^[A-Za-z][\w-]{0,39}$/;
+const onlyForCommands = ['command', 'launch', 'env', 'cwd', 'setUp', 'job', 'speaks', 'ports'] as const;
+
+export class Check {
+  readonly problems: Problem[] = [];
+  readonly #definition: ApplicationDefinition;
+  readonly #folder: string;
+  readonly #shipped: Systems;
+
+  constructor(definition: ApplicationDefinition, folder: string, shipped: Systems) {
+    this.#definition = definition;
+    this.#folder = folder;
+    this.#shipped = shipped;
+    const { services, actions = {}, invariants = {} } = definition;
+    const count = Object.keys(services).length;
+    this.#expect(count > 0 && count <= SERVICES_MAX, ['services'], `1 to ${SERVICES_MAX} services, got ${count}`);
+    if (this.problems.length === 0) for (const [name, service] of Object.entries(services)) this.#service(name, service);
+    if (this.problems.length > 0) return;
+    for (const [name, action] of Object.entries(actions)) this.#action(name, action);
+    for (const name of Object.keys(invariants)) this.#invariant(name);
+    const withClients = Object.values(services).filter(({ clients, client }) => clients ?? client !== undefined);
+    if (Object.keys(actions).length > 0)
+      this.#expect(Object.keys(invariants).length > 0, ['actions'], '`invariants` that check the actions, got none');
+    else
+      this.#expect(
+        withClients.length === 1 && definition.invariants === undefined,
+        [],
+        '`actions`, or no `invariants` and one service with `clients: true`',
+      );
+  }
+
+  #service(name: string, service: ServiceDefinition): void {
+    const { services } = this.#definition;
+    const { use, speaks, command, launch, needs = [], schema, cwd } = service;
+    const at = (...more: Path): Path => ['services', name, ...more];
+    const isFree = serviceName.test(name) && !reservedNames.includes(name) && !/^[nc]\d+$|-\d+$/.test(name);
+    this.#expect(isFree, at(), `a name like api (letters, digits, dashes) that is no role, node or client, got "${name}"`, 'key');
+    this.#expect(
+      [use, command, launch].some((given) => given !== undefined),
+      at(),
+      '`use` or `command`, got neither',
+    );
+    for (const field of use === undefined ? [] : onlyForCommands)
+      this.#expect(service[field] === undefined, at(field), `either \`use\` or \`${field}\`, got both`, 'key');
+    for (const [i, need] of needs.entries()) this.#oneOf(need, Object.keys(services), at('needs', i));
+    this.#expect(!needsItself(services, name), at('needs'), `services that do not need ${name} in turn`);
+    const count = this.problems.length;
+    for (const field of ['use', 'speaks'] as const)
+      if (service[field] !== undefined) this.#oneOf(service[field], [...this.#shipped.keys()], at(field));
+    if (this.problems.length > count) return;
+    if (use !== undefined) this.#use(use, service, at);
+    const hasDriver = driverOf(service, this.#shipped) !== undefined;
+    this.#expect(speaks === undefined || hasDriver, at('speaks'), `a database with a driver, got "${speaks}"`);
+    this.#expect(schema === undefined || hasDriver, at('schema'), 'a schema only for a database: with `use` or `speaks`');
+    for (const [field, path] of Object.entries({ schema, cwd }))
+      this.#expect(path === undefined || existsSync(resolve(this.#folder, path)), at(field), `a path that exists, got "${path}"`);
+    this.#expect(service.job !== true || (service.replicas ?? 1) === 1, at('replicas'), 'no replicas for a job');
+    this.#expect(
+      service.clients !== true || use !== undefined || service.client !== undefined,
+      at('clients'),
+      '`clients` only beside `use` or `client`',
+    );
+    this.#expect(
+      typeof service.ready !== 'string' || hasPort(service),
+      at('ready'),
+      'a service with a port: give {port} to it in `command` or `env`',
+    );
+    for (const [i, pattern] of (Array.isArray(service.logPatterns) ? service.logPatterns : []).entries())
+      this.#expect(
+        orUndefined(() => new RegExp(pattern).test('')) === false,
+        at('logPatterns', i),
+        'a regular expression that matches no empty line',
+      );
+    const dialled = needs.filter((need) => services[need]?.job !== true);
+    const known = [...nodeNames, ...dialled.flatMap((need) => neededNames.map((each) => `${need}.${each}`))];
+    for (const field of ['command', 'setUp'] as const) this.#command(service[field], known, at(field));
+    for (const [variable, value] of Object.entries(service.env ?? {})) this.#placeholders(value, known, at('env', variable));
+    for (const field of ['ready', 'status'] as const)
+      this.#command(Object(service[field]).command, nodeNames.slice(0, 5), at(field, 'command'));
+    this.#placeholders(service.url, ['address', 'host', 'port'], at('url'));
+  }
+
+  #use(use: string, { config = {}, replicas = 1 }: ServiceDefinition, at: (...more: Path) => Path): void {
+    const { nodes, config: known = {} } = this.#shipped.get(use) ?? {};
+    this.#expect(nodes?.stdio === undefined, at('use'), `a system that has sockets, got "${use}"`);
+    this.#expect(replicas <= (nodes?.maxNodes ?? replicas), at('replicas'), `at most ${nodes?.maxNodes} for ${use}, got ${replicas}`);
+    for (const setting of Object.keys(config)) this.#oneOf(setting, Object.keys(known), at('config', setting), 'key');
+  }
+
+  #action(name: string, action: ActionDefinition): void {
+    const at = (...more: Path): Path => ['actions', name, ...more];
+    this.#expect(actionName.test(name), at(), `a name of letters, digits and dashes, got "${name}"`, 'key');
+    for (const [value, range] of Object.entries(action.with ?? {})) {
+      const isFree = actionName.test(value) && !['id', 'key', ...placeNames].includes(value);
+      this.#expect(isFree, at('with', value), `a name that is no placeholder yet, got "${value}"`, 'key');
+      const [from = 0, to = 0] = typeof range === 'string' ? range.split('..').map(Number) : [];
+      this.#expect(from <= to, at('with', value), `the smaller number first, got ${range}`);
+    }
+    this.#call(action, ['id', 'key', ...Object.keys(action.with ?? {})], at);
+  }
+
+  #invariant(name: string): void {
+    const { actions = {}, invariants = {} } = this.#definition;
+    const { once, query, always, eventually, within } = invariants[name] ?? {};
+    const at = (...more: Path): Path => ['invariants', name, ...more];
+    this.#expect(name.trim() !== '', at(), 'a name', 'key');
+    this.#expect(
+      [once, always, eventually].filter((kind) => kind !== undefined).length === 1,
+      at(),
+      'one of `once`, `always` and `eventually`',
+    );
+    this.#expect((once === undefined) === (query === undefined), at(), '`once` and `query` together');
+    this.#expect(always === undefined || within === undefined, at('within'), 'no `within` for `always`');
+    if (once !== undefined) this.#oneOf(once, Object.keys(actions), at('once'));
+    const action = once !== undefined && Object.hasOwn(actions, once) ? actions[once] : undefined;
+    const sendsId =
+      action === undefined || Object.values(action).some((part) => typeof part === 'function') || namesIn(action).includes('id');
+    this.#expect(sendsId, at('once'), `an action that sends its {id}, got "${once}"`);
+    for (const [field, call] of Object.entries({ query, always, eventually }))
+      if (call !== undefined) this.#call(call, field === 'query' ? ['id'] : [], (...more) => at(field, ...more));
+  }
+
+  /** `generated`: the values that the call gets. */
+  #call(call: CallDefinition, generated: readonly string[], at: (...more: Path) => Path): void {
+    const { services } = this.#definition;
+    const [kind, other] = callKinds.filter((each) => call[each] !== undefined);
+    this.#expect(kind !== undefined && other === undefined, at(), `one of ${callKinds.join(', ')}`);
+    for (const [field, owner] of [
+      ['body', 'request'],
+      ['headers', 'request'],
+      ['isolation', 'sql'],
+    ] as const)
+      this.#expect(call[field] === undefined || kind === owner, at(field), `\`${field}\` only beside \`${owner}\``, 'key');
+    const lasting = Object.keys(services).filter((name) => services[name]?.job !== true);
+    const service = this.#oneOf(call.service, lasting, at('service')) ? services[call.service] : undefined;
+    if (service === undefined || kind === undefined || kind === 'call') return;
+    if (kind === 'command') return this.#generatedCommand(call, generated, at(kind));
+    const language = driverOf(service, this.#shipped)?.language;
+    if (kind === 'request') this.#expect(hasPort(service), at('service'), 'a service with a port: give {port} to it in `command` or `env`');
+    else
+      this.#expect(language === kind, at('service'), `a service that understands ${kind}, by \`use\` or \`speaks\`, got "${call.service}"`);
+    for (const field of [kind, 'body', 'headers'] as const) this.#placeholders(call[field], generated, at(field));
+    const [inText] =
+      kind === 'sql' ? [call.sql].flat().flatMap((text) => namesIn(typeof text === 'string' ? text.match(/'[^']*'/g) : [])) : [];
+    this.#expect(
+      inText === undefined,
+      at(kind),
+      `{${inText}} outside quotes, because it is sent as a parameter; {{${inText}}} is the text itself`,
+    );
+    this.#expect(typeof call.redis !== 'string' || shellSyntaxIn(call.redis, /['"]/) === undefined, at(kind), 'each quote to be closed');
+  }
+
+  #generatedCommand({ command }: CallDefinition, generated: readonly string[], at: Path): void {
+    this.#command(command, [...generated, ...placeNames], at);
+    const words = typeof command === 'function' || command === undefined ? [] : wordsOf(command);
+    const isInterpreter = /(?:^|\/)(?:\w*sh|python[\d.]*|node|ruby|perl|psql|mysql|mariadb)$/.test(words[0] ?? '');
+    const script = isInterpreter ? words.find((_, i) => /^-[a-z]*[ce]$/.test(words[i - 1] ?? '')) : undefined;
+    const parsed = namesIn(script).find((name) => generated.includes(name));
+    this.#expect(parsed === undefined, at, `{${parsed}} as an argument, not in a script, as in [sh, -c, 'work "$1"', sh, '{${parsed}}']`);
+  }
+
+  #command(command: unknown, known: readonly string[], at: Path): void {
+    if (command === undefined || typeof command === 'function') return;
+    const syntax = shellSyntaxIn(command as Words);
+    this.#expect(syntax === undefined, at, `a command that needs no shell, got ${syntax} in it; use \`env\`, or [sh, -c, '...']`);
+    this.#expect((wordsOf(command as Words)[0] ?? '') !== '', at, 'a program, got nothing');
+    this.#placeholders(command, known, at);
+  }
+
+  #placeholders(value: unknown, known: readonly string[], at: Path): void {
+    for (const name of namesIn(value).filter((each) => !known.includes(each))) {
+      const [service = ''] = name.split('.');
+      const isUnneeded = name.includes('.') && Object.hasOwn(this.#definition.services, service) && !known.includes(`${service}.url`);
+      const hint = isUnneeded ? `; add ${service} to \`needs\`` : didYouMean(name, known) || `; {{${name}}} is the text itself`;
+      this.#expect(
+        false,
+        at,
+        `${known.length === 0 ? 'no placeholder' : `one of the placeholders ${known.join(', ')}`}, got {${name}}${hint}`,
+      );
+    }
+  }
+
+  #oneOf(name: string, known: readonly string[], at: Path, part?: 'key'): boolean {
+    return this.#expect(known.includes(name), at, `one of ${known.join(', ')}, got "${name}"${didYouMean(name, known)}`, part);
+  }
+
+  #expect(holds: boolean, path: Path, expected: string, at?: 'key'): boolean {
+    if (!holds) this.problems.push({ code: 'bad-value', path, message: `expected ${expected}`, ...(at && { at }) });
+    return holds;
+  }
+}
+
+function needsItself(services: ApplicationDefinition['services'], name: string): boolean {
+  const reached = new Set(services[name]?.needs);
+  for (const each of reached) for (const need of Object.hasOwn(services, each) ? (services[each]?.needs ?? []) : []) reached.add(need);
+  return reached.has(name);
+}

@@ -1,0 +1,54 @@
+/** Placeholders like `{db.url}`, and the words of a command line. A value is filled in after the words are split, so it is never parsed. */
+import { isJsonObject, type Json } from '../core/index.ts';
+import type { CallValues, Words } from '../system/index.ts';
+
+/** `{{name}}` stands for the text `{name}`. `${NAME}` is left to a shell. */
+const placeholder = /\{(\{[A-Za-z][\w.-]*\})\}|(?<!\$)\{([A-Za-z][\w.-]*)\}/g;
+
+/** The placeholders in all texts of a value. */
+export function namesIn(value: unknown): string[] {
+  if (typeof value === 'string') return [...value.matchAll(placeholder)].flatMap(([, , name]) => name ?? []);
+  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(namesIn) : [];
+}
+
+export function fill(text: string, values: CallValues, encode: (value: string) => string = String): string {
+  return text.replace(
+    placeholder,
+    (_all, literal: string | undefined, name: string) => literal ?? encode(String(valueNamed(name, values))),
+  );
+}
+
+/** A text that is only a placeholder becomes the value itself, so that a number stays one. */
+export function fillJson(value: Json, values: CallValues): Json {
+  if (Array.isArray(value)) return value.map((item: Json) => fillJson(item, values));
+  if (isJsonObject(value)) return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, fillJson(item, values)]));
+  if (typeof value !== 'string') return value;
+  const [name] = namesIn(value);
+  return name !== undefined && value === `{${name}}` ? valueNamed(name, values) : fill(value, values);
+}
+
+/** The text between the placeholders of a statement, and their values. */
+export function parametersOf(statement: string, values: CallValues): { words: string[]; values: Json[] } {
+  const words = fill(statement, values, () => '\0').split('\0');
+  return { words, values: namesIn(statement).map((name) => valueNamed(name, values)) };
+}
+
+function valueNamed(name: string, values: CallValues): CallValues[string] {
+  const value = Object.hasOwn(values, name) ? values[name] : undefined;
+  if (value === undefined) throw new Error(`expected one of the placeholders ${Object.keys(values).join(', ')}, got {${name}}`);
+  return value;
+}
+
+const quoted = /'([^']*)'|"((?:[^"\\]|\\.)*)"/gs;
+
+/** Splits at spaces outside quotes. */
+export function wordsOf(command: Words): string[] {
+  if (typeof command !== 'string') return command.map(String);
+  const words = command.match(/(?:'[^']*'|"(?:[^"\\]|\\.)*"|\S)+/gs) ?? [];
+  return words.map((word) => word.replace(quoted, (_all, single?: string, double = '') => single ?? double.replace(/\\(["\\])/g, '$1')));
+}
+
+/** What a command line has that only a shell understands, or a quote that is not closed. */
+export function shellSyntaxIn(command: Words, special: RegExp = /['"|&;<>`$]|^\s*\w+=/): string | undefined {
+  return typeof command === 'string' ? special.exec(command.replace(quoted, '_'))?.[0].trim() : undefined;
+}

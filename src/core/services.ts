@@ -1,0 +1,77 @@
+/** Systems whose nodes are not all alike: their services, as a plan stores them, and the invariants of an application. */
+import type { Json } from './json.ts';
+import type { NodeId } from './operation.ts';
+import type { Ms } from './time.ts';
+
+/** A named group of like nodes. */
+export interface ServicePlan {
+  readonly name: string;
+  /** `db-1`, `db-2`. The node of a job is not among the nodes of the plan: it has ended before the load begins. */
+  readonly nodes: readonly NodeId[];
+  /** The services that it dials. They start before it. */
+  readonly needs: readonly string[];
+  /** A `worker` listens on no port. A `job` runs once, and must exit with 0. */
+  readonly runs: 'server' | 'worker' | 'job';
+  readonly takesClients: boolean;
+  /** Whether its nodes report which of them leads. */
+  readonly hasLeader: boolean;
+}
+
+interface WithServices {
+  readonly nodes: readonly NodeId[];
+  readonly services?: readonly ServicePlan[] | undefined;
+}
+
+export function servicePlanOf({ services }: Omit<WithServices, 'nodes'>, node: NodeId): ServicePlan | undefined {
+  return services?.find(({ nodes }) => nodes.includes(node));
+}
+
+/** The nodes of the services that this node dials. */
+export function nodesNeededBy({ services = [] }: Omit<WithServices, 'nodes'>, node: NodeId): NodeId[][] {
+  const { needs = [] } = servicePlanOf({ services }, node) ?? {};
+  return services.filter(({ name, runs }) => runs !== 'job' && needs.includes(name)).map(({ nodes }) => [...nodes]);
+}
+
+/** The nodes to which clients send the operations for this service. Default: the first service that takes clients. */
+export function nodesForClients({ nodes, services }: WithServices, service?: string): readonly NodeId[] {
+  return services?.find(({ name, takesClients }) => (service === undefined ? takesClients : name === service))?.nodes ?? nodes;
+}
+
+/** The nodes that a cluster runs. */
+export function nodesWithJobs({ nodes, services = [] }: WithServices): NodeId[] {
+  return [...nodes, ...services.flatMap((service) => (service.runs === 'job' ? service.nodes : []))];
+}
+
+/** A rule about the data of an application. The operations `f` of the history are its queries. */
+export interface InvariantPlan {
+  readonly name: string;
+  readonly f: string;
+  /** `always` and `eventually`: the query lists the rows that break the rule. `once`: it lists the ids of `action`, one for each effect. */
+  readonly kind: 'once' | 'always' | 'eventually';
+  readonly action?: string;
+  /** How long after the faults the query may show the same missing ids or rows. */
+  readonly withinMs: Ms;
+}
+
+/** The argument of a query after the faults. During the load it is null. */
+export type FinalQuery = {
+  /** For a query that is made for each id: the ids that it covers. */
+  readonly ids?: readonly number[];
+  /** For how long earlier queries have shown no progress, and how many ids or rows were left then. */
+  readonly waitedMs: Ms;
+  readonly left?: number;
+};
+
+/** `rows`: the first few of `count`, or for `once` all ids as text. */
+export type QueryAnswer = { readonly count: number; readonly rows: readonly Json[] };
+
+/** Whether a system is described by a YAML file, and not by a module. */
+export function isYamlPath(path: string): boolean {
+  return /\.(?:ya?ml|json)$/i.test(path);
+}
+
+/** The service whose leader a plain `leader` means: the one that clients use, or else the last one with a leader. */
+export function leadingService({ services = [] }: Omit<WithServices, 'nodes'>): ServicePlan | undefined {
+  const led = services.filter(({ hasLeader }) => hasLeader);
+  return led.find(({ takesClients }) => takesClients) ?? led.at(-1);
+}

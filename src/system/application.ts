@@ -1,0 +1,99 @@
+/** The description of a system with services, as a YAML file or a module gives it. docs/applications.md explains each field. */
+import type {
+  Json,
+  JsonObject,
+  NodeId,
+  NodeLaunch,
+  ServiceClient,
+  ServiceNodes,
+  ServiceObservation,
+  ServiceProbes,
+  ServicePromises,
+  SystemCatalog,
+} from '../core/index.ts';
+
+export interface ApplicationDefinition
+  extends Partial<Pick<SystemCatalog, 'workloads' | 'defaultWorkload' | 'operations' | 'checkers' | 'defaultFaults' | 'noteOn'>> {
+  readonly name: string;
+  readonly description?: string;
+  readonly config?: JsonObject;
+  readonly services: Readonly<Record<string, ServiceDefinition>>;
+  readonly actions?: Readonly<Record<string, ActionDefinition>>;
+  readonly invariants?: Readonly<Record<string, InvariantDefinition>>;
+}
+
+/** A command line, or its words. */
+export type Words = string | readonly (string | number)[];
+/** In a module, a function may compute the value. Placeholders in its result are filled in too. */
+export type Computed<Value, From> = Value | ((from: From) => Value);
+
+type FieldsOfSystems = Partial<ServiceNodes & ServiceClient & ServiceProbes & ServicePromises & ServiceObservation>;
+type Shortened = 'setUp' | 'ports' | 'ready' | 'status' | 'converged' | 'logPatterns' | 'whoServes';
+
+export interface ServiceDefinition extends Omit<FieldsOfSystems, Shortened> {
+  readonly use?: string;
+  readonly speaks?: string;
+  readonly config?: JsonObject;
+  readonly schema?: string;
+  readonly command?: Computed<Words, ServiceLaunch>;
+  readonly env?: Readonly<Record<string, Computed<Json, ServiceLaunch>>>;
+  readonly cwd?: string;
+  readonly replicas?: number;
+  readonly needs?: readonly string[];
+  readonly job?: boolean;
+  readonly clients?: boolean;
+  readonly setUp?: Words | ServiceNodes['setUp'];
+  readonly ports?: number | ServiceNodes['ports'];
+  readonly ready?: string | { readonly command: Words } | ServiceProbes['ready'];
+  readonly status?: string | { readonly command: Words } | ServiceProbes['status'];
+  readonly converged?: readonly string[] | ServiceProbes['converged'];
+  readonly logPatterns?: readonly (string | RegExp)[];
+  readonly whoServes?: 'any' | 'majority' | 'all' | ServicePromises['whoServes'];
+}
+
+/** What `launch` of a service gets. Its `peers` and `addresses` have only the nodes of that service. */
+export interface ServiceLaunch extends NodeLaunch {
+  /** The value of each placeholder, like `port` or `db.url`. */
+  readonly values: Readonly<Record<string, string>>;
+}
+
+/** The generated values of one call, by name. */
+export type CallValues = Readonly<Record<string, string | number | boolean>>;
+
+/** An action or a query. It has one of `request`, `sql`, `redis`, `command` and `call`. */
+export interface CallDefinition {
+  readonly service: string;
+  readonly request?: Computed<string, CallValues>;
+  readonly body?: Json;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly sql?: Computed<string | readonly string[], CallValues>;
+  readonly isolation?: string;
+  readonly redis?: Computed<Words, CallValues>;
+  readonly command?: Computed<Words, CallValues>;
+  call?(values: CallValues, place: CallPlace): unknown;
+}
+
+/** Where a function must dial the node. `signal` is aborted when the attempt has timed out. */
+export interface CallPlace {
+  readonly node: NodeId;
+  readonly host: string;
+  readonly port: number;
+  readonly url: string;
+  readonly signal: AbortSignal;
+}
+
+export interface ActionDefinition extends CallDefinition {
+  readonly weight?: number;
+  /** A range like `1..9`, or a list to choose from. */
+  readonly with?: Readonly<Record<string, string | readonly CallValues[string][]>>;
+  /** The statuses, exit codes or codes of errors that say that the action had no effect. */
+  readonly refused?: readonly (string | number)[];
+}
+
+export interface InvariantDefinition {
+  readonly once?: string;
+  readonly query?: CallDefinition;
+  readonly always?: CallDefinition;
+  readonly eventually?: CallDefinition;
+  readonly within?: string | number;
+}
