@@ -13,6 +13,7 @@ import {
   roundMs,
   type System,
   type TraceEvent,
+  timingOf,
 } from '../../src/core/index.ts';
 import { clocksOf, createHost, describeStamped, nodeAccess, nodeArguments } from '../../src/runtime/index.ts';
 import { createKeyValueClient, keyValueWorkloads } from '../../src/state-machine/index.ts';
@@ -91,6 +92,11 @@ const described = defineSystem({
 export const raft: System = {
   ...described,
   config: { ...described.config, heartbeatMs: 100, electionTimeoutMs: [500, 1000] },
+  // The harness waits by its own default where a plan names no election timeout, so stored plans repeat their runs.
+  timing(settings) {
+    const timing = timingOf({ promises: described }, settings);
+    return settings['electionTimeoutMs'] === undefined ? { ...timing, failoverMs: [500, 1000] } : timing;
+  },
 };
 
 /** The option of a node's program for each setting that is a single value. */
