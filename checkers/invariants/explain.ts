@@ -74,7 +74,8 @@ export class Explainer {
       `${many} took effect, though refused`;
     const rows = [...found].slice(0, 20).map(([{ invocation }, { count }]) => ({ id: Object(invocation.value).id, effects: count }));
     const counted = rows.slice(0, CITED_MAX).map(({ id, effects }) => `${effects} for ${id}`);
-    const waited = rule === 'effect-missing' ? `, also after ${withinMs / 1000} s without progress` : '';
+    const waited =
+      rule === 'effect-missing' ? `, also after ${withinMs / 1000} s without progress (for queued work, raise \`within\`)` : '';
     const query = cited[0]?.[1].query as ClientEvent;
     return this.#finding(
       rule,

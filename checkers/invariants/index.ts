@@ -34,23 +34,31 @@ export const invariants: Checker = {
     'effect-missing': {
       holds: 'An acknowledged action has an effect.',
       anomaly: 'lost write',
+      title: 'an acknowledged action had no effect',
       why: 'The client was told that it had succeeded.',
       rank: 1,
     },
     'effect-repeated': {
       holds: 'No action has more than one effect.',
       anomaly: 'duplicate write',
+      title: 'an action had more than one effect',
       why: 'The client sent it only once.',
       rank: 2,
     },
     'effect-refused': {
       holds: 'A refused action has no effect.',
       anomaly: 'aborted write',
+      title: 'a refused action had an effect',
       why: 'The client was told that it had failed.',
       rank: 3,
     },
-    'rows-found': { holds: 'No query of `always` lists a row.', anomaly: 'broken invariant', rank: 0 },
-    'rows-left': { holds: 'After the faults, no query of `eventually` lists a row.', anomaly: 'broken invariant', rank: 4 },
+    'rows-found': { holds: 'No query of `always` lists a row.', anomaly: 'broken invariant', title: 'a query listed rows', rank: 0 },
+    'rows-left': {
+      holds: 'After the faults, no query of `eventually` lists a row.',
+      anomaly: 'broken invariant',
+      title: 'rows were left after the faults',
+      rank: 4,
+    },
   },
   open({ plan }) {
     const history: HistoryEvent[] = [];
@@ -91,7 +99,12 @@ function judge(plan: Plan, history: readonly HistoryEvent[]): CheckerResult {
     const why = queries.some(({ final }) => final !== null) ? doubt : unasked;
     return { findings, doubt: why && `"${invariant.name}" ${why}` };
   });
-  const findings = results.flatMap((result) => result.findings);
+  const found = results.flatMap((result) => result.findings);
+  // While work is still pending, a missing effect may yet come.
+  const isPending = results.some(
+    (result, i) => all[i]?.kind === 'eventually' && (result.findings.length > 0 || result.doubt !== undefined),
+  );
+  const findings = found.filter(({ rule }) => !isPending || rule !== 'effect-missing');
   if (findings.length > 0)
     return { verdict: 'invalid', reason: [...new Set(findings.map(({ title }) => title))].join('; '), findings, counts };
   const doubts = [...results.flatMap(({ doubt }) => doubt ?? []), ...neverAcknowledged(actions)];

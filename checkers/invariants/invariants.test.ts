@@ -27,8 +27,8 @@ const fault = (id: string, ...target: string[]): Step => [
   { process: 'nemesis', type: 'info', f: 'fault-end', value: { id } },
 ];
 
-function check(invariant: InvariantPlan, ...steps: Step[]) {
-  const plan = { workload: { invariants: [invariant] }, system: { services }, faults: [] } as unknown as Plan;
+function check(invariant: InvariantPlan | InvariantPlan[], ...steps: Step[]) {
+  const plan = { workload: { invariants: [invariant].flat() }, system: { services }, faults: [] } as unknown as Plan;
   const session = invariants.open({ plan, model: undefined, traced: false, found: () => {} });
   for (const [index, event] of steps.flat().entries()) session.history({ index, time: index, ...event } as HistoryEvent);
   return session.finish();
@@ -54,6 +54,12 @@ describe('once', () => {
     const [finding] = check(once, fault('r1', 'db-1 -> api-1'), pay(1), pay(2, 'ok', ...during), query(['1'])).findings;
     expect(finding).toMatchObject({ rule: 'effect-missing', title: expect.stringContaining('"paid once" does not hold: 1 call of pay') });
     expect(finding?.message).toContain('pay {"id":2} was acknowledged, during a reset between api-1 and db-1 (r2). The query');
+  });
+
+  it('calls no write lost while work is pending', () => {
+    const pending = query([2]).map((event) => ({ ...event, f: 'left' })) as Step;
+    const { findings } = check([once, { ...eventually, f: 'left' }], pay(1), pay(2), pending, query(['1']));
+    expect(findings.map(({ rule }) => rule)).toEqual(['rows-left']);
   });
 
   it('waits for an effect that comes late', () => {

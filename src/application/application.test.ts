@@ -89,6 +89,10 @@ describe('a system with services', () => {
     ["request: 'POST /op/{id}'", "command: [sh, -c, 'pay {id}']", 11, '{id} as an argument, not in a script'],
     ['service: db, sql', 'service: api, sql', 13, 'a service that understands sql'],
     ['sql: select id from debits', `sql: "select 1 where id = '{id}'"`, 13, '{id} outside quotes'],
+    ["'{db.url}'", '{db.url}', 7, 'in quotes'],
+    ["'POST /op/{id}'", 'POST /op/{id}', 11, 'in quotes'],
+    ['select id from', 'select id, sum from', 13, 'in quotes'],
+    ['once: pay, query: { service: db, sql: select id', 'always: { service: db, sql: select count(*)', 13, 'got a count'],
     ['once: pay, ', '', 13, 'one of `once`, `always` and `eventually`'],
   ])('refuses %s changed to %s, with its line', (old, changed, line, words) => {
     const error = { exitCode: 254, place: expect.objectContaining({ line }), message: expect.stringContaining(words) };

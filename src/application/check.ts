@@ -128,6 +128,11 @@ export class Check {
     const sendsId =
       action === undefined || Object.values(action).some((part) => typeof part === 'function') || namesIn(action).includes('id');
     this.#expect(sendsId, at('once'), `an action that sends its {id}, got "${once}"`);
+    for (const [field, { sql } = { sql: '' }] of Object.entries({ always, eventually })) {
+      const last = String([sql].flat().at(-1));
+      const isCount = /^\s*select\s+count\s*\(/i.test(last) && !/\b(?:group\s+by|having)\b/i.test(last);
+      this.#expect(!isCount, at(field, 'sql'), 'a query that lists the rows which break the rule, got a count, which is always one row');
+    }
     for (const [field, call] of Object.entries({ query, always, eventually }))
       if (call !== undefined) this.#call(call, field === 'query' ? ['id'] : [], (...more) => at(field, ...more));
   }

@@ -107,6 +107,25 @@ describe('services', () => {
     });
   });
 
+  it('what happens while an eventually waits is checked too', async () => {
+    // The last of the pending jobs stores a payment again.
+    const pending =
+      "if (request.url === '/pending') { if (--pending === 0) entries.push(entries[0]); return response.end(JSON.stringify(Array(pending).fill(1))); }";
+    write('late.mjs', `let pending = 4;\n${read('ledger.mjs').replace("if (request.method === 'GET')", `${pending}\n$&`)}`);
+    const system = `${read('shop.yaml').replace('node ledger.mjs', 'node late.mjs')}  drained: { eventually: { service: ledger, request: GET /pending } }`;
+    const { headline } = await run(
+      '--system',
+      write('late.yaml', system),
+      '--world',
+      'simulated',
+      '--nemesis',
+      'none',
+      '--time-limit',
+      '1s',
+    );
+    expect(headline).toMatch(/^Duplicate write: "each payment is stored once" does not hold: 1 call/);
+  });
+
   it('a module may give functions', async () => {
     const module = `import { defineSystem } from '${packageUrl('dist/src/system/index.js')}';
       export default defineSystem({

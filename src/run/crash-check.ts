@@ -15,6 +15,7 @@ import {
   isJsonObject,
   type Ms,
   type NodeId,
+  parseLink,
 } from '../core/index.ts';
 import { describeFailedNode } from '../findings/index.ts';
 import { describeRemovedFrom, formatSeconds } from '../report/index.ts';
@@ -31,12 +32,13 @@ const changingFiles: readonly FaultKind[] = [
 ];
 const FAULTS_NAMED_MAX = 3;
 
-/** One finding for each death, in their order. It contains the last lines of the log, which may be gone when somebody reads the result. `logged`: the findings of `LogCheck`, which follow. */
+/** One finding for each death, in their order. It contains the last lines of the log, which may be gone when somebody reads the result. `logged`: the findings of `LogCheck`, which follow. `namesLinks`: for services, which often crash with their connections. */
 export function checkCrashes(
   deaths: readonly NodeDeath[],
   faults: readonly FaultReport[],
   history: readonly HistoryEvent[],
   logged: readonly Finding[] = [],
+  namesLinks = false,
 ): CheckerResult {
   const described = new Set<string>();
   const findings = deaths.map((death): Finding => {
@@ -50,7 +52,7 @@ export function checkCrashes(
     return {
       rule: 'node-died',
       about: { title: 'a node crashed' },
-      message: [stopped, ...onDisk].join(' '),
+      message: [stopped, ...onDisk, ...(namesLinks ? whatStruckLinks(node, faults, (died?.time ?? 0) / 1e6) : [])].join(' '),
       evidence: { type: 'crash', ...failed, ...defined({ event: died?.index }) } satisfies CrashEvidence,
     };
   });
@@ -69,6 +71,19 @@ function blamed(node: NodeId, faults: readonly FaultReport[]): string {
 
 function eventOf({ node, boot }: NodeDeath, history: readonly HistoryEvent[]): HistoryEvent | undefined {
   return history.find(({ f, value }) => f === 'node-died' && isJsonObject(value) && value['node'] === node && value['boot'] === boot);
+}
+
+function whatStruckLinks(node: NodeId, faults: readonly FaultReport[], beforeMs: Ms): string[] {
+  const linkOf = ({ target }: FaultReport): string | undefined =>
+    target.find((text) => Object.values(parseLink(text) ?? {}).includes(node));
+  const last = faults.findLast(
+    (fault) => fault.state === 'in-force' && linkOf(fault) !== undefined && (fault.beganAtMs ?? beforeMs) < beforeMs,
+  );
+  return last === undefined
+    ? []
+    : [
+        `The last fault on its connections before the crash: ${last.id} (${last.kind}, ${linkOf(last)}) at ${formatSeconds(last.beganAtMs ?? 0)}.`,
+      ];
 }
 
 /** Sentences about the latest faults that changed the node's files before this time, and about what each power cut removed. */

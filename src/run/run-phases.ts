@@ -7,11 +7,13 @@ import {
   FaultlineError,
   type FaultReport,
   finalOperations,
+  type InvariantPlan,
   isTolerated,
   type Json,
   type JsonObject,
   type Ms,
   type NodeId,
+  type Operation,
   type PhaseName,
   type Plan,
   type ResolvedSystem,
@@ -302,14 +304,18 @@ class Phases implements RunPhases {
     const boundMs = plan.phases.convergenceMs * this.#timeoutFactor();
     awaitRecovery({ threads: this.#threads, nodes: this.#watch.fitNodes(), clock: cluster.clock, boundMs }, (left) => {
       this.#evidence.unrecovered = left;
-      if (!this.#over) this.#readEverywhere();
+      this.#readEverywhere();
     });
   }
 
-  #readEverywhere(): void {
+  /** Work that ends while a query waits may break another invariant, so the queries that wait longest come first. */
+  #readEverywhere([kind, ...later]: readonly InvariantPlan['kind'][] = ['eventually', 'once', 'always']): void {
+    if (this.#over) return;
     const { plan, cluster, workload, recorder } = this.#options;
     const boundMs = plan.phases.finalReadsMs + 2 * Math.max(0, ...(plan.workload.invariants ?? []).map(({ withinMs }) => withinMs));
-    const operations = finalOperations(workload, recorder.keys);
+    const { invariants } = plan.workload;
+    const isDue = ({ f }: Operation): boolean => invariants?.some((each) => each.f === f && each.kind === kind) ?? true;
+    const operations = finalOperations(workload, recorder.keys).filter(isDue);
     const again = this.#threads[0]?.continuation.bind(this.#threads[0]);
     const reads = { threads: this.#threads, nodes: this.#watch.fitNodes(), operations, again, clock: cluster.clock, boundMs };
     readEverywhere(reads, ({ undone, answers, bypassed }) => {
@@ -318,7 +324,8 @@ class Phases implements RunPhases {
       // A node that ended in the meantime is reported for that instead.
       this.#evidence.answers = new Map([...answers].filter(([node]) => cluster.state(node) === 'up' && cluster.lost(node) === undefined));
       if (undone > 0) this.#remarks.push(`${undone} final reads were left out when finalReadsMs (${boundMs}) had passed`);
-      this.#holdAndFinish();
+      if (invariants !== undefined && later.length > 0) this.#readEverywhere(later);
+      else this.#holdAndFinish();
     });
   }
 

@@ -149,7 +149,7 @@ export class RunRecord {
     return {
       ...this.checkerResults(),
       liveness: withSilentNodes(checkLiveness(liveness, this.history), this.#options.plan, faults, this.history),
-      crashes: checkCrashes(deaths, faults, this.history, logged.findings),
+      crashes: checkCrashes(deaths, faults, this.history, logged.findings, this.#options.plan.system.services !== undefined),
       ...defined({ trace: this.#traceCheck?.result(), assertions: this.assertions.result() }),
       vacuity: checkVacuity(this.#options.plan, faults, this.coverage, isUnavailable(liveness), this.history),
     };

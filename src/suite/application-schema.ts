@@ -3,11 +3,12 @@ import * as z from 'zod';
 import { badInput, messageOf, stopSignals } from '../core/index.ts';
 import { nestingProblem, readInputFile } from './input-file.ts';
 import { problemsOf } from './issues.ts';
-import { errorOf, type PlacedProblem, type Problem, placeProblems, readDocument, SUITE_DEPTH_MAX } from './problems.ts';
+import { errorOf, type Path, type PlacedProblem, type Problem, placeProblems, readDocument, SUITE_DEPTH_MAX } from './problems.ts';
 import { durationPattern, expectedDuration } from './values.ts';
 
 const FILE_MIB_MAX = 1;
 const REPLICAS_MAX = 9;
+const QUOTE = 'put a text with braces or commas in quotes';
 
 /** A description, and how to report the mistakes in it. */
 export interface ApplicationSource {
@@ -25,9 +26,14 @@ export function readApplication(file: string): ApplicationSource {
     throw badInput('system-unreadable', `Expected a system (a YAML file), got: ${messageOf(error)}`, { file });
   }
   const { value, problems, placeOf } = readDocument(text, file);
-  throwFirst(problems);
+  throwFirst(
+    problems
+      .slice(0, 1)
+      .map((problem) => (/flow-map/.test(problem.message) ? { ...problem, message: `${problem.message}; ${QUOTE}` } : problem)),
+  );
   const refuse = (found: readonly Problem[]): void => throwFirst(placeProblems(found, 'system', placeOf));
   refuse([nestingProblem(value, SUITE_DEPTH_MAX) ?? []].flat());
+  refuse(unquotedIn(value, []));
   return withForm({ value, refuse }, false);
 }
 
@@ -38,6 +44,19 @@ export function exportedApplication(value: unknown, file: string): ApplicationSo
 
 export function applicationJsonSchema(): Record<string, unknown> {
   return { title: 'A system for Faultline', ...z.toJSONSchema(applicationSchema(false), { target: 'draft-7', io: 'input' }) };
+}
+
+/** YAML reads an unquoted `{port}` as a map, and the rest of a text after a comma in `{ }` as a key; both have no value. */
+function unquotedIn(value: unknown, path: Path): Problem[] {
+  if (typeof value !== 'object' || value === null) return [];
+  const entries = Object.entries(value);
+  const isPart = (key: string): boolean =>
+    key.includes(' ') || (entries.length === 1 && /^(?:\w*[pP]ort|\w*[aA]ddress|host|node|data|peers|id|key|[\w-]+\.\w+)$/.test(key));
+  return entries.flatMap(([key, item]): Problem[] =>
+    item === null && isPart(key)
+      ? [{ code: 'bad-value', path: [...path, key], at: 'key', message: `expected a text, got a map with the key "${key}"; ${QUOTE}` }]
+      : unquotedIn(item, [...path, key]),
+  );
 }
 
 function withForm(source: ApplicationSource, isModule: boolean): ApplicationSource {

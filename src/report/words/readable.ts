@@ -43,6 +43,8 @@ const causes: Readonly<Record<string, FailureCause>> = {
   'node-keeps-dying': 'service',
   'port-taken': 'service',
   'bad-program': 'service',
+  'bad-schema': 'service',
+  'job-failed': 'service',
   'node-mistake': 'node',
   'message-storm': 'node',
   'system-module-failed': 'module',
