@@ -59,14 +59,18 @@ describe('modules of systems', () => {
     writeFileSync(file, `export default { ...${system}, name: 'postgres' };`);
     const { systems, failures } = open([file]);
     expect(failures).toEqual({});
-    expect(systems[file]).toMatchObject({ name: 'postgres', status: { path: '/status' } });
-    expect(systems['postgres']).toMatchObject({ stopSignal: 'SIGINT' });
+    expect(systems[file]).toMatchObject({ name: 'postgres', services: [{ probes: { status: { path: '/status' } } }] });
+    expect(systems['postgres']).toMatchObject({ services: [{ nodes: { stopSignal: 'SIGINT' } }] });
   });
 
   it('are added to the built-in systems, with default values', () => {
     expect(Object.keys(opened.systems)).toEqual([...builtInSystems.keys(), ...validModules.map(({ name }) => join(folder, name))]);
     for (const { name } of validModules)
-      expect(opened.systems[join(folder, name)]).toMatchObject({ name: 'mine', traced: false, status: { path: '/status' } });
+      expect(opened.systems[join(folder, name)]).toMatchObject({
+        name: 'mine',
+        observation: { traced: false },
+        services: [{ probes: { status: { path: '/status' } } }],
+      });
   });
 });
 

@@ -89,13 +89,12 @@ const definitionSchema = is.checked<SystemDefinition>(
       leads: is.aFunction,
     },
   ),
-  ({ name, launch, protocol, sidecars, test, commands, checkers = [], workloads = [] }) => {
+  ({ name, sidecars, test, commands, checkers = [], workloads = [] }) => {
     // A run stores the results of checkers by name, so two checkers with one name would overwrite each other.
     const defined = new Set([...checkers, ...workloads.flatMap((workload) => workload.checkers)]);
     const names = [...defined].flatMap((checker) => (typeof checker === 'string' ? [] : checker.name));
     const twice = names.find((each, i) => names.indexOf(each) !== i);
     return [
-      launch === undefined && protocol === undefined && [['launch'], 'a function, got nothing'],
       test !== undefined && commands !== undefined && [['test'], 'either test or commands, got both'],
       sidecars?.includes(name) === true && [['sidecars'], "other names than the system's own", name],
       twice !== undefined && [['checkers'], `one checker of each name, got two that are named ${shown(twice)}`],
@@ -105,8 +104,9 @@ const definitionSchema = is.checked<SystemDefinition>(
 
 /** Returns the mistakes in a description, each with the field, the expected value and the actual one. Without any, it can become a `System`. */
 export function checkDefinition(value: unknown): string[] {
-  if (isPlainObject(value)) return is.problemsIn(definitionSchema, value);
-  return [`expected an object that describes a system (name, launch, client, ...), got ${shown(value)}`];
+  if (!isPlainObject(value)) return [`expected an object that describes a system (name, launch, client, ...), got ${shown(value)}`];
+  const canLaunch = value['launch'] !== undefined || value['protocol'] !== undefined;
+  return [...(canLaunch ? [] : ['launch: expected a function, got nothing']), ...is.problemsIn(definitionSchema, value)];
 }
 
 /** Adds the defaults to a description that `checkDefinition` accepts. `module`: the URL that it was loaded from. */
