@@ -53,5 +53,8 @@ it.each([
   const found = await runBuilt(folder.path, ...sim, '--bug', bug, '--seeds', '1..200');
   expect(found.code, found.stdout + found.stderr).toBe(1);
   const [, seed = ''] = /Seed (\d+)/.exec(found.stdout) ?? [];
-  expect((await runBuilt(folder.path, ...sim, '--seeds', seed)).stdout).toMatch(/violations {2}0\n/);
+  expect(await runBuilt(folder.path, ...sim, '--seeds', seed)).toMatchObject({
+    code: 0,
+    stdout: expect.stringContaining('PASS  Nothing wrong was found in 1 seed'),
+  });
 });

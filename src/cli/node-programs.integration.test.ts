@@ -29,7 +29,10 @@ describe.each([
     expect(found.code, found.stdout + found.stderr).toBe(1);
     expect(await cli('replay', 'latest')).toMatchObject({ code: 0, stdout: expect.stringMatching(/^identical/) });
     const [, seed = ''] = /Seed (\d+)/.exec(found.stdout) ?? [];
-    expect((await cli(...sim, '--seeds', seed)).stdout).toMatch(/violations {2}0\n/);
+    expect(await cli(...sim, '--seeds', seed)).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('PASS  Nothing wrong was found in 1 seed'),
+    });
   });
 });
 
