@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
+import { raft } from '../../../nodes/raft/system.ts';
 import type { Plan, System } from '../../core/index.ts';
-import { subjectsOf } from '../../run/expand.ts';
 import { simulateRun } from '../../run/simulated-run.ts';
-import { builtInSystems } from '../../run/systems.ts';
+import { resolved } from '../../system/test-resolve.ts';
 import { drawLocalPlan, drawPlan, type Fixed } from './draw-plan.ts';
 import { testEntry } from './test-entry.ts';
 import { expectSound } from './test-plan-rules.ts';
@@ -12,7 +12,7 @@ const plansWith = (fixed: Fixed): Plan[] => seeds.map((seed) => drawPlan(testEnt
 const hasSequences = ({ faults }: Plan): boolean => faults.some(({ resolveWithinMs }) => resolveWithinMs !== undefined);
 
 function plansOf(changes: Partial<System>): Plan[] {
-  const systems = new Map([['./mine.mjs', { ...subjectsOf(testEntry, builtInSystems).system, name: 'mine', ...changes }]]);
+  const systems = new Map([['./mine.mjs', resolved({ ...raft, name: 'mine', ...changes })]]);
   const entry = { ...testEntry, system: { ...testEntry.system, name: 'mine', from: './mine.mjs' } };
   return seeds.map((seed) => drawPlan(entry, seed, 'swarm', {}, systems).plan);
 }
