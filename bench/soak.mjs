@@ -7,10 +7,9 @@
  */
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { systems } from '../dist/nodes/index.js';
 import { drawOrder, exitCodes, worstOutcome } from '../dist/src/core/index.js';
 import { unmetByRandomFault } from '../dist/src/nemesis/index.js';
-import { faultSupport } from '../dist/src/run/index.js';
+import { builtInSystems, faultSupport } from '../dist/src/run/index.js';
 import { parseSeeds } from '../dist/src/suite/index.js';
 import { interrupted, onInterrupt } from './interrupts.mjs';
 
@@ -22,8 +21,8 @@ const hours = argv.hours === undefined ? (argv.seeds === undefined ? 1 : Number.
 if (!(hours > 0)) throw new Error(`--hours: expected a number above 0, got "${argv.hours}"`);
 const results = path.resolve(String(argv.results ?? 'results/soak'));
 const until = performance.now() + hours * HOUR_MS;
-const raft = systems.get('raft');
-const plans = Object.keys(raft.plans).map((name) => [name, () => ['--plan', name]]);
+const raft = builtInSystems.get('raft');
+const plans = Object.keys(raft.catalog.plans).map((name) => [name, () => ['--plan', name]]);
 const kinds = [['smoke', () => []], ['smoke, any faults', (seed) => ['--nemesis', drawFaults(seed).join()]], ...plans];
 const tally = createTally();
 const outcomes = [];
