@@ -231,6 +231,8 @@ type FileLoss = {
   readonly torn: boolean;
   /** The file had been removed or replaced, and the power cut has brought it back. */
   readonly isBack?: true;
+  /** The page at `offset` was lost, and a later one survived. */
+  readonly isReordered?: true;
 };
 
 /** Which kinds of faults this cluster supports. A string is the reason why it does not. */

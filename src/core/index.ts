@@ -29,6 +29,7 @@ export {
   triggerRole,
 } from './faults/description.ts';
 export * from './faults/kinds.ts';
+export * from './file-operation.ts';
 export * from './formats.ts';
 export * from './gate.ts';
 export * from './host.ts';

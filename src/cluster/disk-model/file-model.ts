@@ -1,5 +1,5 @@
-import { drawUnit, type Ms, type NodeId } from '../../core/index.ts';
-import { Blocks, type Space } from './blocks.ts';
+import { drawUnit, type Ms, type NodeId, type System } from '../../core/index.ts';
+import { BLOCK_BYTES, Blocks, type Space } from './blocks.ts';
 
 /** Returns a number in [0, 1) for each question about one power cut. */
 export type CutDraw = (what: string) => number;
@@ -23,12 +23,16 @@ export interface FileBytes {
 /** What the files of one disk share. */
 export interface Device {
   readonly space: Space;
+  /** Which unsynced pages a power cut can lose although it keeps a later one: see `reorderingOf`. Absent: none. */
+  readonly reorders?: 'overwrites' | 'writes';
   now(): Ms;
 }
 
 /** Probabilities that a power cut loses all changes that were not synced, or keeps all of them. Otherwise it keeps the earlier ones. */
 const LOSE_TAIL_PROBABILITY = 0.5;
 const KEEP_TAIL_PROBABILITY = 0.15;
+/** Probability that a power cut which keeps a part of the changes loses a single page instead, where that is possible. */
+const REORDER_PROBABILITY = 0.3;
 /** If changes that are not synced have replaced more bytes than this, the oldest become durable, as when a kernel writes back. */
 export const REPLACED_BYTES_MAX: number = 4 * 1024 * 1024;
 /** Changes of this age are durable without a sync: the default of Linux's `vm.dirty_expire_centisecs`. */
@@ -47,7 +51,7 @@ interface Change {
   readonly replaced: Uint8Array;
 }
 
-/** One file: its bytes as a process reads them, and the changes that a power cut may undo. They reach the disk in order. */
+/** One file: its bytes as a process reads them, and the changes that a power cut may undo. */
 export class FileModel {
   readonly #bytes: FileBytes;
   readonly #sectorBytes: number;
@@ -60,6 +64,9 @@ export class FileModel {
   #changeCount = 0;
   #replacedBytes = 0;
   #keptMarkMax = Number.POSITIVE_INFINITY;
+  /** How many bytes of the change after that mark are kept. */
+  #tornBytes = 0;
+  #lostPage: number | undefined;
 
   /** A write is torn only at a multiple of `sectorBytes`. */
   constructor(bytes: FileBytes, sectorBytes: number, device: Device) {
@@ -169,28 +176,52 @@ export class FileModel {
     return count > 0;
   }
 
-  /** The next call of `loseUnsynced` keeps no change after this mark. */
-  keepAtMost(mark: number): void {
-    this.#keptMarkMax = Math.min(this.#keptMarkMax, mark);
+  /** The next call of `loseUnsynced` keeps no change after this mark, except the first `tornBytes` of the next one. */
+  keepAtMost(mark: number, tornBytes = 0): void {
+    if (mark <= this.#keptMarkMax) [this.#keptMarkMax, this.#tornBytes] = [mark, tornBytes];
+  }
+
+  /** The next call of `loseUnsynced` loses the page at this offset, if `losablePages` has it then. */
+  losePage(offset: number): void {
+    this.#lostPage = offset;
+  }
+
+  /** The offsets of the pages that can be lost while later ones survive, if `count` changes are kept. The oldest come first. */
+  losablePages(count: number = this.#changes.length): number[] {
+    const { reorders } = this.#device;
+    const writes = reorders === undefined ? [] : this.#lastWrites(count);
+    const endMax = reorders === 'writes' ? Number.POSITIVE_INFINITY : (writes[0]?.lengthBefore ?? 0);
+    const ends = new Map<number, number>();
+    for (const { offset, size } of writes)
+      for (let page = offset - (offset % BLOCK_BYTES); page < offset + size; page += BLOCK_BYTES) {
+        const end = Math.max(ends.get(page) ?? 0, Math.min(offset + size, page + BLOCK_BYTES));
+        ends.delete(page);
+        ends.set(page, end);
+      }
+    return [...ends].slice(0, -1).flatMap(([page, end]) => (end <= endMax ? [page] : []));
   }
 
   /**
-   * Loses all changes that were not synced, or the later ones. Those that remain are durable. `offset` is where the first lost change
-   * began, or where it was torn; undefined if nothing was lost.
+   * Loses all changes that were not synced, the later ones, or those of one page. Those that remain are durable. `offset` is where the
+   * first lost change began, or where it was torn; undefined if nothing was lost.
    */
-  loseUnsynced(draw: CutDraw, tornProbability: number): Loss & { readonly offset: number | undefined } {
+  loseUnsynced(draw: CutDraw, tornProbability: number): Loss & { readonly offset: number | undefined; readonly isReordered?: true } {
     this.writeBackOld();
-    const drawn = this.#drawKept(draw, tornProbability);
-    const wholeMax = Math.max(0, this.#keptMarkMax - this.durableMark);
-    const { whole, tornBytes } = drawn.whole < wholeMax ? drawn : { whole: wholeMax, tornBytes: 0 };
-    this.#keptMarkMax = Number.POSITIVE_INFINITY;
+    const wholeMax = Math.min(this.#changes.length, Math.max(0, this.#keptMarkMax - this.durableMark));
+    const page = this.#drawPage(draw, wholeMax);
+    const drawn = page === undefined ? this.#drawKept(draw, tornProbability) : undefined;
+    const tornMax = page === undefined && this.#keptMarkMax >= this.durableMark ? this.#tornBytes : 0;
+    const { whole, tornBytes } = drawn !== undefined && drawn.whole < wholeMax ? drawn : { whole: wholeMax, tornBytes: tornMax };
+    [this.#keptMarkMax, this.#tornBytes, this.#lostPage] = [Number.POSITIVE_INFINITY, 0, undefined];
     const lost = this.#changes.slice(whole);
     const tornAt = lost[0]?.offset ?? 0;
     for (const change of lost.slice(1).reverse()) this.#undo(change);
     const part = this.content(tornAt, tornAt + tornBytes);
     if (lost[0] !== undefined) this.#undo(lost[0]);
     if (tornBytes > 0) this.write(tornAt, part);
+    const pageBytes = page === undefined ? 0 : this.#undoPage(page, whole);
     this.synced(this.mark);
+    if (page !== undefined) return { lostBytes: sizeOf(lost) + pageBytes, torn: false, offset: page, isReordered: true };
     return { lostBytes: sizeOf(lost) - tornBytes, torn: tornBytes > 0, offset: lost.length === 0 ? undefined : tornAt + tornBytes };
   }
 
@@ -200,6 +231,33 @@ export class FileModel {
     const kept = this.#changes.findLastIndex(({ size }) => size === 0) + 1;
     for (const change of this.#changes.slice(kept).reverse()) this.#undo(change);
     this.synced(this.mark);
+  }
+
+  /** Of the first `count` changes, the writes since the last change of the length by `resize`. */
+  #lastWrites(count: number): Change[] {
+    const changes = this.#changes.slice(0, count);
+    return changes.slice(changes.findLastIndex(({ size }) => size === 0) + 1);
+  }
+
+  #drawPage(draw: CutDraw, count: number): number | undefined {
+    const isDrawn = this.#device.reorders !== undefined && fateOf(draw) === 'part' && draw('reorder') < REORDER_PROBABILITY;
+    if (!isDrawn && this.#lostPage === undefined) return undefined;
+    const pages = this.losablePages(count);
+    return isDrawn ? pages[Math.floor(draw('page') * pages.length)] : pages.find((page) => page === this.#lostPage);
+  }
+
+  /** Gives a page the bytes that it had before its writes, or zeros. Returns how many written bytes that undoes. */
+  #undoPage(page: number, count: number): number {
+    let undone = 0;
+    for (const { offset, size, replaced } of this.#lastWrites(count).reverse()) {
+      const [from, to] = [Math.max(page, offset), Math.min(page + BLOCK_BYTES, offset + size)];
+      if (from >= to) continue;
+      const before = new Uint8Array(to - from);
+      before.set(replaced.subarray(from - offset, to - offset));
+      this.#bytes.write(from, before);
+      undone += before.length;
+    }
+    return undone;
   }
 
   /** How many changes are kept whole, and how many bytes of the next one. */
@@ -239,6 +297,17 @@ export class FileModel {
 export function drawsOfCut(seed: number, node: NodeId, cut: number, name: string): CutDraw {
   return (what) => drawUnit(seed, 'power-cut', node, cut, name, what);
 }
+
+/**
+ * The kernel writes pages back in any order. ext4 and XFS store a new length only after the bytes up to it, so an append leaves no gap
+ * there. POSIX does not promise that.
+ */
+export function reorderingOf(fileSystem: System['fileSystem']): NonNullable<Device['reorders']> {
+  return fileSystem === 'posix' ? 'writes' : 'overwrites';
+}
+
+/** Draws that lose nothing, except what `keepAtMost` and `losePage` have chosen. */
+export const keepingAll: CutDraw = () => LOSE_TAIL_PROBABILITY;
 
 /** The same draws, except that they never keep all changes. */
 export function alwaysLosing(draw: CutDraw): CutDraw {

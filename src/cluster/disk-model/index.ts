@@ -12,7 +12,9 @@ export {
   drawsOfCut,
   type FileBytes,
   FileModel,
+  keepingAll,
   type Loss,
   REPLACED_BYTES_MAX,
+  reorderingOf,
 } from './file-model.ts';
 export { NameJournal } from './name-journal.ts';

@@ -15,6 +15,7 @@ export class NameJournal<Change> {
   /** The time of each change. */
   #times: Ms[] = [];
   #changeCount = 0;
+  #keptMarkMax = Number.POSITIVE_INFINITY;
 
   /** `committed` is called for each change that has become durable. */
   constructor(committed: (change: Change) => void, now: () => Ms, fileSystem: System['fileSystem']) {
@@ -53,11 +54,17 @@ export class NameJournal<Change> {
     for (const change of this.#changes.splice(0, count)) this.#committed(change);
   }
 
+  /** The next call of `takeLost` keeps no change after this mark, unless it is durable. */
+  keepAtMost(mark: number): void {
+    this.#keptMarkMax = Math.min(this.#keptMarkMax, mark);
+  }
+
   /** Removes the changes that a power cut loses, and returns them, oldest first. The caller undoes them, and then commits the rest. */
   takeLost(draw: CutDraw): Change[] {
     const dueMs = this.#now() - this.#commitMs;
     this.commit(this.durableMark + this.#times.findLastIndex((atMs) => atMs <= dueMs) + 1);
-    const keptCount = drawKeptCount(this.#changes.length, draw);
+    const keptCount = Math.min(drawKeptCount(this.#changes.length, draw), Math.max(0, this.#keptMarkMax - this.durableMark));
+    this.#keptMarkMax = Number.POSITIVE_INFINITY;
     this.#times.length = keptCount;
     return this.#changes.splice(keptCount);
   }

@@ -4,8 +4,14 @@ import type { FileBytes } from '../disk-model/index.ts';
 
 const OPEN_FILES_MAX = 64;
 
+/** Stores the bytes of a disk's files, by the number of their inode. */
+export interface FileStore {
+  bytesOf(number: number): FileBytes;
+  remove(number: number): void;
+}
+
 /** The bytes of a disk's files, each in a real file that is never synced. So their size costs no memory. */
-export class BackingFiles {
+export class BackingFiles implements FileStore {
   readonly folder: string;
   /** Descriptors by inode number, in the order in which they were opened. */
   readonly #open = new Map<number, number>();
@@ -13,6 +19,10 @@ export class BackingFiles {
   constructor(folder: string) {
     mkdirSync(folder, { recursive: true });
     this.folder = folder;
+  }
+
+  bytesOf(number: number): FileBytes {
+    return new BackedBytes(this, number);
   }
 
   /** The real file is created when it is first needed. */
@@ -38,7 +48,7 @@ export class BackingFiles {
   }
 }
 
-export class BackedBytes implements FileBytes {
+class BackedBytes implements FileBytes {
   length = 0;
   readonly #files: BackingFiles;
   readonly #number: number;

@@ -1,18 +1,31 @@
 /** What the controller and the disk's process tell each other. */
 import { join } from 'node:path';
-import type { LastingDiskRule, NodeId, System } from '../../core/index.ts';
+import type { FileOperation, LastingDiskRule, NodeId, System } from '../../core/index.ts';
 import type { NodeLoss } from '../cluster.ts';
+import type { VolumeCall } from './calls.ts';
+import type { RecordedCall } from './recording.ts';
+import type { Trap } from './traps.ts';
 
 export interface DiskSettings {
   readonly seed: number;
   readonly fileSystem?: System['fileSystem'] | undefined;
+  /** Given if the calls are recorded: the file with the program's standard output. */
+  readonly outputFile?: string;
 }
 
 export type DiskCommand =
-  | { readonly type: 'mount'; readonly folder: string; readonly storage: string; readonly settings: DiskSettings }
+  | {
+      readonly type: 'mount';
+      readonly folder: string;
+      readonly storage: string;
+      readonly settings: DiskSettings;
+      readonly content: readonly VolumeCall[];
+    }
+  | { readonly type: 'trap'; readonly id: string; readonly trap?: Trap | undefined }
+  | { readonly type: 'release'; readonly how: 'pass' | 'refuse' }
   | { readonly type: 'rule'; readonly fault: string; readonly rule?: LastingDiskRule | undefined }
   | { readonly type: 'exempt'; readonly isExempt: boolean }
-  | { readonly type: 'sync' | 'boot' | 'stall' | 'switch-off' | 'cut' };
+  | { readonly type: 'sync' | 'boot' | 'stall' | 'switch-off' | 'cut' | 'drop-caches' | 'record' };
 
 /** Commands are answered in order. A command that fails ends the process. */
 export interface CommandMessage {
@@ -23,7 +36,14 @@ export interface CommandMessage {
 export interface AnswerMessage {
   /** Of `cut`. */
   readonly loss?: NodeLoss;
+  /** Of `record`. */
+  readonly calls?: readonly RecordedCall[];
 }
+
+/** What the process reports without a question. `overflow`: the record has exceeded a limit. */
+export type DiskEvent =
+  | { readonly event: 'sprung'; readonly node: NodeId; readonly id: string; readonly operation: FileOperation }
+  | { readonly event: 'overflow' };
 
 /**
  * The file with a disk's `DiskEffects`. It is replaced before the program gets its error. A message could reach the controller after the

@@ -3,8 +3,11 @@ import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { FaultlineError, type LastingDiskRule, type Ms, type NodeId, orUndefined, packageUrl } from '../../core/index.ts';
 import type { NodeLoss } from '../cluster.ts';
-import { type AnswerMessage, type CommandMessage, type DiskCommand, type DiskSettings, effectsFileIn } from './commands.ts';
+import type { VolumeCall } from './calls.ts';
+import { type AnswerMessage, type CommandMessage, type DiskCommand, type DiskEvent, type DiskSettings, effectsFileIn } from './commands.ts';
 import type { DiskEffects } from './faulty-disk.ts';
+import type { RecordedCall } from './recording.ts';
+import type { Trap } from './traps.ts';
 
 /** If the process does not answer within this time, it is killed, so that no node waits for it for ever. */
 const ANSWER_MAX_MS: Ms = 60_000;
@@ -33,22 +36,24 @@ export class DiskServer {
   #failure: FaultlineError | undefined;
   #isClosed = false;
 
-  constructor(settings: DiskSettings, nodeCount: number) {
+  constructor(settings: DiskSettings, nodeCount: number, happened: (event: DiskEvent) => void = () => {}) {
     this.#settings = settings;
     const program = fileURLToPath(packageUrl('dist/src/cluster/fuse/server-main.js'));
     // In a session of its own, it outlasts Ctrl-C, so that nodes can still stop in order.
     this.#child = spawn(process.execPath, [program], {
       detached: true,
+      serialization: 'advanced',
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
       env: { PATH: process.env['PATH'], UV_THREADPOOL_SIZE: `${2 * nodeCount + 1}`, UV_USE_IO_URING: '0' },
     });
     this.#child.stderr?.on('data', (bytes: Buffer) => {
       this.#lastWords = (this.#lastWords + bytes.toString()).slice(-LAST_WORDS_MAX);
     });
-    this.#child.on('message', (answer) => {
+    this.#child.on('message', (answer: AnswerMessage | DiskEvent) => {
+      if ('event' in answer) return happened(answer);
       const question = this.#questions.shift();
       clearTimeout(question?.deadline);
-      question?.resolve(answer as AnswerMessage);
+      question?.resolve(answer);
     });
     this.#ended = new Promise((resolve) => {
       this.#child.on('error', (error) => this.#fail(error.message));
@@ -75,11 +80,11 @@ export class DiskServer {
     return this.#storages.has(node);
   }
 
-  /** Mounts an empty disk on the folder. `storage`: a new folder for its backing files. The caller unmounts it and removes both. */
-  async mount(node: NodeId, folder: string, storage: string): Promise<void> {
+  /** Mounts a disk on the folder, which is empty but for `content`. `storage`: a new folder for its backing files. The caller unmounts it and removes both. */
+  async mount(node: NodeId, folder: string, storage: string, content: readonly VolumeCall[] = []): Promise<void> {
     this.#storages.set(node, storage);
     mkdirSync(folder, { recursive: true });
-    await this.#ask(node, { type: 'mount', folder, storage, settings: this.#settings });
+    await this.#ask(node, { type: 'mount', folder, storage, settings: this.#settings, content });
   }
 
   /** To be called before each start of a node. Pages that a failed sync has dropped are then gone from the kernel's cache too. */
@@ -91,6 +96,30 @@ export class DiskServer {
   /** Undefined removes the fault's rule. */
   async setRule(node: NodeId, fault: string, rule: LastingDiskRule | undefined): Promise<void> {
     await this.#ask(node, { type: 'rule', fault, rule });
+  }
+
+  /** Undefined removes the trap. The event `sprung` tells when the program meets it. */
+  async setTrap(node: NodeId, id: string, trap: Trap | undefined): Promise<void> {
+    await this.#ask(node, { type: 'trap', id, trap });
+  }
+
+  /**
+   * Ends the hold of a trap. A process cannot end while it is held, so after SIGKILL `refuse` lets it end without any further operation.
+   * `pass` then makes the disk work again.
+   */
+  async release(node: NodeId, how: 'pass' | 'refuse'): Promise<void> {
+    await this.#ask(node, { type: 'release', how });
+  }
+
+  /** After `refuse`, the kernel may have cached the bytes of a refused write. No process may use the disk meanwhile. */
+  async dropCaches(node: NodeId): Promise<void> {
+    await this.#ask(node, { type: 'drop-caches' });
+  }
+
+  /** The calls on all disks so far, if the settings have an `outputFile`. */
+  async record(): Promise<readonly RecordedCall[]> {
+    const [node = ''] = this.#storages.keys();
+    return (await this.#ask(node, { type: 'record' })).calls ?? [];
   }
 
   /** Calls `act` while no rule applies to the disk. */

@@ -89,6 +89,13 @@ export class FaultyDisk {
     else this.#reportEffects();
   }
 
+  /** Drops the file's unsynced writes. The next sync of each open descriptor then fails. */
+  failSync(inode: Inode): void {
+    this.#volume.dropWrites(inode);
+    this.#failed.add(inode);
+    inode.syncError = { lastHandle: this.#lastHandle, told: new Set() };
+  }
+
   /** Ends the delay of a sync. A thread cannot be stopped or killed while it waits for one, so a signal ends the delay too. */
   hurry(request: bigint): void {
     const sync = this.#waiting.get(request);
@@ -136,11 +143,7 @@ export class FaultyDisk {
   }
 
   #complete({ inode, handle, mark }: WaitingSync): 'EIO' | undefined {
-    if (!this.isExempt && this.#rules.failure('fsync') !== undefined) {
-      this.#volume.dropWrites(inode);
-      this.#failed.add(inode);
-      inode.syncError = { lastHandle: this.#lastHandle, told: new Set() };
-    }
+    if (!this.isExempt && this.#rules.failure('fsync') !== undefined) this.failSync(inode);
     // As on Linux, each descriptor that was open at the failure gets the error once. Otherwise its owner could not know of its loss.
     const { syncError } = inode;
     if (syncError !== undefined && handle <= syncError.lastHandle && !syncError.told.has(handle)) {

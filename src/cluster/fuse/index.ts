@@ -2,6 +2,11 @@
  * The disk model under real programs. A process of its own serves one FUSE file system for each node, so that it sees every write and sync,
  * and can undo what a power cut would lose. The caller must have a mount namespace of its own, and the capability to mount in it.
  */
-export type { DiskSettings } from './commands.ts';
+export { applyCall, type VolumeCall } from './calls.ts';
+export type { DiskEvent, DiskSettings } from './commands.ts';
 export { DiskServer } from './disk-server.ts';
+export type { Inode } from './inode.ts';
 export { canMountFuse } from './mount.ts';
+export { RECORDED_BYTES_MAX, RECORDED_OPERATIONS_MAX, type RecordedCall } from './recording.ts';
+export type { Trap } from './traps.ts';
+export { SECTOR_BYTES, Volume } from './volume.ts';

@@ -2,10 +2,13 @@
 import { spawn } from 'node:child_process';
 import { renameSync, statSync, writeFileSync, writeSync } from 'node:fs';
 import { type Ms, messageOf, type NodeId } from '../../core/index.ts';
-import { type AnswerMessage, type CommandMessage, type DiskCommand, effectsFileIn } from './commands.ts';
+import { applyCall } from './calls.ts';
+import { type AnswerMessage, type CommandMessage, type DiskCommand, type DiskEvent, effectsFileIn } from './commands.ts';
 import { FaultyDisk } from './faulty-disk.ts';
 import { mountFuse } from './mount.ts';
-import { Session } from './session.ts';
+import { Recording } from './recording.ts';
+import { Session, type Watchers } from './session.ts';
+import { Traps } from './traps.ts';
 import { Volume } from './volume.ts';
 
 /** The default of Linux's `vm.dirty_writeback_centisecs`. */
@@ -15,9 +18,11 @@ interface Mounted {
   readonly volume: Volume;
   readonly disk: FaultyDisk;
   readonly session: Session;
+  readonly traps: Traps;
 }
 
 const mounts = new Map<NodeId, Mounted>();
+let recording: Recording | undefined;
 let answered = Promise.resolve();
 
 process.on('disconnect', end);
@@ -41,7 +46,7 @@ async function carryOut({ node, command }: CommandMessage): Promise<AnswerMessag
   if (command.type === 'mount') mounts.set(node, mount(node, command));
   const mounted = mounts.get(node);
   if (mounted === undefined) throw new Error(`expected a mounted disk of ${node} for "${command.type}"`);
-  const { volume, disk, session } = mounted;
+  const { volume, disk, session, traps } = mounted;
   switch (command.type) {
     case 'mount':
       session.serve();
@@ -50,6 +55,17 @@ async function carryOut({ node, command }: CommandMessage): Promise<AnswerMessag
     case 'rule':
       disk.setRule(command.fault, command.rule);
       return {};
+    case 'trap':
+      traps.set(command.id, command.trap);
+      return {};
+    case 'release':
+      session.release(command.how);
+      return {};
+    case 'drop-caches':
+      await session.withoutCaches(() => {});
+      return {};
+    case 'record':
+      return { calls: recording?.calls ?? [] };
     case 'exempt':
       disk.isExempt = command.isExempt;
       return {};
@@ -85,13 +101,22 @@ function flushMappings(folder: string): void {
 }
 
 /** The root of the disk gets the owner and mode of the folder. */
-function mount(node: NodeId, { folder, storage, settings }: Extract<DiskCommand, { type: 'mount' }>): Mounted {
+function mount(node: NodeId, { folder, storage, settings, content }: Extract<DiskCommand, { type: 'mount' }>): Mounted {
   const { uid, gid, mode } = statSync(folder);
   const volume = new Volume({ ...settings, node, storage, uid, gid, mode, now: () => performance.now() });
+  for (const call of content) applyCall(volume, call);
+  volume.syncAll();
   const effectsFile = effectsFileIn(storage);
   const disk = new FaultyDisk(volume, settings.seed, node, (effects) => {
     writeFileSync(`${effectsFile}.new`, JSON.stringify(effects));
     renameSync(`${effectsFile}.new`, effectsFile);
   });
-  return { volume, disk, session: new Session(mountFuse(folder), volume, disk, storage) };
+  if (settings.outputFile !== undefined) recording ??= new Recording(settings.outputFile, () => report({ event: 'overflow' }));
+  const traps = new Traps((id, operation) => report({ event: 'sprung', node, id, operation }));
+  const watchers: Watchers = { traps, carriedOut: (call, operation) => recording?.add(node, call, operation) };
+  return { volume, disk, traps, session: new Session(mountFuse(folder), volume, disk, storage, watchers) };
+}
+
+function report(event: DiskEvent): void {
+  process.send?.(event);
 }

@@ -6,10 +6,11 @@ import { constants, read, statfsSync, writev, writevSync } from 'node:fs';
 import { constants as system } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { getOrInsert, type Ms } from '../../core/index.ts';
-import { BLOCK_BYTES, Blocks, needsBlock } from '../disk-model/index.ts';
+import { type FileOperation, getOrInsert, type Ms } from '../../core/index.ts';
+import { BLOCK_BYTES, Blocks, type DiskError, needsBlock } from '../disk-model/index.ts';
+import { type Attributes, applyCall, type Name, operationOf, type VolumeCall } from './calls.ts';
 import type { FaultyDisk } from './faulty-disk.ts';
-import { type Inode, type Place, Refusal, refuse } from './inode.ts';
+import { type Inode, Refusal, refuse } from './inode.ts';
 import { NodeIds } from './node-ids.ts';
 import {
   encodeAttributes,
@@ -30,6 +31,7 @@ import {
   Request,
   ROOT_ID,
 } from './protocol.ts';
+import type { Traps } from './traps.ts';
 import { INODES_MAX, NAME_BYTES_MAX, type Volume } from './volume.ts';
 
 const { S_IFDIR, S_IFLNK, O_DIRECT } = constants;
@@ -42,12 +44,23 @@ const SYNC_DATA_ONLY = 1;
 /** How long the reply to a failed write waits for the kernel to drop a page that the writer may have locked. */
 const LOCKED_PAGE_MS: Ms = 250;
 
+/** Thrown for a request that a trap holds. */
+const held = Symbol('held');
+
+export interface Watchers {
+  readonly traps: Traps;
+  /** Gets each call that was carried out, before the program gets its reply. */
+  carriedOut(call: VolumeCall, operation: FileOperation | undefined): void;
+}
+
 export class Session {
   readonly #device: number;
   readonly #volume: Volume;
   readonly #disk: FaultyDisk;
   readonly #storage: string;
+  readonly #watchers: Watchers;
   readonly #ids: NodeIds;
+  readonly #held: Buffer[] = [];
   /** By handle: the entries that a directory had when its reading began. */
   readonly #listings = new Map<number, (readonly [string, Inode])[]>();
   /** Pages are dropped one range after the other, so that this occupies one thread of Node's pool. */
@@ -56,7 +69,8 @@ export class Session {
   #readPages = new WeakMap<Inode, Blocks>();
 
   /** `device`: the descriptor of /dev/fuse that was mounted. */
-  constructor(device: number, volume: Volume, disk: FaultyDisk, storage: string) {
+  constructor(device: number, volume: Volume, disk: FaultyDisk, storage: string, watchers: Watchers) {
+    this.#watchers = watchers;
     this.#device = device;
     this.#volume = volume;
     this.#disk = disk;
@@ -70,7 +84,7 @@ export class Session {
     const next = (): void =>
       read(this.#device, buffer, 0, buffer.length, null, (error, size) => {
         if (error?.code === 'ENODEV') return;
-        if (error === null) this.#receive(new Request(buffer.subarray(0, size)));
+        if (error === null) this.#receive(buffer.subarray(0, size));
         else if (!['ENOENT', 'EINTR', 'EAGAIN'].includes(error.code ?? '')) throw error;
         next();
       });
@@ -89,11 +103,19 @@ export class Session {
     return result;
   }
 
-  #receive(request: Request): void {
+  /** Answers the requests that a trap has held. `refuse`: these fail, and so does every later operation until the next release. */
+  release(how: 'pass' | 'refuse'): void {
+    this.#watchers.traps.state = how;
+    for (const bytes of this.#held.splice(0)) this.#receive(bytes);
+  }
+
+  #receive(bytes: Buffer): void {
+    const request = new Request(bytes);
     try {
       const parts = this.#answer(request);
       if (parts !== undefined) this.#send(encodeReply(request.unique, 0, parts));
     } catch (error) {
+      if (error === held) return void this.#held.push(Buffer.from(bytes));
       if (!(error instanceof Refusal)) throw error;
       this.#send(encodeReply(request.unique, -system.errno[error.code], []));
     }
@@ -128,7 +150,7 @@ export class Session {
         return [];
       case opcodes.release: {
         const closed = this.#ids.find(request.nodeId);
-        if (closed !== undefined) this.#volume.close(closed);
+        if (closed !== undefined) this.#apply({ type: 'close', inode: closed.number });
         return [];
       }
       case opcodes.destroy:
@@ -140,10 +162,10 @@ export class Session {
 
   #answerAbout(inode: Inode, request: Request): Uint8Array[] | undefined {
     const volume = this.#volume;
-    const placeAt = (offset: number): Place => ({ directory: inode, name: request.names(offset)[0] ?? '' });
+    const nameAt = (offset: number): Name => ({ directory: inode.number, name: request.names(offset)[0] ?? '' });
     switch (request.opcode) {
       case opcodes.lookup: {
-        const found = volume.find(placeAt(0));
+        const found = volume.find({ directory: inode, name: nameAt(0).name });
         if (found !== undefined) return [this.#entry(found)];
         // `withoutCaches` does not know which missing names of the root the kernel would have to forget.
         return inode === volume.root ? refuse('ENOENT') : [encodeNoEntry()];
@@ -156,23 +178,20 @@ export class Session {
       case opcodes.readlink:
         return [Buffer.from(inode.target, 'latin1')];
       case opcodes.symlink:
-        return [this.#entry(this.#create(placeAt(0), S_IFLNK | 0o777, request, request.names(0)[1]))];
+        return [this.#entry(this.#create(nameAt(0), S_IFLNK | 0o777, request, request.names(0)[1]))];
       case opcodes.mknod:
-        return [this.#entry(this.#create(placeAt(16), request.u32(0), request))];
+        return [this.#entry(this.#create(nameAt(16), request.u32(0), request))];
       case opcodes.mkdir:
-        return [this.#entry(this.#create(placeAt(8), S_IFDIR | request.u32(0), request))];
+        return [this.#entry(this.#create(nameAt(8), S_IFDIR | request.u32(0), request))];
       case opcodes.create:
-        return [this.#entry(this.#create(placeAt(16), request.u32(4), request)), encodeOpened(this.#disk.newHandle())];
+        return [this.#entry(this.#create(nameAt(16), request.u32(4), request)), encodeOpened(this.#disk.newHandle())];
       case opcodes.tmpfile:
-        return [this.#entry(volume.createUnnamed(request.u32(4), request)), encodeOpened(this.#disk.newHandle())];
-      case opcodes.link: {
-        const linked = this.#ids.inode(request.u64(0));
-        volume.link(placeAt(8), linked);
-        return [this.#entry(linked)];
-      }
+        return [this.#entry(this.#create(undefined, request.u32(4), request)), encodeOpened(this.#disk.newHandle())];
+      case opcodes.link:
+        return [this.#entry(this.#apply({ type: 'link', at: nameAt(8), inode: this.#ids.inode(request.u64(0)).number }))];
       case opcodes.unlink:
       case opcodes.rmdir:
-        volume.remove(placeAt(0));
+        this.#apply({ type: 'remove', at: nameAt(0) });
         return [];
       case opcodes.rename:
         return this.#rename(inode, request, request.names(8), 0);
@@ -191,13 +210,8 @@ export class Session {
       case opcodes.readdir:
         return [this.#list(inode, request)];
       case opcodes.fsync:
-      case opcodes.fsyncdir: {
-        const { unique } = request;
-        this.#disk.sync(unique, inode, request.u64(0), (request.u32(8) & SYNC_DATA_ONLY) !== 0, (error) =>
-          this.#send(encodeReply(unique, error === undefined ? 0 : -system.errno[error], [])),
-        );
-        return undefined;
-      }
+      case opcodes.fsyncdir:
+        return this.#sync(inode, request);
       default:
         // The kernel does not ask again. It does the work itself (`lseek`, `copy_file_range`) or reports it as unsupported (`setxattr`).
         return refuse('ENOSYS');
@@ -208,29 +222,64 @@ export class Session {
     return encodeEntry(this.#ids.lookUp(inode), inode);
   }
 
-  #create(place: Place, mode: number, request: Request, target = ''): Inode {
-    const hasBlock = needsBlock(mode, target);
-    if (hasBlock && this.#volume.space.freeCount === 0 && this.#disk.deniesSpace()) refuse('ENOSPC');
-    const inode = this.#volume.create(place, mode, request);
-    inode.target = target;
-    if (hasBlock) inode.file.occupy(0, 1);
+  #apply(call: VolumeCall): Inode {
+    const { operation, error } = this.#admit(call);
+    return error === undefined ? this.#carryOut(call, operation) : refuse(error);
+  }
+
+  /** Lets the traps see the call. Throws `held` if the call must wait, so nothing may have changed before. */
+  #admit(call: VolumeCall): { readonly operation: FileOperation | undefined; readonly error?: DiskError | undefined } {
+    const operation = operationOf(this.#volume, call);
+    const effect = operation && this.#watchers.traps.meet(operation);
+    if (effect === 'hold') throw held;
+    return { operation, error: effect };
+  }
+
+  #carryOut(call: VolumeCall, operation: FileOperation | undefined): Inode {
+    const inode = applyCall(this.#volume, call);
+    this.#watchers.carriedOut(call, operation);
     return inode;
+  }
+
+  #create(at: Name | undefined, mode: number, { uid, gid }: Request, target = ''): Inode {
+    if (needsBlock(mode, target) && this.#volume.space.freeCount === 0 && this.#disk.deniesSpace()) refuse('ENOSPC');
+    return this.#apply({ type: 'create', ...(at && { at }), mode, owner: { uid, gid }, target });
+  }
+
+  #sync(inode: Inode, request: Request): undefined {
+    const { unique } = request;
+    const call = { type: (request.u32(8) & SYNC_DATA_ONLY) === 0 ? 'fsync' : 'fdatasync', inode: inode.number } as const;
+    const { operation, error } = this.#admit(call);
+    if (this.#watchers.traps.state === 'refuse') refuse('EIO');
+    if (error !== undefined) {
+      this.#disk.failSync(inode);
+      this.#watchers.carriedOut({ ...call, type: 'failed-sync' }, undefined);
+    }
+    this.#disk.sync(unique, inode, request.u64(0), call.type === 'fdatasync', (failure) => {
+      if (failure === undefined) this.#watchers.carriedOut(call, operation);
+      this.#send(encodeReply(unique, failure === undefined ? 0 : -system.errno[failure], []));
+    });
+    return undefined;
   }
 
   /** On a full disk, a write ends at the first block for which there is no space. */
   #write(inode: Inode, request: Request): Uint8Array[] | undefined {
     const { unique, nodeId } = request;
     const [offset, size] = [request.u64(8), request.u32(16)];
-    const room = inode.file.roomAt(offset, size);
-    // A program could not notice that the write-back of its mapping has failed.
-    const fails = room < size && (request.u32(20) & WRITE_FROM_CACHE) === 0 && this.#disk.deniesSpace();
+    const [bytes, isDirect] = [request.body.subarray(40, 40 + size), (request.u32(32) & O_DIRECT) !== 0];
+    const call = { type: 'write', inode: inode.number, offset, bytes, isDirect } as const;
+    // The kernel writes a mapping back by itself, also for a killed program. A program could not notice that this has failed.
+    const isMapped = (request.u32(20) & WRITE_FROM_CACHE) !== 0;
+    const { operation, error } = isMapped ? { operation: operationOf(this.#volume, call), error: undefined } : this.#admit(call);
+    const room = error === undefined ? inode.file.roomAt(offset, size) : 0;
+    const fails = error !== undefined || (room < size && !isMapped && this.#disk.deniesSpace());
     const count = fails ? room : size;
-    if (count > 0) this.#volume.write(inode, offset, request.body.subarray(40, 40 + count), (request.u32(32) & O_DIRECT) !== 0);
+    if (count > 0) this.#carryOut({ ...call, bytes: bytes.subarray(0, count) }, operation);
     if (!fails) {
       this.#disk.wrote();
       return [encodeWritten(size)];
     }
-    const reply = count > 0 ? encodeReply(unique, 0, [encodeWritten(count)]) : encodeReply(unique, -system.errno.ENOSPC, []);
+    const reply = count > 0 ? encodeReply(unique, 0, [encodeWritten(count)]) : encodeReply(unique, -system.errno[error ?? 'ENOSPC'], []);
     void this.#failWrite(nodeId, offset + count, offset + size, inode, reply);
     return undefined;
   }
@@ -259,22 +308,22 @@ export class Session {
 
   #setAttributes(inode: Inode, request: Request): void {
     const has = (flag: number): boolean => (request.u32(0) & flag) !== 0;
-    if (has(setFlags.size)) this.#volume.resize(inode, request.u64(16));
-    if (has(setFlags.mode)) inode.mode = inode.type | (request.u32(68) & 0o7777);
-    if (has(setFlags.uid)) inode.uid = request.u32(76);
-    if (has(setFlags.gid)) inode.gid = request.u32(80);
-    if (has(setFlags.accessed)) inode.accessedNs = request.timeNs(32, 56);
-    if (has(setFlags.modified)) inode.modifiedNs = request.timeNs(40, 60);
-    this.#volume.touch(inode);
+    if (has(setFlags.size)) this.#apply({ type: 'truncate', inode: inode.number, length: request.u64(16) });
+    const attributes: Attributes = {};
+    if (has(setFlags.mode)) attributes.mode = inode.type | (request.u32(68) & 0o7777);
+    if (has(setFlags.uid)) attributes.uid = request.u32(76);
+    if (has(setFlags.gid)) attributes.gid = request.u32(80);
+    if (has(setFlags.accessed)) attributes.accessedNs = request.timeNs(32, 56);
+    if (has(setFlags.modified)) attributes.modifiedNs = request.timeNs(40, 60);
+    this.#apply({ type: 'attributes', inode: inode.number, attributes });
   }
 
   #rename(directory: Inode, request: Request, [name = '', newName = '']: readonly string[], flags: number): [] {
-    const from = { directory, name };
-    const to = { directory: this.#ids.inode(request.u64(0)), name: newName };
-    if (flags === renameFlags.exchange) this.#volume.exchange(from, to);
+    const from = { directory: directory.number, name };
+    const at = { directory: this.#ids.inode(request.u64(0)).number, name: newName };
     // The kernel has already refused a rename that must not replace and would.
-    else if (flags === 0 || flags === renameFlags.noReplace) this.#volume.rename(from, to);
-    else refuse('EINVAL');
+    if (flags !== 0 && flags !== renameFlags.noReplace && flags !== renameFlags.exchange) refuse('EINVAL');
+    this.#apply({ type: flags === renameFlags.exchange ? 'exchange' : 'rename', from, at });
     return [];
   }
 
@@ -286,7 +335,8 @@ export class Session {
     if ((flags & ~(keepSize | punchHole | zeroRange)) !== 0) refuse('ENOTSUP');
     const frees = (flags & punchHole) !== 0;
     if (!frees && inode.file.roomAt(from, to - from) < to - from && this.#disk.deniesSpace()) refuse('ENOSPC');
-    this.#volume.allocate(inode, from, to, { clears: frees || (flags & zeroRange) !== 0, frees, extend: (flags & keepSize) === 0 });
+    const how = { clears: frees || (flags & zeroRange) !== 0, frees, extend: (flags & keepSize) === 0 };
+    this.#apply({ type: 'fallocate', inode: inode.number, from, to, how });
     return [];
   }
 

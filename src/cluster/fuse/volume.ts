@@ -19,13 +19,14 @@ import {
   FileModel,
   NameJournal,
   REPLACED_BYTES_MAX,
+  reorderingOf,
   Space,
 } from '../disk-model/index.ts';
-import { BackedBytes, BackingFiles } from './backing-files.ts';
+import { BackingFiles, type FileStore } from './backing-files.ts';
 import { Inode, nowNs, type Owner, type Place, pathOf, refuse } from './inode.ts';
 
 /** Real programs rely on a sector being written whole or not at all, as PostgreSQL does for its control file. */
-const SECTOR_BYTES = 512;
+export const SECTOR_BYTES = 512;
 /** Probability that a power cut which keeps a part of a file's changes ends inside a write. */
 const TORN_PROBABILITY = 0.5;
 /** If undoing the unsynced changes needs more memory than this, the files that were changed first become durable. */
@@ -43,8 +44,8 @@ const zeros = Buffer.alloc(1024 * 1024);
 export interface VolumeOptions extends Owner {
   readonly seed: number;
   readonly node: NodeId;
-  /** Contains the backing files. */
-  readonly storage: string;
+  /** The folder of the backing files, or another store. */
+  readonly storage: string | FileStore;
   readonly fileSystem?: System['fileSystem'] | undefined;
   /** Of the root. */
   readonly mode: number;
@@ -80,8 +81,9 @@ export class Volume {
   readonly root: Inode;
   readonly space: Space = new Space();
   readonly #options: VolumeOptions;
-  readonly #backing: BackingFiles;
-  readonly #inodes = new Set<Inode>();
+  readonly #backing: FileStore;
+  /** By number. */
+  readonly #inodes = new Map<number, Inode>();
   readonly #names: NameJournal<NameChange>;
   readonly #ext4: Ext4Journal<NameChange> | undefined;
   /** The files with unsynced changes, in the order of their first one, and the memory that each needs. */
@@ -97,7 +99,7 @@ export class Volume {
     this.#names = new NameJournal((change) => this.#letGo(change), options.now, options.fileSystem);
     const blank = { description: '', mark: 0, needsOwnSync: false, entries: [] };
     this.#ext4 = options.fileSystem === 'ext4' ? new Ext4Journal(this.#names, blank) : undefined;
-    this.#backing = new BackingFiles(options.storage);
+    this.#backing = typeof options.storage === 'string' ? new BackingFiles(options.storage) : options.storage;
     this.root = this.#newInode(constants.S_IFDIR | (options.mode & 0o7777), options);
     this.root.links = 1;
   }
@@ -109,6 +111,16 @@ export class Volume {
   /** The memory that is used to undo unsynced changes. */
   get undoBytes(): number {
     return this.#undoBytes;
+  }
+
+  /** The order of the changes of names, and how many of them are durable. */
+  get names(): Pick<NameJournal<unknown>, 'mark' | 'durableMark' | 'keepAtMost'> {
+    return this.#names;
+  }
+
+  /** Inodes are numbered in the order of their creation, from 1 for the root. */
+  inode(number: number): Inode {
+    return this.#inodes.get(number) ?? refuse('ESTALE');
   }
 
   find({ directory, name }: Place): Inode | undefined {
@@ -233,10 +245,10 @@ export class Volume {
     this.#account(inode);
   }
 
-  /** Keeps what was durable, plus a part of the rest that the seed chooses. */
-  cutPower(): NodeLoss {
+  /** Keeps what was durable, plus a part of the rest that the seed chooses, or `draw`. */
+  cutPower(draw?: CutDraw): NodeLoss {
     this.#cutCount += 1;
-    const late = (this.#ext4 ?? this.#names).takeLost(this.#drawsOf('/'));
+    const late = (this.#ext4 ?? this.#names).takeLost(draw ?? this.#drawsOf('/'));
     const isSynced = ({ mark, needsOwnSync }: NameChange): boolean => mark <= this.#syncedMark && !needsOwnSync;
     const renamed = late.flatMap(({ entries }) => entries.flatMap(({ after }) => after ?? []));
     const affected = new Set([...this.#dirty.keys(), ...renamed]);
@@ -246,12 +258,12 @@ export class Volume {
     const files = before.flatMap(({ inode, file, wasNamed }) => {
       const { length } = inode.file;
       if (inode.links === 0) return wasNamed && length > 0 ? [{ file, lostBytes: length, offset: 0, torn: false }] : [];
-      const { lostBytes, offset, torn } = inode.file.loseUnsynced(this.#drawsOf(file), TORN_PROBABILITY);
-      return offset === undefined ? [] : [{ file, lostBytes, offset, torn, ...(wasNamed ? {} : { isBack: true as const }) }];
+      const { offset, ...loss } = inode.file.loseUnsynced(draw ?? this.#drawsOf(file), TORN_PROBABILITY);
+      return offset === undefined ? [] : [{ file, offset, ...loss, ...(wasNamed ? {} : { isBack: true as const }) }];
     });
     this.syncAll();
     for (const change of late) this.#letGo(change);
-    for (const inode of this.#inodes) this.#freeIfUnused(inode);
+    for (const inode of this.#inodes.values()) this.#freeIfUnused(inode);
     return describeLoss(
       files,
       late.filter((change) => !isSynced(change)),
@@ -275,12 +287,13 @@ export class Volume {
 
   #newInode(mode: number, owner: Owner): Inode {
     this.#lastNumber += 1;
-    const file = new FileModel(new BackedBytes(this.#backing, this.#lastNumber), SECTOR_BYTES, {
+    const file = new FileModel(this.#backing.bytesOf(this.#lastNumber), SECTOR_BYTES, {
       space: this.space,
+      reorders: reorderingOf(this.#options.fileSystem),
       now: this.#options.now,
     });
     const inode = new Inode(this.#lastNumber, file, mode, owner);
-    this.#inodes.add(inode);
+    this.#inodes.set(inode.number, inode);
     return inode;
   }
 
@@ -313,7 +326,7 @@ export class Volume {
   }
 
   #freeIfUnused(inode: Inode): void {
-    if (inode.links > 0 || inode.holds > 0 || !this.#inodes.delete(inode)) return;
+    if (inode.links > 0 || inode.holds > 0 || !this.#inodes.delete(inode.number)) return;
     this.#writeBack(inode);
     this.#backing.remove(inode.number);
   }
