@@ -235,3 +235,62 @@ it('bounds the memory for unsynced changes, however many files have some', () =>
   expect(most).toBeGreaterThan(UNDO_BYTES_MAX / 2);
   expect(most).toBeLessThanOrEqual(UNDO_BYTES_MAX);
 });
+
+/** What 200 power cuts leave of four synced pages `a`, after `b` was written to four pages from `firstPage` on: a letter for each page. */
+function pagesAfterCuts(fileSystem: 'ext4' | 'posix' | undefined, firstPage: number) {
+  return Array.from({ length: 200 }, (_, seed) => {
+    const { volume, file, sync, text } = open(seed, fileSystem);
+    const inode = file('data');
+    volume.write(inode, 0, Buffer.alloc(4 * 4096, 'a'));
+    sync(inode);
+    sync(volume.root);
+    for (let page = firstPage; page < firstPage + 4; page += 1) volume.write(inode, page * 4096, Buffer.alloc(4096, 'b'));
+    const [loss] = volume.cutPower().files ?? [];
+    const pages =
+      text(inode)
+        .replaceAll('\0', '0')
+        .match(/.{1,4096}/g) ?? [];
+    return { loss, pages: pages.map((page) => (page === page.charAt(0).repeat(4096) ? page.charAt(0) : '~')).join('') };
+  });
+}
+
+it.each([
+  ['ext4', 0, ['abbb', 'babb', 'bbab']],
+  [undefined, 0, ['abbb', 'babb', 'bbab']],
+  ['posix', 0, ['abbb', 'babb', 'bbab']],
+  ['ext4', 4, []],
+  [undefined, 4, []],
+  ['posix', 4, ['aaaa0bbb', 'aaaab0bb', 'aaaabb0b']],
+  [undefined, 2, ['aaabbb', 'aababb']],
+] as const)('on the file system %s, writes from page %i on are reordered to %j', (fileSystem, firstPage, expected) => {
+  const outcomes = pagesAfterCuts(fileSystem, firstPage);
+  const reordered = outcomes.filter(({ loss }) => loss?.isReordered);
+  expect([...new Set(reordered.map(({ pages }) => pages))].sort()).toEqual(expected);
+  for (const { loss, pages } of outcomes) {
+    const lostPage = firstPage + pages.slice(firstPage).search(/[^b]/);
+    if (loss?.isReordered) expect(loss).toEqual({ file: 'data', offset: lostPage * 4096, lostBytes: 4096, torn: false, isReordered: true });
+    else expect(pages).toMatch(new RegExp(`^a{${firstPage}}b*~?a*$`));
+  }
+});
+
+it.each(['ext4', undefined, 'posix'] as const)('on the file system %s, a lost page keeps its synced bytes', (fileSystem) => {
+  const write = fc.record({ offset: fc.nat(20_000), size: fc.integer({ min: 1, max: 6000 }) });
+  let reorderedCount = 0;
+  const property = fc.property(fc.nat(), fc.integer({ min: 1, max: 20_000 }), fc.array(write, { minLength: 2 }), (seed, length, writes) => {
+    const { volume, file, sync } = open(seed, fileSystem);
+    const inode = file('data');
+    volume.write(inode, 0, Buffer.alloc(length, 255));
+    sync(inode);
+    sync(volume.root);
+    for (const [i, { offset, size }] of writes.entries()) volume.write(inode, offset, Buffer.alloc(size, i + 1));
+    if (volume.cutPower().files?.[0]?.isReordered) reorderedCount += 1;
+    const isPossible = (byte: number, at: number): boolean => {
+      const { offset = 0, size = 0 } = writes[byte - 1] ?? {};
+      return byte === (at < length ? 255 : 0) || (at >= offset && at < offset + size);
+    };
+    expect(inode.size).toBeGreaterThanOrEqual(length);
+    expect(volume.read(inode, 0, inode.size).every(isPossible)).toBe(true);
+  });
+  fc.assert(property, { seed: 1, numRuns: 300 });
+  expect(reorderedCount).toBeGreaterThan(5);
+});

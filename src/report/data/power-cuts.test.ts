@@ -20,6 +20,13 @@ it('says which bytes and names each node lost', () => {
   });
 });
 
+it('does not say that all bytes after a reordered page were lost', () => {
+  const files = [{ file: 'db', lostBytes: 100, offset: 4096, torn: false, isReordered: true }];
+  expect(splitRemoved({ loss: { n1: { lostBytes: 100, torn: false, files } } }).removed?.all).toEqual([
+    'n1 lost 100 bytes of db (the page at offset 4,096, although a later write survived).',
+  ]);
+});
+
 it('leaves the effect of a power cut on another disk alone', () => {
   expect(splitRemoved({ loss: { n1: { lostBytes: 7, torn: false } } })).toEqual({});
 });

@@ -37,10 +37,12 @@ function lossesOf(effect: Json | undefined): JsonObject {
   return isJsonObject(effect) && isJsonObject(effect['loss']) ? effect['loss'] : {};
 }
 
-function describeFile({ file, lostBytes, offset, torn, isBack }: JsonObject): string {
+function describeFile({ file, lostBytes, offset, torn, isBack, isReordered }: JsonObject): string {
   const name = `${isBack === true ? 'the earlier ' : ''}${brief(String(file), NAME_CHARS_MAX)}`;
   if (lostBytes === 0) return `a change of the length of ${name}`;
-  return `${plural(Number(lostBytes), 'byte')} of ${name} (${torn === true ? 'torn at' : 'from'} offset ${formatCount(Number(offset))})`;
+  const at = `offset ${formatCount(Number(offset))}`;
+  const where = isReordered === true ? `the page at ${at}, although a later write survived` : `${torn === true ? 'torn at' : 'from'} ${at}`;
+  return `${plural(Number(lostBytes), 'byte')} of ${name} (${where})`;
 }
 
 function list(items: readonly string[], omitted: Json | undefined, listedMax: number): string {

@@ -10,7 +10,7 @@ import { constants, lstatSync, readdirSync, readFileSync, readlinkSync } from 'n
 import { posix } from 'node:path';
 import { type NodeId, orUndefined, type ServiceNodes } from '../../../core/index.ts';
 import type { DiskRule } from '../../cluster.ts';
-import { type DiskTally, Ext4Journal, type Loss, NameJournal, needsBlock } from '../../disk-model/index.ts';
+import { type Device, type DiskTally, Ext4Journal, type Loss, NameJournal, needsBlock, reorderingOf } from '../../disk-model/index.ts';
 import { SimulatedDisk } from '../disk.ts';
 import { DiskFile } from '../disk-file.ts';
 import type { ProgramWorld } from './layout.ts';
@@ -134,11 +134,13 @@ export class FileSystem {
   /** A rename changes two entries at once. */
   readonly #names: NameJournal<readonly EntryChange[]>;
   readonly #ext4: Ext4Journal<readonly EntryChange[]> | undefined;
+  readonly #device: Device;
   #writesThrough = false;
 
   constructor(world: ProgramWorld, node: NodeId, dataFolder: string, fileSystem?: ServiceNodes['fileSystem']) {
     const { seed, plan, loop, journal } = world;
     this.disk = new SimulatedDisk({ node, seed, plan: plan.disk, loop, journal });
+    this.#device = { space: this.disk.space, now: this.disk.now, reorders: reorderingOf(fileSystem) };
     const committed = (changes: readonly EntryChange[]): void => {
       for (const change of changes) this.#release(change);
     };
@@ -392,7 +394,7 @@ export class FileSystem {
 
   #inode(mode: number, path: string, nowMs = UNCHANGED_MS): Inode {
     this.#inodeCount += 1;
-    return new Inode(this.#inodeCount, mode, new DiskFile(this.#shownName(path), this.disk), nowMs);
+    return new Inode(this.#inodeCount, mode, new DiskFile(this.#shownName(path), this.#device), nowMs);
   }
 
   #shownName(path: string): string {
