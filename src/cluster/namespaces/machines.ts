@@ -1,9 +1,12 @@
 /**
  * A node's network and host name last for the whole run. Its PID, IPC and mount namespaces last while one of its programs or commands runs,
- * so that no process and no System V segment outlives a kill.
+ * so that no process and no System V segment outlives a kill. Its boot id lasts until a power cut: some programs tell from it whether
+ * their unsynced writes can still be in the kernel's cache.
  */
-import { writeFileSync } from 'node:fs';
-import { FaultlineError, getOrInsert, type NodeId, serviceOf, toError } from '../../core/index.ts';
+import { randomUUID } from 'node:crypto';
+import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { FaultlineError, getOrInsert, type NodeId, orUndefined, serviceOf, toError } from '../../core/index.ts';
 import { callBack, type Machines, type MachinesOptions, readNamespace, readSession } from '../local/index.ts';
 import { Addresses, NODES_MAX } from './addresses.ts';
 import { bindClients } from './client-addresses.ts';
@@ -16,6 +19,8 @@ interface Boot {
   readonly holder: Holder;
   holdCount: number;
 }
+
+const BOOT_ID = '/proc/sys/kernel/random/boot_id';
 
 let isOpen = false;
 
@@ -45,6 +50,7 @@ function createMachines(options: MachinesOptions, traffic: Traffic): Machines {
   const clients = system.nodes.ports === undefined ? undefined : bindClients(addresses, traffic.proxiesClients, options.dialled);
   const boots = new Map<NodeId, Boot>();
   const ending: Promise<void>[] = [];
+  const bootIds = createBootIds(options);
   let isClosed = false;
 
   return {
@@ -117,6 +123,7 @@ function createMachines(options: MachinesOptions, traffic: Traffic): Machines {
       // The processes that keep the namespace are in the holder's session.
       return own !== undefined && readNamespace(pid, 'pid') === own && readSession(pid) !== holder;
     },
+    lostPower: (node) => bootIds?.renew(node),
     close(done) {
       isClosed = true;
       isOpen = false;
@@ -131,7 +138,24 @@ function createMachines(options: MachinesOptions, traffic: Traffic): Machines {
     const own = ['--pid', '--fork', '--kill-child', '--ipc', '--mount', '--propagation=slave', '--mount-proc'];
     return startHolder({
       ...{ what: `the PID namespace of ${node}`, cwd: userOf(node)?.cwd, failed: options.failed },
+      ...bootIds?.binding(node),
       prefix: [pathOf('nsenter'), `--target=${network.pidOf(node)}`, '--net', '--uts', '--', pathOf('unshare'), ...own, '--'],
     });
   }
+}
+
+/** A file for each node, which its holder binds over the kernel's boot id. Undefined if the kernel has none. */
+function createBootIds({ nodes, folder }: MachinesOptions) {
+  const first = orUndefined(() => readFileSync(BOOT_ID));
+  if (first === undefined) return undefined;
+  const fileOf = (node: NodeId): string => join(folder, `${node}.boot-id`);
+  for (const node of nodes) {
+    writeFileSync(fileOf(node), first);
+    chmodSync(fileOf(node), 0o644);
+  }
+  return {
+    binding: (node: NodeId) => ({ script: `mount --bind "$FILE" ${BOOT_ID}`, variables: { FILE: fileOf(node) } }),
+    // In place, so that it needs no space, and a machine that is still held sees it too.
+    renew: (node: NodeId) => writeFileSync(fileOf(node), `${randomUUID()}\n`, { flag: 'r+' }),
+  };
 }
