@@ -6,6 +6,8 @@ import type {
   ClockRule,
   Connection,
   Done,
+  FileOperation,
+  FilePattern,
   Json,
   JsonObject,
   LastingDiskRule,
@@ -13,6 +15,7 @@ import type {
   Links,
   Ms,
   NodeId,
+  OperationClass,
   Probe,
   RunningCluster,
   RunState,
@@ -57,6 +60,10 @@ export interface Cluster {
   disk(node: NodeId, fault: string, rule: DiskRule | undefined, done: Done): void;
   /** What the disk rules of a fault have done so far. */
   diskEffect(fault: string): DiskEffect;
+  /** Only on FUSE disks. */
+  readonly files?: FileWatches;
+  /** Only for real processes: passes on each line of the nodes' logs, soon after it was written, until the returned function is called. */
+  watchLogs?(listener: (node: NodeId, line: string) => void): () => void;
   /** Deletes the disk of a node that is down. The node cannot start again. */
   wipe(node: NodeId, done: Done): void;
   /** Why this node must never start again: its disk is gone, or the node found it damaged and ended. Undefined if it can start. */
@@ -88,6 +95,24 @@ export interface Cluster {
   drive(main: (finish: (error?: Error) => void) => void, done: Done): void;
   /** Ends everything that was started, in order, and removes temporary files. May be called at any time, once. */
   close(done: Done): void;
+}
+
+/** The file operations of nodes that are up. */
+export interface FileWatches {
+  /**
+   * Holds the n-th matching operation of these nodes, and all later ones of its node. The returned function removes the watch and ends the
+   * hold. If the node is killed or loses power meanwhile, these operations never happen.
+   */
+  watch(nodes: readonly NodeId[], pattern: FilePattern, occurrence: number, held: (held: HeldOperation) => void): () => void;
+  /** The operations that these nodes have made so far, with entries for each node. */
+  classes(nodes: readonly NodeId[], done: (classes: readonly OperationClass[]) => void): void;
+}
+
+export interface HeldOperation {
+  readonly node: NodeId;
+  readonly operation: FileOperation;
+  /** Becomes true if the operation goes on before the watch is removed: its node is paused or stopped, or the hold has lasted too long. */
+  readonly hasPassed: boolean;
 }
 
 export interface ControlCall {
@@ -240,4 +265,6 @@ export interface Capabilities {
   can(kind: string): true | string;
   /** Whether each node can have a disk of its own. Then the nodes of any program can lose power. Absent: they need none. */
   separateDisks?(): true | string;
+  /** Whether steps can wait for file operations. Absent: the world has no FUSE disks. */
+  watchesFiles?(): true | string;
 }

@@ -5,6 +5,8 @@ export type {
   ClusterObserver,
   DiskEffect,
   DiskRule,
+  FileWatches,
+  HeldOperation,
   LateStart,
   NodeDeath,
   NodeLoss,

@@ -1,4 +1,5 @@
 import type { FaultKind, FaultSpec } from './faults/kinds.ts';
+import { type FilePattern, fileCalls } from './file-operation.ts';
 import { isJsonObject, type Json, type JsonObject } from './json.ts';
 import type { Endpoint, NodeId } from './operation.ts';
 import type { Ms } from './time.ts';
@@ -7,7 +8,7 @@ import type { Ms } from './time.ts';
 export type When =
   | { readonly atMs: Ms; readonly after?: string }
   | {
-      /** `frame` for a message on a link, otherwise the name of a trace event. */
+      /** `frame` for a message on a link, `file` (see `filePatternOf`), `log` (see `logTextOf`), or the name of a trace event. */
       readonly event: string;
       /**
        * Fields that must be equal; for a frame `from`, `to` and `type` in addition to its header fields. A value `@f3` matches any node
@@ -21,6 +22,25 @@ export type When =
       /** Only events after the start of this step count. */
       readonly after?: string;
     };
+
+/**
+ * The file operations that a trigger waits for. Undefined unless its event is `file`, and its match has a `call`, and besides at most `file`
+ * and `node`: nodes may also write trace events of that name.
+ */
+export function filePatternOf(when: When | undefined): FilePattern | undefined {
+  if (when === undefined || !('event' in when) || when.event !== 'file') return undefined;
+  const { call: name, file = '*', node = '', ...others } = when.match ?? {};
+  if (typeof file !== 'string' || typeof node !== 'string' || Object.keys(others).length > 0) return undefined;
+  const call = fileCalls.find((known) => known === name);
+  return call === undefined ? (name === 'any' ? { file } : undefined) : { call, file };
+}
+
+/** The text that a trigger waits for in a line of a log. Undefined unless its event is `log`, and its match has `line`, and at most `node`. */
+export function logTextOf(when: When): string | undefined {
+  if (!('event' in when) || when.event !== 'log') return undefined;
+  const { line, node: _, ...others } = when.match ?? {};
+  return typeof line === 'string' && Object.keys(others).length === 0 ? line : undefined;
+}
 
 /** One step of a fault schedule: a fault, for an interval. Without `forMs` and `until` it lasts until the heal phase. */
 export type FaultStep = FaultSpec & StepTiming;
@@ -52,7 +72,10 @@ export interface FaultReport {
   readonly state: FaultState;
   readonly beganAtMs?: Ms;
   readonly endedAtMs?: Ms;
-  /** Proves that the fault had an effect: frames cut, the new boot, the state read in /proc. */
+  /**
+   * Proves that the fault had an effect: frames cut, the new boot, the state read in /proc. `struckBefore` names a file operation that was
+   * held until the fault was in force, and `struckAfter` one that had gone on by then, or a line of a log.
+   */
   readonly effect?: Json;
   /** Why the fault is `missing`, or which refusal made it `idle`. */
   readonly reason?: string;
@@ -81,6 +104,13 @@ export function takenForGood(effect: Json | undefined): TakenNode[] {
     ...namesIn(effect['lost']).map((node) => ({ node, why: 'its disk is gone' })),
     ...namesIn(effect['refused']).map((node) => ({ node, why: 'its disk is damaged' })),
   ];
+}
+
+/** `before rename a to b on n1`, if a file operation or a line of a log has triggered the fault. */
+export function momentOfStrike(effect: Json | undefined): string | undefined {
+  const { struckBefore, struckAfter } = isJsonObject(effect) ? effect : ({} as JsonObject);
+  if (typeof struckBefore === 'string') return `before ${struckBefore}`;
+  return typeof struckAfter === 'string' ? `after ${struckAfter}` : undefined;
 }
 
 function namesIn(value: Json | undefined): NodeId[] {

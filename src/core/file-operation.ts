@@ -34,6 +34,9 @@ export type FilePattern = {
   readonly file?: string;
 };
 
+/** How often a node has made a call on the files of one pattern: see `patternOfFile`. */
+export type OperationClass = Required<FilePattern> & { readonly count: number };
+
 export function matchesOperation({ call, file }: FilePattern, operation: FileOperation): boolean {
   return (call === undefined || call === operation.call) && (file === undefined || matchesWildcards(file, operation.file));
 }

@@ -164,3 +164,22 @@ it('a fault belongs to each system that defines it, even if their kinds are copi
   for (const system of systems) expect(unmetNeed(step, supportOf(resolved(system)))).toBeUndefined();
   expect(unmetNeed(step, supportOf(resolved(whole)))?.why).toContain('another system defines this fault');
 });
+
+describe('file and log triggers', () => {
+  const fuse = { ...processes, watchesFiles: () => true as const };
+  it.each([
+    [plain, fuse, 'file', { call: 'any', file: 'a', node: 'n1' }, undefined],
+    [plain, fuse, 'file', { call: 'renam' }, 'a match with `call` (create, '],
+    [plain, fuse, 'log', { text: 'a' }, 'a match with `line`'],
+    [plain, processes, 'log', { line: 'a' }, undefined],
+    [whole, processes, 'file', { call: 'rename' }, 'needs FUSE disks'],
+    [whole, undefined, 'file', { call: 'rename' }, 'needs FUSE disks'],
+    // These may mean trace events.
+    [whole, processes, 'file', { file: 'wal' }, undefined],
+    [whole, undefined, 'log', { line: 'a' }, undefined],
+  ])('are possible, or say what they need (%#)', (system, capabilities, event, match, problem) => {
+    const unmet = unmetNeed({ id: 'f1', kind: 'kill', target: 'one', when: { event, match } }, supportOf(resolved(system), capabilities));
+    if (problem === undefined) expect(unmet).toBeUndefined();
+    else expect(`${unmet?.expected} ${unmet?.why}`).toContain(problem);
+  });
+});

@@ -12,6 +12,8 @@ import {
   type FaultSpec,
   type FaultStep,
   faultKindOf,
+  fileCalls,
+  filePatternOf,
   isClient,
   isJsonObject,
   isTolerated,
@@ -19,6 +21,7 @@ import {
   type LinkEnd,
   layoutOf,
   linkRuleOf,
+  logTextOf,
   type RandomFault,
   type ResolvedSystem,
   randomFaultsWith,
@@ -41,6 +44,8 @@ export interface FaultSupport {
   readonly leader: boolean;
   /** Whether there are trace events, which can start a fault. */
   readonly trace: boolean;
+  /** Whether the nodes can have FUSE disks, whose operations can start a fault, or why not. */
+  files(): true | string;
   /** Whether single messages between nodes can be recognized, lost and corrupted. */
   readonly messages: boolean;
   /** The types of these messages, if the system names them. */
@@ -94,6 +99,7 @@ export function supportOf(
     },
     leader: ((seesAll || traced) && observe !== undefined) || readsStatus(system),
     trace: seesAll || traced,
+    files: () => capabilities?.watchesFiles?.() ?? 'only real processes in `--world namespaces` have them',
     messages: seesAll || stdio !== undefined || (!isSimulated && framed === true && !isEncrypted),
     messageTypes,
     clientMessages: stdio !== undefined,
@@ -287,8 +293,26 @@ function unmetByTrigger(field: 'when' | 'until', when: When, support: FaultSuppo
   if (!('event' in when)) return undefined;
   const { system, trace, messages, isEncrypted } = support;
   const { event, match } = when;
+  if (filePatternOf(when) !== undefined) {
+    const files = support.files();
+    if (files === true) return undefined;
+    return {
+      path: [field, 'event'],
+      expected: 'a time, or another event',
+      got: '"file"',
+      why: `a file trigger needs FUSE disks: ${files}`,
+    };
+  }
   if (event !== 'frame') {
-    if (trace) return undefined;
+    if (trace || (logTextOf(when) !== undefined && !support.isSimulated)) return undefined;
+    if (event === 'log' && support.isSimulated)
+      return { path: [field, 'event'], expected: 'a time, or another event', got: '"log"', why: 'a log trigger needs real processes' };
+    if (event === 'file' || event === 'log') {
+      const fields =
+        event === 'log' ? '`line`, and at most `node`' : `\`call\` (${fileCalls.join(', ')} or any), and at most \`file\` and \`node\``;
+      const why = `every other match selects trace events, and the nodes of "${system}" write none`;
+      return { path: [field], expected: `a match with ${fields}`, got: JSON.stringify(match ?? {}), why };
+    }
     const why = `the nodes of "${system}" write no trace; its module would have to set \`traced: true\`, and its nodes to write one`;
     return { path: [field, 'event'], expected: 'a time, or the event "frame"', got: `"${event}"`, why };
   }

@@ -23,6 +23,7 @@ import { checkSchedule } from './check-schedule.ts';
 import { holdOf } from './cluster-fault.ts';
 import { Leaderships } from './leadership.ts';
 import { createNodeKeeper, type NodeKeeper } from './node-keeper.ts';
+import { createSeenOperations } from './seen-operations.ts';
 import { isByLeader } from './service-fault.ts';
 import { Step, type StepContext } from './step.ts';
 import { createTriggers } from './trigger.ts';
@@ -112,7 +113,9 @@ export function createNemesis(options: NemesisOptions): Nemesis {
         { begun, never },
       ),
     ...(plan.faultsDrawn === true ? { endOfDrawn: () => phaseAtMs + plan.phases.safetyMs } : {}),
+    seenOperations: createSeenOperations(plan, cluster.files),
     begun(step) {
+      context.triggers.stepBegan();
       for (const other of steps) if (other !== step) other.disturb();
       for (const waiter of waiting.take(step)) waiter.begun(step.beganAtMs ?? phaseAtMs);
       retryAll();
@@ -229,7 +232,7 @@ function worldOfSteps(options: NemesisOptions, leaderships: Leaderships, keeper:
     failed: options.failed,
     leadership: leaderships.of(),
     services: plan.system.services,
-    triggers: createTriggers(cluster.clock, cluster.links, { nodes, resolved }),
+    triggers: createTriggers(cluster, { nodes, resolved }),
     failoverMaxMs: options.failoverMaxMs ?? Number.POSITIVE_INFINITY,
     epochName: options.epochName ?? 'epoch',
     whoServes: options.whoServes ?? majority,

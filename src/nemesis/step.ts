@@ -16,13 +16,16 @@ import {
 import type { Proof } from './active-fault.ts';
 import { beginAbsence, type LeaderAbsence, type Leadership, withLeaderProof } from './leadership.ts';
 import { type ResolveContext, type ResolvedStep, resolveStep } from './resolve-step.ts';
+import type { SeenOperations } from './seen-operations.ts';
 import { onAnyNode } from './targets.ts';
-import type { Triggers } from './trigger.ts';
+import type { Cause, TriggerOutcome, Triggers } from './trigger.ts';
 
 /** What a step needs from its schedule. */
 export interface StepContext extends ResolveContext {
   readonly clock: Clock;
   readonly triggers: Triggers;
+  /** Only for a drawn schedule on FUSE disks. */
+  readonly seenOperations: SeenOperations | undefined;
   readonly leadership: Leadership;
   /** The longest time that a failover takes. */
   readonly failoverMaxMs: Ms;
@@ -76,6 +79,7 @@ export class Step {
   #endedAtMs: Ms | undefined;
   #endRequested = false;
   #setOffBy: NodeId | undefined;
+  #cause: Cause | undefined;
   #absence: LeaderAbsence | undefined;
   #timer: Timer | undefined;
 
@@ -99,7 +103,7 @@ export class Step {
   arm(): void {
     // A drawn fault strikes in any case: its message only lets it strike earlier.
     const giveUp = (why: string): void => (this.#context.endOfDrawn === undefined ? this.#miss(why) : this.strike());
-    this.#armTrigger(this.#step.when, { fire: (by) => this.strike(by), gaveUp: giveUp, never: giveUp });
+    this.#armTrigger(this.#step.when, { fire: (by, cause) => this.strike(by, cause), gaveUp: giveUp, never: giveUp });
   }
 
   /** Called after a change that the step's targets may have waited for. */
@@ -142,7 +146,7 @@ export class Step {
     };
   }
 
-  #armTrigger(when: When, on: { fire(by?: NodeId): void; gaveUp(reason: string): void; never(reason: string): void }): void {
+  #armTrigger(when: When, on: TriggerOutcome & { never(reason: string): void }): void {
     const live = { waiting: true };
     this.#disarms.push(() => {
       live.waiting = false;
@@ -155,9 +159,10 @@ export class Step {
     });
   }
 
-  /** Begins the step as soon as its targets are known. `by`: the sender of the message that set it off. */
-  strike(by?: NodeId): void {
+  /** Begins the step as soon as its targets are known. `by`: the node whose message or event set it off. */
+  strike(by?: NodeId, cause?: Cause): void {
     this.state = 'resolving';
+    this.#cause = cause;
     // If a client sent the message, there is no node to strike.
     this.#setOffBy = by !== undefined && this.#context.nodes.includes(by) ? by : undefined;
     const can = this.#context.can(this.#step.kind);
@@ -181,25 +186,48 @@ export class Step {
     const resolution = resolveStep(requested, this.#order, { ...this.#context, setOffBy: this.#setOffBy });
     if ('waitsFor' in resolution) this.#waitsFor = resolution.waitsFor;
     else if ('impossible' in resolution) this.#miss(resolution.impossible);
+    else if (this.#context.seenOperations?.isAwaitedBy(this.id) === true) this.#awaitOperation(resolution, this.#context.seenOperations);
     else this.#begin(resolution);
   }
 
-  #begin(resolution: ResolvedStep): void {
+  /** The wait takes at most half of the fault's duration, and is deducted from it, so that the schedule stays as it was drawn. */
+  #awaitOperation(resolution: ResolvedStep, seen: SeenOperations): void {
+    const { clock } = this.#context;
+    const { forMs = 0 } = this.#step;
+    const fromMs = clock.now();
+    const begin = (cause?: Cause): void => {
+      this.#cause = cause;
+      this.#begin(resolution, Math.max(forMs / 2, fromMs + forMs - clock.now()));
+    };
+    this.#dropTriggers();
+    this.state = 'waiting';
+    this.#timer = clock.timer(Math.min(seen.waitMaxMs, forMs / 2), () => begin());
+    this.#disarms.push(seen.arm(this.id, resolution.struck, begin));
+  }
+
+  #begin(resolution: ResolvedStep, forMs: Ms | undefined = this.#step.forMs): void {
     this.#dropTriggers();
     this.#resolved = resolution;
     this.state = 'beginning';
     this.beganAtMs = roundMs(this.#context.clock.now());
     this.#absence = this.#leaderStruck(resolution);
     this.#context.record('fault-begin', { id: this.id, kind: this.#step.kind, target: resolution.target });
+    // A fault of the system begins with a request or a command, which the node may be unable to answer while it is held.
+    if (Object.hasOwn(this.#context.faults, this.#step.kind)) this.#cause?.release(true);
     resolution.fault.begin(() => {
+      this.#cause?.release();
       this.state = 'active';
       this.#inForceAtMs = this.#context.clock.now();
       if (this.#endRequested || resolution.fault.proof().state === 'missing') this.end();
-      else if (this.#step.forMs !== undefined) this.#timer = this.#context.clock.timer(this.#step.forMs, () => this.end());
+      else if (forMs !== undefined) this.#timer = this.#context.clock.timer(forMs, () => this.end());
       this.#context.inForce();
     });
+    const end = (_?: NodeId, cause?: Cause): void => {
+      this.end();
+      cause?.release();
+    };
     if (this.#step.until !== undefined && !isOver(this.state))
-      this.#armTrigger(this.#step.until, { fire: () => this.end(), gaveUp: () => this.end(), never: () => {} });
+      this.#armTrigger(this.#step.until, { fire: end, gaveUp: () => end(), never: () => {} });
     this.#context.begun(this);
   }
 
@@ -210,6 +238,7 @@ export class Step {
   }
 
   #miss(why: string): void {
+    this.#cause?.release();
     this.#dropTriggers();
     this.state = 'done';
     this.reason = why;
@@ -240,7 +269,8 @@ export class Step {
 
   #proof(): Proof {
     if (this.#resolved === undefined) return { state: 'missing', effect: {}, reason: this.reason ?? 'it has not begun' };
-    const proven = this.#resolved.fault.proof();
+    const ofFault = this.#resolved.fault.proof();
+    const proven = this.#cause === undefined ? ofFault : { ...ofFault, effect: { ...this.#cause.effect(), ...ofFault.effect } };
     const own = this.#context.correctProof?.(proven) ?? proven;
     const epoch = this.#context.leadership.highestEpoch();
     return this.#absence === undefined || epoch === undefined ? own : withLeaderProof(own, this.#absence, epoch, this.#context);

@@ -155,3 +155,13 @@ describe('the proof of a leader fault', () => {
     }
   });
 });
+
+it.each([
+  ['file', { file: 'wal' }],
+  ['log', { line: 'full' }],
+])('still begins a step at a trace event named %s', (event, match) => {
+  const { world, nemesis, report } = play([{ id: 'f1', kind: 'kill', target: 'trigger', when: { event, match } }]);
+  nemesis.trace(world.event('n2', event, match));
+  world.runUntil(1000);
+  expect(report('f1')).toMatchObject({ state: 'in-force', target: ['n2'] });
+});

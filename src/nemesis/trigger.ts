@@ -1,15 +1,18 @@
 /**
- * Triggers, which begin or end a step: a time, a trace event, or a message on a link. A trace event is seen after it has happened. A
- * message is seen before its fate is decided, so a link fault that it triggers applies to this message too. Events are matched by equal
- * fields; `@f3` stands for any node that step f3 resolved to and `!@f3` for any other.
+ * Triggers, which begin or end a step: a time, a trace event, a line of a log, a message on a link, or a file operation. Trace events and
+ * lines are seen after they have happened. A message is seen before its fate is decided, so a link fault that it triggers applies to this
+ * message too. A file operation is held until the step releases it. Events are matched by equal fields; `@f3` stands for any node that step
+ * f3 resolved to and `!@f3` for any other.
  */
+import type { Cluster, HeldOperation } from '../cluster/index.ts';
 import {
-  type Clock,
+  describeOperation,
   type Frame,
+  filePatternOf,
   isJsonObject,
   type Json,
   type JsonObject,
-  type Links,
+  logTextOf,
   type Ms,
   type NodeId,
   sameJson,
@@ -25,13 +28,36 @@ export interface Triggers {
    */
   arm(when: When, fromMs: Ms, on: TriggerOutcome): () => void;
   trace(event: TraceEvent): void;
+  /** To be called when a step has begun: a file trigger may refer to its nodes. */
+  stepBegan(): void;
   close(): void;
 }
 
 export interface TriggerOutcome {
-  /** `by`: the node of the trace event, or the sender of the message. */
-  fire(by?: NodeId): void;
+  /** `by`: the node of the event, or the sender of the message. */
+  fire(by?: NodeId, cause?: Cause): void;
   gaveUp(reason: string): void;
+}
+
+/** The file operation or the line that has fired a trigger. */
+export interface Cause {
+  /** Names it in the fault's effect. */
+  effect(): JsonObject;
+  /** Lets a held operation go on. Must be called, and may be called again. `isEarly`: the fault is not in force yet. */
+  release(isEarly?: boolean): void;
+}
+
+export function causeOf(held: HeldOperation, release: () => void): Cause {
+  let wasEarly = false;
+  return {
+    effect: () => ({
+      [wasEarly || held.hasPassed ? 'struckAfter' : 'struckBefore']: `${describeOperation(held.operation)} on ${held.node}`,
+    }),
+    release(isEarly = false) {
+      wasEarly ||= isEarly;
+      release();
+    },
+  };
 }
 
 type Context = Pick<TargetContext, 'nodes' | 'resolved'>;
@@ -40,10 +66,13 @@ type EventWhen = Extract<When, { event: string }>;
 interface Armed {
   readonly when: EventWhen;
   left: number;
-  hit(by: NodeId): void;
+  /** Removes its watch of files or logs. */
+  unwatch?: (() => void) | undefined;
+  hit(by: NodeId, cause?: Cause): void;
 }
 
-export function createTriggers(clock: Clock, links: Links, context: Context): Triggers {
+export function createTriggers(cluster: Pick<Cluster, 'clock' | 'links' | 'files' | 'watchLogs'>, context: Context): Triggers {
+  const { clock, links } = cluster;
   const armed = new Set<Armed>();
   let unwatch: (() => void) | undefined;
 
@@ -62,10 +91,11 @@ export function createTriggers(clock: Clock, links: Links, context: Context): Tr
       if (armed.size === 0) return;
       for (const { when } of armed) if (when.event === event.event) return dispatch(event.node, (each) => traceFits(each, event, context));
     },
+    stepBegan() {
+      for (const entry of armed) entry.unwatch ??= watchFiles(entry);
+    },
     close() {
-      armed.clear();
-      unwatch?.();
-      unwatch = undefined;
+      for (const entry of armed) drop(entry);
     },
   };
 
@@ -82,18 +112,43 @@ export function createTriggers(clock: Clock, links: Links, context: Context): Tr
     const entry: Armed = {
       when,
       left: when.occurrence ?? 1,
-      hit(by) {
+      hit(by, cause) {
         disarm();
-        on.fire(by);
+        on.fire(by, cause);
       },
     };
     armed.add(entry);
+    entry.unwatch = watchFiles(entry) ?? watchLogs(entry);
     return disarm;
+  }
+
+  /** The disks count the operations. Undefined also while `node` refers to a step that has not begun. */
+  function watchFiles(entry: Armed): (() => void) | undefined {
+    const pattern = filePatternOf(entry.when);
+    const nodes = pattern === undefined ? [] : context.nodes.filter((node) => nodeFits(entry.when, node, context));
+    if (pattern === undefined || nodes.length === 0 || cluster.files === undefined) return undefined;
+    const release = cluster.files.watch(nodes, pattern, entry.left, (held) => {
+      entry.unwatch = undefined;
+      entry.hit(held.node, causeOf(held, release));
+    });
+    return release;
+  }
+
+  /** The effect has the text of the plan, because the whole line could contain a secret. */
+  function watchLogs(entry: Armed): (() => void) | undefined {
+    const text = logTextOf(entry.when);
+    if (text === undefined) return undefined;
+    return cluster.watchLogs?.((node, line) => {
+      if (!line.includes(text) || !nodeFits(entry.when, node, context)) return;
+      entry.left -= 1;
+      if (entry.left <= 0) entry.hit(node, { effect: () => ({ struckAfter: `${node} logged "${text}"` }), release() {} });
+    });
   }
 
   /** Messages are watched only while a trigger waits for one, because that slows each of them down. */
   function drop(entry: Armed): void {
     armed.delete(entry);
+    entry.unwatch?.();
     if (unwatch === undefined || [...armed].some(({ when }) => when.event === frameEvent)) return;
     unwatch();
     unwatch = undefined;
@@ -120,6 +175,10 @@ function frameFits(when: EventWhen, frame: Frame, context: Context): boolean {
 
 function traceFits(when: EventWhen, event: TraceEvent, context: Context): boolean {
   return when.event === event.event && fieldsFit(when.match, event, context);
+}
+
+function nodeFits({ match }: EventWhen, node: NodeId, context: Context): boolean {
+  return fits(match?.['node'] ?? node, node, context);
 }
 
 function fieldsFit(match: JsonObject | undefined, fields: JsonObject, context: Context): boolean {

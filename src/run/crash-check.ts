@@ -14,6 +14,7 @@ import {
   isFaultlinesKind,
   isJsonObject,
   type Ms,
+  momentOfStrike,
   type NodeId,
   parseLink,
 } from '../core/index.ts';
@@ -94,7 +95,9 @@ function whatStruckDisk(node: NodeId, faults: readonly FaultReport[], beforeMs: 
     .sort((a, b) => a.beganAtMs - b.beganAtMs)
     .slice(-FAULTS_NAMED_MAX);
   if (earlier.length === 0) return [];
-  const named = earlier.map(({ kind, id, beganAtMs }) => `${kind} at ${formatSeconds(beganAtMs)} (${id})`);
+  const named = earlier.map(
+    ({ kind, id, beganAtMs, effect }) => `${kind} at ${formatSeconds(beganAtMs)} (${[id, momentOfStrike(effect) ?? []].flat().join(', ')})`,
+  );
   const cuts = earlier.filter(({ kind }) => kind === 'power-cut');
   const removed = cuts.flatMap(({ id, effect }) =>
     describeRemovedFrom(node, effect).map((text) => (cuts.length > 1 ? `${id}: ${text}` : text)),

@@ -249,7 +249,7 @@ class LocalRun {
       forStdio: { config: plan.system.config, workload: plan.workload.name },
       machines: world.privateNamespaces ? namespaceMachines(trafficOf(plan, system)) : undefined,
       separateClocks: kinds.includes('clock'),
-      diskMethod: chooseDiskMethod(world, system, kinds),
+      diskMethod: chooseDiskMethod(world, system, kinds, plan.faults),
       secrets: this.#secrets.forNodes(this.#options.environment ?? {}),
     };
     return new Promise((resolve, reject) => {

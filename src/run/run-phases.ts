@@ -12,6 +12,7 @@ import {
   type Json,
   type JsonObject,
   type Ms,
+  momentOfStrike,
   type NodeId,
   type Operation,
   type PhaseName,
@@ -79,6 +80,20 @@ export interface RunPhases {
 
 /** An interrupted run waits at most this long for its faults to end. A node that restarts may not be ready for minutes. */
 const INTERRUPTED_HEAL_MAX_MS = 15_000;
+
+/** The remarks name the moments of at most this many faults. The table of faults has all. */
+const STRIKES_NAMED_MAX = 5;
+
+/** Names the file operations and lines of logs at which faults struck. */
+function strikeRemarks(faults: readonly FaultReport[]): string[] {
+  const all = faults.flatMap(({ id, kind, state, effect }) => {
+    const moment = state === 'in-force' ? momentOfStrike(effect) : undefined;
+    return moment === undefined ? [] : [`${id} (${kind}) struck ${moment}`];
+  });
+  return all.length <= STRIKES_NAMED_MAX
+    ? all
+    : [...all.slice(0, STRIKES_NAMED_MAX), `the report has ${all.length - STRIKES_NAMED_MAX} more`];
+}
 
 /** The result of a run that the harness could not carry out. `reason` says what is not known of the system because of that. */
 export function brokenResult(error: unknown, reason: string): RunPhasesResult {
@@ -345,6 +360,7 @@ class Phases implements RunPhases {
     const evidence = { ...this.#evidence, okCount: recorder.tally.ok, hasActed: recorder.hasChanged, late: this.#watch.late.all };
     const isOutside = ({ state, kind }: FaultReport) => state === 'in-force' && !isTolerated(system, kind, plan.system.config);
     const faults = this.#nemesis.reports().map((fault): FaultReport => (isOutside(fault) ? { ...fault, isOutside: true } : fault));
+    remarks.push(...strikeRemarks(faults));
     const outside = faults.filter(isOutside).map(({ id, kind }) => `${id} (${kind})`);
     if (outside.length > 0)
       remarks.push(`${system.name} does not promise to survive ${outside.join(', ')}: what goes wrong then is no violation`);

@@ -1,8 +1,10 @@
 import {
   didYouMean,
   type FaultStep,
+  filePatternOf,
   isClient,
   type JsonObject,
+  logTextOf,
   type NodeId,
   type Target,
   targetRoles,
@@ -68,7 +70,8 @@ function targetProblems(step: FaultStep, ids: readonly string[], nodes: readonly
     ...valuesOf(step.until !== undefined && 'event' in step.until ? step.until.match : undefined, ['until', 'match']),
     ...valuesOf('match' in step ? step.match?.fields : undefined, ['match', 'fields']),
   ].map(({ name, path }) => (isReference(name) ? checkReference(name, path) : []));
-  return [...named, ...matched].flat();
+  const watched = (['when', 'until'] as const).map((field) => watchedNodeProblems(step[field], field, nodes));
+  return [...named, ...matched, ...watched].flat();
 
   /** A list may contain only nodes: a role or a reference must be the only name. */
   function checkName({ name, path }: Named, otherNames: readonly string[]): Found[] {
@@ -84,6 +87,14 @@ function targetProblems(step: FaultStep, ids: readonly string[], nodes: readonly
     const id = name.slice(name.indexOf('@') + 1);
     return ids.includes(id) ? [] : [unknownStep(id, ids, path)];
   }
+}
+
+function watchedNodeProblems(when: When | undefined, field: string, nodes: readonly NodeId[]): Found[] {
+  const node =
+    when !== undefined && 'event' in when && (filePatternOf(when) ?? logTextOf(when)) !== undefined ? when.match?.['node'] : undefined;
+  if (node === undefined || (typeof node === 'string' && (nodes.includes(node) || isReference(node)))) return [];
+  const message = `expected one of ${nodes.join(', ')}, or @id of a step; got ${JSON.stringify(node)}`;
+  return [{ code: 'unknown-target', path: [field, 'match', 'node'], message }];
 }
 
 function unknownStep(id: string, ids: readonly string[], path: Path): Found {

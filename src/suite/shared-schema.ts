@@ -144,8 +144,14 @@ const match = z
   .meta({ id: 'match', description: 'Which messages; default all' });
 
 const about = {
-  event: name.describe('`frame` for a message on a link, otherwise the name of a trace event'),
-  match: z.exactOptional(jsonObject.describe('Fields that must be equal; for a frame also from, to and type')),
+  event: name.describe(
+    '`frame` for a message on a link, `file` for a file operation (in the world `namespaces`), `log` for a line of a log (on real processes; the fault comes a little later), or the name of a trace event',
+  ),
+  match: z.exactOptional(
+    jsonObject.describe(
+      'Fields that must be equal; for a frame also from, to and type; for `file`: call (required), file (with `*`) and node; for `log`: line (a part of it) and node',
+    ),
+  ),
   occurrence: z.exactOptional(z.int().min(1).describe('The n-th match, from 1')),
   within: z.exactOptional(duration('The time limit for the event')),
 };

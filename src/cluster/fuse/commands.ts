@@ -1,10 +1,11 @@
 /** What the controller and the disk's process tell each other. */
 import { join } from 'node:path';
-import type { FileOperation, LastingDiskRule, NodeId, System } from '../../core/index.ts';
+import type { FileOperation, LastingDiskRule, NodeId, OperationClass, System } from '../../core/index.ts';
 import type { NodeLoss } from '../cluster.ts';
 import type { VolumeCall } from './calls.ts';
 import type { RecordedCall } from './recording.ts';
 import type { Trap } from './traps.ts';
+import type { NodeChange, Watch } from './watches.ts';
 
 export interface DiskSettings {
   readonly seed: number;
@@ -23,9 +24,11 @@ export type DiskCommand =
     }
   | { readonly type: 'trap'; readonly id: string; readonly trap?: Trap | undefined }
   | { readonly type: 'release'; readonly how: 'pass' | 'refuse' }
+  | { readonly type: 'watch'; readonly id: string; readonly watch?: Watch | undefined }
+  | { readonly type: 'change'; readonly change: NodeChange }
   | { readonly type: 'rule'; readonly fault: string; readonly rule?: LastingDiskRule | undefined }
   | { readonly type: 'exempt'; readonly isExempt: boolean }
-  | { readonly type: 'sync' | 'boot' | 'stall' | 'switch-off' | 'cut' | 'drop-caches' | 'record' };
+  | { readonly type: 'sync' | 'boot' | 'stall' | 'switch-off' | 'cut' | 'drop-caches' | 'record' | 'classes' };
 
 /** Commands are answered in order. A command that fails ends the process. */
 export interface CommandMessage {
@@ -38,11 +41,14 @@ export interface AnswerMessage {
   readonly loss?: NodeLoss;
   /** Of `record`. */
   readonly calls?: readonly RecordedCall[];
+  /** Of `classes`. */
+  readonly classes?: readonly OperationClass[];
 }
 
-/** What the process reports without a question. `overflow`: the record has exceeded a limit. */
+/** What the process reports without a question. `overflow`: the record has exceeded a limit. `passed`: the operation that a watch held has gone on unasked. */
 export type DiskEvent =
   | { readonly event: 'sprung'; readonly node: NodeId; readonly id: string; readonly operation: FileOperation }
+  | { readonly event: 'passed'; readonly id: string }
   | { readonly event: 'overflow' };
 
 /**

@@ -1,13 +1,22 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { FaultlineError, type LastingDiskRule, type Ms, type NodeId, orUndefined, packageUrl } from '../../core/index.ts';
+import {
+  FaultlineError,
+  type LastingDiskRule,
+  type Ms,
+  type NodeId,
+  type OperationClass,
+  orUndefined,
+  packageUrl,
+} from '../../core/index.ts';
 import type { NodeLoss } from '../cluster.ts';
 import type { VolumeCall } from './calls.ts';
 import { type AnswerMessage, type CommandMessage, type DiskCommand, type DiskEvent, type DiskSettings, effectsFileIn } from './commands.ts';
 import type { DiskEffects } from './faulty-disk.ts';
 import type { RecordedCall } from './recording.ts';
 import type { Trap } from './traps.ts';
+import type { NodeChange, Watch } from './watches.ts';
 
 /** If the process does not answer within this time, it is killed, so that no node waits for it for ever. */
 const ANSWER_MAX_MS: Ms = 60_000;
@@ -114,6 +123,22 @@ export class DiskServer {
   /** After `refuse`, the kernel may have cached the bytes of a refused write. No process may use the disk meanwhile. */
   async dropCaches(node: NodeId): Promise<void> {
     await this.#ask(node, { type: 'drop-caches' });
+  }
+
+  /** The event `sprung` tells when the watch holds an operation. Undefined removes the watch, and lets that operation go on. */
+  async setWatch(id: string, watch: Watch | undefined): Promise<void> {
+    const [node = ''] = this.#storages.keys();
+    await this.#ask(node, { type: 'watch', id, watch });
+  }
+
+  /** Watches need to know what happens to the node's processes. */
+  async change(node: NodeId, change: NodeChange): Promise<void> {
+    await this.#ask(node, { type: 'change', change });
+  }
+
+  /** The operations that the node has made while it was up. */
+  async classes(node: NodeId): Promise<readonly OperationClass[]> {
+    return (await this.#ask(node, { type: 'classes' })).classes ?? [];
   }
 
   /** The calls on all disks so far, if the settings have an `outputFile`. */

@@ -10,6 +10,7 @@ import { Recording } from './recording.ts';
 import { Session, type Watchers } from './session.ts';
 import { Traps } from './traps.ts';
 import { Volume } from './volume.ts';
+import { type ArmedWatches, WatchedDisk } from './watches.ts';
 
 /** The default of Linux's `vm.dirty_writeback_centisecs`. */
 const FLUSH_MS: Ms = 5000;
@@ -19,9 +20,11 @@ interface Mounted {
   readonly disk: FaultyDisk;
   readonly session: Session;
   readonly traps: Traps;
+  readonly watched: WatchedDisk;
 }
 
 const mounts = new Map<NodeId, Mounted>();
+const watches: ArmedWatches = new Map();
 let recording: Recording | undefined;
 let answered = Promise.resolve();
 
@@ -46,7 +49,7 @@ async function carryOut({ node, command }: CommandMessage): Promise<AnswerMessag
   if (command.type === 'mount') mounts.set(node, mount(node, command));
   const mounted = mounts.get(node);
   if (mounted === undefined) throw new Error(`expected a mounted disk of ${node} for "${command.type}"`);
-  const { volume, disk, session, traps } = mounted;
+  const { volume, disk, session, traps, watched } = mounted;
   switch (command.type) {
     case 'mount':
       session.serve();
@@ -61,6 +64,16 @@ async function carryOut({ node, command }: CommandMessage): Promise<AnswerMessag
     case 'release':
       session.release(command.how);
       return {};
+    case 'watch':
+      if (command.watch === undefined) watches.delete(command.id);
+      else watches.set(command.id, { watch: command.watch, left: command.watch.occurrence });
+      for (const each of mounts.values()) each.watched.release(command.id);
+      return {};
+    case 'change':
+      await watched.change(command.change);
+      return {};
+    case 'classes':
+      return { classes: watched.classes };
     case 'drop-caches':
       await session.withoutCaches(() => {});
       return {};
@@ -114,7 +127,10 @@ function mount(node: NodeId, { folder, storage, settings, content }: Extract<Dis
   if (settings.outputFile !== undefined) recording ??= new Recording(settings.outputFile, () => report({ event: 'overflow' }));
   const traps = new Traps((id, operation) => report({ event: 'sprung', node, id, operation }));
   const watchers: Watchers = { traps, carriedOut: (call, operation) => recording?.add(node, call, operation) };
-  return { volume, disk, traps, session: new Session(mountFuse(folder), volume, disk, storage, watchers) };
+  const session = new Session(mountFuse(folder), volume, disk, storage, watchers);
+  const watched = new WatchedDisk(node, watches, session, report);
+  traps.watcher = watched;
+  return { volume, disk, traps, session, watched };
 }
 
 function report(event: DiskEvent): void {

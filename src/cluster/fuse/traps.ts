@@ -15,6 +15,8 @@ export class Traps {
   readonly #armed = new Map<string, { readonly trap: Trap; left: number }>();
   /** `refuse`: every operation fails, because its program was killed while it was held. */
   state: 'pass' | 'hold' | 'refuse' = 'pass';
+  /** Sees each operation that no trap stops, and may hold it too. */
+  watcher: { holds(operation: FileOperation): boolean } | undefined;
 
   constructor(sprung: (id: string, operation: FileOperation) => void) {
     this.#sprung = sprung;
@@ -38,6 +40,8 @@ export class Traps {
       this.#sprung(id, operation);
       return armed.trap.effect;
     }
-    return undefined;
+    if (this.watcher?.holds(operation) !== true) return undefined;
+    this.state = 'hold';
+    return 'hold';
   }
 }

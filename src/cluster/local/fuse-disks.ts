@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { FaultlineError, type Ms, type NodeId, toError } from '../../core/index.ts';
-import { isLasting, type PowerCutLoss } from '../cluster.ts';
-import { DiskServer, type DiskSettings } from '../fuse/index.ts';
+import { type FileWatches, type HeldOperation, isLasting, type PowerCutLoss } from '../cluster.ts';
+import { type DiskEvent, DiskServer, type DiskSettings } from '../fuse/index.ts';
 import type { LocalNode } from './local-node.ts';
 import { type DiskOwner, killVictim, type NodeDisks, notRestoredCode, type PowerCutEvents } from './node-disks.ts';
 
@@ -15,12 +15,22 @@ interface FuseDisksOptions extends DiskSettings {
   readonly nodes: readonly NodeId[];
 }
 
+/** By the id of the watch. */
+type WatchListeners = Map<string, (event: DiskEvent) => void>;
+
 /** `folders`: disks that are plain folders. They keep track of damage and lost nodes. */
 export function withFuseDisks(folders: NodeDisks, { runFolder, nodes, ...settings }: FuseDisksOptions): NodeDisks {
-  const server = new DiskServer(settings, nodes.length);
+  const listeners: WatchListeners = new Map();
+  const server = new DiskServer(settings, nodes.length, (event) => 'id' in event && listeners.get(event.id)?.(event));
+  let lastChange = Promise.resolve();
 
   return {
     ...folders,
+    files: watchesOf(server, listeners),
+    changed(node, change) {
+      lastChange = server.change(node, change).catch(ignoreFailure);
+    },
+    whenSettled: (done) => void lastChange.then(() => setImmediate(done)),
     prepare(owner, done) {
       folders.prepare(owner, (error) => {
         if (error !== undefined) return done(error);
@@ -82,3 +92,32 @@ export function withFuseDisks(folders: NodeDisks, { runFolder, nodes, ...setting
     );
   }
 }
+
+function watchesOf(server: DiskServer, listeners: WatchListeners): FileWatches {
+  let watchCount = 0;
+  return {
+    watch(nodes, pattern, occurrence, held) {
+      watchCount += 1;
+      const id = `watch ${watchCount}`;
+      let hold: (Omit<HeldOperation, 'hasPassed'> & { hasPassed: boolean }) | undefined;
+      listeners.set(id, (event) => {
+        if (event.event === 'sprung') {
+          hold = { node: event.node, operation: event.operation, hasPassed: false };
+          held(hold);
+        } else if (hold !== undefined) hold.hasPassed = true;
+      });
+      server.setWatch(id, { ...pattern, nodes, occurrence }).catch(ignoreFailure);
+      return () => {
+        // The disks first get the rules that the caller has just changed.
+        if (listeners.delete(id)) setImmediate(() => server.setWatch(id, undefined).catch(ignoreFailure));
+      };
+    },
+    classes(nodes, done) {
+      const all = Promise.all(nodes.filter((node) => server.has(node)).map((node) => server.classes(node)));
+      all.then((classes) => setImmediate(done, classes.flat()), ignoreFailure);
+    },
+  };
+}
+
+/** The run learns from `failure` that the disks have failed. Nothing is held then. */
+function ignoreFailure(): void {}

@@ -154,7 +154,9 @@ function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
       open.outages.end(node);
       proxies.setRunning(node, true);
     },
+    signalled: (change) => disks.changed?.(node, change),
     exited() {
+      disks.changed?.(node, 'ended');
       proxies.setRunning(node, false);
       open.follower.drain(node);
     },
@@ -200,6 +202,7 @@ function clusterOf(open: OpenCluster): LocalCluster {
     ...processCalls(open),
     ...diskCalls(open),
     ...clientCalls(open),
+    ...watchCalls(open),
     ports: (node) => localNodes.get(node)?.ports(),
     state: (node) => localNodes.get(node)?.state() ?? 'down',
     boot: (node) => localNodes.get(node)?.boot() ?? 0,
@@ -246,7 +249,8 @@ function processCalls(open: OpenCluster): Pick<Cluster, 'start' | 'kill' | 'stop
     (node: NodeId, how: Outage['how'], answer: Done): Done =>
     (error) => {
       if (error === undefined) outages.begin(node, how, how === 'paused' ? 'stopped' : 'ended');
-      answer(error);
+      if (how === 'paused' || disks.whenSettled === undefined) answer(error);
+      else disks.whenSettled(() => answer(error));
     };
   return {
     start: (node, how, done) =>
@@ -254,8 +258,9 @@ function processCalls(open: OpenCluster): Pick<Cluster, 'start' | 'kill' | 'stop
         disks.prepare(localNode, (noDisk) => {
           if (noDisk !== undefined) return answer(noDisk);
           localNode.start(how, (error, started) => {
-            if (error === undefined) return disks.calls.attach(node, (untraced) => answer(untraced, started));
-            answer(error);
+            if (error !== undefined) return answer(error);
+            if (localNode.state() === 'up') disks.changed?.(node, 'up');
+            disks.calls.attach(node, (untraced) => answer(untraced, started));
           });
         }),
       ),
@@ -300,7 +305,10 @@ function diskCalls(
       const events = {
         stopped: (node: NodeId) => outages.begin(node, 'without power', 'stopped'),
         lostPower: (node: NodeId) => proxies.losePower(node),
-        killed: (node: NodeId) => outages.begin(node, 'without power', 'ended'),
+        killed(node: NodeId) {
+          outages.begin(node, 'without power', 'ended');
+          open.machines?.lostPower(node);
+        },
       };
       withAbility(open, 'power-cut', answer, () =>
         disks.cutPower(struck, events, (error, loss) => {
@@ -326,6 +334,27 @@ function diskCalls(
         setImmediate(answer);
       }),
     diskFailure: disks.failure,
+  };
+}
+
+function watchCalls({ disks: { files }, drive, nodes, outputs }: OpenCluster): Pick<Cluster, 'files' | 'watchLogs'> {
+  return {
+    ...(files && {
+      files: {
+        watch(watched, pattern, occurrence, held) {
+          const remove = files.watch(watched, pattern, occurrence, drive.bound(held));
+          drive.atFinish(remove);
+          return remove;
+        },
+        classes: (asked, done) => files.classes(asked, drive.bound(done)),
+      },
+    }),
+    watchLogs(listener) {
+      const removals = nodes.map((node) => outputs.of(node).lines?.watch(drive.bound((line) => listener(node, line))));
+      return () => {
+        for (const remove of removals) remove?.();
+      };
+    },
   };
 }
 

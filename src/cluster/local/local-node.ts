@@ -334,18 +334,20 @@ function endProcess(self: NodeRecord, process: NodePrograms, done: Done): void {
     if (!late) done();
   });
   process.kill();
+  self.context.signalled?.('killed');
 }
 
 function pause(self: NodeRecord, done: Done): void {
   const process = self.current;
   if (process === undefined) return later(done, self.isDown('pause'));
   if (self.state !== 'up') return later(done, self.wrongState('pause', 'up'));
-  stopTrees(process.hold(), self.context.clock, (error) => {
+  const stopped: Done = (error) => {
     if (process.exit() !== undefined) return done(self.isDown('pause'));
     if (error === undefined) self.state = 'paused';
     else process.resume();
     done(error);
-  });
+  };
+  stopTrees(process.hold(), self.context.clock, stopped, () => self.context.signalled?.('paused'));
 }
 
 function resume(self: NodeRecord, done: Done): void {
@@ -376,6 +378,7 @@ function stop(self: NodeRecord, graceMs: Ms, done: Done): void {
   });
   process.askToEnd(service.nodes.stopSignal ?? 'SIGTERM');
   process.resume();
+  self.context.signalled?.('stopping');
 }
 
 /** Calls back after the current call has returned, even if the result is already known. */

@@ -16,6 +16,8 @@ const DRAIN_BYTES_MAX = 1024 * 1024;
 /** The times of lines are exact to this. */
 const TIME_STEP_MS: Ms = 10;
 
+const noBytes = Buffer.alloc(0);
+
 export interface LogPipe {
   /** The end of the process. The caller closes it once the process has it. */
   readonly fd: number;
@@ -45,8 +47,10 @@ export function openLogPipe({ folder, name, user, log, lines }: LogPipeOptions):
   }));
   if (ends === undefined) return undefined;
   const buffer = Buffer.allocUnsafe(CHUNK_BYTES);
+  let unfinished: Buffer = noBytes;
   const append = (byteCount: number): true => {
     lines.add(buffer.subarray(0, byteCount));
+    unfinished = lines.announce(unfinished, buffer.subarray(0, byteCount));
     try {
       for (let offset = 0; offset < byteCount; ) offset += writeSync(log, buffer, offset, byteCount - offset);
     } catch (error) {
@@ -99,6 +103,7 @@ export class LogLines {
   readonly #clock: Pick<Clock, 'now'>;
   /** The lines after `lineCount` were written from `atMs` on. */
   readonly #marks: { readonly lineCount: number; readonly atMs: Ms }[] = [];
+  readonly #listeners = new Set<(line: string) => void>();
   #lineCount = 0;
 
   constructor(clock: Pick<Clock, 'now'>) {
@@ -110,6 +115,26 @@ export class LogLines {
     if (atMs - (this.#marks.at(-1)?.atMs ?? Number.NEGATIVE_INFINITY) >= TIME_STEP_MS)
       this.#marks.push({ lineCount: this.#lineCount, atMs });
     for (let at = bytes.indexOf(0x0a); at >= 0; at = bytes.indexOf(0x0a, at + 1)) this.#lineCount += 1;
+  }
+
+  /** The listener gets each later line of the node's programs, until the returned function is called. */
+  watch(listener: (line: string) => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  /** Passes the complete lines of one pipe to the listeners. Returns the beginning of the next line, at most `CHUNK_BYTES` of it. */
+  announce(unfinished: Buffer, bytes: Buffer): Buffer {
+    if (this.#listeners.size === 0) return noBytes;
+    const all = Buffer.concat([unfinished, bytes]);
+    const end = all.lastIndexOf(0x0a) + 1;
+    const listeners = [...this.#listeners];
+    // A pipe is also drained while its node ends, when no fault may begin.
+    setImmediate(() => {
+      for (const line of all.toString('utf8', 0, end).split('\n').slice(0, -1))
+        for (const listener of listeners) if (this.#listeners.has(listener)) listener(line);
+    });
+    return all.subarray(end, end + CHUNK_BYTES);
   }
 
   /** `line` counts from 1. Undefined for a line that did not pass a pipe. */

@@ -59,6 +59,8 @@ export interface NodeContext {
   setUp?(launch: NodeLaunch, timeoutMs: Ms, done: Done): () => void;
   /** Called when the node's process has been spawned. */
   spawned?(node: NodeId): void;
+  /** Called when the node's processes have got SIGSTOP, their stop signal or SIGKILL. */
+  signalled?(change: 'paused' | 'stopping' | 'killed'): void;
   /** Called when the node's process has ended, before `died` and all other callbacks. */
   exited(node: NodeId): void;
   /** `isStarting`: it was not ready yet. */

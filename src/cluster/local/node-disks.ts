@@ -2,7 +2,8 @@ import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Clock, type Done, deriveSeed, FaultlineError, forAll, messageOf, type NodeId, type ServiceNodes } from '../../core/index.ts';
 import { areNotesKept, restoreDurable } from '../../runtime/process/index.ts';
-import { type DiskEffect, type DiskRule, isLasting, nodeLost, type PowerCutLoss } from '../cluster.ts';
+import { type DiskEffect, type DiskRule, type FileWatches, isLasting, nodeLost, type PowerCutLoss } from '../cluster.ts';
+import type { NodeChange } from '../fuse/index.ts';
 import { damageFile } from './damage-file.ts';
 import { createDiskCalls, type DiskCalls } from './disk-faults.ts';
 import { type DiskImage, openDiskImage } from './disk-image.ts';
@@ -13,6 +14,12 @@ import { stopTrees } from './process-tree.ts';
 /** The disks of a cluster's nodes: the faults that strike them, and what these faults excuse. */
 export interface NodeDisks {
   readonly calls: DiskCalls;
+  /** The next three are only on FUSE disks. */
+  readonly files?: FileWatches;
+  /** To be called when a node is ready, has got a signal, or has ended. */
+  changed?(node: NodeId, change: NodeChange): void;
+  /** Calls back once the disks have dealt with these changes. The disk of a killed node works again then. */
+  whenSettled?(done: () => void): void;
   /** To be called before each start of a node. An error if the node has lost its data. */
   prepare(owner: DiskOwner, done: Done): void;
   /** Sets the rule of a fault for a node; undefined removes it. */

@@ -3,7 +3,9 @@ import {
   type Clock,
   type CpuUse,
   FaultlineError,
+  type FaultStep,
   faultKindOf,
+  filePatternOf,
   type Ms,
   type NodeLaunch,
   type ResolvedSystem,
@@ -82,6 +84,7 @@ export function realCapabilities({ privateNamespaces }: Pick<World, 'privateName
   if (!privateNamespaces) return local;
   return {
     separateDisks: canMountFuse,
+    watchesFiles: () => (wantsImages() ? 'FAULTLINE_DISK=image replaces them' : canMountFuse()),
     can(kind) {
       if (!needsFuseDisk(kind)) return local.can(kind);
       const disks = canMountFuse();
@@ -102,17 +105,23 @@ export function needsFuseDisk(kind: string): boolean {
  */
 export type DiskMethod = 'folder' | 'image' | 'fuse';
 
-/** The simplest method that supports these kinds of faults. */
+/** The simplest method that supports these kinds of faults, and the triggers of these steps. */
 export function chooseDiskMethod(
   { privateNamespaces }: World,
   { nodes: { notesDurable } }: ResolvedSystem,
   kinds: readonly string[],
+  steps: readonly FaultStep[] = [],
 ): DiskMethod {
+  if (privateNamespaces && steps.some(({ when, until }) => filePatternOf(when) ?? filePatternOf(until))) return 'fuse';
   const needsDisk = (kind: string): boolean =>
     (kind === 'power-cut' && notesDurable !== true) ||
     (privateNamespaces ? needsFuseDisk(kind) : faultKindOf(kind)?.needsSeparateDisk === true);
   if (!kinds.some(needsDisk)) return 'folder';
-  return privateNamespaces && process.env['FAULTLINE_DISK'] !== 'image' ? 'fuse' : 'image';
+  return privateNamespaces && !wantsImages() ? 'fuse' : 'image';
+}
+
+function wantsImages(): boolean {
+  return process.env['FAULTLINE_DISK'] === 'image';
 }
 
 /** How often the harness checks whether its own timers are late. */

@@ -136,6 +136,7 @@ export function withLimitMark({ file, args }: ProgramCommand, mark: string): Pro
 export const STOP_POLL_MS: Ms = 1;
 /** A thread may wait in the kernel (state D) for a disk this long. After that, the stop has failed. */
 const STOP_PROOF_MAX_MS: Ms = 10_000;
+const UNBLOCK_MS: Ms = 250;
 
 export interface NamedTree {
   readonly name: string;
@@ -147,9 +148,13 @@ export interface NamedTree {
  *
  * A parent is stopped before its children. In `vfork` it would otherwise wait for ever for a stopped child, and a shell or `sudo` would react
  * to the child's stop. The proof takes two scans, because a process may fork after the first has listed it and before it stops.
+ *
+ * A thread whose file operation is held cannot stop. `unblock` is called while processes that have got the signal still run, once all have
+ * got it or `UNBLOCK_MS` have passed.
  */
-export function stopTrees(trees: readonly NamedTree[], clock: Clock, done: Done): void {
+export function stopTrees(trees: readonly NamedTree[], clock: Clock, done: Done, unblock?: () => void): void {
   const deadline = clock.now() + STOP_PROOF_MAX_MS;
+  const unblockAtMs = clock.now() + UNBLOCK_MS;
   /** The state alone does not show who needs the signal: under `strace`, a process also stops briefly at each system call. */
   const signalled = new Set<string>();
   let wasStill = false;
@@ -167,6 +172,7 @@ export function stopTrees(trees: readonly NamedTree[], clock: Clock, done: Done)
       send(entry.pid, 'SIGSTOP');
       signalled.add(keyOf(entry));
     }
+    if (!wasStill && (clock.now() >= unblockAtMs || moving.every((entry) => signalled.has(keyOf(entry))))) unblock?.();
     if (wasStill || clock.now() < deadline) clock.timer(STOP_POLL_MS, look);
     else done(notStopped(moving));
   }

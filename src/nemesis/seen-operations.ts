@@ -1,0 +1,60 @@
+/**
+ * A kill at a random time rarely falls between two given file operations. So on FUSE disks, some drawn kills and power cuts wait for an
+ * operation of a class that their nodes have made before. The plan is the same with and without such disks.
+ */
+import type { FileWatches } from '../cluster/index.ts';
+import { drawUnit, type Ms, type NodeId, type OperationClass, type Plan } from '../core/index.ts';
+import { referencesIn } from './targets.ts';
+import { type Cause, causeOf } from './trigger.ts';
+
+const WAIT_PROBABILITY = 0.5;
+const WAIT_MAX_MS: Ms = 1000;
+
+export interface SeenOperations {
+  /** After this time, a step strikes without its operation. */
+  readonly waitMaxMs: Ms;
+  isAwaitedBy(step: string): boolean;
+  /** Chooses a class, and calls `fire` at its next operation, or without a cause if there is no class. The returned function disarms it. */
+  arm(step: string, nodes: readonly NodeId[], fire: (cause?: Cause) => void): () => void;
+}
+
+export function createSeenOperations({ seed, faults, faultsDrawn }: Plan, files: FileWatches | undefined): SeenOperations | undefined {
+  if (faultsDrawn !== true || files === undefined) return undefined;
+  // A step that others refer to begins on time, or they could come too late for the phase.
+  const referred = new Set([...referencesIn(faults), ...faults.flatMap(({ when, until }) => [when.after, until?.after])]);
+  const waiting = faults
+    .filter(({ kind, when, forMs }) => (kind === 'kill' || kind === 'power-cut') && 'atMs' in when && forMs !== undefined)
+    .filter(({ id }) => !referred.has(id) && drawUnit(seed, 'awaits-operation', id) < WAIT_PROBABILITY);
+  return {
+    waitMaxMs: WAIT_MAX_MS,
+    isAwaitedBy: (step) => waiting.some(({ id }) => id === step),
+    arm(step, nodes, fire) {
+      let isArmed = true;
+      let unwatch: (() => void) | undefined;
+      files.classes(nodes, (classes) => {
+        if (!isArmed) return;
+        const chosen = drawClass(classes, seed, step);
+        if (chosen === undefined) return fire();
+        const release = files.watch(nodes, { call: chosen.call, file: chosen.file }, 1, (held) => {
+          unwatch = undefined;
+          fire(causeOf(held, release));
+        });
+        unwatch = release;
+      });
+      return () => {
+        isArmed = false;
+        unwatch?.();
+      };
+    },
+  };
+}
+
+/**
+ * Draws one of the classes that have recurred, with the weight 1 / sqrt(count). With 1 / count, nearly every step would wait for a class that
+ * is too rare to come in time. Each class has its own draw, so the choice does not depend on their order.
+ */
+export function drawClass(classes: readonly OperationClass[], seed: number, step: string): OperationClass | undefined {
+  const rank = ({ call, file, count }: OperationClass): number =>
+    -Math.log(1 - drawUnit(seed, 'operation', step, call, file)) * Math.sqrt(count);
+  return classes.filter(({ count }) => count > 1).sort((a, b) => rank(a) - rank(b))[0];
+}
