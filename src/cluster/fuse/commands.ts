@@ -1,11 +1,11 @@
 /** What the controller and the disk's process tell each other. */
 import { join } from 'node:path';
-import type { FileOperation, LastingDiskRule, NodeId, OperationClass, System } from '../../core/index.ts';
+import type { LastingDiskRule, NodeId, OperationClass, System } from '../../core/index.ts';
 import type { NodeLoss } from '../cluster.ts';
 import type { VolumeCall } from './calls.ts';
 import type { RecordedCall } from './recording.ts';
 import type { Trap } from './traps.ts';
-import type { NodeChange, Watch } from './watches.ts';
+import type { NodeChange, Watch, WatchEvent } from './watches.ts';
 
 export interface DiskSettings {
   readonly seed: number;
@@ -24,7 +24,7 @@ export type DiskCommand =
     }
   | { readonly type: 'trap'; readonly id: string; readonly trap?: Trap | undefined }
   | { readonly type: 'release'; readonly how: 'pass' | 'refuse' }
-  | { readonly type: 'watch'; readonly id: string; readonly watch?: Watch | undefined }
+  | { readonly type: 'set-watch'; readonly id: string; readonly watch?: Watch | undefined }
   | { readonly type: 'change'; readonly change: NodeChange }
   | { readonly type: 'rule'; readonly fault: string; readonly rule?: LastingDiskRule | undefined }
   | { readonly type: 'exempt'; readonly isExempt: boolean }
@@ -45,11 +45,8 @@ export interface AnswerMessage {
   readonly classes?: readonly OperationClass[];
 }
 
-/** What the process reports without a question. `overflow`: the record has exceeded a limit. `passed`: the operation that a watch held has gone on unasked. */
-export type DiskEvent =
-  | { readonly event: 'sprung'; readonly node: NodeId; readonly id: string; readonly operation: FileOperation }
-  | { readonly event: 'passed'; readonly id: string }
-  | { readonly event: 'overflow' };
+/** What the process reports without a question. `overflow`: the record has exceeded a limit. A trap reports `sprung` as a watch does. */
+export type DiskEvent = WatchEvent | { readonly event: 'overflow' };
 
 /**
  * The file with a disk's `DiskEffects`. It is replaced before the program gets its error. A message could reach the controller after the

@@ -128,7 +128,7 @@ export class DiskServer {
   /** The event `sprung` tells when the watch holds an operation. Undefined removes the watch, and lets that operation go on. */
   async setWatch(id: string, watch: Watch | undefined): Promise<void> {
     const [node = ''] = this.#storages.keys();
-    await this.#ask(node, { type: 'watch', id, watch });
+    await this.#ask(node, { type: 'set-watch', id, watch });
   }
 
   /** Watches need to know what happens to the node's processes. */

@@ -64,7 +64,7 @@ async function carryOut({ node, command }: CommandMessage): Promise<AnswerMessag
     case 'release':
       session.release(command.how);
       return {};
-    case 'watch':
+    case 'set-watch':
       if (command.watch === undefined) watches.delete(command.id);
       else watches.set(command.id, { watch: command.watch, left: command.watch.occurrence });
       for (const each of mounts.values()) each.watched.release(command.id);

@@ -11,7 +11,6 @@ import {
   type OperationClass,
   patternOfFile,
 } from '../../core/index.ts';
-import type { DiskEvent } from './commands.ts';
 import type { Session } from './session.ts';
 
 /** A held operation goes on after this time. Its fault, or the controller itself, may be waiting for the disk. */
@@ -28,6 +27,11 @@ export interface Watch extends FilePattern {
 /** The node is ready, its processes have got a signal (`paused`: SIGSTOP, `stopping`: its stop signal, `killed`: SIGKILL), or they have ended. */
 export type NodeChange = 'up' | 'paused' | 'stopping' | 'killed' | 'ended';
 
+/** `sprung`: the watch holds an operation. `passed`: that operation has gone on before the watch was removed. */
+export type WatchEvent =
+  | { readonly event: 'sprung'; readonly node: NodeId; readonly id: string; readonly operation: FileOperation }
+  | { readonly event: 'passed'; readonly id: string };
+
 /** The watches that wait for their operation, by id. All disks share them. */
 export type ArmedWatches = Map<string, { readonly watch: Watch; left: number }>;
 
@@ -35,7 +39,7 @@ export class WatchedDisk {
   readonly #node: NodeId;
   readonly #armed: ArmedWatches;
   readonly #session: Session;
-  readonly #report: (event: DiskEvent) => void;
+  readonly #report: (event: WatchEvent) => void;
   /** The watches for which the disk is held. */
   readonly #holders = new Set<string>();
   readonly #classes = new Map<string, OperationClass>();
@@ -45,7 +49,7 @@ export class WatchedDisk {
   /** The next operation is the one that was held, and has been counted. */
   #isRepeated = false;
 
-  constructor(node: NodeId, armed: ArmedWatches, session: Session, report: (event: DiskEvent) => void) {
+  constructor(node: NodeId, armed: ArmedWatches, session: Session, report: (event: WatchEvent) => void) {
     this.#node = node;
     this.#armed = armed;
     this.#session = session;
