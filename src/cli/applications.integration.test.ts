@@ -201,7 +201,11 @@ invariants: { counted once: { once: count, query: { service: db, redis: 'GET /{i
   });
 
   it.skipIf(!hasProgram('patroni'))('Patroni loses inserts in a failover only in asynchronous mode', { timeout: 600_000 }, async () => {
-    expect((await run('failover.yaml', '--seed', '1')).checkers.invariants.verdict).toBe('valid');
+    // On a starved machine a run can end undecided, which proves nothing either way.
+    let verdict = 'unknown';
+    for (let seed = 1; seed <= 3 && verdict === 'unknown'; seed += 1)
+      verdict = (await run('failover.yaml', '--seed', `${seed}`)).checkers.invariants.verdict;
+    expect(verdict).toBe('valid');
     write('patroni.yaml', read('patroni.yaml').replace('synchronous_mode: true', 'synchronous_mode: false'));
     expect((await run('failover.yaml', '--seeds', '1..3', '--bail')).headline).toMatch(/^Lost write: "no insert is lost"/);
   });
