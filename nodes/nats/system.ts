@@ -10,7 +10,7 @@ import {
   type System,
   type Workload,
 } from '../../src/core/index.ts';
-import { defineSystem, keyValueClient, majority } from '../../src/system/index.ts';
+import { defineSystem, keyValueClient, majority, type ProbeFunction } from '../../src/system/index.ts';
 
 interface NatsConfig {
   /** The program: a path, or a name that is searched in PATH. */
@@ -85,9 +85,10 @@ export const nats: System = defineSystem({
   },
   // Healthy once a majority has elected a leader.
   ready: '/healthz',
-  status: async ({ node, host, ports, signal }) => {
+  status: async ({ node, host, ports, signal, state }) => {
     const response = await fetch(`http://${host}:${ports.status}/jsz?accounts=true&streams=true`, { signal });
-    return streamIn((await response.json()) as Json, node);
+    const found = streamIn((await response.json()) as Json, node);
+    return found['state'] === null && state?.['hasBucket'] === true ? { ...found, missing: stream } : found;
   },
   converged: haveReplicasConverged,
   readStatus(body) {
@@ -98,6 +99,7 @@ export const nats: System = defineSystem({
   whoServes: majority,
   tolerates: (kind) => kind !== 'bit-rot',
   timing: () => ({ roundMs: 1000, failoverMs: [4000, 10_000] }),
+  faults: { 'stream-update': { description: 'changes the description of the stream', isInstant: true, begin: updateStream } },
   workloads: [getPut],
   otherWorkloads: ['kv', 'register', 'set'],
   plans: {
@@ -115,10 +117,14 @@ export const nats: System = defineSystem({
       faults: powerCuts.faults.map((fault) => ({ ...fault, kind: 'kill' }) as typeof fault),
     },
   },
-  client: keyValueClient(({ nodes, config, warn }) => {
+  client: keyValueClient(({ nodes, config, warn, state = {} }) => {
     warn?.(staleReads);
     return {
-      open: (address) => connect(address, Math.min(3, nodes.length), config),
+      async open(address) {
+        const connected = await connect(address, Math.min(3, nodes.length), config);
+        state['hasBucket'] = true;
+        return connected;
+      },
       read,
       writeIf,
       write: ({ keys }, key, value) => keys.put(key, JSON.stringify(value)),
@@ -150,6 +156,19 @@ async function connect({ host, port }: Address, replicas: number, { directReads 
   }
 }
 
+async function updateStream({ host, ports }: Parameters<ProbeFunction>[0]): Promise<Json> {
+  const [transport, jetstream] = await Promise.all([import('@nats-io/transport-node'), import('@nats-io/jetstream')]);
+  const connection = await transport.connect({ servers: `${host}:${ports.client}`, reconnect: false, timeout: 2000 });
+  try {
+    const { streams } = await jetstream.jetstreamManager(connection, { timeout: 2000 });
+    const description = `updated at ${new Date().toISOString()}`;
+    await streams.update(stream, { description });
+    return { description };
+  } finally {
+    await connection.close();
+  }
+}
+
 /** An empty value stands for none. The revision of a key without an entry is 0. */
 async function read({ keys }: Connected, key: string): Promise<{ value: Json; revision: number }> {
   const entry = await keys.get(key);
@@ -174,8 +193,9 @@ export function isOutdated(cause: unknown): boolean {
 /** Both codes are definite refusals. Newer servers use the second, which does not name the current sequence. */
 const WRONG_LAST_SEQUENCE: readonly unknown[] = [10_071, 10_164];
 
-/** Only the replicas of the stream store it. A node that another one names as a replica must have it too. */
+/** Only the replicas of the stream store it. A node that another one names as a replica must have it too, and some node must. */
 function haveReplicasConverged(bodies: ReadonlyMap<NodeId, Json | undefined>): boolean {
+  if ([...bodies.values()].every((body) => isJsonObject(body) && body['missing'] !== undefined)) return false;
   const statuses = [...bodies].flatMap(([node, body]) =>
     isJsonObject(body) ? [{ node, state: body['state'], named: body['replicas'] }] : [],
   );
