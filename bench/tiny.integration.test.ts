@@ -33,6 +33,7 @@ const tinyRuns: Readonly<Record<string, TinyRun>> = {
     prints: /sqlite: survived [012] power cuts.*retried-fsync: a violation in [01] of 1 seeds/s,
     mayFail: true,
   },
+  'bench:crash': { args: ['--steps=10', '--rounds=1'], prints: /of a check that starts Node.*[\d.]+ times as long/s },
   'bench:gate': {
     args: ['--right=0', '--slow=0', '--wrong=1', '--seeds=1', '--repeat=1'],
     prints: /with a bug: [01] of 1 gates right/,

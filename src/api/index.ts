@@ -1,5 +1,5 @@
 /**
- * Faultline in your own tests: `import { run, simulate, check } from 'faultline'`.
+ * Faultline in your own tests: `import { run, simulate, crash, check } from 'faultline'`.
  *
  *     expect((await run({ system: './store.mjs', nemesis: ['partition', 'kill'], timeLimit: '5s' })).problem).toBeUndefined();
  *
@@ -8,13 +8,15 @@
  * of the report and the command that repeats the run. So every test framework shows the reason when the assertion fails. A promise is
  * rejected with a `FaultlineError` only if nothing was tested: a wrong option, a suite with a mistake, a module that cannot be loaded.
  */
-import type { CampaignSummary, ConsistencyLevel, WorldName } from '../core/index.ts';
-import { formatRuns } from '../report/index.ts';
+import type { CampaignSummary, ConsistencyLevel, CrashKind, WorldName } from '../core/index.ts';
+import { formatCrashSearch, formatRuns } from '../report/index.ts';
 import { runProgram } from './run-program.ts';
 
 export type {
   CampaignSummary,
   CheckerResult,
+  CrashFinding,
+  CrashResult,
   FaultReport,
   Finding,
   GateResult,
@@ -100,6 +102,35 @@ export interface RunOptions extends CommonOptions {
 export interface SimulateOptions extends CommonOptions {
   /** Worker threads. Default: one for each core. */
   readonly jobs?: number | 'max';
+}
+
+type SystemOption = 'system' | 'binary' | 'isolation' | 'workload' | 'nodes' | 'concurrency' | 'rate' | 'timeLimit' | 'bug' | 'nodeArg';
+
+/** Either `run` and `check`, or `system`. Commands are for `sh`, with `{dir}` for the data folder. */
+export interface CrashOptions extends Pick<CommonOptions, SystemOption | 'shard' | 'results' | 'signal'> {
+  /** Prints a line after each step that it believes durable. */
+  readonly run?: string;
+  /** Gets the lines printed before the crash on standard input, and exits with 0 if all is well. */
+  readonly check?: string;
+  /** Prepares the folder; its result is durable. */
+  readonly setUp?: string;
+  /** Default: `kill` and `power-cut`. */
+  readonly nemesis?: CrashKind | readonly CrashKind[];
+  readonly fileSystem?: 'default' | 'ext4' | 'posix';
+  /** No trial begins after this time: `5m`, or a number of seconds. Default: `90s`. */
+  readonly budget?: string | number;
+  /** The time that a check may take. */
+  readonly timeout?: string | number;
+  readonly seed?: number;
+  readonly jobs?: number | 'max';
+}
+
+/** Crashes a program at every file operation, like `faultline crash`. The findings and the coverage are in `runs[0].crash`. */
+export async function crash(options: CrashOptions): Promise<Result> {
+  const summary = await runProgram('crash', options);
+  const [search] = summary.runs;
+  if (search === undefined || summary.outcome === 'pass') return withProblem(summary);
+  return { ...summary, problem: formatCrashSearch(search, String, { color: false }).trimEnd() };
 }
 
 /** Starts real processes, applies load and faults, and checks what clients saw, like `faultline run`. Several calls may run at once. */

@@ -21,7 +21,7 @@ export interface ProgramOptions {
 }
 
 /** Throws if nothing was run. Throws the signal's reason if the signal ended the runs before a violation was proven. */
-export async function runProgram(command: 'run' | 'sim', options: ProgramOptions): Promise<CampaignSummary> {
+export async function runProgram(command: 'run' | 'sim' | 'crash', options: ProgramOptions): Promise<CampaignSummary> {
   const { suite, env = {}, signal, ...others } = options;
   signal?.throwIfAborted();
   // The values of variables are passed in the program's environment, because every user of the machine can read a command line.

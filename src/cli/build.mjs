@@ -21,6 +21,7 @@ const entries = [
   'src/campaign/sim/worker-main',
   'src/cluster/local/guard-main',
   'src/cluster/fuse/server-main',
+  'src/crash/system-main',
   // The nodes of a system run its `main.js`, or load its `system.js` if it has no `main.js`.
   ...systemNames.flatMap((name) => [`nodes/${name}/main`, `nodes/${name}/system`]).filter((entry) => existsSync(join(dist, `${entry}.js`))),
   'src/api/index',

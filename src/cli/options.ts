@@ -131,6 +131,22 @@ export interface SimFlags extends CampaignFlags {
   readonly jobs: number;
 }
 
+/** The options of `faultline crash`. */
+export interface CrashFlags extends SubjectFlags {
+  readonly run?: string;
+  readonly check?: string;
+  readonly setUp?: string;
+  readonly fileSystem?: 'default' | 'ext4' | 'posix';
+  readonly budget: string;
+  readonly timeout?: string;
+  readonly seed?: number;
+  readonly jobs: number;
+  readonly shard?: Shard;
+  readonly open?: boolean;
+  readonly results: string;
+  readonly reporter: string[];
+}
+
 /** The options of `faultline bugs`. */
 export interface BugFlags {
   readonly system?: string;

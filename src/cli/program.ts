@@ -26,6 +26,12 @@ const commands: readonly CommandEntry[] = [
     load: async () => (await import('./sim.ts')).simCommand,
   },
   {
+    name: 'crash',
+    arguments: '[finding]',
+    description: 'crash a program at every file operation, and check its recovery',
+    load: async () => (await import('./crash.ts')).crashCommand,
+  },
+  {
     name: 'replay',
     arguments: '<run>',
     description: 'repeat a simulated run and compare every event',
@@ -135,6 +141,7 @@ Examples:
   faultline run --bug stale-read               plant a bug and find it
   faultline run --reporter json                one JSON document on standard output
   faultline sim --seeds 1..2000                thousands of simulated runs, each reproducible
+  faultline crash --system etcd                restart etcd on what a crash leaves at each file operation
   faultline check results/latest               check a recorded run again
   faultline init                               create a suite and a workflow
   faultline maelstrom test --help              test a program that speaks Maelstrom's protocol

@@ -26,6 +26,8 @@ export type FileOperation = {
   readonly offset?: number;
   /** Its number of bytes, or the length after `truncate`. */
   readonly size?: number;
+  /** In a record: the second part of a write, which a kill can interrupt between two pages. */
+  readonly isRest?: true;
 };
 
 export type FilePattern = {
@@ -50,11 +52,13 @@ export function patternOfFile(file: string): string {
 }
 
 /** `write wal/3.log, 512 bytes at 4096`. */
-export function describeOperation({ call, file, from, offset, size }: FileOperation): string {
+export function describeOperation({ call, file, from, offset, size, isRest }: FileOperation): string {
   if (from !== undefined) return `${call} ${from} to ${file}`;
   if (size === undefined) return `${call} ${file}`;
   const bytes = `${size} byte${size === 1 ? '' : 's'}`;
-  return offset === undefined ? `${call} ${file} to ${bytes}` : `${call} ${file}, ${bytes} at ${offset}`;
+  return offset === undefined
+    ? `${call} ${file} to ${bytes}`
+    : `${call} ${file}, ${bytes} at ${offset}${isRest ? ', in the same call' : ''}`;
 }
 
 /** Without a regular expression, which could backtrack for long. */

@@ -1,4 +1,5 @@
 import type { CheckerResult, Outcome, Verdict, Violated } from './checker.ts';
+import type { CrashResult } from './crash-search.ts';
 import type { FailedNode } from './failed-node.ts';
 import type { FaultReport } from './fault.ts';
 import type { GatedEntry, GateResult, RunFigures } from './gate.ts';
@@ -52,6 +53,8 @@ export interface RunSummary {
   readonly vacuous?: true;
   /** The first few nodes that ended by themselves or never became ready, each with the last lines of its log. */
   readonly failedNodes?: readonly FailedNode[];
+  /** Of `faultline crash`, whose search counts as one run. */
+  readonly crash?: CrashResult;
 }
 
 /** `verdict.json`: the summary, and everything else that the report shows besides history and trace. */

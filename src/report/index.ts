@@ -14,14 +14,16 @@ export {
 } from './data/index.ts';
 export { type ExportFormat, type ExportSource, type ExportWindow, exportFormats } from './export/index.ts';
 export { renderAnnotations, stepSummary } from './github.ts';
-export { renderBugs, renderCampaign, renderHistories, renderReport } from './html/index.ts';
+export { renderBugs, renderCampaign, renderCrashSearch, renderHistories, renderReport } from './html/index.ts';
 export { renderJunit } from './junit.ts';
 export { renderMarkdown } from './markdown.ts';
 export { stepsOfFindings } from './story/story.ts';
 export {
   type CampaignReport,
+  crashProgressLine,
   findingLines,
   formatCampaign,
+  formatCrashSearch,
   formatReplay,
   formatRunDetails,
   formatRunLine,
@@ -32,6 +34,7 @@ export {
   progressLine,
   type SimProgress,
   simProgressLine,
+  stepLines,
   type VacuousSeed,
 } from './terminal/index.ts';
 export {
@@ -53,6 +56,7 @@ export {
   explainOutcome,
   explainRun,
   type FaultTally,
+  failedNodeLines,
   firstLine,
   formatCount,
   formatDuration,
@@ -72,5 +76,6 @@ export {
   readableJson,
   type SearchTerm,
   searchTerms,
+  summarizeCrashSearch,
   summaryLines,
 } from './words/index.ts';

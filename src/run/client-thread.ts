@@ -41,10 +41,12 @@ interface ThreadsOptions {
   readonly note: (note: { readonly [field: string]: Json }) => void;
   /** Receives warnings from the system's client to the user. */
   readonly warn?: (message: string) => void;
+  /** The process number of the first thread, a multiple of the concurrency. Default: 0. */
+  readonly firstProcess?: number;
 }
 
 /** Opens the client threads of a run. Each has its own client of the system and its own connections. */
-export function openThreads({ plan, cluster, system, workload, recorder, note, warn }: ThreadsOptions): ClientThread[] {
+export function openThreads({ plan, cluster, system, workload, recorder, note, warn, firstProcess = 0 }: ThreadsOptions): ClientThread[] {
   const { clock } = cluster;
   const { config } = plan.system;
   const nodes = nodesForClients(plan.system);
@@ -66,6 +68,7 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, w
     };
     return new ClientThread({
       thread,
+      firstProcess,
       seed: plan.seed,
       nodes,
       nodesOf: plan.system.services && (({ f }) => nodesForClients(plan.system, ofRun.operations[f]?.service)),
@@ -104,6 +107,7 @@ const MAX_REMEMBERED_KEYS = 256;
 interface ThreadOptions {
   /** Zero-based index of the thread. */
   readonly thread: number;
+  readonly firstProcess?: number;
   readonly seed: number;
   readonly nodes: readonly NodeId[];
   /** The nodes of the service to which an operation goes. Default: `nodes`. */
@@ -155,7 +159,7 @@ export class ClientThread {
 
   constructor(options: ThreadOptions) {
     this.#options = options;
-    this.#process = options.thread;
+    this.#process = (options.firstProcess ?? 0) + options.thread;
     this.#router = options.mayDiscover === true ? undefined : 'thread';
     this.home = homeOf(options.thread, options.nodes);
     this.#source = openLoad({ ...options, lastSeen: (key) => this.#lastSeen.get(key), memory: () => this.#memory });

@@ -1,5 +1,15 @@
 /** The reads at the end of a run, which show what each node holds. */
-import type { Clock, Completion, Ms, NodeId, Operation, OperationError } from '../core/index.ts';
+import {
+  type Clock,
+  type Completion,
+  finalOperations,
+  type Ms,
+  type NodeId,
+  type Operation,
+  type OperationError,
+  type Plan,
+  type Workload,
+} from '../core/index.ts';
 import type { ClientThread } from './client-thread.ts';
 
 interface FinalReads {
@@ -36,6 +46,20 @@ interface FinalReadsResult {
 export const FAILED_READS_MIN = 2;
 /** How many more reads a node gets that answered none of its final reads in time. */
 const READS_AGAIN = 3;
+
+/**
+ * The final reads in the order of their rounds, and the time for each round. Work that ends while a query waits may break another
+ * invariant, so the queries that wait longest come first.
+ */
+export function finalRounds(plan: Plan, workload: Workload, keys: readonly string[]): { rounds: Operation[][]; boundMs: Ms } {
+  const { invariants } = plan.workload;
+  const all = finalOperations(workload, keys);
+  const ofKind = (kind: string): Operation[] => all.filter(({ f }) => invariants?.some((each) => each.f === f && each.kind === kind));
+  return {
+    rounds: invariants === undefined ? [all] : ['eventually', 'once', 'always'].map(ofKind),
+    boundMs: plan.phases.finalReadsMs + 2 * Math.max(0, ...(invariants ?? []).map(({ withinMs }) => withinMs)),
+  };
+}
 
 /**
  * Reads every key at every node, because nothing else detects a write that was lost on one node only. A node is read by the threads whose

@@ -3,6 +3,7 @@
  * ready and stop, nothing here uses a promise or any time except the cluster's.
  */
 
+export { NO_SERVICE_RULE, NOT_REPEATABLE_CODE, phasesAfterCrash } from './after-crash.ts';
 export { AssertionCheck } from './assertion-check.ts';
 export { buildId, packedFile } from './build-id.ts';
 export { builtInChecks } from './built-in-checks.ts';

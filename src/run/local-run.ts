@@ -3,6 +3,7 @@ import {
   type Credentials,
   chooseDiskMethod,
   createLocalCluster,
+  type KeptCluster,
   type LocalCluster,
   measureCpu,
   readCredentials,
@@ -74,6 +75,10 @@ export interface LocalRunOptions {
   readonly keepRunning?: (cluster: LocalCluster) => Promise<void>;
   /** Whether the suite expects the violation of this run. Called when the run has been checked. */
   readonly isExpected?: (run: RunSummary) => boolean;
+  /** For a run before or after a crash of all nodes: its cluster, its phases, and a receiver of its history. */
+  readonly kept?: KeptCluster;
+  readonly drive?: typeof drivePhases;
+  readonly recorded?: (event: HistoryEvent) => void;
   readonly started?: (dir: string) => void;
   readonly found?: (checker: string, finding: Finding) => void;
   /** Receives functions that show the progress of the run and end it, once there is progress to show. */
@@ -167,7 +172,7 @@ class LocalRun {
   }
 
   #phasesIn(cluster: LocalCluster): Promise<RunPhasesResult> {
-    const { plan, keepRunning, control } = this.#options;
+    const { plan, keepRunning, control, drive = drivePhases, recorded } = this.#options;
     const { system, workload } = this.#system;
     const record = this.#record;
     const faultCheck = new FaultCheck(cluster, plan.load.concurrency, (error) => this.#phases?.fail(error));
@@ -175,6 +180,7 @@ class LocalRun {
     const recorder = new Recorder(cluster.clock, [
       (event) => faultCheck.event(event),
       (event) => record.event(event),
+      (event) => recorded?.(event),
       (event) => this.#measureLoad(event),
       (event) => this.#findBypass(cluster, event),
     ]);
@@ -201,7 +207,7 @@ class LocalRun {
         interrupt: (why) => phases.interrupt(why),
       });
     };
-    return new Promise((resolve) => drivePhases(options, begun, resolve));
+    return new Promise((resolve) => drive(options, begun, resolve));
   }
 
   /** Records the logs in the files of the stopped nodes. */
@@ -243,6 +249,7 @@ class LocalRun {
       system,
       nodes: nodesWithJobs(plan.system),
       seed: plan.seed,
+      kept: this.#options.kept,
       readyTimeoutMs: plan.phases.readyTimeoutMs,
       stopTimeoutMs: plan.phases.stopMs,
       credentials: this.#credentials,

@@ -61,6 +61,14 @@ export class Recorder {
     this.#emit({ index: this.#nextIndex(), time: this.#now(), process: 'nemesis', type: 'info', f, value });
   }
 
+  /** Adds an event of an earlier run, whose history this one continues. It keeps its time, unless that would go back. */
+  repeat(event: HistoryEvent, otherKeys: readonly string[] = []): void {
+    if ('key' in event && event.key !== undefined) this.#keys.add(event.key);
+    for (const key of otherKeys) this.#otherKeys.add(key);
+    this.#time = Math.max(this.#time, event.time);
+    this.#emit({ ...event, index: this.#nextIndex(), time: this.#time });
+  }
+
   #client(process: number, type: ClientEvent['type'], { f, key }: Operation, value: Json, node: NodeId | undefined): NewEvent {
     const index = this.#nextIndex();
     const time = this.#now();

@@ -6,15 +6,12 @@ import {
   defined,
   FaultlineError,
   type FaultReport,
-  finalOperations,
-  type InvariantPlan,
   isTolerated,
   type Json,
   type JsonObject,
   type Ms,
   momentOfStrike,
   type NodeId,
-  type Operation,
   type PhaseName,
   type Plan,
   type ResolvedSystem,
@@ -28,7 +25,7 @@ import { guardWorkload } from '../system/index.ts';
 import { guardResolved } from '../system/resolve.ts';
 import { openThreads } from './client-thread.ts';
 import { awaitConvergence, checkCoreAvailability, coreNodes, lostNodes, timeoutFactorOf, whyNoRecovery } from './core-phase.ts';
-import { readEverywhere } from './final-reads.ts';
+import { finalRounds, readEverywhere } from './final-reads.ts';
 import { type LivenessEvidence, livenessOf, livenessRemarks } from './liveness.ts';
 import { NodeWatch, type NodeWatchOptions } from './node-watch.ts';
 import { awaitRecovery } from './recovery.ts';
@@ -323,14 +320,11 @@ class Phases implements RunPhases {
     });
   }
 
-  /** Work that ends while a query waits may break another invariant, so the queries that wait longest come first. */
-  #readEverywhere([kind, ...later]: readonly InvariantPlan['kind'][] = ['eventually', 'once', 'always']): void {
+  #readEverywhere(round = 0): void {
     if (this.#over) return;
     const { plan, cluster, workload, recorder } = this.#options;
-    const boundMs = plan.phases.finalReadsMs + 2 * Math.max(0, ...(plan.workload.invariants ?? []).map(({ withinMs }) => withinMs));
-    const { invariants } = plan.workload;
-    const isDue = ({ f }: Operation): boolean => invariants?.some((each) => each.f === f && each.kind === kind) ?? true;
-    const operations = finalOperations(workload, recorder.keys).filter(isDue);
+    const { rounds, boundMs } = finalRounds(plan, workload, recorder.keys);
+    const operations = rounds[round] ?? [];
     const again = this.#threads[0]?.continuation.bind(this.#threads[0]);
     const reads = { threads: this.#threads, nodes: this.#watch.fitNodes(), operations, again, clock: cluster.clock, boundMs };
     readEverywhere(reads, ({ undone, answers, bypassed }) => {
@@ -339,7 +333,7 @@ class Phases implements RunPhases {
       // A node that ended in the meantime is reported for that instead.
       this.#evidence.answers = new Map([...answers].filter(([node]) => cluster.state(node) === 'up' && cluster.lost(node) === undefined));
       if (undone > 0) this.#remarks.push(`${undone} final reads were left out when finalReadsMs (${boundMs}) had passed`);
-      if (invariants !== undefined && later.length > 0) this.#readEverywhere(later);
+      if (round + 1 < rounds.length) this.#readEverywhere(round + 1);
       else this.#holdAndFinish();
     });
   }

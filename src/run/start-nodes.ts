@@ -6,7 +6,7 @@ import type { Done, NodeId, ServicePlan, SystemPlan } from '../core/index.ts';
  * at the first error. `isOver`: whether the run has ended meanwhile.
  */
 export function startNodes(
-  cluster: Cluster,
+  cluster: Pick<Cluster, 'start' | 'bootstrap'>,
   system: SystemPlan,
   optionsOf: (node: NodeId) => StartOptions,
   done: Done,

@@ -14,11 +14,13 @@ import {
   type NodeObservation,
   type Plan,
   planNamePattern,
+  type RunSummary,
   type RunVerdict,
   type TraceEvent,
   worldNamed,
 } from '../core/index.ts';
 import { describeThisProcess, latestLink, orUnwritable, runFiles, runName, writeAll, writeAtomically } from './files.ts';
+import { removeRuns } from './list-runs.ts';
 
 /** Maximum number of runs of one plan and seed that begin in the same millisecond. */
 const SUFFIX_MAX = 1000;
@@ -57,6 +59,31 @@ export function createRun({ root, plan, startedAt, seed = plan.seed, keepsLatest
   const writer = openRunWriter(dir, runId);
   const problem = keepsLatest === true ? undefined : pointLatest(resolve(root), dir);
   return problem === undefined ? writer : { ...writer, warnings: [problem] };
+}
+
+export interface SearchFolder {
+  /** Absolute path. */
+  readonly dir: string;
+  close(run: RunSummary, report: string): void;
+  remove(): void;
+}
+
+/** Like `createRun`, for a search of crash points. It has no plan or history, so of the other commands only `clean` sees it. */
+export function createSearchFolder(root: string, name: string, startedAt: Date, seed: number): SearchFolder {
+  const parent = join(resolve(root), name);
+  orUnwritable(parent, () => mkdirSync(parent, { recursive: true }));
+  const dir = makeExclusively(parent, runName(startedAt, seed));
+  write(dir, runFiles.running, describeThisProcess());
+  write(dir, runFiles.search, { format: 1 });
+  return {
+    dir,
+    close(run, report) {
+      write(dir, runFiles.search, { format: 1, ...run });
+      replace(join(dir, runFiles.report), report);
+      rmSync(join(dir, runFiles.running), { force: true });
+    },
+    remove: () => removeRuns(root, [dir]),
+  };
 }
 
 function makeExclusively(parent: string, name: string): string {

@@ -16,6 +16,8 @@ export const runFiles = {
   trace: 'trace',
   logs: 'logs',
   work: 'work',
+  /** In place of a plan and a verdict, for `faultline crash`. */
+  search: 'crash.json',
 } as const;
 
 /** The link in the results folder that points at the newest run. */

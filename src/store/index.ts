@@ -23,7 +23,7 @@ export {
   writeCampaign,
   writeCampaignPage,
 } from './campaigns.ts';
-export { createRun, pointLatest, type RunWriter } from './create-run.ts';
+export { createRun, createSearchFolder, pointLatest, type RunWriter } from './create-run.ts';
 export { isRunning, parseRunName, runFiles, temporaryBeside, writeAll, writeAtomically } from './files.ts';
 export { cleanRuns, findRun, listRunFolders, listRuns, type RunFolder, removeRuns } from './list-runs.ts';
 export { openRun, parseObservation, type RunReader } from './open-run.ts';

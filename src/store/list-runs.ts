@@ -109,14 +109,15 @@ function show(runs: readonly RunListing[]): string {
 }
 
 /**
- * Removes all but the `keep` newest runs and returns the removed folders. Removes only run folders that contain their plan, follows no
+ * Removes all but the `keep` newest runs and returns the removed folders. Removes only run folders that contain their plan or their search, follows no
  * link, and keeps every run whose controller is alive.
  */
 export function cleanRuns(root: string, keep: number): readonly string[] {
   if (!Number.isSafeInteger(keep) || keep < 0) throw badInput('bad-count', `Expected to keep a whole number of runs from 0, got ${keep}.`);
-  const old = listRuns(root)
+  const old = listRunFolders(root)
+    .filter(({ dir }) => isFile(join(dir, runFiles.plan)) || isFile(join(dir, runFiles.search)))
     .slice(keep)
-    .filter(({ running }) => !running);
+    .filter(({ dir }) => !isRunning(dir));
   const dirs = old.map(({ dir }) => dir);
   removeRuns(root, dirs);
   return dirs;

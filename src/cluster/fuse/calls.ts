@@ -20,7 +20,15 @@ export type VolumeCall =
   | { readonly type: 'link'; readonly at: Name; readonly inode: number }
   | { readonly type: 'remove'; readonly at: Name }
   | { readonly type: 'rename' | 'exchange'; readonly from: Name; readonly at: Name }
-  | { readonly type: 'write'; readonly inode: number; readonly offset: number; readonly bytes: Uint8Array; readonly isDirect?: boolean }
+  /** `isMapped`: the kernel writes a page of a mapping back. */
+  | {
+      readonly type: 'write';
+      readonly inode: number;
+      readonly offset: number;
+      readonly bytes: Uint8Array;
+      readonly isDirect?: boolean;
+      readonly isMapped?: boolean;
+    }
   | { readonly type: 'truncate'; readonly inode: number; readonly length: number }
   | { readonly type: 'fallocate'; readonly inode: number; readonly from: number; readonly to: number; readonly how: Allocation }
   | { readonly type: 'attributes'; readonly inode: number; readonly attributes: Attributes }
@@ -83,7 +91,7 @@ export function operationOf(volume: Volume, call: VolumeCall): FileOperation | u
   if ('from' in call && 'at' in call) return { call: 'rename', from: named(call.from), file: named(call.at) };
   if ('at' in call) return { call: call.type, file: named(call.at) };
   const inode = volume.inode(call.inode);
-  const file = pathOf(inode.place) || (inode === volume.root ? '.' : '(unnamed)');
+  const file = inode === volume.root ? '.' : `${pathOf(inode.place)}${inode.links === 0 ? ' (deleted)' : ''}`;
   switch (call.type) {
     case 'write':
       return { call: 'write', file, offset: call.offset, size: call.bytes.length };

@@ -3,15 +3,15 @@ import { join } from 'node:path';
 import type { LastingDiskRule, NodeId, OperationClass, System } from '../../core/index.ts';
 import type { NodeLoss } from '../cluster.ts';
 import type { VolumeCall } from './calls.ts';
-import type { RecordedCall } from './recording.ts';
+import type { RecordedCall, Witnesses } from './recording.ts';
 import type { Trap } from './traps.ts';
 import type { NodeChange, Watch, WatchEvent } from './watches.ts';
 
 export interface DiskSettings {
   readonly seed: number;
   readonly fileSystem?: System['fileSystem'] | undefined;
-  /** Given if the calls are recorded: the file with the program's standard output. */
-  readonly outputFile?: string;
+  /** Given if the calls are recorded. */
+  readonly witnesses?: Witnesses;
 }
 
 export type DiskCommand =

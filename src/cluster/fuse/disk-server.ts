@@ -141,7 +141,7 @@ export class DiskServer {
     return (await this.#ask(node, { type: 'classes' })).classes ?? [];
   }
 
-  /** The calls on all disks so far, if the settings have an `outputFile`. */
+  /** The calls on all disks so far, if the settings have `witnesses`. */
   async record(): Promise<readonly RecordedCall[]> {
     const [node = ''] = this.#storages.keys();
     return (await this.#ask(node, { type: 'record' })).calls ?? [];

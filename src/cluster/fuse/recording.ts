@@ -16,18 +16,31 @@ export interface RecordedCall {
   readonly atMs: Ms;
   /** How many bytes the program had printed before the call. */
   readonly printed: number;
+  /** Whether it has called `sync` or `syncfs` since the call before. */
+  readonly followsSync: boolean;
+}
+
+/** The files whose lengths are noted at each call. */
+export interface Witnesses {
+  /** The program's standard output. */
+  readonly output: string;
+  /** Linux does not pass `sync` and `syncfs` to a FUSE disk, so a tracer appends them to this file. */
+  readonly syncs: string;
 }
 
 export class Recording {
   readonly calls: RecordedCall[] = [];
   readonly #output: number;
+  readonly #syncs: number;
   readonly #overflowed: () => void;
   #operationCount = 0;
   #byteCount = 0;
+  #syncsLength = 0;
 
-  /** `outputFile`: the program's standard output. `overflowed` is called once, when a limit is exceeded and the record ends. */
-  constructor(outputFile: string, overflowed: () => void) {
-    this.#output = openSync(outputFile, 'r');
+  /** `overflowed` is called once, when a limit is exceeded and the record ends. */
+  constructor({ output, syncs }: Witnesses, overflowed: () => void) {
+    this.#output = openSync(output, 'r');
+    this.#syncs = openSync(syncs, 'r');
     this.#overflowed = overflowed;
   }
 
@@ -38,7 +51,9 @@ export class Recording {
     if (call.type === 'write') this.#byteCount += call.bytes.length;
     // The bytes of a write are in the buffer of the next request.
     const kept = call.type === 'write' ? { ...call, bytes: new Uint8Array(call.bytes) } : call;
-    this.calls.push({ disk, call: kept, operation, atMs: Date.now(), printed: fstatSync(this.#output).size });
+    const [printed, syncsLength] = [fstatSync(this.#output).size, fstatSync(this.#syncs).size];
+    this.calls.push({ disk, call: kept, operation, atMs: Date.now(), printed, followsSync: syncsLength > this.#syncsLength });
+    this.#syncsLength = syncsLength;
     if (this.#isFull()) this.#overflowed();
   }
 

@@ -78,6 +78,8 @@ async function carryOut({ node, command }: CommandMessage): Promise<AnswerMessag
       await session.withoutCaches(() => {});
       return {};
     case 'record':
+      // This changes nothing, and notes a sync after the last call.
+      recording?.add(node, { type: 'attributes', inode: volume.root.number, attributes: {} }, undefined);
       return { calls: recording?.calls ?? [] };
     case 'exempt':
       disk.isExempt = command.isExempt;
@@ -124,9 +126,13 @@ function mount(node: NodeId, { folder, storage, settings, content }: Extract<Dis
     writeFileSync(`${effectsFile}.new`, JSON.stringify(effects));
     renameSync(`${effectsFile}.new`, effectsFile);
   });
-  if (settings.outputFile !== undefined) recording ??= new Recording(settings.outputFile, () => report({ event: 'overflow' }));
+  if (settings.witnesses !== undefined) recording ??= new Recording(settings.witnesses, () => report({ event: 'overflow' }));
   const traps = new Traps((id, operation) => report({ event: 'sprung', node, id, operation }));
-  const watchers: Watchers = { traps, carriedOut: (call, operation) => recording?.add(node, call, operation) };
+  const watchers: Watchers = {
+    traps,
+    splitsWrites: recording !== undefined,
+    carriedOut: (call, operation) => recording?.add(node, call, operation),
+  };
   const session = new Session(mountFuse(folder), volume, disk, storage, watchers);
   const watched = new WatchedDisk(node, watches, session, report);
   traps.watcher = watched;

@@ -49,6 +49,8 @@ const held = Symbol('held');
 
 export interface Watchers {
   readonly traps: Traps;
+  /** Linux checks for SIGKILL after each page of a write. If this is set, a write of several pages is two operations. */
+  readonly splitsWrites: boolean;
   /** Gets each call that was carried out, before the program gets its reply. */
   carriedOut(call: VolumeCall, operation: FileOperation | undefined): void;
 }
@@ -267,19 +269,29 @@ export class Session {
     const { unique, nodeId } = request;
     const [offset, size] = [request.u64(8), request.u32(16)];
     const [bytes, isDirect] = [request.body.subarray(40, 40 + size), (request.u32(32) & O_DIRECT) !== 0];
-    const call = { type: 'write', inode: inode.number, offset, bytes, isDirect } as const;
     // The kernel writes a mapping back by itself, also for a killed program. A program could not notice that this has failed.
     const isMapped = (request.u32(20) & WRITE_FROM_CACHE) !== 0;
-    const { operation, error } = isMapped ? { operation: operationOf(this.#volume, call), error: undefined } : this.#admit(call);
-    const room = error === undefined ? inode.file.roomAt(offset, size) : 0;
-    const fails = error !== undefined || (room < size && !isMapped && this.#disk.deniesSpace());
-    const count = fails ? room : size;
-    if (count > 0) this.#carryOut({ ...call, bytes: bytes.subarray(0, count) }, operation);
-    if (!fails) {
+    const call = { type: 'write', inode: inode.number, offset, bytes, isDirect, isMapped } as const;
+    const middle = Math.round((offset + size / 2) / PAGE_BYTES) * PAGE_BYTES - offset;
+    const isSplit = this.#watchers.splitsWrites && !isMapped && !isDirect && middle > 0 && middle < size;
+    let count = 0;
+    let error: DiskError | undefined;
+    for (const end of isSplit ? [middle, size] : [size]) {
+      const part = { ...call, offset: offset + count, bytes: bytes.subarray(count, end) };
+      const admitted = isMapped ? { operation: operationOf(this.#volume, part), error } : this.#admit(part);
+      const room = admitted.error === undefined ? inode.file.roomAt(part.offset, part.bytes.length) : 0;
+      error = admitted.error ?? (room < part.bytes.length && !isMapped && this.#disk.deniesSpace() ? 'ENOSPC' : undefined);
+      const written = error === undefined ? part.bytes : part.bytes.subarray(0, room);
+      const operation = admitted.operation && count > 0 ? { ...admitted.operation, isRest: true as const } : admitted.operation;
+      if (written.length > 0) this.#carryOut({ ...part, bytes: written }, operation);
+      count += written.length;
+      if (error !== undefined) break;
+    }
+    if (error === undefined) {
       this.#disk.wrote();
       return [encodeWritten(size)];
     }
-    const reply = count > 0 ? encodeReply(unique, 0, [encodeWritten(count)]) : encodeReply(unique, -system.errno[error ?? 'ENOSPC'], []);
+    const reply = count > 0 ? encodeReply(unique, 0, [encodeWritten(count)]) : encodeReply(unique, -system.errno[error], []);
     void this.#failWrite(nodeId, offset + count, offset + size, inode, reply);
     return undefined;
   }

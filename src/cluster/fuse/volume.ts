@@ -118,6 +118,11 @@ export class Volume {
     return this.#names;
   }
 
+  /** Whether the change of names with this number is durable although an earlier one is not. */
+  isSyncedEarly(mark: number): boolean {
+    return mark <= this.#syncedMark && this.#names.pending[mark - this.#names.durableMark - 1]?.needsOwnSync === false;
+  }
+
   /** Inodes are numbered in the order of their creation, from 1 for the root. */
   inode(number: number): Inode {
     return this.#inodes.get(number) ?? refuse('ESTALE');

@@ -25,7 +25,7 @@ import { followTraces, type NodeOutputs, openNodeOutputs, type TraceFollower } f
 import type { Machines, MachinesOptions } from './machines.ts';
 import { NodeAddresses } from './node-addresses.ts';
 import { createNodeClocks, type NodeClocks } from './node-clocks.ts';
-import type { NodeContext, NodeSecrets } from './node-context.ts';
+import type { KeptCluster, NodeContext, NodeSecrets } from './node-context.ts';
 import { createNodeDisks, type NodeDisks } from './node-disks.ts';
 import { createWorkFolder, findNodeUser, outsideWorkOf } from './node-user.ts';
 import { Outages } from './outages.ts';
@@ -63,6 +63,7 @@ export interface LocalClusterOptions {
   readonly separateClocks?: boolean;
   /** Gives each node a machine of its own. Default: the nodes share that of the controller. */
   readonly machines?: ((options: MachinesOptions) => Machines) | undefined;
+  readonly kept?: KeptCluster | undefined;
   /** Path of the compiled guard program. Default: the one of this package. */
   readonly guardProgram?: string;
 }
@@ -115,7 +116,8 @@ export function openParts(options: LocalClusterOptions, guard: Guard): ClusterPa
 }
 
 function createBookkeeping({ machines: _, ...options }: LocalClusterOptions, guard: Guard): Bookkeeping {
-  const zero = performance.now();
+  const { kept } = options;
+  const zero = performance.now() - (kept?.startMs ?? 0);
   const runClock = createLocalClock(zero);
   const clock = createLocalClock(zero);
   return {
@@ -132,9 +134,9 @@ function createBookkeeping({ machines: _, ...options }: LocalClusterOptions, gua
     commands: new Map(),
     probes: new Set(),
     sharedMemory: new SharedMemory((segment) => guard.segment(segment)),
-    portPool: createPortPool(),
+    portPool: createPortPool(kept !== undefined),
     outages: new Outages(clock),
-    runState: {},
+    runState: kept?.state ?? {},
   };
 }
 
@@ -146,7 +148,7 @@ function openPlaces(base: Bookkeeping, createMachines: LocalClusterOptions['mach
   const user = [...users.values()].find((each) => each !== undefined);
   let clocks: NodeClocks | undefined;
   try {
-    const workFolder = createWorkFolder(runFolder, runId, user);
+    const workFolder = base.kept?.workFolder ?? createWorkFolder(runFolder, runId, user);
     const dialled = (thread: ThreadId, node: NodeId): void => {
       for (const observer of observers) observer.dialled?.(thread, node);
     };
@@ -232,7 +234,7 @@ export function closeParts(parts: ClusterParts, proxies: Proxies, ended: () => v
     const work = join(runFolder, 'work');
     note(outputs.close());
     if (!removeInside(runFolder, work)) note(notRemoved(work));
-    if (workFolder !== work && !removeInside(dirname(workFolder), workFolder)) note(notRemoved(workFolder));
+    if (workFolder !== work && parts.kept === undefined && !removeInside(dirname(workFolder), workFolder)) note(notRemoved(workFolder));
     guard.done(() => {
       parts.clock.stop();
       parts.clocks?.close();

@@ -5,11 +5,12 @@
 
 export { authorizationOf, type Credentials, readCredentials } from '../../network/index.ts';
 export { callBack } from './drive.ts';
+export { removeInside, startGuard } from './guard.ts';
 export { createLocalCluster, type LocalCluster } from './local-cluster.ts';
 export { readLastLines } from './log-file.ts';
 export type { Machines, MachinesOptions, Wiring } from './machines.ts';
 export { canSetClocks } from './node-clocks.ts';
-export type { NodeSecrets } from './node-context.ts';
+export type { KeptCluster, NodeSecrets } from './node-context.ts';
 export { chooseDiskMethod, type Lag, localCapabilities, measureCpu, needsFuseDisk, realCapabilities, watchLag } from './platform.ts';
 export { findProgram, readVersion } from './process.ts';
 export { readNamespace, readQuietly, readSession } from './procfs.ts';

@@ -147,6 +147,7 @@ function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
         open.secrets?.launched?.(launch);
         await service.nodes.setUp?.(launch, running);
         await disks.sync(node);
+        open.kept?.didSetUp?.(node);
       };
       return open.calls.call({ name: `setUp of ${node}`, config: launch.config, timeoutMs, act }, done);
     },

@@ -98,7 +98,7 @@ export function createLocalNode(node: NodeId, context: NodeContext): LocalNode {
     shownLogFile,
     state: 'down',
     boot: 0,
-    isSetUp: context.service.nodes.setUp === undefined,
+    isSetUp: context.service.nodes.setUp === undefined || context.kept?.setUpNodes.includes(node) === true,
   };
   return {
     node,

@@ -26,6 +26,17 @@ import type { Refusals } from './proxies.ts';
 import type { SharedMemory } from './shared-memory.ts';
 import type { StdioNodes } from './stdio-nodes.ts';
 
+/** A cluster whose files outlast it, so that a later one can start on them. Both run in a private network, and so get the same ports. */
+export interface KeptCluster {
+  /** Contains the folders of all nodes, and is not removed. */
+  readonly workFolder: string;
+  /** The time at which the cluster's clock begins. */
+  readonly startMs: Ms;
+  readonly state: RunState;
+  readonly setUpNodes: readonly NodeId[];
+  didSetUp?(node: NodeId): void;
+}
+
 /** What a node gets from its cluster. */
 export interface NodeContext {
   readonly service: ResolvedService;
@@ -34,6 +45,7 @@ export interface NodeContext {
   readonly runId: string;
   /** Contains the folders of all nodes. Absolute path. */
   readonly workFolder: string;
+  readonly kept?: KeptCluster | undefined;
   readonly user?: NodeUser | undefined;
   readonly runState?: RunState;
   readonly readyTimeoutMs: Ms;

@@ -27,11 +27,13 @@ export interface PortPool {
  * A node's port is unbound before the node starts and while it is down, so a free port may still belong to another run. Each run therefore
  * listens on the first port of its blocks. Unlike a lock file, this lock is seen by exactly the processes that share these ports, whatever
  * their user or container, and the kernel releases it after kill -9.
+ *
+ * `isFixed`: in an empty network, the same requests get the same ports.
  */
-export function createPortPool(): PortPool {
+export function createPortPool(isFixed = false): PortPool {
   const blockCount = Math.floor((kernelPortsFrom() - LOWEST_PORT) / BLOCK_PORTS);
   // The seed is not used here, because no run depends on its port numbers.
-  const firstBlock = Math.floor(Math.random() * blockCount);
+  const firstBlock = isFixed ? 0 : Math.floor(Math.random() * blockCount);
   const locks: Server[] = [];
   const candidates: number[] = [];
   /** The first one is being served. */

@@ -12,4 +12,5 @@ export {
   tryInNamespaces,
 } from './enter.ts';
 export { namespaceMachines } from './machines.ts';
+export { pathOf, runTool, toolFailed } from './tools.ts';
 export { allProxied, type Traffic, trafficOf } from './traffic.ts';

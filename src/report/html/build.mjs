@@ -7,12 +7,13 @@ import { build } from 'esbuild';
 const here = dirname(fileURLToPath(import.meta.url));
 const output = join(here, '../../../dist/src/report/html');
 
-/** The page of one run, and those of a campaign, of planted bugs and of history files. */
+/** The page of one run, and those of a campaign, of planted bugs, of history files and of crash points. */
 export const pages = {
   run: { entry: 'page/main.tsx', file: 'template.html', title: 'Faultline report', waiting: 'Reading the run' },
   campaign: { entry: 'page/campaign/main.tsx', file: 'campaign.html', title: 'Faultline campaign', waiting: 'Reading the runs' },
   bugs: { entry: 'page/bugs/main.tsx', file: 'bugs.html', title: 'Faultline: planted bugs', waiting: 'Reading the bugs' },
   histories: { entry: 'page/histories/main.tsx', file: 'histories.html', title: 'Faultline check', waiting: 'Reading the result' },
+  crash: { entry: 'page/crash/main.tsx', file: 'crash.html', title: 'Faultline crash', waiting: 'Reading the result' },
 };
 
 /** Bundles a page, script and style inlined, into one HTML template. */

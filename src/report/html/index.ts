@@ -3,4 +3,4 @@
  * data of a run or a campaign into the template.
  */
 export type { CheckedHistories } from './histories.ts';
-export { type RenderOptions, renderBugs, renderCampaign, renderHistories, renderReport } from './render.ts';
+export { type RenderOptions, renderBugs, renderCampaign, renderCrashSearch, renderHistories, renderReport } from './render.ts';

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
-import { type BugTable, FaultlineError, packageUrl } from '../../core/index.ts';
+import { type BugTable, FaultlineError, packageUrl, type RunSummary } from '../../core/index.ts';
 import type { CampaignPage } from '../campaign/index.ts';
 import type { ReportData } from '../data/index.ts';
 import type { CheckedHistories } from './histories.ts';
@@ -38,6 +38,11 @@ export function renderHistories(data: CheckedHistories, { template = readTemplat
   return splice(template, Buffer.from(JSON.stringify(data)));
 }
 
+/** The page of a search of crash points, built like `renderReport`. */
+export function renderCrashSearch(run: RunSummary, { template = readTemplate('crash') }: RenderOptions = {}): string {
+  return splice(template, Buffer.from(JSON.stringify({ format: 1, ...run })));
+}
+
 function splice(template: string, bytes: Uint8Array): string {
   const [head, tail, ...more] = template.split(dataMark);
   if (head === undefined || tail === undefined || more.length > 0) {
@@ -56,4 +61,10 @@ function readTemplate(page: keyof typeof templateNames): string {
   return readFileSync(path, 'utf8');
 }
 
-const templateNames = { run: 'template.html', campaign: 'campaign.html', bugs: 'bugs.html', histories: 'histories.html' } as const;
+const templateNames = {
+  run: 'template.html',
+  campaign: 'campaign.html',
+  bugs: 'bugs.html',
+  histories: 'histories.html',
+  crash: 'crash.html',
+} as const;

@@ -1,5 +1,6 @@
 /** Terminal output of a run: a progress line while it is running, and a short verdict at its end. */
 export { formatRuns } from './campaign.ts';
+export { crashProgressLine, formatCrashSearch } from './crash-search.ts';
 export {
   colorsWanted,
   findingLines,
@@ -9,6 +10,7 @@ export {
   type ReplayReport,
   type SimProgress,
   simProgressLine,
+  stepLines,
   type TerminalOptions,
 } from './progress.ts';
 export { type CampaignReport, formatCampaign, type OtherViolation, type VacuousSeed } from './sim-verdict.ts';

@@ -99,7 +99,7 @@ interface LinePart {
 }
 
 /** Joins the parts that fit into the width. Parts are cut before they are coloured, because colour codes take no columns. */
-function fitLine(parts: readonly LinePart[], width: number = WIDTH_DEFAULT): string {
+export function fitLine(parts: readonly LinePart[], width: number = WIDTH_DEFAULT): string {
   let left = width;
   const shown: string[] = [];
   for (const { text, paint = String } of parts) {

@@ -3,6 +3,7 @@
 export { brief, capitalize, readable, readableJson } from '../../core/index.ts';
 export * from './bugs.ts';
 export * from './campaign.ts';
+export * from './crash-search.ts';
 export * from './outcome.ts';
 export * from './readable.ts';
 export * from './rules.ts';

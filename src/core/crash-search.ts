@@ -1,0 +1,49 @@
+/** The result of `faultline crash`. A point is the moment before one file operation, or the end of the workload. */
+
+export const crashKinds = ['kill', 'power-cut', 'io-error'] as const;
+export type CrashKind = (typeof crashKinds)[number];
+
+export interface CrashResult {
+  /** File operations in the record. */
+  readonly operations: number;
+  /** The points of this shard, and how many of them were tried with every kind of crash. */
+  readonly points: number;
+  readonly coveredPoints: number;
+  readonly coveredByKind: Readonly<Partial<Record<CrashKind, number>>>;
+  /** Different states that were checked. */
+  readonly states: number;
+  readonly findings: readonly CrashFinding[];
+  /** Sentences that say what was not decided. Without a finding they make the search inconclusive. */
+  readonly doubts: readonly string[];
+  readonly notes: readonly string[];
+}
+
+/** One cause of failures, shown at one of its points. */
+export interface CrashFinding {
+  /** Stable: `missing-fsync`. */
+  readonly rule: string;
+  /** `missing fsync`. */
+  readonly anomaly: string;
+  readonly kind: CrashKind;
+  readonly headline: string;
+  /** The number of file operations before the crash. */
+  readonly point: number;
+  /** Those around the crash and those that it loses, numbered from 1. */
+  readonly operations: readonly { readonly number: number; readonly text: string; readonly isLost?: true }[];
+  /** The last line that the workload had printed; absent if there was none. */
+  readonly lastLine?: string;
+  /** The smallest loss that still fails, a clause for each part. Empty if nothing was lost. */
+  readonly loss: readonly string[];
+  /** For a power cut: whether the check fails at this point, by model of the file system. */
+  readonly models?: Readonly<Record<string, boolean>>;
+  /** For a kill: whether the check also failed after the program was really killed there. Otherwise the finding is no violation. */
+  readonly isConfirmed?: boolean;
+  /** How the check ended, and what it printed. */
+  readonly ending: string;
+  readonly output: readonly string[];
+  /** Has the data folder, the lines and the whole output. */
+  readonly folder: string;
+  /** For a system: the page with the history of the trial. */
+  readonly report?: string;
+  readonly reproduce: string;
+}

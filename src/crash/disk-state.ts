@@ -1,0 +1,113 @@
+/** A disk in memory, and its ways from and to a real folder. */
+import { spawnSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { applyCall, type Inode, RECORDED_BYTES_MAX, Volume, type VolumeCall } from '../cluster/fuse/index.ts';
+import { badInput, getOrInsert, type Ms, type System } from '../core/index.ts';
+import { PagedBytes } from './paged-bytes.ts';
+
+const { S_IFLNK, S_IFIFO } = fs.constants;
+export const FOLDER_MODE = 0o755;
+const self = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
+
+export class DiskState {
+  readonly volume: Volume;
+  readonly #files = new Map<number, PagedBytes>();
+
+  /** `content` is durable. */
+  constructor(content: readonly VolumeCall[], fileSystem: System['fileSystem'], now: () => Ms) {
+    const storage = { bytesOf: (number: number) => this.#bytesOf(number), remove: () => {} };
+    this.volume = new Volume({ seed: 0, node: '', storage, fileSystem, now, mode: FOLDER_MODE, ...self });
+    for (const call of content) this.apply(call);
+    this.volume.syncAll();
+  }
+
+  apply(call: VolumeCall): Inode {
+    const inode = applyCall(this.volume, call);
+    // A program may write to a file that has lost its name.
+    if (call.type === 'create') this.volume.hold(inode);
+    return inode;
+  }
+
+  /** Equal for equal names, permissions and contents. */
+  digest(): string {
+    const describe = ([path, inode]: [string, Inode]): string =>
+      `${path}\0${inode.mode} ${inode.links} ${inode.target}\0${this.#bytesOf(inode.number).digest()}\n`;
+    return [...this.#walk()].map(describe).sort().join('');
+  }
+
+  /** Creates the folder. `change` is applied to each page of a file. */
+  writeTo(folder: string, change = (page: Uint8Array): Uint8Array => page): void {
+    const written = new Map<Inode, Buffer>();
+    for (const [name, inode] of this.#walk()) {
+      const path = Buffer.concat([Buffer.from(folder), Buffer.from(name, 'latin1')]);
+      const first = written.get(inode);
+      if (first !== undefined) fs.linkSync(first, path);
+      else if (inode.isDirectory) fs.mkdirSync(path, { recursive: true });
+      else if (inode.type === S_IFLNK) fs.symlinkSync(Buffer.from(inode.target, 'latin1'), path);
+      else if (inode.type === S_IFIFO) spawnSync('mkfifo', ['--', path.toString()]);
+      // A socket without a listener becomes an empty file: `bind` and `connect` fail on both in the same way.
+      else writeFile(path, this.#bytesOf(inode.number), change);
+      written.set(inode, path);
+    }
+    for (const [{ type, mode, uid, gid, accessedNs, modifiedNs }, path] of written) {
+      if (uid !== self.uid || gid !== self.gid) fs.lchownSync(path, uid, gid);
+      if (type !== S_IFLNK) fs.chmodSync(path, mode & 0o7777);
+      fs.lutimesSync(path, Number(accessedNs) / 1e9, Number(modifiedNs) / 1e9);
+    }
+  }
+
+  #bytesOf(number: number): PagedBytes {
+    return getOrInsert(this.#files, number, () => new PagedBytes());
+  }
+
+  *#walk(path = '', inode: Inode = this.volume.root): Generator<[string, Inode]> {
+    yield [path, inode];
+    for (const [name, entry] of inode.entries) yield* this.#walk(`${path}/${name}`, entry);
+  }
+}
+
+/** The calls that give an empty volume the content of this folder. */
+export function contentOf(folder: string): VolumeCall[] {
+  const calls: VolumeCall[] = [];
+  /** By the real inode's number, that in the volume. */
+  const numbers = new Map<bigint, number>();
+  let byteCount = 0;
+  add(Buffer.from(folder));
+  return calls;
+
+  function add(path: Buffer, at?: { directory: number; name: string }): void {
+    const stat = fs.lstatSync(path, { bigint: true });
+    const known = numbers.get(stat.ino);
+    if (at !== undefined && known !== undefined) return void calls.push({ type: 'link', at, inode: known });
+    const inode = numbers.size + 1;
+    numbers.set(stat.ino, inode);
+    const [mode, owner] = [Number(stat.mode), { uid: Number(stat.uid), gid: Number(stat.gid) }];
+    if (at !== undefined)
+      calls.push({ type: 'create', at, mode, owner, target: stat.isSymbolicLink() ? fs.readlinkSync(path, 'latin1') : '' });
+    byteCount += Number(stat.isFile() ? stat.size : 0);
+    if (byteCount > RECORDED_BYTES_MAX)
+      throw badInput('set-up-too-large', `--set-up: expected at most ${RECORDED_BYTES_MAX / 2 ** 20} MiB of files, got more`);
+    if (stat.isFile() && stat.size > 0) calls.push({ type: 'write', inode, offset: 0, bytes: fs.readFileSync(path) });
+    for (const name of stat.isDirectory() ? fs.readdirSync(path, 'latin1') : [])
+      add(Buffer.concat([path, Buffer.from(`/${name}`, 'latin1')]), { directory: inode, name });
+    calls.push({ type: 'attributes', inode, attributes: { mode, ...owner, accessedNs: stat.atimeNs, modifiedNs: stat.mtimeNs } });
+  }
+}
+
+function writeFile(path: Buffer, bytes: PagedBytes, change: (page: Uint8Array) => Uint8Array): void {
+  const fd = fs.openSync(path, 'wx');
+  try {
+    const runs: { offset: number; end: number; pages: Uint8Array[] }[] = [];
+    for (const [offset, page] of bytes.pages()) {
+      const run = runs.at(-1)?.end === offset ? runs.pop() : undefined;
+      const pages = run?.pages ?? [];
+      pages.push(change(page));
+      runs.push({ offset: run?.offset ?? offset, end: offset + page.length, pages });
+    }
+    for (const { offset, end, pages } of runs)
+      if (fs.writevSync(fd, pages, offset) < end - offset) throw new Error(`${path} could not be written whole. Is the disk full?`);
+    fs.ftruncateSync(fd, bytes.length);
+  } finally {
+    fs.closeSync(fd);
+  }
+}

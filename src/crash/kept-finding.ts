@@ -1,0 +1,98 @@
+/** The folder of a finding: `data` as the crash has left it, the check's input `lines.txt` and `output.txt`, and `finding.json`. */
+import { spawnSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { join, relative } from 'node:path';
+import * as z from 'zod';
+import { badInput, brief, type CrashFinding, capitalize, defined, describeOperation, orUndefined, parseJson } from '../core/index.ts';
+import { quote } from '../report/index.ts';
+import { runFiles } from '../store/index.ts';
+import { parsePlan } from '../suite/index.ts';
+import type { Crash, Prober } from './prober.ts';
+import type { State } from './record.ts';
+import { DATA_FOLDER } from './sandbox.ts';
+import { type SubjectSpec, subjectOf } from './subject.ts';
+import { excerptOf, Trials, type Verdict } from './trials.ts';
+
+const [SHOWN_BEFORE, SHOWN_AFTER, SHOWN_LOST] = [5, 3, 4];
+const WHY_CHARS_MAX = 100;
+const LINE_CHARS_MAX = 300;
+
+/** The state that shows a cause. */
+export interface Example extends Crash, Pick<CrashFinding, 'kind' | 'anomaly' | 'models' | 'isConfirmed'> {
+  /** `a kill after "create log"`. */
+  readonly what: string;
+  readonly state: State;
+  readonly verdict: Verdict;
+  readonly loss?: readonly string[];
+  /** The indexes of the operations that are lost. */
+  readonly lost?: readonly number[];
+}
+
+const stored = z.object({
+  format: z.literal(1),
+  subject: z.union([z.object({ run: z.string(), check: z.string() }), z.object({ plan: z.looseObject({}) })]),
+  /** That of the workload, and after a power cut that of the check. */
+  bootId: z.string(),
+  newBootId: z.string().optional(),
+  limitMs: z.number(),
+});
+
+export function keepFinding(folder: string, subject: SubjectSpec, prober: Prober, example: Example): CrashFinding {
+  const { kind, anomaly, what, point, state, verdict, loss = [], lost = [], models, isConfirmed } = example;
+  const { record, trials } = prober;
+  fs.mkdirSync(folder);
+  state.writeTo(join(folder, 'data'));
+  fs.writeFileSync(join(folder, 'lines.txt'), state.lines);
+  fs.writeFileSync(join(folder, 'output.txt'), verdict.output.map((line) => `${line}\n`).join(''));
+  const { bootId: newBootId, limitMs } = prober.optionsOf(example, prober.longLimitMs);
+  fs.writeFileSync(
+    join(folder, 'finding.json'),
+    `${JSON.stringify({ format: 1, subject, bootId: trials.bootId, newBootId, limitMs }, null, 2)}\n`,
+  );
+  const run = verdict.results && orUndefined(() => fs.realpathSync(join(verdict.results ?? '', 'latest')));
+  if (run) fs.cpSync(run, join(folder, 'run'), { recursive: true });
+  const around = Array.from({ length: SHOWN_BEFORE + SHOWN_AFTER }, (_, i) => point - SHOWN_BEFORE + i);
+  const shown = [...new Set([...lost.slice(0, SHOWN_LOST), ...around])].sort((a, b) => a - b);
+  const why = verdict.why === undefined || (verdict.status === 'late' && !trials.subject.isSystem) ? `it ${verdict.ending}` : verdict.why;
+  const lastLine = trials.subject.lastLineOf(Buffer.from(state.lines).toString().split('\n').filter(Boolean));
+  return {
+    rule: anomaly.toLowerCase().replace('/', '').replaceAll(' ', '-'),
+    ...{ anomaly, kind, point, loss, folder },
+    headline: `${capitalize(anomaly)}: ${shortened(what)} fails the check: ${brief(shortened(why.trim()), WHY_CHARS_MAX)}`,
+    operations: shown.flatMap((index) => {
+      const operation = record.operations[index];
+      return operation
+        ? { number: index + 1, text: shortened(describeOperation(operation)), ...(lost.includes(index) && { isLost: true }) }
+        : [];
+    }),
+    ending: trials.subject.isSystem ? 'failed' : verdict.ending,
+    output: excerptOf(verdict.output).map((line) => brief(line, LINE_CHARS_MAX)),
+    ...defined({ lastLine: lastLine && brief(lastLine, LINE_CHARS_MAX), models, isConfirmed }),
+    ...(run && { report: join(folder, 'run', runFiles.report) }),
+    reproduce: `npx faultline crash ${quote(relative('', folder))}`,
+  };
+}
+
+/** Without the path of the data folder, and with the beginning of each long hash. */
+function shortened(text: string): string {
+  return text.replaceAll(`${DATA_FOLDER}/`, '').replace(/[\da-f]{25,}/g, (digits) => `${digits.slice(0, 8)}…`);
+}
+
+/** Runs the check of a kept finding on a copy of its data. `check` replaces the stored command. */
+export async function repeatFinding(folder: string, work: string, signal: AbortSignal, check?: string): Promise<Verdict> {
+  const file = join(folder, 'finding.json');
+  const { data } = stored.safeParse(parseJson(orUndefined(() => fs.readFileSync(file, 'utf8')) ?? ''));
+  if (data === undefined || !fs.existsSync(join(folder, 'data')) || !fs.existsSync(join(folder, 'lines.txt')))
+    throw badInput('no-finding', `expected the folder of a finding, with finding.json, lines.txt and data, got "${folder}"`);
+  const { subject, bootId, newBootId, limitMs } = data;
+  const spec = 'plan' in subject ? { plan: parsePlan(JSON.stringify(subject.plan), file) } : subject;
+  const trials = new Trials(subjectOf(check === undefined ? spec : { run: '', check }), work, undefined, bootId);
+  const writeTo = (copy: string): void => {
+    const { status, stderr } = spawnSync('cp', ['-a', '--', join(folder, 'data'), copy], { encoding: 'utf8' });
+    if (status !== 0) throw badInput('no-finding', `expected to copy the data of the finding, got: ${stderr}`);
+  };
+  signal.addEventListener('abort', () => void trials.close());
+  return trials
+    .check({ lines: fs.readFileSync(join(folder, 'lines.txt')), writeTo }, { limitMs, bootId: newBootId })
+    .finally(() => trials.close());
+}

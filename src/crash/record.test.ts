@@ -1,0 +1,96 @@
+import {
+  chmodSync,
+  linkSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import type { RecordedCall } from '../cluster/fuse/index.ts';
+import { drawUnit, matchesOperation, patternOfFile } from '../core/index.ts';
+import { contentOf } from './disk-state.ts';
+import { PagedBytes } from './paged-bytes.ts';
+import { CrashRecord } from './record.ts';
+
+const root = mkdtempSync(join(tmpdir(), 'faultline-record-'));
+afterAll(() => rmSync(root, { recursive: true }));
+
+it('stores bytes like an array, and gives equal contents one digest', () => {
+  for (let seed = 1; seed <= 100; seed += 1) {
+    const paged = new PagedBytes();
+    let plain = Buffer.alloc(0);
+    for (let step = 0; step < 20; step += 1) {
+      const draw = (what: string, count: number) => Math.floor(drawUnit(seed, step, what) * count);
+      const [offset = 0, size = 0] = ['offset', 'size'].map((what) =>
+        draw(`${what} aligned`, 2) ? 4096 * draw(what, 4) : draw(what, 12_000),
+      );
+      if (draw('call', 4) === 0 || size === 0) {
+        paged.setLength(offset);
+        plain = Buffer.concat([plain], offset);
+      } else {
+        const bytes = Buffer.alloc(size, draw('byte', 3));
+        paged.write(offset, bytes);
+        plain = Buffer.concat([plain], Math.max(plain.length, offset + size));
+        plain.set(bytes, offset);
+      }
+      expect(plain.subarray(size, size + offset).equals(paged.read(size, size + offset)), `seed ${seed}`).toBe(true);
+    }
+    const fresh = new PagedBytes();
+    fresh.write(0, plain);
+    expect(paged.digest()).toBe(fresh.digest());
+    fresh.write(plain.length >> 1, Buffer.from([7]));
+    expect(paged.digest()).not.toBe(fresh.digest());
+  }
+});
+
+it('rebuilds a folder with its links, permissions, times and names that are no UTF-8', () => {
+  const [from, to] = [join(root, 'from'), join(root, 'to')];
+  const odd = (folder: string) => Buffer.concat([Buffer.from(`${folder}/`), Buffer.from([0xff])]);
+  mkdirSync(join(from, 'sub'), { recursive: true });
+  writeFileSync(join(from, 'sub/a'), Buffer.concat([Buffer.alloc(9000), Buffer.from('end')]), { mode: 0o640 });
+  linkSync(join(from, 'sub/a'), join(from, 'b'));
+  symlinkSync('sub/a', join(from, 'link'));
+  writeFileSync(odd(from), 'odd');
+  chmodSync(from, 0o700);
+  new CrashRecord(new Map([['.', contentOf(from)]]), [], Buffer.alloc(0), []).stateAt(0).writeTo(to);
+  const look = (folder: string) => ({
+    stats: ['.', 'sub', 'b']
+      .map((name) => statSync(join(folder, name)))
+      .map(({ mode, nlink, mtimeMs }) => [mode, nlink, Math.round(mtimeMs / 1000)]),
+    contents: [readFileSync(join(folder, 'link')), readlinkSync(join(folder, 'link')), readFileSync(odd(folder))],
+  });
+  expect(look(to)).toEqual(look(from));
+});
+
+it('gives a state the complete lines that were printed before the next operation', () => {
+  const calls = [0, 3, 6].map(
+    (printed, i): RecordedCall => ({
+      ...{ disk: '.', printed, atMs: Date.now(), followsSync: false, operation: { call: 'create', file: `${i}` } },
+      call: { type: 'create', at: { directory: 1, name: `${i}` }, mode: 0o100644, owner: { uid: 0, gid: 0 } },
+    }),
+  );
+  const record = new CrashRecord(new Map([['.', []]]), calls, Buffer.from('a\nb c\nd\n'), []);
+  expect([0, 1, 2, 3].map((point) => `${record.stateAt(point).lines}`)).toEqual(['', 'a\n', 'a\nb c\n', 'a\nb c\nd\n']);
+  expect(record.stateAt(3, [{ index: 1 }], undefined, record.linesAt(1)).key).toBe(record.stateAt(1).key);
+  expect(record.stateAt(3, [{ index: 2 }], undefined, record.linesAt(1)).key).not.toBe(record.stateAt(1).key);
+});
+
+it.each([
+  ['wal/0000000000000003-00000000000000af.wal', 'wal/*-*.wal'],
+  ['n2/data/log12', 'n*/data/log*'],
+  ['store/d1a5ac9a015fac2e', 'store/*'],
+  ['data.gdbm.xKqzPa', 'data.gdbm.*'],
+  ['version/currentEpoch', 'version/currentEpoch'],
+  ['CURRENT', 'CURRENT'],
+])('takes %s for one of %s', (file, pattern) => {
+  expect(patternOfFile(file)).toBe(pattern);
+  expect(matchesOperation({ file: pattern }, { call: 'write', file })).toBe(true);
+  expect(matchesOperation({ file: pattern }, { call: 'write', file: `x${file}` })).toBe(false);
+});

@@ -1,0 +1,133 @@
+/**
+ * Network, PID, IPC and mount namespaces in which one command runs at a time. A shell keeps them, because creating them takes longer than a
+ * quick check. A command that leaves a process or a temporary file behind ends its sandbox, so each command finds an empty one.
+ */
+import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { statSync, utimesSync, writeFileSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+import { pathOf, toolFailed } from '../cluster/namespaces/index.ts';
+import { type Ms, orUndefined } from '../core/index.ts';
+import { quote } from '../report/index.ts';
+
+/** Programs store absolute paths, so every command sees its folder here. No user may create a path elsewhere without leaving it behind. */
+export const SANDBOX_FOLDER = '/dev/shm/faultline';
+export const DATA_FOLDER: string = `${SANDBOX_FOLDER}/data`;
+const BOOT_ID_FILE = '/dev/shm/.boot_id';
+
+/** A workload's processes have ids from here on, and a check's begin below half of it. So a stale pid file names no process of a check. */
+const WORKLOAD_PIDS_FROM = 20_000;
+
+/** Prints the shell's pid outside, and then reads commands. Without TIME_WAIT, the next command can listen on the same port. */
+const setUpScript = `folder=$1 mount=$2 ip=$3 pid=$4; shift 4
+read -r outside _ </proc/self/stat; exec 3<"$folder"
+"$mount" -t proc proc /proc; "$mount" -t tmpfs tmpfs /dev/shm; "$ip" link set lo up
+mkdir ${SANDBOX_FOLDER}; "$mount" --no-canonicalize --rbind /proc/self/fd/3 ${SANDBOX_FOLDER}; exec 3<&-
+: >${BOOT_ID_FILE}; "$mount" --bind ${BOOT_ID_FILE} /proc/sys/kernel/random/boot_id; "$mount" --make-rshared /
+{ echo 0 >/proc/sys/net/ipv4/tcp_max_tw_buckets; echo "$pid" >/proc/sys/kernel/ns_last_pid; } 2>/dev/null || :
+echo "$outside"; exec "$@" /bin/sh -s`;
+
+/** Prints the exit code, and whether the sandbox can be used again. */
+const endScript = `code=$?; set -- /dev/shm/*; read -r _ _ _ _ pid </proc/loadavg
+if kill -0 -1 || [ $# != 1 ] || [ "$pid" -gt ${WORKLOAD_PIDS_FROM / 2} ] || { read -r _ && read -r _; } </proc/sysvipc/shm
+then echo "$code used"; else echo "$code"; fi 2>/dev/null`;
+
+/** It is no parent of the command, so it does not wait for what the command leaves behind. Only these calls stop the program. */
+const tracer = 'strace -D -f -qq --seccomp-bpf -e trace=sync,syncfs -e signal=none -o';
+let canTrace: boolean | undefined;
+
+export function seesSyncs(): boolean {
+  canTrace ??=
+    spawnSync('/bin/sh', ['-c', `${tracer} /dev/null grep -q '^TracerPid:.[1-9]' /proc/self/status`], { stdio: 'ignore' }).status === 0;
+  return canTrace;
+}
+
+export interface SandboxOptions {
+  /** Appears as `SANDBOX_FOLDER`. */
+  readonly folder: string;
+  readonly isWorkload: boolean;
+  /** Whether commands keep the capabilities that an ordinary user has in the controller's user namespace. */
+  readonly isPrivileged: boolean;
+}
+
+export interface Command {
+  /** For `sh`. */
+  readonly text: string;
+  /** Names in the sandbox's folder. */
+  readonly input?: string;
+  readonly output: string;
+  readonly errors?: string;
+  /** Gets a line for each call of `sync` or `syncfs`, if `seesSyncs()`. */
+  readonly syncs?: string;
+  readonly bootId: string;
+  readonly limitMs: Ms;
+}
+
+export interface Exit {
+  /** Undefined if the command was killed: by `kill`, or at its limit. */
+  readonly code: number | undefined;
+  readonly hasReadBootId: boolean;
+}
+
+export class Sandbox {
+  readonly #child: ChildProcess;
+  readonly #lines: AsyncIterator<string>;
+  readonly #ended: Promise<unknown>;
+  readonly #pid: Promise<number>;
+  #isKilled = false;
+
+  constructor({ folder, isWorkload, isPrivileged }: SandboxOptions) {
+    const namespaces = ['--net', '--ipc', '--mount', '--pid', '--fork', '--kill-child'];
+    const drop = isPrivileged || process.getuid?.() === 0 ? [] : [pathOf('setpriv'), '--inh-caps=-all', '--'];
+    const shell = ['/bin/sh', '-ec', setUpScript, 'sh', folder, pathOf('mount'), pathOf('ip'), `${isWorkload ? WORKLOAD_PIDS_FROM : 100}`];
+    // Python would print its lines only when it exits.
+    const env = { ...process.env, TMPDIR: '/dev/shm', PYTHONUNBUFFERED: '1' };
+    const args = ['--pdeathsig=KILL', '--', pathOf('unshare'), ...namespaces, '--', ...shell, ...drop];
+    const child = spawn(pathOf('setpriv'), args, { detached: true, env });
+    let errors = '';
+    child.stdin.on('error', () => {});
+    child.stderr.on('data', (text) => {
+      errors ||= text;
+    });
+    this.#child = child;
+    this.#ended = new Promise((resolve) => child.on('close', resolve).on('error', resolve));
+    this.#lines = createInterface(child.stdout)[Symbol.asyncIterator]();
+    this.#pid = this.#lines.next().then(async ({ done, value }) => {
+      if (done !== true) return Number(value);
+      await this.#ended;
+      throw toolFailed('a sandbox', errors);
+    });
+  }
+
+  get isUsable(): boolean {
+    return !this.#isKilled;
+  }
+
+  /** When the promise resolves, no process of the command is left. */
+  async run({ text, input, output, errors, syncs, bootId, limitMs }: Command): Promise<Exit> {
+    const bootIdFile = `/proc/${await this.#pid}/root${BOOT_ID_FILE}`;
+    if (this.#isKilled) return this.#ended.then(() => ({ code: undefined, hasReadBootId: false }));
+    writeFileSync(bootIdFile, `${bootId}\n`);
+    utimesSync(bootIdFile, 0, 0);
+    const path = (name: string): string => `${SANDBOX_FOLDER}/${name}`;
+    const streams = `<${input === undefined ? '/dev/null' : path(input)} >>${path(output)} 2>${errors === undefined ? '&1' : path(errors)}`;
+    const tracing = syncs !== undefined && seesSyncs() ? `${tracer} ${path(syncs)} ` : '';
+    this.#child.stdin?.write(`{ ${tracing}/bin/sh -c ${quote(text)} ${streams}; ${endScript}; }\n`);
+    const timer = setTimeout(() => void this.kill(), Math.min(limitMs, 2 ** 31 - 1));
+    const { done, value = '' } = await this.#lines.next();
+    clearTimeout(timer);
+    if (done === true && !this.#isKilled) throw toolFailed('a sandbox', 'its shell has ended');
+    const [code, used] = done === true ? [] : String(value).split(' ');
+    const hasReadBootId = done !== true && (orUndefined(() => statSync(bootIdFile).atimeMs) ?? 0) > 0;
+    if (code === undefined || used !== undefined) await this.kill();
+    return { code: code === undefined ? undefined : Number(code), hasReadBootId };
+  }
+
+  /** Sends SIGKILL to all processes, by way of the first. Resolves when they have ended. */
+  async kill(): Promise<void> {
+    const isFirst = !this.#isKilled;
+    this.#isKilled = true;
+    const pid = await this.#pid.catch(() => undefined);
+    if (isFirst && pid !== undefined && this.#child.exitCode === null) orUndefined(() => process.kill(pid, 'SIGKILL'));
+    await this.#ended;
+  }
+}

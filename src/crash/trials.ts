@@ -1,0 +1,282 @@
+/** Runs the commands of a subject, each in a sandbox: the set-up, the workload on FUSE disks, and the check on a state. */
+import { randomUUID } from 'node:crypto';
+import * as fs from 'node:fs';
+import { freemem } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { type DiskEvent, DiskServer, RECORDED_BYTES_MAX, RECORDED_OPERATIONS_MAX, type Trap } from '../cluster/fuse/index.ts';
+import { removeInside } from '../cluster/local/index.ts';
+import { runTool } from '../cluster/namespaces/index.ts';
+import { badInput, type FaultlineError, type Ms, orUndefined, type System, withoutColors } from '../core/index.ts';
+import { formatCount, formatDuration } from '../report/index.ts';
+import { contentOf, FOLDER_MODE } from './disk-state.ts';
+import { type Contents, CrashRecord, type State } from './record.ts';
+import { type Command, type Exit, Sandbox } from './sandbox.ts';
+import type { Status, Subject } from './subject.ts';
+
+const MEMORY_SHARE = 1 / 8;
+const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
+/** Of a longer output of a check, its beginning and its end are kept. */
+const KEPT_OUTPUT_BYTES = 64 * 1024;
+/** SIGKILL goes to the first process of a sandbox, whose end passes it on to the others. */
+const KILL_SPREADS_MS: Ms = 50;
+
+export interface Verdict extends Pick<Exit, 'hasReadBootId'> {
+  readonly status: Status;
+  /** `exited with code 1`. */
+  readonly ending: string;
+  readonly why: string | undefined;
+  readonly output: readonly string[];
+  readonly tookMs: Ms;
+  /** Of a system's trial that did not pass: the folder of its results, until the trials are closed. */
+  readonly results?: string;
+}
+
+export interface CheckOptions {
+  /** Absent: that of the workload. */
+  readonly bootId?: string | undefined;
+  readonly limitMs: Ms;
+}
+
+export interface WorkloadOptions {
+  readonly limitMs: Ms;
+  /** After `hold` the workload is killed. */
+  readonly trap?: { readonly disk: string; readonly trap: Trap };
+  /** Given if the check is to run on the same disks, once the trap has sprung. */
+  readonly check?: CheckOptions;
+}
+
+export interface WorkloadRun {
+  readonly record: CrashRecord;
+  /** Undefined if it has exited with 0; otherwise how it ended, with its last errors. */
+  readonly failure: string | undefined;
+  readonly hasSprung: boolean;
+  readonly verdict: Verdict | undefined;
+}
+
+/** Thrown by every trial once the trials are closed. */
+export class Interrupted extends Error {}
+
+export class Trials {
+  readonly subject: Subject;
+  readonly bootId: string;
+  readonly #work: string;
+  readonly #fileSystem: System['fileSystem'];
+  readonly #sandboxes = new Set<Sandbox>();
+  readonly #servers = new Set<DiskServer>();
+  readonly #idle: { readonly folder: string; readonly sandbox: Sandbox }[] = [];
+  readonly #running = new Set<Promise<unknown>>();
+  #alone: Promise<unknown> | undefined;
+  #contents: Contents;
+  /** Contains the folders of the trials. */
+  #root: string;
+  #folderCount = 0;
+  #isClosed = false;
+
+  /** `work`: a temporary folder, which the caller removes. */
+  constructor(subject: Subject, work: string, fileSystem: System['fileSystem'], bootId: string = randomUUID()) {
+    [this.subject, this.#work, this.#fileSystem, this.bootId] = [subject, work, fileSystem, bootId];
+    this.#root = work;
+    this.#contents = new Map(subject.disks.map((disk) => [disk, []]));
+  }
+
+  /** Calls `act` while no call of `alone` runs. */
+  async together<Result>(act: () => Promise<Result>): Promise<Result> {
+    while (this.#alone !== undefined) await this.#alone;
+    const running = act().finally(() => this.#running.delete(running));
+    this.#running.add(running);
+    return running;
+  }
+
+  /** Calls `act` when all other trials have ended, and lets none begin meanwhile. */
+  async alone<Result>(act: () => Promise<Result>): Promise<Result> {
+    while (this.#alone !== undefined) await this.#alone;
+    const result = Promise.allSettled(this.#running).then(act);
+    this.#alone = Promise.allSettled([result]).then(() => {
+      this.#alone = undefined;
+    });
+    return result;
+  }
+
+  /** Moves later trials to a tmpfs, where syncs take no time, if their bytes need little of the memory and `O_DIRECT` works there. */
+  preferMemory(byteCount: number): void {
+    if (byteCount > MEMORY_SHARE * Math.min(freemem(), process.constrainedMemory() || Number.POSITIVE_INFINITY)) return;
+    const folder = join(this.#work, 'memory');
+    fs.mkdirSync(folder);
+    orUndefined(() => {
+      runTool('mount', ['-t', 'tmpfs', '-o', 'mode=755', 'tmpfs', folder]);
+      fs.closeSync(fs.openSync(join(folder, 'probe'), fs.constants.O_CREAT | fs.constants.O_DIRECT));
+      this.#root = folder;
+    });
+  }
+
+  async setUp(limitMs: Ms): Promise<void> {
+    const { setUp: text } = this.subject;
+    if (text === undefined) return;
+    const folder = this.#newFolder();
+    const { code } = await this.#runOnce(folder, { text, output: 'errors', bootId: this.bootId, limitMs });
+    if (code !== 0) throw badInput('set-up-failed', `--set-up: expected exit code 0, but the command ${failureOf(folder, code, limitMs)}`);
+    this.#contents = new Map([['.', contentOf(join(folder, 'data'))]]);
+  }
+
+  async runWorkload({ limitMs, trap, check }: WorkloadOptions): Promise<WorkloadRun> {
+    const { disks, workload: text } = this.subject;
+    const folder = this.#newFolder();
+    const outputFile = join(folder, 'lines');
+    const witnesses = { output: outputFile, syncs: join(folder, 'syncs') };
+    for (const file of Object.values(witnesses)) fs.writeFileSync(file, '');
+    const events = new Set<DiskEvent['event']>();
+    let sandbox: Sandbox | undefined;
+    let killed: Promise<unknown> | undefined;
+    const onAll = (act: (disk: string) => Promise<void>): Promise<unknown> => Promise.all(disks.map(act));
+    const server = new DiskServer({ seed: 0, fileSystem: this.#fileSystem, witnesses }, disks.length, ({ event }) => {
+      events.add(event);
+      if (event === 'sprung' && trap?.trap.effect !== 'hold') return;
+      void sandbox?.kill();
+      killed = Promise.allSettled([delay(KILL_SPREADS_MS).then(() => onAll((disk) => server.release(disk, 'refuse')))]);
+    });
+    this.#servers.add(server);
+    try {
+      for (const [i, [disk, content]] of [...this.#contents].entries())
+        await server.mount(disk, join(folder, 'data', disk), join(folder, `disk-${i}`), content);
+      if (trap !== undefined) await server.setTrap(trap.disk, 'crash', trap.trap);
+      sandbox = this.#open(folder, true);
+      const { code } = await this.#runOnce(
+        folder,
+        { text, output: 'lines', errors: 'errors', syncs: 'syncs', bootId: this.bootId, limitMs },
+        sandbox,
+      );
+      await killed;
+      const calls = await server.record();
+      if (events.has('overflow') || fs.statSync(outputFile).size > OUTPUT_BYTES_MAX) throw tooLong();
+      const output = fs.readFileSync(outputFile);
+      const record = new CrashRecord(this.#contents, calls, output, this.subject.marksIn(output));
+      const run = { record, failure: code === 0 ? undefined : failureOf(folder, code, limitMs), hasSprung: events.has('sprung') };
+      if (check === undefined || !run.hasSprung) return { ...run, verdict: undefined };
+      await onAll((disk) => server.dropCaches(disk).then(() => server.release(disk, 'pass')));
+      fs.writeFileSync(outputFile, output.subarray(0, output.lastIndexOf('\n') + 1));
+      sandbox = this.#open(folder, false);
+      const verdict = await this.#check(folder, sandbox, check);
+      if (server.failure !== undefined) throw server.failure;
+      return { ...run, verdict };
+    } catch (error) {
+      throw this.#isClosed ? new Interrupted() : error;
+    } finally {
+      await server.close();
+      await this.#close(sandbox);
+      this.#servers.delete(server);
+      removeInside(this.#work, folder);
+    }
+  }
+
+  async check(state: Omit<State, 'key'>, options: CheckOptions): Promise<Verdict> {
+    const { folder, sandbox: idle } = this.#idle.pop() ?? { folder: this.#newFolder() };
+    const sandbox = idle ?? this.#open(folder, false);
+    const data = join(folder, 'data');
+    fs.rmSync(data, { recursive: true, force: true });
+    state.writeTo(data);
+    fs.writeFileSync(join(folder, 'lines'), state.lines);
+    const verdict = await this.#check(folder, sandbox, options);
+    if (sandbox.isUsable) this.#idle.push({ folder, sandbox });
+    else {
+      await this.#close(sandbox);
+      fs.rmSync(folder, { recursive: true, force: true });
+    }
+    return verdict;
+  }
+
+  /** Ends every process. Trials that still run throw `Interrupted`. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.all([...[...this.#sandboxes].map((sandbox) => sandbox.kill()), ...[...this.#servers].map((server) => server.close())]);
+  }
+
+  async #check(folder: string, sandbox: Sandbox, { bootId = this.bootId, limitMs }: CheckOptions): Promise<Verdict> {
+    const [outputFile, results] = [join(folder, 'output'), join(folder, 'results')];
+    fs.rmSync(outputFile, { force: true });
+    if (this.subject.isSystem) fs.rmSync(results, { recursive: true, force: true });
+    const startMs = performance.now();
+    const command = this.subject.check(limitMs, bootId === this.bootId ? 'kill' : 'power-cut');
+    const { code, hasReadBootId } = await sandbox.run({ ...command, input: 'lines', output: 'output', bootId });
+    if (this.#isClosed) throw new Interrupted();
+    const output = code === 0 ? [] : readOutput(outputFile);
+    const ending = endingOf(code, command.limitMs);
+    const verdict = { ...this.subject.judge(code, output), ending, output, hasReadBootId, tookMs: performance.now() - startMs };
+    if (code === 0 || !fs.existsSync(results)) return verdict;
+    const kept = join(this.#root, randomUUID());
+    fs.renameSync(results, kept);
+    return { ...verdict, results: kept };
+  }
+
+  async #runOnce(folder: string, command: Command, sandbox = this.#open(folder, true)): Promise<Exit> {
+    const exit = await sandbox.run(command);
+    await this.#close(sandbox);
+    if (this.#isClosed) throw new Interrupted();
+    return exit;
+  }
+
+  #newFolder(): string {
+    this.#folderCount += 1;
+    const folder = join(this.#root, `${this.#folderCount}`);
+    // Root may run nodes as another user.
+    for (const path of [folder, join(folder, 'data'), ...this.subject.disks.map((disk) => join(folder, 'data', disk))]) {
+      fs.mkdirSync(path, { recursive: true });
+      fs.chmodSync(path, FOLDER_MODE);
+    }
+    return folder;
+  }
+
+  #open(folder: string, isWorkload: boolean): Sandbox {
+    if (this.#isClosed) throw new Interrupted();
+    const sandbox = new Sandbox({ folder, isWorkload, isPrivileged: this.subject.isPrivileged });
+    this.#sandboxes.add(sandbox);
+    return sandbox;
+  }
+
+  async #close(sandbox: Sandbox | undefined): Promise<void> {
+    await sandbox?.kill();
+    if (sandbox !== undefined) this.#sandboxes.delete(sandbox);
+  }
+}
+
+export function isFailure({ status }: Verdict): boolean {
+  return status === 'fail' || status === 'late';
+}
+
+const SHOWN_LINES_MAX = 12;
+
+/** The lines of a command's output for a message: the first and the last ones. */
+export function excerptOf(lines: readonly string[]): string[] {
+  const half = SHOWN_LINES_MAX / 2;
+  return lines.length <= SHOWN_LINES_MAX + 1
+    ? [...lines]
+    : [...lines.slice(0, half), `(${formatCount(lines.length - SHOWN_LINES_MAX)} lines left out)`, ...lines.slice(-half)];
+}
+
+function endingOf(code: number | undefined, limitMs: Ms): string {
+  return code === undefined ? `did not end within ${formatDuration(limitMs)}` : `exited with code ${code}`;
+}
+
+function failureOf(folder: string, code: number | undefined, limitMs: Ms): string {
+  const errors = readOutput(join(folder, 'errors'));
+  return [endingOf(code, limitMs), ...excerptOf(errors.length > 0 ? errors : readOutput(join(folder, 'lines')).slice(-3))].join('\n  ');
+}
+
+function readOutput(file: string): string[] {
+  const size = fs.statSync(file, { throwIfNoEntry: false })?.size ?? 0;
+  if (size === 0) return [];
+  const bytes = Buffer.alloc(Math.min(size, KEPT_OUTPUT_BYTES));
+  const half = Math.floor(bytes.length / 2);
+  const fd = fs.openSync(file, 'r');
+  fs.readSync(fd, bytes, 0, half, 0);
+  fs.readSync(fd, bytes, half, bytes.length - half, size - bytes.length + half);
+  fs.closeSync(fd);
+  return withoutColors(bytes.toString())
+    .split(/\r?\n/)
+    .filter((line) => line.trim() !== '');
+}
+
+function tooLong(): FaultlineError {
+  const limits = `${formatCount(RECORDED_OPERATIONS_MAX)} file operations, ${RECORDED_BYTES_MAX / 2 ** 20} MiB of writes and ${OUTPUT_BYTES_MAX / 2 ** 20} MiB of output`;
+  return badInput('record-too-long', `expected a workload of at most ${limits}, got more. Shorten it, or prepare its data with --set-up`);
+}

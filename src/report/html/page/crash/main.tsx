@@ -1,0 +1,72 @@
+/** The page of `faultline crash`: what was covered, and each finding with the file operations around its crash. */
+import { render, type VNode } from 'preact';
+import type { CrashFinding, RunSummary } from '../../../../core/index.ts';
+import { describeCoverage, factsOf, formatDuration, plural, readable } from '../../../words/index.ts';
+import { startPage } from '../start-page.ts';
+import '../style.css';
+import './style.css';
+
+void startPage<RunSummary & { readonly format: 1 }>({
+  decode: (bytes) => JSON.parse(new TextDecoder().decode(bytes)) as RunSummary & { readonly format: 1 },
+  show(run, root) {
+    document.title = `${readable(run.plan ?? '')}: ${run.outcome} (Faultline)`;
+    render(<Search run={run} />, root);
+    performance.mark('faultline-drawn');
+  },
+  command: 'faultline crash',
+});
+
+function Search({ run: { outcome, headline = '', crash, reproduce, durationMs = 0 } }: { readonly run: RunSummary }): VNode {
+  const { findings = [], doubts = [], notes = [], operations = 0 } = crash ?? {};
+  return (
+    <>
+      <header>
+        <b>faultline</b>
+        <span>crash</span>
+      </header>
+      <main>
+        <section class={`outcome ${outcome}`} aria-label="Outcome">
+          <p class="word">{outcome}</p>
+          <h1>{readable(headline)}</h1>
+          <p class="lede">
+            The workload made {plural(operations, 'file operation')}. The search covered {crash && describeCoverage(crash)}, in{' '}
+            {formatDuration(durationMs)}. {readable([...doubts, ...notes].join(' '))}
+          </p>
+          <p class="command">
+            <code>{readable(reproduce)}</code>
+          </p>
+        </section>
+        {findings.length === 0 ? null : <h2>What happened</h2>}
+        {findings.map((finding, i) => (
+          <FindingPanel key={finding.folder} finding={finding} number={i + 1} />
+        ))}
+      </main>
+    </>
+  );
+}
+
+function FindingPanel({ finding, number }: { readonly finding: CrashFinding; readonly number: number }): VNode {
+  return (
+    <details class="finding panel" open>
+      <summary>
+        <span class="flag">{number}</span>
+        <h3>{readable(finding.headline)}</h3>
+      </summary>
+      <dl class="crash">
+        {factsOf(finding).map(([label, lines]) => (
+          <div key={label}>
+            <dt>{label}</dt>
+            <dd class="mono">
+              {lines.map((line, i) => (
+                <p key={i} class={label === 'operations' && /(?:---|lost\)|\(fails\))$/.test(line) ? 'invalid' : ''}>
+                  {readable(line)}
+                </p>
+              ))}
+            </dd>
+          </div>
+        ))}
+      </dl>
+      {finding.report === undefined ? null : <a href={`finding-${number}/run/report.html`}>The history before and after the crash</a>}
+    </details>
+  );
+}

@@ -1,0 +1,71 @@
+/** The sentences about a search of crash points, for the terminal, the page and the other reporters. */
+import type { CrashFinding, CrashResult, RunSummary } from '../../core/index.ts';
+import { formatCount, plural } from './outcome.ts';
+
+const kindNames: Readonly<Record<string, string>> = { kill: 'kills', 'power-cut': 'power cuts', 'io-error': 'I/O errors' };
+
+/** A search as one run of a campaign. A kill that no real kill has confirmed is no violation. */
+export function summarizeCrashSearch(crash: CrashResult): Omit<RunSummary, 'seed' | 'reproduce'> {
+  const { findings, doubts, coveredPoints, points } = crash;
+  const lead = findings.find(({ isConfirmed }) => isConfirmed !== false);
+  const outcome = lead !== undefined ? 'violation' : findings.length + doubts.length > 0 ? 'inconclusive' : 'pass';
+  const share = coveredPoints === points ? `all ${plural(points, 'point')}` : `${formatCount(coveredPoints)} of ${plural(points, 'point')}`;
+  const headlines = {
+    pass: `The check passes after crashes at ${share}`,
+    inconclusive: 'No violation was proven, and not everything could be checked',
+  };
+  const others = findings.filter((finding) => finding !== lead).map(({ headline, reproduce }) => `${headline}. Again: ${reproduce}`);
+  const facts = (lead === undefined ? [] : factsOf(lead)).flatMap(([label, lines]) =>
+    label === 'operations' ? [] : `${label}: ${lines[0]}`,
+  );
+  const coverage = `Covered ${describeCoverage(crash)}.`;
+  return {
+    ...{ outcome, crash, ops: { ok: 0, fail: 0, info: 0 }, faults: [] },
+    checkers: { 'crash-points': { verdict: ({ pass: 'valid', violation: 'invalid', inconclusive: 'unknown' } as const)[outcome] } },
+    headline: outcome === 'violation' ? (lead?.headline ?? '') : headlines[outcome],
+    explanation: [...facts, ...others, ...doubts, coverage].join('\n'),
+    ...(crash.notes.length > 0 && { note: crash.notes.join('\n') }),
+    ...(lead && { leading: { checker: 'crash-points', rule: lead.rule, anomaly: lead.anomaly, title: 'the check fails after a crash' } }),
+  };
+}
+
+/** `40 of 91 points (kills at 91, power cuts at 40) in 312 different states`. */
+export function describeCoverage({ points, coveredPoints, coveredByKind, states }: CrashResult): string {
+  const kinds = Object.entries(coveredByKind).map(
+    ([kind, count]) => `${kindNames[kind]}${coveredPoints === points ? '' : ` at ${formatCount(count)}`}`,
+  );
+  const how = kinds.length === 0 ? '' : ` (${kinds.join(', ')})`;
+  return `${formatCount(coveredPoints)} of ${plural(points, 'point')}${how} in ${plural(states, 'different state')}`;
+}
+
+/** What a finding shows, by label. */
+export function factsOf(finding: CrashFinding): (readonly [label: string, lines: readonly string[]])[] {
+  const { lastLine, loss, models, isConfirmed, ending, output, reproduce } = finding;
+  const confirmation = isConfirmed ? 'by killing the program at this operation' : 'no: the check passed after real kills at this operation';
+  const failing = (fails: boolean): string[] => Object.keys(models ?? {}).filter((name) => models?.[name] === fails);
+  const passes = failing(false).length === 0 ? '' : `; passes at this point on ${failing(false).join(', ')}`;
+  const facts: (readonly [string, readonly string[]])[] = [
+    ['operations', operationLines(finding)],
+    ['last line', [lastLine ?? '(nothing was acknowledged)']],
+    ['least loss', loss.map((clause) => `the power cut ${clause}`)],
+    ['models', models === undefined ? [] : [`fails on ${failing(true).join(', ')}${passes}`]],
+    ['confirmed', isConfirmed === undefined ? [] : [confirmation]],
+    ['check', [`${ending}${output.length === 0 ? '' : ':'}`, ...output]],
+    ['again', [reproduce]],
+  ];
+  return facts.filter(([, lines]) => lines.length > 0);
+}
+
+function operationLines({ operations, point, kind, anomaly }: CrashFinding): string[] {
+  const width = `${operations.at(-1)?.number}`.length;
+  const lines = operations.map(({ number, text, isLost }) => {
+    const mark = isLost
+      ? `  (${anomaly.includes('missing') ? '' : 'partly '}lost)`
+      : kind === 'io-error' && number === point + 1
+        ? '  (fails)'
+        : '';
+    return `${`${number}`.padStart(width)}  ${text}${mark}`;
+  });
+  const crash = `${' '.repeat(width)}  --- ${kind.replace('-', ' ')} ---`;
+  return kind === 'io-error' ? lines : lines.toSpliced(operations.filter(({ number }) => number <= point).length, 0, crash);
+}
