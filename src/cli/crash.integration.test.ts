@@ -173,6 +173,7 @@ else: assert page[0] >= len(sys.stdin.readlines())`;
     ['the check fails without a crash', ['touch {dir}/a', 'cat {dir}/b'], /without a crash, but it exited with code 1.*\n {2}cat: /],
     ['the check fails before the workload', ['touch {dir}/a', 'cat {dir}/a'], /before the workload.*--set-up/],
     ['the lines are buffered', ['touch {dir}/a; echo 1; echo 2', 'ls {dir}'], /buffers its output/],
+    ['the lines come in blocks', ['seq 2000 | head -c 4096; touch {dir}/a; seq 9', 'ls {dir}'], /buffers its output/],
     ['a command has no folder', ['touch a', 'ls {dir}'], /--run: expected \{dir\}/],
     ['the set-up fails', ['touch {dir}/a', 'ls {dir}', '--set-up', 'ls {dir}/a'], /--set-up: expected exit code 0/],
     ['the kind is unknown', ['touch {dir}/a', 'ls {dir}', '--nemesis', 'powercut'], /power-cut/],

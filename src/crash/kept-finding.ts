@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { badInput, brief, type CrashFinding, capitalize, defined, describeOperation, orUndefined, parseJson } from '../core/index.ts';
 import { quote } from '../report/index.ts';
 import { runFiles } from '../store/index.ts';
-import { parsePlan } from '../suite/index.ts';
+import { parsePlan, readInputFile } from '../suite/index.ts';
 import type { Crash, Prober } from './prober.ts';
 import type { State } from './record.ts';
 import { DATA_FOLDER } from './sandbox.ts';
@@ -81,9 +81,12 @@ function shortened(text: string): string {
 /** Runs the check of a kept finding on a copy of its data. `check` replaces the stored command. */
 export async function repeatFinding(folder: string, work: string, signal: AbortSignal, check?: string): Promise<Verdict> {
   const file = join(folder, 'finding.json');
-  const { data } = stored.safeParse(parseJson(orUndefined(() => fs.readFileSync(file, 'utf8')) ?? ''));
-  if (data === undefined || !fs.existsSync(join(folder, 'data')) || !fs.existsSync(join(folder, 'lines.txt')))
+  if (['finding.json', 'lines.txt', 'data'].some((name) => !fs.existsSync(join(folder, name))))
     throw badInput('no-finding', `expected the folder of a finding, with finding.json, lines.txt and data, got "${folder}"`);
+  const json = parseJson(readInputFile(file));
+  const { data, error } = stored.safeParse(json);
+  const got = json === undefined ? 'no JSON' : `a wrong "${error?.issues[0]?.path.join('.')}"`;
+  if (data === undefined) throw badInput('no-finding', `expected a finding of format 1, got ${got}`, { file });
   const { subject, bootId, newBootId, limitMs } = data;
   const spec = 'plan' in subject ? { plan: parsePlan(JSON.stringify(subject.plan), file) } : subject;
   const trials = new Trials(subjectOf(check === undefined ? spec : { run: '', check }), work, undefined, bootId);

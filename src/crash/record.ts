@@ -1,7 +1,7 @@
 /** One recorded run, and the states that a crash can leave of it. Point n is the moment before the operation with the index n. */
 import { hash } from 'node:crypto';
 import { posix } from 'node:path';
-import { keepingAll } from '../cluster/disk-model/index.ts';
+import { BLOCK_BYTES, keepingAll } from '../cluster/disk-model/index.ts';
 import { type Inode, type RecordedCall, SECTOR_BYTES, type Trap, type VolumeCall } from '../cluster/fuse/index.ts';
 import { addTo, type FileOperation, type Ms, matchesOperation, patternOfFile, type System } from '../core/index.ts';
 import { DiskState } from './disk-state.ts';
@@ -83,6 +83,11 @@ export class CrashRecord {
     for (const { file, offset = 0, size = 0 } of this.operations) lengths.set(file, Math.max(lengths.get(file) ?? 0, offset + size));
     const before = [...this.#contents.values()].flat().map((call) => (call.type === 'write' ? call.bytes.length : 0));
     return [...before, ...lengths.values()].reduce((sum, length) => sum + length, 0);
+  }
+
+  /** Whether several lines were printed, and only in whole blocks until the last operation. States would then be ahead of their lines. */
+  get isOutputBuffered(): boolean {
+    return `${this.output}`.trim().includes('\n') && this.#points.every(({ printed }) => printed % BLOCK_BYTES === 0);
   }
 
   isCrashPoint(point: number): boolean {

@@ -90,11 +90,12 @@ const nothingTried = { operations: 0, points: 0, coveredPoints: 0, coveredByKind
 function requireUsable(record: CrashRecord, failure: string | undefined, isSystem: boolean): void {
   const what = isSystem ? 'expected the system to run without a fault, but the run' : '--run: expected exit code 0, but the workload';
   if (failure !== undefined) throw badInput('workload-failed', `${what} ${failure}`);
-  const first = Array.from({ length: record.end + 1 }, (_, point) => record.linesAt(point)).find(({ length }) => length > 0);
-  const isLate = first === record.output && first.toString().trim().includes('\n');
-  if (isSystem || record.end === 0 || !isLate) return;
+  if (isSystem || record.end === 0 || !record.isOutputBuffered) return;
   const advice = 'It probably buffers its output: flush it after each line, or start a C program with `stdbuf -oL`';
-  throw badInput('buffered-output', `--run: expected a line after each step, but all lines came after the last file operation. ${advice}`);
+  throw badInput(
+    'buffered-output',
+    `--run: expected a line after each step, but the lines came in blocks, or after the last file operation. ${advice}`,
+  );
 }
 
 class Search {

@@ -170,6 +170,7 @@ export class Trials {
   }
 
   async check(state: Omit<State, 'key'>, options: CheckOptions): Promise<Verdict> {
+    if (this.#isClosed) throw new Interrupted();
     const { folder, sandbox: idle } = this.#idle.pop() ?? { folder: this.#newFolder() };
     const sandbox = idle ?? this.#open(folder, false);
     const data = join(folder, 'data');
@@ -216,6 +217,7 @@ export class Trials {
   }
 
   #newFolder(): string {
+    if (this.#isClosed) throw new Interrupted();
     this.#folderCount += 1;
     const folder = join(this.#root, `${this.#folderCount}`);
     // Root may run nodes as another user.
