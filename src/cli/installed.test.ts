@@ -179,6 +179,8 @@ describe('the README and the page of commands', () => {
   // In the order of the pages, because most commands use the results of earlier ones.
   it.each(commands)('%s', async (command) => {
     if (command.endsWith(' run faultline/suite.yaml')) shorten(join(project, 'faultline', 'suite.yaml'));
+    if (command.includes(' counter.py '))
+      cpSync(join(project, 'node_modules/faultline/docs/crash/counter.py'), join(project, 'counter.py'));
     const { code, output } = await enter(command, { npx: command === commands[0] });
     expect(expectedCodes(command), `it ended with ${code}:\n${output}`).toContain(code);
   });
