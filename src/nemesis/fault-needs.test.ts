@@ -172,8 +172,9 @@ describe('file and log triggers', () => {
     [plain, fuse, 'file', { call: 'renam' }, 'a match with `call` (create, '],
     [plain, fuse, 'log', { text: 'a' }, 'a match with `line`'],
     [plain, processes, 'log', { line: 'a' }, undefined],
-    [whole, processes, 'file', { call: 'rename' }, 'needs FUSE disks'],
-    [whole, undefined, 'file', { call: 'rename' }, 'needs FUSE disks'],
+    [plain, processes, 'file', { call: 'rename' }, 'needs FUSE disks'],
+    [whole, processes, 'file', { call: 'rename' }, undefined],
+    [whole, undefined, 'file', { call: 'rename' }, undefined],
     // These may mean trace events.
     [whole, processes, 'file', { file: 'wal' }, undefined],
     [whole, undefined, 'log', { line: 'a' }, undefined],

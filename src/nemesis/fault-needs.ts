@@ -293,7 +293,8 @@ function unmetByTrigger(field: 'when' | 'until', when: When, support: FaultSuppo
   if (!('event' in when)) return undefined;
   const { system, trace, messages, isEncrypted } = support;
   const { event, match } = when;
-  if (filePatternOf(when) !== undefined) {
+  // Nodes may write trace events of this name.
+  if (filePatternOf(when) !== undefined && !trace) {
     const files = support.files();
     if (files === true) return undefined;
     return {
