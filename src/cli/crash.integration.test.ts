@@ -186,6 +186,11 @@ else: assert page[0] >= len(sys.stdin.readlines())`;
   it.each([
     ['nothing is written', ['ls {dir}', 'ls {dir}'], /changed nothing/],
     ['the check cannot fail', ['echo x >{dir}/a; echo done', 'ls {dir}'], /cannot fail/],
+    [
+      'an operation that is to fail does not come again',
+      ['mkdir once && echo x >{dir}/a; echo done', '! read -r x || grep x {dir}/a', '--nemesis', 'io-error'],
+      /did not repeat/,
+    ],
     ['nothing is tried', ['echo x >{dir}/a; echo done', '! read -r x || grep x {dir}/a', '--budget', '1ms'], /No point was tried/],
   ])('is inconclusive if %s', async (_, args, message) => {
     const { code, doubts } = await shell(...args);

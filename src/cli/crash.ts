@@ -36,6 +36,15 @@ export function crashCommand(): Command {
     .option('--open', 'open the report in a browser')
     .addOption(resultsOption())
     .addOption(reporterOption())
+    .addHelpText(
+      'after',
+      `
+The options from --binary to --seed apply only to --system, which by default has one node and 1.5s of load.
+
+Examples (docs/crash.md):
+  faultline crash --run 'node work.mjs {dir}' --check 'node check.mjs {dir}'
+  faultline crash --system etcd --budget 10m`,
+    )
     .action(async (finding: string | undefined, flags: CrashFlags) => {
       const { crash } = await import('./crash-search.ts');
       process.exitCode = await crash(finding, flags);

@@ -55,7 +55,7 @@ export class Prober {
       this.#readsBootId ||= verdict.hasReadBootId;
       if (verdict.status === 'late') this.#lateKeys.add(key);
       if (verdict.status === 'undecided') this.doubts.add(`A trial was not decided: ${verdict.why ?? `it ${verdict.ending}`}`);
-      if (verdict.status === 'skipped') this.notes.add(`Some states could not be tried: ${verdict.why}`);
+      if (verdict.status === 'skipped') this.doubts.add(`Some states could not be tried: ${verdict.why}`);
       return verdict;
     });
   }

@@ -16,7 +16,7 @@ export type Contents = ReadonlyMap<string, readonly VolumeCall[]>;
 export interface DurableMark {
   readonly disk: string;
   readonly printed: number;
-  /** What wrote until then, which is not crashed: the set-up of this disk, or the controller, since so many bytes were printed. */
+  /** No crash is tried while this writes: the set-up of the disk, or the module's `launch`, which began at `since` printed bytes. */
   readonly writer?: 'set-up' | { readonly since: number };
 }
 
@@ -42,7 +42,7 @@ export interface Step {
   readonly disk: DiskState;
   /** The file whose bytes or length it has changed. Undefined if it has changed a name. */
   readonly inode: Inode | undefined;
-  /** That of the file or of the names just before. */
+  /** The `mark` that the file, or the journal of names, had just before this operation. */
   readonly mark: number;
   /** Whether it has emptied the file, or begun to overwrite most of it. */
   readonly isInPlace: boolean;

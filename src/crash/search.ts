@@ -105,7 +105,7 @@ class Search {
   readonly #workloadLimitMs: Ms;
   readonly #points: readonly number[];
   readonly #covered: ReadonlyMap<CrashKind, Set<number>>;
-  /** By the length of the lines so far, which stands for a step of the workload: its first point at which a check hung. */
+  /** For each step of the workload, the first point at which a check hung. A step is known by the number of bytes printed before it. */
   readonly #hangs = new Map<number, number>();
   readonly #queue: Task[] = [];
   readonly #findings: CrashFinding[] = [];
@@ -221,7 +221,7 @@ class Search {
     return true;
   }
 
-  /** Runs the workload again, and lets the operation at this point fail. A write gets both errors at first, and then one in turn. */
+  /** Runs the workload again, and fails the operation at this point. If it needs space, the first of its kind gets both errors, and later ones alternate. */
   async #tryErrors(point: number, rank: number): Promise<boolean> {
     const prober = this.#prober;
     const { record, trials } = prober;
@@ -232,9 +232,13 @@ class Search {
         return trap && trials.together(() => trials.runWorkload({ trap, limitMs: this.#workloadLimitMs }));
       };
       const first = await run(true);
+      // At the end, and at the write-back of a mapping, the program makes no call that could fail.
       if (first === undefined) return true;
       const { record: again, hasSprung } = (first.hasSprung ? first : await run(false)) ?? first;
-      if (!hasSprung) return false;
+      if (!hasSprung) {
+        prober.doubts.add('Some operations could not be made to fail, because the workload did not repeat them.');
+        return false;
+      }
       const state = again.stateAt(again.end);
       const verdict: Verdict = await prober.probe({ point }, state);
       if (isFailure(verdict) ? !(await this.#causes.explainError(point, error, state, verdict)) : verdict.status !== 'pass') return false;

@@ -23,7 +23,7 @@ export interface Subject {
   limitFor(tookMs: Ms): Ms;
   readonly setUp: string | undefined;
   readonly workload: string;
-  /** `limitMs` of the result: when the command is killed. */
+  /** The command of a check with this limit, and the time after which that command is killed. */
   check(limitMs: Ms, crash: 'kill' | 'power-cut'): { readonly text: string; readonly limitMs: Ms };
   /** `code`: undefined if the check was killed. `why`: the line of the output that says most. */
   judge(code: number | undefined, output: readonly string[]): { readonly status: Status; readonly why: string | undefined };
