@@ -21,6 +21,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/system': ['src/state-machine', 'src/runtime', 'src/core'],
   'src/nemesis': ['src/cluster', 'src/network', 'src/core'],
   'src/application': ['src/suite', 'src/system', 'src/network', 'src/core'],
+  'src/images': ['src/core'],
   'src/store': ['src/core'],
   'src/findings': ['src/core'],
   'src/report': ['src/findings', 'src/core'],
