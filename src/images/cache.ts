@@ -5,7 +5,7 @@
 import * as fs from 'node:fs';
 import { homedir, hostname } from 'node:os';
 import { isAbsolute, join } from 'node:path';
-import { badInput, errorCode, type FaultlineError, messageOf, orUndefined } from '../core/index.ts';
+import { badInput, type FaultlineError, messageOf, orUndefined } from '../core/index.ts';
 import type { Image } from './image.ts';
 import { digestOf } from './manifests.ts';
 
@@ -60,7 +60,7 @@ export async function inWorkFolder<T>(act: (work: string) => Promise<T>): Promis
 }
 
 export function isCacheError(error: unknown): boolean {
-  return ['ENOSPC', 'EDQUOT', 'EROFS'].includes(errorCode(error) ?? '');
+  return /no space left on device|quota exceeded|read-only file system/.test(messageOf(error));
 }
 
 /** Removes the work folders of processes that have ended. */
@@ -76,6 +76,8 @@ export function sweep(): void {
 /** Empties the cache, except for fetches in progress. Returns how many images it held, and the bytes of their files. */
 export function cleanImages(): { readonly count: number; readonly bytes: number } {
   if (!fs.existsSync(cacheFolder())) return { count: 0, bytes: 0 };
+  // Only a writable folder can be moved.
+  for (const name of ['', ...namesIn(cacheFolder())]) orUndefined(() => fs.chmodSync(join(cacheFolder(), name), 0o700));
   sweep();
   const work = makeWorkFolder();
   const images = namesIn(cacheFolder()).filter((name) => name.startsWith('sha256-'));

@@ -67,13 +67,9 @@ export class Tree {
   async apply(file: string, diffId?: string): Promise<void> {
     const entries = await this.#stage(file, diffId);
     const isWhiteout = ({ name }: Entry) => name.includes('/.wh.');
-    // A folder replaces a link before whiteouts apply, or those inside the folder would strike the link's target.
-    for (const { name } of entries.filter(({ type }) => type === 'directory')) {
-      const path = join(this.root, this.#placeOf(name));
-      if (statOf(path)?.isSymbolicLink()) fs.unlinkSync(path);
-    }
-    // Whiteouts hide only lower layers, wherever they stand in their own.
-    for (const { name } of entries.filter(isWhiteout)) this.#whiteOut(name);
+    // Whiteouts hide only lower layers, wherever they stand in their own. So all of them are resolved before anything changes.
+    const names = new Set(entries.map(({ name }) => name));
+    for (const path of entries.filter(isWhiteout).flatMap(({ name }) => this.#hiddenBy(name, names))) remove(path);
     for (const entry of entries) if (!isWhiteout(entry)) this.#add(entry);
   }
 
@@ -144,14 +140,19 @@ export class Tree {
     return join(resolveInImage(this.root, dirname(name)), basename(name));
   }
 
-  #whiteOut(name: string): void {
-    // AUFS kept its own files in folders with such names.
-    if (dirname(name).includes('/.wh.')) return;
+  /** The paths on the host that a whiteout removes. `names` are the entries of its layer. */
+  #hiddenBy(name: string, names: ReadonlySet<string>): string[] {
     const hidden = basename(name).slice('.wh.'.length);
+    // AUFS kept its own files in folders with such names.
+    if (dirname(name).includes('/.wh.')) return [];
     if (['', '.', '..'].includes(hidden)) throw new Error(`the whiteout ${name} names no file`);
+    // Below a link that this layer replaces, there is nothing to hide: the link's target must stay.
+    for (let above = dirname(name); above !== '/'; above = dirname(above)) {
+      if (names.has(above) && statOf(join(this.root, this.#placeOf(above)))?.isSymbolicLink()) return [];
+    }
     const folder = join(this.root, resolveInImage(this.root, dirname(name)));
-    if (!statOf(folder)?.isDirectory()) return;
-    for (const child of hidden === '.wh..opq' ? fs.readdirSync(folder) : [hidden]) remove(join(folder, child));
+    if (!statOf(folder)?.isDirectory()) return [];
+    return (hidden === '.wh..opq' ? fs.readdirSync(folder) : [hidden]).map((child) => join(folder, child));
   }
 
   #add({ name, type, linkname, mode, uid, gid, mtime, staged }: Entry): void {

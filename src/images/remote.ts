@@ -95,7 +95,9 @@ function failure(source: string, output: string): FaultlineError {
   const said = readable(brief(/msg="(.*)"/.exec(last)?.[1]?.replaceAll('\\"', '"') ?? last, 500));
   // skopeo repeats the name of the image, whose words must not decide.
   const reason = said.replace(/\S*\/\S*/g, '');
-  if (/manifest unknown|name unknown|not found|denied|unauthorized|authentication required|does not resolve|no such image/i.test(reason)) {
+  if (
+    /manifest unknown|name unknown|not found|: 404|denied|unauthorized|authentication required|does not resolve|no such image/i.test(reason)
+  ) {
     return noImage(`expected the image at ${source}, got: ${said}. A private image needs \`skopeo login\`, and a path must begin with ./`);
   }
   const isUnreachable = /pinging|dial tcp|timed out|i\/o timeout|connection reset|too ?many ?requests|status:? (code )?5\d\d/i.test(reason);
