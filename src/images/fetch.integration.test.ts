@@ -2,6 +2,7 @@ import { execFile, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { build } from 'esbuild';
@@ -137,7 +138,9 @@ describe.skipIf(!hasPrograms && process.env['FAULTLINE_REQUIRE_PROGRAMS'] !== '1
     const reference = await registry.push(await buildImage(scratch('oci'), 't', { layers: layers(), compression: 'gzip' }), 'app:1');
     const program = await fetchProgram();
     fs.chmodSync(scratch(), 0o777);
-    const user = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : {};
+    const nobody = { uid: 65_534, gid: 65_534 };
+    // Only root can become nobody, and Node may be installed where nobody cannot reach it.
+    const user = spawnSync(process.execPath, ['--version'], nobody).status === 0 ? nobody : {};
     const options = { ...user, cwd: scratch(), env: { ...process.env, HOME: scratch(), XDG_RUNTIME_DIR: scratch() } };
     const run = async (file: string, ...args: string[]) => (await promisify(execFile)(file, args, options)).stdout.trim();
     const [root, twin] = await Promise.all([run(process.execPath, program, reference), run(process.execPath, program, reference)]);
@@ -161,11 +164,24 @@ describe.skipIf(!hasPrograms && process.env['FAULTLINE_REQUIRE_PROGRAMS'] !== '1
     expect((await fetched('app:1')).text).toBe('engine');
     expect(await fetched('docker-daemon:app:1')).toMatchObject({ text: 'engine', lines: [] });
     for (const name of ['other', 'docker-daemon:other']) await expect(fetched(name)).rejects.toMatchObject({ code: 'no-image' });
-    await expect(fetched('--help')).rejects.toMatchObject({ code: 'bad-image-name' });
+    for (const name of ['--help', 'app/', 'app 1']) await expect(fetched(name)).rejects.toMatchObject({ code: 'bad-image-name' });
     expect(fs.readFileSync(scratch('calls'), 'utf8').trim().split('\n')).toEqual([
       expect.stringContaining(`--src-daemon-host=unix://${scratch('engine.sock')} docker-daemon:${Id} dir:`),
       'inspect --raw docker://docker.io/library/other:latest',
     ]);
+  });
+
+  it('takes a registry that fails or limits requests for unreachable, but not one that refuses the user', async () => {
+    let status = 0;
+    const registry = createServer(({ url }, response) => response.writeHead(url === '/v2/' ? 200 : status, { 'Retry-After': '0' }).end());
+    await once(registry.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void registry.close());
+    const name = `127.0.0.1:${(registry.address() as AddressInfo).port}/denied/timeout`;
+    const codes = { 401: 'no-image', 403: 'no-image', 404: 'no-image', 429: 'registry-unreachable', 503: 'registry-unreachable' };
+    for (const [given, code] of Object.entries(codes)) {
+      status = Number(given);
+      await expect(fetched(name)).rejects.toMatchObject({ code });
+    }
   });
 
   it('says how to do without skopeo and zstd', async () => {

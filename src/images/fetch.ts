@@ -1,6 +1,6 @@
 import { mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { badInput, errorCode, FaultlineError, messageOf, readable } from '../core/index.ts';
+import { badInput, errorCode, FaultlineError, messageOf, readable, toError } from '../core/index.ts';
 import { cachedImage, inWorkFolder, isCacheError, recall, remember, storeImage, sweep, type Unpacked } from './cache.ts';
 import { type Image, readConfig } from './image.ts';
 import { resolveInImage, Tree } from './layers.ts';
@@ -91,7 +91,9 @@ async function unpack({ digest, config, layers }: Parts, progress: Progress): Pr
 function apply(tree: Tree, file: string, what: string, diffId?: string): Promise<void> {
   return tree.apply(file, diffId).catch((error: unknown) => {
     if (error instanceof FaultlineError || isCacheError(error)) throw error;
-    throw badImage(`expected ${what} to be a valid tar archive, plain, gzip or zstd, got: ${messageOf(error).replace(/\.$/, '')}`);
+    // Node 24 wraps an error of zlib in one without a message.
+    const reason = messageOf(error) || messageOf(toError(error).cause);
+    throw badImage(`expected ${what} to be a valid tar archive, plain, gzip or zstd, got: ${reason.replace(/\.$/, '')}`);
   });
 }
 

@@ -5,7 +5,7 @@ import { get } from 'node:http';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
-import { badInput, brief, errorCode, type FaultlineError, isJsonObject, messageOf, readable } from '../core/index.ts';
+import { badInput, brief, errorCode, type FaultlineError, isJsonObject, messageOf } from '../core/index.ts';
 import { inWorkFolder } from './cache.ts';
 import { chooseManifest, digestOf, JSON_BYTES_MAX, type Parts, partsOf, readJson } from './manifests.ts';
 import { fullName, noImage } from './references.ts';
@@ -13,7 +13,11 @@ import { fullName, noImage } from './references.ts';
 const INSPECT_TIMEOUT_MS = 30_000;
 const COPY_TIMEOUT_MS = 3_600_000;
 const LOOPBACK = /^docker:\/\/(localhost|127(\.\d+){3}|\[::1\])(:\d+)?\//;
-const NAME = /^(([a-z0-9][\w.-]*|\[[\da-f:]+\])(:\d+)?\/)?[a-z0-9][a-z0-9._/-]*(:\w[\w.-]*)?(@sha256:[\da-f]{64})?$/i;
+/** skopeo has one exit code for all failures, so its words tell them apart. */
+const ABSENT =
+  /manifest unknown|name unknown|not found|: 40[34]\b|denied|unauthorized|authentication required|does not resolve|no such image/i;
+const UNREACHABLE = /pinging|dial tcp|timed out|timeout|connection reset|too ?many ?requests|status ?(code)?:? (429|5\d\d)/i;
+const NAME = /^(([a-z0-9][\w.-]*|\[[\da-f:]+\])(:\d+)?\/)?[a-z0-9]+([._/-]+[a-z0-9]+)*(:\w[\w.-]*)?(@sha256:[\da-f]{64})?$/i;
 
 /** What a reference names at this moment. */
 export interface Remote {
@@ -82,8 +86,8 @@ function skopeo(args: string[], source: string, ...target: string[]): Promise<Bu
     execFile('setpriv', ['--pdeathsig=KILL', '--', 'skopeo', ...args, source, ...target], options, (error, stdout, stderr) => {
       if (error === null) return settle(stdout);
       const missing = errorCode(error) === 'ENOENT' ? 'setpriv' : error.code === 127 ? 'skopeo' : undefined;
-      if (missing === undefined)
-        return reject(failure(source, error.killed ? `timed out after ${timeout} ms` : `${stderr}` || error.message));
+      const output = error.killed ? `timed out after ${timeout} ms` : `${stderr}` || error.message;
+      if (missing === undefined) return reject(failure(source, output));
       const advice = `Run \`apt install ${missing.replace('setpriv', 'util-linux')}\`, or give ./image.tar after \`docker save -o image.tar NAME\``;
       reject(badInput('no-skopeo', `expected the program ${missing} on PATH, found none. ${advice}`));
     });
@@ -92,17 +96,15 @@ function skopeo(args: string[], source: string, ...target: string[]): Promise<Bu
 
 function failure(source: string, output: string): FaultlineError {
   const last = output.trim().split('\n').at(-1) ?? '';
-  const said = readable(brief(/msg="(.*)"/.exec(last)?.[1]?.replaceAll('\\"', '"') ?? last, 500));
+  const whole = /msg="(.*)"/.exec(last)?.[1]?.replaceAll('\\"', '"') ?? last;
   // skopeo repeats the name of the image, whose words must not decide.
-  const reason = said.replace(/\S*\/\S*/g, '');
-  if (
-    /manifest unknown|name unknown|not found|: 404|denied|unauthorized|authentication required|does not resolve|no such image/i.test(reason)
-  ) {
-    return noImage(`expected the image at ${source}, got: ${said}. A private image needs \`skopeo login\`, and a path must begin with ./`);
+  const reason = whole.replace(/\S*\/\S*/g, '');
+  const said = brief(whole.replace(/^Error parsing image name "[^"]*": /, ''), 500);
+  if (ABSENT.test(reason))
+    return noImage(`expected an image, got: ${said}. A private one needs \`skopeo login\`; a path begins with ./ or /`);
+  if (UNREACHABLE.test(reason) && source.startsWith('docker://')) {
+    return badInput('registry-unreachable', `expected an answer of the registry, got: ${said}. Check the network`);
   }
-  const isUnreachable = /pinging|dial tcp|timed out|i\/o timeout|connection reset|too ?many ?requests|status:? (code )?5\d\d/i.test(reason);
-  if (isUnreachable && source.startsWith('docker://'))
-    return badInput('registry-unreachable', `expected a registry, got: ${said}. Check the network`);
   return badInput('image-fetch', `expected skopeo to read the image, got: ${said}. Try \`skopeo inspect ${source}\``);
 }
 
