@@ -17,6 +17,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/cluster/namespaces': ['src/cluster/local', 'src/network', 'src/core'],
   'src/cluster/simulated': ['src/cluster/disk-model', 'src/cluster', 'src/network', 'src/runtime', 'src/core'],
   'src/suite': ['src/core'],
+  'src/compose': ['src/suite', 'src/core'],
   // What `import 'faultline/system'` gives a module of the user's: it may know nothing of the harness.
   'src/system': ['src/state-machine', 'src/runtime', 'src/core'],
   'src/nemesis': ['src/cluster', 'src/network', 'src/core'],

@@ -9,6 +9,11 @@ const MIB = 1024 * 1024;
  * or too large. The size is counted while reading, because a pipe has none.
  */
 export function readInputFile(file: string, maxMiB = 64): string {
+  return readInputText(file, maxMiB).replace(/\r(?!\n)/g, '\n');
+}
+
+/** Like `readInputFile`, but a carriage return without a line feed stays as it is. */
+export function readInputText(file: string, maxMiB: number): string {
   const chunks: Buffer[] = [];
   const buffer = Buffer.allocUnsafe(MIB);
   const descriptor = openSync(file, 'r');
@@ -26,7 +31,7 @@ export function readInputFile(file: string, maxMiB = 64): string {
   const mark = bytes.toString('hex', 0, 2);
   const text = new TextDecoder(mark === 'fffe' ? 'utf-16le' : mark === 'feff' ? 'utf-16be' : 'utf-8').decode(bytes);
   if (text.includes('\0')) throw new Error('the file contains NUL bytes; save it as UTF-8 text');
-  return text.replace(/\r(?!\n)/g, '\n');
+  return text;
 }
 
 /** How much of the path to a value that is too deep a message shows. */

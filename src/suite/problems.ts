@@ -1,4 +1,20 @@
-import { type Document, isAlias, isMap, isNode, isScalar, isSeq, Lexer, LineCounter, type Node, Parser, parseDocument } from 'yaml';
+import {
+  type Document,
+  isAlias,
+  isMap,
+  isNode,
+  isScalar,
+  isSeq,
+  Lexer,
+  LineCounter,
+  type Node,
+  type Pair,
+  type ParseOptions,
+  Parser,
+  parseDocument,
+  type SchemaOptions,
+  type ToJSOptions,
+} from 'yaml';
 import { badInput, type FaultlineError, formatLocation, messageOf, type SourceLocation } from '../core/index.ts';
 
 /** How many further problems an error lists after the first. */
@@ -52,7 +68,7 @@ export function errorOf(problems: readonly PlacedProblem[]): FaultlineError | un
 /** Adds the place in the file to each problem, and the path to its message. */
 export function placeProblems(
   problems: readonly Problem[],
-  kind: 'suite' | 'plan' | 'system',
+  kind: 'suite' | 'plan' | 'system' | 'compose',
   placeOf: (path: Path, at?: 'key') => SourceLocation,
 ): PlacedProblem[] {
   return problems.map(({ code, message, path, at }) => ({
@@ -107,11 +123,12 @@ export interface SourceDocument {
   placeOf(path: Path, at?: 'key'): SourceLocation;
 }
 
-export function readDocument(text: string, file: string): SourceDocument {
+/** `dialect` holds options of the YAML library, for files whose format another program defines. */
+export function readDocument(text: string, file: string, dialect: ParseOptions & SchemaOptions & ToJSOptions = {}): SourceDocument {
   const excess = findExcess(text, file);
   if (excess !== undefined) return { value: undefined, problems: [excess], placeOf: () => ({ file }) };
   const lines = new LineCounter();
-  const document = parseDocument(text, { lineCounter: lines, prettyErrors: false });
+  const document = parseDocument(text, { ...dialect, lineCounter: lines, prettyErrors: false });
   const place = (offset: number): SourceLocation => {
     const { line, col } = lines.linePos(offset);
     return { file, line, column: col };
@@ -121,7 +138,7 @@ export function readDocument(text: string, file: string): SourceDocument {
     message: `expected YAML, got: ${message}`,
     place: place(pos[0]),
   }));
-  const plain = problems.length > 0 ? { value: undefined } : toPlain(document);
+  const plain = problems.length > 0 ? { value: undefined } : toPlain(document, dialect);
   if ('error' in plain) problems.push({ code: 'suite-syntax', message: `expected YAML, got: ${plain.error}`, place: place(0) });
   return {
     value: 'value' in plain ? plain.value : undefined,
@@ -149,9 +166,9 @@ function findExcess(text: string, file: string): PlacedProblem | undefined {
 }
 
 /** Only this conversion finds unresolved aliases, and aliases that would grow without bound. */
-function toPlain(document: Document): { value: unknown } | { error: string } {
+function toPlain(document: Document, options: ToJSOptions): { value: unknown } | { error: string } {
   try {
-    return { value: document.toJS() };
+    return { value: document.toJS(options) };
   } catch (error) {
     return { error: messageOf(error) };
   }
@@ -162,7 +179,11 @@ function offsetOf(document: Document, path: Path, at: 'key' | undefined): number
   let offset = node?.range?.[0] ?? 0;
   for (const [i, step] of path.entries()) {
     if (node !== null && isAlias(node)) node = node.resolve(document) ?? null;
-    const found = isMap(node) ? pairOf(node.items, step) : isSeq(node) ? { key: undefined, value: node.items[Number(step)] } : undefined;
+    const found = isMap(node)
+      ? pairOf(document, node, step)
+      : isSeq(node)
+        ? { key: undefined, value: node.items[Number(step)] }
+        : undefined;
     if (found === undefined) return offset;
     const keyOffset = isNode(found.key) ? found.key.range?.[0] : undefined;
     node = isNode(found.value) ? found.value : null;
@@ -172,6 +193,13 @@ function offsetOf(document: Document, path: Path, at: 'key' | undefined): number
   return offset;
 }
 
-function pairOf(pairs: readonly { key: unknown; value: unknown }[], name: string | number): { key: unknown; value: unknown } | undefined {
-  return pairs.find(({ key }) => isScalar(key) && String(key.value) === String(name));
+/** The pair of this key in a map, or else in the first map merged into it with `<<` that has the key. `seen` ends circular merges. */
+function pairOf(document: Document, source: unknown, name: string | number, seen = new Set<unknown>()): Pair | undefined {
+  const node = isAlias(source) ? source.resolve(document) : source;
+  if (seen.has(node)) return undefined;
+  seen.add(node);
+  if (isSeq(node)) return node.items.map((item) => pairOf(document, item, name, seen)).find((pair) => pair !== undefined);
+  if (!isMap(node)) return undefined;
+  const own = (wanted: string): Pair | undefined => node.items.find(({ key }) => isScalar(key) && String(key.value) === wanted);
+  return own(String(name)) ?? pairOf(document, own('<<')?.value, name, seen);
 }
