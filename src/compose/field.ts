@@ -1,13 +1,11 @@
 /** A Compose file as a tree of fields. A field reads its value as the type that the caller expects, and throws bad input with its place. */
 import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
-import type { ScalarTag, Tags } from 'yaml';
 import { badInput, didYouMean, isJsonObject, messageOf } from '../core/index.ts';
 import { errorOf, nestingProblem, type Path, type Problem, placeProblems, readDocument, SUITE_DEPTH_MAX, show } from '../suite/index.ts';
+import { goYaml } from './go-yaml.ts';
 import { harmlessValues, keys, type Section } from './keys.ts';
 import { interpolate, readText, type Variables } from './variables.ts';
-
-const ALIASES_MAX = 10_000;
 
 interface Source {
   readonly folder: string;
@@ -20,41 +18,13 @@ interface Source {
 
 /** The root of the file. Texts are interpolated when they are read, with the values that `variables` has then. */
 export function readFields(file: string, variables: Variables): Field {
-  const customTags = (tags: Tags): Tags => [
-    ...goScalars,
-    ...tags.filter((tag) => typeof tag === 'string' || !/:(int|float)$/.test(tag.tag)),
-  ];
-  const dialect = { merge: true, stringKeys: true, resolveKnownTags: false, maxAliasCount: ALIASES_MAX, customTags };
-  const document = readDocument(readText(file).replace(/\r(?!\n)/g, '\n'), file, dialect);
+  const document = readDocument(readText(file).replace(/\r(?!\n)/g, '\n'), file, goYaml);
   const [syntax] = document.problems;
   if (syntax !== undefined) throw badInput('compose-syntax', syntax.message, syntax.place);
   const problems = [nestingProblem(document.value, SUITE_DEPTH_MAX) ?? []].flat();
   const error = (): Error | undefined => errorOf(placeProblems(problems, 'compose', document.placeOf));
   if (problems.length > 0) throw error();
   return new Field(document.value, [], { folder: dirname(resolve(file)), variables, problems, error });
-}
-
-/** Compose's YAML library has numbers of its own, such as 0777 and 1_000. A date, or a number that Go prints in another way, becomes NaN. */
-const goScalars: ScalarTag[] = [
-  {
-    tag: 'tag:yaml.org,2002:timestamp',
-    default: true,
-    test: /^\d{4}-\d\d?-\d\d?(?:(?:[Tt]| +)\d\d?:\d\d?:\d\d?(?:[.,]\d+)?(?:Z|[-+]\d\d:\d\d)?)?$/,
-    resolve: () => Number.NaN,
-  },
-  { tag: 'tag:yaml.org,2002:float', default: true, test: /^[-+.\d][-+.\w]*$/, resolve: goNumber },
-];
-
-function goNumber(text: string): number | string {
-  const [, sign, digits = ''] = /^([-+]?)(.*)$/.exec(text.replaceAll('_', '')) ?? [];
-  const isWhole = /^(?:0x[\da-f]+|0o?[0-7]+|0b[01]+|0|[1-9]\d*)$/i.test(digits);
-  if (!isWhole && !/^(?:\.\d+|\d+\.?\d*)(?:e[-+]?\d+)?$/i.test(digits))
-    return /^(?:\.inf|\.nan|0[bo][-+]\d+)$/i.test(digits) ? Number.NaN : text;
-  const size = Number(isWhole ? digits.replace(/^0(?=\d)/, '0o') : digits);
-  if (size === Number.POSITIVE_INFINITY && !isWhole) return text;
-  if (isWhole && !Number.isSafeInteger(size)) return /^[1-9]\d*$/.test(text) && BigInt(text) < 2n ** 64n ? text : Number.NaN;
-  const isPlain = size === 0 ? sign !== '-' : isWhole || (size >= 1e-4 && size < 1e6);
-  return isPlain && !/^\..*_/.test(text) ? (sign === '-' ? -size : size) : Number.NaN;
 }
 
 export class Field {

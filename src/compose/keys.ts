@@ -21,6 +21,7 @@ export const keys: Readonly<Record<Section, { readonly used?: string; readonly i
     ignored: 'priority gw_priority',
     refused: 'ipv6_address link_local_ips mac_address interface_name driver_opts',
   },
+  network: { ignored: 'name driver_opts ipam external internal enable_ipv4 enable_ipv6 attachable labels', refused: 'driver' },
   port: { used: 'target protocol', ignored: 'published host_ip mode name app_protocol' },
   dependency: { used: 'condition required', ignored: 'restart' },
   healthcheck: { used: 'test disable interval retries start_period', ignored: 'timeout start_interval' },
@@ -44,6 +45,7 @@ export type Section =
   | 'service'
   | 'envFile'
   | 'attachment'
+  | 'network'
   | 'port'
   | 'dependency'
   | 'healthcheck'
@@ -59,4 +61,4 @@ export type Section =
 
 /** The values of refused keys that ask for nothing special and are accepted, as KEY=VALUE. */
 export const harmlessValues: RegExp =
-  /^(?:\w+=(?:false)?|network_mode=(?:bridge|default)|ipc=(?:private|shareable)|cgroup=private|runtime=runc|mode=(?:replicated|global)|driver=local)$/;
+  /^(?:\w+=(?:false)?|network_mode=(?:bridge|default)|ipc=(?:private|shareable)|cgroup=private|runtime=runc|mode=(?:replicated|global)|driver=(?:local|bridge|overlay))$/;

@@ -86,12 +86,18 @@ function grantOf(item: Field, root: Field, kind: string): ComposeMount {
   const common = { target: posix.resolve(kind === 'secrets' ? '/run/secrets' : '/', path), isReadOnly: true } as const;
   const definition = declared(item, root, kind, name).checked('secret');
   const [file, variable, content] = ['file', 'environment', 'content'].map((key) => definition.at(key).given);
-  if ([file, variable, content].filter(Boolean).length !== 1) definition.expected('one of file, environment and content');
+  // `checked` has refused an external one.
+  if (definition.at('external').isMap || definition.at('external').given?.flag()) return { type: 'tmpfs', ...common };
+  if ([file, variable, content].filter(Boolean).length !== 1) definition.fail('expected exactly one of file, environment and content');
   if (file !== undefined) return { type: 'bind', source: bindSource(file, file.text()), ...common };
   const mode = item.isMap ? item.at('mode').given : undefined;
   if (mode && Number.parseInt(mode.scalar(), typeof mode.value === 'string' ? 8 : 10) & 0o111) mode.refuse('an executable "mode"');
   const text = variable === undefined ? definition.at('content').text() : root.source.variables.get(variable.text());
-  return { type: 'text', text: text ?? definition.fail(`expected a value for the variable ${variable?.text()}`), ...common };
+  return {
+    type: 'text',
+    text: text || definition.fail(`expected a value for ${variable ? `the variable ${variable.text()}` : 'content'}`),
+    ...common,
+  };
 }
 
 /** The definition, at the top of the file, of what `user` refers to. */

@@ -100,7 +100,7 @@ type Dependency = { item: Field; target: string; alias?: string; condition: Comp
 function dependenciesOf(service: Field): Dependency[] {
   const field = service.at('depends_on');
   const short = [...service.at('links').items(), ...(field.isMap ? [] : field.items())].map((item): Dependency => {
-    const [, target = '', alias] = item.match(item.path.at(-2) === 'links' ? /^([^:]+)(?::([^:]+))?$/ : /^(.+)$/, 'a service');
+    const [, target = '', alias] = item.match(item.path.at(-2) === 'links' ? /^([^:]+)(?::([\w.-]+))?$/ : /^(.+)$/, 'a service');
     return { item, target, ...(alias !== undefined && { alias }), condition: 'started', isRequired: true };
   });
   const long = (field.isMap ? field.entries() : []).map(([target, item]): Dependency => {

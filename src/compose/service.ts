@@ -49,12 +49,17 @@ export function serviceOf(name: string, service: Field, root: Field, project: st
   deploy.at('resources').checked('resources').at('reservations').checked('reservations');
   const text = (key: string): string | undefined => service.at(key).optionalText();
   const buildContext = contextOf(service.at('build'));
-  if (buildContext === undefined && text('image') === undefined) service.fail('expected "image" or "build", got neither');
+  // A refused key such as `extends` may be what supplies the image.
+  if ((buildContext ?? text('image')) === undefined && service.source.problems.length === 0)
+    service.fail('expected "image" or "build", got neither');
   const { aliases, address } = networksOf(service.at('networks'), root);
+  const replicas = replicasOf(service);
+  if ((replicas ?? 1) > 1 && (address ?? text('container_name')) !== undefined)
+    service.fail(`expected one replica with "container_name" or "ipv4_address", got ${replicas}`);
   return {
     image: text('image') ?? `${project}-${name}`,
     environment: environmentOf(service),
-    aliases: [name, text('container_name') ?? name, text('hostname') ?? name, ...aliases],
+    aliases: [name, ...[service.at('container_name'), service.at('hostname'), ...aliases].flatMap(hostNameOf)],
     tcpPorts: [...new Set(['ports', 'expose'].flatMap((key) => service.at(key).items().flatMap(tcpPortsOf)))],
     mounts: mountsOf(service, root),
     ...defined({
@@ -68,7 +73,7 @@ export function serviceOf(name: string, service: Field, root: Field, project: st
       address,
       healthCheck: service.at('healthcheck').given && healthCheckOf(service.at('healthcheck').checked('healthcheck')),
       restart: restartOf(deploy.at('restart_policy').given?.checked('restartPolicy').at('condition') ?? service.at('restart')),
-      replicas: replicasOf(service),
+      replicas,
     }),
   };
 }
@@ -80,18 +85,32 @@ export function replicasOf(service: Field): number | undefined {
 
 function contextOf(build: Field): string | undefined {
   if (build.given === undefined) return undefined;
-  const context = (build.isMap ? build.at('context') : build).optionalText() ?? '.';
+  const field = build.isMap ? build.at('context') : build;
+  const context = (field.given?.text() ?? '.') || field.expected('a folder');
   return /:\/\/|^git@|^github\.com\//.test(context) ? context : build.hostPath(context);
 }
 
-function networksOf(networks: Field, root: Field): { aliases: string[]; address: string | undefined } {
+function networksOf(networks: Field, root: Field): { aliases: Field[]; address: string | undefined } {
   const attached = networks.isMap ? networks.entries() : networks.items().map((item) => [item.text(), item] as const);
-  for (const [name, field] of attached) if (name !== 'default') declared(field, root, 'networks', name);
+  for (const [name, field] of attached.length > 0 ? attached : [['default', networks] as const]) {
+    const network = (name === 'default' ? root.at('networks').at(name) : declared(field, root, 'networks', name)).checked('network');
+    // The flag has no effect here, but Compose refuses a file in which it is empty.
+    network.at('internal').given?.flag();
+  }
   const options = networks.isMap ? attached.map(([, field]) => field.checked('attachment')) : [];
   const [address, second] = options.map((field) => field.at('ipv4_address')).filter((field) => field.optionalText() !== undefined);
   if (address !== undefined && !isIPv4(address.text())) address.expected('an IPv4 address');
   second?.refuse('a second "ipv4_address"');
-  return { aliases: options.flatMap((field) => field.at('aliases').items()).map((alias) => alias.text()), address: address?.text() };
+  return { aliases: options.flatMap((field) => field.at('aliases').items()), address: address?.text() };
+}
+
+function hostNameOf(field: Field): string[] {
+  const name = field.optionalText();
+  return name === undefined
+    ? []
+    : /^[\w.-]+$/.test(name)
+      ? [name]
+      : field.expected('a name of letters, digits, dots, dashes and underscores');
 }
 
 function environmentOf(service: Field): Record<string, string> {
@@ -119,13 +138,17 @@ function environmentOf(service: Field): Record<string, string> {
 
 function tcpPortsOf(item: Field): number[] {
   const port = item.isMap ? item.checked('port').at('target') : item;
+  const isPublished = item.path.at(-2) === 'ports';
+  if (!isPublished && port.scalar().includes(':')) port.expected('a port of the container only');
   const form = /^(?:(?:(?:\[[\da-f:.]+\]|[\da-f:.]*):)?(?:\d+(?:-\d+)?)?:)?(\d+)(?:-(\d+))?(?:\/(tcp|udp|sctp)?)?$/i;
   const [, first, last = first, suffix] = port.match(form, 'a port like 80, 8080:80 or 9000-9005/udp');
   const count = Number(last) - Number(first) + 1;
   if (count < 1 || Number(first) < 1 || Number(last) > 65_535) port.expected('ports from 1 to 65535');
   if (((item.isMap ? item.at('protocol').optionalText() : suffix) ?? 'tcp').toLowerCase() !== 'tcp') return [];
   if (count > RANGE_PORTS_MAX) port.refuse(`a range of more than ${RANGE_PORTS_MAX} ports`);
-  return Array.from({ length: count }, (_, i) => Number(first) + i);
+  const ports = Array.from({ length: count }, (_, i) => Number(first) + i);
+  // Compose sorts a published range as texts.
+  return isPublished ? ports.sort() : ports;
 }
 
 function wordsOf(field: Field): string[] | undefined {

@@ -46,7 +46,7 @@ export function readEnvFile(file: string, into: Map<string, string>, outer: Look
   const text = readText(file);
   const lookup: Lookup = (name) => outer(name) ?? into.get(name);
   const statement =
-    /[ \t\r\n]+|#[^\n]*|(?:export[ \t]+)?([\p{L}\p{N}_.[\]-]+)[ \t]*(?:(\r?\n|$)|[=:][ \t]*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|(?![ \t"'\v\f\u0085\u00a0])([^\n]*)))/suy;
+    /[ \t\r\n]+|#[^\n]*|(?:export[ \t]+)?(?!export\s)([\p{L}\p{N}_.[\]-]+)[ \t]*(?:(\r?\n|$)|[=:][ \t]*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|(?![ \t"'\v\f\u0085\u00a0])([^\n]*)))/suy;
   const fail = (message: string, offset: number): never => {
     throw badInput('compose-env-file', message, placeAt(file, text, offset));
   };
@@ -55,7 +55,7 @@ export function readEnvFile(file: string, into: Map<string, string>, outer: Look
     // The line is not shown, because it may hold a password.
     const [, name, lineEnd, double, single, bare] = statement.exec(text) ?? fail('expected NAME=value, with every quote closed', offset);
     if (name === undefined) continue;
-    if (lineEnd === '' && outer(name) !== undefined) fail(`expected a line end after ${name}, without which Compose skips it`, offset);
+    if (lineEnd === '') fail('expected a value or a line end after this name, without which Compose misreads it', offset);
     try {
       const template =
         double?.replace(/\\(0\d{0,3}|.)/gs, unescaped) ?? bare?.split(' #')[0]?.replace(/(?<!\p{White_Space})\p{White_Space}+$/u, '');

@@ -9,7 +9,17 @@ export { reservedNames } from './check-steps.ts';
 export { isPlanFile, nestingProblem, readInputFile, readInputText } from './input-file.ts';
 export { loadSuite, modulesOfSuite, parseSuite, suiteFaultError, systemsOfSuite } from './load-suite.ts';
 export { parsePlan, planFaultError } from './parse-plan.ts';
-export { errorOf, type FaultProblem, type Path, type Problem, placeProblems, readDocument, SUITE_DEPTH_MAX, show } from './problems.ts';
+export {
+  errorOf,
+  type FaultProblem,
+  type Path,
+  type Problem,
+  placeProblems,
+  readDocument,
+  SUITE_DEPTH_MAX,
+  show,
+  type YamlDialect,
+} from './problems.ts';
 export type { KnownModule, KnownNames, Suite, SuiteEntry } from './suite.ts';
 export { suiteJsonSchema } from './suite-schema.ts';
 export { isLikePath, isModulePath, moduleFrom } from './system-module.ts';

@@ -123,12 +123,15 @@ export interface SourceDocument {
   placeOf(path: Path, at?: 'key'): SourceLocation;
 }
 
-/** `dialect` holds options of the YAML library, for files whose format another program defines. */
-export function readDocument(text: string, file: string, dialect: ParseOptions & SchemaOptions & ToJSOptions = {}): SourceDocument {
+/** For files whose format another program defines: options of the YAML library, and a step that may change nodes or add errors. */
+export type YamlDialect = ParseOptions & SchemaOptions & ToJSOptions & { readonly adjust?: (document: Document, text: string) => void };
+
+export function readDocument(text: string, file: string, dialect: YamlDialect = {}): SourceDocument {
   const excess = findExcess(text, file);
   if (excess !== undefined) return { value: undefined, problems: [excess], placeOf: () => ({ file }) };
   const lines = new LineCounter();
   const document = parseDocument(text, { ...dialect, lineCounter: lines, prettyErrors: false });
+  dialect.adjust?.(document, text);
   const place = (offset: number): SourceLocation => {
     const { line, col } = lines.linePos(offset);
     return { file, line, column: col };
