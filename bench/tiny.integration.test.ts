@@ -34,6 +34,7 @@ const tinyRuns: Readonly<Record<string, TinyRun>> = {
     mayFail: true,
   },
   'bench:crash': { args: ['--steps=10', '--rounds=1'], prints: /of a check that starts Node.*[\d.]+ times as long/s },
+  'bench:images': { args: ['--rounds=1'], prints: /busybox, command: \d+ ms with an image/ },
   'bench:gate': {
     args: ['--right=0', '--slow=0', '--wrong=1', '--seeds=1', '--repeat=1'],
     prints: /with a bug: [01] of 1 gates right/,

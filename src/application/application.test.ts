@@ -7,7 +7,7 @@ import { layoutOf, type NodeLaunch, serviceOf } from '../core/index.ts';
 import { builtInSystems } from '../registry/index.ts';
 import { readApplication } from '../suite/index.ts';
 import { resolveApplication } from './index.ts';
-import { fill, parametersOf, wordsOf } from './templates.ts';
+import { fill, literally, parametersOf, wordsOf } from './templates.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'faultline-application-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -27,15 +27,15 @@ invariants:
   paid once: { once: pay, query: { service: db, sql: select id from debits } }
 `;
 
-function load(text: string | Buffer) {
+async function load(text: string | Buffer) {
   const file = join(folder, 'shop.yaml');
   writeFileSync(file, text);
-  return resolveApplication(readApplication(file), file, builtInSystems).system;
+  return (await resolveApplication(readApplication(file), file, builtInSystems)).system;
 }
 
 describe('a system with services', () => {
-  it('has each service after those that it needs, and no node for a job', () => {
-    const { nodes, services = [] } = layoutOf(load(shop)) ?? {};
+  it('has each service after those that it needs, and no node for a job', async () => {
+    const { nodes, services = [] } = layoutOf(await load(shop)) ?? {};
     expect(nodes).toEqual(['db-1', 'db-2', 'db-3', 'api-1', 'api-2']);
     expect(services.map(({ name, runs, takesClients, hasLeader }) => [name, runs, takesClients, hasLeader])).toEqual([
       ['db', 'server', false, true],
@@ -44,7 +44,7 @@ describe('a system with services', () => {
     ]);
   });
 
-  it('fills in the addresses on which faults strike', () => {
+  it('fills in the addresses on which faults strike', async () => {
     const otherPorts = { clientPeers: { 'db-1': '127.0.0.1:9' }, clientAddresses: {}, statusAddresses: {} };
     const launch = {
       node: 'api-2',
@@ -55,7 +55,7 @@ describe('a system with services', () => {
       config: {},
       otherPorts,
     };
-    expect(serviceOf(load(shop), 'api-2').nodes.launch(launch as unknown as NodeLaunch)).toEqual({
+    expect(serviceOf(await load(shop), 'api-2').nodes.launch(launch as unknown as NodeLaunch)).toEqual({
       file: 'node',
       args: ['my server.mjs', '--port', '1'],
       cwd: folder,
@@ -64,16 +64,16 @@ describe('a system with services', () => {
     });
   });
 
-  it('judges convergence for each service', () => {
-    const { converged, describeApart } = load(shop).probes;
+  it('judges convergence for each service', async () => {
+    const { converged, describeApart } = (await load(shop)).probes;
     const bodies = (data: string) => new Map(Object.entries({ 'db-1': { data: 'a' }, 'db-2': { data }, 'api-1': 1, 'api-2': 2 }));
     expect([converged(bodies('a')), converged(bodies('b'))]).toEqual([true, false]);
     expect(describeApart?.(bodies('b'))).toMatch(/^in db, /);
   });
 
-  it('is the same as Windows saves it', () => {
+  it('is the same as Windows saves it', async () => {
     const saved = Buffer.from(`\uFEFF${shop.replaceAll('\n', '\r\n')}`, 'utf16le');
-    expect(layoutOf(load(saved))).toEqual(layoutOf(load(shop)));
+    expect(layoutOf(await load(saved))).toEqual(layoutOf(await load(shop)));
   });
 
   it.each([
@@ -94,9 +94,9 @@ describe('a system with services', () => {
     ['select id from', 'select id, sum from', 13, 'in quotes'],
     ['once: pay, query: { service: db, sql: select id', 'always: { service: db, sql: select count(*)', 13, 'got a count'],
     ['once: pay, ', '', 13, 'one of `once`, `always` and `eventually`'],
-  ])('refuses %s changed to %s, with its line', (old, changed, line, words) => {
+  ])('refuses %s changed to %s, with its line', async (old, changed, line, words) => {
     const error = { exitCode: 254, place: expect.objectContaining({ line }), message: expect.stringContaining(words) };
-    expect(() => load(shop.replace(old, changed))).toThrow(expect.objectContaining(error));
+    await expect(load(shop.replace(old, changed))).rejects.toThrow(expect.objectContaining(error));
   });
 });
 
@@ -110,4 +110,12 @@ describe('a generated value', () => {
       { seed: 1 },
     );
   });
+});
+
+it('a text of a Compose file has no placeholders', () => {
+  const text = fc.array(fc.constantFrom('{', '}', '$', 'port', 'db.url', ' ')).map((parts) => parts.join(''));
+  fc.assert(
+    fc.property(text, (each) => fill(literally(each), {}) === each),
+    { seed: 1, numRuns: 2000 },
+  );
 });

@@ -9,6 +9,7 @@ import {
   jsonOrText,
   messageOf,
   type NodeId,
+  type ProbeCommand,
 } from '../core/index.ts';
 import { createClientConnection } from '../network/index.ts';
 import type { CallDefinition, CallValues, Computed } from '../system/index.ts';
@@ -20,6 +21,7 @@ export const callKinds: readonly Exclude<keyof CallDefinition, 'service' | 'body
   'sql',
   'redis',
   'command',
+  'exec',
   'call',
 ];
 /** The placeholders that tell a program where to dial. */
@@ -71,10 +73,12 @@ export class Caller {
     if (call.sql !== undefined) return this.#transaction([given(call.sql)].flat(), call.isolation, values);
     const { redis } = call;
     if (redis !== undefined) return this.#inSession((session) => session.query(wordsOf(given(redis)).map((word) => fill(word, values))));
-    const { host, port } = await this.#address();
+    const { host, port } = call.exec === undefined ? await this.#address() : this.#ownAddress();
     const place = { node: this.#node, host, port, url: this.#options.urlAt(`${host}:${port}`) };
+    const all = { ...values, ...partsOf(`${host}:${port}`), ...place };
+    if (call.exec !== undefined) return this.#run({ ...programOf(given(call.exec), all), inContainer: true });
     if (call.command === undefined) return call.call?.(values, { ...place, signal: this.#closing.signal });
-    return this.#run(programOf(given(call.command), { ...values, ...partsOf(`${host}:${port}`), ...place }, this.#options.folder));
+    return this.#run(programOf(given(call.command), all, this.#options.folder));
   }
 
   /** Also ends a call that is open. */
@@ -152,15 +156,25 @@ export class Caller {
     return session;
   }
 
-  async #run({ file, args, cwd = '.' }: ReturnType<typeof programOf>): Promise<unknown> {
-    const { processEnv } = this.#options.context;
-    if (processEnv === undefined) throw new CallFailure('bad-request', 'a command cannot be simulated');
+  async #run(program: ProbeCommand): Promise<unknown> {
+    const { commandFor } = this.#options.context;
+    if (commandFor === undefined) throw new CallFailure('bad-request', 'a command cannot be simulated');
     const { execa } = await import('execa');
-    const how = { cwd, env: processEnv, cancelSignal: this.#closing.signal, killSignal: 'SIGKILL', maxBuffer: OUTPUT_BYTES_MAX } as const;
-    const { exitCode, stdout, stderr, shortMessage, isMaxBuffer } = await execa(file, args, { ...how, reject: false, stdin: 'ignore' });
-    if (exitCode === undefined || isMaxBuffer) throw new CallFailure('internal', shortMessage);
+    const command = commandFor(this.#node, program);
+    if (command === undefined) throw new CallFailure('refused');
+    const { file, args, cwd = '.', env = {} } = command;
+    const how = { cwd, env, cancelSignal: this.#closing.signal, killSignal: 'SIGKILL', maxBuffer: OUTPUT_BYTES_MAX } as const;
+    const { exitCode, signal, stdout, stderr, shortMessage, isMaxBuffer } = await execa(file, args, {
+      ...how,
+      reject: false,
+      stdin: 'ignore',
+    });
+    // A command in a container is killed with its node.
+    if (program.inContainer === true && signal !== undefined && !isMaxBuffer) throw new CallFailure('reset');
+    if (exitCode === undefined || isMaxBuffer)
+      throw new CallFailure('internal', isMaxBuffer ? `${program.file} wrote more than ${OUTPUT_BYTES_MAX} bytes` : shortMessage);
     if (exitCode !== 0)
-      throw new CallFailure(`exit-${exitCode}`, `${file} exited with ${exitCode}: ${stderr.trim().split('\n').at(-1)}`, exitCode);
+      throw new CallFailure(`exit-${exitCode}`, `${program.file} exited with ${exitCode}: ${stderr.trim().split('\n').at(-1)}`, exitCode);
     const output = jsonOrText(stdout);
     return Array.isArray(output)
       ? output
@@ -168,6 +182,13 @@ export class Caller {
           .split('\n')
           .map((each) => each.trim())
           .filter((each) => each !== '');
+  }
+
+  /** Where a program in the node's container finds the node. */
+  #ownAddress(): Address {
+    const address = this.#options.context.directAddress?.(this.#node);
+    if (address === undefined) throw new CallFailure('refused');
+    return address;
   }
 
   #address(): Promise<Address> {

@@ -11,7 +11,21 @@ import { namesIn, shellSyntaxIn, wordsOf } from './templates.ts';
 const SERVICES_MAX = 20;
 const serviceName = /^[A-Za-z][A-Za-z0-9-]{0,27}$/;
 const actionName = /^[A-Za-z][\w-]{0,39}$/;
-const onlyForCommands = ['command', 'launch', 'env', 'cwd', 'setUp', 'job', 'speaks', 'ports'] as const;
+const onlyForCommands = [
+  'command',
+  'launch',
+  'env',
+  'cwd',
+  'setUp',
+  'job',
+  'speaks',
+  'ports',
+  'entrypoint',
+  'healthCheck',
+  'worker',
+] as const;
+const probeNames = nodeNames.slice(0, 5);
+const onlyForImages = ['entrypoint', 'healthCheck', 'data', 'mounts'] as const;
 
 export class Check {
   readonly problems: Problem[] = [];
@@ -43,15 +57,17 @@ export class Check {
 
   #service(name: string, service: ServiceDefinition): void {
     const { services } = this.#definition;
-    const { use, speaks, command, launch, needs = [], schema, cwd } = service;
+    const { use, speaks, command, launch, needs = [], schema, cwd, image } = service;
     const at = (...more: Path): Path => ['services', name, ...more];
     const isFree = serviceName.test(name) && !reservedNames.includes(name) && !/^[nc]\d+$|-\d+$/.test(name);
     this.#expect(isFree, at(), `a name like api (letters, digits, dashes) that is no role, node or client, got "${name}"`, 'key');
     this.#expect(
-      [use, command, launch].some((given) => given !== undefined),
+      [use, command, launch, image].some((given) => given !== undefined),
       at(),
-      '`use` or `command`, got neither',
+      '`use`, `command` or `image`, got none of them',
     );
+    for (const field of image === undefined ? onlyForImages : [])
+      this.#expect(service[field] === undefined, at(field), `\`${field}\` only beside \`image\``, 'key');
     for (const field of use === undefined ? [] : onlyForCommands)
       this.#expect(service[field] === undefined, at(field), `either \`use\` or \`${field}\`, got both`, 'key');
     for (const [i, need] of needs.entries()) this.#oneOf(need, Object.keys(services), at('needs', i));
@@ -64,7 +80,7 @@ export class Check {
     const hasDriver = driverOf(service, this.#shipped) !== undefined;
     this.#expect(speaks === undefined || hasDriver, at('speaks'), `a database with a driver, got "${speaks}"`);
     this.#expect(schema === undefined || hasDriver, at('schema'), 'a schema only for a database: with `use` or `speaks`');
-    for (const [field, path] of Object.entries({ schema, cwd }))
+    for (const [field, path] of Object.entries({ schema, cwd: image === undefined ? cwd : undefined }))
       this.#expect(path === undefined || existsSync(resolve(this.#folder, path)), at(field), `a path that exists, got "${path}"`);
     this.#expect(service.job !== true || (service.replicas ?? 1) === 1, at('replicas'), 'no replicas for a job');
     this.#expect(
@@ -86,9 +102,14 @@ export class Check {
     const dialled = needs.filter((need) => services[need]?.job !== true);
     const known = [...nodeNames, ...dialled.flatMap((need) => neededNames.map((each) => `${need}.${each}`))];
     for (const field of ['command', 'setUp'] as const) this.#command(service[field], known, at(field));
+    if (service.entrypoint?.length !== 0) this.#command(service.entrypoint, known, at('entrypoint'));
+    this.#command(service.healthCheck || undefined, probeNames, at('healthCheck'));
     for (const [variable, value] of Object.entries(service.env ?? {})) this.#placeholders(value, known, at('env', variable));
-    for (const field of ['ready', 'status'] as const)
-      this.#command(Object(service[field]).command, nodeNames.slice(0, 5), at(field, 'command'));
+    for (const field of ['ready', 'status'] as const) {
+      const { command: onHost, exec } = Object(service[field]);
+      this.#command(onHost ?? exec, probeNames, at(field, exec === undefined ? 'command' : 'exec'));
+      this.#expect(exec === undefined || image !== undefined, at(field, 'exec'), '`exec` only for a service with an `image`', 'key');
+    }
     this.#placeholders(service.url, ['address', 'host', 'port'], at('url'));
   }
 
@@ -151,7 +172,13 @@ export class Check {
     const lasting = Object.keys(services).filter((name) => services[name]?.job !== true);
     const service = this.#oneOf(call.service, lasting, at('service')) ? services[call.service] : undefined;
     if (service === undefined || kind === undefined || kind === 'call') return;
-    if (kind === 'command') return this.#generatedCommand(call, generated, at(kind));
+    this.#expect(
+      kind !== 'exec' || service.image !== undefined,
+      at(kind),
+      '`exec` only for a service with an `image`; use `command`',
+      'key',
+    );
+    if (kind === 'command' || kind === 'exec') return this.#generatedCommand(call[kind], generated, at(kind));
     const language = driverOf(service, this.#shipped)?.language;
     if (kind === 'request') this.#expect(hasPort(service), at('service'), 'a service with a port: give {port} to it in `command` or `env`');
     else
@@ -167,7 +194,7 @@ export class Check {
     this.#expect(typeof call.redis !== 'string' || shellSyntaxIn(call.redis, /['"]/) === undefined, at(kind), 'each quote to be closed');
   }
 
-  #generatedCommand({ command }: CallDefinition, generated: readonly string[], at: Path): void {
+  #generatedCommand(command: CallDefinition['command'], generated: readonly string[], at: Path): void {
     this.#command(command, [...generated, ...placeNames], at);
     const words = typeof command === 'function' || command === undefined ? [] : wordsOf(command);
     const isInterpreter = /(?:^|\/)(?:\w*sh|python[\d.]*|node|ruby|perl|psql|mysql|mariadb)$/.test(words[0] ?? '');

@@ -12,9 +12,13 @@ import {
 import { resolveServices } from '../system/resolve.ts';
 import { Check } from './check.ts';
 import { callErrors, createClient } from './client.ts';
+import { withCompose } from './from-compose.ts';
+import { withImages } from './images.ts';
 import { Scope } from './scope.ts';
 import { driverOf, fieldsOf, hasPort, type Place, urlOf, valuesOf } from './services.ts';
 import { actionsWorkload, invariantsOf } from './workload.ts';
+
+export { serviceNameOf } from './from-compose.ts';
 
 export interface Application {
   readonly system: ResolvedSystem;
@@ -23,17 +27,18 @@ export interface Application {
 }
 
 /** Throws bad input for a mistake in the description. `shipped`: the systems that it may `use`. */
-export function resolveApplication(source: ApplicationSource, from: string, shipped: Systems): Application {
-  const definition = source.value as ApplicationDefinition;
+export async function resolveApplication(source: ApplicationSource, from: string, shipped: Systems): Promise<Application> {
   const place = { folder: dirname(resolve(from)), shipped };
-  source.refuse(new Check(definition, place.folder, shipped).problems);
+  const described = withCompose(source, place.folder);
+  source.refuse(new Check(described, place.folder, shipped).problems);
+  const definition = await withImages(described, place.folder, source.refuse);
   const complete = (fields: object, path: Path): System => {
     source.refuse(checkDefinition({ client: noClient, ...fields }).map((message) => ({ code: 'bad-value', path, message })));
     return completeSystem({ client: noClient, ...fields } as unknown as SystemDefinition);
   };
   const services = servicesOf(definition, place, complete);
-  const { services: described, actions, invariants, ...others } = definition;
-  const { use } = described[services.find(({ layout }) => layout.takesClients)?.name ?? ''] ?? {};
+  const { services: byName, actions, invariants, ...others } = definition;
+  const { use } = byName[services.find(({ layout }) => layout.takesClients)?.name ?? ''] ?? {};
   const { workloads, defaultWorkload, otherWorkloads, onlyWorkloads, operations } =
     (use === undefined ? undefined : shipped.get(use)?.catalog) ?? {};
   const whole = complete({ description: `${definition.name}, a system with services.`, launch: noClient, ...others }, []);
@@ -82,6 +87,7 @@ function servicesOf(
       runs: job === true ? 'job' : hasPort(service) ? 'server' : 'worker',
       takesClients: actions === undefined ? clients : Object.values(actions).some((action) => action.service === name),
       hasLeader: system.readStatus !== undefined,
+      ...defined({ isDiskless: service.isDiskless }),
     };
     const used = use === undefined ? undefined : place.shipped.get(use);
     const urls = needed.map((need) => [need, (address: string) => urlOf(services[need.name] ?? {}, place.shipped, address)] as const);

@@ -12,6 +12,7 @@ import {
   type LaunchCommand,
   majority,
   messageOf,
+  type NodeCommand,
   type NodeLaunch,
   type Probe,
   type ProgramCommand,
@@ -23,6 +24,7 @@ import {
 } from '../core/index.ts';
 import { parseDuration } from '../suite/index.ts';
 import { type ServiceDefinition, type ServiceLaunch, sameStatus, type Words } from '../system/index.ts';
+import { containerOf } from './images.ts';
 import { fill, fillJson, namesIn, wordsOf } from './templates.ts';
 
 /** The placeholders for a node itself. Probes have the first five. */
@@ -65,9 +67,10 @@ export function partsOf(address: string): { readonly address: string; readonly h
 }
 
 /** Whether its nodes listen for clients. */
-export function hasPort({ use, launch, ports, command, env = {} }: ServiceDefinition): boolean {
+export function hasPort({ use, launch, ports, command, env = {}, image, exposed, worker }: ServiceDefinition): boolean {
+  if (worker !== undefined) return !worker;
   const isComputed = [command, ...Object.values(env)].some((part) => typeof part === 'function');
-  return (use ?? launch ?? ports) !== undefined || isComputed || namesIn([command, env]).includes('port');
+  return (use ?? launch ?? ports ?? image ?? exposed) !== undefined || isComputed || namesIn([command, env]).includes('port');
 }
 
 /** The values of the placeholders. `needed`: the services that it dials. */
@@ -103,22 +106,30 @@ export function valuesOf(
 /** The fields of a system that the service gives in a short form, or leaves to its defaults. */
 export function fieldsOf(name: string, service: ServiceDefinition, place: Place): Partial<System> {
   const { use, speaks, config, schema, command, env, cwd, replicas = 1, needs, job, clients, ...given } = service;
-  const { setUp, ports, ready, status, converged, logPatterns, whoServes, readyTimeout, ...others } = given;
-  const folder = resolve(place.folder, cwd ?? '.');
-  const base = use === undefined ? commandFields(service, folder, place) : shippedFields(use, replicas, place);
+  const { setUp, ports, ready, status, converged, logPatterns, whoServes, readyTimeout, ...rest } = given;
+  const { entrypoint, healthCheck, data, mounts, worker, exposed, healthyWithinMs, isAwaitedUnhealthy, isDiskless, ...others } = rest;
+  const folder = resolve(place.folder, service.image === undefined ? (cwd ?? '.') : '.');
+  const base = use === undefined ? commandFields(service, place) : shippedFields(use, service, place);
   const shortened: Partial<System> = defined({
     ports: typeof ports === 'number' ? { client: ports, peer: ports } : ports,
     ready: probeOf(ready, folder),
-    status: probeOf(status ?? (base.readStatus === undefined ? ready : undefined), folder),
+    status: probeOf(status ?? (base.readStatus === undefined && speaks === undefined ? ready : undefined), folder),
     converged: typeof converged === 'object' ? sameStatus(...converged) : converged,
     logPatterns: logPatterns && [...(base.logPatterns ?? []), ...logPatterns.map((pattern) => new RegExp(pattern))],
     whoServes: typeof whoServes === 'string' ? whoServesByName[whoServes] : whoServes,
     setUp:
       typeof setUp === 'function' || setUp === undefined
         ? setUp
-        : (launch: NodeLaunch, cluster: RunningCluster) => cluster.run(launch.node, commandOf(setUp, service, launch, folder)),
+        : (launch: NodeLaunch, cluster: RunningCluster) =>
+            cluster.run(launch.node, commandOf(setUp, { ...service, entrypoint: [] }, launch, place)),
   });
-  const fields = { ...base, ...defined(others), ...shortened };
+  // The `user` of an image is none of this machine.
+  const fields = defined({
+    ...base,
+    ...defined(others),
+    ...shortened,
+    ...(service.image !== undefined && { user: undefined, version: undefined }),
+  });
   const timeout = readyTimeout ?? base.readyTimeout;
   const readyMs =
     timeout === undefined || (typeof timeout === 'number' && readyTimeout === undefined)
@@ -134,13 +145,15 @@ export function fieldsOf(name: string, service: ServiceDefinition, place: Place)
 }
 
 /** A shipped system without what only its own workloads and checkers need. One node has nothing to agree on, and nobody to lead. */
-function shippedFields(use: string, replicas: number, { shipped }: Place): Partial<System> {
+function shippedFields(use: string, service: ServiceDefinition, { shipped, folder }: Place): Partial<System> {
+  const { replicas = 1, image } = service;
   const [{ nodes, clients, probes, promises, observation }] = shipped.get(use)?.services ?? unknownSystem(use);
   const { simulate, framed, notesDurable, access, ...how } = nodes;
   const { readStatus, logPatterns, epochName } = observation;
   const ofOne = { ...defined({ ready: probes.ready }), status: probes.ready ?? probes.status, converged: () => true };
   return {
     ...how,
+    ...(image !== undefined && { launch: (launch: NodeLaunch) => ({ ...how.launch(launch), ...containerOf(service, folder) }) }),
     ...clients,
     ...promises,
     ...defined({ logPatterns }),
@@ -152,16 +165,16 @@ function unknownSystem(name: string): never {
   throw new Error(`expected a shipped system, got ${name}`);
 }
 
-function commandFields(service: ServiceDefinition, folder: string, place: Place): Partial<System> {
-  const { command, env = {}, replicas = 1, speaks } = service;
+function commandFields(service: ServiceDefinition, place: Place): Partial<System> {
+  const { command, env = {}, replicas = 1, speaks, image } = service;
   const used = namesIn([command, env]);
   const launch = (given: NodeLaunch): LaunchCommand => {
     const { client, peer, status } = given.ports;
     const listens = { client, peer: used.includes('peerPort') ? peer : client, status: used.includes('statusPort') ? status : client };
-    return { ...commandOf(command ?? '', service, given, folder), ...(service.ports === undefined && { listens }) };
+    return { ...commandOf(command ?? [], service, given, place), ...(service.ports === undefined && { listens }) };
   };
   // The variables are written in the description, so they are no secrets.
-  const common = { ...(command && { launch }), publicEnv: Object.keys(env), status: () => true, converged: () => true };
+  const common = { ...((command ?? image) && { launch }), publicEnv: Object.keys(env), status: () => true, converged: () => true };
   const driver = speaks === undefined ? undefined : driverOf(service, place.shipped);
   if (driver === undefined) return common;
   const status: Probe = ({ host, ports, signal }) =>
@@ -180,28 +193,36 @@ function commandFields(service: ServiceDefinition, folder: string, place: Place)
 
 function commandOf(
   command: NonNullable<ServiceDefinition['command']>,
-  { env = {} }: ServiceDefinition,
+  service: ServiceDefinition,
   given: NodeLaunch,
-  cwd: string,
-): ProgramCommand {
+  { folder }: Place,
+): NodeCommand {
+  const { env = {}, cwd, image, entrypoint } = service;
   const launch = given as ServiceLaunch;
   const variables = Object.entries(env).map(([name, value]) => {
     const filled = fillJson(typeof value === 'function' ? value(launch) : value, launch.values);
     return [name, filled === null ? '' : typeof filled === 'string' ? filled : JSON.stringify(filled)];
   });
-  const program = programOf(typeof command === 'function' ? command(launch) : command, launch.values, cwd);
+  const words = wordsOf(typeof command === 'function' ? command(launch) : command);
+  const program =
+    image === undefined
+      ? programOf(words, launch.values, resolve(folder, cwd ?? '.'))
+      : { ...programOf([...wordsOf(entrypoint ?? ['']), ...words], launch.values), ...containerOf(service, folder), ...defined({ cwd }) };
   return { ...program, env: Object.fromEntries(variables) };
 }
 
-export function programOf(command: Words, values: Parameters<typeof fill>[1], cwd: string): ProgramCommand {
+/** Without `cwd`, the program is in a container. */
+export function programOf(command: Words, values: Parameters<typeof fill>[1], cwd?: string): ProgramCommand {
   const [file = '', ...args] = wordsOf(command).map((word) => fill(word, values));
-  return { file: file.includes('/') ? resolve(cwd, file) : file, args, cwd };
+  return cwd === undefined ? { file, args } : { file: file.includes('/') ? resolve(cwd, file) : file, args, cwd };
 }
 
 function probeOf(probe: ServiceDefinition['ready'], folder: string): Probe | undefined {
   if (typeof probe === 'string') return { method: 'GET', path: probe, acceptsText: true };
-  if (typeof probe !== 'object' || !('command' in probe)) return probe;
-  return programOf(probe.command, { port: '{client}', peerPort: '{peer}', statusPort: '{status}', host: '{host}', node: '{node}' }, folder);
+  if (typeof probe !== 'object') return probe;
+  const values = { port: '{client}', peerPort: '{peer}', statusPort: '{status}', host: '{host}', node: '{node}' };
+  if ('exec' in probe) return { ...programOf(probe.exec, values), inContainer: true };
+  return 'command' in probe ? programOf(probe.command, values, folder) : probe;
 }
 
 /** The URL of a database that exists before `prepare`. */

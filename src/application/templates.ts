@@ -18,6 +18,11 @@ export function fill(text: string, values: CallValues, encode: (value: string) =
   );
 }
 
+/** The template whose value is this text. */
+export function literally(text: string): string {
+  return text.replace(/(?<!\$)\{[A-Za-z][\w.-]*\}/g, '{$&}');
+}
+
 /** A text that is only a placeholder becomes the value itself, so that a number stays one. */
 export function fillJson(value: Json, values: CallValues): Json {
   if (Array.isArray(value)) return value.map((item: Json) => fillJson(item, values));

@@ -1,7 +1,8 @@
-/** A command whose runs need private namespaces starts again inside them. This process then only passes on signals and the exit code. */
+/** A command whose runs need private namespaces starts again inside them. This process then only passes on signals and the exit code, and fetches images. */
 import { spawn } from 'node:child_process';
 import { canUseNamespaces, commandInNamespaces, isInNamespaces, namespacesUnavailable } from '../cluster/namespaces/index.ts';
 import { FaultlineError, type WorldName, worldNamed } from '../core/index.ts';
+import { fetchingFor } from '../images/index.ts';
 import { leave, signals } from './ending.ts';
 
 /** Returns only if this process can run these worlds itself. Call it before the command prints or writes anything. */
@@ -11,7 +12,9 @@ export async function enterWorld(...worlds: readonly (WorldName | undefined)[]):
   if (possible !== true) throw namespacesUnavailable(possible);
   const { file, args } = commandInNamespaces([process.execPath, ...process.execArgv, ...process.argv.slice(1)]);
   // The `ipc` channel closes when this process ends, for whatever reason; the command then ends cleanly.
-  const child = spawn(file, args, { stdio: ['inherit', 'inherit', 'inherit', 'ipc'] });
+  const child = fetchingFor((variables) =>
+    spawn(file, args, { stdio: ['inherit', 'inherit', 'inherit', 'ipc'], env: { ...process.env, ...variables } }),
+  );
   for (const signal of signals) process.on(signal, () => child.kill(signal));
   const code = await new Promise<number>((resolve, reject) => {
     child.once('error', reject);

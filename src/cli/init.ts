@@ -7,6 +7,7 @@ import { badInput, orUndefined, packageUrl, type ResolvedSystem } from '../core/
 import { quote } from '../report/index.ts';
 import { builtInSystems, defaultSystemName, packedFile, systemOf } from '../run/index.ts';
 import { standardOutput } from './ending.ts';
+import { composeFileIn, systemAround } from './init-compose.ts';
 import { writeFile } from './write-file.ts';
 
 const SUITE = 'faultline.yaml';
@@ -52,6 +53,7 @@ interface InitFlags {
   readonly only?: Part;
   readonly own?: boolean;
   readonly app?: boolean;
+  readonly compose?: string | true;
   readonly speaks?: Speaks;
 }
 
@@ -61,6 +63,15 @@ export function initCommand(): Command {
     .option('--own', 'test your own system: also create a template of its description')
     .addOption(
       new Option('--app', 'create only an example of an application with its services').conflicts(['own', 'only', 'slurm', 'kubernetes']),
+    )
+    .addOption(
+      new Option('--compose [file]', 'create only a system around a Compose file (default: that of the folder)').conflicts([
+        'app',
+        'own',
+        'only',
+        'slurm',
+        'kubernetes',
+      ]),
     )
     .addOption(
       new Option('--speaks <how>', 'with --own: how clients talk to your program (otherwise you are asked)').choices(
@@ -78,7 +89,7 @@ export function initCommand(): Command {
 
 /** Writes all files or none. Existing files are replaced only with `force`. */
 function init(folder: string, flags: InitFlags): number {
-  const { force = false, only, own = false, speaks = 'http' } = flags;
+  const { force = false, only, own = false, speaks = 'http', compose } = flags;
   const jobs = jobFiles(folder, flags);
   if (own && force)
     throw badInput(
@@ -89,9 +100,14 @@ function init(folder: string, flags: InitFlags): number {
     throw badInput('init-no-system', '--only system: expected --own too; a built-in system needs no description');
   const files =
     jobs ??
-    (flags.app === true ? appFiles(folder) : own ? ownFiles(folder, speaks) : filesFor(folder)).filter(
-      ({ part }) => only === undefined || part === only,
-    );
+    (compose !== undefined
+      ? composeFiles(folder, compose)
+      : flags.app === true
+        ? appFiles(folder)
+        : own
+          ? ownFiles(folder, speaks)
+          : filesFor(folder)
+    ).filter(({ part }) => only === undefined || part === only);
   const existing = files.filter(({ path }) => existsSync(path));
   if (existing.length > 0 && !force)
     throw badInput(
@@ -110,7 +126,13 @@ function init(folder: string, flags: InitFlags): number {
     return 0;
   }
   const next = [
-    ...(flags.app === true ? appNext(folder) : own ? ownNext(folder, speaks) : suiteNext(folder)),
+    ...(compose !== undefined
+      ? composeNext(folder)
+      : flags.app === true
+        ? appNext(folder)
+        : own
+          ? ownNext(folder, speaks)
+          : suiteNext(folder)),
     ...installNext(folder, files, own),
   ];
   standardOutput.write(`${[...written, '', ...next, '', 'Runs are written to results/, which belongs in .gitignore.'].join('\n')}\n`);
@@ -127,14 +149,39 @@ function appFiles(folder: string): NewFile[] {
 }
 
 function appNext(folder: string): string[] {
-  const file = join(folder, OWN_FOLDER, 'shop.yaml');
-  const system = quote(isAbsolute(file) ? file : `./${file}`);
+  const system = systemArgument(folder, 'shop.yaml');
   return [
     `  npx faultline run --system ${system}     real processes, about 25 seconds`,
     `  npx faultline sim --system ${system} --seeds 1..20     the same in the simulation`,
     '',
     'Then describe your services in that file: docs/applications.md explains how.',
   ];
+}
+
+function composeFiles(folder: string, given: string | true): NewFile[] {
+  const file = given === true ? composeFileIn(folder) : given;
+  const name = projectName(folder)
+    .replace(/^(?=\d)/, 's')
+    .slice(0, NAME_CHARS_MAX);
+  const schema = schemaIn('..').replace('schema.json', 'system.schema.json');
+  return [
+    { part: 'system', path: join(folder, OWN_FOLDER, 'system.yaml'), text: systemAround(file, join(folder, OWN_FOLDER), name, schema) },
+  ];
+}
+
+function composeNext(folder: string): string[] {
+  const system = systemArgument(folder, 'system.yaml');
+  return [
+    'Put your own action and invariant into that file (docs/images.md), and then:',
+    '',
+    `  npx faultline doctor --system ${system}     tries each service, action and query once`,
+    `  npx faultline run --system ${system}`,
+  ];
+}
+
+function systemArgument(folder: string, name: string): string {
+  const file = join(folder, OWN_FOLDER, name);
+  return quote(isAbsolute(file) ? file : `./${file}`);
 }
 
 function suiteNext(folder: string): string[] {
@@ -146,7 +193,7 @@ function suiteNext(folder: string): string[] {
 
 function ownNext(folder: string, speaks: Speaks): string[] {
   const system = join(folder, OWN_FOLDER, 'system.mjs');
-  const module = quote(isAbsolute(system) ? system : `./${system}`);
+  const module = systemArgument(folder, 'system.mjs');
   if (speaks !== 'http')
     return [
       ...(speaks === 'library' ? ['The example needs its library: npm i -D ioredis', ''] : []),

@@ -98,7 +98,7 @@ const commands: readonly CommandEntry[] = [
   },
   {
     name: 'clean',
-    description: 'delete old runs',
+    description: 'delete old runs, or the cached images',
     load: async () => (await import('./clean.ts')).cleanCommand,
   },
 ];

@@ -75,6 +75,7 @@ export interface Cluster {
   /** See `ClientContext`. */
   readonly directAddress?: ClientContext['directAddress'];
   readonly processEnv?: ClientContext['processEnv'];
+  readonly commandFor?: ClientContext['commandFor'];
   /** The host of each node's ports. Only for real processes. */
   readonly hosts?: Readonly<Record<NodeId, string>>;
   /** Makes a thread's client, in a world that must know which thread opens a connection. */

@@ -3,6 +3,5 @@
  * is refused with its key and line. `keys.ts` lists which keys are used, ignored and refused.
  */
 
-export type { ComposeMount } from './mounts.ts';
 export { type ComposeOptions, type ComposeProject, readCompose } from './project.ts';
 export type { ComposeService } from './service.ts';

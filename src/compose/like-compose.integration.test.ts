@@ -18,7 +18,7 @@ const program =
     .find(existsSync) ?? 'docker-compose';
 
 function expectSame(file: string, options: ComposeOptions, reference = file): void {
-  expect(comparable(readCompose([file], options))).toEqual(referenceProject(program, reference, options));
+  expect(comparable(readCompose(file, options))).toEqual(referenceProject(program, reference, options));
 }
 
 describe.skipIf(!hasProgram(program, ['version']))('readCompose and docker-compose config', () => {
@@ -51,7 +51,7 @@ describe.skipIf(!hasProgram(program, ['version']))('readCompose and docker-compo
     const isAccepted = (service: string): boolean => {
       writeFileSync(file, `services:\n${service}`);
       try {
-        return readCompose([file], { env: randomEnv }) !== undefined;
+        return readCompose(file, { env: randomEnv }) !== undefined;
       } catch (error) {
         if (error instanceof FaultlineError) return false;
         throw error;

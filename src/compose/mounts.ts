@@ -1,19 +1,12 @@
 /** The volumes, tmpfs folders, secrets and configs of a service. */
 import { statSync } from 'node:fs';
 import { posix } from 'node:path';
-import { didYouMean, orUndefined } from '../core/index.ts';
+import { didYouMean, type Mount, orUndefined } from '../core/index.ts';
 import type { Field } from './field.ts';
 
-export type ComposeMount = { readonly target: string; readonly isReadOnly?: true } & (
-  | /** A volume without a name is anonymous. */ { readonly type: 'volume'; readonly name?: string }
-  | /** `source` is absolute. */ { readonly type: 'bind'; readonly source: string }
-  | { readonly type: 'tmpfs' }
-  | /** A secret or config from `environment` or `content`. */ { readonly type: 'text'; readonly text: string }
-);
-
 /** Of two mounts at one target, the later one counts if both are in one list. Docker refuses all others. */
-export function mountsOf(service: Field, root: Field): ComposeMount[] {
-  const mounts = new Map<string, { key: string; mount: ComposeMount }>();
+export function mountsOf(service: Field, root: Field): Mount[] {
+  const mounts = new Map<string, { key: string; mount: Mount }>();
   for (const key of ['volumes', 'tmpfs', 'secrets', 'configs']) {
     for (const item of key === 'tmpfs' ? service.at(key).oneOrMore() : service.at(key).items()) {
       const mount = key === 'volumes' ? volumeOf(item, root) : key === 'tmpfs' ? tmpfsOf(item) : grantOf(item, root, key);
@@ -26,7 +19,7 @@ export function mountsOf(service: Field, root: Field): ComposeMount[] {
   return [...mounts.values()].map(({ mount }) => mount);
 }
 
-function volumeOf(item: Field, root: Field): ComposeMount {
+function volumeOf(item: Field, root: Field): Mount {
   const { type, source, target, isReadOnly } = item.isMap ? longVolume(item) : shortVolume(item);
   const common = { target, ...(isReadOnly && { isReadOnly }) };
   if (type === 'tmpfs') return { type, ...common };
@@ -75,12 +68,12 @@ function bindSource(field: Field, path: string): string {
   return source;
 }
 
-function tmpfsOf(item: Field): ComposeMount {
+function tmpfsOf(item: Field): Mount {
   const [target = '', ...options] = item.text().split(/(?<=^[^:]*):|(?<=:.*),/);
   return { type: 'tmpfs', target, ...(options.lastIndexOf('ro') > options.lastIndexOf('rw') && { isReadOnly: true }) };
 }
 
-function grantOf(item: Field, root: Field, kind: string): ComposeMount {
+function grantOf(item: Field, root: Field, kind: string): Mount {
   const name = (item.isMap ? item.checked('grant').at('source') : item).text();
   const path = (item.isMap ? item.at('target').optionalText() : undefined) ?? name;
   const common = { target: posix.resolve(kind === 'secrets' ? '/run/secrets' : '/', path), isReadOnly: true } as const;

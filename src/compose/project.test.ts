@@ -10,13 +10,13 @@ import { shop, shopEnv, shopEnvFiles, writeProject } from './test-files.ts';
 const withService = (lines: string): string => `services:\n  a:\n    image: x\n    ${lines}\n`;
 
 function serviceIn(text: string | Buffer): ComposeService | undefined {
-  return readCompose([writeProject(text)], { env: {} }).services['a'];
+  return readCompose(writeProject(text), { env: {} }).services['a'];
 }
 
 /** The error as `LINE:COLUMN CODE MESSAGE`. */
 function refusal(text: string | Buffer, options: ComposeOptions = {}, others: Record<string, string> = {}): string {
   try {
-    readCompose([writeProject(text, others)], { env: {}, ...options });
+    readCompose(writeProject(text, others), { env: {}, ...options });
   } catch (error) {
     if (!(error instanceof FaultlineError) || error.exitCode !== 254) throw error;
     return `${error.place?.line}:${error.place?.column} ${error.code} ${error.message}`;
@@ -29,7 +29,7 @@ describe('readCompose', () => {
     const file = writeProject(shop, { ...shopEnvFiles, 'compose.override.yaml': 'services: { db: { image: other } }' });
     const folder = dirname(file);
     const none = { environment: {}, tcpPorts: [], dependsOn: {}, mounts: [] };
-    expect(readCompose([file], { env: shopEnv })).toStrictEqual({
+    expect(readCompose(file, { env: shopEnv })).toStrictEqual({
       name: 'myshop',
       services: {
         db: {
@@ -94,21 +94,21 @@ describe('readCompose', () => {
 
   it('takes the name from COMPOSE_PROJECT_NAME, else from the file', () => {
     const file = writeProject(`name: My.App\n${withService('')}`);
-    expect(readCompose([file], { env: {} }).name).toBe('myapp');
-    expect(readCompose([file], { env: { COMPOSE_PROJECT_NAME: 'other' } }).name).toBe('other');
+    expect(readCompose(file, { env: {} }).name).toBe('myapp');
+    expect(readCompose(file, { env: { COMPOSE_PROJECT_NAME: 'other' } }).name).toBe('other');
   });
 
   it('takes the profiles from the options, else from COMPOSE_PROFILES', () => {
     const file = writeProject(`${withService('')}  b: { image: x, profiles: [p] }\n  c: { image: x, profiles: [q] }`, {
       '.env': 'COMPOSE_PROFILES=o, p',
     });
-    const names = (profiles: string[]): string[] => Object.keys(readCompose([file], { env: {}, profiles }).services);
+    const names = (profiles: string[]): string[] => Object.keys(readCompose(file, { env: {}, profiles }).services);
     expect([names([]), names(['q']), names(['*'])].map(String)).toEqual(['a,b', 'a,c', 'a,b,c']);
   });
 
   it('leaves out services and the dependencies on them, without checking their keys', () => {
     const text = `${withService('links: [proxy]')}  proxy: { image: "\${UNSET?}", privileged: true, colour: red }`;
-    expect(readCompose([writeProject(text)], { env: {}, without: ['proxy'] }).services).toEqual({ a: serviceIn(withService('')) });
+    expect(readCompose(writeProject(text), { env: {}, without: ['proxy'] }).services).toEqual({ a: serviceIn(withService('')) });
     expect(refusal(text, { without: ['proxi'] })).toContain('did you mean "proxy"?');
   });
 
@@ -182,10 +182,9 @@ describe('a refusal', () => {
     expect(refusal(withService(lines))).toMatch(expected);
   });
 
-  it('points to `docker compose config` for extends, include and several files', () => {
+  it('points to `docker compose config` for extends and include', () => {
     expect(refusal('services:\n  a: { extends: b }')).toMatch(/^2:8 .*"extends".*docker compose config[^\n]*$/);
     expect(refusal('include: [other.yaml]')).toMatch(/^1:1 .*"include".*docker compose config/);
-    expect(() => readCompose(['a.yaml', 'b.yaml'])).toThrow('docker compose -f A -f B config');
   });
 
   it('finds a socket by its type', async () => {
@@ -193,11 +192,11 @@ describe('a refusal', () => {
     const server = createServer().listen(join(dirname(file), 'agent'));
     onTestFinished(() => void server.close());
     await once(server, 'listening');
-    expect(() => readCompose([file], { env: {} })).toThrow(/bind mount of .*agent is not supported/);
+    expect(() => readCompose(file, { env: {} })).toThrow(/bind mount of .*agent is not supported/);
   });
 
   it('covers files that cannot be read', () => {
-    expect(() => readCompose(['missing/compose.yaml'], { env: {} })).toThrow('expected a readable file');
+    expect(() => readCompose('missing/compose.yaml', { env: {} })).toThrow('expected a readable file');
     expect(refusal('')).toContain('at least one active service');
     expect(refusal(Buffer.from(withService('user: é'), 'latin1'))).toMatch(/^4:11 .*UTF-8/);
     expect(refusal(withService(''), {}, { '.env': 'A=1\nB="open\n' })).toMatch(/^2:1 compose-env-file/);

@@ -22,14 +22,8 @@ export interface ComposeOptions {
   readonly without?: readonly string[];
 }
 
-/** `files` must be one file. As with `-f`, an override file beside it is not read. Throws bad input with file, line and column. */
-export function readCompose(files: readonly string[], options: ComposeOptions = {}): ComposeProject {
-  const [file, ...others] = files;
-  if (file === undefined || others.length > 0)
-    throw badInput(
-      'compose-unsupported',
-      `expected one Compose file, got ${files.length}; \`docker compose -f A -f B config\` merges files into one`,
-    );
+/** As with `-f`, an override file beside it is not read. Throws bad input with file, line and column. */
+export function readCompose(file: string, options: ComposeOptions = {}): ComposeProject {
   const variables = variablesOf(file, options.env ?? process.env);
   const root = readFields(file, variables).checked('file');
   const name = nameOf(root);

@@ -2,10 +2,10 @@
 import { existsSync } from 'node:fs';
 import { isIPv4 } from 'node:net';
 import { constants } from 'node:os';
-import { defined } from '../core/index.ts';
+import { defined, type Mount } from '../core/index.ts';
 import { splitCommand } from './command.ts';
 import type { Field } from './field.ts';
-import { type ComposeMount, declared, mountsOf } from './mounts.ts';
+import { declared, mountsOf } from './mounts.ts';
 import { readEnvFile } from './variables.ts';
 
 const RANGE_PORTS_MAX = 1024;
@@ -41,7 +41,7 @@ export interface ComposeService {
   readonly restart?: 'always' | 'on-failure';
   /** At least 1. */
   readonly replicas?: number;
-  readonly mounts: readonly ComposeMount[];
+  readonly mounts: readonly Mount[];
 }
 
 export function serviceOf(name: string, service: Field, root: Field, project: string): Omit<ComposeService, 'dependsOn'> {

@@ -8,6 +8,7 @@ export * from './bug-table.ts';
 export * from './checker.ts';
 export * from './collections.ts';
 export * from './consistency.ts';
+export * from './container.ts';
 export * from './crash-search.ts';
 export * from './edn.ts';
 export * from './error.ts';

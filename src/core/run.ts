@@ -1,4 +1,5 @@
 import type { CheckerResult, Outcome, Verdict, Violated } from './checker.ts';
+import type { UsedImage } from './container.ts';
 import type { CrashResult } from './crash-search.ts';
 import type { FailedNode } from './failed-node.ts';
 import type { FaultReport } from './fault.ts';
@@ -15,6 +16,7 @@ export interface RunSummary {
   readonly digest?: string;
   /** What the tested program says about its version, if the system knows how to ask. */
   readonly systemVersion?: string;
+  readonly images?: readonly UsedImage[];
   readonly checkers: Readonly<Record<string, { readonly verdict: Verdict; readonly reason?: string }>>;
   readonly ops: { readonly ok: number; readonly fail: number; readonly info: number };
   readonly faults: readonly FaultReport[];

@@ -2,7 +2,7 @@
 
 import type { Json, JsonObject } from './json.ts';
 import type { NodeId } from './operation.ts';
-import type { Listening, ProgramCommand, RunState } from './system.ts';
+import type { Listening, NodeCommand, RunState } from './system.ts';
 
 export interface RunningCluster {
   readonly nodes: readonly NodeId[];
@@ -27,7 +27,7 @@ export interface RunningCluster {
    * Runs a command as if on the node's machine: as its user, with its links, and with the output in its log. Resolves to that output, and
    * rejects unless the exit code is 0. Processes that it leaves are killed when `signal` is aborted.
    */
-  run(node: NodeId, command: ProgramCommand): Promise<string>;
+  run(node: NodeId, command: NodeCommand): Promise<string>;
 }
 
 /** Each promise waits for the effect. What the fault has not undone itself is undone when the fault ends. */

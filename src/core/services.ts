@@ -15,6 +15,8 @@ export interface ServicePlan {
   readonly takesClients: boolean;
   /** Whether its nodes report which of them leads. */
   readonly hasLeader: boolean;
+  /** Set for an image without volumes, which a power cut cannot strike. */
+  readonly isDiskless?: true;
 }
 
 interface WithServices {

@@ -80,6 +80,19 @@ export interface ServiceNodes {
    * each with a separate IP address, and with its name as host name. Partitions cut all ports and UDP; other network faults strike these ports.
    */
   readonly ports?: DeclaredPorts;
+  /** The [image](images.md) in which the commands of `launch` and `setUp` run, unless they name their own. The run then uses the world `namespaces`. */
+  readonly image?: string;
+  /** Further host names of its nodes, which then need `ports`. Every node may dial them. */
+  readonly aliases?: readonly string[];
+  /** The host name that its nodes have for themselves. Default: the name of the node. */
+  readonly hostname?: string;
+  /** The IPv4 address of its only node, which then needs `ports`. Default: one that Faultline chooses. */
+  readonly address?: string;
+  /**
+   * Starts a program again that has ended by itself: `always`, or `on-failure` unless its exit code is 0. The verdict then mentions the end.
+   * Default: `no`, and such an end is a violation. Not in the simulation.
+   */
+  readonly restart?: 'no' | 'always' | 'on-failure';
   /**
    * Names of further programs of each node, like a monitor beside a server. They start and end with the node; if one of them ends by itself,
    * the node has failed. `launch` gives their commands.
@@ -91,7 +104,7 @@ export interface ServiceNodes {
   readonly user?: string;
   /** How long a node may take to start: a duration like `'90s'`, or milliseconds. A suite's value replaces it. Default: 20 s. */
   readonly readyTimeout?: string | Ms;
-  /** The signal that lets a node end in an orderly way: SIGTERM (default), SIGINT, SIGQUIT, SIGHUP, SIGUSR1 or SIGUSR2. Children in other sessions get it only after their parent has ended. */
+  /** The signal that lets a node end in an orderly way: SIGTERM (default), SIGINT, SIGQUIT, SIGHUP, SIGUSR1, SIGUSR2, SIGWINCH or SIGKILL. An image has its own default. Children in other sessions get it only after their parent has ended. */
   readonly stopSignal?: StopSignal;
   /** Names of variables in the `env` of its commands whose values are no secrets, so that logs keep them readable. */
   readonly publicEnv?: readonly string[];

@@ -1,4 +1,5 @@
 /** What the functions of a system get and return: requests, clients, launch commands and probes. */
+import type { ContainerOptions } from './container.ts';
 import type { Json, JsonObject } from './json.ts';
 import type { AttemptResult, NodeId, Operation } from './operation.ts';
 import type { Clock, Ms } from './time.ts';
@@ -53,6 +54,11 @@ export interface ClientContext {
   directAddress?(node: NodeId): Address | undefined;
   /** Give these variables to each process that the client starts, so that it ends with the run. Absent in the simulation. */
   readonly processEnv?: Readonly<Record<string, string>>;
+  /**
+   * The command that a client must start to run this one for a node: it ends with the run, and its assertions count. Undefined if it is
+   * to run `inContainer`, and the node is not up. Absent in the simulation.
+   */
+  commandFor?(node: NodeId, command: ProbeCommand): ProgramCommand | undefined;
   /** Shows a warning to the user, for information that no result can carry. Absent if no user is watching. */
   warn?(message: string): void;
 }
@@ -153,7 +159,9 @@ export interface ProgramCommand {
   readonly cwd?: string;
 }
 
-export interface LaunchCommand extends ProgramCommand {
+export interface NodeCommand extends ProgramCommand, ContainerOptions {}
+
+export interface LaunchCommand extends NodeCommand {
   /** The command of each sidecar, by its name. */
   readonly sidecars?: Readonly<Record<string, ProgramCommand>>;
   /**
@@ -174,7 +182,10 @@ export type Probe = Request | ProbeCommand | ProbeFunction;
  * In `args`, `{client}`, `{peer}`, `{status}`, `{host}` and `{node}` stand for the node's ports, its address and its name. The command's
  * output is the answer: JSON, or text.
  */
-export interface ProbeCommand extends ProgramCommand {}
+export interface ProbeCommand extends ProgramCommand {
+  /** It runs in the node's container, as with `docker exec`. */
+  readonly inContainer?: boolean;
+}
 
 /**
  * `false` means that there is no answer, and so does an error of the network or one with an HTTP `status`. Any other error that it throws may
@@ -269,7 +280,7 @@ export interface CommandContext {
   print(value: Json): void;
 }
 
-export const stopSignals = ['SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGHUP', 'SIGUSR1', 'SIGUSR2'] as const;
+export const stopSignals = ['SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGHUP', 'SIGUSR1', 'SIGUSR2', 'SIGWINCH', 'SIGKILL'] as const;
 export type StopSignal = (typeof stopSignals)[number];
 
 /**

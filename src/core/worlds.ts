@@ -38,7 +38,15 @@ export function worldNamed(name: string | undefined): World {
   return worlds[worldNames.find((known) => known === name) ?? 'local'];
 }
 
-/** The world in which real processes of this system run. Nodes that all have the same ports cannot share an address. */
-export function worldFor(system: { readonly nodes: { readonly ports?: unknown } }, wanted: WorldName): WorldName {
-  return system.nodes.ports !== undefined && worlds[wanted].realProcesses ? 'namespaces' : wanted;
+/** The world in which real processes of this system run. Nodes that all have the same ports cannot share an address, and images need mounts. */
+export function worldFor(system: WithNodes, wanted: WorldName): WorldName {
+  return needsNamespaces(system) && worlds[wanted].realProcesses ? 'namespaces' : wanted;
+}
+
+export function needsNamespaces({ nodes }: WithNodes): boolean {
+  return (nodes.ports ?? nodes.image) !== undefined;
+}
+
+interface WithNodes {
+  readonly nodes: { readonly ports?: unknown; readonly image?: unknown };
 }

@@ -7,4 +7,5 @@ export { cleanImages } from './cache.ts';
 export { fetchImage } from './fetch.ts';
 export { type Image, userOf } from './image.ts';
 export { resolveInImage } from './layers.ts';
+export { fetchingFor, openImage } from './open.ts';
 export { referenceFrom } from './references.ts';

@@ -3,7 +3,7 @@
  * comes several times a second, between a service and one that it needs, over links that are a little slow. Half of the resets lose just the replies. The other faults follow
  * in the second half of the phase, so that their outages take no load from the resets.
  */
-import { drawInteger, drawItem, drawnFaultsMax, drawOrder, type FaultStep, type Ms, type ServicePlan } from '../core/index.ts';
+import { drawInteger, drawItem, drawnFaultsMax, drawOrder, type FaultStep, type Ms, needsData, type ServicePlan } from '../core/index.ts';
 import { drawSchedule, type ScheduleRequest } from './schedule.ts';
 
 const CALM_MS: Ms = 500;
@@ -44,12 +44,13 @@ export function drawServiceSchedule(request: ScheduleRequest, services: readonly
   );
   // The services take turns, so that a large one does not draw all faults to itself.
   const order = drawOrder(lasting, seed, 'services');
+  const withDisks = order.filter(({ isDiskless }) => isDiskless !== true);
+  const turnOf = ({ kind }: FaultStep, i: number): ServicePlan | undefined => {
+    const among = needsData(kind) && withDisks.length > 0 ? withDisks : order;
+    return among[i % among.length];
+  };
   const later = drawSchedule({ ...request, randomFaults: others, safetyMs: safetyMs - resetsEndMs }).slice(0, drawnFaultsMax / 2);
-  return [
-    ...slow,
-    ...steps,
-    ...later.map((step, i) => ({ ...aimed(step, order[i % order.length]), when: { atMs: resetsEndMs + atMsOf(step) } })),
-  ];
+  return [...slow, ...steps, ...later.map((step, i) => ({ ...aimed(step, turnOf(step, i)), when: { atMs: resetsEndMs + atMsOf(step) } }))];
 }
 
 function atMsOf({ when }: FaultStep): Ms {

@@ -77,3 +77,30 @@ it('says of every declared or written name whether it was ever true', () => {
     { seed: 1, numRuns: 50 },
   );
 });
+
+const record = (type: string, mustHit: boolean, hit: boolean, condition: boolean) =>
+  JSON.stringify({ antithesis_assert: { id: 'x', message: 'x', assert_type: type, must_hit: mustHit, hit, condition, details: { n: 1 } } });
+
+it.each([
+  ['a true always', record('always', true, true, true), 'valid', { 'x (reached)': true }],
+  ['a false always', record('always', true, true, false), 'invalid', { 'x (reached)': true }],
+  ['a declared always', record('always', true, false, false), undefined, { 'x (reached)': false }],
+  ['a false alwaysOrUnreachable', record('always', false, true, false), 'invalid', undefined],
+  ['a declared alwaysOrUnreachable', record('always', false, false, false), undefined, undefined],
+  ['a true sometimes', record('sometimes', true, true, true), undefined, { x: true }],
+  ['a false sometimes', record('sometimes', true, true, false), undefined, { x: false }],
+  ['a declared sometimes', record('sometimes', true, false, true), undefined, { x: false }],
+  ['a reachable', record('reachability', true, true, true), undefined, { x: true }],
+  ['a declared reachable', record('reachability', true, false, true), undefined, { x: false }],
+  ['an unreachable', record('reachability', false, true, false), 'invalid', undefined],
+  ['a declared unreachable', record('reachability', false, false, false), undefined, undefined],
+  ['a last line without an end', `${record('always', false, true, false)}--- n1, assertions in start-2.jsonl ---`, 'invalid', undefined],
+  ['a torn line', `${record('always', false, true, false).slice(0, 50)}--- n1, assertions in start-2.jsonl ---`, undefined, undefined],
+  ['a line as Windows saves it', `\uFEFF ${record('always', false, true, false)}\r`, 'invalid', undefined],
+  ['a record without a condition', record('always', true, true, true).replace('"condition":true,', ''), 'unknown', undefined],
+  ['a line that is no JSON', record('always', true, true, true).slice(0, 50), 'unknown', undefined],
+  ['another event', '{"my_event":{"about":"antithesis_assert"}}', undefined, undefined],
+])("reads %s of Antithesis's SDKs", (_, line, verdict, sometimes) => {
+  const check = readLog(`${line}\n`);
+  expect([check.result()?.verdict, check.sometimes()]).toEqual([verdict, sometimes]);
+});

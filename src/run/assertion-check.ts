@@ -1,10 +1,20 @@
 /**
  * Collects the assertions that nodes write in their traces and logs. An `always` with a false condition is a violation. A `sometimes` never
- * changes the outcome of a run: campaigns count the runs in which its condition was true. The idea and the two names are Antithesis's.
+ * changes the outcome of a run: campaigns count the runs in which its condition was true. The idea and the two names are Antithesis's,
+ * whose SDKs' records count too.
  */
 import { closeSync, existsSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
-import { brief, type CheckerResult, type Finding, isAssertionName, messageOf, type NodeId, type TraceItem } from '../core/index.ts';
+import {
+  brief,
+  type CheckerResult,
+  type Finding,
+  isAssertionName,
+  messageOf,
+  type NodeId,
+  orUndefined,
+  type TraceItem,
+} from '../core/index.ts';
 import { runFiles } from '../store/index.ts';
 import { shown } from '../system/index.ts';
 
@@ -17,6 +27,8 @@ const CHUNK_BYTES = 256 * 1024;
 
 /** `FAULTLINE_ALWAYS name: false details`, after whatever a logger puts in front. */
 const marker = /FAULTLINE_(ALWAYS|SOMETIMES)[:\s]+/;
+const SDK_KEY = 'antithesis_assert';
+const NAME_CHARS_MAX = 190;
 const afterMarker = /^(.+?):\s*(true|false|(?<=\s)[01])(?!\w|\.\d)(.*)/is;
 
 interface Assertion {
@@ -69,7 +81,8 @@ export class AssertionCheck {
         for (const { line, isLast } of existsSync(join(dir, file)) ? linesOf(join(dir, file)) : []) {
           number += 1;
           // A kill may tear a line, which then ends with the heading of the next start.
-          if (marker.test(line)) this.logLine(node, line, `line ${number} of ${file}`, isLast || line.endsWith(' ---'));
+          if (marker.test(line) || line.includes(SDK_KEY))
+            this.logLine(node, line, `line ${number} of ${file}`, isLast || line.endsWith(' ---'));
         }
       } catch (error) {
         this.#problem ??= `${file} cannot be read: ${messageOf(error)}`;
@@ -80,6 +93,7 @@ export class AssertionCheck {
   /** A line without an assertion is ignored. `place` says where the line is: `line 7 of logs/n1.log`. */
   logLine(node: NodeId, line: string, place: string, mayBeTorn = false): void {
     const marked = marker.exec(line);
+    if (/^\s*\{/.test(line) && line.includes(`"${SDK_KEY}"`)) return this.#sdkRecord(node, line.trim(), place, mayBeTorn);
     if (marked === null) return;
     const text = line.slice(marked.index + marked[0].length);
     const [, name, word = '', details = ''] = afterMarker.exec(text) ?? [];
@@ -105,6 +119,29 @@ export class AssertionCheck {
   sometimes(): Record<string, boolean> | undefined {
     if (this.#sometimes.size === 0) return undefined;
     return Object.fromEntries([...this.#sometimes].sort(([a], [b]) => (a < b ? -1 : 1)));
+  }
+
+  /**
+   * A record without `hit` only declares the assertion. `reachable` is a `sometimes`, and `unreachable` an `always` that is false when it is
+   * hit. An `always` that must be hit is also a `sometimes`, so that a campaign shows whether it ever ran.
+   */
+  #sdkRecord(node: NodeId, line: string, place: string, mayBeTorn: boolean): void {
+    // The heading of the next file follows a last line without an end.
+    const whole = Object(orUndefined(() => JSON.parse(line.replace(/--- \S+, assertions in \S+ ---$/, ''))));
+    if (whole[SDK_KEY] === undefined && (mayBeTorn || Object.keys(whole).length > 0)) return;
+    const { id, message, assert_type: type, must_hit: mustHit, hit, condition, details } = Object(whole[SDK_KEY]);
+    const name = brief(String(message || id || ''), NAME_CHARS_MAX);
+    const isComplete = typeof hit === 'boolean' && typeof (type === 'reachability' ? mustHit : hit && condition) === 'boolean';
+    if (!isAssertionName(name) || !isComplete || !['always', 'sometimes', 'reachability'].includes(type)) {
+      this.#problem ??= `${place}: expected a JSON record with message, assert_type, must_hit, hit and condition, got ${shown(line)}`;
+      return;
+    }
+    const common = { node, name, place, details: details === undefined || details === null ? '' : JSON.stringify(details) };
+    if (type === 'sometimes') this.#add({ ...common, kind: 'sometimes', condition: hit && condition });
+    else if (mustHit === true)
+      this.#add({ ...common, kind: 'sometimes', name: type === 'always' ? `${name} (reached)` : name, condition: hit });
+    if (hit && (type === 'always' || (type === 'reachability' && !mustHit)))
+      this.#add({ ...common, kind: 'always', condition: type === 'always' && condition });
   }
 
   #add(assertion: Assertion): void {

@@ -64,7 +64,7 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, w
       ...(cluster.hosts === undefined ? {} : { hosts: cluster.hosts }),
       connect: (node) => cluster.connect(name, node),
       ...(cluster.address === undefined ? {} : { address: (node, done) => cluster.address?.(name, node, done) }),
-      ...defined({ warn, directAddress: cluster.directAddress, processEnv: cluster.processEnv }),
+      ...defined({ warn, directAddress: cluster.directAddress, processEnv: cluster.processEnv, commandFor: cluster.commandFor }),
     };
     return new ClientThread({
       thread,

@@ -16,6 +16,7 @@ import {
   liesIn,
   type Ms,
   type NodeId,
+  needsNamespaces,
   type PhasesPlan,
   type Plan,
   type Probe,
@@ -245,7 +246,7 @@ export function resolvePlan(plan: Plan, systems: Systems = builtInSystems): Expa
   if (plan.system.nodes.length > maxNodes)
     throw badInput('too-many-nodes', `nodes: expected at most ${maxNodes} for ${system.name}, got ${plan.system.nodes.length}`);
   const { realProcesses } = worldNamed(plan.world);
-  if (system.nodes.ports !== undefined && !worldNamed(plan.world).privateNamespaces) throw needsSeparateAddresses(system, plan.world);
+  if (needsNamespaces(system) && !worldNamed(plan.world).privateNamespaces) throw needsSeparateAddresses(system, plan.world);
   const obstacle = !realProcesses && runsPrograms(system) ? whyNoProgramSimulation(system, plan) : undefined;
   if (obstacle !== undefined)
     throw badInput('world-unavailable', `expected a system that can be simulated, got "${system.name}": ${obstacle}`);
@@ -260,11 +261,10 @@ export function resolvePlan(plan: Plan, systems: Systems = builtInSystems): Expa
   return { plan, system, workload, checkers: chooseCheckers(plan.checkers, system) };
 }
 
-export function needsSeparateAddresses({ name }: ResolvedSystem, world: WorldName): Error {
-  return badInput(
-    'world-unavailable',
-    `expected the world "namespaces" for ${name}, got "${world}": all its nodes listen on the same ports, so each needs an address of its own`,
-  );
+export function needsSeparateAddresses({ name, nodes }: ResolvedSystem, world: WorldName): Error {
+  const why =
+    nodes.image === undefined ? 'all its nodes listen on the same ports, so each needs an address of its own' : 'it runs an image';
+  return badInput('world-unavailable', `expected the world "namespaces" for ${name}, got "${world}": ${why}`);
 }
 
 /** Turns a directed plan of a system into an entry. Defaults apply to everything that the plan leaves open. */

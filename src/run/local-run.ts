@@ -154,11 +154,15 @@ class LocalRun {
     }
     this.#exhaustion.inspectNodes();
     const closeError = cluster === undefined ? undefined : await closed(cluster);
-    this.#record.assertions.logs(this.#writer.dir, this.#options.plan.system.nodes);
+    this.#record.assertions.logs(this.#writer.dir, nodesWithJobs(this.#options.plan.system));
     this.#record.logs.read(this.#writer.dir, this.#options.plan.system.nodes, (node, line) => cluster?.logTimeOf(node, line));
     const outcome = this.#system.withFailure(result);
     const checked = {
-      outcome: { ...outcome, ...defined({ broken: outcome.broken ?? closeError }) },
+      outcome: {
+        ...outcome,
+        remarks: [...outcome.remarks, ...(cluster?.restarts() ?? [])],
+        ...defined({ broken: outcome.broken ?? closeError }),
+      },
       results: { ...this.#record.results(outcome), ...(this.#bypass && { vacuity: bypassed(this.#bypass) }) },
     };
     const { history } = this.#record;
@@ -167,7 +171,7 @@ class LocalRun {
       durationMs: Math.round(performance.now() - this.#wallStart),
       reproduce: this.#options.reproduce(this.#writer.dir),
       isExpected: this.#options.isExpected,
-      ...defined({ cpu: this.#cpu, systemVersion }),
+      ...defined({ cpu: this.#cpu, systemVersion, images: cluster?.images() }),
     });
   }
 

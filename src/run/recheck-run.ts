@@ -14,6 +14,7 @@ import {
   isJsonObject,
   type JsonObject,
   messageOf,
+  nodesWithJobs,
   type Plan,
   type ResolvedSystem,
   type RunVerdict,
@@ -89,7 +90,7 @@ export function recheckRun(dir: string, options: RecheckOptions = {}): RunVerdic
   const recorded = plan.workload.readOnly === undefined || system !== undefined ? undefined : earlier?.results['vacuity'];
   const vacuity = brokenOff?.vacuity ?? recorded ?? checkVacuity(plan, faults, record.coverage, unavailable, record.history);
   // Only the run itself knew what its system declares, and which findings a failed fault discounts.
-  if (earlier === undefined) record.assertions.logs(reader.dir, plan.system.nodes);
+  if (earlier === undefined) record.assertions.logs(reader.dir, nodesWithJobs(plan.system));
   const assertions = earlier === undefined ? record.assertions.result() : earlier.results['assertions'];
   return buildVerdict({
     plan,
@@ -104,7 +105,7 @@ export function recheckRun(dir: string, options: RecheckOptions = {}): RunVerdic
     remarks: [...(earlier?.note === undefined ? [] : [earlier.note]), ...reader.warnings],
     ...(earlier === undefined ? { interrupted: notEnded } : {}),
     // What happened does not change when the run is checked again.
-    ...defined({ digest: earlier?.digest, systemVersion: earlier?.systemVersion, sometimes: earlier?.sometimes }),
+    ...defined({ digest: earlier?.digest, systemVersion: earlier?.systemVersion, images: earlier?.images, sometimes: earlier?.sometimes }),
     ...(earlier?.outcome === 'broken'
       ? {
           broken: new FaultlineError(earlier.code ?? 'harness-failed', earlier.reason ?? 'the harness failed', {

@@ -27,7 +27,7 @@ const storedWords: readonly string[] = [
   'recoveryMs isTruncated evaluated blindSpots title about why rank explains isConsequence harm topic split',
   'blindSpotCount duplicate clock skewed offsetMs driftPpm reset timeout logs violations coreAfterMs coreAgainMs drop no-leader',
   'not-leader bit-rot power-cut lost-write recovered delay misdirected-write slow-disk failed-fsync full-disk failed delayed hold pause stopped reorder',
-  'log-pattern failedNodes what lastLines logFile noReport systemVersion actions',
+  'log-pattern failedNodes what lastLines logFile noReport systemVersion actions images reference user nodes',
   'assertions always sometimes condition details assertion-failed',
   'replace false-send false-persist sentAs traced newest recordCount',
   'applied-twice corrupt answer out-of-nowhere from-the-future failed-write-seen value-returned',

@@ -61,6 +61,7 @@ interface EndedRun {
   readonly cpu?: CpuUse | undefined;
   readonly digest?: string;
   readonly systemVersion?: string;
+  readonly images?: RunSummary['images'];
   /** The command that repeats the run. */
   readonly reproduce: string;
   /** Whether the suite expects the violation of this run. */

@@ -28,6 +28,7 @@ import {
   type Systems,
   type Workload,
 } from '../core/index.ts';
+import { openImage } from '../images/index.ts';
 import {
   checkers as builtInCheckers,
   builtInSystems,
@@ -179,6 +180,7 @@ async function loadSystem(from: string): Promise<ResolvedSystem> {
   const faults = [...randomFaultsWith(system.catalog.faults).keys()];
   const stray = system.catalog.defaultFaults?.find((name) => !faults.includes(name));
   if (stray !== undefined) throw badInput('unknown-fault', `${from}: defaultFaults: expected some of ${faults.join(', ')}, got "${stray}"`);
+  if (system.nodes.image !== undefined) await openImage(system.nodes.image);
   if (runsPrograms(system)) await loadProgramSimulator();
   opened.set(file, system);
   return system;
@@ -194,7 +196,8 @@ async function loadModule(from: string, file: string): Promise<ResolvedSystem> {
       `${from}: expected a default export, as in \`export default defineSystem({ ... })\`; the module ${got}`,
     );
   }
-  if (Object(exported['default']).services !== undefined) return loadApplication(exportedApplication(exported['default'], from), from);
+  const { services, compose } = Object(exported['default']);
+  if ((services ?? compose) !== undefined) return loadApplication(exportedApplication(exported['default'], from), from);
   const problems = checkDefinition(exported['default']);
   if (problems.length > 0) throw badInput('system-module-invalid', `${from}: its default export is no system:\n  ${problems.join('\n  ')}`);
   return resolveSystem(completeSystem(exported['default'] as SystemDefinition, pathToFileURL(file).href), from);
@@ -205,7 +208,7 @@ const applications = new WeakMap<object, Application['define']>();
 
 async function loadApplication(source: ApplicationSource, from: string): Promise<ResolvedSystem> {
   const { resolveApplication } = await import('../application/index.ts');
-  const { system, define } = resolveApplication(source, from, builtInSystems);
+  const { system, define } = await resolveApplication(source, from, builtInSystems);
   applications.set(system.services, define);
   return system;
 }

@@ -12,8 +12,10 @@ import {
   messageOf,
   type NodeId,
   type NodeObservation,
+  needsData,
   nodesForClients,
   serviceOf,
+  servicePlanOf,
   stateUnder,
 } from '../core/index.ts';
 import { createNemesis, type Nemesis, unmetNeed } from '../nemesis/index.ts';
@@ -59,9 +61,12 @@ export async function tryFaults(
     const { kind } = drawn;
     const { isInstant, needsSeparateDisk } = faultKindOf(kind, system.catalog.faults) ?? {};
     if (needsSeparateDisk === true && !separateDisks && system.nodes.notesDurable === true) continue;
-    const target = isFaultlinesKind(kind) ? { target: [trial.serving] } : {};
+    const struck = [trial.serving, ...nodes].find((node) => !needsData(kind) || servicePlanOf(plan.system, node)?.isDiskless !== true);
+    const target = isFaultlinesKind(kind) ? { target: [struck] } : {};
     const step = { ...drawn, ...target, id: name, when: { atMs: 0 }, forMs: isInstant === true ? 0 : FAULT_MS } as FaultStep;
-    const why = support.tolerates(kind) ? unmetNeed(step, support)?.why : `${system.name} does not promise to survive it`;
+    const unmet =
+      struck === undefined ? 'No service has a volume. Name the folders with its data in `data`.' : unmetNeed(step, support)?.why;
+    const why = support.tolerates(kind) ? unmet : `${system.name} does not promise to survive it`;
     const result = why === undefined ? await trial.strike(step) : { what: `${kind} is left out`, works: true, advice: why };
     report(result);
     if (!result.works || trial.isOver) break;

@@ -55,6 +55,7 @@ interface VerdictInput {
   /** Identifies what happened in a simulated run. */
   readonly digest?: string;
   readonly systemVersion?: string;
+  readonly images?: RunSummary['images'];
   readonly sometimes?: RunSummary['sometimes'] | undefined;
 }
 
@@ -95,7 +96,7 @@ export function buildVerdict(input: VerdictInput): RunVerdict {
     ...(remarks.length === 0 ? {} : { note: remarks.join('; ') }),
     // An interrupted load is incomplete, so it has no figures.
     ...(reason === undefined ? { figures: figuresOf(input, results) } : {}),
-    ...defined({ digest: input.digest, systemVersion: input.systemVersion, sometimes: input.sometimes }),
+    ...defined({ digest: input.digest, systemVersion: input.systemVersion, images: input.images, sometimes: input.sometimes }),
   };
 }
 
@@ -131,7 +132,7 @@ export function summarize(verdict: RunVerdict): RunSummary {
     ...defined({ dir }),
     seed,
     outcome,
-    ...defined({ digest, systemVersion: verdict.systemVersion }),
+    ...defined({ digest, systemVersion: verdict.systemVersion, images: verdict.images }),
     checkers,
     ops,
     faults,

@@ -70,6 +70,12 @@ function throwFirst(problems: readonly PlacedProblem[]): void {
   if (error !== undefined) throw error;
 }
 
+const names = z.array(z.string().min(1));
+const composeSchema = z.union(
+  [z.string().min(1), z.strictObject({ file: z.string().min(1), profiles: names.optional(), without: names.optional() })],
+  'expected a file, or { file, profiles, without }',
+);
+
 function applicationSchema(isModule: boolean): z.ZodType {
   const aFunction = z.custom((value) => typeof value === 'function', 'expected a function');
   const computed = (schema: z.ZodType, what: string): z.ZodType =>
@@ -87,10 +93,11 @@ function applicationSchema(isModule: boolean): z.ZodType {
   const words = z.union([text, z.array(z.union([z.string(), z.number()])).min(1)], 'expected a command line, or a list of its words');
   const port = z.int().min(1).max(65_535);
   const probe = z.union(
-    [z.string().regex(/^\/[!-~]*$/, 'expected a path like /health'), z.strictObject({ command: words })],
-    'expected a path like /health, or { command }',
+    [z.string().regex(/^\/[!-~]*$/, 'expected a path like /health'), z.strictObject({ command: words }), z.strictObject({ exec: words })],
+    'expected a path like /health, { command } or { exec }',
   );
   const line = z.string().regex(/^[^\r\n]*$/, 'expected one line');
+  const inImage = z.string().regex(/^\/[^/]/, 'expected an absolute path in the container, like /data');
   const service = open(
     optional({
       use: [text, 'A system that Faultline ships: postgres, redis, mariadb, etcd...'],
@@ -99,6 +106,13 @@ function applicationSchema(isModule: boolean): z.ZodType {
       command: [computed(words, 'a command line'), 'Starts a node; no shell reads it'],
       env: [z.record(z.string(), computed(z.json(), 'a value')), 'Its variables; a map or a list becomes JSON'],
       cwd: [text, 'Its working folder; default: that of this file'],
+      image: [text, 'The container image that it runs, as skopeo or Docker names it'],
+      entrypoint: [words, 'Replaces that of the image'],
+      healthCheck: [z.union([words, z.literal(false)], 'expected a command, or false'), 'Replaces that of the image'],
+      data: [z.array(inImage), 'Folders of the container that are on its disk, besides the volumes of the image'],
+      mounts: [short(z.record(inImage, text)), 'For paths in the container, a file or folder of yours; it never changes'],
+      restart: [z.enum(['no', 'always', 'on-failure']), 'Whether it starts again if it ends by itself; default no'],
+      worker: [z.boolean(), 'Whether it listens on no port'],
       replicas: [z.int().min(1).max(REPLICAS_MAX), 'The number of nodes; default 1'],
       needs: [z.array(text), 'The services that it dials; they start first'],
       job: [z.boolean(), 'It runs once, before the services that need it'],
@@ -114,7 +128,7 @@ function applicationSchema(isModule: boolean): z.ZodType {
         'The fixed port of its clients, or { client, peer, ... }',
       ],
       whoServes: [short(z.enum(['any', 'majority', 'all'])), 'How many of its nodes it needs to serve; default all'],
-      user: [text, 'Its user, if Faultline runs as root'],
+      user: [text, 'Its user, if Faultline runs as root; or a user of its image'],
       stopSignal: [z.enum(stopSignals), 'Ends a node in an orderly way; default SIGTERM'],
       readyTimeout: [duration, 'How long a node may take to start; default 20s'],
       logPatterns: [short(z.array(text)), 'Regular expressions for lines of its log that are violations'],
@@ -144,6 +158,7 @@ function applicationSchema(isModule: boolean): z.ZodType {
       ],
       redis: [computed(words, 'a command'), 'A Redis command'],
       command: [computed(words, 'a command line'), 'A program in any language; no shell reads it'],
+      exec: [computed(words, 'a command line'), 'A program that runs in the container of the service'],
       ...(isModule && { call: [aFunction, ''] }),
     }),
   };
@@ -174,8 +189,9 @@ function applicationSchema(isModule: boolean): z.ZodType {
   );
   return open({
     name: z.string().regex(/^[A-Za-z][A-Za-z0-9._-]{0,39}$/, 'expected a name of at most 40 letters, digits, dots and dashes'),
-    services: z.record(z.string(), service).describe('Groups of like nodes, by name'),
     ...optional({
+      services: [z.record(z.string(), service), 'Groups of like nodes, by name'],
+      compose: [composeSchema, 'A Compose file with further services'],
       description: [z.string(), 'One sentence'],
       actions: [z.record(z.string(), action), 'What clients do, by name'],
       invariants: [z.record(z.string(), invariant), 'What must hold, by name'],

@@ -211,6 +211,7 @@ const plan = z.strictObject({
           runs: z.enum(['server', 'worker', 'job']),
           takesClients: z.boolean(),
           hasLeader: z.boolean(),
+          isDiskless: z.exactOptional(z.literal(true)),
         }),
       ),
     ),

@@ -95,22 +95,38 @@ const listens = that('{ client, peer, status? }, as in `ports`', (value) => {
   return [client, peer, status].every(isPort);
 });
 
-export function command(sidecars: readonly string[] = []): Schema {
+const absolutePath = that('an absolute path', (path) => isText(path) && path.startsWith('/'));
+const container = {
+  image: aString,
+  user: aString,
+  data: z.array(absolutePath, 'a list of folders'),
+  mounts: z.array(z.object({ type: oneOf(['volume', 'bind', 'tmpfs', 'text']), target: absolutePath }), 'a list of mounts'),
+};
+
+/** A command with an image may leave its program and its arguments to the image. */
+export function withEntrypoint(launch: (launch: NodeLaunch) => Partial<LaunchCommand>): ServiceNodes['launch'] {
+  return function (this: unknown, given) {
+    const made = launch.call(this, given);
+    return (made?.image === undefined ? made : { file: '', args: [], ...made }) as LaunchCommand;
+  };
+}
+
+export function command(sidecars: readonly string[] = [], hasImage = false): Schema {
   const programs = Object.fromEntries(sidecars.map((name) => [name, z.object(program, '{ file, args }')]));
   const further = { sidecars: z.strictObject(programs, "only the names in the system's `sidecars` are allowed") };
   return shape(
     'a command',
-    { ...program, ...(sidecars.length > 0 && further) },
-    { env: z.unknown(), cwd: aString, listens, ...(sidecars.length === 0 && further) },
+    { ...program, ...(hasImage && { file: aString }), ...(sidecars.length > 0 && further) },
+    { env: z.unknown(), cwd: aString, listens, ...(hasImage && container), ...(sidecars.length === 0 && further) },
   );
 }
 
 /** The command of each node. It listens on the ports that the system declares, or else on ports that no other node has. */
-export function nodeCommand({ ports: declared, sidecars }: ServiceNodes): (launch: NodeLaunch) => Schema {
+export function nodeCommand({ ports: declared, sidecars, image }: ServiceNodes): (launch: NodeLaunch, made: unknown) => Schema {
   const owners = new Map<number, NodeId>();
-  const wellFormed = command(sidecars);
-  return ({ node, ports }) =>
-    checked<LaunchCommand>(wellFormed, ({ listens }) => {
+  const [onHost, inImage] = [command(sidecars), command(sidecars, true)];
+  return ({ node, ports }, made) =>
+    checked<LaunchCommand>((Object(made).image ?? image) === undefined ? onHost : inImage, ({ listens }) => {
       if (declared !== undefined) {
         const isOther = (['client', 'peer', 'status'] as const).some((name) => (listens?.[name] ?? ports[name]) !== ports[name]);
         return [isOther && [['listens'], "nothing, or the system's `ports`", listens]];

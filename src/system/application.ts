@@ -2,6 +2,8 @@
 import type {
   Json,
   JsonObject,
+  Mount,
+  Ms,
   NodeId,
   NodeLaunch,
   ServiceClient,
@@ -18,6 +20,8 @@ export interface ApplicationDefinition
   readonly description?: string;
   readonly config?: JsonObject;
   readonly services: Readonly<Record<string, ServiceDefinition>>;
+  /** A Compose file, whose services come before `services`. */
+  readonly compose?: string | { readonly file: string; readonly profiles?: readonly string[]; readonly without?: readonly string[] };
   readonly actions?: Readonly<Record<string, ActionDefinition>>;
   readonly invariants?: Readonly<Record<string, InvariantDefinition>>;
 }
@@ -30,7 +34,18 @@ export type Computed<Value, From> = Value | ((from: From) => Value);
 type FieldsOfSystems = Partial<ServiceNodes & ServiceClient & ServiceProbes & ServicePromises & ServiceObservation>;
 type Shortened = 'setUp' | 'ports' | 'ready' | 'status' | 'converged' | 'logPatterns' | 'whoServes';
 
-export interface ServiceDefinition extends Omit<FieldsOfSystems, Shortened> {
+/** What Faultline derives from a Compose file and from images. */
+interface DerivedFields {
+  readonly exposed?: readonly number[];
+  readonly healthyWithinMs?: Ms;
+  /** Those that need it wait only for its port. */
+  readonly isAwaitedUnhealthy?: boolean;
+  readonly isDiskless?: true;
+}
+
+type ShortProbe = string | { readonly command: Words } | { readonly exec: Words };
+
+export interface ServiceDefinition extends Omit<FieldsOfSystems, Shortened>, DerivedFields {
   readonly use?: string;
   readonly speaks?: string;
   readonly config?: JsonObject;
@@ -38,14 +53,20 @@ export interface ServiceDefinition extends Omit<FieldsOfSystems, Shortened> {
   readonly command?: Computed<Words, ServiceLaunch>;
   readonly env?: Readonly<Record<string, Computed<Json, ServiceLaunch>>>;
   readonly cwd?: string;
+  readonly entrypoint?: Words;
+  readonly healthCheck?: Words | false;
+  readonly data?: readonly string[];
+  /** The file or folder of the user's for each path in the container. */
+  readonly mounts?: Readonly<Record<string, string>> | readonly Mount[];
+  readonly worker?: boolean;
   readonly replicas?: number;
   readonly needs?: readonly string[];
   readonly job?: boolean;
   readonly clients?: boolean;
   readonly setUp?: Words | ServiceNodes['setUp'];
   readonly ports?: number | ServiceNodes['ports'];
-  readonly ready?: string | { readonly command: Words } | ServiceProbes['ready'];
-  readonly status?: string | { readonly command: Words } | ServiceProbes['status'];
+  readonly ready?: ShortProbe | ServiceProbes['ready'];
+  readonly status?: ShortProbe | ServiceProbes['status'];
   readonly converged?: readonly string[] | ServiceProbes['converged'];
   readonly logPatterns?: readonly (string | RegExp)[];
   readonly whoServes?: 'any' | 'majority' | 'all' | ServicePromises['whoServes'];
@@ -60,7 +81,7 @@ export interface ServiceLaunch extends NodeLaunch {
 /** The generated values of one call, by name. */
 export type CallValues = Readonly<Record<string, string | number | boolean>>;
 
-/** An action or a query. It has one of `request`, `sql`, `redis`, `command` and `call`. */
+/** An action or a query. It has one of `request`, `sql`, `redis`, `command`, `exec` and `call`. */
 export interface CallDefinition {
   readonly service: string;
   readonly request?: Computed<string, CallValues>;
@@ -70,6 +91,7 @@ export interface CallDefinition {
   readonly isolation?: string;
   readonly redis?: Computed<Words, CallValues>;
   readonly command?: Computed<Words, CallValues>;
+  readonly exec?: Computed<Words, CallValues>;
   call?(values: CallValues, place: CallPlace): unknown;
 }
 

@@ -33,6 +33,7 @@ function groupsOfAll(services: Services): Pick<ResolvedSystem, 'nodes' | 'client
   return {
     nodes: defined({
       ports: first(({ nodes }) => nodes.ports),
+      image: first(({ nodes }) => nodes.image),
       fileSystem: first(({ nodes }) => nodes.fileSystem),
       version: first(({ nodes }) => nodes.version),
       readyTimeout: Math.max(0, ...services.map(({ nodes }) => Number(nodes.readyTimeout ?? 0))) || undefined,

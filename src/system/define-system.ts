@@ -56,6 +56,11 @@ export interface PublicDefinition extends SystemDefinition {
   readonly launch?: DefinedSystem['launch'];
 }
 
+type ComposeDefinition = Omit<ApplicationDefinition, 'services'> &
+  Partial<Pick<ApplicationDefinition, 'services'>> & { readonly compose: NonNullable<ApplicationDefinition['compose']> };
+
+type WithServices = ApplicationDefinition | ComposeDefinition;
+
 /** A `SystemDefinition` whose functions get settings of the type of its `config`. */
 type TypedDefinition<Config> = Omit<SystemDefinition, 'config' | keyof ReadsSettings<Config>> &
   ReadsSettings<NoInfer<Config>> & { readonly config?: Config };
@@ -67,16 +72,18 @@ type TypedDefinition<Config> = Omit<SystemDefinition, 'config' | keyof ReadsSett
 export function defineSystem<Config extends object = JsonObject>(definition: TypedDefinition<Config>, module?: string): DefinedSystem;
 /** A system with services is checked when it is loaded, because it may `use` the systems that Faultline ships. */
 export function defineSystem(definition: ApplicationDefinition): ApplicationDefinition;
+export function defineSystem(definition: ComposeDefinition): ComposeDefinition;
 export function defineSystem(definition: SystemDefinition, module?: string): DefinedSystem;
-export function defineSystem(definition: SystemDefinition | ApplicationDefinition, module?: string): DefinedSystem | ApplicationDefinition {
+export function defineSystem(given: object, module?: string): DefinedSystem | WithServices {
+  const definition = given as SystemDefinition | WithServices;
   if (hasServices(definition)) return definition;
   const problems = checkDefinition(definition);
   if (problems.length > 0) throw badInput('bad-system', problems.join('\n  '));
   return completeSystem(definition, module);
 }
 
-function hasServices(definition: unknown): definition is ApplicationDefinition {
-  return Object(definition).services !== undefined;
+function hasServices(definition: unknown): definition is WithServices {
+  return (Object(definition).services ?? Object(definition).compose) !== undefined;
 }
 
 const definitionSchema = is.checked<SystemDefinition>(

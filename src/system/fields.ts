@@ -2,6 +2,7 @@
  * The fields of a system, one row for each. Validation, defaults, guards and the groups of a `ResolvedSystem` come from this table. The
  * comment on a field's type is its documentation, in editors and in docs/module.md.
  */
+import { isIPv4 } from 'node:net';
 import { types } from 'node:util';
 import * as z from 'zod/mini';
 import {
@@ -72,6 +73,7 @@ const flag = { schema: trueOrFalse };
 const nameList = { schema: names };
 const probe = { schema: is.probe, complete: probeOf, guard: answers.guardProbe };
 const jsonMap = (expected: string): Schema => that(expected, (value) => isPlainObject(value) && isJson(value));
+const isHostName = (name: unknown): boolean => isText(name) && /^\w[\w.-]{0,252}$/.test(name);
 const isDirectedPlan = (plan: unknown): boolean => isPlainObject(plan) && isText(plan['description']) && Array.isArray(plan['faults']);
 const mapValues = <A, B>(map: Readonly<Record<string, A>>, change: (value: A) => B): Record<string, B> =>
   Object.fromEntries(Object.entries(map).map(([name, value]) => [name, change(value)]));
@@ -92,9 +94,14 @@ export const fieldGroups: Table = {
     launch: {
       schema: aFunction,
       settings: completeLaunch,
+      complete: answers.withEntrypoint,
       guard(launch, guard, name, system) {
         const commandOf = answers.nodeCommand(system);
-        return (node) => guard.callOrThrow(name, () => expectThat(launch(node), commandOf(node)));
+        return (node) =>
+          guard.callOrThrow(name, () => {
+            const made = launch(node);
+            return expectThat(made, commandOf(node, made));
+          });
       },
     },
     setUp: { ...hook(), settings: completeLaunch },
@@ -105,6 +112,13 @@ export const fieldGroups: Table = {
         (value) => isPlainObject(value) && [value['client'], value['peer'], ...Object.values(value)].every(is.isPort),
       ),
     },
+    image: { schema: that('the name of an image', (value) => isText(value) && value !== '') },
+    aliases: { schema: listOf('a list of host names', isHostName) },
+    hostname: { schema: that('a host name', isHostName) },
+    address: {
+      schema: that('an IPv4 address outside 127.0.0.0/8', (value) => isText(value) && isIPv4(value) && !/^(?:0|127)\./.test(value)),
+    },
+    restart: { schema: is.oneOf(['no', 'always', 'on-failure']) },
     sidecars: { schema: is.withUniqueNames(names) },
     maxNodes: { schema: is.aCount },
     user: { schema: that('the name of a user', (value) => isText(value) && value !== '') },

@@ -23,7 +23,7 @@ export type Configured<T, Config> = T & { readonly config: Settings<Config> };
 /** The functions of a system that get its settings. */
 export interface ReadsSettings<Config> {
   client(context: Configured<Core.ClientContext, Config> & { /** @deprecated Use `warn`. */ tell?(message: string): void }): Core.Client;
-  launch?(launch: Configured<Core.NodeLaunch, Config>): Core.LaunchCommand;
+  launch?(launch: Configured<Core.NodeLaunch, Config>): Core.LaunchCommand | (Partial<Core.LaunchCommand> & { readonly image: string });
   setUp?(launch: Configured<Core.NodeLaunch, Config>, cluster: Configured<Core.RunningCluster, Config>): unknown;
   bootstrap?(cluster: Configured<Core.RunningCluster, Config>): unknown;
   simulate?(launch: Configured<Core.SimulatedLaunch, Config>): Core.Host;

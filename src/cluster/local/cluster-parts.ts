@@ -16,6 +16,7 @@ import {
 } from '../../core/index.ts';
 import { type Credentials, createLinkTable, type LinkTable } from '../../network/index.ts';
 import type { ClusterObserver } from '../cluster.ts';
+import { AssertionFiles } from './assertion-files.ts';
 import { createLocalClock, type LocalClock } from './clock.ts';
 import { callBack, createDrive, type Drive } from './drive.ts';
 import { withFuseDisks } from './fuse-disks.ts';
@@ -25,7 +26,7 @@ import { followTraces, type NodeOutputs, openNodeOutputs, type TraceFollower } f
 import type { Machines, MachinesOptions } from './machines.ts';
 import { NodeAddresses } from './node-addresses.ts';
 import { createNodeClocks, type NodeClocks } from './node-clocks.ts';
-import type { KeptCluster, NodeContext, NodeSecrets } from './node-context.ts';
+import { foldersOf, type KeptCluster, type NodeContext, type NodeSecrets } from './node-context.ts';
 import { createNodeDisks, type NodeDisks } from './node-disks.ts';
 import { createWorkFolder, findNodeUser, outsideWorkOf } from './node-user.ts';
 import { Outages } from './outages.ts';
@@ -95,6 +96,7 @@ export interface ClusterParts
   extends Bookkeeping,
     Pick<MachinesOptions, 'userOf'>,
     Pick<NodeContext, 'workFolder' | 'machines' | 'clocks' | 'stdio'> {
+  readonly assertions: AssertionFiles;
   readonly outputs: NodeOutputs;
   readonly addresses: NodeAddresses;
   readonly hosts: NodeAddresses['hosts'];
@@ -152,7 +154,13 @@ function openPlaces(base: Bookkeeping, createMachines: LocalClusterOptions['mach
     const dialled = (thread: ThreadId, node: NodeId): void => {
       for (const observer of observers) observer.dialled?.(thread, node);
     };
-    const machines = createMachines?.({ nodes, system, table, userOf, folder: workFolder, dialled, failed: base.drive.abandon });
+    const scratch = base.kept === undefined ? workFolder : join(runFolder, 'work');
+    const assertions = new AssertionFiles(scratch, userOf);
+    const machines = createMachines?.({
+      ...{ nodes, system, table, userOf, folder: workFolder, scratch, dialled, failed: base.drive.abandon },
+      dataFolderOf: (node) => foldersOf(node, workFolder).dataFolder,
+      assertionsFolderOf: (node) => assertions.folderOf(node),
+    });
     if (base.separateClocks === true) {
       const isRunning = (node: NodeId): boolean => localNodes.get(node)?.state() === 'up';
       clocks = createNodeClocks({ folder: join(runFolder, 'work'), runId, clock, isRunning, isPublic: machines !== undefined }, nodes);
@@ -165,7 +173,7 @@ function openPlaces(base: Bookkeeping, createMachines: LocalClusterOptions['mach
       expose,
       ...defined({ filter: secrets?.filter, isEmpty: secrets?.isEmpty }),
     });
-    return { userOf, workFolder, machines, clocks, outputs };
+    return { userOf, workFolder, machines, clocks, outputs, assertions };
   } catch (error) {
     clocks?.close();
     if (user !== undefined) removeInside('/tmp', outsideWorkOf(runId));
@@ -226,6 +234,7 @@ export function closeParts(parts: ClusterParts, proxies: Proxies, ended: () => v
   function closeRest(survivors: readonly number[]): void {
     if (survivors.length > 0) note(notSwept(survivors));
     follower.close();
+    note(parts.assertions.moveToLogs((node) => outputs.of(node).logFile));
     ended();
     disks.close(() => proxies.close(() => (machines === undefined ? clear() : machines.close(clear))));
   }

@@ -8,7 +8,7 @@ export { callBack } from './drive.ts';
 export { removeInside, startGuard } from './guard.ts';
 export { createLocalCluster, type LocalCluster } from './local-cluster.ts';
 export { readLastLines } from './log-file.ts';
-export type { Machines, MachinesOptions, Wiring } from './machines.ts';
+export { CONTAINER_FAILED, type Container, type Machines, type MachinesOptions, type Wiring } from './machines.ts';
 export { canSetClocks } from './node-clocks.ts';
 export type { KeptCluster, NodeSecrets } from './node-context.ts';
 export { chooseDiskMethod, type Lag, localCapabilities, measureCpu, needsFuseDisk, realCapabilities, watchLag } from './platform.ts';

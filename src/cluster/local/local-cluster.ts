@@ -4,6 +4,7 @@ import {
   type Done,
   defined,
   FaultlineError,
+  getOrInsert,
   type Link,
   type Listening,
   type Ms,
@@ -11,13 +12,15 @@ import {
   type RunningCluster,
   serviceOf,
   toError,
+  type UsedImage,
 } from '../../core/index.ts';
 import { type Cluster, isRefusal, refusedNow, unknownNode } from '../cluster.ts';
 import { type ClusterParts, closeParts, type LocalClusterOptions, openParts } from './cluster-parts.ts';
 import { startGuard } from './guard.ts';
 import { createLocalNode, type LocalNode } from './local-node.ts';
 import { createModuleCalls, type ModuleCalls } from './module-calls.ts';
-import { type NodeContext, spawnOptionsOf } from './node-context.ts';
+import { NodeContainers, whyNoCrash } from './node-containers.ts';
+import { type NodeContext, spawnOptionsOf, withImage } from './node-context.ts';
 import { notRestoredCode } from './node-disks.ts';
 import type { Outage } from './outages.ts';
 import { realCapabilities, requirePlatform } from './platform.ts';
@@ -42,6 +45,10 @@ export interface LocalCluster extends Cluster {
   outageOf(node: NodeId): Outage | undefined;
   /** When this line of the node's log, counted from 1, was written. Undefined if that is not known. */
   logTimeOf(node: NodeId, line: number): Ms | undefined;
+  /** Undefined if no node has run an image. */
+  images(): UsedImage[] | undefined;
+  /** A sentence for each node whose program has ended by itself, and was started again. */
+  restarts(): string[];
   /** Set if the nodes' disks have stopped working although no fault asked for that. */
   diskFailure(): Error | undefined;
 }
@@ -50,6 +57,9 @@ export interface LocalCluster extends Cluster {
 interface OpenCluster extends ClusterParts {
   readonly proxies: Proxies;
   readonly calls: ModuleCalls;
+  readonly containers: NodeContainers;
+  /** How the programs of each node have ended, if `restart` has started them again. */
+  readonly ends: Map<NodeId, string[]>;
   /** Set by the first call of `close`: the callbacks that wait for its end, and then its result. */
   closing?: Done[];
   closed?: { readonly error: Error | undefined };
@@ -76,7 +86,13 @@ export function createLocalCluster(options: LocalClusterOptions, done: (error: E
       return guard.done(() => done(toError(failure)));
     }
     openProxiesOf(parts, (notOpen, proxies) => {
-      const open: OpenCluster = { ...parts, proxies, calls: moduleCallsOf(parts, proxies) };
+      const open: OpenCluster = {
+        ...parts,
+        proxies,
+        calls: moduleCallsOf(parts, proxies),
+        containers: new NodeContainers(parts),
+        ends: new Map(),
+      };
       for (const node of open.nodes) open.localNodes.set(node, createLocalNode(node, nodeContextOf(open, node)));
       const conclude: Done = (failure) => (failure === undefined ? done(undefined, clusterOf(open)) : close(open, () => done(failure)));
       if (notOpen === undefined) connectNodes(open, conclude);
@@ -119,6 +135,7 @@ function moduleCallsOf(parts: ClusterParts, proxies: Proxies): ModuleCalls {
     ports: (node) => localNodes.get(node)?.ports() ?? addresses.ports(node),
     addresses: () => addresses.shared(proxies),
     isUp: (node) => localNodes.get(node)?.state() === 'up',
+    complete: (node, command) => withImage(command, serviceOf(parts.system, node)),
     spawnOptions(node, { env = {} }) {
       parts.secrets?.learn?.(env);
       return spawnOptionsOf(node, { ...parts, user: parts.userOf(node), output: parts.outputs.of(node) });
@@ -161,7 +178,10 @@ function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
       proxies.setRunning(node, false);
       open.follower.drain(node);
     },
+    restarted: ({ how }) => getOrInsert(open.ends, node, () => []).push(how),
     died(death, isStarting) {
+      const noCrash = whyNoCrash(death, service);
+      if (noCrash !== undefined) return open.drive.abandon(noCrash);
       if (isStarting && disks.refused(node)) return;
       for (const observer of [...observers])
         observer.died?.({ ...death, ...(isStarting && { isStarting }), ...(disks.hasFailed(node) ? { diskFailed: true } : {}) });
@@ -191,6 +211,19 @@ function clusterOf(open: OpenCluster): LocalCluster {
     monotonicStartMs: runClock.monotonicStartMs,
     hosts: open.hosts,
     processEnv: { [RUN_VARIABLE]: open.runId },
+    commandFor(node, command) {
+      const marks = { [RUN_VARIABLE]: open.runId };
+      const own = { ...command, env: { ...command.env, ...open.assertions.variables(node), ...marks } };
+      if (command.inContainer !== true) return own;
+      const wrapped = localNodes.get(node)?.state() === 'up' ? machines?.containerOf(node)?.exec(own) : undefined;
+      return wrapped && { ...wrapped, env: { ...wrapped.env, ...marks } };
+    },
+    images: () => open.containers.images(),
+    restarts: () =>
+      [...open.ends].map(
+        ([node, ends]) =>
+          `${node} ended by itself ${ends.length === 1 ? 'once' : `${ends.length} times`} (${[...new Set(ends)].join(', ')}), and \`restart\` started it again`,
+      ),
     directAddress(node) {
       const port = localNodes.get(node)?.ports()?.client;
       return port === undefined ? undefined : { host: open.hosts[node] ?? '', port };
@@ -261,7 +294,9 @@ function processCalls(open: OpenCluster): Pick<Cluster, 'start' | 'kill' | 'stop
           localNode.start(how, (error, started) => {
             if (error !== undefined) return answer(error);
             if (localNode.state() === 'up') disks.changed?.(node, 'up');
-            disks.calls.attach(node, (untraced) => answer(untraced, started));
+            open.containers.whenDurable(node, (unsynced) =>
+              unsynced === undefined ? disks.calls.attach(node, (untraced) => answer(untraced, started)) : answer(unsynced),
+            );
           });
         }),
       ),
@@ -311,13 +346,15 @@ function diskCalls(
           open.machines?.lostPower(node);
         },
       };
-      withAbility(open, 'power-cut', answer, () =>
+      const cut = (): void =>
         disks.cutPower(struck, events, (error, loss) => {
           if (error !== undefined) for (const { node, state } of struck) if (state() === 'up') outages.end(node);
           // A node that started from a disk which is not restored could lose data through no fault of its own.
           if (error instanceof FaultlineError && error.code === notRestoredCode) drive.abandon(error);
           answer(error, loss);
-        }),
+        });
+      withAbility(open, 'power-cut', answer, () =>
+        open.containers.requireData(victims, (none) => (none === undefined ? cut() : answer(none))),
       );
     },
     disk: (node, fault, rule, done) =>
@@ -332,6 +369,7 @@ function diskCalls(
       onNode(open, node, done, (localNode, answer) => {
         disks.erase(localNode);
         localNode.forgetSetUp();
+        open.containers.forget(node);
         setImmediate(answer);
       }),
     diskFailure: disks.failure,
@@ -381,7 +419,16 @@ function clientCalls(open: OpenCluster): Pick<Cluster, 'connect' | 'address' | '
       const ports = localNode.ports();
       if (ports === undefined) return void setImmediate(() => answer(notAnswered('node-down', node, 'the node is down')));
       if (stdio !== undefined && 'path' in probe) return stdio.router.ask(node, probe, answer);
-      const target = { node, runId, credentials, runState, host: hosts[node], ports, programs: localNode.programs() };
+      const target = {
+        node,
+        runId,
+        credentials,
+        runState,
+        host: hosts[node],
+        ports,
+        programs: localNode.programs(),
+        container: open.machines?.containerOf(node),
+      };
       const giveUp = probeNode(probe, target, open.clock, (result) => {
         probes.delete(giveUp);
         if ('answer' in result) answer(undefined, result.answer);

@@ -152,7 +152,7 @@ function start(self: NodeRecord, options: StartOptions, done: Started): void {
   };
   if (machines === undefined && listens === undefined) return startProcess(self, command, options, done);
   self.state = 'starting';
-  if (machines !== undefined) machines.hold(node, begin);
+  if (machines !== undefined) machines.hold(node, command, begin);
   else if (listens !== undefined) checkFree(node, portsOf(self, listens), clock, begin);
 }
 
@@ -236,6 +236,7 @@ function startProcess(self: NodeRecord, command: LaunchCommand, { timeoutFactor 
     hasPorts: service.layout?.runs !== 'worker',
     host: context.hosts?.[node],
     listens: machines?.listens.bind(machines, node),
+    container: machines?.containerOf(node),
   };
   if (context.stdio === undefined) awaitReady({ ...wait, ...place }, concluded);
   else context.stdio.attach({ ...wait, boot: self.boot }, (error) => concluded(error, error ? undefined : context.ports(node)));
@@ -300,6 +301,13 @@ function spawn(self: NodeRecord, command: LaunchCommand): NodePrograms {
     isOnMachine: machines?.runs.bind(machines, node),
     // A job is over when its command exits, whatever it has left running.
     isStarting: () => self.state === 'starting' && service.layout?.runs !== 'job',
+    startsAgain(exit) {
+      const { restart = 'no' } = service.nodes;
+      const hasFailed = exit.how !== 'exit code 0';
+      const starts = restart !== 'no' && (hasFailed || (restart === 'always' && service.layout?.runs !== 'job'));
+      if (starts) context.restarted?.(exit);
+      return starts;
+    },
     pipeFolder: context.stdio === undefined ? undefined : context.workFolder,
   });
   self.boot += 1;
@@ -364,7 +372,7 @@ function resume(self: NodeRecord, done: Done): void {
 }
 
 function stop(self: NodeRecord, graceMs: Ms, done: Done): void {
-  const { service, clock } = self.context;
+  const { service, clock, machines } = self.context;
   const process = self.current;
   if (self.abortSetUp !== undefined) return self.abortSetUp(done);
   if (process === undefined) return later(done);
@@ -376,7 +384,7 @@ function stop(self: NodeRecord, graceMs: Ms, done: Done): void {
     clock.cancel(timeout);
     done();
   });
-  process.askToEnd(service.nodes.stopSignal ?? 'SIGTERM');
+  process.askToEnd((service.nodes.stopSignal ?? machines?.containerOf(self.node)?.stopSignal ?? 'SIGTERM') as NodeJS.Signals);
   process.resume();
   self.context.signalled?.('stopping');
 }

@@ -8,11 +8,13 @@ import type {
   Done,
   Endpoint,
   Listening,
+  NodeCommand,
   NodeId,
   ProgramCommand,
   ResolvedService,
   ResolvedSystem,
   ThreadId,
+  UsedImage,
 } from '../../core/index.ts';
 import type { LinkTable } from '../../network/index.ts';
 import type { Cluster } from '../cluster.ts';
@@ -34,9 +36,14 @@ export interface Machines {
   clientAddress(node: NodeId, use: 'connect' | 'address'): Address | undefined;
   readonly client: NonNullable<Cluster['client']>;
   /** Keeps the node's machine running until `release` is called. When nobody holds it any more, all its processes end. */
-  hold(node: NodeId, done: (error: Error | undefined, release?: () => void) => void): void;
-  /** The command that runs this one on the node's machine, as the nodes' user. The caller must hold the machine. */
-  wrap(node: NodeId, command: ProgramCommand): ProgramCommand;
+  hold(node: NodeId, command: NodeCommand, done: (error: Error | undefined, release?: () => void) => void): void;
+  /**
+   * The command that runs this one on the node's machine, as the nodes' user. The caller must hold the machine for it. The variables of
+   * a command with an image are in the result, under other names.
+   */
+  wrap(node: NodeId, command: NodeCommand): ProgramCommand;
+  /** What the node's latest command with an image runs in. */
+  containerOf(node: NodeId): Container | undefined;
   /** Returns a path by which the controller and the nodes, and nobody else, can still open this temporary file once it is deleted. */
   readonly expose: (file: string) => string;
   /** Whether a command has started this process on the node's machine, directly or not. */
@@ -46,6 +53,18 @@ export interface Machines {
   close(done: () => void): void;
 }
 
+export interface Container {
+  readonly image: Omit<UsedImage, 'nodes'>;
+  readonly stopSignal: string | undefined;
+  /** The command that runs this one beside the node's program, with its variables. Undefined while the node's machine does not run. */
+  exec(command: ProgramCommand): ProgramCommand | undefined;
+  /** Why a power cut would strike none of its data; undefined if it would. */
+  whyNoData(): Promise<string | undefined>;
+}
+
+/** Begins the last line of a container that could not be set up. That is no failure of the node. */
+export const CONTAINER_FAILED = 'faultline could not set up the container';
+
 export interface MachinesOptions {
   readonly nodes: readonly NodeId[];
   readonly system: ResolvedSystem;
@@ -53,6 +72,11 @@ export interface MachinesOptions {
   userOf(node: NodeId): NodeUser | undefined;
   /** A temporary folder of the run. */
   readonly folder: string;
+  /** Another one, which is never on a disk of a node. */
+  readonly scratch: string;
+  dataFolderOf(node: NodeId): string;
+  /** Where the node's programs write their assertions. */
+  assertionsFolderOf(node: NodeId): string;
   /** See `ClusterObserver`. */
   dialled?(thread: ThreadId, node: NodeId): void;
   /** Called when the network or a machine fails. The run cannot continue then. */

@@ -7,8 +7,8 @@ import {
   FaultlineError,
   type JsonObject,
   type Ms,
+  type NodeCommand,
   type NodeId,
-  type ProgramCommand,
   type RunningCluster,
   toError,
 } from '../../core/index.ts';
@@ -47,7 +47,9 @@ interface ModuleCallsOptions extends Pick<RunningCluster, 'nodes' | 'state' | 'h
   /** Receives each command while it runs, with its node. */
   readonly commands: Map<NodeProcess, NodeId>;
   addresses(): RunningCluster['addresses'];
-  spawnOptions(node: NodeId, command: ProgramCommand): Omit<SpawnOptions, 'command' | 'heading'>;
+  /** The command, with the image of the node if it has one. */
+  complete(node: NodeId, command: NodeCommand): NodeCommand;
+  spawnOptions(node: NodeId, command: NodeCommand): Omit<SpawnOptions, 'command' | 'heading'>;
 }
 
 export function createModuleCalls(options: ModuleCallsOptions): ModuleCalls {
@@ -85,10 +87,11 @@ export function createModuleCalls(options: ModuleCallsOptions): ModuleCalls {
       async whenUp(node) {
         while (!isUp(known(node))) await delay(UP_POLL_MS, undefined, { signal });
       },
-      async run(node, command) {
+      async run(node, given) {
         signal.throwIfAborted();
-        if (machines === undefined) return run(known(node), command, own);
-        const release = await hold(machines, known(node));
+        const command = options.complete(known(node), given);
+        if (machines === undefined) return run(node, command, own);
+        const release = await hold(machines, node, command);
         const before = own.length;
         const output = signal.aborted ? Promise.reject(signal.reason) : run(node, command, own);
         const process = own[before];
@@ -109,7 +112,7 @@ export function createModuleCalls(options: ModuleCallsOptions): ModuleCalls {
     return node;
   }
 
-  async function run(node: NodeId, command: ProgramCommand, own: NodeProcess[]): Promise<string> {
+  async function run(node: NodeId, command: NodeCommand, own: NodeProcess[]): Promise<string> {
     let firstExited: (exit: ProcessExit) => void = () => {};
     const exit = new Promise<ProcessExit>((resolve) => {
       firstExited = resolve;
@@ -133,9 +136,9 @@ export function createModuleCalls(options: ModuleCallsOptions): ModuleCalls {
   }
 }
 
-function hold(machines: Machines, node: NodeId): Promise<() => void> {
+function hold(machines: Machines, node: NodeId, command: NodeCommand): Promise<() => void> {
   return new Promise((resolve, reject) =>
-    machines.hold(node, (error, release) => (release === undefined ? reject(error) : resolve(release))),
+    machines.hold(node, command, (error, release) => (release === undefined ? reject(error) : resolve(release))),
   );
 }
 

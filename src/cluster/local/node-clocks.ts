@@ -142,7 +142,8 @@ function publish(library: string, folder: string): string | undefined {
 }
 
 function notRead(node: NodeId): FaultlineError {
-  const why = 'it does not read the time through the C library. This is so for programs in Go, and for others that are linked statically';
+  const why =
+    'it does not read the time through the C library. This is so for programs in Go, for others that are linked statically, and in images';
   return new FaultlineError('clock-not-read', `The clock of ${node} cannot be changed: ${why}.`);
 }
 

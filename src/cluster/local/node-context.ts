@@ -8,6 +8,7 @@ import {
   type LaunchCommand,
   type Listening,
   type Ms,
+  type NodeCommand,
   type NodeId,
   type NodeLaunch,
   type ResolvedService,
@@ -15,13 +16,14 @@ import {
 } from '../../core/index.ts';
 import type { Credentials } from '../../network/index.ts';
 import type { LateStart, NodeDeath, StartOptions } from '../cluster.ts';
+import type { AssertionFiles } from './assertion-files.ts';
 import type { Guard } from './guard.ts';
 import type { NodeOutput } from './log-file.ts';
 import type { Machines } from './machines.ts';
 import type { NodeClocks } from './node-clocks.ts';
 import type { NodeUser } from './node-user.ts';
 import { onThisPlatform } from './platform.ts';
-import type { SpawnOptions } from './process.ts';
+import type { ProcessExit, SpawnOptions } from './process.ts';
 import type { Refusals } from './proxies.ts';
 import type { SharedMemory } from './shared-memory.ts';
 import type { StdioNodes } from './stdio-nodes.ts';
@@ -82,6 +84,9 @@ export interface NodeContext {
   readonly stdio?: StdioNodes | undefined;
   /** The files that the node writes. */
   readonly output: NodeOutput;
+  readonly assertions?: AssertionFiles;
+  /** Called when a program has ended by itself, and starts again as `restart` says. */
+  restarted?(exit: ProcessExit): void;
   readonly clocks?: NodeClocks | undefined;
   readonly secrets?: NodeSecrets;
 }
@@ -136,14 +141,18 @@ export function prepareLaunch(node: NodeId, boot: number, options: StartOptions,
 
 /** The command of one boot. A service that declares its ports need not repeat them in it. */
 export function commandOf(launch: NodeLaunch, { service, secrets }: NodeContext): LaunchCommand {
-  const command = service.nodes.launch(onThisPlatform(launch, service.name));
+  const command = withImage(service.nodes.launch(onThisPlatform(launch, service.name)), service);
   secrets?.launched?.(launch, command);
   return service.nodes.ports === undefined ? command : { ...command, listens: launch.ports };
 }
 
+export function withImage<Command extends NodeCommand>(command: Command, { nodes: { image } }: ResolvedService): Command {
+  return image === undefined ? command : { ...command, image: command.image ?? image };
+}
+
 type SpawnContext = Pick<
   NodeContext,
-  'clock' | 'clocks' | 'runId' | 'output' | 'secrets' | 'sharedMemory' | 'user' | 'machines' | 'workFolder'
+  'assertions' | 'clock' | 'clocks' | 'runId' | 'output' | 'secrets' | 'sharedMemory' | 'user' | 'machines' | 'workFolder'
 >;
 
 /** How every process of the node is spawned. To be called after its command is known, which may have brought a secret. */
@@ -154,6 +163,11 @@ export function spawnOptionsOf(node: NodeId, context: SpawnContext): Omit<SpawnO
     ...defined({ filter: secrets?.filter }),
     logPipe: output.lines && { folder: context.workFolder, lines: output.lines },
     wrap: machines && ((command) => machines.wrap(node, command)),
-    environment: { ...context.clocks?.variables(node), ...secrets?.environment },
+    // The library of the clocks was built for this machine's C library.
+    environment: ({ image }) => ({
+      ...context.assertions?.variables(node),
+      ...(image === undefined && context.clocks?.variables(node)),
+      ...secrets?.environment,
+    }),
   };
 }

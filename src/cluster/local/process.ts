@@ -8,6 +8,7 @@ import {
   type JsonObject,
   type Ms,
   messageOf,
+  type NodeCommand,
   type NodeId,
   type ProgramCommand,
   type ResolvedSystem,
@@ -61,7 +62,7 @@ export interface ProcessExit {
 export interface SpawnOptions {
   readonly node: NodeId;
   readonly clock: Clock;
-  readonly command: ProgramCommand;
+  readonly command: NodeCommand;
   readonly runId: string;
   readonly logFile: string;
   /** Default: `logFile`. */
@@ -69,7 +70,7 @@ export interface SpawnOptions {
   /** Where the pipe to the log is made, and what notes its lines. Absent: the process writes to the log itself. */
   readonly logPipe?: { readonly folder: string; readonly lines: LogLines } | undefined;
   /** Overrides the variables of the launch command. */
-  readonly environment?: Readonly<Record<string, string>>;
+  readonly environment?: (command: NodeCommand) => Readonly<Record<string, string>>;
   /** Masks secrets in a line of the log. */
   readonly filter?: (line: string) => string;
   /** Written to the log before the output of this process. */
@@ -78,7 +79,7 @@ export interface SpawnOptions {
   /** Default: the controller's user. */
   readonly user?: NodeUser | undefined;
   /** Returns the command that runs the program on the node's own machine. It then also changes the user. */
-  readonly wrap?: ((command: ProgramCommand) => ProgramCommand) | undefined;
+  readonly wrap?: ((command: NodeCommand) => ProgramCommand) | undefined;
   /** If given, the controller writes its standard input and reads its standard output, through pipes that it makes in this folder. */
   readonly pipeFolder?: string | undefined;
   /** Whether a process runs on the node's own machine. Such a process belongs to this program if it has lost all marks of the run. */
@@ -96,11 +97,10 @@ export interface SpawnOptions {
  * code 0 while the node starts or while a descendant listens, the node lives as long as any descendant.
  */
 export function spawnProcess(options: SpawnOptions): NodeProcess {
-  const { node, clock, command, runId, logFile, shownLogFile = logFile, environment, filter, heading, sharedMemory, user } = options;
+  const { node, clock, command, runId, logFile, shownLogFile = logFile, filter, heading, sharedMemory, user } = options;
   const mark = newMark(runId);
-  const cwd = folderOf(command, user);
-  const program = { file: programOf(node, command), args: command.args, ...defined({ cwd }) };
-  const { file, args } = withLimitMark(options.wrap?.(program) ?? program, mark);
+  const { cwd, env = {}, ...program } = commandToSpawn(options, { [RUN_VARIABLE]: runId, [NODE_VARIABLE]: node, [MARK_VARIABLE]: mark });
+  const { file, args } = withLimitMark(program, mark);
   const log = openLogPart(logFile, heading, options.logPipe?.lines);
   const logPipe = options.logPipe && openLogPipe({ ...options.logPipe, name: node, user, log: log.fd });
   // execa accepts any descriptor, but its types list only the first few.
@@ -119,15 +119,7 @@ export function spawnProcess(options: SpawnOptions): NodeProcess {
     stderr: descriptor,
     ...(user === undefined || options.wrap !== undefined ? {} : { uid: user.uid, gid: user.gid, cwd: user.cwd }),
     ...defined({ cwd }),
-    env: {
-      ...inherited(user),
-      ...command.env,
-      ...environment,
-      TZ: 'UTC',
-      [RUN_VARIABLE]: runId,
-      [NODE_VARIABLE]: node,
-      [MARK_VARIABLE]: mark,
-    },
+    env,
     extendEnv: false,
   });
   for (const fd of [descriptor, ...(pipes?.descriptors ?? [])]) closeSync(fd);
@@ -217,6 +209,23 @@ export function spawnProcess(options: SpawnOptions): NodeProcess {
   };
 }
 
+/** `marks`: the variables by which its processes are found. */
+function commandToSpawn({ node, command, environment, user, wrap }: SpawnOptions, marks: Readonly<Record<string, string>>): ProgramCommand {
+  const own = { ...command.env, ...environment?.(command) };
+  if (command.image !== undefined) {
+    if (wrap === undefined)
+      throw new FaultlineError(
+        'world-unavailable',
+        `Expected the world "namespaces", because ${node} runs an image. Add --world namespaces, or give the system an \`image\`.`,
+      );
+    const wrapped = wrap({ ...command, env: { ...own, ...marks } });
+    return { ...wrapped, env: { ...wrapped.env, ...marks } };
+  }
+  const cwd = defined({ cwd: folderOf(command, user) });
+  const program = { file: programOf(node, command), args: command.args, ...cwd };
+  return { ...(wrap?.(program) ?? program), ...cwd, env: { ...inherited(user), ...own, TZ: 'UTC', ...marks } };
+}
+
 /** Settings of the machine that a node may need. Nodes get no other variable of the controller. */
 const inheritedVariables = ['PATH', 'HOME', 'TMPDIR', 'LANG', 'LC_ALL', 'UV_THREADPOOL_SIZE'];
 
@@ -281,7 +290,8 @@ const VERSION_CHARS_MAX = 200;
 /** The first line that the system's `version` command prints. Undefined if that fails: the start of the nodes then says what is wrong. */
 export async function readVersion(system: ResolvedSystem, config: JsonObject): Promise<string | undefined> {
   const command = system.nodes.version?.(config);
-  if (command === undefined) return undefined;
+  // The program on this machine is not that of the image.
+  if (command === undefined || system.nodes.image !== undefined) return undefined;
   const { file, args, env = {} } = command;
   const options = { env, reject: false, all: true, stdin: 'ignore', timeout: VERSION_MAX_MS, killSignal: 'SIGKILL' } as const;
   const { exitCode, all } = await loadExeca()(file, args, options);

@@ -1,10 +1,14 @@
-import type { Done, LaunchCommand, Program, ProgramCommand, Timer } from '../../core/index.ts';
+import type { Done, LaunchCommand, Ms, NodeCommand, Program, Timer } from '../../core/index.ts';
 import type { Guard } from './guard.ts';
 import { type NodeProcess, type ProcessExit, programOf, type SpawnOptions, spawnProcess } from './process.ts';
 import { continueTree, type NamedTree, stopTrees } from './process-tree.ts';
 
 /** How long a program that a fault has killed alone stays down. */
 const SUPERVISOR_MS = 1000;
+/** A program that ends by itself waits twice as long each time, from this up to `SUPERVISOR_MS`. */
+const FIRST_RESTART_MS: Ms = 100;
+/** A program that ends this often before its node is ready will not get there. */
+const STARTS_MAX = 15;
 
 /** The programs of one boot of a node: its own and its sidecars. To the cluster they are one process, which ends when the first of them does. */
 export interface NodePrograms extends Omit<NodeProcess, 'startTime' | 'tree'> {
@@ -23,13 +27,15 @@ interface ProgramsOptions extends Omit<SpawnOptions, 'command'> {
   /** The name of the node's own program. */
   readonly name: string;
   readonly guard: Guard;
+  /** Asked when a program has ended by itself. If it returns true, the program starts again, and the node stays up. */
+  startsAgain?(exit: ProcessExit): boolean;
 }
 
-export function spawnPrograms({ command, name, guard, ...options }: ProgramsOptions): NodePrograms {
+export function spawnPrograms({ command, name, guard, startsAgain, ...options }: ProgramsOptions): NodePrograms {
   const { node, clock, heading } = options;
-  const commands: Readonly<Record<string, ProgramCommand>> = { [name]: command, ...command.sidecars };
+  const commands: Readonly<Record<string, NodeCommand>> = { [name]: command, ...command.sidecars };
   // If one of them is missing, none starts.
-  for (const each of Object.values(commands)) programOf(node, each);
+  for (const each of Object.values(commands)) if (each.image === undefined) programOf(node, each);
 
   const running = new Map<string, NodeProcess>();
   const restarts = new Map<string, Timer>();
@@ -38,6 +44,7 @@ export function spawnPrograms({ command, name, guard, ...options }: ProgramsOpti
   let exited: ProcessExit | undefined;
   let isEnding = false;
   let isPaused = false;
+  let endCount = 0;
   /** Programs that start again when the node is resumed. */
   const due: string[] = [];
   const trees = (): NamedTree[] => [...running.values()].map(({ tree }) => ({ name: node, tree }));
@@ -80,7 +87,7 @@ export function spawnPrograms({ command, name, guard, ...options }: ProgramsOpti
     concludeIfAllEnded({ signal, how: signal });
   }
 
-  function start(program: string, each: ProgramCommand): NodeProcess {
+  function start(program: string, each: NodeCommand): NodeProcess {
     const ofSidecar = program === name ? {} : { heading: `${heading}: ${program}`, pipeFolder: undefined, isOnMachine: undefined };
     const process = spawnProcess({ ...options, command: each, ...ofSidecar });
     running.set(program, process);
@@ -88,13 +95,28 @@ export function spawnPrograms({ command, name, guard, ...options }: ProgramsOpti
     process.whenExited((exit) => {
       running.delete(program);
       guard.ended(process.pid);
-      if (restarts.has(program) && !isEnding) return;
+      if (!isEnding && (restarts.has(program) || supervise(program, exit))) return;
       first ??= program === name ? exit : { ...exit, how: `${exit.how} of its ${program}` };
       // Without one of its programs a node no longer serves, so the rest is killed. After SIGTERM, the rest may take its time to end.
       if (!isEnding) for (const other of running.values()) other.kill();
       concludeIfAllEnded(exit);
     });
     return process;
+  }
+
+  function supervise(program: string, exit: ProcessExit): boolean {
+    endCount += 1;
+    const isHopeless = first !== undefined || (endCount >= STARTS_MAX && options.isStarting?.() === true);
+    if (isHopeless || startsAgain?.(exit) !== true) return false;
+    restartAfter(Math.min(SUPERVISOR_MS, FIRST_RESTART_MS * 2 ** (endCount - 1)), program);
+    return true;
+  }
+
+  function restartAfter(delayMs: Ms, program: string): void {
+    restarts.set(
+      program,
+      clock.timer(delayMs, () => restart(program)),
+    );
   }
 
   function concludeIfAllEnded(last: ProcessExit): void {
@@ -110,10 +132,7 @@ export function spawnPrograms({ command, name, guard, ...options }: ProgramsOpti
         new Promise((resolve) => {
           const process = running.get(program);
           if (process === undefined) return resolve();
-          restarts.set(
-            program,
-            clock.timer(SUPERVISOR_MS, () => restart(program)),
-          );
+          restartAfter(SUPERVISOR_MS, program);
           process.whenExited(() => resolve());
           process.kill();
         }),

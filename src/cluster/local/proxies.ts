@@ -183,10 +183,10 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
   }
 }
 
-/** A node dials the others of its service, and the nodes of the services that it needs. */
+/** A node dials the others of its service, the nodes of the services that it needs, and those that it can know by a host name. */
 function mayDial(system: ResolvedSystem, dialler: NodeId, target: NodeId): boolean {
   const [from, to] = [serviceOf(system, dialler), serviceOf(system, target)];
-  return dialler !== target && (from === to || from.layout?.needs.includes(to.name) === true);
+  return dialler !== target && (from === to || to.nodes.aliases !== undefined || from.layout?.needs.includes(to.name) === true);
 }
 
 /** The proxies of client threads. Each opens when it is first needed. */

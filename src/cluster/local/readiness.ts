@@ -23,6 +23,7 @@ import { authorizationOf, type Credentials } from '../../network/index.ts';
 import { isRefusal, type NodeState, type ProbeFailure, refusedNow, tooLate } from '../cluster.ts';
 import { parseReadyLine } from '../index.ts';
 import { openGrowingFile } from './log-file.ts';
+import type { Container } from './machines.ts';
 import { loadExeca } from './process.ts';
 import { RUN_VARIABLE } from './process-tree.ts';
 import type { NodePrograms } from './programs.ts';
@@ -101,7 +102,7 @@ export function awaitReady(
   function ask(known: Required<Listening>, probe: Probe): void {
     cancelQuestion = probeNode(
       probe,
-      { node, runId, credentials, runState, host, ports: known, programs: process.controls },
+      { node, runId, credentials, runState, host, ports: known, programs: process.controls, container: wait.container },
       clock,
       (result) => {
         if ('answer' in result) return dial([['clients', known.client], ['peers', known.peer], ...sidecarPorts], known, probe);
@@ -207,6 +208,7 @@ interface ProbedNode {
   readonly host?: string | undefined;
   readonly ports: Required<Listening>;
   readonly programs: NodePrograms['controls'];
+  readonly container?: Container | undefined;
 }
 
 /** `answer`: the node's answer. `reason`: why there is no valid answer. `code`: see `Cluster.ask`. */
@@ -309,24 +311,28 @@ function sendRequest(
 }
 
 /** With exit code 0, the command's output is the answer. */
-async function runCommand({ file, args, env, cwd = '.' }: ProbeCommand, node: ProbedNode, signal: AbortSignal): Promise<ProbeResult> {
-  const result = await loadExeca()(
-    file,
-    args.map((arg) => fillIn(arg, node)),
-    {
-      reject: false,
-      stdin: 'ignore',
-      cwd,
-      maxBuffer: ANSWER_BYTES_MAX,
-      cancelSignal: signal,
-      forceKillAfterDelay: 100,
-      // After a `kill -9` of the controller, the guard finds the command by the run's id.
-      env: { ...env, [RUN_VARIABLE]: node.runId },
-    },
-  );
+async function runCommand(probe: ProbeCommand, node: ProbedNode, signal: AbortSignal): Promise<ProbeResult> {
+  const filled = { ...probe, args: probe.args.map((arg) => fillIn(arg, node)) };
+  const command = probe.inContainer === true ? node.container?.exec(filled) : filled;
+  if (command === undefined) return { reason: `${probe.file} has no container to run in` };
+  const { file, args, env, cwd = '.' } = command;
+  const result = await loadExeca()(file, args, {
+    reject: false,
+    stdin: 'ignore',
+    cwd,
+    maxBuffer: ANSWER_BYTES_MAX,
+    cancelSignal: signal,
+    forceKillAfterDelay: 100,
+    // After a `kill -9` of the controller, the guard finds the command by the run's id.
+    env: { ...env, [RUN_VARIABLE]: node.runId },
+  });
   if (result.exitCode === 0) return { answer: jsonOrText(result.stdout) };
-  const output = (result.stderr || result.stdout || result.shortMessage || '').trim().slice(-REASON_CHARS_MAX);
-  return { reason: `${file} ended with ${result.exitCode === undefined ? 'no exit code' : `exit code ${result.exitCode}`}: ${output}` };
+  const output = (result.stderr || result.stdout || (command === filled && result.shortMessage) || 'no output')
+    .trim()
+    .slice(-REASON_CHARS_MAX);
+  return {
+    reason: `${probe.file} ended with ${result.exitCode === undefined ? 'no exit code' : `exit code ${result.exitCode}`}: ${output}`,
+  };
 }
 
 /** Replaces `{client}`, `{peer}` and `{status}` in an argument by the port of that name, `{host}` by their host, and `{node}` by the node's name. */

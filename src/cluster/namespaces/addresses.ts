@@ -15,14 +15,21 @@ export class Addresses {
   /** The second byte of all addresses. It also names the cluster's interfaces and its table of rules. */
   readonly id: number;
 
-  constructor(nodes: readonly NodeId[]) {
+  /** The nodes that have chosen their address. */
+  readonly #fixed: ReadonlyMap<NodeId, string>;
+
+  constructor(nodes: readonly NodeId[], fixed: ReadonlyMap<NodeId, string> = new Map()) {
     this.nodes = nodes;
-    this.id = FIRST_SUBNET + (clusterCount % SUBNET_COUNT);
+    this.#fixed = fixed;
+    const id = (): number => FIRST_SUBNET + (clusterCount % SUBNET_COUNT);
+    while ([...fixed.values()].some((address) => address.startsWith(`10.${id()}.`))) clusterCount += 1;
+    this.id = id();
     clusterCount += 1;
   }
 
-  get subnet(): string {
-    return `10.${this.id}.0.0/16`;
+  /** All that is in the private network. */
+  get subnets(): string[] {
+    return [`10.${this.id}.0.0/16`, ...this.#fixed.values()];
   }
 
   /** The controller's own address. */
@@ -35,7 +42,7 @@ export class Addresses {
   }
 
   node(node: NodeId): string {
-    return `10.${this.id}.0.${this.#numberOf(node)}`;
+    return this.#fixed.get(node) ?? `10.${this.id}.0.${this.#numberOf(node)}`;
   }
 
   /** What is sent to this address arrives at 127.0.0.1 of the node. */
@@ -66,7 +73,7 @@ export class Addresses {
 
   ownerOf(address: string): Endpoint | undefined {
     const [first, second, third = 0, fourth = 0] = address.split('.').map(Number);
-    if (first !== 10 || second !== this.id) return undefined;
+    if (first !== 10 || second !== this.id) return [...this.#fixed].find(([, own]) => own === address)?.[0];
     if (third >= FIRST_CLIENT_BYTE) return `c${(third - FIRST_CLIENT_BYTE) * 256 + fourth - 1}`;
     return third === 0 ? this.nodes[fourth - 1] : undefined;
   }

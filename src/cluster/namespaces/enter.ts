@@ -9,7 +9,7 @@ import { spawnSync } from 'node:child_process';
 import { networkInterfaces } from 'node:os';
 import { FaultlineError, type ProgramCommand } from '../../core/index.ts';
 import { readQuietly } from '../local/index.ts';
-import { findTool, packageOf, pathOf, TOOL_MAX_MS, type Tool, toolEnvironment } from './tools.ts';
+import { findTool, packageOf, pathOf, TOOL_MAX_MS, toolEnvironment } from './tools.ts';
 
 /** Has the pid of the process that was started inside, so that its children do not take the namespaces for their own. */
 const INSIDE_VARIABLE = 'FAULTLINE_NAMESPACES';
@@ -59,7 +59,7 @@ const trials: readonly (readonly [script: string, advice: string])[] = [
 /** Probes by trying. A string says what is missing, and how to enable it. */
 export function canUseNamespaces(platform: NodeJS.Platform = process.platform): true | string {
   if (platform !== 'linux') return `it needs Linux, and this is ${platform}`;
-  const missing = (Object.keys(packageOf) as Tool[]).filter((tool) => findTool(tool) === undefined);
+  const missing = (Object.keys(packageOf) as (keyof typeof packageOf)[]).filter((tool) => findTool(tool) === undefined);
   const packages = [...new Set(missing.map((tool) => packageOf[tool]))];
   if (missing.length > 0) return `it needs ${missing.join(', ')}. On Debian: apt-get install ${packages.join(' ')}`;
   const run = (script: string): true | string => tryInNamespaces(['/bin/sh', '-ec', script]);

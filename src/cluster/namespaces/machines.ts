@@ -6,13 +6,14 @@
 import { randomUUID } from 'node:crypto';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { FaultlineError, getOrInsert, type NodeId, orUndefined, serviceOf, toError } from '../../core/index.ts';
+import { badInput, FaultlineError, getOrInsert, type NodeId, orUndefined, serviceOf, toError } from '../../core/index.ts';
 import { callBack, type Machines, type MachinesOptions, readNamespace, readSession } from '../local/index.ts';
 import { Addresses, NODES_MAX } from './addresses.ts';
 import { bindClients } from './client-addresses.ts';
+import { Containers } from './containers.ts';
 import { isInNamespaces } from './enter.ts';
 import { createNetwork, LOOPBACK } from './network.ts';
-import { type Holder, pathOf, runTool, startHolder } from './tools.ts';
+import { type Holder, namespacesOf, pathOf, runTool, startHolder } from './tools.ts';
 import type { Traffic } from './traffic.ts';
 
 interface Boot {
@@ -45,9 +46,10 @@ function createMachines(options: MachinesOptions, traffic: Traffic): Machines {
   const { nodes, system, userOf } = options;
   const declaredBy = (node: NodeId) => serviceOf(system, node).nodes.ports;
   const failed = (error: unknown): void => void setImmediate(options.failed, toError(error));
-  const addresses = new Addresses(nodes);
+  const addresses = new Addresses(nodes, fixedAddresses(options));
   const network = createNetwork(options, addresses, traffic, failed);
   const clients = system.nodes.ports === undefined ? undefined : bindClients(addresses, traffic.proxiesClients, options.dialled);
+  const containers = new Containers(options, addresses, (node) => boots.get(node)?.holder.pid);
   const boots = new Map<NodeId, Boot>();
   const ending: Promise<void>[] = [];
   const bootIds = createBootIds(options);
@@ -74,7 +76,7 @@ function createMachines(options: MachinesOptions, traffic: Traffic): Machines {
       return { host: LOOPBACK, port: network.clientPortOf(node) ?? 0 };
     },
     client: (thread, context, make) => (clients === undefined ? make(context) : clients.client(thread, context, make)),
-    hold(node, done) {
+    hold(node, command, done) {
       if (isClosed) return void setImmediate(done, new FaultlineError('cluster-closed', `The machine of ${node} has ended with the run.`));
       const boot = getOrInsert(boots, node, () => ({ holder: startBoot(node), holdCount: 0 }));
       boot.holdCount += 1;
@@ -84,7 +86,7 @@ function createMachines(options: MachinesOptions, traffic: Traffic): Machines {
         boots.delete(node);
         ending.push(boot.holder.end());
       };
-      boot.holder.ready.then(
+      Promise.all([boot.holder.ready, containers.prepare(node, command, boot.holdCount === 1)]).then(
         () => setImmediate(done, undefined, release),
         (error: unknown) => {
           release();
@@ -94,18 +96,12 @@ function createMachines(options: MachinesOptions, traffic: Traffic): Machines {
         },
       );
     },
-    wrap(node, { file, args, cwd }) {
+    containerOf: (node) => containers.of(node),
+    wrap(node, command) {
+      if (command.image !== undefined) return containers.wrap(node, command);
+      const { file, args, cwd } = command;
       const user = userOf(node);
-      const pid = boots.get(node)?.holder.pid;
-      const namespaces = [
-        `--target=${pid}`,
-        '--net',
-        '--uts',
-        '--ipc',
-        '--mount',
-        `--pid=/proc/${pid}/ns/pid_for_children`,
-        cwd === undefined ? '--wd' : `--wd=${cwd}`,
-      ];
+      const namespaces = [...namespacesOf(boots.get(node)?.holder.pid), cwd === undefined ? '--wd' : `--wd=${cwd}`];
       // The controller of an ordinary user has all capabilities in its namespaces, and nodes must not inherit them.
       const privileges = user === undefined ? ['--inh-caps=-all'] : [`--reuid=${user.uid}`, `--regid=${user.gid}`, '--clear-groups'];
       return { file: pathOf('nsenter'), args: [...namespaces, '--', pathOf('setpriv'), ...privileges, '--', file, ...args] };
@@ -130,7 +126,10 @@ function createMachines(options: MachinesOptions, traffic: Traffic): Machines {
       clients?.close();
       for (const { holder } of boots.values()) ending.push(holder.end());
       boots.clear();
-      void Promise.all([...ending, network.close()]).then(() => setImmediate(done));
+      void Promise.all([...ending, network.close()]).then(() => {
+        containers.close();
+        setImmediate(done);
+      });
     },
   };
 
@@ -142,6 +141,18 @@ function createMachines(options: MachinesOptions, traffic: Traffic): Machines {
       prefix: [pathOf('nsenter'), `--target=${network.pidOf(node)}`, '--net', '--uts', '--', pathOf('unshare'), ...own, '--'],
     });
   }
+}
+
+function fixedAddresses({ nodes, system }: MachinesOptions): Map<NodeId, string> {
+  const fixed = new Map<NodeId, string>();
+  for (const node of nodes) {
+    const { address } = serviceOf(system, node).nodes;
+    if (address === undefined) continue;
+    if ([...fixed.values()].includes(address))
+      throw badInput('address-taken', `expected one node with the address ${address}, got ${node} too`);
+    fixed.set(node, address);
+  }
+  return fixed;
 }
 
 /** A file for each node, which its holder binds over the kernel's boot id. Undefined if the kernel has none. */

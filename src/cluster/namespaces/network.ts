@@ -10,7 +10,7 @@
 import { chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { type Listening, type NodeId, serviceOf } from '../../core/index.ts';
+import { type Listening, type NodeId, type ResolvedSystem, serviceOf } from '../../core/index.ts';
 import type { MachinesOptions, Wiring } from '../local/index.ts';
 import type { Addresses } from './addresses.ts';
 import { cutChains, followCuts } from './cuts.ts';
@@ -161,21 +161,32 @@ export function createNetwork(options: MachinesOptions, addresses: Addresses, tr
   /** Mounts a file over /etc/hosts, for the controller and the nodes. The host's own names stay known. */
   function nameHosts(): void {
     const file = join(folder, 'hosts');
-    const names = [...nodes.map((node) => `${addresses.node(node)} ${node}`), `${addresses.router} faultline`];
-    writeFileSync(file, `${names.join('\n')}\n${readFileSync('/etc/hosts', 'utf8')}`);
+    writeFileSync(file, `${hostLines(system, addresses)}${readFileSync('/etc/hosts', 'utf8')}`);
     chmodSync(file, 0o644);
     runTool('mount', ['--bind', file, '/etc/hosts']);
     undo.push(() => runTool('umount', ['--lazy', '/etc/hosts']));
   }
 }
 
+/** The nodes' part of /etc/hosts. */
+export function hostLines(system: ResolvedSystem, addresses: Addresses): string {
+  const namesOf = (node: NodeId): string[] => [
+    ...new Set([hostnameOf(system, node), node, ...(serviceOf(system, node).nodes.aliases ?? [])]),
+  ];
+  return `${addresses.nodes.map((node) => `${addresses.node(node)} ${namesOf(node).join(' ')}\n`).join('')}${addresses.router} faultline\n`;
+}
+
+export function hostnameOf(system: ResolvedSystem, node: NodeId): string {
+  return serviceOf(system, node).nodes.hostname ?? node;
+}
+
 function startNode(layout: Layout, node: NodeId, failed: (error: unknown) => void): Holder {
-  const { nodes, addresses } = layout;
+  const { nodes, addresses, system } = layout;
   const sharesLoopback = layout.onLoopback.length > 0;
   const settings = { ...commonSettings, 'ipv4/ip_unprivileged_port_start': 0, ...(sharesLoopback ? ownPortRange(nodes, node) : {}) };
   const set = ([name, value]: [string, string | number]): string => `echo ${value} > /proc/sys/net/${name}`;
   const script = [
-    'hostname "$NAME"',
+    'hostname "$NAME" 2> /dev/null || printf %s "$NAME" > /proc/sys/kernel/hostname',
     ...Object.entries(settings).map(set),
     'echo "$LINKS" | ip -batch -',
     ...(sharesLoopback ? ['nft "$RULES"'] : []),
@@ -186,14 +197,17 @@ function startNode(layout: Layout, node: NodeId, failed: (error: unknown) => voi
     `link add eth0 mtu ${MTU} type veth peer name ${addresses.interfaceOf(node)} mtu ${MTU} netns ${process.pid}`,
     `address add ${addresses.node(node)}/32 dev eth0`,
     'link set eth0 up',
-    `route add ${addresses.subnet} via ${addresses.router} dev eth0 onlink`,
+    // Some programs find their own address by the default route.
+    ...(serviceOf(system, node).nodes.image === undefined ? addresses.subnets : ['default']).map(
+      (subnet) => `route add ${subnet} via ${addresses.router} dev eth0 onlink`,
+    ),
   ];
   return startHolder({
     what: `the network of ${node}`,
     prefix: [pathOf('unshare'), '--net', '--uts', '--'],
     script,
     failed,
-    variables: { NAME: node, LINKS: links.join('\n'), RULES: sharesLoopback ? nodeRules(layout, node) : '' },
+    variables: { NAME: hostnameOf(system, node), LINKS: links.join('\n'), RULES: sharesLoopback ? nodeRules(layout, node) : '' },
   });
 }
 
@@ -233,7 +247,7 @@ function routerRules(layout: Layout): string {
       chain leaving {
         type nat hook postrouting priority 100;
         ${nodes.map((node) => `ip saddr ${addresses.standInFor(node)} snat to ${addresses.node(node)}`).join('\n')}
-        ip saddr 127.0.0.0/8 ip daddr ${addresses.subnet} snat to ${router}
+        ip saddr 127.0.0.0/8 ip daddr { ${addresses.subnets.join(', ')} } snat to ${router}
       }
     }\n`;
 }

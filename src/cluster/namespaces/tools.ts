@@ -19,7 +19,8 @@ export const packageOf = {
   nft: 'nftables',
 } as const;
 
-export type Tool = keyof typeof packageOf;
+/** Only images need Perl. */
+export type Tool = keyof typeof packageOf | 'perl';
 
 /** The PATH of an ordinary user often lacks the folders of `ip` and `nft`. */
 const systemFolders = ['/usr/sbin', '/sbin', '/usr/bin', '/bin'];
@@ -68,6 +69,11 @@ function nftArguments(commands: string): string[] {
 export function toolFailed(what: string, output: string): FaultlineError {
   const got = output.trim().split('\n', 1)[0] || 'no output';
   return new FaultlineError('namespaces-failed', `The nodes' namespaces need ${what} to work; got: ${got}. See \`faultline doctor\`.`);
+}
+
+/** The options of `nsenter` for the machine that this process holds. */
+export function namespacesOf(pid: number | undefined): string[] {
+  return [`--target=${pid}`, '--net', '--uts', '--ipc', '--mount', `--pid=/proc/${pid}/ns/pid_for_children`];
 }
 
 /** A process that keeps namespaces alive. It ends when its standard input closes, and so with the controller, even after kill -9. */

@@ -153,3 +153,9 @@ export function damagedBy(faults: readonly FaultSpec[]): NodeId[] {
   }
   return [...damaged];
 }
+
+/** Whether it can have an effect only on a node that keeps data on its disk. */
+export function needsData(kind: string): boolean {
+  const described = faultKindOf(kind);
+  return kind === 'power-cut' || described?.acts?.on === 'disks' || described?.damagesDisk === true;
+}

@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import type { CheckerResult, Finding, Verdict } from '../../../../core/index.ts';
+import { type CheckerResult, describeImage, type Finding, type Verdict } from '../../../../core/index.ts';
 import { describeClientLoss } from '../../../../findings/index.ts';
 import type { Run } from '../../../story/run.ts';
 import { storyOf } from '../../../story/story.ts';
@@ -246,6 +246,7 @@ export function WhatWasRun({ run }: { readonly run: Run }): VNode {
     ['suite', plan.name],
     ['system', `${system.name} on ${plural(system.nodes.length, 'node')} (${system.nodes.join(' ')}), ${plan.world}`],
     ...(verdict.systemVersion === undefined ? [] : [['version', verdict.systemVersion] as const]),
+    ...(verdict.images === undefined ? [] : [['images', verdict.images.map(describeImage).join('; ')] as const]),
     ...(system.args.length === 0 ? [] : [['node arguments', system.args.join(' ')] as const]),
     ['workload', `${workload.name}, ${plural(workload.keyCount, 'key')} at a time`],
     ...(workload.consistency === undefined ? [] : [['promised level', workload.consistency] as const]),

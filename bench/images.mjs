@@ -1,0 +1,54 @@
+#!/usr/bin/env zx
+/**
+ * npm run bench:images [-- --rounds 9]: how long three nodes take to start from a cached image, and as the same program of this machine,
+ * both in the world namespaces. The set-up is the run's time until its load begins; the command's time includes the start of Faultline
+ * and the look-up of the image. Medians of alternating runs. Needs etcd and busybox. Build first (`npm run build`).
+ */
+import { spawnSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+import { buildImage, programLayer } from '../dist/src/images/test-images.js';
+
+const rounds = Number(argv.rounds ?? 9);
+const program = fileURLToPath(new URL('../dist/src/cli/main.js', import.meta.url));
+const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'faultline-images-'));
+const env = { ...process.env, XDG_CACHE_HOME: path.join(folder, 'cache') };
+const calls = `actions: { get: { service: s, request: 'GET /{id}' } }\ninvariants: { none: { always: { service: s, command: 'true' } } }`;
+const systems = {
+  etcd: (image) => `services: { s: { ${image}use: etcd, replicas: 3, clients: true } }`,
+  // It starts in no time, so all that is measured is Faultline's.
+  busybox: (image) => `services: { s: { ${image}command: busybox httpd -f, ports: 80, replicas: 3 } }\n${calls}`,
+};
+
+try {
+  const image = await buildImage(path.join(folder, 'oci'), 'all', { layers: [programLayer(Object.keys(systems))] });
+  for (const [name, describe] of Object.entries(systems)) {
+    const [plain, withImage] = [describe(''), describe(`image: '${image}', `)];
+    measure(withImage);
+    const pairs = Array.from({ length: rounds }, () => [measure(plain), measure(withImage)]);
+    for (const what of ['set-up', 'command']) {
+      const [without, within] = [0, 1].map((side) => median(pairs.map((pair) => pair[side][what])));
+      echo(`${name}, ${what}: ${within.toFixed(0)} ms with an image, ${without.toFixed(0)} ms without: ${(within / without).toFixed(2)}`);
+    }
+  }
+} finally {
+  fs.rmSync(folder, { recursive: true, force: true });
+}
+
+function measure(system) {
+  fs.writeFileSync(path.join(folder, 'system.yaml'), `name: started\n${system}\n`);
+  const args = ['run', '--system', './system.yaml', '--world', 'namespaces', '--nemesis', 'none', '--time-limit', '100ms'];
+  const beganMs = Date.now();
+  const { stdout, stderr } = spawnSync('node', [program, ...args, '--reporter', 'json'], { cwd: folder, env, encoding: 'utf8' });
+  const [run] = JSON.parse(stdout).runs;
+  if (run === undefined || run.outcome === 'broken') throw new Error(run?.explanation ?? stderr);
+  const read = (name) => fs.readFileSync(path.resolve(folder, run.dir, name), 'utf8');
+  const load = read('history.jsonl')
+    .split('\n')
+    .find((line) => line.includes('"safety"'));
+  const setUpMs = JSON.parse(load).time / 1e6;
+  return { 'set-up': setUpMs, command: Date.parse(JSON.parse(read('verdict.json')).startedAt) - beganMs + setUpMs };
+}
+
+function median(numbers) {
+  return numbers.toSorted((a, b) => a - b)[numbers.length >> 1];
+}

@@ -1,0 +1,66 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { afterAll, expect, it } from 'vitest';
+import { builtInSystems } from '../registry/index.ts';
+import { readApplication } from '../suite/index.ts';
+import { Check } from './check.ts';
+import { serviceNameOf, withCompose } from './from-compose.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'faultline-from-compose-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function servicesOf(compose: string, system = '') {
+  writeFileSync(join(folder, 'compose.yaml'), `name: shop\n${compose}`);
+  writeFileSync(join(folder, 'system.yaml'), `name: shop\ncompose: compose.yaml\n${system}`);
+  return withCompose(readApplication(join(folder, 'system.yaml')), folder).services;
+}
+
+it('lets a service need what it dials, unless they dial each other', () => {
+  const services = servicesOf(`services:
+  db: { image: d, environment: { DATABASE: api, USER: cache } }
+  cache: { image: c }
+  migrate: { image: a, depends_on: [db] }
+  api: { image: a, environment: { DB: 'sql://me@db/x', CACHE_HOST: cache }, depends_on: { migrate: { condition: service_completed_successfully } } }
+  a: { image: p, command: --peer b:7000 }
+  b: { image: p, command: --peer a:7000 }`);
+  const needs = Object.entries(services).map(([name, service]) => [name, service.needs]);
+  expect(Object.fromEntries(needs)).toEqual({ db: [], cache: [], migrate: ['db'], api: ['migrate', 'db', 'cache'], a: [], b: [] });
+  expect(services['migrate']?.job).toBe(true);
+});
+
+it('runs a built service from the engine, from another image, or as a command', () => {
+  const compose = 'services:\n  api: { build: ./api, user: app, volumes: [/data], environment: { A: a, B: b } }';
+  expect(servicesOf(compose)['api']).toMatchObject({ image: 'docker-daemon:shop-api:latest', user: 'app' });
+  expect(servicesOf(compose, 'services: { api: { image: ./api.tar } }')['api']).toMatchObject({ image: './api.tar', user: 'app' });
+  const { api } = servicesOf(compose, 'services: { api: { command: node ., env: { B: c } } }');
+  expect(api).toMatchObject({ command: 'node .', cwd: join(folder, 'api'), env: { A: 'a', B: 'c' }, aliases: ['api'] });
+  expect([api?.image, api?.user, api?.mounts]).toEqual([undefined, undefined, undefined]);
+});
+
+it('puts only the volumes of a single node on its disk', () => {
+  mkdirSync(join(folder, 'empty'));
+  const { a } = servicesOf(`services:
+  a: { image: a, volumes: ['own:/own', 'both:/both', './missing:/missing', './empty:/empty'] }
+  b: { image: b, volumes: ['both:/both'] }
+volumes: { own: {}, both: {} }`);
+  expect(a?.mounts).toEqual([
+    { type: 'volume', target: '/own' },
+    { type: 'volume', target: '/both', name: expect.stringContaining('both') },
+    { type: 'volume', target: '/missing' },
+    { type: 'bind', target: '/empty', source: join(folder, 'empty') },
+  ]);
+  expect(a?.data).toEqual(['/empty']);
+});
+
+it('gives every name of Compose one that a service may have', () => {
+  const parts = fc.array(fc.constantFrom('n', 'c', '1', '-', '_', '.', 'leader', 'a-very-long-name'), { minLength: 1 });
+  const isAllowed = (name: string) =>
+    new Check({ name: 'x', services: { [name]: { use: 'etcd', clients: true } } }, folder, builtInSystems).problems.length === 0;
+  fc.assert(
+    fc.property(parts, (each) => isAllowed(serviceNameOf(each.join('')))),
+    { seed: 1, numRuns: 1000 },
+  );
+  expect(() => servicesOf('services: { a_b: { image: a }, a-b: { image: a } }')).toThrow('names differ more, got');
+});

@@ -1,0 +1,144 @@
+/** Turns the services of a Compose file into those of a description. What the description says about a service replaces Compose's value. */
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { type ComposeService, readCompose } from '../compose/index.ts';
+import { defined, type Mount } from '../core/index.ts';
+import { type ApplicationSource, readInputFile, reservedNames } from '../suite/index.ts';
+import type { ApplicationDefinition, CallDefinition, InvariantDefinition, ServiceDefinition } from '../system/index.ts';
+import { mountsOf } from './images.ts';
+import { literally } from './templates.ts';
+
+type Project = Readonly<Record<string, ComposeService>>;
+
+const NAME_CHARS_MAX = 28;
+
+/** The description with all its services, which have the names that `serviceNameOf` gives. */
+export function withCompose({ value, refuse }: ApplicationSource, folder: string): ApplicationDefinition {
+  const { compose, services: given = {}, actions, invariants, ...others } = value as Partial<ApplicationDefinition>;
+  if (compose === undefined) return { services: {}, ...(value as Omit<ApplicationDefinition, 'services'>) };
+  const { file, ...options } = typeof compose === 'string' ? { file: compose } : compose;
+  const project = readCompose(resolve(folder, file), options).services;
+  const written = readInputFile(resolve(folder, file));
+  const nameOf = (name: string): string => (Object.hasOwn(project, name) ? serviceNameOf(name) : name);
+  const names = Object.keys(project);
+  const twins = names.filter((name) => names.some((other) => other !== name && nameOf(other) === nameOf(name)));
+  if (twins.length > 0)
+    refuse([{ code: 'bad-value', path: ['compose'], message: `expected services whose names differ more, got ${twins.join(' and ')}` }]);
+
+  const own = new Map(Object.entries(given).map(([name, service]) => [nameOf(name), service]));
+  const needs = needsOf(project);
+  const services = new Map(own);
+  for (const [name, service] of Object.entries(project)) {
+    const changes = own.get(nameOf(name)) ?? {};
+    // A value from the environment or from .env may be a secret.
+    const publicEnv = Object.entries(service.environment).flatMap(([variable, text]) => (written.includes(text) ? variable : []));
+    const base = { ...describe(name, project, changes), publicEnv: [...publicEnv, ...Object.keys(changes.env ?? {})] };
+    const added = defined({
+      env: { ...base.env, ...changes.env },
+      data: base.data && [...base.data, ...(changes.data ?? [])],
+      mounts: base.mounts && [...mountsOf(base, folder), ...mountsOf(changes, folder)],
+    });
+    const needed = { needs: [...(needs.get(name) ?? []), ...(changes.needs ?? [])] };
+    services.set(nameOf(name), changes.use === undefined ? { ...base, ...changes, ...added, ...needed } : { ...changes, ...needed });
+  }
+  const renamed = <Call extends CallDefinition>(call: Call): Call => ({ ...call, service: nameOf(call.service) });
+  const queriesOf = ({ query, always, eventually, ...invariant }: InvariantDefinition): InvariantDefinition => ({
+    ...invariant,
+    ...mapValues(defined({ query, always, eventually }), renamed),
+  });
+  return {
+    ...(others as Pick<ApplicationDefinition, 'name'>),
+    services: mapValues(Object.fromEntries(services), (service) => ({ ...service, needs: [...new Set(service.needs?.map(nameOf))] })),
+    ...defined({ actions: actions && mapValues(actions, renamed), invariants: invariants && mapValues(invariants, queriesOf) }),
+  };
+}
+
+/** Compose allows names that would be mistaken for a node or a role. They remain host names. */
+export function serviceNameOf(name: string): string {
+  const plain = name
+    .replace(/[^A-Za-z0-9]/g, '-')
+    .replace(/^(?![A-Za-z])/, 's')
+    .slice(0, NAME_CHARS_MAX)
+    .replace(/(?:-+\d+)+$/, (numbers) => numbers.replaceAll('-', ''));
+  return reservedNames.includes(plain) || /^[nc]\d+$/.test(plain) ? `${plain}-service` : plain;
+}
+
+function describe(name: string, project: Project, changes: ServiceDefinition): ServiceDefinition {
+  const { image, buildContext, entrypoint, command, environment, healthCheck, tcpPorts, ...service } = project[name] as ComposeService;
+  const { workingDir, user, stopSignal, hostname, aliases, address, restart, replicas } = service;
+  const awaited = Object.values(project).flatMap(({ dependsOn }) => dependsOn[name] ?? []);
+  const common = defined({
+    ...{ aliases, hostname, address, restart, replicas, exposed: tcpPorts },
+    stopSignal: stopSignal as ServiceDefinition['stopSignal'],
+    env: mapValues(environment, literally),
+    job: awaited.includes('completed') || undefined,
+  });
+  if (buildContext !== undefined && changes.image === undefined && changes.command !== undefined) return { ...common, cwd: buildContext };
+  const mounts = service.mounts.map((mount) => placed(mount, project));
+  return {
+    ...common,
+    ...defined({
+      user,
+      cwd: workingDir,
+      entrypoint: entrypoint?.map(literally),
+      command: command?.length ? command.map(literally) : undefined,
+    }),
+    ...defined({ healthCheck: healthCheck === false ? false : healthCheck?.command?.map(literally) }),
+    ...(healthCheck && { healthyWithinMs: healthCheck.withinMs }),
+    // The health of a cluster's first member may depend on those that wait only for its start.
+    ...(awaited.includes('started') && !awaited.includes('healthy') && { isAwaitedUnhealthy: true }),
+    image: buildContext === undefined ? image : `docker-daemon:${/:[^/]*$/.test(image) ? image : `${image}:latest`}`,
+    data: mounts.flatMap((mount) =>
+      mount.type === 'bind' && isEmptyFolder(mount.source) && !isShared(mount, project) ? mount.target : [],
+    ),
+    mounts,
+  };
+}
+
+/** Only a volume that one node has for itself can be on that node's disk. Docker creates the missing source of a bind mount. */
+function placed(mount: Mount, project: Project): Mount {
+  if (mount.type !== 'volume' && (mount.type !== 'bind' || existsSync(mount.source))) return mount;
+  const { target, isReadOnly } = mount;
+  return { type: 'volume', target, ...defined({ isReadOnly, name: isShared(mount, project) ? sourceOf(mount) : undefined }) };
+}
+
+function isShared(mount: Mount, project: Project): boolean {
+  const usesOf = ({ mounts, replicas = 1 }: ComposeService): number =>
+    replicas * mounts.filter((other) => sourceOf(other) === sourceOf(mount)).length;
+  return sourceOf(mount) !== undefined && Object.values(project).reduce((sum, service) => sum + usesOf(service), 0) > 1;
+}
+
+function sourceOf(mount: Mount): string | undefined {
+  return mount.type === 'bind' ? mount.source : mount.type === 'volume' ? mount.name : undefined;
+}
+
+function isEmptyFolder(path: string): boolean {
+  return statSync(path).isDirectory() && readdirSync(path).every((name) => name.startsWith('.git'));
+}
+
+/**
+ * Resets and latency strike the links to what a service needs, and `depends_on` often names only a migration. So a service also needs
+ * those whose address is in its variables or its command, unless that would close a circle.
+ */
+function needsOf(project: Project): Map<string, Set<string>> {
+  const needs = new Map(Object.entries(project).map(([name, { dependsOn }]) => [name, new Set(Object.keys(dependsOn))]));
+  const reaches = (from: string, to: string): boolean => {
+    const reached = new Set([from]);
+    for (const each of reached) for (const need of needs.get(each) ?? []) reached.add(need);
+    return reached.has(to);
+  };
+  for (const [name, service] of Object.entries(project))
+    for (const [other, target] of Object.entries(project))
+      if (dials(service, target) && !reaches(other, name) && (!dials(target, service) || reaches(name, other))) needs.get(name)?.add(other);
+  return needs;
+}
+
+function dials({ environment, command = [], entrypoint = [] }: ComposeService, { aliases }: ComposeService): boolean {
+  const host = `(?:${aliases.map((alias) => alias.replaceAll('.', '\\.')).join('|')})`;
+  const address = new RegExp(`(?<![\\w.-])${host}:\\d|(?:@|//)${host}(?:[/?]|$)|^\\S*(?:HOST|ADDR|SERVER)\\w*=${host}$`, 'i');
+  return [...Object.entries(environment).map((pair) => pair.join('=')), ...entrypoint, ...command].some((text) => address.test(text));
+}
+
+function mapValues<A, B>(map: Readonly<Record<string, A>>, change: (value: A) => B): Record<string, B> {
+  return Object.fromEntries(Object.entries(map).map(([name, value]) => [name, change(value)]));
+}

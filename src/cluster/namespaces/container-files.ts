@@ -1,0 +1,125 @@
+/**
+ * The files of containers. Volumes are folders on the node's disk. All else that a container writes, to its image or to a folder of the
+ * user's, goes to the upper layer of an overlay, and lasts for the run. These layers are in memory: the kernel refuses FUSE and overlays for
+ * them, and also a folder inside the lower layer, as the results often are. So they also end with the controller, however it ends.
+ */
+import { spawnSync } from 'node:child_process';
+import { chmodSync, cpSync, existsSync, mkdirSync, realpathSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { badInput, getOrInsert, type Mount, type NodeCommand, orUndefined } from '../../core/index.ts';
+import { type Image, resolveInImage } from '../../images/index.ts';
+import type { Binding } from './container-root.ts';
+import { withSystemCalls } from './system-calls.ts';
+import { runTool, toolFailed } from './tools.ts';
+
+/** A folder that shows another one, and takes the changes to it. */
+export interface Overlay {
+  readonly merged: string;
+  readonly upper: string;
+}
+
+/** A binding of a container. `upper`: where its changes are, if it shows a folder of the user's. */
+export type PlacedMount = Binding & { readonly isOnDisk?: true; readonly upper?: string };
+
+/** Whose files these are. */
+export interface FileOwner {
+  readonly name: string;
+  readonly image: Image;
+  readonly dataFolder: string;
+}
+
+export class ContainerFiles {
+  readonly #folder: string;
+  readonly #overlays = new Map<string, Overlay>();
+  readonly #paths = new Map<string, string>();
+
+  constructor(scratch: string) {
+    mkdirSync(join(scratch, 'containers'), { recursive: true });
+    this.#folder = realpathSync(join(scratch, 'containers'));
+    runTool('mount', ['-t', 'tmpfs', '-o', 'mode=700', 'containers', this.#folder]);
+  }
+
+  /** `etc`: files that a container engine supplies. */
+  rootOf({ name, image }: FileOwner, etc: Readonly<Record<string, string>>): Overlay {
+    return this.#overlay(`root ${name} ${image.digest}`, image.root, (upper) => {
+      // A folder of the upper layer also hides a link of that name.
+      for (const folder of ['dev', 'etc', 'proc', 'sys']) mkdirSync(join(upper, folder));
+      for (const [file, text] of Object.entries(etc)) writeFileSync(join(upper, 'etc', file), text);
+    });
+  }
+
+  /** Creates what is missing. Each mount comes after those that contain it. */
+  mountsOf(owner: FileOwner, { data = [], mounts = [] }: NodeCommand): PlacedMount[] {
+    const inImage = (target: string): string => resolveInImage(owner.image.root, target);
+    const volumes = [...owner.image.volumes, ...data].map((target): Mount => ({ type: 'volume', target }));
+    const onDisk = new Set(volumes.map(({ target }) => inImage(target)));
+    const all = [{ type: 'tmpfs', target: '/dev/shm' } as const, ...volumes, ...mounts];
+    return [...new Map(all.map((mount) => [inImage(mount.target), mount]))]
+      .sort(([a], [b]) => a.length - b.length)
+      .map(([target, mount]) => ({ ...this.#place(owner, mount, target, onDisk.has(target)), target, isReadOnly: mount.isReadOnly }));
+  }
+
+  /** To be called when the node's machine starts. */
+  emptyTmpfs(name: string): void {
+    rmSync(this.#pathOf(`tmpfs ${name}`), { recursive: true, force: true });
+  }
+
+  close(): void {
+    orUndefined(() => runTool('umount', ['--lazy', this.#folder]));
+  }
+
+  #place({ name, image, dataFolder }: FileOwner, mount: Mount, target: string, isData: boolean): Omit<PlacedMount, 'target'> {
+    const ofImage = join(image.root, target);
+    const onDisk = (from: string) => ({ source: filled(join(realpathSync(dataFolder), target), from), isOnDisk: true }) as const;
+    switch (mount.type) {
+      case 'volume':
+        return mount.name === undefined ? onDisk(ofImage) : { source: filled(this.#pathOf(`volume ${mount.name}`), ofImage) };
+      case 'tmpfs': {
+        const source = filled(join(this.#pathOf(`tmpfs ${name}`), encodeURIComponent(target)));
+        chmodSync(source, 0o1777);
+        return { source };
+      }
+      case 'text': {
+        const source = this.#pathOf(`text ${name} ${target}`);
+        writeFileSync(source, mount.text);
+        return { source, isFile: true };
+      }
+      case 'bind': {
+        const from = orUndefined(() => realpathSync(mount.source));
+        if (from === undefined)
+          throw badInput('mount-missing', `expected a file or folder to mount at ${target} of ${name}, but there is no ${mount.source}`);
+        if (!statSync(from).isDirectory()) return { source: filled(this.#pathOf(`file ${from}`), from), isFile: true };
+        const { merged, upper } = this.#overlay(`folder ${from}`, from, () => {});
+        return isData && mount.isReadOnly !== true ? onDisk(merged) : { source: merged, upper };
+      }
+    }
+  }
+
+  #overlay(key: string, lower: string, fill: (upper: string) => void): Overlay {
+    return getOrInsert(this.#overlays, key, () => {
+      const cwd = this.#pathOf(key);
+      const [merged = '', upper = ''] = ['merged', 'upper', 'work'].map((name) => filled(join(cwd, name)));
+      // The options cannot hold a path with a comma or a colon.
+      symlinkSync(lower, join(cwd, 'lower'));
+      fill(upper);
+      const options = `lowerdir=lower,upperdir=upper,workdir=work${process.geteuid?.() === 0 ? '' : ',userxattr'}`;
+      const { file, args, env } = withSystemCalls([['mount', 'overlay', 'merged', 'overlay', 0, options]]);
+      const { status, stderr, error } = spawnSync(file, args, { cwd, env, encoding: 'utf8' });
+      if (status !== 0) throw toolFailed(`an overlay on ${lower} (Linux 5.11 or newer)`, error?.message ?? stderr);
+      return { merged, upper };
+    });
+  }
+
+  #pathOf(key: string): string {
+    return getOrInsert(this.#paths, key, () => join(this.#folder, `${this.#paths.size}`));
+  }
+}
+
+/** Unless the path exists, it becomes a copy of `from`, or an empty folder. */
+function filled(path: string, from?: string): string {
+  if (existsSync(path)) return path;
+  mkdirSync(dirname(path), { recursive: true });
+  if (from === undefined || !existsSync(from)) mkdirSync(path);
+  else cpSync(from, path, { recursive: true, verbatimSymlinks: true, preserveTimestamps: true });
+  return path;
+}

@@ -1,0 +1,171 @@
+/** Runs the commands that have an image on the nodes' machines, with the entrypoint, variables, folder and user that Docker would give them. */
+import { realpathSync } from 'node:fs';
+import { lstat, readdir } from 'node:fs/promises';
+import { join, posix } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { badInput, describeImage, FaultlineError, type Ms, type NodeCommand, type NodeId, type ProgramCommand } from '../../core/index.ts';
+import { type Image, openImage, userOf } from '../../images/index.ts';
+import type { Container, MachinesOptions } from '../local/index.ts';
+import type { Addresses } from './addresses.ts';
+import { ContainerFiles, type Overlay, type PlacedMount } from './container-files.ts';
+import { callsToEnter } from './container-root.ts';
+import { hostLines, hostnameOf } from './network.ts';
+import { type SystemCall, withSystemCalls } from './system-calls.ts';
+import { namespacesOf, pathOf, toolEnvironment } from './tools.ts';
+
+const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+const ASSERTIONS_FOLDER = '/dev/assertions';
+const LOCALHOST = '127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n';
+/** Nobody expects what is in these folders to last. */
+const transient = /^\/(?:tmp|run|dev|etc|var\/(?:tmp|run|log|cache))(?:\/|$)|\/__pycache__$/;
+const FOLDERS_NAMED_MAX = 5;
+/** A disk that does not list its files in this time holds an operation on one of them. */
+const LISTING_MAX_MS: Ms = 100;
+/** `prctl(PR_SET_PDEATHSIG, SIGKILL)`: the caller of a command can kill only `nsenter`. */
+const endWithParent: SystemCall = ['prctl', 1, 9, 0, 0, 0];
+
+/** Each image is described once by a command, however many runs it makes. */
+const described = new Set<string>();
+
+interface Prepared {
+  readonly image: Image;
+  readonly root: Overlay;
+  readonly mounts: readonly PlacedMount[];
+  readonly user: ReturnType<typeof userOf>;
+}
+
+export class Containers {
+  readonly #options: MachinesOptions;
+  readonly #addresses: Addresses;
+  readonly #holderOf: (node: NodeId) => number | undefined;
+  readonly #beganMs = Date.now();
+  /** By `keyOf`. */
+  readonly #prepared = new Map<string, Prepared>();
+  readonly #running = new Map<NodeId, Container>();
+  readonly #withData = new Set<NodeId>();
+  #files: ContainerFiles | undefined;
+  #isClosed = false;
+
+  /** `holderOf`: the process that keeps the node's machine running. */
+  constructor(options: MachinesOptions, addresses: Addresses, holderOf: (node: NodeId) => number | undefined) {
+    this.#options = options;
+    this.#addresses = addresses;
+    this.#holderOf = holderOf;
+  }
+
+  /** To be called before `wrap`, with the node's disk mounted. `isBoot`: nothing else runs on its machine. */
+  async prepare(node: NodeId, command: NodeCommand, isBoot: boolean): Promise<void> {
+    if (command.image === undefined) return;
+    const image = await openImage(command.image);
+    if (this.#isClosed) throw new FaultlineError('cluster-closed', `The container of ${node} has ended with the run.`);
+    const { scratch, system, dataFolderOf, assertionsFolderOf } = this.#options;
+    this.#files ??= new ContainerFiles(scratch);
+    if (isBoot) this.#files.emptyTmpfs(node);
+    const dataFolder = dataFolderOf(node);
+    const owner = { name: node, image, dataFolder };
+    const etc = { hosts: LOCALHOST + hostLines(system, this.#addresses), hostname: `${hostnameOf(system, node)}\n`, 'resolv.conf': '' };
+    const usesData = [command.cwd, ...command.args, ...Object.values(command.env ?? {})].some((text) => `${text}`.includes(dataFolder));
+    const mounts = [
+      ...this.#files.mountsOf(owner, command),
+      ...(usesData ? [{ source: realpathSync(dataFolder), target: dataFolder, isOnDisk: true } as const] : []),
+      { source: realpathSync(assertionsFolderOf(node)), target: ASSERTIONS_FOLDER },
+    ];
+    this.#prepared.set(keyOf(node, command), { image, root: this.#files.rootOf(owner, etc), mounts, user: userOf(image, command.user) });
+  }
+
+  wrap(node: NodeId, command: NodeCommand): ProgramCommand {
+    const prepared = this.#prepared.get(keyOf(node, command));
+    if (prepared === undefined) throw new Error(`expected the container of ${node} to be prepared`);
+    const { image, user } = prepared;
+    const own = command.file === '' ? [...image.entrypoint, ...(command.args.length === 0 ? image.command : [])] : [command.file];
+    const [file, ...args] = [...own, ...command.args];
+    if (file === undefined) throw badInput('no-command', `expected a command for ${node}, because ${image.reference} has none`);
+    const { reference, digest } = image;
+    const used = { reference, digest, user: `${user.name === undefined ? `user ${user.uid}` : `${user.name} (${user.uid})`}, ${user.why}` };
+    if (!described.has(JSON.stringify(used))) process.stderr.write(`faultline: ${describeImage({ ...used, nodes: [node] })}\n`);
+    described.add(JSON.stringify(used));
+    // A command beside the program is no part of its process tree, and must not truncate its assertions.
+    const shared = Object.fromEntries(Object.entries(command.env ?? {}).filter(([name]) => !/_MARK$|_LOCAL_OUTPUT$/.test(name)));
+    this.#running.set(node, {
+      image: used,
+      stopSignal: image.stopSignal,
+      exec: (other) =>
+        this.#holderOf(node) === undefined
+          ? undefined
+          : this.#enter(
+              node,
+              prepared,
+              { ...command, file: other.file, args: other.args, env: { ...shared, ...other.env } },
+              endWithParent,
+            ),
+      whyNoData: () => this.#whyNoData(node, prepared),
+    });
+    return this.#enter(node, prepared, { ...command, file, args });
+  }
+
+  of(node: NodeId): Container | undefined {
+    return this.#running.get(node);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#files?.close();
+  }
+
+  #enter(node: NodeId, { image, root, mounts, user }: Prepared, command: ProgramCommand, ...last: SystemCall[]): ProgramCommand {
+    const { system, assertionsFolderOf } = this.#options;
+    const given = Object.entries(command.env ?? {}).map(([name, value]) => [
+      name,
+      `${value}`.replace(assertionsFolderOf(node), ASSERTIONS_FOLDER),
+    ]);
+    const env = { PATH: DEFAULT_PATH, HOSTNAME: hostnameOf(system, node), HOME: user.home, ...image.env, ...Object.fromEntries(given) };
+    const cwd = posix.resolve('/', image.workingDir ?? '', command.cwd ?? '');
+    const inside = withSystemCalls([...callsToEnter({ root: root.merged, bindings: mounts, cwd, ...user }), ...last], { ...command, env });
+    const args = [...namespacesOf(this.#holderOf(node)), '--', inside.file, ...inside.args];
+    return { file: pathOf('nsenter'), args, env: { ...toolEnvironment(), ...inside.env } };
+  }
+
+  /** A node with empty volumes may keep its data in memory, which a power cut does strike. */
+  async #whyNoData(node: NodeId, { root, mounts }: Prepared): Promise<string | undefined> {
+    if (this.#withData.has(node)) return undefined;
+    const volumes = mounts.filter(({ isOnDisk }) => isOnDisk === true);
+    const isWritten = foldersWritten(this.#options.dataFolderOf(node), '/', this.#beganMs).then(({ length }) => length > 0);
+    if (volumes.length > 0 && (await Promise.race([isWritten, delay(LISTING_MAX_MS, true)]))) return void this.#withData.add(node);
+    const layers = [{ upper: root.upper, target: '/' }, ...mounts];
+    const found = await Promise.all(
+      layers.map(({ upper, target }) => (upper === undefined ? [] : foldersWritten(upper, target, this.#beganMs))),
+    );
+    const written = found.flat();
+    const lasting = written.filter((folder) => !transient.test(folder));
+    if (volumes.length > 0 && lasting.length === 0) return undefined;
+    const named = (lasting.length > 0 ? lasting : written.filter((folder) => folder !== '/etc')).slice(0, FOLDERS_NAMED_MAX);
+    const has = volumes.length === 0 ? 'has no volume of its own' : `wrote nothing to ${volumes.map(({ target }) => target).join(', ')}`;
+    const advice = named.length === 0 ? 'and wrote no file elsewhere' : `but wrote to ${named.join(', ')}. Name its folders in \`data\``;
+    return `a power cut would strike no data: it ${has}, ${advice}`;
+  }
+}
+
+function keyOf(node: NodeId, { image, user, data, mounts }: NodeCommand): string {
+  return JSON.stringify([node, image, user, data, mounts]);
+}
+
+/** The outermost folders with a file that has changed since this time. `shown`: the path of `folder` in the container. */
+async function foldersWritten(folder: string, shown: string, sinceMs: Ms): Promise<string[]> {
+  const entries = await readdir(folder, { withFileTypes: true }).catch(() => []);
+  const below: string[] = [];
+  for (const entry of entries) {
+    const path = join(folder, entry.name);
+    if (entry.isDirectory()) below.push(...(await foldersWritten(path, join(shown, entry.name), sinceMs)));
+    else if (
+      entry.isFile() &&
+      (await lstat(path).then(
+        ({ mtimeMs, size }) => size > 0 && mtimeMs >= sinceMs,
+        () => false,
+      ))
+    ) {
+      if (shown !== '/') return [shown];
+      below.push(`/${entry.name}`);
+    }
+  }
+  return below;
+}

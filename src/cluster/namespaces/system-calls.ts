@@ -1,0 +1,100 @@
+/**
+ * Makes system calls that Node cannot, and then becomes a program. No tool of util-linux installs a seccomp filter, and a process for each
+ * mount would double the time of a start. Perl can do both, and Debian and Ubuntu always have it.
+ */
+import { badInput, type ProgramCommand } from '../../core/index.ts';
+import { CONTAINER_FAILED } from '../local/index.ts';
+import { findTool } from './tools.ts';
+
+/** The kernel's numbers on x86-64 and on 64-bit Arm. */
+const numbers = {
+  chdir: [80, 49],
+  mkdirat: [258, 34],
+  mknodat: [259, 33],
+  mount: [165, 40],
+  pivot_root: [155, 41],
+  prctl: [157, 167],
+  symlinkat: [266, 36],
+  umount2: [166, 39],
+  unlinkat: [263, 35],
+  unshare: [272, 97],
+} as const;
+
+/** The kinds of `chown`, `set*id` and `setgroups`. */
+const changesOfIds = [
+  [92, 93, 94, 260, 105, 106, 113, 114, 116, 117, 119, 122, 123],
+  [54, 55, 143, 144, 145, 146, 147, 149, 151, 152, 159],
+] as const;
+const auditArchitectures = [0xc000_003e, 0xc000_00b7] as const;
+const cpu = process.arch === 'arm64' ? 1 : 0;
+
+/** The folder against which the calls that end with `at` resolve a relative path: the working folder. */
+export const AT_FDCWD = -100;
+
+/** A call with its arguments, or the writing of a text to a file. A buffer is a BPF program. With `?`, it may fail. */
+export type SystemCall = readonly [name: `${keyof typeof numbers | 'write'}${'' | '?'}`, ...args: (string | number | Buffer)[]];
+
+/**
+ * Reads each call as its name, its number, the count of its arguments, and these with a letter for their type. The program's variables wait
+ * under other names, so that none of them changes Perl or the tools before it, and no secret is in a command line.
+ */
+const script = String.raw`
+while ((my $name = shift) ne '--') {
+  my ($number, $count) = splice @ARGV, 0, 2;
+  my @given = splice @ARGV, 0, $count;
+  my @args = map { my $value = substr $_, 1; /^n/ ? 0 + $value : /^s/ ? $value : pack 'S x6 P', length($value) / 16, $bpf = pack 'H*', $value } @given;
+  my $ok = $name eq 'write' ? open(F, '>', $args[0]) && syswrite(F, $args[1]) && close(F) : syscall($number, @args) >= 0;
+  $ok or $name =~ /\?$/ or print(STDERR "${CONTAINER_FAILED}: $name @{[map { /^s(.*)/s } @given]}: $!\n"), exit 125;
+}
+@ARGV or exit;
+%ENV = map { split /=/, $ENV{$_}, 2 } grep { /^FAULTLINE_PASSED_/ } keys %ENV;
+exec { $ARGV[0] } @ARGV;
+print STDERR "cannot run $ARGV[0] in the image: $!\n";
+exit 127;
+`;
+
+/** `program`: what the process then becomes, with exactly its variables. */
+export function withSystemCalls(calls: readonly SystemCall[], program?: ProgramCommand): Required<Omit<ProgramCommand, 'cwd'>> {
+  const perl = findTool('perl');
+  if (perl === undefined) throw badInput('images-unavailable', 'images need the program perl. On Debian: apt-get install perl-base');
+  if (!['x64', 'arm64'].includes(process.arch))
+    throw badInput('images-unavailable', `images need x86-64 or 64-bit Arm, got ${process.arch}`);
+  const typed = (arg: string | number | Buffer): string =>
+    typeof arg === 'string' ? `s${arg}` : typeof arg === 'number' ? `n${arg}` : `b${arg.toString('hex')}`;
+  const words = calls.flatMap(([name, ...args]) => [
+    name,
+    `${numbers[name.replace('?', '') as keyof typeof numbers]?.[cpu]}`,
+    `${args.length}`,
+    ...args.map(typed),
+  ]);
+  const passed = Object.entries(program?.env ?? {}).map(([name, value], i) => [`FAULTLINE_PASSED_${i}`, `${name}=${value}`]);
+  return {
+    file: perl,
+    args: ['-e', script, ...words, '--', ...(program === undefined ? [] : [program.file, ...program.args])],
+    env: { ...Object.fromEntries(passed), LC_ALL: 'C' },
+  };
+}
+
+/** After these calls, each change of an owner or of the process's own ids succeeds without an effect. */
+export function ignoringChangesOfIds(): SystemCall[] {
+  const [LOAD, JUMP_IF_EQUAL, RETURN, ALLOW, ERRNO_ZERO] = [0x20, 0x15, 0x06, 0x7fff_0000, 0x0005_0000];
+  const [PR_SET_SECCOMP, PR_SET_NO_NEW_PRIVS, SECCOMP_MODE_FILTER] = [22, 38, 2];
+  const calls = changesOfIds[cpu];
+  const instructions = [
+    [LOAD, 0, 0, 4],
+    [JUMP_IF_EQUAL, 0, calls.length + 1, auditArchitectures[cpu]],
+    [LOAD, 0, 0, 0],
+    ...calls.map((number, i) => [JUMP_IF_EQUAL, calls.length - i, 0, number]),
+    [RETURN, 0, 0, ALLOW],
+    [RETURN, 0, 0, ERRNO_ZERO],
+  ];
+  const filter = Buffer.alloc(8 * instructions.length);
+  for (const [i, [code = 0, ifTrue = 0, ifFalse = 0, value = 0]] of instructions.entries()) {
+    filter.set([code, 0, ifTrue, ifFalse], 8 * i);
+    filter.writeUInt32LE(value, 8 * i + 4);
+  }
+  return [
+    ['prctl', PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0],
+    ['prctl', PR_SET_SECCOMP, SECCOMP_MODE_FILTER, filter, 0, 0],
+  ];
+}

@@ -1,0 +1,37 @@
+/** Programs that run from a container image. docs/images.md explains how they run. */
+import type { NodeId } from './operation.ts';
+
+/** What a command may have to run from an image. Its `file` and `cwd` are then in the image, and an empty `file` is the image's entrypoint. */
+export interface ContainerOptions {
+  /** As skopeo names it: `oci:DIR:TAG`, `docker-archive:FILE`, `postgres:17`. Default: the system's `image`. */
+  readonly image?: string;
+  /** A user of the image: `name`, `uid` or `uid:gid`. */
+  readonly user?: string;
+  /** Folders that are on the node's disk, besides the image's volumes. */
+  readonly data?: readonly string[];
+  readonly mounts?: readonly Mount[];
+}
+
+/**
+ * A `volume` is on the node's disk, unless it has a `name`: then all nodes share it, and no fault strikes it. A `bind` shows a file or
+ * folder of the user's, which never changes.
+ */
+export type Mount = { readonly target: string; readonly isReadOnly?: true } & (
+  | { readonly type: 'volume'; readonly name?: string }
+  | { readonly type: 'bind'; readonly source: string }
+  | { readonly type: 'tmpfs' }
+  | { readonly type: 'text'; readonly text: string }
+);
+
+/** An image of a run, as its verdict stores it. */
+export interface UsedImage {
+  readonly reference: string;
+  readonly digest: string;
+  /** `postgres (999), the owner of its volume /var/lib/postgresql/data`. */
+  readonly user: string;
+  readonly nodes: readonly NodeId[];
+}
+
+export function describeImage({ reference, digest, user, nodes }: UsedImage): string {
+  return `${nodes.join(', ')}: ${reference} (${digest.slice(0, 'sha256:'.length + 12)}) as ${user}`;
+}
