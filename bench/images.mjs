@@ -2,12 +2,13 @@
 /**
  * npm run bench:images [-- --rounds 9]: how long three nodes take to start from a cached image, and as the same program of this machine,
  * both in the world namespaces. The set-up is the run's time until its load begins; the command's time includes the start of Faultline
- * and the look-up of the image. Medians of alternating runs. Needs etcd and busybox. Build first (`npm run build`).
+ * and the look-up of the image. Medians of alternating runs. Needs etcd, Redis and BusyBox. Build first (`npm run build`).
  */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { buildImage, programLayer } from '../dist/src/images/test-images.js';
+import { tsImport } from 'tsx/esm/api';
 
+const { buildImage, programLayer } = await tsImport('../src/images/test-images.ts', import.meta.url);
 const rounds = Number(argv.rounds ?? 9);
 const program = fileURLToPath(new URL('../dist/src/cli/main.js', import.meta.url));
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'faultline-images-'));
@@ -15,6 +16,8 @@ const env = { ...process.env, XDG_CACHE_HOME: path.join(folder, 'cache') };
 const calls = `actions: { get: { service: s, request: 'GET /{id}' } }\ninvariants: { none: { always: { service: s, command: 'true' } } }`;
 const systems = {
   etcd: (image) => `services: { s: { ${image}use: etcd, replicas: 3, clients: true } }`,
+  'redis-server': (image) =>
+    `services: { s: { ${image}command: redis-server --protected-mode no --save '', ports: 6379, replicas: 3 } }\n${calls}`,
   // It starts in no time, so all that is measured is Faultline's.
   busybox: (image) => `services: { s: { ${image}command: busybox httpd -f, ports: 80, replicas: 3 } }\n${calls}`,
 };
@@ -27,7 +30,9 @@ try {
     const pairs = Array.from({ length: rounds }, () => [measure(plain), measure(withImage)]);
     for (const what of ['set-up', 'command']) {
       const [without, within] = [0, 1].map((side) => median(pairs.map((pair) => pair[side][what])));
-      echo(`${name}, ${what}: ${within.toFixed(0)} ms with an image, ${without.toFixed(0)} ms without: ${(within / without).toFixed(2)}`);
+      const [leastWithout, leastWithin] = [0, 1].map((side) => Math.min(...pairs.map((pair) => pair[side][what])));
+      const ratios = `${(within / without).toFixed(2)}; of the fastest runs: ${(leastWithin / leastWithout).toFixed(2)}`;
+      echo(`${name}, ${what}: ${within.toFixed(0)} ms with an image, ${without.toFixed(0)} ms without: ${ratios}`);
     }
   }
 } finally {
