@@ -70,6 +70,7 @@ describe.skipIf(possible !== true)('the world namespaces', () => {
         },
         routerDestinations: new Array(6).fill(expect.stringMatching(/640A$/)),
         ...{ whole: answered, itself: answered, cut: silent, beside: answered, oneWay: silent, restarted: answered },
+        ...{ lostBeside: 0, lossyFromn1: ['n1'], lossyFromn2: ['n2'] },
         ...{ escapedWhilePaused: ['T'], escapedAfterKill: [], unreachables: 0 },
         ...{ countedAtFirst: 0, keptWhileCut: 'silence', keptAfterHeal: 'n1', killed: 'ECONNREFUSED', isRestored: true },
         ...(traffic === 'direct' ? {} : { held: ['silence', 'silence'], undeclaredWhileHeld: 'n1', keptAfterReset: 'broken' }),
@@ -157,6 +158,14 @@ describe.skipIf(possible !== true)('the world namespaces', () => {
     const user = users.at(-1)?.[1];
     const { stdout } = await execa(process.execPath, [main, 'run', suite, '--reporter', 'json'], { ...user, cwd, reject: false });
     expect(JSON.parse(stdout).runs[0].faults).toMatchObject([{ kind: 'clock', state: 'in-force' }]);
+  });
+
+  it('loses packets only there', async () => {
+    const args = ['run', '--nemesis', 'packet-loss', '--nodes', '3', '--time-limit', '3s', '--seed', '1', '--reporter', 'json'];
+    const [run] = JSON.parse((await runBuilt(newFolder(), ...args, '--world', 'namespaces')).stdout).runs;
+    expect(run.faults[0]).toMatchObject({ kind: 'drop', state: 'in-force' });
+    const { code, stdout } = await runBuilt(newFolder(), ...args);
+    expect([code, stdout]).toEqual([254, expect.stringContaining('in `--world namespaces` can lose packets')]);
   });
 
   it('refuses another world for a system that declares its ports', async () => {

@@ -268,4 +268,6 @@ export interface Capabilities {
   separateDisks?(): true | string;
   /** Whether steps can wait for file operations. Absent: the world has no FUSE disks. */
   watchesFiles?(): true | string;
+  /** Whether all traffic between nodes passes a router, which can drop single packets. */
+  readonly dropsPackets?: true;
 }

@@ -42,9 +42,9 @@ export interface FrameMatch {
 export type LinkRule =
   /**
    * The message is lost. With probability 1 and no match the link is cut: a connection that cannot lose a message, like a stream, stalls
-   * until the rule ends.
+   * until the rule ends. With `packets`, the kernel drops that share of the packets instead, and TCP sends them again.
    */
-  | { readonly kind: 'drop'; readonly probability?: number; readonly match?: FrameMatch }
+  | { readonly kind: 'drop'; readonly probability?: number; readonly match?: FrameMatch; readonly packets?: boolean }
   /** Delivered `latencyMs` later, plus up to `jitterMs`; order is kept. */
   | { readonly kind: 'delay'; readonly latencyMs: Ms; readonly jitterMs?: Ms; readonly match?: FrameMatch }
   /** Delivered twice in a row. */

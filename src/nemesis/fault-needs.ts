@@ -48,6 +48,8 @@ export interface FaultSupport {
   files(): true | string;
   /** Whether single messages between nodes can be recognized, lost and corrupted. */
   readonly messages: boolean;
+  /** Whether single packets can be dropped. */
+  readonly packets: boolean;
   /** The types of these messages, if the system names them. */
   readonly messageTypes: readonly string[];
   /** Whether the requests and replies of clients are such messages too. */
@@ -101,6 +103,7 @@ export function supportOf(
     trace: seesAll || traced,
     files: () => capabilities?.watchesFiles?.() ?? 'only real processes in `--world namespaces` have them',
     messages: seesAll || stdio !== undefined || (!isSimulated && framed === true && !isEncrypted),
+    packets: capabilities?.dropsPackets === true && stdio === undefined,
     messageTypes,
     clientMessages: stdio !== undefined,
     clientStreams: system.clients.transport === 'stream',
@@ -232,6 +235,7 @@ interface Carrier {
 function unmetByMessages(step: FaultSpec, support: FaultSupport): UnmetNeed | undefined {
   const rule = linkRuleOf(step);
   if (!('from' in step) || rule === undefined || rule.kind === 'reset') return undefined;
+  if (rule.kind === 'drop' && rule.packets === true) return unmetByPackets(step, rule.match !== undefined, support);
   if (support.clientMessages && rule.kind !== 'duplicate') return undefined;
   const from = whoseEnd(step.from);
   const to = whoseEnd(step.to);
@@ -263,6 +267,13 @@ function unmetByMessages(step: FaultSpec, support: FaultSupport): UnmetNeed | un
     };
   const why = http1.refusals[rule.kind] ?? 'HTTP/1 has only requests and responses, and matches them by their order';
   return { path: ['kind'], expected: wholeLinks, got, why };
+}
+
+function unmetByPackets({ from, to }: { from: LinkEnd; to: LinkEnd }, hasMatch: boolean, { packets }: FaultSupport): UnmetNeed | undefined {
+  const unmet = (expected: string, why: string): UnmetNeed => ({ path: ['packets'], expected, got: 'a loss of packets', why });
+  if (!packets) return unmet('a fault of messages or links', 'only sockets of real processes in `--world namespaces` can lose packets');
+  if (hasMatch) return unmet('a loss of messages for a `match`', 'a packet is no message');
+  return whoseEnd(from).clients || whoseEnd(to).clients ? unmet('links between nodes', 'the packets of clients pass no router') : undefined;
 }
 
 const wholeLinks = 'a fault of whole links, like partition or delay';

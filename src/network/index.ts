@@ -4,7 +4,16 @@
  */
 export { authorizationOf, type Credentials, connectionBusy, createClientConnection, readCredentials } from './client-connection.ts';
 export { type Framing, http1, lengthPrefixed, stream, UNDESCRIBED } from './framings.ts';
-export { cutsLink, type Delivery, type Held, type LinkDecision, type MessageOptions, matches, ruleApplies } from './link-decision.ts';
+export {
+  cutsLink,
+  type Delivery,
+  type Held,
+  type LinkDecision,
+  type MessageOptions,
+  matches,
+  packetShareOf,
+  ruleApplies,
+} from './link-decision.ts';
 export { createLinkTable, type LinkTable } from './link-table.ts';
 export { type Listener, openListener } from './listener.ts';
 export { type FaultProxy, openProxy } from './proxy.ts';

@@ -61,7 +61,7 @@ export function applyRules(
     let picked = false;
     for (let ruleIndex = 0; ruleIndex < there.rules.length; ruleIndex += 1) {
       const linkRule = there.rules[ruleIndex] as LinkRule;
-      if (linkRule.kind === 'refuse' || linkRule.kind === 'reset') continue;
+      if (linkRule.kind === 'refuse' || linkRule.kind === 'reset' || packetShareOf(linkRule) !== undefined) continue;
       if (appliesTo?.(linkRule) === false || !matches(frame, linkRule.match)) continue;
       picked = true;
       const draw = (purpose: string): number =>
@@ -152,6 +152,11 @@ export function matchesAll(match: FrameMatch | undefined): boolean {
  */
 export function cutsLink(rule: LinkRule): boolean {
   return rule.kind === 'drop' && (rule.probability ?? 1) >= 1 && matchesAll(rule.match);
+}
+
+/** The share of the packets that a rule leaves the kernel to drop. A rule that drops all of them cuts the link like any other. */
+export function packetShareOf(rule: LinkRule): number | undefined {
+  return rule.kind === 'drop' && rule.packets === true && !cutsLink(rule) ? rule.probability : undefined;
 }
 
 function matchesType(type: string, expected: FrameMatch['type']): boolean {

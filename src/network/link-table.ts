@@ -19,6 +19,7 @@ import {
   type LinkDecision,
   type MessageOptions,
   noEffects,
+  packetShareOf,
   type RuleEffects,
 } from './link-decision.ts';
 
@@ -44,6 +45,8 @@ export interface LinkTable extends Links {
   countKeptBack(links: readonly Link[], fault?: string): void;
   /** The faults that cut links now, each with these links. */
   cuts(): { readonly fault: string; readonly links: readonly Link[] }[];
+  /** The faults that lose a share of the packets now, each with its links. Only a network outside the table can do that. */
+  losses(): { readonly fault: string; readonly links: readonly Link[]; readonly share: number }[];
   /** For a network that also cuts links outside the table: `count` returns how many packets it has stopped for a fault so far. */
   countOutside(count: (fault: string) => number): void;
   /** Called after the rules of a fault have begun (`begun` names it) or those of any fault have ended. */
@@ -180,6 +183,14 @@ class RuledLinks implements LinkTable {
     return [...this.#faults].flatMap(([fault, { record, links: states = [] }]) => {
       const links = states.map(({ link }) => link).filter((link) => this.#cutsOf(link).includes(record));
       return links.length === 0 ? [] : [{ fault, links }];
+    });
+  }
+
+  losses(): ReturnType<LinkTable['losses']> {
+    return [...this.#faults].flatMap(([fault, { record, links: states = [] }]) => {
+      const [rule] = states[0]?.faults.find((there) => there.fault === record)?.rules ?? [];
+      const share = rule && packetShareOf(rule);
+      return share === undefined ? [] : [{ fault, links: states.map(({ link }) => link), share }];
     });
   }
 

@@ -225,6 +225,9 @@ export const transactionNames: readonly string[] = ['list-append', 'rw-register'
 
 const replaceableCheckers: readonly string[] = [...transactionNames, 'invariants'];
 
+/** Likewise for random faults. */
+const replaceableFaults: readonly string[] = ['packet-loss'];
+
 /** Whether the name stands for one of Faultline's checkers that hold transactions to a consistency level. */
 export function checksTransactions(checker: string, system: SystemPlugins): boolean {
   return transactionNames.includes(checker) && checkersFor(system).get(checker) === builtInCheckers.get(checker);
@@ -240,7 +243,7 @@ function takenNames(system: ResolvedSystem): string[] {
       builtInWorkloads.has(name) && !transactionNames.includes(name) ? [`workload "${name}"`] : [],
     ),
     ...Object.keys(system.catalog.faults ?? {}).flatMap((name) =>
-      isFaultlinesKind(name) || randomFaults.has(name) ? [`fault "${name}"`] : [],
+      isFaultlinesKind(name) || (randomFaults.has(name) && !replaceableFaults.includes(name)) ? [`fault "${name}"`] : [],
     ),
     ...checkersOf(system).flatMap((checker) => {
       const other = checkersFor().get(checker.name) ?? builtInChecks.find(({ name }) => name === checker.name);

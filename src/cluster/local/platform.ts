@@ -84,6 +84,7 @@ export function realCapabilities({ privateNamespaces }: Pick<World, 'privateName
   if (!privateNamespaces) return local;
   return {
     separateDisks: canMountFuse,
+    dropsPackets: true,
     watchesFiles: () => (wantsImages() ? 'FAULTLINE_DISK=image replaces them' : canMountFuse()),
     can(kind) {
       if (!needsFuseDisk(kind)) return local.can(kind);

@@ -1,9 +1,9 @@
 /**
  * Makes the router follow the link table: nftables drops every packet on a cut link, whatever its port and protocol, and counts it for the
  * fault. A TCP connection stalls in both directions while either of its links is cut, as in the proxies. The sender gets no
- * error: a client could take "unreachable" for proof that its request was never sent.
+ * error: a client could take "unreachable" for proof that its request was never sent. A fault may also drop a random share of the packets.
  */
-import { getOrInsert, type Link } from '../../core/index.ts';
+import { getOrInsert, type Link, type NodeId } from '../../core/index.ts';
 import type { LinkTable } from '../../network/index.ts';
 import type { Addresses } from './addresses.ts';
 import { runNft } from './tools.ts';
@@ -15,8 +15,18 @@ export const cutChains = `
   chain received { type filter hook input priority 0; jump cuts; }
   chain sent { type filter hook output priority 0; jump cuts; }`;
 
-/** `rules`: the name of the nftables table. Returns a function that ends it. */
-export function followCuts(table: LinkTable, rules: string, addresses: Addresses, failed: (error: unknown) => void): () => void {
+const SHARE_STEPS = 10_000;
+
+interface Router {
+  /** The name of the nftables table. */
+  readonly rules: string;
+  readonly addresses: Addresses;
+  /** The ports of the proxies that lead to each node. */
+  readonly proxyPorts: readonly { readonly node: NodeId; readonly port: number }[];
+}
+
+/** Returns a function that ends it. */
+export function followCuts(table: LinkTable, { rules, addresses, proxyPorts }: Router, failed: (error: unknown) => void): () => void {
   /** By fault. */
   const counters = new Map<string, string>();
   const counts = new Map<string, number>();
@@ -53,17 +63,43 @@ export function followCuts(table: LinkTable, rules: string, addresses: Addresses
     const rule = (links: readonly Link[], action: string): string[] =>
       links.length === 0 ? [] : [`add rule ip ${rules} cuts ip saddr . ip daddr { ${pairsOf(links)} } ${action}`];
     const counting = cuts.flatMap(({ fault, links }) => {
-      const counter = getOrInsert(counters, fault, () => `fault${counters.size}`);
+      const counter = counterOf(fault);
       return [
         `add counter ip ${rules} ${counter}`,
         ...rule(links, `counter name ${counter}`),
         ...rule(onlyReversed(links), `meta l4proto tcp counter name ${counter}`),
       ];
     });
-    const next = [...counting, ...rule(onlyReversed(all), 'meta l4proto tcp drop'), ...rule(all, 'drop')].join('\n');
+    const next = [
+      ...counting,
+      ...rule(onlyReversed(all), 'meta l4proto tcp drop'),
+      ...rule(all, 'drop'),
+      ...table.losses().flatMap(losing),
+    ].join('\n');
     if (next === inForce) return;
     runNft(`flush chain ip ${rules} cuts\n${next}\n`);
     inForce = next;
+  }
+
+  /** If a connection passes a proxy, its packets are lost between the proxy and the node that has dialled. */
+  function losing({ fault, links, share }: ReturnType<LinkTable['losses']>[number]): string[] {
+    const viaProxy = (dialler: string, target: string): string[] =>
+      proxyPorts.flatMap(({ node, port }) => (node === target ? `${addresses.node(dialler)} . ${port}` : []));
+    const selections = {
+      'ip saddr . ip daddr': pairsOf(links),
+      'ip saddr . tcp dport': links.flatMap(({ from, to }) => viaProxy(from, to)).join(', '),
+      'ip daddr . tcp sport': links.flatMap(({ from, to }) => viaProxy(to, from)).join(', '),
+    };
+    const action = `numgen random mod ${SHARE_STEPS} lt ${Math.ceil(share * SHARE_STEPS)} counter name ${counterOf(fault)} drop`;
+    const given = Object.entries(selections).filter(([, set]) => set !== '');
+    return [
+      `add counter ip ${rules} ${counterOf(fault)}`,
+      ...given.map(([key, set]) => `add rule ip ${rules} cuts ${key} { ${set} } ${action}`),
+    ];
+  }
+
+  function counterOf(fault: string): string {
+    return getOrInsert(counters, fault, () => `fault${counters.size}`);
   }
 
   function pairsOf(links: readonly Link[]): string {

@@ -105,7 +105,7 @@ export function createNetwork(options: MachinesOptions, addresses: Addresses, tr
       started.catch(() => {});
       runNft(routerRules(layout));
       undo.push(() => runNft(`delete table ip ${rules}`));
-      undo.push(followCuts(table, rules, addresses, failed));
+      undo.push(followCuts(table, layout, failed));
       configure(optionalSettings, { isOptional: true });
       nameHosts();
       await started;

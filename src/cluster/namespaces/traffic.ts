@@ -29,6 +29,7 @@ function awaitsMessage({ when, until }: FaultStep): boolean {
 }
 
 function strikesPeers(step: FaultStep): boolean {
+  if (step.kind === 'drop' && step.packets === true) return false;
   return 'from' in step && [step.from, step.to].every((end) => namesIn(end).some((name) => name !== 'clients' && !isClient(name)));
 }
 

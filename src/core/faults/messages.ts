@@ -10,7 +10,7 @@ export const messages: FaultFamily = {
     proof: 'The links count the messages that they affected. One affected link is enough: other links may have had no messages.',
     cannotSee:
       "Errors in the kernel's TCP stack, and a node that its own machine disconnects. Messages are changed only if Faultline knows the framing. HTTP/1 matches responses to requests by their order. So a lost request or response silences the rest of its connection (if the whole link is cut, the connection stalls and loses nothing), a duplicate is sent on a separate connection, and `reorder` and `corrupt` are refused.",
-    from: "Jepsen's packet faults. There the kernel causes them below TCP, so a program only notices latency; here complete messages of a protocol are lost, duplicated or reordered.",
+    from: "Jepsen's packet faults. There the kernel causes them below TCP, so a program only notices latency, as with `packet-loss`; the other faults lose, duplicate or reorder complete messages of a protocol.",
   },
 };
 
@@ -54,7 +54,13 @@ export const delay: FaultDescription<LinkFault<'delay'>> = {
 export const drop: FaultDescription<LinkFault<'drop'>> = {
   family: messages,
   does: 'drops all messages, or a share of them',
-  fields: { ...links, match, probability },
+  fields: {
+    ...links,
+    match,
+    probability,
+    packets: { holds: 'flag', optional: true, about: 'Drops that share of the TCP and UDP packets instead; only in the world namespaces' },
+  },
+  detail: ({ packets, probability = 1 }) => (packets === true ? ` ${Math.round(100 * probability)} % of the packets` : ''),
   drawn: {
     drop: soft('drops a share of the messages between nodes', (seed, id) => ({
       kind: 'drop',
@@ -68,6 +74,15 @@ export const drop: FaultDescription<LinkFault<'drop'>> = {
       match: { type: 'response' },
       probability: drawShare(0.1, 0.4, seed, id),
     })),
+    'packet-loss': {
+      ...soft('drops a share of the packets between nodes, of any TCP or UDP program; only in the world namespaces', (seed, id) => ({
+        kind: 'drop',
+        ...betweenNodes,
+        probability: drawShare(0.05, 0.3, seed, id),
+        packets: true,
+      })),
+      isOnRequest: true,
+    },
   },
 };
 
