@@ -65,6 +65,8 @@ interface CommonOptions {
   readonly seeds?: number | string;
   /** The program to test, for a system with the setting `binary`. */
   readonly binary?: string;
+  /** Another such program, on which the nodes restart during the load. Not for `simulate`. */
+  readonly upgradeTo?: string;
   /** The isolation level of the transactions of a SQL database: `repeatable-read`. */
   readonly isolation?: string;
   readonly nodeArg?: string | readonly string[];

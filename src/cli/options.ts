@@ -32,6 +32,7 @@ export interface SubjectFlags {
   readonly checkers?: string;
   readonly nodeArg?: readonly string[];
   readonly binary?: string;
+  readonly upgradeTo?: string;
   readonly isolation?: string;
   readonly explore?: ExploreStrategy;
 }
@@ -47,6 +48,7 @@ const BAIL_MAX = 1_000_000;
 export const subjectOptions: readonly Option[] = [
   new Option('--system <name>', 'system to test: a name (faultline list systems) or a module, like ./mine.mjs'),
   new Option('--binary <path>', 'the program to test, for a system with the setting `binary`, like postgres or etcd'),
+  new Option('--upgrade-to <path>', 'restart the nodes on this other binary during the load, beside the other faults'),
   new Option('--isolation <level>', 'isolation level of the transactions of a SQL database, like repeatable-read; default: serializable'),
   new Option('--workload <name>', 'operations of the clients (faultline list workloads)'),
   new Option(

@@ -1,5 +1,6 @@
 import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import {
   baselineFileOf,
   definitionOf,
@@ -14,6 +15,7 @@ import {
   requireReplaceable,
   selectionOf,
 } from '../campaign/index.ts';
+import { findProgram } from '../cluster/local/index.ts';
 import {
   badInput,
   type CampaignRecord,
@@ -27,6 +29,7 @@ import {
   type WorldName,
   worldNamed,
 } from '../core/index.ts';
+import { drawUpgrade } from '../nemesis/index.ts';
 import { plural, quote } from '../report/index.ts';
 import {
   buildId,
@@ -237,9 +240,22 @@ function expanderOf(
   if (!worldNamed(world).realProcesses) return (entry, seed) => drawPlan(entry, seed, strategy, fixedBy(suite, flags), systems);
   if (flags.explore === 'pct')
     throw badInput('explore-local', '--explore pct needs --world simulated; real processes have swarm and random');
-  return flags.explore === 'swarm'
-    ? (entry, seed) => drawLocalPlan(entry, seed, fixedBy(suite, flags), systems, world)
-    : (entry, seed) => expandEntry(entry, seed, systems, world);
+  const upgradeTo = flags.upgradeTo === undefined ? undefined : binaryFor(flags.upgradeTo);
+  return (entry, seed) => {
+    const drawn =
+      flags.explore === 'swarm'
+        ? drawLocalPlan(entry, seed, fixedBy(suite, flags), systems, world)
+        : expandEntry(entry, seed, systems, world);
+    const { plan } = drawn;
+    return upgradeTo === undefined ? drawn : resolvePlan({ ...plan, faults: [...plan.faults, ...drawUpgrade(plan, upgradeTo)] }, systems);
+  };
+}
+
+/** A program that cannot be started would look like one that cannot read its files. Nodes may run in another working folder. */
+function binaryFor(given: string): string {
+  const found = given.includes('/') ? resolve(given) : findProgram(given);
+  if (found !== undefined && existsSync(found)) return found;
+  throw badInput('no-such-binary', `--upgrade-to: expected a program, but there is no ${found ?? `${given} in PATH`}`);
 }
 
 const suiteFlags = ['seed', 'grep', 'grepInvert', 'shard', 'lastFailed', 'updateBaseline'] as const;

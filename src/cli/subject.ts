@@ -85,6 +85,8 @@ export async function subjectOf(suite: string | undefined, flags: SubjectFlags, 
   });
   const warnings = changed.flatMap(({ system }) => misspeltSettings(system.config, findSystem(systems, system)?.config ?? {}));
   for (const warning of new Set(warnings)) process.stderr.write(`faultline: ${suite ?? name}: ${warning}\n`);
+  if (flags.upgradeTo !== undefined && !worldNamed(world).realProcesses)
+    throw badInput('upgrade-simulated', '--upgrade-to: expected real processes, because the simulation runs no binaries');
   const used = changed.map(({ system: { name, from } }) => from ?? name);
   requireRandomFaults(overrides.randomFaults ?? [], knownNames(opened, used).faultKinds);
   return {

@@ -89,23 +89,28 @@ export function createNodeFault(
 }
 
 /**
- * Restarts these nodes in an orderly way, one after the other. If the fault ends earlier, the others are not restarted. With `settings`, the
- * nodes have these until the fault ends, which restarts them again.
+ * Restarts these groups of nodes in an orderly way, one after the other. If the fault ends earlier, the others are not restarted. With
+ * `settings`, the nodes have these until the fault ends, which restarts them again. A lasting change reaches all groups, and stays.
  */
-export function createRestartFault(id: string, nodes: readonly NodeId[], keeper: NodeKeeper, settings?: JsonObject): ActiveFault {
+export function createRestartFault(
+  id: string,
+  groups: readonly (readonly NodeId[])[],
+  keeper: NodeKeeper,
+  { settings, isLasting = false }: { readonly settings?: JsonObject; readonly isLasting?: boolean } = {},
+): ActiveFault {
   const strikes = new Map<NodeId, Strike>();
   const boots: Record<NodeId, number> = {};
-  const left = [...nodes];
+  const left = [...groups];
   let isRestarting = false;
   let ended: (() => void) | undefined;
 
   function restartNext(): void {
-    const node = left.shift();
-    isRestarting = node !== undefined;
-    if (node === undefined) return ended?.();
-    keeper.onceStarted(node, (boot) => (boots[node] = boot));
-    keeper.restart(id, node, settings ?? {}, (strike) => {
-      strikes.set(node, strike);
+    const nodes = left.shift();
+    isRestarting = nodes !== undefined;
+    if (nodes === undefined) return ended?.();
+    for (const node of nodes) keeper.onceStarted(node, (boot) => (boots[node] = boot));
+    keeper.restart(id, nodes, settings ?? {}, (struck) => {
+      for (const [node, strike] of struck) strikes.set(node, strike);
       restartNext();
     });
   }
@@ -113,7 +118,7 @@ export function createRestartFault(id: string, nodes: readonly NodeId[], keeper:
   /** Gives the nodes their own settings back, one after the other. */
   function restore([node, ...others]: readonly NodeId[], done: () => void): void {
     if (node === undefined) done();
-    else keeper.restart(id, node, {}, () => restore(others, done));
+    else keeper.restart(id, [node], {}, () => restore(others, done));
   }
 
   return {
@@ -122,8 +127,8 @@ export function createRestartFault(id: string, nodes: readonly NodeId[], keeper:
       done();
     },
     end(done) {
-      left.length = 0;
-      ended = () => restore(settings === undefined ? [] : [...strikes.keys()], done);
+      if (!isLasting) left.length = 0;
+      ended = () => restore(settings === undefined || isLasting ? [] : [...strikes.keys()], done);
       if (!isRestarting) ended();
     },
     proof: () => proveStrikes(strikes, { restarted: inForce(strikes), boots: { ...boots }, ...defined({ settings }) }),

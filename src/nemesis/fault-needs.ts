@@ -60,6 +60,8 @@ export interface FaultSupport {
   readonly isEncrypted: boolean;
   /** Whether it can be known which data on a node's disk would survive a power cut, or why not. */
   readonly durable: true | string;
+  /** Whether its nodes can restart on another program, or why not. */
+  readonly binaries: true | string;
   /** The system's own roles. */
   readonly roles: readonly string[];
   /** Kinds of faults that the system defines. */
@@ -109,6 +111,9 @@ export function supportOf(
     clientStreams: system.clients.transport === 'stream',
     isEncrypted,
     durable: isSimulated || notesDurable === true || (capabilities.separateDisks?.() ?? 'their disks are not known'),
+    binaries: isSimulated
+      ? 'the simulation runs no binaries'
+      : Object.hasOwn(system.config, 'binary') || `"${name}" has no setting \`binary\``,
     // A service is a target without any report of its nodes, and has roles only if they report them.
     roles: layoutOf(system) === undefined ? roles : [],
     faults,
@@ -174,7 +179,13 @@ function shapeOf(spec: FaultSpec): string | undefined {
   return spec.kind === 'partition' ? spec.shape : undefined;
 }
 
-function unmetByKind({ kind }: FaultSpec, { system, can, durable, leader, faults, isSimulated }: FaultSupport): UnmetNeed | undefined {
+function unmetByKind(
+  step: FaultSpec,
+  { system, can, durable, binaries, leader, faults, isSimulated }: FaultSupport,
+): UnmetNeed | undefined {
+  const { kind } = step;
+  if (step.kind === 'restart' && step.binary !== undefined && binaries !== true)
+    return { path: ['binary'], expected: 'a restart on the same program', got: `"${step.binary}"`, why: binaries };
   const described = faultKindOf(kind, faults);
   if (described === undefined) return ofAnotherSystem(kind, system);
   const possible = can(kind);

@@ -17,3 +17,4 @@ export { createNemesis, type Nemesis } from './nemesis.ts';
 export { drawSchedule } from './schedule.ts';
 export { drawServiceSchedule } from './service-schedule.ts';
 export { type Reference, readReference, referencesIn } from './targets.ts';
+export { drawUpgrade } from './upgrade.ts';

@@ -22,7 +22,7 @@ export interface NodeKeeper {
    * Stops the node in an orderly way, and calls `done` when it runs again, unless another fault holds it down. `settings` are added to the
    * node's own until this fault restarts it again.
    */
-  restart(fault: string, node: NodeId, settings: JsonObject, done: (strike: Strike) => void): void;
+  restart(fault: string, nodes: readonly NodeId[], settings: JsonObject, done: (strikes: Strikes) => void): void;
   pause(fault: string, nodes: readonly NodeId[], done: (strikes: Strikes) => void): void;
   powerCut(fault: string, nodes: readonly NodeId[], done: (strikes: Strikes, loss: PowerCutLoss) => void): void;
   /** Makes disk calls of these nodes fail. They go on until they end by themselves. The fault removes the rule before its `release`. */
@@ -64,9 +64,9 @@ export function createNodeKeeper(
 
   return {
     kill: (fault, targets, done, whileDown) => strikeEach(targets, 'downBy', cluster.kill, fault, done, whileDown),
-    restart(fault, node, settings, done) {
-      stateOf(node).settings.set(fault, settings);
-      strikeEach([node], 'downBy', cluster.stop, fault, (strikes) => release(fault, () => done(strikes.get(node) ?? { state: 'merged' })));
+    restart(fault, targets, settings, done) {
+      for (const node of targets) stateOf(node).settings.set(fault, settings);
+      strikeEach(targets, 'downBy', cluster.stop, fault, (strikes) => release(fault, () => done(strikes)));
     },
     pause: (fault, targets, done) => strikeEach(targets, 'pausedBy', cluster.pause, fault, done),
     powerCut,

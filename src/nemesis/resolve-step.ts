@@ -72,7 +72,9 @@ function createOnNodes(step: NodeStep, order: number, struck: readonly NodeId[],
     case 'processes': {
       const { how } = acts;
       if (how !== 'restart') return createNodeFault(step.id, { ...acts, how }, struck, keeper, disks);
-      return createRestartFault(step.id, drawOrder(struck, context.seed, 'restart', step.id), keeper);
+      const { binary, allAtOnce } = step as NodeStep & { kind: 'restart' };
+      const turns = allAtOnce === true ? [struck] : drawOrder(struck, context.seed, 'restart', step.id).map((node) => [node]);
+      return createRestartFault(step.id, turns, keeper, binary === undefined ? undefined : { settings: { binary }, isLasting: true });
     }
     case 'clocks':
       return createClockFault(step.id, acts.rule(step), struck, clocks, disks);
@@ -86,7 +88,13 @@ function createOnNodes(step: NodeStep, order: number, struck: readonly NodeId[],
       const own = context.faults[step.kind];
       if (own === undefined) throw new TypeError(`Expected the system to define the fault ${step.kind}.`);
       const { begin, end } = own;
-      if ('restartWith' in begin) return createRestartFault(step.id, struck, keeper, begin.restartWith);
+      if ('restartWith' in begin)
+        return createRestartFault(
+          step.id,
+          struck.map((node) => [node]),
+          keeper,
+          { settings: begin.restartWith },
+        );
       const { id, kind } = step;
       if (isControl(begin))
         return createClusterFault({ id, kind, order, targets: struck }, begin, isControl(end) ? end : undefined, context);

@@ -44,9 +44,20 @@ export function checkCrashes(
   const described = new Set<string>();
   const findings = deaths.map((death): Finding => {
     const { node, boot, how, lastLines, logFile } = death;
-    const failed: FailedNode = { node, what: describeExit(how), ...explainLog(lastLines), ...(logFile === undefined ? {} : { logFile }) };
-    const description = describeFailedNode(failed);
     const died = eventOf(death, history);
+    const binary = newBinaryOf(death, faults, (died?.time ?? 0) / 1e6);
+    const what =
+      binary === undefined
+        ? describeExit(how)
+        : `${death.isStarting === true ? 'could not start' : 'ran'} on ${binary}, and ${describeExit(how)}`;
+    const failed: FailedNode = {
+      node,
+      what,
+      ...defined({ why: binary && lastLines.find(isComplaint) }),
+      ...explainLog(lastLines),
+      ...(logFile === undefined ? {} : { logFile }),
+    };
+    const description = describeFailedNode(failed);
     const onDisk = described.has(description) ? [] : whatStruckDisk(node, faults, (died?.time ?? 0) / 1e6);
     described.add(description);
     const stopped = `${blamed(node, faults)} had stopped ${node}${boot > 1 ? `, which had been started ${boot} times` : ''}.`;
@@ -68,6 +79,21 @@ function blamed(node: NodeId, faults: readonly FaultReport[]): string {
   return own.size === 0
     ? 'Nothing in this run'
     : `Nothing in this run but perhaps ${[...own].join(' or ')}, a fault of the system's module,`;
+}
+
+/** A program that cannot read its files says so first, and sidecars may write after it. */
+function isComplaint(line: string): boolean {
+  return /\b(?:error|fatal|can't|cannot|unsupported|incompatible)\b/i.test(line) && !/\bwarn/i.test(line);
+}
+
+/** The binary that a restart had given the node. `boots` has the first boot on it that became ready. */
+function newBinaryOf({ node, boot, isStarting }: NodeDeath, faults: readonly FaultReport[], atMs: Ms): string | undefined {
+  const binaries = faults.flatMap(({ kind, beganAtMs = atMs, effect }) => {
+    const { settings, boots, restarted = [] } = Object(effect);
+    const hasIt = boots?.[node] === undefined ? isStarting === true && restarted.includes(node) : boots[node] <= boot;
+    return kind === 'restart' && beganAtMs < atMs && hasIt ? (settings?.binary ?? []) : [];
+  });
+  return binaries.at(-1);
 }
 
 function eventOf({ node, boot }: NodeDeath, history: readonly HistoryEvent[]): HistoryEvent | undefined {

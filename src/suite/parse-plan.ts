@@ -184,6 +184,7 @@ const fields: FieldSchemas = {
   share: () => share,
   count: () => z.int().min(1),
   drift: () => driftPpm,
+  text: () => z.string().min(1),
 };
 const step = stepUnion('plan', fields, timing.shape) as z.ZodType<FaultStep>;
 

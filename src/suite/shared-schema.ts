@@ -115,6 +115,7 @@ export function stepSchema(systemFaults: readonly string[]): z.ZodType<FileStep>
     share: (about) => z.number().min(0).max(1).describe(about),
     count: (about) => z.int().min(1).describe(about),
     drift: (about) => driftPpm.describe(about),
+    text: (about) => z.string().min(1).describe(about),
   };
   return stepUnion('suite', fields, timing, systemFaults) as z.ZodType<FileStep>;
 }

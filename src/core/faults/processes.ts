@@ -53,10 +53,15 @@ export const powerCut: FaultDescription<NodeFault<'power-cut'>> = {
   befell: { one: 'lost power', several: 'lost power' },
 };
 
-export const restart: FaultDescription<NodeFault<'restart'>> = {
+export const restart: FaultDescription<NodeFault<'restart'> & { readonly binary?: string; readonly allAtOnce?: boolean }> = {
   family: processes,
   does: 'stops one node after the other gracefully (SIGTERM), and starts each again before the next',
-  fields: onNodes,
+  fields: {
+    ...onNodes,
+    binary: { holds: 'text', optional: true, about: 'The setting `binary` that these nodes have from then on: an upgrade or a downgrade' },
+    allAtOnce: { holds: 'flag', optional: true, about: 'Stops all of them before any starts again' },
+  },
+  detail: ({ binary }) => (binary === undefined ? '' : ` on ${binary}`),
   acts: { on: 'processes', how: 'restart' },
   isolates: true,
   drawn: {
