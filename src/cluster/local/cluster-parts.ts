@@ -163,7 +163,11 @@ function openPlaces(base: Bookkeeping, createMachines: LocalClusterOptions['mach
     });
     if (base.separateClocks === true) {
       const isRunning = (node: NodeId): boolean => localNodes.get(node)?.state() === 'up';
-      clocks = createNodeClocks({ folder: join(runFolder, 'work'), runId, clock, isRunning, isPublic: machines !== undefined }, nodes);
+      const pids = (node: NodeId): number[] => localNodes.get(node)?.pids() ?? [];
+      clocks = createNodeClocks(
+        { folder: join(runFolder, 'work'), runId, clock, isRunning, pids, isPublic: machines !== undefined },
+        nodes,
+      );
     }
     const expose = system.observation.traced ? machines?.expose : undefined;
     const outputs = openNodeOutputs({

@@ -1,9 +1,10 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { hasProgram } from '../../../nodes/test-programs.ts';
 import type { ClockRule } from '../../core/index.ts';
 import { deadline } from '../../test-wait.ts';
@@ -24,7 +25,10 @@ describe.skipIf(!hasProgram('cc') || canSetClocks() !== true)('the clock of a ru
 
   beforeAll(() => {
     clock = createLocalClock();
-    clocks = createNodeClocks({ folder, runId: `run-clocks-${process.pid}`, clock, isRunning: () => true }, ['n1', 'silent']);
+    clocks = createNodeClocks({ folder, runId: `run-clocks-${process.pid}`, clock, isRunning: () => true, pids: () => [] }, [
+      'n1',
+      'silent',
+    ]);
     const env = { ...process.env, ...clocks.variables('n1') };
     reader = spawn(process.execPath, ['-e', program], { env, stdio: ['ignore', 'pipe', 'inherit'] });
     reader.stdout?.setEncoding('utf8').on('data', (text: string) => {
@@ -82,3 +86,50 @@ describe.skipIf(!hasProgram('cc') || canSetClocks() !== true)('the clock of a ru
     );
   });
 });
+
+/** Three threads read the clock without a pause. It prints its generation and its time, and execs itself at SIGUSR1. */
+const goProgram = `package main
+import ("os"; "os/signal"; "syscall"; "time")
+func main() {
+  began := time.Now()
+  for i := 0; i < 3; i++ { go func() { for { if d := time.Now().Round(0).Sub(began.Round(0)); d > 49*time.Hour || d < -49*time.Hour { panic(d) } } }() }
+  again := make(chan os.Signal, 1)
+  signal.Notify(again, syscall.SIGUSR1)
+  go func() { <-again; syscall.Exec(os.Args[0], append(os.Args, "again"), nil) }()
+  for { println(len(os.Args), time.Now().UnixMilli(), time.Since(began).Milliseconds()); time.Sleep(5 * time.Millisecond) }
+}`;
+
+it.skipIf(!hasProgram('go', ['version']) || process.arch !== 'x64')(
+  'the clock of a static Go program changes, also after an exec',
+  async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'faultline go '));
+    writeFileSync(join(folder, 'main.go'), goProgram);
+    execFileSync('go', ['build', '-o', 'reader', 'main.go'], { cwd: folder, env: { ...process.env, CGO_ENABLED: '0' } });
+    const reader = spawn('nice', [join(folder, 'reader')], { stdio: ['ignore', 'ignore', 'pipe'] });
+    const clock = createLocalClock();
+    const pids = () => [Number(reader.pid)];
+    const clocks = createNodeClocks({ folder, runId: `run-go-${process.pid}`, clock, isRunning: () => true, pids }, ['n1']);
+    onTestFinished(() => {
+      clocks.close();
+      clock.stop();
+      reader.kill('SIGKILL');
+      rmSync(folder, { recursive: true });
+    });
+    let seen = { generation: 0, hoursAhead: 0, hoursRun: 0 };
+    createInterface(reader.stderr).on('line', (line) => {
+      const [generation = 0, nowMs = 0, runsMs = 0] = line.split(' ').map(Number);
+      seen = { generation, hoursAhead: Math.round((nowMs - Date.now()) / 3.6e6) + 0, hoursRun: Math.round(runsMs / 3.6e6) };
+    });
+    const sees = (generation: number, hoursAhead: number) => expect.poll(() => seen).toEqual({ generation, hoursAhead, hoursRun: 0 });
+    const set = (hours: number) => completed((done) => clocks.set('n1', { offsetMs: hours * 3.6e6 - 0.25, driftPpm: 100 }, done));
+    await sees(1, 0);
+    await set(24);
+    await sees(1, 24);
+    reader.kill('SIGUSR1');
+    await sees(2, 24);
+    for (let i = 0; i < 50; i += 1) await set(i % 2 === 0 ? 24 : -24);
+    await sees(2, -24);
+    await completed((done) => clocks.set('n1', undefined, done));
+    await sees(2, 0);
+  },
+);

@@ -16,13 +16,15 @@ import {
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type Clock, type ClockRule, type Done, FaultlineError, type Ms, messageOf, type NodeId, type Timer } from '../../core/index.ts';
+import { GoClocks } from './go-clocks.ts';
 import { publicFolderOf } from './guard.ts';
 import { findProgram } from './process.ts';
 
 /**
  * Clocks of their own for the nodes of any program that reads the time through the C library. A small library is loaded into each process
  * before all others. It adds an offset to the real time, which it reads from a file that it shares with the harness, and counts there how
- * often the program has asked. The monotonic clock stays as it is: nobody can set that of a real machine.
+ * often the program has asked. The monotonic clock stays as it is: nobody can set that of a real machine. Programs in Go get
+ * the same offset from `GoClocks`.
  */
 export interface NodeClocks {
   /** Variables with which the node's programs must start. */
@@ -47,11 +49,15 @@ const DRIFT_STEP_MS: Ms = 10;
 /** A program that runs has read its clock within this time. */
 const READ_MAX_MS: Ms = 3000;
 const LOOK_AGAIN_MS: Ms = 10;
+/** A Go program that starts while its clock is wrong has the right time for up to this long. */
+const FOLLOW_MS: Ms = 50;
 
 interface NodeClock {
   readonly file: string;
   readonly fd: number;
-  drift: Timer | undefined;
+  readonly go: GoClocks;
+  drift?: Timer | undefined;
+  following?: Timer | undefined;
 }
 
 interface NodeClocksOptions {
@@ -63,9 +69,11 @@ interface NodeClocksOptions {
   readonly isPublic?: boolean;
   /** Whether the node can read its clock at present. */
   isRunning(node: NodeId): boolean;
+  pids(node: NodeId): readonly number[];
 }
 
-export function createNodeClocks({ folder, runId, clock, isRunning, isPublic }: NodeClocksOptions, nodes: readonly NodeId[]): NodeClocks {
+export function createNodeClocks(options: NodeClocksOptions, nodes: readonly NodeId[]): NodeClocks {
+  const { folder, runId, clock, isRunning, isPublic, pids } = options;
   const library = join(folder, LIBRARY);
   try {
     const source = fileURLToPath(new URL('./node-clocks.c', import.meta.url));
@@ -85,7 +93,7 @@ export function createNodeClocks({ folder, runId, clock, isRunning, isPublic }: 
     const file = join(published ?? folder, `${node}-${randomUUID()}.clock`);
     writeFileSync(file, new Uint8Array(16));
     if (published !== undefined) chmodSync(file, 0o666);
-    clocks.set(node, { file, fd: openSync(file, 'r+'), drift: undefined });
+    clocks.set(node, { file, fd: openSync(file, 'r+'), go: new GoClocks() });
   }
 
   return {
@@ -93,15 +101,24 @@ export function createNodeClocks({ folder, runId, clock, isRunning, isPublic }: 
     set(node, rule = { offsetMs: 0, driftPpm: 0 }, done) {
       const own = clocks.get(node);
       if (own === undefined) return done();
-      if (own.drift !== undefined) clock.cancel(own.drift);
+      stopTimers(own);
       const sinceMs = clock.now();
       const adjust = (): void => {
-        writeNumber(own.fd, 0, (rule.offsetMs + ((clock.now() - sinceMs) * rule.driftPpm) / 1e6) * 1e6);
+        const offsetMs = rule.offsetMs + ((clock.now() - sinceMs) * rule.driftPpm) / 1e6;
+        writeNumber(own.fd, 0, offsetMs * 1e6);
+        own.go.set(offsetMs);
         own.drift = rule.driftPpm === 0 ? undefined : clock.timer(DRIFT_STEP_MS, adjust);
       };
+      const follow = (): void => {
+        own.go.follow(pids(node));
+        own.following = rule.offsetMs === 0 && rule.driftPpm === 0 ? undefined : clock.timer(FOLLOW_MS, follow);
+      };
       adjust();
+      follow();
       const look = (): void => {
-        if (!isRunning(node) || readNumber(own.fd, 8) > 0) done();
+        // A Go program may have called the library, and still take its time from elsewhere.
+        if (own.go.failure !== undefined) done(notRead(node, own.go.failure));
+        else if (!isRunning(node) || (own.go.wasRead() ?? readNumber(own.fd, 8) > 0)) done();
         else if (clock.now() < sinceMs + READ_MAX_MS) clock.timer(LOOK_AGAIN_MS, look);
         else done(notRead(node));
       };
@@ -110,12 +127,17 @@ export function createNodeClocks({ folder, runId, clock, isRunning, isPublic }: 
     close() {
       closeSync(opened);
       if (published !== undefined) rmSync(published, { recursive: true, force: true });
-      for (const { fd, drift } of clocks.values()) {
-        if (drift !== undefined) clock.cancel(drift);
-        closeSync(fd);
+      for (const own of clocks.values()) {
+        stopTimers(own);
+        own.go.close();
+        closeSync(own.fd);
       }
     },
   };
+
+  function stopTimers({ drift, following }: NodeClock): void {
+    for (const timer of [drift, following]) if (timer !== undefined) clock.cancel(timer);
+  }
 }
 
 /**
@@ -141,9 +163,10 @@ function publish(library: string, folder: string): string | undefined {
   }
 }
 
-function notRead(node: NodeId): FaultlineError {
-  const why =
-    'it does not read the time through the C library. This is so for programs in Go, for others that are linked statically, and in images';
+function notRead(
+  node: NodeId,
+  why = "it has not read the time through Go's runtime or this machine's C library. Programs in other languages do not if they are linked statically or run from an image",
+): FaultlineError {
   return new FaultlineError('clock-not-read', `The clock of ${node} cannot be changed: ${why}.`);
 }
 
