@@ -12,6 +12,7 @@ const common: Readonly<Record<string, string>> = {
   leader: 'faults can be aimed at the leader of any system',
   follower: 'and at those that do not lead',
   append: 'an operation of the workload kv, and the mode of a file',
+  watch: 'a workload and its checker',
   read: 'an operation of workloads',
   message: 'what nodes exchange, and the text of a finding',
   request: 'what clients send',

@@ -12,6 +12,7 @@ import { register } from './register.ts';
 import { set } from './set.ts';
 import { listAppend, rwRegister } from './transactions.ts';
 import { txn } from './txn.ts';
+import { watch } from './watch.ts';
 
 export const workloads: ReadonlyMap<string, Workload> = new Map(
   [
@@ -33,5 +34,6 @@ export const workloads: ReadonlyMap<string, Workload> = new Map(
     uniqueIds,
     totalQueue,
     kafka,
+    watch,
   ].map((workload) => [workload.name, workload]),
 );

@@ -7,8 +7,9 @@ import { HistoryError, OperationLog } from './operations.ts';
 import { broadcast, setFull } from './set-full.ts';
 import { atLeastOnceQueue, totalQueue } from './total-queue.ts';
 import { uniqueIds } from './unique-ids.ts';
+import { watch } from './watch.ts';
 
-export const models: readonly Model[] = [setFull, broadcast, gCounter, pnCounter, uniqueIds, totalQueue, atLeastOnceQueue, kafka];
+export const models: readonly Model[] = [setFull, broadcast, gCounter, pnCounter, uniqueIds, totalQueue, atLeastOnceQueue, kafka, watch];
 
 export const eventualCheckers: readonly Checker[] = models.map((model) => {
   const { name, description, about, rules } = model;

@@ -7,6 +7,7 @@ import { defineSystem, majority, type ProbeFunction } from '../../src/system/ind
 import { client } from './client.ts';
 import { plans } from './plans.ts';
 import { readWal } from './wal.ts';
+import { watchClient } from './watch.ts';
 import { lease } from './workloads.ts';
 
 interface EtcdConfig {
@@ -89,7 +90,8 @@ export const etcd: System = defineSystem({
   defaultWorkload: 'kv',
   workloads: [lease],
   plans,
-  client,
+  client: (context) => (context.workload === 'watch' ? watchClient : client)(context),
+  transport: 'http',
 });
 
 type ProbedNode = Parameters<ProbeFunction>[0];
@@ -119,7 +121,8 @@ const firstKeys = { key: 'AA==', range_end: 'AA==', limit: 1000, serializable: t
  * belongs to `revision`.
  */
 async function readState(node: ProbedNode): Promise<Json> {
-  const { 'raft.status': raft } = await ask(node, '/debug/vars');
+  const { 'raft.status': raft, cmdline } = await ask(node, '/debug/vars');
+  if (String(cmdline).includes('auto-compaction')) noteCompaction(node);
   if (!isJsonObject(raft)) throw new Error('/debug/vars has no raft.status');
   const { raftState = '', term = 0, commit = 0 } = raft;
   const { header, kvs = [] } = await post(node, '/v3/kv/range', firstKeys);
@@ -129,7 +132,13 @@ async function readState(node: ProbedNode): Promise<Json> {
   return { raftState, term, commit, revision, hash, keysHash };
 }
 
+/** Tells watchers that revisions may now be compacted although no client has asked for it. */
+function noteCompaction({ state = {} }: ProbedNode): void {
+  state['compactsItself'] = true;
+}
+
 async function compact(node: ProbedNode): Promise<Json> {
+  noteCompaction(node);
   const { header } = await post(node, '/v3/maintenance/status');
   const revision = isJsonObject(header) ? header['revision'] : undefined;
   return post(node, '/v3/kv/compaction', { revision: revision ?? '1' });

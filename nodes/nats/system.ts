@@ -11,6 +11,7 @@ import {
   type Workload,
 } from '../../src/core/index.ts';
 import { defineSystem, keyValueClient, majority, type ProbeFunction } from '../../src/system/index.ts';
+import { watchClient } from './watch.ts';
 
 interface NatsConfig {
   /** The program: a path, or a name that is searched in PATH. */
@@ -21,7 +22,7 @@ interface NatsConfig {
 
 const defaultConfig: NatsConfig = { binary: 'nats-server', directReads: false };
 
-/** The bucket with all keys, and the stream in which JetStream stores it. */
+/** The bucket with all keys, and the stream in which JetStream stores it. The workload `watch` has a plain stream of that name. */
 const bucket = 'tested';
 const stream = `KV_${bucket}`;
 
@@ -56,6 +57,21 @@ const powerCuts: DirectedPlan = {
   limits: { minOkDuringFaults: 0 },
   faults: [3000, 8000].map((atMs, i) => ({ id: `f${i + 1}`, ...{ kind: 'power-cut', target: 'all', when: { atMs }, forMs: 500 } })),
 };
+
+const bucketClient = keyValueClient<Connected, Awaited<ReturnType<typeof read>>, NatsConfig>(({ nodes, config, warn, state = {} }) => {
+  warn?.(staleReads);
+  return {
+    async open(address) {
+      const connected = await connect(address, Math.min(3, nodes.length), config);
+      state['hasBucket'] = true;
+      return connected;
+    },
+    read,
+    writeIf,
+    write: ({ keys }, key, value) => keys.put(key, JSON.stringify(value)),
+    close: ({ nats: connection }) => connection.close(),
+  };
+});
 
 /** An unmodified nats-server (2.9 or newer) from the PATH: a key-value bucket of JetStream with up to three replicas. */
 export const nats: System = defineSystem({
@@ -117,20 +133,10 @@ export const nats: System = defineSystem({
       faults: powerCuts.faults.map((fault) => ({ ...fault, kind: 'kill' }) as typeof fault),
     },
   },
-  client: keyValueClient(({ nodes, config, warn, state = {} }) => {
-    warn?.(staleReads);
-    return {
-      async open(address) {
-        const connected = await connect(address, Math.min(3, nodes.length), config);
-        state['hasBucket'] = true;
-        return connected;
-      },
-      read,
-      writeIf,
-      write: ({ keys }, key, value) => keys.put(key, JSON.stringify(value)),
-      close: ({ nats: connection }) => connection.close(),
-    };
-  }),
+  // A purged stream has no snapshots, so `list` is missing.
+  operations: ['read', 'write', 'cas', 'get', 'put', 'append', 'delete', 'add', 'remove', 'watch', 'compact'],
+  client: (context) => (context.workload === 'watch' ? watchClient(stream) : bucketClient)(context),
+  transport: 'stream',
 });
 
 interface Connected {

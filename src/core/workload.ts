@@ -89,6 +89,8 @@ export interface Workload {
   readonly final?: readonly string[];
   /** Instead of `final`, for operations with an argument: returns what is sent to every node at the end, to read these keys. */
   finalReads?(keys: readonly string[]): readonly FinalRead[];
+  /** Returns a final read that a client sends to its home node before the others, such as one that continues from its `memory`. */
+  finalReadOf?(memory: Json | undefined): FinalRead;
   /** Returns the key of the next operation. Default: one of `keyCount` keys, which are replaced by others during the run. */
   key?(context: Pick<OperationContext, 'client' | 'ordinal' | 'draw'>): string;
   /** Keys in use at one time. Default: 5. */
@@ -99,7 +101,7 @@ export interface Workload {
    * For draws that depend on the plan, or on what other clients have drawn. Called once in each run; the result replaces these fields for all
    * its clients.
    */
-  forRun?(plan: Plan): Pick<Workload, 'operations' | 'key' | 'remember'>;
+  forRun?(plan: Plan): Pick<Workload, 'operations' | 'key' | 'next' | 'remember'>;
   /** For a system that is only eventually consistent: the time without load or faults before the final reads. Default: 0. */
   readonly settleMs?: number;
   /** For the workload that is made of a system's `actions`. */
@@ -112,6 +114,14 @@ export interface FinalRead {
   readonly key?: string;
   readonly value?: Json;
 }
+
+/** The argument of a `watch`. `from`: the first revision to return. `reopen`: a stream that is open must not be used. */
+export type WatchRequest = {
+  readonly from: number;
+  readonly reopen?: true;
+  /** In a final read: how many answers in a row got no further. */
+  readonly idle?: number;
+};
 
 /** The workload's part of a plan, with its default values. */
 export function workloadDefaults({ name, operations, keyCount = 5, operationsPerRotation = 60, invariants }: Workload): WorkloadPlan {
@@ -150,8 +160,7 @@ export function drawOperation(workload: Workload, context: DrawContext, onKey?: 
 
 /** The operations at the end that read what the system holds. By default first those with a key, key by key, then those without. */
 export function finalOperations(workload: Workload, keys: readonly string[]): Operation[] {
-  if (workload.finalReads !== undefined)
-    return workload.finalReads(keys).map(({ f, key = '', value = null }) => asOperation(f, kindOf(workload, f), key, value));
+  if (workload.finalReads !== undefined) return workload.finalReads(keys).map((read) => finalOperation(workload, read));
   const { operations } = workload;
   const names = workload.final ?? Object.keys(operations).filter((f) => operations[f]?.readOnly === true);
   const kinds = names.map((f) => ({ f, kind: kindOf(workload, f) }));
@@ -161,6 +170,10 @@ export function finalOperations(workload: Workload, keys: readonly string[]): Op
     ...keys.flatMap((key) => onKeys.map(({ f, kind }) => asOperation(f, kind, key, null))),
     ...onNone.map(({ f, kind }) => asOperation(f, kind, '', null)),
   ];
+}
+
+export function finalOperation(workload: Workload, { f, key = '', value = null }: FinalRead): Operation {
+  return asOperation(f, kindOf(workload, f), key, value);
 }
 
 /** The final read that continues this one; undefined if there is none. */

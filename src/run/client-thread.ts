@@ -13,6 +13,7 @@ import {
   drawOperation,
   drawUnit,
   type ErrorMeaning,
+  finalOperation,
   type Json,
   type LoadPlan,
   type Ms,
@@ -201,6 +202,13 @@ export class ClientThread {
   /** The nodes that can answer this operation. */
   nodesOf(operation: Operation): readonly NodeId[] {
     return this.#options.nodesOf?.(operation) ?? this.#options.nodes;
+  }
+
+  /** The final read that depends on what this client remembers, if the workload has one. */
+  ownFinalRead(): Operation | undefined {
+    const { workload } = this.#options;
+    const read = workload.finalReadOf?.(this.#memory);
+    return read && finalOperation(workload, read);
   }
 
   /** The final read that continues a completed one, if any. */

@@ -68,7 +68,10 @@ export function finalRounds(plan: Plan, workload: Workload, keys: readonly strin
  */
 export function readEverywhere(reads: FinalReads, done: (result: FinalReadsResult) => void): void {
   const { threads, nodes, clock } = reads;
-  const queues = threads.map((): { operation: Operation; node: NodeId }[] => []);
+  const queues = threads.map((thread): { operation: Operation; node: NodeId }[] => {
+    const operation = nodes.includes(thread.home) ? thread.ownFinalRead() : undefined;
+    return operation === undefined ? [] : [{ operation, node: thread.home }];
+  });
   const isFor = (node: NodeId) => (operation: Operation) => threads[0]?.nodesOf(operation).includes(node) !== false;
   let turn = 0;
   for (const node of nodes) {

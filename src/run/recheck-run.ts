@@ -121,6 +121,8 @@ function needsModule(name: string, plan: Plan): boolean {
   if (plan.system.from === undefined || !plan.checkers.includes(name)) return false;
   // A plan has a level if the checker of this name is Faultline's.
   if (transactionNames.includes(name)) return plan.workload.consistency === undefined;
+  // A module may have its own checker of this name, and its plan does not say so.
+  if (name === 'watch') return true;
   return !checkersFor().has(name) || (name === 'linearizability' && recordedWorkload(plan)?.model === undefined);
 }
 

@@ -223,7 +223,8 @@ export function servicesInSimulation({ services }: ResolvedSystem): Application[
  */
 export const transactionNames: readonly string[] = ['list-append', 'rw-register', 'bank'];
 
-const replaceableCheckers: readonly string[] = [...transactionNames, 'invariants'];
+const replaceableWorkloads: readonly string[] = [...transactionNames, 'watch'];
+const replaceableCheckers: readonly string[] = [...replaceableWorkloads, 'invariants'];
 
 /** Likewise for random faults. */
 const replaceableFaults: readonly string[] = ['packet-loss'];
@@ -240,7 +241,7 @@ function takenNames(system: ResolvedSystem): string[] {
       .filter((role) => reservedNames.includes(role) || /^[nc]\d+$/.test(role))
       .map((role) => `role "${role}"`),
     ...(system.catalog.workloads ?? []).flatMap(({ name }) =>
-      builtInWorkloads.has(name) && !transactionNames.includes(name) ? [`workload "${name}"`] : [],
+      builtInWorkloads.has(name) && !replaceableWorkloads.includes(name) ? [`workload "${name}"`] : [],
     ),
     ...Object.keys(system.catalog.faults ?? {}).flatMap((name) =>
       isFaultlinesKind(name) || (randomFaults.has(name) && !replaceableFaults.includes(name)) ? [`fault "${name}"`] : [],

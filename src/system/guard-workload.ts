@@ -39,6 +39,7 @@ export function guardWorkload(workload: Workload, from: string, failed: (error: 
     key: hook('key', workload.key, '', aString),
     remember: hook('remember', workload.remember, null, aJsonValue),
     finalReads: hook('finalReads', workload.finalReads, [], z.array(finalRead, 'a list of operations')),
+    finalReadOf: hook('finalReadOf', workload.finalReadOf, { f: names[0] ?? '' }, finalRead),
   };
   return {
     ...workload,

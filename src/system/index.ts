@@ -125,3 +125,4 @@ export {
   /** @deprecated Internal to Faultline. Use `inspect` of `node:util`. */
   shown,
 } from './values.ts';
+export { type OpenStream, Watcher, type WatchItem } from './watcher.ts';

@@ -141,7 +141,7 @@ export const workload: Schema = checked(
     'a workload',
     { name: aName, description: aString, operations: byName('operations by name', operation), checkers },
     {
-      ...each(aFunction, 'next', 'key', 'finalReads', 'remember', 'forRun'),
+      ...each(aFunction, 'next', 'key', 'finalReads', 'finalReadOf', 'remember', 'forRun'),
       ...each(aCount, 'keyCount', 'operationsPerRotation'),
       about,
       model: z.union([aString, model]),
