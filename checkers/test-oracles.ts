@@ -1,5 +1,5 @@
 /**
- * Small random histories of sets, counters, queues, banks and logs, each with the verdict that trying every execution gives. The oracles share
+ * Small random histories of sets, counters, queues, banks, logs and watches, each with the verdict that trying every execution gives. The oracles share
  * no code with the checkers.
  */
 import { drawUnit, type Verdict } from '../src/core/index.ts';
@@ -9,6 +9,8 @@ export interface Example {
   readonly events: readonly object[];
   readonly options?: HistoryFileOptions;
   readonly verdict: Verdict;
+  /** The checker may leave this history undecided. */
+  readonly orUnknown?: boolean;
 }
 
 /** `invoke` and `complete` are positions among the events. */
@@ -17,6 +19,7 @@ interface Call {
   readonly f: string;
   readonly type: 'ok' | 'fail' | 'info';
   readonly final: boolean;
+  readonly key?: string;
   invoke: number;
   complete: number;
   value: unknown;
@@ -75,9 +78,16 @@ function namesOf(dice: Dice, names: readonly string[], most: number): string[] {
 
 function eventsOf(calls: readonly Call[]): object[] {
   const events: object[] = [];
-  for (const { process, f, type, final, invoke, complete, value, answer } of calls) {
-    events[invoke] = { process, f, type: 'invoke', value, final };
-    events[complete] = { process, f, type, value: type === 'ok' ? (answer ?? value) : value, ...(type !== 'ok' && { error: 'timeout' }) };
+  for (const { process, f, key, type, final, invoke, complete, value, answer } of calls) {
+    events[invoke] = { process, f, ...(key && { key }), type: 'invoke', value, final };
+    events[complete] = {
+      process,
+      f,
+      ...(key && { key }),
+      type,
+      value: type === 'ok' ? (answer ?? value) : value,
+      ...(type !== 'ok' && { error: 'timeout' }),
+    };
   }
   return events;
 }
@@ -307,4 +317,108 @@ function verdictOfLog(calls: readonly Call[], sends: readonly Sent[], polls: rea
   );
   const isShown = unseen.length === 0 && polls.some(({ pairs }) => pairs.length > 0) && isRead;
   return verdictOf(hasLog && canCommit(calls.filter(({ f }) => f === 'txn')), isShown);
+}
+
+type Change = readonly [revision: number, key: string, value: unknown];
+interface Watched {
+  events?: Change[];
+  compacted?: number;
+  entries?: Change[];
+  revision?: number;
+}
+
+const isWrite = ({ f }: Call): boolean => f === 'put' || f === 'delete';
+const fromOf = ({ value }: Call): number => (value as { from: number }).from;
+const stateOf = (log: readonly Change[], revision: number): Change[] =>
+  ['a', 'b']
+    .flatMap((key) => log.filter((change) => change[1] === key && change[0] <= revision).slice(-1))
+    .filter((last) => last[2] !== null);
+
+/** A store that applies writes in order of invocation, with gaps between revisions, and now and then answers wrongly. */
+export function watchExample(dice: Dice): Example {
+  const calls = schedule(dice, ['put', ...namesOf(dice, ['put', 'put', 'delete', 'delete', 'watch', 'list', 'compact'], 6)], 'watch', 1);
+  const log: Change[] = [];
+  let [revision, compacted] = [0, 0];
+  const near = (number: number) => Math.max(0, number + (dice.oneIn(14) ? dice.item([-2, -1, 1]) : 0));
+  const damaged = (changes: Change[]): Change[] => {
+    const [at, key, value] = dice.item(changes) ?? [];
+    if (at === undefined || key === undefined || !dice.oneIn(5)) return changes;
+    const other = dice.item<Change>([
+      [at, key, value],
+      [at + 1, key, value],
+      [at, 'a', value],
+      [at + 1, 'a', null],
+      [at + 1, key, 1 + dice.below(6)],
+    ]);
+    return changes.toSpliced(dice.below(changes.length + 1), dice.below(2), ...(dice.oneIn(3) ? [] : [other]));
+  };
+  for (const [i, call] of calls.entries()) {
+    if (isWrite(call)) {
+      if (dice.oneIn(5)) Object.assign(call, { type: 'info' });
+      Object.assign(call, { key: dice.item(['a', 'b']), value: call.f === 'put' ? i + 1 : null });
+      if (call.type === 'ok' ? call.f === 'delete' && dice.oneIn(6) : dice.oneIn(call.type === 'info' ? 3 : 1) && !dice.oneIn(8)) continue;
+      revision += dice.oneIn(5) ? 2 : 1;
+      log.push([revision, call.key ?? '', call.value]);
+      call.answer = near(revision);
+    } else if (call.f === 'compact') {
+      call.value = dice.below(revision + 1);
+      compacted = Math.max(compacted, near(call.value as number));
+    } else if (call.f === 'list') {
+      call.answer = { revision: near(revision), entries: damaged(stateOf(log, revision)).filter(([, , value]) => value !== null) };
+    } else {
+      const from = dice.below(revision + 1);
+      const events = log.filter(([at]) => at >= near(from)).slice(0, call.final ? undefined : dice.below(4));
+      call.value = { from };
+      call.answer = from < compacted ? { compacted } : { events: damaged(events) };
+    }
+  }
+  return { events: eventsOf(calls), ...verdictOfWatches(calls, revision + 2) };
+}
+
+/** Tries every revision for each write of unknown outcome. */
+function verdictOfWatches(calls: readonly Call[], revisionMax: number): Pick<Example, 'verdict' | 'orUnknown'> {
+  const writes = calls.filter(isWrite);
+  const reads = calls.filter((call) => (call.f === 'watch' || call.f === 'list') && succeeded(call));
+  const revisionsOf = (call: Call): number[] => {
+    if (!succeeded(call) || call.answer === null) return [];
+    const { events = [], entries = [], revision } = call.answer as Watched;
+    return isWrite(call)
+      ? [call.answer as number]
+      : [...[...events, ...entries].map(([at]) => at), ...(revision === undefined ? [] : [revision])];
+  };
+  const same = (a: readonly Change[], b: readonly Change[]) => JSON.stringify(a) === JSON.stringify(b);
+  const explains = (log: readonly Change[], read: Call, excusesKeys: boolean): boolean => {
+    const { events, compacted, entries = [], revision = 0 } = read.answer as Watched;
+    if (events !== undefined) return same(log.filter(([at]) => at >= fromOf(read)).slice(0, events.length), events);
+    const asked = calls.filter((call) => call.f === 'compact' && mayPrecede(call, read)).map(({ value }) => value as number);
+    if (compacted !== undefined) return log.every(([at]) => at < fromOf(read) || at >= compacted || at < Math.max(...asked));
+    const state = stateOf(log, revision);
+    const isExcused = (key: string) =>
+      excusesKeys && writes.some((each) => each.f === 'delete' && each.type === 'info' && each.key === key);
+    const has = (list: readonly Change[], change: Change) => list.some((other) => same([other], [change]));
+    return entries.every((entry) => has(state, entry)) && state.every((last) => has(entries, last) || isExcused(last[1]));
+  };
+  const hasLog = (revisions: readonly number[], excusesKeys = false) =>
+    exists<number | undefined>(
+      writes.map((write) => (write.type === 'info' ? [undefined, ...revisions] : [revisionsOf(write)[0]])),
+      (chosen) => {
+        const placed = writes.flatMap((write, i) => (chosen[i] === undefined ? [] : [{ write, at: chosen[i] }]));
+        const isInOrder = placed.every(({ write, at }) =>
+          calls.every((call) => !precedes(call, write) || revisionsOf(call).every((seen) => seen < at)),
+        );
+        const log = placed.map(({ write, at }): Change => [at, write.key ?? '', write.value]).sort((a, b) => a[0] - b[0]);
+        return isInOrder && new Set(log.map(([at]) => at)).size === log.length && reads.every((read) => explains(log, read, excusesKeys));
+      },
+    );
+  const all = Array.from({ length: revisionMax + 1 }, (_, at) => at);
+  const returned = reads.flatMap(({ answer }) => [...((answer as Watched).events ?? []), ...((answer as Watched).entries ?? [])]);
+  const shown = all.filter((at) => returned.some((change) => change[0] === at));
+  // The checker tries only one place for a delete that nobody saw.
+  const needsNoGuess = hasLog(shown);
+  if (!needsNoGuess && !hasLog(all)) return { verdict: 'invalid', orUnknown: hasLog(shown, true) };
+  const newest = Math.max(0, ...writes.flatMap(revisionsOf));
+  const isDrained = (final: Call) =>
+    succeeded(final) && Math.max(fromOf(final) - 1, ((final.answer as Watched).compacted ?? 0) - 1, ...revisionsOf(final)) >= newest;
+  const hasEvents = reads.some(({ answer }) => ((answer as Watched).events ?? []).length > 0);
+  return { verdict: verdictOf(true, hasEvents && calls.filter(({ final }) => final).every(isDrained)), orUnknown: !needsNoGuess };
 }

@@ -52,6 +52,24 @@ const mistakes: Record<string, Record<string, string>> = {
     'lists the end': 'committed-offset-ahead',
     'forgets commits': 'committed-offset-lost',
   },
+  watch: {
+    drops: 'missed-event',
+    skips: 'missed-event',
+    'compacts deletes': 'missed-event',
+    'hides compactions': 'missed-event',
+    rewinds: 'nonmonotonic-watch',
+    reorders: 'nonmonotonic-watch',
+    'repeats events': 'nonmonotonic-watch',
+    repeats: 'duplicate-event',
+    invents: 'unexpected-event',
+    'invents deletes': 'unexpected-event',
+    'applies failures': 'unexpected-event',
+    differs: 'conflicting-revision',
+    'reuses revisions': 'conflicting-revision',
+    'lowers revisions': 'revision-decreased',
+    'lists old values': 'wrong-snapshot',
+    'forgets history': 'lost-history',
+  },
 };
 
 describe.each(Object.entries(mistakes))('%s', (name, rules) => {
@@ -85,6 +103,11 @@ describe.each(Object.entries(mistakes))('%s', (name, rules) => {
       }
     }
   });
+});
+
+it('watchers that stall are inconclusive', () => {
+  const history = simulatedHistory('watch', 1, 'stalls');
+  expect(checkRun('watch', history)).toMatchObject({ verdict: 'unknown', reason: expect.stringContaining('did not reach revision') });
 });
 
 it('a queue whose unanswered dequeues remove elements is inconclusive, and invalid if it declares that they do not', () => {

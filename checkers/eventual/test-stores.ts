@@ -5,11 +5,14 @@ import {
   type Draw,
   drawOperation,
   drawUnit,
+  finalOperation,
   finalOperations,
   type HistoryEvent,
   type Json,
   type Operation,
   otherKeys,
+  type Plan,
+  type WatchRequest,
   type Workload,
   workloadDefaults,
 } from '../../src/core/index.ts';
@@ -18,6 +21,8 @@ import { workloads } from '../../workloads/index.ts';
 const nodes = ['n1', 'n2', 'n3'];
 const CLIENTS = 4;
 const STEPS = 500;
+/** Compactions are rare. */
+const WATCH_STEPS = 2500;
 
 export function drawOf(seed: number): Draw {
   let count = 0;
@@ -109,8 +114,46 @@ function logs({ draw, errs, received }: Context, mistake: string | undefined): S
   };
 }
 
+/** Revisions have gaps. A node lags, and a compaction keeps the change at its own revision. */
+function changes({ draw, errs, received }: Context, mistake: string | undefined): Store {
+  type Change = [revision: number, key: string, value: Json];
+  const log: Change[] = [];
+  let [revision, compacted] = [0, 0];
+  const stateOf = (known: readonly Change[]) => [...new Map(known.map((change) => [change[1], change])).values()];
+  const write = (key: string, value: Json): number => {
+    revision += errs('reuses revisions') ? 0 : draw.integer(2, 3);
+    const at = errs('lowers revisions') ? revision + 100 : revision;
+    if (!errs('drops')) log.push([at, key, value]);
+    log.sort((a, b) => a[0] - b[0]);
+    return at;
+  };
+  const watch = (node: string, from: number): Json => {
+    if (errs('forgets history') && from < revision) return { compacted: revision };
+    if (from < compacted && mistake !== 'hides compactions') return { compacted };
+    const start = Math.max(errs('rewinds') ? from - 6 : from, compacted);
+    const isDropped = ([at, , value]: Change) => mistake === 'compacts deletes' && at === compacted && value === null;
+    const known = received(node, mistake === 'stalls' && node === 'n1' ? log.slice(0, 20) : log);
+    const events = known.filter((change) => change[0] >= start && !isDropped(change) && !errs('skips')).slice(0, draw.integer(1, 20));
+    if (errs('reorders')) events.reverse();
+    if (errs('repeats events')) events.push(...events.slice(-1));
+    return { events: events.map(([at, key, value]) => [at, key, node === 'n1' && errs('differs') ? 'other' : value]) };
+  };
+  return (node, { f, key = '', value }) => {
+    if (f === 'watch') return watch(node, (value as WatchRequest).from);
+    if (f === 'compact') compacted = Math.max(compacted, value as number);
+    const state = stateOf(f === 'list' && mistake === 'lists old values' ? log.slice(0, -3) : log).filter((last) => last[2] !== null);
+    if (f === 'list') return { revision, entries: state };
+    if (f === 'compact' || (f === 'delete' && !state.some((last) => last[1] === key))) return null;
+    if (errs('repeats')) write(key, value);
+    if (errs('invents')) write(key, 'invented');
+    if (errs('invents deletes')) write(key, null);
+    return write(key, value);
+  };
+}
+
 function storeOf(workload: string, context: Context, mistake: string | undefined): Store {
   if (workload === 'kafka') return logs(context, mistake);
+  if (workload === 'watch') return changes(context, mistake);
   if (workload === 'total-queue') return queues(context);
   if (workload === 'unique-ids') return ids(context);
   return updates(context, workload.endsWith('counter') ? (deltas) => (deltas as number[]).reduce((a, b) => a + b, 0) : (all) => all);
@@ -118,7 +161,12 @@ function storeOf(workload: string, context: Context, mistake: string | undefined
 
 /** A history as a run records it. `unknownShare` of the changes end unknown, and as many fail. A queue that `redelivers` keeps the element of such a dequeue. */
 export function simulatedHistory(name: string, seed: number, mistake?: string, unknownShare = 0.05): HistoryEvent[] {
-  const workload = workloads.get(name) as Workload;
+  const named = workloads.get(name) as Workload;
+  const plan = { ...workloadDefaults(named), operationsPerRotation: 30 };
+  const workload = {
+    ...named,
+    ...named.forRun?.({ workload: plan, system: { nodes }, load: { concurrency: CLIENTS } } as unknown as Plan),
+  };
   const draw = drawOf(seed);
   let isSettled = false;
   const context: Context = {
@@ -151,18 +199,20 @@ export function simulatedHistory(name: string, seed: number, mistake?: string, u
     return completion;
   }
 
-  const plan = { ...workloadDefaults(workload), operationsPerRotation: 30 };
+  const memories: (Json | undefined)[] = [];
   const client = function* (number: number): Generator<void> {
     let memory: Json | undefined;
-    for (let ordinal = 0, process = number; history.length < STEPS; ordinal += 1) {
+    for (let ordinal = 0, process = number; history.length < (name === 'watch' ? WATCH_STEPS : STEPS); ordinal += 1) {
       const operation = drawOperation(workload, { plan, client: number, ordinal, draw, memory, lastSeen: () => undefined });
       const completion = yield* perform(process, nodes[number % nodes.length] ?? '', operation);
       memory = workload.remember?.(memory, operation, completion);
+      memories[number] = memory;
       if (completion.type === 'info') process += CLIENTS;
     }
   };
   const finalReader = function* (node: string, process: number): Generator<void> {
-    for (const first of finalOperations(workload, [...keys]))
+    const own = memories.flatMap((memory, number) => (nodes[number % nodes.length] === node && workload.finalReadOf?.(memory)) || []);
+    for (const first of [...own.map((read) => finalOperation(workload, read)), ...finalOperations(workload, [...keys])])
       for (let next: Operation | undefined = first; next !== undefined; )
         next = continuation(workload, next, yield* perform(process, node, next));
   };

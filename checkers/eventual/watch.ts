@@ -3,7 +3,7 @@
  * compared with that log. Revisions may have gaps, so a change is missed only if some operation shows that it exists.
  */
 import { addTo, isJsonObject, type Json, sameJson } from '../../src/core/index.ts';
-import { type Citation, type Conclusion, citing, type Model, type Violations } from './model.ts';
+import { type Citation, type Conclusion, citing, type Model, Violations } from './model.ts';
 import { gapInFinalReads, type Operation, type OperationLog } from './operations.ts';
 import { badValue, counted, elementIn, shown, unknownOperation, ValueMap } from './values.ts';
 import { watchRules } from './watch-rules.ts';
@@ -57,7 +57,8 @@ class WatchCheck {
   private readonly changes: Change[] = [];
   /** The deletes of unknown outcome of each key, in order of invocation. */
   private readonly unknownDeletes = new Map<string | undefined, Operation[]>();
-  private doubt: string | undefined;
+  /** For a put that a snapshot lacks: a delete that nobody saw, and that would explain this. Undefined if others have taken its place. */
+  private readonly guesses = new Map<Change, Change | undefined>();
 
   constructor(log: OperationLog, violations: Violations<Rule>) {
     this.log = log;
@@ -80,16 +81,12 @@ class WatchCheck {
     const snapshots = readings.filter(({ by }) => by.f === 'list');
     const refusals = watches.filter(({ isCompacted }) => isCompacted);
     const eventCount = watches.reduce((sum, each) => sum + each.changes.length, 0);
-    this.mergeChanges();
-    this.checkWriters();
-    for (const each of watches) this.checkEvents(each);
-    this.checkSnapshots(snapshots);
-    this.checkRefusals(refusals);
+    this.compare([]);
     const ofEvents = { 'conflicting-revision': eventCount, 'missed-event': eventCount, 'nonmonotonic-watch': eventCount };
     const ofChanges = { 'revision-decreased': changes.length, 'duplicate-event': changes.length, 'unexpected-event': changes.length };
     return {
       evaluated: { ...ofEvents, ...ofChanges, 'wrong-snapshot': snapshots.length, 'lost-history': refusals.filter(isAsked).length },
-      doubt: eventCount === 0 ? 'no watch returned an event' : (this.doubt ?? this.gapInDraining(watches)),
+      doubt: eventCount === 0 ? 'no watch returned an event' : (this.gapInDraining(watches) ?? this.doubtOfGuesses()),
       data: { acknowledgedCount: acknowledged.length, changeCount: changes.length, eventCount, compactedCount: refusals.length },
       summary: [
         `${counted(changes.length, 'change')} and ${counted(eventCount, 'event')} of watches; ${counted(refusals.length, 'compacted stream')}, ${counted(snapshots.length, 'snapshot')}.`,
@@ -97,13 +94,22 @@ class WatchCheck {
     };
   }
 
+  private compare(guesses: readonly Change[]): void {
+    const { readings } = this;
+    this.mergeChanges([...this.acknowledged, ...readings.flatMap(({ changes }) => changes), ...guesses]);
+    this.checkWriters();
+    for (const reading of readings) if (reading.by.f === 'watch') this.checkEvents(reading);
+    this.checkSnapshots(readings.filter(({ by }) => by.f === 'list').sort((a, b) => a.next - b.next));
+    this.checkRefusals(readings.filter(({ isCompacted }) => isCompacted));
+  }
+
   private report(rule: Rule, operations: () => Citation[], conclusion: string): void {
     this.violations.add(rule, () => ({ key: undefined, operations: operations(), conclusion }));
   }
 
-  private mergeChanges(): void {
+  private mergeChanges(changes: readonly Change[]): void {
     const known = new Map<number, Change>();
-    for (const change of [...this.acknowledged, ...this.readings.flatMap(({ changes }) => changes)]) {
+    for (const change of changes) {
       this.log.budget.spend(1);
       const first = known.get(change.revision);
       if (first === undefined) known.set(change.revision, change);
@@ -191,12 +197,39 @@ class WatchCheck {
       const listed = new Set(entries.map(({ key }) => key));
       for (const last of [...byKey.keys()].filter((key) => !listed.has(key)).map(lastOf)) {
         if (last === undefined || last.value === null) continue;
-        const hasRoom = countBelow(this.changes, next) - countBelow(this.changes, last.revision) < next - last.revision;
-        if (hasRoom && this.unknownDeletes.get(last.key)?.some(({ invoke }) => invoke < by.complete))
-          this.doubt ??= `the snapshot of revision ${next - 1} lacks ${last.key}, which only a delete that no watcher saw can explain`;
-        else wrong([[by, `${describe(by)}, without ${last.key}`], cite(last)], `lacks ${last.key}, which no delete can have removed`);
+        const mayBeDeleted = this.unknownDeletes.get(last.key)?.some(({ invoke }) => invoke < by.complete);
+        if (!mayBeDeleted || this.unseenRevision(last.revision, next, []) === undefined)
+          wrong([[by, `${describe(by)}, without ${last.key}`], cite(last)], `lacks ${last.key}, which no delete can have removed`);
+        else if (!this.guesses.has(last)) {
+          const revision = this.unseenRevision(last.revision, next, [...this.guesses.values()]);
+          this.guesses.set(last, revision === undefined ? undefined : { revision, key: last.key, value: null, by });
+        }
       }
     }
+  }
+
+  /** The highest revision between two others at which a change is neither known nor excluded by a watch. */
+  private unseenRevision(above: number, below: number, taken: readonly (Change | undefined)[]): number | undefined {
+    for (let at = below - 1; at > above; at -= 1) {
+      this.log.budget.spend(this.readings.length);
+      const covering = this.readings.find(({ by, from, next, isCompacted }) => by.f === 'watch' && !isCompacted && from <= at && at < next);
+      if (covering !== undefined) at = covering.from;
+      else if (![this.changes[countBelow(this.changes, at)], ...taken].some((change) => change?.revision === at)) return at;
+    }
+    return undefined;
+  }
+
+  /** Checks everything again with the guessed deletes. Other guesses might fit where these do not, so that is no violation. */
+  private doubtOfGuesses(): string | undefined {
+    const [first] = this.guesses.keys();
+    if (first === undefined) return undefined;
+    const violations = new Violations<Rule>();
+    const again = new WatchCheck(this.log, violations);
+    again.compare([...this.guesses.values()].filter((guess) => guess !== undefined));
+    const fits = again.guesses.size === 0 && Object.keys(watchRules).every((rule) => violations.count(rule as Rule) === 0);
+    return fits
+      ? undefined
+      : `snapshots lack keys like ${first.key}, and it is not decided whether deletes of unknown outcome explain that`;
   }
 
   private checkRefusals(refusals: readonly Reading[]): void {

@@ -4,8 +4,8 @@
  */
 import type { JetStreamManager } from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
-import type { System } from '../../src/core/index.ts';
-import { asyncClient, type OpenStream, ok, Watcher } from '../../src/system/index.ts';
+import type { AttemptResult, System } from '../../src/core/index.ts';
+import { asyncClient, error, type OpenStream, ok, Watcher } from '../../src/system/index.ts';
 
 const prefix = 'changes.';
 const HEARTBEAT_MS = 500;
@@ -28,7 +28,7 @@ export function watchClient(stream: string): System['client'] {
     },
     async attempt({ manager, watcher }, { f, key, value }) {
       if (f === 'watch') return watcher.next(value);
-      if (f !== 'compact') return ok((await manager.jetstream().publish(`${prefix}${key}`, f === 'put' ? JSON.stringify(value) : '')).seq);
+      if (f !== 'compact') return publish(manager, `${prefix}${key}`, f === 'put' ? JSON.stringify(value) : '');
       // Old servers take the sequence 1 for "everything".
       if (Number(value) > 1) await manager.streams.purge(stream, { seq: Number(value) });
       return ok();
@@ -38,6 +38,16 @@ export function watchClient(stream: string): System['client'] {
       return nats.close();
     },
   }));
+}
+
+async function publish(manager: JetStreamManager, subject: string, data: string): Promise<AttemptResult> {
+  try {
+    return ok((await manager.jetstream().publish(subject, data)).seq);
+  } catch (cause) {
+    // The library's name for a message that had no receiver, as during an election.
+    if (Object(cause).name === 'JetStreamNotEnabled') return error('no-leader');
+    throw cause;
+  }
 }
 
 /**

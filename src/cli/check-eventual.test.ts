@@ -58,6 +58,7 @@ it.each([
   ['unique-ids', 'repeats'],
   ['total-queue', 'drops'],
   ['kafka', 'skips'],
+  ['watch', 'skips'],
 ])('a long file of %s is streamed, and gets the result of the general reader', (model, mistake) => {
   const lines = simulatedHistory(model, 1, mistake, 0).map((event) => JSON.stringify(event).replace(/"(\d+)n"/g, '$1'));
   const check = (padding: string) => ({ ...checkHistoryFile(saved('long.jsonl', `${lines.join('\n')}\n${padding}\n`), model), ms: 0 });

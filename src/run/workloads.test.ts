@@ -48,7 +48,8 @@ function withMistake(change: (request: Request) => Request): typeof builtInSyste
   return new Map([['raft', resolved({ ...raft, simulate })]]);
 }
 
-describe.each([...workloads.keys()])('workload %s', (workload) => {
+// The reference protocols stream no changes.
+describe.each([...workloads.keys()].filter((name) => name !== 'watch'))('workload %s', (workload) => {
   it('passes on correct systems', () => {
     // These queues remove an element even if the answer to its dequeue is lost.
     const expected = workload === 'total-queue' ? ['pass', 'excused loss'] : ['pass'];

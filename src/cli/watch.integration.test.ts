@@ -1,0 +1,26 @@
+/** The workload `watch` on real programs. The plans avoid the known bugs of Debian's versions, which docs/findings.md lists. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { hasProgram } from '../../nodes/test-programs.ts';
+import { makeFolder, runBuilt } from './test-cli.ts';
+
+const folder = makeFolder();
+afterAll(() => folder.remove());
+
+it.each(
+  [
+    // Without deletes, which a compaction may hide from a watch.
+    { program: 'etcd', system: 'etcd', mix: { put: 50, watch: 40, list: 5, compact: 5 } },
+    { program: 'nats-server', system: 'nats', mix: { put: 35, delete: 20, watch: 40, compact: 5 } },
+  ].filter(({ program }) => hasProgram(program)),
+)('watchers of $system resume after a restart and after compactions', async ({ system, mix }) => {
+  const suite = {
+    ...{ name: system, system, workload: { name: 'watch', mix }, nodes: 1, concurrency: 4, rate: 100, timeLimit: '4s' },
+    ...{ attemptTimeout: '10s', operationTimeout: '20s', finalReads: '120s', limits: { minOkDuringFaults: 0 } },
+    nemesis: { schedule: [{ kind: 'kill', target: 'one', at: '1500ms', for: '200ms' }] },
+  };
+  writeFileSync(join(folder.path, `${system}.yaml`), JSON.stringify(suite));
+  const result = await runBuilt(folder.path, 'run', `${system}.yaml`, '--seed', '1', '--results', system, '--verbose');
+  expect(result, result.stdout + result.stderr).toMatchObject({ code: 0, stdout: expect.stringContaining('events of watches') });
+});
