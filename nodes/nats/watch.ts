@@ -64,8 +64,9 @@ function consumerOf(nats: NatsConnection, manager: JetStreamManager, stream: str
         if (failure !== null) return emit(failure);
         silence.refresh();
         const isHeartbeat = message.headers?.code === 100;
-        // The subject for an acknowledgement has the sequence numbers of the stream and of the consumer.
-        const [revision = 0, number] = (message.reply ?? '').split('.').slice(5, 7).map(Number);
+        // The subject for an acknowledgement has the sequence numbers of the stream and of the consumer. Its long form has two more before.
+        const tokens = (message.reply ?? '').split('.');
+        const [revision = 0, number] = tokens.slice(tokens.length > 9 ? 7 : 5).map(Number);
         if (!isHeartbeat) delivered += 1;
         if ((isHeartbeat ? Number(message.headers?.get('Nats-Last-Consumer')) : number) !== delivered) return emit(new Error('a gap'));
         if (isHeartbeat) return;

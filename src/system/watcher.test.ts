@@ -19,3 +19,8 @@ it('keeps a stream while watches continue it, and passes on its events and its e
   expect(await next({ from: 5 }, new Error('broken'), [5, 'a', 'after the end'])).toMatchObject({ type: 'error', error: 'reset' });
   expect(streams.map(({ from, signal }) => [from, signal.aborted])).toEqual([1, 9, 9, 5].map((from) => [from, true]));
 });
+
+it('tries again to open a stream that could not be opened', async () => {
+  const watcher = new Watcher(() => Promise.reject(new Error('refused')));
+  for (const _ of [1, 2]) await expect(watcher.next({ from: 1 })).rejects.toThrow('refused');
+});

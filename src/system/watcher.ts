@@ -37,7 +37,12 @@ export class Watcher {
       items.push(item);
       if (this.#stream === stream) this.#wake();
     };
-    if (isNew) await this.#open(from, emit, control.signal);
+    try {
+      if (isNew) await this.#open(from, emit, control.signal);
+    } catch (cause) {
+      if (this.#stream === stream) this.close();
+      throw cause;
+    }
     if (items.length === 0)
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
