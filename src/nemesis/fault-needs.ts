@@ -22,6 +22,7 @@ import {
   layoutOf,
   linkRuleOf,
   logTextOf,
+  type Ms,
   type RandomFault,
   type ResolvedSystem,
   randomFaultsWith,
@@ -29,6 +30,7 @@ import {
   type ServiceFault,
   type SystemFaults,
   type Target,
+  timingOf,
   type When,
 } from '../core/index.ts';
 import { cutsLink, type Framing, http1, lengthPrefixed, matches, ruleApplies, stream, UNDESCRIBED } from '../network/index.ts';
@@ -69,6 +71,8 @@ export interface FaultSupport {
   /** The names that a random schedule may use with the system. */
   readonly randomFaults: ReadonlyMap<string, RandomFault>;
   readonly isSimulated: boolean;
+  /** The time between its heartbeats. */
+  roundMs(): Ms;
   /** Whether the system promises to survive this kind of fault. */
   tolerates(kind: string): boolean;
   /** Whether this kind is possible only on some machines. It is drawn only if the user names it, so that a seed means the same everywhere. */
@@ -111,14 +115,13 @@ export function supportOf(
     clientStreams: system.clients.transport === 'stream',
     isEncrypted,
     durable: isSimulated || notesDurable === true || (capabilities.separateDisks?.() ?? 'their disks are not known'),
-    binaries: isSimulated
-      ? 'the simulation runs no binaries'
-      : Object.hasOwn(system.config, 'binary') || `"${name}" has no setting \`binary\``,
+    binaries: isSimulated ? 'the simulation runs no binaries' : Object.hasOwn(settings, 'binary') || `"${name}" has no setting \`binary\``,
     // A service is a target without any report of its nodes, and has roles only if they report them.
     roles: layoutOf(system) === undefined ? roles : [],
     faults,
     randomFaults: randomFaultsWith(faults),
     isSimulated,
+    roundMs: () => timingOf(system, settings).roundMs,
     tolerates: (kind) => isTolerated(system, kind, settings),
     dependsOnMachine: (kind) => {
       const { needsTracer, needsCompiler, needsSeparateDisk, acts } = faultKindOf(kind) ?? {};

@@ -40,8 +40,11 @@ describe('a drawn schedule', () => {
     });
     fc.assert(
       fc.property(requests, (request) => {
-        const steps = drawSchedule({ ...request, nodes });
-        checkSchedule(steps, nodes);
+        const strikes = drawSchedule({ ...request, nodes });
+        checkSchedule(strikes, nodes);
+        // A burst is one fault, until the end of its last strike.
+        const lastOf = (step: FaultStep) => strikes.findLast(({ id }) => id.startsWith(`${step.id}-`)) ?? step;
+        const steps = strikes.filter(({ id }) => !id.includes('-')).map((step) => ({ ...step, forMs: end(lastOf(step)) - begin(step) }));
         for (const step of steps) {
           expect(end(step)).toBeLessThan(request.safetyMs);
           expect(end(step)).toBeGreaterThan(begin(step));
@@ -53,6 +56,20 @@ describe('a drawn schedule', () => {
           if (next.length > 0) expect(Math.min(...next) - end(step)).toBeGreaterThanOrEqual(2000);
         }
       }),
+    );
+  });
+
+  it.each(['short-pauses', 'resets'])('fills the time of %s with short strikes, one after the other', (name) => {
+    fc.assert(
+      fc.property(seeds, (seed) => {
+        const steps = drawSchedule({ ...usual, durationMs: 4000, randomFaults: [name], seed });
+        expect(steps.filter(({ id }) => id.startsWith('f1-')).length).toBeGreaterThan(0);
+        for (const [i, step] of steps.entries()) {
+          expect(step.forMs).toBeLessThanOrEqual(1600);
+          expect(begin(step)).toBeGreaterThan(i === 0 ? 0 : end(steps[i - 1] as FaultStep));
+        }
+      }),
+      { seed: 1 },
     );
   });
 

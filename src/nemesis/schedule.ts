@@ -45,9 +45,38 @@ export function drawSchedule(request: ScheduleRequest): FaultStep[] {
   const order = createRounds(request.seed, chosen);
   for (const scale of scales) {
     const steps = layOut(request, order, scale);
-    if (steps.length >= chosen.length) return steps;
+    if (steps.length >= chosen.length) return withBursts(steps);
   }
-  return layOut(request, order, tightest);
+  return withBursts(layOut(request, order, tightest));
+
+  function withBursts(steps: readonly FaultStep[]): FaultStep[] {
+    const strikesMax = Math.max(1, Math.floor(drawnFaultsMax / steps.length));
+    return steps.flatMap((step, i) => {
+      const { randomFault } = order(i);
+      return randomFault.isBurst === true ? strikesOf(step, randomFault, request).slice(0, strikesMax) : step;
+    });
+  }
+}
+
+/** In heartbeats. The longest strikes just outlast the usual election timeout. */
+const strikeRounds = [2, 16] as const;
+const gapRounds = [1, 4] as const;
+
+/** Fills the time of the step. The first strike keeps its id. */
+function strikesOf(step: FaultStep, randomFault: RandomFault, { seed, nodes, support }: ScheduleRequest): FaultStep[] {
+  const roundMs = support?.roundMs() ?? instantMs;
+  const endMs = endOf([step]);
+  const strikes: FaultStep[] = [];
+  for (let atMs = endMs - (step.forMs ?? 0); atMs < endMs; ) {
+    const id = strikes.length === 0 ? step.id : `${step.id}-${strikes.length + 1}`;
+    const drawMs = ([least, most]: readonly [number, number], what: string): Ms =>
+      Math.ceil(roundMs * least * (most / least) ** drawUnit(seed, what, id));
+    const spec = randomFault.draw(seed, id, nodes, support?.leader ?? true);
+    const forMs = Math.min(endMs - atMs, faultKindOf(spec.kind)?.isInstant === true ? instantMs : drawMs(strikeRounds, 'strike'));
+    strikes.push({ ...spec, id, when: { atMs }, forMs });
+    atMs += forMs + drawMs(gapRounds, 'gap');
+  }
+  return strikes;
 }
 
 /** Time without faults before the first fault, and time to recover after the last; each at most a tenth of the phase. */
@@ -108,7 +137,7 @@ function layOut(request: ScheduleRequest, order: (index: number) => Chosen, scal
     const next = order(steps.length + 1);
     const id = `f${steps.length + 1}`;
     const spec = randomFault.draw(seed, id, nodes, request.support?.leader ?? true);
-    const isInstant = faultKindOf(spec.kind, request.support?.faults)?.isInstant;
+    const isInstant = randomFault.isBurst !== true && faultKindOf(spec.kind, request.support?.faults)?.isInstant;
     const forMs = Math.round(isInstant ? instantMs : request.durationMs * scale.duration * vary(seed, 'duration', id));
     if (forMs <= 0 || atMs + forMs > lastEndMs) break;
     steps.push({ ...spec, id, when: { atMs }, forMs });

@@ -227,7 +227,7 @@ const replaceableWorkloads: readonly string[] = [...transactionNames, 'watch'];
 const replaceableCheckers: readonly string[] = [...replaceableWorkloads, 'invariants'];
 
 /** Likewise for random faults. */
-const replaceableFaults: readonly string[] = ['packet-loss'];
+const replaceableFaults: readonly string[] = ['packet-loss', 'short-pauses', 'resets'];
 
 /** Whether the name stands for one of Faultline's checkers that hold transactions to a consistency level. */
 export function checksTransactions(checker: string, system: SystemPlugins): boolean {

@@ -439,9 +439,9 @@ export function possibleRandomFaults(
   only: readonly string[] | undefined,
   support: FaultSupport,
 ): [name: string, randomFault: RandomFault][] {
-  const isRequested = (name: string, { draw, isOnRequest }: RandomFault): boolean => {
+  const isRequested = (name: string, { draw, isOnRequest, isBurst }: RandomFault): boolean => {
     if (only !== undefined) return only.includes(name);
-    if (isOnRequest === true) return false;
+    if (isOnRequest === true || (isBurst === true && support.isSimulated)) return false;
     const sample = draw(1, 'sample', ['n1', 'n2', 'n3'], support.leader);
     const losesAnswers = sample.kind === 'drop' && 'to' in sample && sample.to === 'clients';
     if (losesAnswers && support.clientStreams) return false;

@@ -206,6 +206,8 @@ export interface RandomFaultOf<Spec> {
   readonly weight: 'soft' | 'hard' | 'fatal';
   /** It is drawn only if the user names it. */
   readonly isOnRequest?: true;
+  /** Its time in a schedule is filled with many short strikes, each drawn anew. In the simulation, only if the user names it. */
+  readonly isBurst?: true;
   /**
    * Draws the fault. The step's id is part of the key of every random draw. If the leader is unknown, a fault that suits any node strikes
    * any node. A fault that is named after the leader is drawn nevertheless, and `unmetNeed` reports that it is impossible.

@@ -155,7 +155,17 @@ export const reset: FaultDescription<LinkFault<'reset'> & { readonly holdMs?: Ms
   },
   detail: ({ holdMs }) => (holdMs === undefined ? '' : ' losing replies'),
   isInstant: true,
-  drawn: { reset: soft('resets the connections between nodes once', () => ({ kind: 'reset', ...betweenNodes })) },
+  drawn: {
+    reset: soft('resets the connections between nodes once', () => ({ kind: 'reset', ...betweenNodes })),
+    resets: {
+      ...hard('resets the connections of one node after the other, every few heartbeats', 2, () => ({
+        kind: 'reset',
+        from: 'one',
+        to: 'nodes',
+      })),
+      isBurst: true,
+    },
+  },
 };
 
 function drawShare(from: number, to: number, seed: number, id: string): number {

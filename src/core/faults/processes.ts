@@ -1,3 +1,4 @@
+import { drawItem } from '../random.ts';
 import { type FaultDescription, type FaultFamily, fatal, hard, type NodeFault, onNodes } from './description.ts';
 
 const processes: FaultFamily = {
@@ -35,6 +36,13 @@ export const pause: FaultDescription<NodeFault<'pause'>> = {
   drawn: {
     pause: hard('stops the process of one node, and resumes it', 1, () => ({ kind: 'pause', target: 'one' })),
     'pause-leader': hard('stops the process of the leader, and resumes it', 1, () => ({ kind: 'pause', target: 'leader' })),
+    'short-pauses': {
+      ...hard('pauses one node after the other, each for a few heartbeats; often the leader', 1, (seed, id, _nodes, leaderIsKnown) => ({
+        kind: 'pause',
+        target: leaderIsKnown ? drawItem(['leader', 'one'], seed, 'paused', id) : 'one',
+      })),
+      isBurst: true,
+    },
   },
   befell: { one: 'was paused', several: 'were paused' },
 };
