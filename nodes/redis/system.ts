@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Redis } from 'ioredis';
+import type { Redis, RedisOptions } from 'ioredis';
 import { type Address, isJsonObject, type Json, type NodeId, type NodeLaunch, type Operation, type System } from '../../src/core/index.ts';
 import {
   type AttemptResult,
@@ -88,8 +88,10 @@ export const redis: System = defineSystem({
   driver: {
     language: 'redis',
     async open(url) {
-      const { hostname, port } = new URL(url);
-      const connection = await connect({ host: hostname, port: Number(port) });
+      const { hostname, port, username, password, pathname } = new URL(url);
+      const login = password === '' ? {} : { username: decodeURIComponent(username), password: decodeURIComponent(password) };
+      // With protocol 3, the library takes the refusal of a server in protected mode for a harmless warning.
+      const connection = await connect({ host: hostname, port: Number(port) }, { ...login, db: Number(pathname.slice(1)), protocol: 2 });
       return {
         query: ([name = '', ...args]) => connection.call(name, ...args),
         isPrimary: async () => (await connection.role())[0] === 'master',
@@ -99,7 +101,7 @@ export const redis: System = defineSystem({
     },
   },
   client: asyncClient({
-    open: connect,
+    open: (address) => connect(address),
     attempt: (connection, operation, _, { config }) => attempt(connection, operation, config),
     close: (connection) => connection.disconnect(),
   }),
@@ -166,10 +168,14 @@ function hostAndPort(address = ''): [host: string, port: string] {
   return [host, port];
 }
 
-async function connect({ host, port }: Address): Promise<Redis> {
+async function connect(
+  { host, port }: Address,
+  options: Pick<RedisOptions, 'username' | 'password' | 'db' | 'protocol'> = {},
+): Promise<Redis> {
   // Loaded here, because no other system needs it.
   const library = await import('ioredis');
   const connection = new library.Redis({
+    ...options,
     ...{ host, port, lazyConnect: true, disableClientInfo: true, enableReadyCheck: false },
     // Nothing is repeated: a repeated write would have a second effect.
     ...{ retryStrategy: () => null, maxRetriesPerRequest: 0, autoResendUnfulfilledCommands: false, enableOfflineQueue: false },

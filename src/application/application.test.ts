@@ -86,7 +86,7 @@ describe('a system with services', () => {
     [' --port {port}', '', 11, 'a service with a port'],
     ['/op/{id}', '/op/{ids}', 11, 'got {ids}'],
     ['/op/{id}', '/op', 13, 'an action that sends its {id}'],
-    ["request: 'POST /op/{id}'", "command: [sh, -c, 'pay {id}']", 11, '{id} as an argument, not in a script'],
+    ["request: 'POST /op/{id}'", "with: { who: [a] }, command: [sh, -c, 'pay {id} {who}']", 11, '{who} as an argument, not in a script'],
     ['service: db, sql', 'service: api, sql', 13, 'a service that understands sql'],
     ['sql: select id from debits', `sql: "select 1 where id = '{id}'"`, 13, '{id} outside quotes'],
     ["'{db.url}'", '{db.url}', 7, 'in quotes'],

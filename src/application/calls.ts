@@ -174,7 +174,11 @@ export class Caller {
     if (exitCode === undefined || isMaxBuffer)
       throw new CallFailure('internal', isMaxBuffer ? `${program.file} wrote more than ${OUTPUT_BYTES_MAX} bytes` : shortMessage);
     if (exitCode !== 0)
-      throw new CallFailure(`exit-${exitCode}`, `${program.file} exited with ${exitCode}: ${stderr.trim().split('\n').at(-1)}`, exitCode);
+      throw new CallFailure(
+        `exit-${exitCode}`,
+        `${program.file} exited with ${exitCode}: ${/^.*\berror\b.*/im.exec(stderr)?.[0] ?? stderr.trim().split('\n').at(-1)}`,
+        exitCode,
+      );
     const output = jsonOrText(stdout);
     return Array.isArray(output)
       ? output

@@ -199,7 +199,8 @@ export class Check {
     const words = typeof command === 'function' || command === undefined ? [] : wordsOf(command);
     const isInterpreter = /(?:^|\/)(?:\w*sh|python[\d.]*|node|ruby|perl|psql|mysql|mariadb)$/.test(words[0] ?? '');
     const script = isInterpreter ? words.find((_, i) => /^-[a-z]*[ce]$/.test(words[i - 1] ?? '')) : undefined;
-    const parsed = namesIn(script).find((name) => generated.includes(name));
+    // {id} and {key} are integers, which mean nothing else in any language.
+    const parsed = namesIn(script).find((name) => generated.includes(name) && name !== 'id' && name !== 'key');
     this.#expect(parsed === undefined, at, `{${parsed}} as an argument, not in a script, as in [sh, -c, 'work "$1"', sh, '{${parsed}}']`);
   }
 

@@ -30,6 +30,15 @@ it('lets a service need what it dials, unless they dial each other', () => {
   expect(services['migrate']?.job).toBe(true);
 });
 
+it('lets a service need the one that is queried about its actions', () => {
+  const calls = "actions: { a: { service: web, request: GET / } }\ninvariants: { i: { always: { service: db, exec: 'true' } } }";
+  expect(servicesOf('services: { web: { image: w }, db: { image: d } }', calls)).toMatchObject({
+    web: { needs: ['db'] },
+    db: { needs: [] },
+  });
+  expect(servicesOf('services: { web: { image: peer }, db: { image: peer } }', calls)['web']?.needs).toEqual([]);
+});
+
 it('runs a built service from the engine, from another image, or as a command', () => {
   const compose = 'services:\n  api: { build: ./api, user: app, volumes: [/data], environment: { A: a, B: b } }';
   expect(servicesOf(compose)['api']).toMatchObject({ image: 'docker-daemon:shop-api:latest', user: 'app' });

@@ -5,7 +5,7 @@ import { type ComposeService, readCompose } from '../compose/index.ts';
 import { defined, type Mount } from '../core/index.ts';
 import { type ApplicationSource, readInputFile, reservedNames } from '../suite/index.ts';
 import type { ApplicationDefinition, CallDefinition, InvariantDefinition, ServiceDefinition } from '../system/index.ts';
-import { mountsOf } from './images.ts';
+import { mountsOf, queriesOf } from './images.ts';
 import { literally } from './templates.ts';
 
 type Project = Readonly<Record<string, ComposeService>>;
@@ -26,13 +26,20 @@ export function withCompose({ value, refuse }: ApplicationSource, folder: string
     refuse([{ code: 'bad-value', path: ['compose'], message: `expected services whose names differ more, got ${twins.join(' and ')}` }]);
 
   const own = new Map(Object.entries(given).map(([name, service]) => [nameOf(name), service]));
-  const needs = needsOf(project);
+  const isNamed =
+    (name: string) =>
+    ({ service }: CallDefinition) =>
+      nameOf(service) === nameOf(name);
+  const queries = queriesOf(invariants);
+  const needs = needsOf(project, (name, other) => Object.values(actions ?? {}).some(isNamed(name)) && queries.some(isNamed(other)));
+  const variables = variablesTaken(written, project);
+  warnOfOverride(resolve(folder, file));
   const services = new Map(own);
   for (const [name, service] of Object.entries(project)) {
     const changes = own.get(nameOf(name)) ?? {};
     // A value from the environment or from .env may be a secret.
     const publicEnv = Object.entries(service.environment).flatMap(([variable, text]) => (written.includes(text) ? variable : []));
-    const base = { ...describe(name, project, changes), publicEnv: [...publicEnv, ...Object.keys(changes.env ?? {})] };
+    const base = { ...describe(name, project, changes), publicEnv: [...publicEnv, ...Object.keys(changes.env ?? {})], variables };
     const added = defined({
       env: { ...base.env, ...changes.env },
       data: base.data && [...base.data, ...(changes.data ?? [])],
@@ -42,15 +49,32 @@ export function withCompose({ value, refuse }: ApplicationSource, folder: string
     services.set(nameOf(name), changes.use === undefined ? { ...base, ...changes, ...added, ...needed } : { ...changes, ...needed });
   }
   const renamed = <Call extends CallDefinition>(call: Call): Call => ({ ...call, service: nameOf(call.service) });
-  const queriesOf = ({ query, always, eventually, ...invariant }: InvariantDefinition): InvariantDefinition => ({
+  const withRenamed = ({ query, always, eventually, ...invariant }: InvariantDefinition): InvariantDefinition => ({
     ...invariant,
     ...mapValues(defined({ query, always, eventually }), renamed),
   });
   return {
     ...(others as Pick<ApplicationDefinition, 'name'>),
     services: mapValues(Object.fromEntries(services), (service) => ({ ...service, needs: [...new Set(service.needs?.map(nameOf))] })),
-    ...defined({ actions: actions && mapValues(actions, renamed), invariants: invariants && mapValues(invariants, queriesOf) }),
+    ...defined({ actions: actions && mapValues(actions, renamed), invariants: invariants && mapValues(invariants, withRenamed) }),
   };
+}
+
+/** The variables of this process that the file uses. A plan stores their names, because without them it would test another system. */
+function variablesTaken(written: string, project: Project): string[] {
+  const interpolated = [...written.replaceAll('$$', '').matchAll(/\$\{?([A-Za-z_]\w*)/g)].map(([, name = '']) => name);
+  const passed = Object.values(project).flatMap(({ environment }) =>
+    Object.entries(environment).flatMap(([name, text]) => (process.env[name] === text && !written.includes(text) ? name : [])),
+  );
+  return [...new Set([...interpolated, ...passed])].filter((name) => process.env[name] !== undefined).sort();
+}
+
+/** `docker compose up` would read it. A process in namespaces inherits the mark, and so does not warn again. */
+function warnOfOverride(file: string): void {
+  const override = ['yml', 'yaml'].map((ending) => file.replace(/(?:\.ya?ml)?$/, `.override.${ending}`)).find((path) => existsSync(path));
+  if (override === undefined || process.env['FAULTLINE_WARNED'] === override) return;
+  process.env['FAULTLINE_WARNED'] = override;
+  process.stderr.write(`faultline: ${override} is not read. To include it, name a file with the output of \`docker compose config\`\n`);
 }
 
 /** Compose allows names that would be mistaken for a node or a role. They remain host names. */
@@ -87,6 +111,7 @@ function describe(name: string, project: Project, changes: ServiceDefinition): S
     ...(healthCheck && { healthyWithinMs: healthCheck.withinMs }),
     // The health of a cluster's first member may depend on those that wait only for its start.
     ...(awaited.includes('started') && !awaited.includes('healthy') && { isAwaitedUnhealthy: true }),
+    ...(buildContext !== undefined && { isBuilt: true }),
     image: buildContext === undefined ? image : `docker-daemon:${/:[^/]*$/.test(image) ? image : `${image}:latest`}`,
     data: mounts.flatMap((mount) =>
       mount.type === 'bind' && isEmptyFolder(mount.source) && !isShared(mount, project) ? mount.target : [],
@@ -118,18 +143,24 @@ function isEmptyFolder(path: string): boolean {
 
 /**
  * Resets and latency strike the links to what a service needs, and `depends_on` often names only a migration. So a service also needs
- * those whose address is in its variables or its command, unless that would close a circle.
+ * those whose address is in its variables or its command, and those that are queried about its actions, unless that would close a circle.
  */
-function needsOf(project: Project): Map<string, Set<string>> {
+function needsOf(project: Project, isQueriedFor: (name: string, other: string) => boolean): Map<string, Set<string>> {
   const needs = new Map(Object.entries(project).map(([name, { dependsOn }]) => [name, new Set(Object.keys(dependsOn))]));
   const reaches = (from: string, to: string): boolean => {
     const reached = new Set([from]);
     for (const each of reached) for (const need of needs.get(each) ?? []) reached.add(need);
     return reached.has(to);
   };
+  const arePeers = (name: string, other: string): boolean =>
+    dials(project[other] as ComposeService, project[name] as ComposeService) || project[name]?.image === project[other]?.image;
   for (const [name, service] of Object.entries(project))
     for (const [other, target] of Object.entries(project))
       if (dials(service, target) && !reaches(other, name) && (!dials(target, service) || reaches(name, other))) needs.get(name)?.add(other);
+  for (const name of needs.keys())
+    for (const other of needs.keys())
+      if (isQueriedFor(name, other) && !reaches(name, other) && !reaches(other, name) && !arePeers(name, other))
+        needs.get(name)?.add(other);
   return needs;
 }
 

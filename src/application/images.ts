@@ -21,8 +21,7 @@ export async function withImages(
   refuse: ApplicationSource['refuse'],
 ): Promise<ApplicationDefinition> {
   const { services, actions = {}, invariants = {} } = definition;
-  const queries = Object.values(invariants).flatMap(({ query, always, eventually }) => query ?? always ?? eventually ?? []);
-  const dialled = [...Object.values<CallDefinition>(actions), ...queries].flatMap(({ service, exec }) =>
+  const dialled = [...Object.values<CallDefinition>(actions), ...queriesOf(invariants)].flatMap(({ service, exec }) =>
     exec === undefined ? service : [],
   );
   const needed = Object.values(services).flatMap(({ needs = [] }) => needs);
@@ -30,11 +29,13 @@ export async function withImages(
   for (const [name, service] of Object.entries(services)) {
     const fail = (path: Path, message: string): undefined =>
       void refuse([{ code: 'bad-value', path: ['services', name, ...path], message }]);
-    const image = await open(service, folder).catch((error: unknown) =>
-      error instanceof FaultlineError
-        ? fail(['image'], `${error.message}${service.exposed === undefined ? '' : adviceFor(name)}`)
-        : Promise.reject(error),
-    );
+    const image = await open(service, folder).catch((error: unknown) => {
+      if (!(error instanceof FaultlineError)) throw error;
+      if (service.exposed === undefined) return fail(['image'], error.message);
+      return void refuse([
+        { code: 'bad-value', path: ['compose'], message: `the service ${name}: ${error.message}\n${adviceFor(service)}` },
+      ]);
+    });
     for (const mount of mountsOf(service, folder))
       if (mount.type === 'bind' && !existsSync(mount.source))
         fail(['mounts', mount.target], `expected a path that exists, got ${mount.source}`);
@@ -48,6 +49,10 @@ export async function withImages(
     completed[name] = { aliases: [name], ...own, ...network };
   }
   return { ...definition, services: completed };
+}
+
+export function queriesOf(invariants: ApplicationDefinition['invariants'] = {}): CallDefinition[] {
+  return Object.values(invariants).flatMap(({ query, always, eventually }) => query ?? always ?? eventually ?? []);
 }
 
 /** What a command of this service needs to run in its container. */
@@ -68,8 +73,9 @@ async function open({ image: reference, user }: ServiceDefinition, folder: strin
   return image;
 }
 
-function adviceFor(name: string): string {
-  return `\nIf ${name} has \`build\`, run \`docker compose build\` first. Or, in \`services\`, give it another \`image\`, or a \`command\` that runs it on this machine.`;
+function adviceFor({ isBuilt }: ServiceDefinition): string {
+  const other = 'in `services`, give it another `image`';
+  return isBuilt ? `Run \`docker compose build\` first. Or, ${other}, or a \`command\` that runs it on this machine.` : `Or, ${other}.`;
 }
 
 function ofImage(service: ServiceDefinition, image: Image): ServiceDefinition {

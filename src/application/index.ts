@@ -87,7 +87,7 @@ function servicesOf(
       runs: job === true ? 'job' : hasPort(service) ? 'server' : 'worker',
       takesClients: actions === undefined ? clients : Object.values(actions).some((action) => action.service === name),
       hasLeader: system.readStatus !== undefined,
-      ...defined({ isDiskless: service.isDiskless }),
+      ...defined({ isDiskless: service.isDiskless, variables: service.variables?.length ? service.variables : undefined }),
     };
     const used = use === undefined ? undefined : place.shipped.get(use);
     const urls = needed.map((need) => [need, (address: string) => urlOf(services[need.name] ?? {}, place.shipped, address)] as const);

@@ -107,7 +107,20 @@ export function valuesOf(
 export function fieldsOf(name: string, service: ServiceDefinition, place: Place): Partial<System> {
   const { use, speaks, config, schema, command, env, cwd, replicas = 1, needs, job, clients, ...given } = service;
   const { setUp, ports, ready, status, converged, logPatterns, whoServes, readyTimeout, ...rest } = given;
-  const { entrypoint, healthCheck, data, mounts, worker, exposed, healthyWithinMs, isAwaitedUnhealthy, isDiskless, ...others } = rest;
+  const {
+    entrypoint,
+    healthCheck,
+    data,
+    mounts,
+    worker,
+    exposed,
+    healthyWithinMs,
+    isAwaitedUnhealthy,
+    isDiskless,
+    isBuilt,
+    variables,
+    ...others
+  } = rest;
   const folder = resolve(place.folder, service.image === undefined ? (cwd ?? '.') : '.');
   const base = use === undefined ? commandFields(service, place) : shippedFields(use, service, place);
   const shortened: Partial<System> = defined({
@@ -180,7 +193,8 @@ function commandFields(service: ServiceDefinition, place: Place): Partial<System
   const status: Probe = ({ host, ports, signal }) =>
     inSession(driver, existingUrl(service, driver, `${host}:${ports.client}`, place), signal, async (session) => ({
       primary: await session.isPrimary(),
-    })).catch(() => false);
+      // With a status, the error is the node's answer, and no mistake of this function.
+    })).catch((error: unknown) => Promise.reject(Object.assign(new Error(messageOf(error)), { status: 500 })));
   const leads = (body: unknown): boolean => isJsonObject(body) && body['primary'] === true;
   return {
     ...common,

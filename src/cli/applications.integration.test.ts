@@ -200,6 +200,16 @@ invariants: { counted once: { once: count, query: { service: db, redis: 'GET /{i
     expect((await run('--system', write('counter.yaml', system), ...short)).headline).toMatch(/^Duplicate write: "counted once"/);
   });
 
+  it.skipIf(!hasProgram('redis-server'))('the URL of a Redis may have a password, and a refusal is named', async () => {
+    const system = (url: string) => `name: locked
+services: { db: { command: 'redis-server --port {port} --dir {data} --requirepass s@cret', speaks: redis, url: '${url}', readyTimeout: 5s } }
+actions: { note: { service: db, redis: 'RPUSH notes {id}' } }
+invariants: { kept: { once: note, query: { service: db, redis: LRANGE notes 0 -1 } } }`;
+    const calm = ['--nemesis', 'none', '--time-limit', '1s'];
+    expect((await run('--system', write('locked.yaml', system('redis://:s%40cret@{address}/2')), ...calm)).outcome).toBe('pass');
+    expect((await run('--system', write('locked.yaml', system('redis://{address}')), ...calm)).verdict.reason).toContain('NOAUTH');
+  });
+
   it.skipIf(!hasProgram('patroni'))('Patroni loses inserts in a failover only in asynchronous mode', { timeout: 600_000 }, async () => {
     // On a starved machine a run can end undecided, which proves nothing either way.
     let verdict = 'unknown';

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { execaSync } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -35,7 +35,7 @@ function system(service: string, rest = notes('box')): string[] {
 
 describe.skipIf(!hasProgram('busybox', ['true']))('a container', () => {
   beforeAll(async () => {
-    const applets = 'sh id hostname chown ls xargs touch sleep httpd test sync grep cat wget mkdir rm'.split(' ');
+    const applets = 'sh id hostname chown ls xargs touch sleep httpd test sync grep cat wget mkdir rm tee'.split(' ');
     const files = [
       { path: 'bin/busybox', from: execaSync('which', ['busybox']).stdout },
       ...applets.map((name) => ({ path: `bin/${name}`, symlink: 'busybox' })),
@@ -78,6 +78,8 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a container', () => {
     expect(await project.run(...system('image: oci:images:store, healthCheck: test -e /never, readyTimeout: 1s'), ...calm)).toMatchObject([
       { outcome: 'broken', reason: expect.stringContaining('test ended with exit code 1') },
     ]);
+    const local = "image: oci:images:store, command: 'httpd -f -p 127.0.0.1:80', ports: 80, readyTimeout: 3s";
+    expect((await project.run(...system(local), ...calm))[0]?.reason).toContain('it listens on port 80 of localhost only');
     expect(await project.run(...system('image: oci:images:store, entrypoint: absent'), ...calm)).toMatchObject([
       { outcome: 'broken', reason: expect.stringContaining('cannot run absent in the image') },
     ]);
@@ -100,19 +102,25 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a container', () => {
     );
 
   it('keeps what it has synced and what its first start wrote, and loses the rest in a power cut', async () => {
-    const first = "command: [sh, -c, 'cat /data/first || echo made > /data/first; httpd -f'], ports: 80";
+    const first = "command: [sh, -c, 'cat /data/first || echo made | tee /data/first > /srv/copy; httpd -f'], ports: 80";
     const [kept] = await project.run(cuts(system(`image: oci:images:store, ${first}`)[1] ?? ''));
     expect(kept).toMatchObject({ outcome: 'pass', faults: [{ state: 'in-force' }] });
+    expect(kept?.note).toContain('no power cut has struck what box-1 wrote to /srv,');
     expect(kept?.log('box-1').split('start 2')[1]).toContain('\nmade\n');
     const [lost] = await project.run(cuts(system('image: oci:images:bare, data: [/data]', notes('box', '/data', ''))[1] ?? ''));
     expect(lost?.headline).toMatch(/^Lost write/);
   });
 
   it.each([
-    ['bare', 'it has no volume of its own, but wrote to /srv'],
-    ['store', 'it wrote nothing to /data, but wrote to /srv'],
+    ['bare', 'it has no volume of its own, but wrote to /srv.'],
+    ['store', 'it wrote no data to /data, but wrote to /srv'],
   ])('is not struck by a power cut if its data is elsewhere (%s)', async (tag, why) => {
-    const [run] = await project.run(cuts(system(`image: oci:images:${tag}, cwd: /srv`, notes('box', '/srv'))[1] ?? ''));
+    const [run] = await project.run(
+      cuts(
+        system(`image: oci:images:${tag}, cwd: /srv, command: [sh, -c, 'echo up > /data/box.log; sleep 99']`, notes('box', '/srv'))[1] ??
+          '',
+      ),
+    );
     expect(run).toMatchObject({ outcome: 'inconclusive', faults: [{ state: 'missing', reason: expect.stringContaining(why) }] });
   });
 
@@ -121,8 +129,9 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a container', () => {
       JSON.stringify({ antithesis_assert: { id: message, message, assert_type: type, must_hit: true, hit: true, condition } });
     project.write('sdk/start', `${record('balanced', 'always', false)}\n`);
     project.write('sdk/command', record('noted', 'sometimes', true));
-    // As the SDKs do, each process truncates its file.
-    const start = "command: [sh, -c, 'test -e /seen || cat /sdk/start > $ANTITHESIS_SDK_LOCAL_OUTPUT; touch /seen; sleep 99']";
+    // As the SDKs do, each process truncates its file, and so does a child of the first.
+    const start =
+      "command: [sh, -c, 'test -e /seen || cat /sdk/start > $ANTITHESIS_SDK_LOCAL_OUTPUT; touch /seen; until ls /data/[0-9]*; do sleep 0.1; done; : > $ANTITHESIS_SDK_LOCAL_OUTPUT; sleep 99']";
     const rest = notes('box', '/data', '; cat /sdk/command > $ANTITHESIS_SDK_LOCAL_OUTPUT; sync "$1" .');
     const [run] = await project.run(cuts(system(`image: oci:images:store, mounts: { /sdk: sdk }, ${start}`, rest)[1] ?? ''));
     expect(run).toMatchObject({ outcome: 'violation', sometimes: { noted: true, 'balanced (reached)': true } });
@@ -133,7 +142,15 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a container', () => {
     const module = `import { defineSystem, httpClient } from '${packageUrl('dist/src/system/index.js')}';
       export default defineSystem({ name: 'own', ports: { client: 80, peer: 80 }, status: () => true,
         launch: () => ({ image: 'oci:images:store' }), client: () => ({ attempt() {}, abandon() {}, close() {} }) });`;
-    const { all } = await project.faultline('doctor', '--system', project.write('module.mjs', module), '--nodes', '1', '--world', 'namespaces');
+    const { all } = await project.faultline(
+      'doctor',
+      '--system',
+      project.write('module.mjs', module),
+      '--nodes',
+      '1',
+      '--world',
+      'namespaces',
+    );
     expect(all).toMatch(/n1: oci:images:store \(sha256:\w+\) as store \(70\)/);
     expect(project.read('results/doctor/logs/n1.log')).toContain('args: httpd -f -p 80');
   });
@@ -168,14 +185,47 @@ networks: { inner: { ipam: { config: [{ subnet: 172.30.1.0/24 }] } } }
       project.write('app/compose.yaml', text);
       project.write('app/.env', 'SECRET=not-in-any-log\n');
       project.write('app/word', 'well');
-      return ['--system', project.write('app/system.yaml', `name: own\ncompose: compose.yaml\n${more}${notes('web_1', '/notes')}`), '--rate', '20'];
+      return [
+        '--system',
+        project.write('app/system.yaml', `name: own\ncompose: compose.yaml\n${more}${notes('web_1', '/notes')}`),
+        '--rate',
+        '20',
+      ];
     };
 
-    it.each(['none', 'reset'])('has its names, address, volumes, secrets and restart policy (faults: %s)', async (faults) => {
-      const [run] = await project.run(...composed(compose), '--nemesis', faults, '--time-limit', '2s');
+    it('has its names, address, volumes, secrets and restart policy', async () => {
+      const [run] = await project.run(...composed(compose), '--nemesis', 'none', '--time-limit', '2s');
       expect(run?.log('caller-1')).toContain(`own-name\n${'served {port} *** well\n'.repeat(3)}`);
       expect(run?.checkers).toMatchObject({ invariants: { verdict: 'valid' }, crashes: { verdict: 'valid' } });
       expect(run?.note).toContain('caller-1 ended by itself once (exit code 3), and `restart` started it again');
+    });
+
+    it('names a link that is not in `needs`, an override file, and variables that a plan cannot do without', async () => {
+      const hidden = compose
+        .replace('web_1:8080 front:8080', 'web_1 front')
+        .replace('172.30.1.9:8080', '172.30.1.9')
+        .replace('$$at', '$$$$at:8080');
+      project.write('app/compose.override.yaml', 'services: {}');
+      project.env = { SECRET: 'from-the-shell' };
+      const { stdout, all } = await project.faultline(
+        'run',
+        ...composed(hidden),
+        '--nemesis',
+        'reset',
+        '--time-limit',
+        '4s',
+        '--reporter',
+        'json',
+      );
+      project.env = {};
+      rmSync(join(project.folder, 'app/compose.override.yaml'));
+      const [{ note, dir }] = JSON.parse(stdout).runs;
+      expect(note).toMatch(/caller dials web1: add that to its `needs`.*took SECRET from the environment/);
+      expect(all.match(/compose\.override\.yaml is not read/g)).toHaveLength(1);
+      expect(await project.faultline('run', `${dir}/plan.json`)).toMatchObject({
+        exitCode: 254,
+        all: expect.stringContaining('(SECRET), got none'),
+      });
     });
 
     it('is not blamed for running once, but for a crash', async () => {
@@ -192,7 +242,14 @@ networks: { inner: { ipam: { config: [{ subnet: 172.30.1.0/24 }] } } }
     ['kill -9', 'SIGKILL'],
   ] as const)('leaves no process, mount or undeletable file after %s', async (_, signal) => {
     const locked = "command: [sh, -c, 'mkdir -p /data/a/b /made/b; busybox chmod 0 /data/a /made; echo locked; sleep 999']";
-    const command = project.faultline('run', ...system(`image: oci:images:store, replicas: 2, ${locked}`), '--results', signal, '--nemesis', 'none');
+    const command = project.faultline(
+      'run',
+      ...system(`image: oci:images:store, replicas: 2, ${locked}`),
+      '--results',
+      signal,
+      '--nemesis',
+      'none',
+    );
     const latest = join(project.folder, signal, 'latest');
     await until('the load', () => existsSync(`${latest}/history.jsonl`) && project.read(`${latest}/history.jsonl`).includes('"ok"'));
     const all = readProcesses();

@@ -22,13 +22,13 @@ export function systemAround(file: string, folder: string, name: string, schema:
   const lasting = services.filter(([each]) => !isJob(each));
   const databases = lasting.flatMap(([each, service]) => databaseOf(service).map((database) => ({ ...database, service: each })));
   const others = lasting.filter(([each]) => !databases.some(({ service }) => service === each));
-  const [api = 'api'] = others.find(([, { tcpPorts }]) => tcpPorts.length > 0) ?? others[0] ?? lasting[0] ?? [];
+  const rankOf = ([, { buildContext, tcpPorts }]: [string, ComposeService]): number =>
+    2 * Number(buildContext !== undefined) + Number(tcpPorts.length > 0);
+  const [api = 'api'] = others.toSorted((a, b) => rankOf(b) - rankOf(a))[0] ?? lasting[0] ?? [];
   const sql = databases.find(({ language }) => language === 'sql');
-  const hasOverride = ['yml', 'yaml'].some((ending) => existsSync(file.replace(/(?:\.ya?ml)?$/, `.override.${ending}`)));
   const lines = [
     `# yaml-language-server: $schema=${schema}`,
     `name: ${name}`,
-    ...(hasOverride ? ['# Its override file is not read. To include it, name a file with the output of `docker compose config`.'] : []),
     `compose: ${JSON.stringify(relative(folder, file))}`,
     databases.length === 0 ? '# services:' : 'services:',
     ...databases.flatMap(({ service, speaks, url }) => [

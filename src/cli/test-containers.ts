@@ -16,6 +16,9 @@ type Command = Promise<{ stdout: string; all: string; exitCode?: number }> & { r
 export class Project {
   readonly folder: string = mkdtempSync(join(tmpdir(), 'faultline images '));
 
+  /** Further variables of the program. */
+  env: Readonly<Record<string, string>> = {};
+
   constructor() {
     chmodSync(this.folder, 0o777);
   }
@@ -33,6 +36,7 @@ export class Project {
 
   faultline(...args: string[]): Command {
     const env = {
+      ...this.env,
       HOME: this.folder,
       XDG_CACHE_HOME: join(this.folder, 'cache'),
       DOCKER_HOST: `unix://${this.folder}/no-engine`,

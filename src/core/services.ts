@@ -17,6 +17,8 @@ export interface ServicePlan {
   readonly hasLeader: boolean;
   /** Set for an image without volumes, which a power cut cannot strike. */
   readonly isDiskless?: true;
+  /** The variables of the environment that its Compose file has used. */
+  readonly variables?: readonly string[];
 }
 
 interface WithServices {

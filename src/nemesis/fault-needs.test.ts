@@ -42,7 +42,9 @@ describe('faults drawn for a minimal system', () => {
 
   it('exclude exactly the random faults that can never come into force', () => {
     const ofLeader = ['partition-leader', 'kill-leader', 'pause-leader'];
-    const without = (...impossible: string[]): string[] => [...randomFaults.keys()].filter((name) => !impossible.includes(name));
+    // None of these worlds is `namespaces`.
+    const all = [...randomFaults.keys()].filter((name) => name !== 'packet-loss');
+    const without = (...impossible: string[]): string[] => all.filter((name) => !impossible.includes(name));
     expect(possible(supportOf(resolved(whole)))).toEqual(without());
     expect(possible(supportOf(resolved(plain)))).toEqual(without(...ofLeader));
     const others = ['clock', 'clock-jump', 'clock-drift', 'skipped-fsync', 'full-disk', 'misdirected-write'];

@@ -237,6 +237,14 @@ export function resolvePlan(plan: Plan, systems: Systems = builtInSystems): Expa
     const known = system.catalog.variants.map(({ name }) => name);
     if (!known.includes(variant)) throw badInput('unknown-bug', `expected a bug of ${system.name} (${known.join(', ')}), got "${variant}"`);
   }
+  const [planned, present] = [plan.system, layoutOf(system)].map(
+    (each) => each?.services?.find(({ variables }) => variables)?.variables?.join(', ') ?? 'none',
+  );
+  if (planned !== present)
+    throw badInput(
+      'services-changed',
+      `expected the variables that the plan's Compose file took from the environment (${planned}), got ${present}`,
+    );
   if (!isDeepStrictEqual(plan.system.services, layoutOf(system)?.services))
     throw badInput(
       'services-changed',

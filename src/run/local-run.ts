@@ -160,7 +160,7 @@ class LocalRun {
     const checked = {
       outcome: {
         ...outcome,
-        remarks: [...outcome.remarks, ...(cluster?.restarts() ?? [])],
+        remarks: [...outcome.remarks, ...(cluster?.remarks() ?? []), ...variablesRemark(this.#options.plan)],
         ...defined({ broken: outcome.broken ?? closeError }),
       },
       results: { ...this.#record.results(outcome), ...(this.#bypass && { vacuity: bypassed(this.#bypass) }) },
@@ -269,6 +269,11 @@ class LocalRun {
       );
     });
   }
+}
+
+function variablesRemark({ system }: Plan): string[] {
+  const names = system.services?.find(({ variables }) => variables)?.variables;
+  return names === undefined ? [] : [`the Compose file took ${names.join(', ')} from the environment`];
 }
 
 function bypassed({ from, to }: Link): CheckerResult {

@@ -1,5 +1,15 @@
 /** After the faults, each replica of an application must carry out an action again. A health check may well pass while every action hangs. */
-import { type Clock, type Finding, forAll, type Ms, type NodeId, nodesNeededBy, type Operation, type Plan } from '../core/index.ts';
+import {
+  type Clock,
+  type Finding,
+  forAll,
+  type Ms,
+  type NodeId,
+  nodesNeededBy,
+  type Operation,
+  type Plan,
+  servicePlanOf,
+} from '../core/index.ts';
 import { formatDuration } from '../report/index.ts';
 import type { ClientThread } from './client-thread.ts';
 
@@ -73,11 +83,17 @@ export function recoveryFindings(left: readonly Unrecovered[], { system }: Plan)
   const describe = ({ node, waitedMs, errors }: Unrecovered): string =>
     `${node} carried out none of ${errors.length} actions in ${formatDuration(waitedMs)} (${[...new Set(errors)].join(', ')})`;
   const isCertain = ({ errors }: Unrecovered): boolean => errors.every((error) => unanswered.includes(error) || /^http-5/.test(error));
+  const unasked = (node: NodeId): string => {
+    const needed = nodesNeededBy(system, node)
+      .flat()
+      .filter((other) => servicePlanOf(system, other)?.takesClients !== true);
+    return needed.length === 0 ? '' : ` The cause may also be in ${needed.join(', ')}, to which no action is sent.`;
+  };
   const findings = blamed.filter(isCertain).map((each) => ({
     rule: 'no-recovery',
     node: each.node,
     title: `${each.node} did not serve again after the faults`,
-    message: `With every fault ended and every service that it needs ready, ${describe(each)}.`,
+    message: `With every fault ended and every service that it needs ready, ${describe(each)}.${unasked(each.node)}`,
     about: { title: 'a replica did not serve again after the faults' },
     evidence: { node: each.node, errors: [...each.errors] },
   }));

@@ -33,6 +33,20 @@ export function readApplication(file: string): ApplicationSource {
   );
   const refuse = (found: readonly Problem[]): void => throwFirst(placeProblems(found, 'system', placeOf));
   refuse([nestingProblem(value, SUITE_DEPTH_MAX) ?? []].flat());
+  const { services, actions, compose } = Object(value);
+  if (
+    /compose[^/]*$/.test(file) &&
+    services !== undefined &&
+    (actions ?? compose) === undefined &&
+    !JSON.stringify(services).includes('"clients"')
+  )
+    refuse([
+      {
+        code: 'bad-value',
+        path: [],
+        message: 'expected a system, got a Compose file; `faultline init --compose` writes a system around it',
+      },
+    ]);
   refuse(unquotedIn(value, []));
   return withForm({ value, refuse }, false);
 }

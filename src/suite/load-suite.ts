@@ -103,6 +103,13 @@ function openSuite(text: string, file: string): SourceDocument & { readonly warn
 }
 
 function validate(document: SourceDocument, file: string, { systemFaults }: KnownNames): SuiteFile {
+  const { services, compose } = Object(document.value);
+  if ((services ?? compose) !== undefined)
+    throw badInput(
+      'suite-invalid',
+      'expected a suite, got services: give a system with --system, and a Compose file to `faultline init --compose`',
+      { file },
+    );
   const parsed = suiteSchema(systemFaults).safeParse(document.value);
   if (parsed.success) return parsed.data;
   const problems = problemsOf(parsed.error.issues, document.value, suiteJsonSchema(systemFaults));

@@ -212,6 +212,7 @@ const plan = z.strictObject({
           runs: z.enum(['server', 'worker', 'job']),
           takesClients: z.boolean(),
           hasLeader: z.boolean(),
+          variables: z.exactOptional(z.array(name)),
           isDiskless: z.exactOptional(z.literal(true)),
         }),
       ),

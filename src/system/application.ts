@@ -41,6 +41,8 @@ interface DerivedFields {
   /** Those that need it wait only for its port. */
   readonly isAwaitedUnhealthy?: boolean;
   readonly isDiskless?: true;
+  readonly isBuilt?: boolean;
+  readonly variables?: readonly string[];
 }
 
 type ShortProbe = string | { readonly command: Words } | { readonly exec: Words };

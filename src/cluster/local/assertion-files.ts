@@ -1,16 +1,24 @@
 /**
  * Tells Antithesis's SDKs where to write their assertions, and moves these to the nodes' logs, where all assertions are read. Most SDKs
- * truncate their file when they start, so each start and each command gets a new one. The files are on no node's disk, which could lose them.
+ * truncate their file when they start, so each start and each command gets a new one. A program's children share its file, so what is written
+ * is also read at once. The files are on no node's disk, which could lose them.
  */
-import { appendFileSync, chownSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { appendFileSync, chownSync, type FSWatcher, mkdirSync, readdirSync, readFileSync, statSync, watch } from 'node:fs';
 import { join } from 'node:path';
-import { FaultlineError, getOrInsert, messageOf, type NodeId } from '../../core/index.ts';
+import { FaultlineError, getOrInsert, messageOf, type NodeId, orUndefined, parseJson } from '../../core/index.ts';
 import type { NodeUser } from './node-user.ts';
+
+/** An SDK writes each result of an assertion once, so only guidance makes a file longer. Such a file is read only at the end. */
+const FOLLOWED_BYTES_MAX = 1024 * 1024;
+const ofStart = /^start-\d+\.jsonl$/;
 
 export class AssertionFiles {
   readonly #parent: string;
   readonly #userOf: (node: NodeId) => NodeUser | undefined;
   readonly #folders = new Map<NodeId, string>();
+  readonly #watchers: (FSWatcher | undefined)[] = [];
+  /** The complete records that each file has had at some time. */
+  readonly #seen = new Map<string, Set<string>>();
   #count = 0;
 
   constructor(parent: string, userOf: (node: NodeId) => NodeUser | undefined) {
@@ -24,6 +32,9 @@ export class AssertionFiles {
       const user = this.#userOf(node);
       mkdirSync(folder, { recursive: true });
       if (user !== undefined) chownSync(folder, user.uid, user.gid);
+      const changed = (_: string, name: string | null): void =>
+        void (ofStart.test(name ?? '') && orUndefined(() => this.#read(join(folder, name ?? ''))));
+      this.#watchers.push(orUndefined(() => watch(folder, { persistent: false }, changed).on('error', () => {})));
       return folder;
     });
   }
@@ -37,15 +48,29 @@ export class AssertionFiles {
 
   /** To be called when all processes have ended. Returns an error if assertions may be lost. */
   moveToLogs(logOf: (node: NodeId) => string): Error | undefined {
+    for (const watcher of this.#watchers) watcher?.close();
     try {
       for (const [node, folder] of this.#folders)
-        for (const name of readdirSync(folder).filter((each) => /^(?:sdk|start-\d+)\.jsonl$/.test(each))) {
-          appendFileSync(logOf(node), `--- ${node}, assertions in ${name} ---\n`);
-          appendFileSync(logOf(node), readFileSync(join(folder, name)));
+        for (const name of readdirSync(folder).filter((each) => each === 'sdk.jsonl' || ofStart.test(each))) {
+          const last = linesOf(join(folder, name));
+          const kept = new Set(last);
+          const overwritten = [...(this.#seen.get(join(folder, name)) ?? [])].filter((line) => !kept.has(line));
+          appendFileSync(logOf(node), [`--- ${node}, assertions in ${name} ---`, ...overwritten, ...last].join('\n'));
         }
       return undefined;
     } catch (error) {
       return new FaultlineError('assertions-unread', `Expected to read the assertions of the nodes; got: ${messageOf(error)}`);
     }
   }
+
+  #read(file: string): void {
+    if (statSync(file).size > FOLLOWED_BYTES_MAX) return;
+    const seen = getOrInsert(this.#seen, file, () => new Set<string>());
+    for (const line of linesOf(file)) if (parseJson(line) !== undefined) seen.add(line);
+  }
+}
+
+/** A process that goes on writing after another has truncated the file leaves a hole of zeros. */
+function linesOf(file: string): string[] {
+  return readFileSync(file, 'utf8').split(/[\n\0]+/);
 }

@@ -47,8 +47,8 @@ export interface LocalCluster extends Cluster {
   logTimeOf(node: NodeId, line: number): Ms | undefined;
   /** Undefined if no node has run an image. */
   images(): UsedImage[] | undefined;
-  /** A sentence for each node whose program has ended by itself, and was started again. */
-  restarts(): string[];
+  /** Sentences about what the verdict does not show: programs that were started again, and what faults have missed. */
+  remarks(): string[];
   /** Set if the nodes' disks have stopped working although no fault asked for that. */
   diskFailure(): Error | undefined;
 }
@@ -219,11 +219,7 @@ function clusterOf(open: OpenCluster): LocalCluster {
       return wrapped && { ...wrapped, env: { ...wrapped.env, ...marks } };
     },
     images: () => open.containers.images(),
-    restarts: () =>
-      [...open.ends].map(
-        ([node, ends]) =>
-          `${node} ended by itself ${ends.length === 1 ? 'once' : `${ends.length} times`} (${[...new Set(ends)].join(', ')}), and \`restart\` started it again`,
-      ),
+    remarks: () => remarksOf(open),
     directAddress(node) {
       const port = localNodes.get(node)?.ports()?.client;
       return port === undefined ? undefined : { host: open.hosts[node] ?? '', port };
@@ -437,6 +433,21 @@ function clientCalls(open: OpenCluster): Pick<Cluster, 'connect' | 'address' | '
       probes.add(giveUp);
     },
   };
+}
+
+function remarksOf({ ends, containers, proxies, system }: OpenCluster): string[] {
+  const restarts = [...ends].map(
+    ([node, all]) =>
+      `${node} ended by itself ${all.length === 1 ? 'once' : `${all.length} times`} (${[...new Set(all)].join(', ')}), and \`restart\` started it again`,
+  );
+  const dialled = proxies.used().map(({ from, to }) => [serviceOf(system, from), serviceOf(system, to)] as const);
+  const unneeded = dialled.flatMap(([from, to]) => {
+    const isMutual = dialled.some(([other, own]) => other === to && own === from);
+    const isKnown =
+      isMutual || from.layout?.runs === 'job' || from.layout?.needs.includes(to.name) !== false || to.layout?.needs.includes(from.name);
+    return isKnown ? [] : `${from.name} dials ${to.name}: add that to its \`needs\`, or generated plans hardly strike their link`;
+  });
+  return [...restarts, ...containers.remarks(), ...new Set(unneeded)];
 }
 
 function bypassesOf({ localNodes }: OpenCluster, from: NodeId): Link[] {

@@ -60,6 +60,8 @@ export interface Container {
   exec(command: ProgramCommand): ProgramCommand | undefined;
   /** Why a power cut would strike none of its data; undefined if it would. */
   whyNoData(): Promise<string | undefined>;
+  /** The folders beside its disk to which it has written what may be meant to last. */
+  unstruck(): Promise<string[]>;
 }
 
 /** Begins the last line of a container that could not be set up. That is no failure of the node. */

@@ -9,6 +9,8 @@ export class NodeContainers {
   readonly #parts: ClusterParts;
   /** The nodes that have been ready with their present volumes. */
   readonly #initialized = new Set<NodeId>();
+  /** The folders of each node that were out of the reach of its last power cut. */
+  readonly #unstruck = new Map<NodeId, readonly string[]>();
 
   constructor(parts: ClusterParts) {
     this.#parts = parts;
@@ -30,10 +32,23 @@ export class NodeContainers {
   /** The error says why a power cut of these nodes would strike no data, and so would only seem to test their recovery. */
   requireData(nodes: readonly NodeId[], done: Done): void {
     const containers = nodes.flatMap((node) => this.#parts.machines?.containerOf(node) ?? []);
+    for (const node of nodes)
+      void this.#parts.machines
+        ?.containerOf(node)
+        ?.unstruck()
+        .then((folders) => this.#unstruck.set(node, folders));
     if (containers.length < nodes.length) return done();
     callBack(Promise.all(containers.map((container) => container.whyNoData())), (error, reasons = []) =>
       done(error ?? (reasons.includes(undefined) ? undefined : new FaultlineError('no-data', [...new Set(reasons)].join('; ')))),
     );
+  }
+
+  remarks(): string[] {
+    return [...this.#unstruck]
+      .filter(([, folders]) => folders.length > 0)
+      .map(
+        ([node, folders]) => `no power cut has struck what ${node} wrote to ${folders.join(', ')}, which is not on its disk (see \`data\`)`,
+      );
   }
 
   images(): UsedImage[] | undefined {

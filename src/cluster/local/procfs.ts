@@ -184,7 +184,13 @@ export function dialledPorts(pids: readonly number[]): Set<number> {
 
 /** Whether one of these processes listens on a TCP port. */
 export function isListening(pids: readonly number[]): boolean {
-  return tcpSocketsOf(pids).some(([, , , state]) => state === '0A');
+  return listenersOf(pids).length > 0;
+}
+
+export function listenersOf(pids: readonly number[]): { readonly port: number; readonly isLoopback: boolean }[] {
+  return tcpSocketsOf(pids).flatMap(([, local = '', , state]) =>
+    state === '0A' ? { port: Number.parseInt(local.slice(-4), 16), isLoopback: /(?:7F|^0{24}01000000):/.test(local) } : [],
+  );
 }
 
 function tcpSocketsOf(pids: readonly number[]): string[][] {

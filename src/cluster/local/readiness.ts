@@ -26,6 +26,7 @@ import { openGrowingFile } from './log-file.ts';
 import type { Container } from './machines.ts';
 import { loadExeca } from './process.ts';
 import { RUN_VARIABLE } from './process-tree.ts';
+import { listenersOf } from './procfs.ts';
 import type { NodePrograms } from './programs.ts';
 
 const READY_POLL_MS: Ms = 5;
@@ -86,7 +87,7 @@ export function awaitReady(
     if (exit !== undefined) return end(notReady(wait));
     if (isReady) return end(undefined);
     const last = process.listens === undefined && ports === undefined ? undefined : reason;
-    if (clock.now() >= deadline || left <= 0) return end(notReady(wait, last));
+    if (clock.now() >= deadline || left <= 0) return end(notReady(wait, last && `${last}${whereItListens(wait)}`));
     clock.timer(READY_POLL_MS, look);
   }
 
@@ -154,6 +155,21 @@ export function awaitReady(
     if (error === undefined) done(undefined, ports);
     else done(error, undefined, lastFailure);
   }
+}
+
+/** A program that was written for a machine of its own may have taken another port, or only the loopback interface. */
+function whereItListens({ host = LOOPBACK, process }: ReadyWait): string {
+  const found =
+    host === LOOPBACK
+      ? []
+      : listenersOf(
+          process
+            .trees()
+            .flatMap(({ tree }) => tree.pids())
+            .reverse(),
+        );
+  const named = found.map(({ port, isLoopback }) => (isLoopback ? `${port} of localhost only, which others cannot dial` : `${port}`));
+  return named.length === 0 ? '' : `; it listens on port ${[...new Set(named)].join(' and ')}`;
 }
 
 /** The status port is the client port unless the node names another one. */
@@ -250,7 +266,7 @@ export function probeNode(probe: Probe, node: ProbedNode, clock: Clock, done: (r
 
 /** Completes the sentence `it must answer ...`. */
 function describeProbe(probe: Probe, { host = LOOPBACK, ports }: Pick<ProbedNode, 'host' | 'ports'>): string {
-  if (typeof probe === 'function') return `the function ${probe.name || 'of the system'}`;
+  if (typeof probe === 'function') return `the function ${probe.name.replace(/^(?:bound ?)+/, '') || 'of the system'}`;
   if ('file' in probe) return [probe.file, ...probe.args.map((arg) => fillIn(arg, { host, ports }))].join(' ');
   return `${probe.method} ${probe.path} on port ${ports.status} of ${host}`;
 }

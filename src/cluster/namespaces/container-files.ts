@@ -18,8 +18,8 @@ export interface Overlay {
   readonly upper: string;
 }
 
-/** A binding of a container. `upper`: where its changes are, if it shows a folder of the user's. */
-export type PlacedMount = Binding & { readonly isOnDisk?: true; readonly upper?: string };
+/** A binding of a container. `changes`: where its new files are, if it is writable and meant to last, but not on the disk. */
+export type PlacedMount = Binding & { readonly isOnDisk?: true; readonly changes?: string | undefined };
 
 /** Whose files these are. */
 export interface FileOwner {
@@ -72,8 +72,11 @@ export class ContainerFiles {
     const ofImage = join(image.root, target);
     const onDisk = (from: string) => ({ source: filled(join(realpathSync(dataFolder), target), from), isOnDisk: true }) as const;
     switch (mount.type) {
-      case 'volume':
-        return mount.name === undefined ? onDisk(ofImage) : { source: filled(this.#pathOf(`volume ${mount.name}`), ofImage) };
+      case 'volume': {
+        if (mount.name === undefined) return onDisk(ofImage);
+        const source = filled(this.#pathOf(`volume ${mount.name}`), ofImage);
+        return { source, changes: mount.isReadOnly ? undefined : source };
+      }
       case 'tmpfs': {
         const source = filled(join(this.#pathOf(`tmpfs ${name}`), encodeURIComponent(target)));
         chmodSync(source, 0o1777);
@@ -90,7 +93,7 @@ export class ContainerFiles {
           throw badInput('mount-missing', `expected a file or folder to mount at ${target} of ${name}, but there is no ${mount.source}`);
         if (!statSync(from).isDirectory()) return { source: filled(this.#pathOf(`file ${from}`), from), isFile: true };
         const { merged, upper } = this.#overlay(`folder ${from}`, from, () => {});
-        return isData && mount.isReadOnly !== true ? onDisk(merged) : { source: merged, upper };
+        return isData && mount.isReadOnly !== true ? onDisk(merged) : { source: merged, changes: mount.isReadOnly ? undefined : upper };
       }
     }
   }

@@ -18,6 +18,8 @@ const ASSERTIONS_FOLDER = '/dev/assertions';
 const LOCALHOST = '127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n';
 /** Nobody expects what is in these folders to last. */
 const transient = /^\/(?:tmp|run|dev|etc|var\/(?:tmp|run|log|cache))(?:\/|$)|\/__pycache__$/;
+/** A log with a number in its name may be a write-ahead log. */
+const noData = /^\D*\.(?:log|pid|out|err)$/;
 const FOLDERS_NAMED_MAX = 5;
 /** A disk that does not list its files in this time holds an operation on one of them. */
 const LISTING_MAX_MS: Ms = 100;
@@ -99,6 +101,7 @@ export class Containers {
               endWithParent,
             ),
       whyNoData: () => this.#whyNoData(node, prepared),
+      unstruck: async () => (await this.#writtenBeside(prepared)).filter((folder) => !transient.test(folder)).slice(0, FOLDERS_NAMED_MAX),
     });
     return this.#enter(node, prepared, { ...command, file, args });
   }
@@ -125,23 +128,25 @@ export class Containers {
     return { file: pathOf('nsenter'), args, env: { ...toolEnvironment(), ...inside.env } };
   }
 
-  /** A node with empty volumes may keep its data in memory, which a power cut does strike. */
-  async #whyNoData(node: NodeId, { root, mounts }: Prepared): Promise<string | undefined> {
+  /** A node with empty volumes may keep its data in memory, which a power cut does strike. Logs alone are no data. */
+  async #whyNoData(node: NodeId, prepared: Prepared): Promise<string | undefined> {
     if (this.#withData.has(node)) return undefined;
-    const volumes = mounts.filter(({ isOnDisk }) => isOnDisk === true);
+    const volumes = prepared.mounts.filter(({ isOnDisk }) => isOnDisk === true);
     const isWritten = foldersWritten(this.#options.dataFolderOf(node), '/', this.#beganMs).then(({ length }) => length > 0);
     if (volumes.length > 0 && (await Promise.race([isWritten, delay(LISTING_MAX_MS, true)]))) return void this.#withData.add(node);
-    const layers = [{ upper: root.upper, target: '/' }, ...mounts];
-    const found = await Promise.all(
-      layers.map(({ upper, target }) => (upper === undefined ? [] : foldersWritten(upper, target, this.#beganMs))),
-    );
-    const written = found.flat();
+    const written = await this.#writtenBeside(prepared);
     const lasting = written.filter((folder) => !transient.test(folder));
     if (volumes.length > 0 && lasting.length === 0) return undefined;
     const named = (lasting.length > 0 ? lasting : written.filter((folder) => folder !== '/etc')).slice(0, FOLDERS_NAMED_MAX);
-    const has = volumes.length === 0 ? 'has no volume of its own' : `wrote nothing to ${volumes.map(({ target }) => target).join(', ')}`;
-    const advice = named.length === 0 ? 'and wrote no file elsewhere' : `but wrote to ${named.join(', ')}. Name its folders in \`data\``;
-    return `a power cut would strike no data: it ${has}, ${advice}`;
+    const has = volumes.length === 0 ? 'has no volume of its own' : `wrote no data to ${volumes.map(({ target }) => target).join(', ')}`;
+    const remedy = 'Name its folders in `data`; a volume that other nodes share is on no disk';
+    return `a power cut would strike no data: it ${has}, ${named.length === 0 ? 'and wrote no file elsewhere' : `but wrote to ${named.join(', ')}. ${remedy}`}`;
+  }
+
+  async #writtenBeside({ root, mounts }: Prepared): Promise<string[]> {
+    const layers = [{ changes: root.upper, target: '/' }, ...mounts];
+    const found = layers.map(({ changes, target }) => (changes === undefined ? [] : foldersWritten(changes, target, this.#beganMs)));
+    return (await Promise.all(found)).flat();
   }
 }
 
@@ -158,6 +163,7 @@ async function foldersWritten(folder: string, shown: string, sinceMs: Ms): Promi
     if (entry.isDirectory()) below.push(...(await foldersWritten(path, join(shown, entry.name), sinceMs)));
     else if (
       entry.isFile() &&
+      !noData.test(entry.name) &&
       (await lstat(path).then(
         ({ mtimeMs, size }) => size > 0 && mtimeMs >= sinceMs,
         () => false,

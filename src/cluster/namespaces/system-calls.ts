@@ -49,7 +49,8 @@ while ((my $name = shift) ne '--') {
 @ARGV or exit;
 %ENV = map { split /=/, $ENV{$_}, 2 } grep { /^FAULTLINE_PASSED_/ } keys %ENV;
 exec { $ARGV[0] } @ARGV;
-print STDERR "cannot run $ARGV[0] in the image: $!\n";
+my ($error, $hint) = ("$!", $! == 2 && -f $ARGV[0] ? ' (its interpreter is missing, or its lines end in CRLF)' : '');
+print STDERR "cannot run $ARGV[0] in the image: $error$hint\n";
 exit 127;
 `;
 

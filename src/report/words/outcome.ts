@@ -64,7 +64,7 @@ function explainPass(verdict: RunVerdict): OutcomeText {
   const plain = results['invariants']?.verdict === 'valid' ? 'The invariants hold' : 'Passed: no checker found anything wrong';
   const otherwise = levels === undefined ? plain : `No anomaly that ${levels.consistency} forbids`;
   const headline = linearizable ? (safe ? 'Linearizable and safe' : 'Linearizable') : otherwise;
-  const { length: faultCount } = scheduledFaults(verdict.faults);
+  const { length: faultCount } = scheduledFaults(verdict.faults).filter(({ state }) => state !== 'idle');
   return {
     headline: `${headline}${faultCount === 0 ? '' : ` under ${plural(faultCount, 'fault')}`}`,
     lede: claims.filter((claim) => claim !== undefined).join(' '),
