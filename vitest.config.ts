@@ -16,7 +16,7 @@ const random = [
 const integrationClusters = [
   // Third-party systems.
   'nodes/etcd/links.test.ts',
-  'src/cli/{applications,containers,images,own-raft,upgrade,watch}.integration.test.ts',
+  'src/cli/{applications,containers,images,jobs,own-raft,upgrade,watch}.integration.test.ts',
   'src/cli/fuse-disk.integration.test.ts',
   'src/cli/{default-runs,doctor,postgres,sql,systems}.test.ts',
   // Root, strace, Python or a C compiler.

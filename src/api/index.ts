@@ -99,6 +99,10 @@ export interface RunOptions extends CommonOptions {
   readonly lastFailed?: boolean;
   readonly repeat?: number;
   readonly updateBaseline?: boolean;
+  /** Runs on real processes at one time. `auto`: as many as the machine has room for. Default: 1. */
+  readonly jobs?: number | 'max' | 'auto';
+  /** Runs new seeds until this time is over: `10m`, or a number of seconds. */
+  readonly budget?: string | number;
 }
 
 export interface SimulateOptions extends CommonOptions {

@@ -130,12 +130,13 @@ async function runOnce(
       started: () => {},
       found: () => {},
       failed: () => {},
-      running(control) {
+      starved: () => {},
+      running(_, control) {
         interrupt = () => control.interrupt('the search has ended');
         // The signal may have come while the run was being prepared.
         if (signal.aborted) stop();
       },
-      ended(verdict) {
+      ended(_, verdict) {
         ran();
         const { dir = '', seed, reproduce } = verdict;
         if (verdict.outcome !== 'violation') return;

@@ -33,7 +33,7 @@ describe('the record of a campaign', () => {
   });
 
   it('has a failed run at once, and all runs at the end', () => {
-    keeper.keep([runOf('kv', 1, { outcome: 'violation' })]);
+    keeper.keep([runOf('kv', 1, { outcome: 'violation' })], () => planned.slice(1));
     expect(stored()).toMatchObject({ left: planned.slice(1), summary: { runs: [{ seed: 1, outcome: 'violation' }] } });
     const summary = { outcome: 'violation', exitCode: 1, runs: planned.map(({ seed }) => runOf('kv', seed)) } as const;
     expect(keeper.close(summary, [], undefined)).toBe(summary);
@@ -44,14 +44,14 @@ describe('the record of a campaign', () => {
 
   it('is written again if it was deleted meanwhile', () => {
     rmSync(join(root, 's'), { recursive: true });
-    keeper.keep([runOf('kv', 1, { outcome: 'broken' })]);
+    keeper.keep([runOf('kv', 1, { outcome: 'broken' })], () => planned.slice(1));
     expect(stored()?.summary.runs).toHaveLength(1);
   });
 
   it('makes the campaign broken if it cannot be written, unless there is a violation', () => {
     rmSync(join(root, 's'), { recursive: true });
     writeFileSync(join(root, 's'), 'a file where a folder must be');
-    expect(() => keeper.keep([runOf('kv', 1, { outcome: 'violation' })])).not.toThrow();
+    expect(() => keeper.keep([runOf('kv', 1, { outcome: 'violation' })], () => planned.slice(1))).not.toThrow();
     const runs = [runOf('kv', 1)];
     expect(keeper.close({ outcome: 'violation', exitCode: 1, runs }, [], undefined)).toMatchObject({ outcome: 'violation', exitCode: 1 });
     expect(keeper.close({ outcome: 'pass', exitCode: 0, runs }, [], undefined)).toMatchObject({

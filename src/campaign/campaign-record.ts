@@ -38,6 +38,8 @@ export interface CampaignIdentity
   readonly gated: readonly GatedEntry[];
   /** The planned runs of this part, in order. */
   readonly planned: readonly RunName[];
+  /** With a budget, further runs follow the planned ones. */
+  readonly budgetMs?: number;
 }
 
 /** What the runs of a campaign have shown. */
@@ -69,7 +71,7 @@ export interface CampaignKeeper {
   /** Absolute path of the record. */
   readonly file: string;
   /** Stores the runs so far. A run that did not pass is written at once, as long as that is quick. A failed write does not throw. */
-  keep(runs: readonly RunSummary[]): void;
+  keep(runs: readonly RunSummary[], left: () => readonly RunName[]): void;
   /**
    * Writes the final record and returns the summary. If the results folder can no longer be written, the harness has failed; a proven
    * violation outranks that. `left`: planned runs that were not carried out.
@@ -91,27 +93,26 @@ export function openCampaignRecord(root: string, identity: CampaignIdentity): Ca
     definition,
     selection,
     ...defined({ rerun }),
-    entries: gated,
-    plannedCount: planned.length,
+    ...(identity.budgetMs === undefined ? { entries: gated, plannedCount: planned.length } : asPlanned(gated, [...summary.runs, ...left])),
     left,
     ...(left.length === 0 || because === undefined ? {} : { leftBecause: because }),
     summary,
   });
-  const soFar = (runs: readonly RunSummary[]): CampaignRecord =>
-    record({ outcome: 'inconclusive', exitCode: 2, runs }, planned.slice(runs.length), NOT_ENDED);
-  const file = writeCampaign(root, soFar([]));
+  const soFar = (runs: readonly RunSummary[], left: readonly RunName[]): CampaignRecord =>
+    record({ outcome: 'inconclusive', exitCode: 2, runs }, left, NOT_ENDED);
+  const file = writeCampaign(root, soFar([], planned));
   let keptAtMs = performance.now();
   let tookMs = 0;
 
   return {
     file,
-    keep(runs) {
+    keep(runs, left) {
       const beganAtMs = performance.now();
       const isFailure = runs.length > 0 && runs.at(-1)?.outcome !== 'pass';
       const pauseMs = tookMs * KEPT_TIME_PARTS;
       if (beganAtMs - keptAtMs < (isFailure ? pauseMs : Math.max(KEPT_EVERY_MS, pauseMs))) return;
       try {
-        replaceCampaign(root, file, soFar(runs));
+        replaceCampaign(root, file, soFar(runs, left()));
       } catch (error) {
         // A failed write must not lose what is proven. If the problem lasts, `close` reports it.
         if (!(error instanceof FaultlineError)) throw error;
@@ -129,6 +130,15 @@ export function openCampaignRecord(root: string, identity: CampaignIdentity): Ca
       }
     },
   };
+}
+
+/** The counts of a record in which exactly these runs were planned. */
+function asPlanned(gated: readonly GatedEntry[], runs: readonly Partial<RunName>[]): Pick<CampaignRecord, 'entries' | 'plannedCount'> {
+  const entries = gated.map((entry) => {
+    const count = runs.filter(({ plan }) => plan === entry.name).length;
+    return { ...entry, planned: { all: count, here: count } };
+  });
+  return { entries, plannedCount: runs.length };
 }
 
 /** The end of a campaign of `run` or `sim`: closes its record, if it has one, and returns what reporters get. `file`: that of the suite. */

@@ -1,7 +1,7 @@
 /** Many runs: draws their plans (`explore`), runs seeds (`sim`), shrinks failures, searches for planted bugs, gates and merges the results. */
 
 export { findSlowerBugs, searchOnProcesses, summarizeTrials } from './bug-search.ts';
-export { type CampaignObserver, type PlannedRun, runCampaign } from './campaign.ts';
+export { type CampaignObserver, type PlannedRun, type RunControl, type RunPosition, runCampaign } from './campaign.ts';
 export {
   type CampaignKeeper,
   closeCampaign,

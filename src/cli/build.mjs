@@ -18,6 +18,7 @@ const { systems, defaultSystemName } = await import(pathToFileURL(systemList).hr
 const systemNames = [...systems.keys()];
 const entries = [
   'src/cli/main',
+  'src/campaign/worker-main',
   'src/campaign/sim/worker-main',
   'src/cluster/local/guard-main',
   'src/cluster/fuse/server-main',

@@ -126,6 +126,8 @@ export interface RunFlags extends CampaignFlags {
   readonly keepRunning?: boolean;
   readonly stopOnViolation?: boolean;
   readonly updateBaseline?: boolean;
+  readonly jobs?: Jobs;
+  readonly budget?: string;
 }
 
 /** The options of `faultline sim`. */
@@ -176,6 +178,16 @@ const JOBS_MAX = 256;
 
 export function jobsOption(): Option {
   return new Option('--jobs <n|max>', 'number of runs at one time').argParser(jobsFrom).default(availableParallelism());
+}
+
+/** `auto`: as many runs as the machine has room for. */
+export type Jobs = number | 'auto';
+
+/** For a command with runs on real processes. */
+export function realJobsOption(description: string): Option {
+  return new Option('--jobs <n|max|auto>', `${description}; auto: as many as the machine has room for`).argParser(
+    (text): Jobs => (text === 'auto' ? text : jobsFrom(text)),
+  );
 }
 
 function jobsFrom(text: string): number {

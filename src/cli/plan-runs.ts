@@ -22,6 +22,7 @@ import {
   defined,
   type GatedEntry,
   kebabCase,
+  type Ms,
   messageOf,
   type Plan,
   type Shard,
@@ -48,6 +49,7 @@ import { reportLeftOut } from './run-view.ts';
 import { rerunTemplate, SHARDS_MAX, shareOf } from './shard.ts';
 import {
   fixedBy,
+  parsePositiveDuration,
   readPlan,
   requirePossibleFaults,
   sameArguments,
@@ -63,6 +65,9 @@ export interface PlannedCampaign
   extends Pick<CampaignRecord, 'suite' | 'shard' | 'part' | 'continues' | 'definition' | 'selection' | 'rerun'> {
   readonly file?: string;
   readonly runs: readonly PlannedRun[];
+  /** With `--budget`: its time, and the runs that follow `runs` until it is over. */
+  readonly budgetMs?: Ms;
+  readonly more?: Iterator<PlannedRun, void>;
   readonly gated: readonly GatedEntry[];
   /** The baselines to write if the campaign passes. */
   readonly newBaselines: readonly NewBaseline[];
@@ -82,6 +87,8 @@ export async function planCampaign(suite: string | undefined, flags: RunFlags, e
   const { world: wanted = 'local', shard } = flags;
   if (flags.keepRunning === true && !worldNamed(wanted).realProcesses)
     throw badInput('nothing-to-keep', '--keep-running: a simulated cluster has no processes that could keep running');
+  requireRealJobs(flags, wanted);
+  const budgetMs = flags.budget === undefined ? undefined : parsePositiveDuration(flags.budget, '--budget');
   await enterWorld(wanted);
   if (suite !== undefined && isPlanFile(suite)) return planFile(suite, flags);
   const subject = await subjectOf(suite, flags, wanted);
@@ -104,7 +111,7 @@ export async function planCampaign(suite: string | undefined, flags: RunFlags, e
   // If only some runs of an entry are repeated, limits that need all of its runs are left to `merge`.
   const inAll = isContinuing ? countByEntry(jobsOf(entries, flags, world)) : inSelection;
   const planned = (entry: SuiteEntry) => ({ all: Math.max(inAll(entry), inShard(entry)), here: inShard(entry) });
-  const part = partOf(flags, '--seed');
+  const part = partOf(flags, '--seed', [['--budget', flags.budget]]);
   const measures = measuredBaselines(flags);
   const newBaselines = selectedEntries.flatMap((entry) => {
     const file = baselineFileOf(entry);
@@ -116,6 +123,10 @@ export async function planCampaign(suite: string | undefined, flags: RunFlags, e
       'no-baseline-named',
       '--update-baseline: the suite has no baseline file. Add `gate: { baseline: baseline.json }` to the suite',
     );
+  const runOf = (job: Job): PlannedRun => ({
+    expansion: expand(job.entry, job.seed),
+    reproduce: reproducer(suite, flags, entries.length === 1, job, world),
+  });
   const { grep, grepInvert, seed: seeds, repeat } = flags;
   const ofShards = [
     ['--world', flags.world],
@@ -127,18 +138,36 @@ export async function planCampaign(suite: string | undefined, flags: RunFlags, e
   return {
     suite: subject.name,
     ...defined({ file: subject.file }),
-    runs: jobs.map(({ entry, seed }) => ({
-      expansion: expand(entry, seed),
-      reproduce: reproducer(suite, flags, entries.length === 1, { entry, seed }, world),
-    })),
+    runs: jobs.map(runOf),
+    ...(budgetMs === undefined ? {} : { budgetMs, more: furtherRuns(jobs, runOf) }),
     gated: gatedEntries(selectedEntries, { planned, world, measures, measureAnew: measureAnew(suite, flags, world) }),
     newBaselines,
     world,
     ...defined({ shard, part, rerun: shard && rerunTemplate(`run ${sameArguments(suite, flags, ofShards)}`) }),
     ...(isContinuing ? { continues: true } : {}),
     definition,
-    selection: selectionOf(definition, { grep, grepInvert, seeds, repeat }),
+    selection: selectionOf(definition, { grep, grepInvert, seeds, repeat, budgetMs }),
   };
+}
+
+function requireRealJobs({ jobs = 1 }: RunFlags, world: WorldName): void {
+  if (jobs !== 1 && !worldNamed(world).realProcesses)
+    throw badInput(
+      'jobs-simulated',
+      '--jobs: expected runs on real processes, got simulated ones; `faultline sim` runs those on all cores',
+    );
+}
+
+/** Whether a budget gives the entry new seeds. An expected violation is found with the suite's own. */
+function isSearched({ expect }: SuiteEntry): boolean {
+  return expect === undefined;
+}
+
+/** The rest of a budget: the entries take turns, each with its next seed. */
+function* furtherRuns(first: readonly Job[], runOf: (job: Job) => PlannedRun): Generator<PlannedRun, void> {
+  const searched = first.filter(({ entry }) => isSearched(entry));
+  const rounds = searched.length === 0 ? 0 : (RUNS_MAX - first.length) / searched.length;
+  for (let round = 1; round <= rounds; round += 1) for (const { entry, seed } of searched) yield runOf({ entry, seed: seed + round });
 }
 
 function countByEntry(jobs: readonly Job[]): (entry: SuiteEntry) => number {
@@ -169,8 +198,12 @@ export function measureAnew(suite: string | undefined, flags: SubjectFlags, worl
 }
 
 /** The options that change or select what the suite runs, as text. Undefined if there are none. */
-export function partOf(flags: RunFlags | SimFlags, seedOption: string): string | undefined {
-  const text = sameArguments(undefined, flags, [[seedOption, flags.seed], ...selectionArguments(flags)]);
+export function partOf(
+  flags: RunFlags | SimFlags,
+  seedOption: string,
+  more: ReturnType<typeof selectionArguments> = [],
+): string | undefined {
+  const text = sameArguments(undefined, flags, [[seedOption, flags.seed], ...selectionArguments(flags), ...more]);
   return text === '' ? undefined : text;
 }
 
@@ -196,8 +229,15 @@ function jobsOf(entries: readonly SuiteEntry[], flags: RunFlags, world: WorldNam
       'shard-without-seeds',
       `--shard: ${withoutSeeds.name} has no seeds, and each shard would draw a different one: add \`seeds\` to the suite, or use --seed`,
     );
-  const once = entries.flatMap((entry) => (seeds ?? entry.seeds ?? [randomInt(1, DRAWN_SEED_MAX)]).map((seed) => ({ entry, seed })));
-  return repeated(once, flags, world);
+  return entries.flatMap((entry) => {
+    const drawn = randomInt(1, DRAWN_SEED_MAX);
+    if (flags.budget !== undefined && isSearched(entry)) return [{ entry, seed: drawn }];
+    return repeated(
+      (seeds ?? entry.seeds ?? [drawn]).map((seed) => ({ entry, seed })),
+      flags,
+      world,
+    );
+  });
 }
 
 function repeated(jobs: readonly Job[], flags: RunFlags, world: WorldName): Job[] {
@@ -258,7 +298,7 @@ function binaryFor(given: string): string {
   throw badInput('no-such-binary', `--upgrade-to: expected a program, but there is no ${found ?? `${given} in PATH`}`);
 }
 
-const suiteFlags = ['seed', 'grep', 'grepInvert', 'shard', 'lastFailed', 'updateBaseline'] as const;
+const suiteFlags = ['seed', 'grep', 'grepInvert', 'shard', 'lastFailed', 'updateBaseline', 'budget'] as const;
 
 async function planFile(file: string, flags: RunFlags): Promise<PlannedCampaign> {
   const conflicting = new Set([
@@ -268,6 +308,7 @@ async function planFile(file: string, flags: RunFlags): Promise<PlannedCampaign>
   if (conflicting.size > 0)
     throw badInput('plan-is-whole', `a plan.json is run unchanged; edit the file instead of using ${[...conflicting].join(', ')}`);
   const { plan: read, systems } = await readPlan(file, flags.world);
+  requireRealJobs(flags, flags.world ?? read.world);
   await enterWorld(flags.world ?? read.world);
   if (read.build !== buildId()) process.stderr.write(`faultline: ${file} was made by build ${read.build}; this is ${buildId()}\n`);
   const { plan, left } = movePlan(read, flags.world ?? read.world, systems);

@@ -11,7 +11,7 @@ import {
 } from '../campaign/index.ts';
 import type { CampaignSummary, RunName, RunSummary } from '../core/index.ts';
 import { defined } from '../core/index.ts';
-import { buildId, type NodeEnvironment } from '../run/index.ts';
+import { buildId, type JobLimit, jobLimitOf, type NodeEnvironment } from '../run/index.ts';
 import { campaignPageOf } from '../store/index.ts';
 import { recordFinishedRuns, recordViolation } from './ending.ts';
 import { canFold } from './job-log.ts';
@@ -26,7 +26,7 @@ export async function run(suite: string | undefined, flags: RunFlags): Promise<n
   return runPlanned(await planCampaign(suite, flags, environment), flags, reporters, environment);
 }
 
-type CampaignFlags = Pick<RunFlags, 'results' | 'keepRunning' | 'stopOnViolation' | 'bail' | 'open' | 'verbose'>;
+type CampaignFlags = Pick<RunFlags, 'results' | 'keepRunning' | 'stopOnViolation' | 'bail' | 'open' | 'verbose' | 'jobs'>;
 
 /** Runs a campaign, reports it, and returns the exit code. `ended` is called after each run, when its folder is complete. */
 export async function runPlanned(
@@ -36,25 +36,34 @@ export async function runPlanned(
   environment: NodeEnvironment,
   ended?: (run: RunSummary) => void,
 ): Promise<number> {
+  const { more, budgetMs } = planned;
+  const hasSeveralRuns = planned.runs.length > 1 || budgetMs !== undefined;
+  const jobs = hasSeveralRuns ? jobsFor(planned, flags) : undefined;
   // A single run of a suite without a gate needs no summary, unless its details are folded.
-  const hasOverallResult =
-    planned.runs.length > 1 || planned.gated.some(({ expect, limits }) => expect !== undefined || limits !== undefined);
+  const hasOverallResult = hasSeveralRuns || planned.gated.some(({ expect, limits }) => expect !== undefined || limits !== undefined);
   const isSummarized = hasOverallResult || canFold();
-  const view = createRunView({ verdicts: outputForPeople(reporters), verbose: flags.verbose, isSummarized });
+  const view = createRunView({
+    verdicts: outputForPeople(reporters),
+    verbose: flags.verbose,
+    isSummarized,
+    isParallel: jobs !== undefined,
+    budgetMs,
+  });
   const startedAt = new Date();
   let keeper: CampaignKeeper | undefined;
   try {
     const campaign = await runCampaign({
       runs: planned.runs,
+      ...defined({ more, budgetMs, jobs }),
       root: flags.results,
       stopOnViolation: flags.stopOnViolation === true,
       ...(flags.bail === undefined ? {} : { bail: flags.bail === true ? 1 : flags.bail }),
       gated: planned.gated,
       environment,
       ...(flags.keepRunning === true ? { keepRunning: view.keepRunning } : {}),
-      keep: (runs) => {
+      keep: (runs, left) => {
         keeper ??= openCampaignRecord(flags.results, { kind: 'run', startedAt, ...planned, planned: namesOf(planned) });
-        keeper.keep(runs);
+        keeper.keep(runs, left);
         recordFinishedRuns(runs);
         const last = runs.at(-1);
         if (last !== undefined) ended?.(last);
@@ -63,7 +72,7 @@ export async function runPlanned(
     });
     const summary = { ...campaign.summary, ...defined({ part: partRun(planned) }) };
     const base = closeCampaign({ ...planned, startedAt }, keeper, { ...campaign, summary });
-    const document = planned.runs.length > 1 && keeper !== undefined ? keepCampaignPage(base, campaignPageOf(keeper.file)) : base;
+    const document = hasSeveralRuns && keeper !== undefined ? keepCampaignPage(base, campaignPageOf(keeper.file)) : base;
     const { summary: summaryText, fileText } = textsOf(document, flags.verbose);
     // Printed before the summary, which comes last.
     if (planned.newBaselines.length > 0) outputForPeople(reporters).write(`${saveBaselines(planned, base.summary)}\n`);
@@ -76,6 +85,13 @@ export async function runPlanned(
   } finally {
     view.close();
   }
+}
+
+function jobsFor({ newBaselines }: PlannedCampaign, flags: CampaignFlags): JobLimit | undefined {
+  const jobs = jobLimitOf(flags.jobs);
+  if (jobs === undefined || newBaselines.length === 0) return jobs;
+  process.stderr.write('faultline: --jobs is ignored, because these runs measure a baseline, and would slow each other\n');
+  return undefined;
 }
 
 /**
@@ -91,16 +107,11 @@ function saveBaselines({ newBaselines, world }: PlannedCampaign, { outcome, runs
 /** Records a violation as soon as it is certain, unless the suite expects it. */
 function recordingViolations(observer: CampaignObserver, { gated }: PlannedCampaign): CampaignObserver {
   const controls = new Set(gated.flatMap(({ name, expect }) => (expect === undefined ? [] : [name])));
-  let isControl = false;
   return {
     ...observer,
-    started(expansion, ...more) {
-      isControl = controls.has(expansion.plan.name);
-      observer.started(expansion, ...more);
-    },
-    found(...finding) {
-      if (!isControl) recordViolation();
-      observer.found(...finding);
+    found(run, ...finding) {
+      if (!controls.has(run.plan.name)) recordViolation();
+      observer.found(run, ...finding);
     },
   };
 }

@@ -1,11 +1,20 @@
 import { relative } from 'node:path';
-import type { CampaignObserver, LeftBehind } from '../campaign/index.ts';
+import type { CampaignObserver, LeftBehind, RunControl } from '../campaign/index.ts';
 import type { LocalCluster } from '../cluster/local/index.ts';
 import { isInNamespaces, shellInNamespaces } from '../cluster/namespaces/index.ts';
-import type { Plan, RunVerdict } from '../core/index.ts';
+import type { Ms, Plan } from '../core/index.ts';
 import { defined, worldNamed } from '../core/index.ts';
 import { describeFinding } from '../findings/index.ts';
-import { formatRunDetails, formatRunLine, formatVerdict, type ProgressState, plural, progressLine, readable } from '../report/index.ts';
+import {
+  formatRunDetails,
+  formatRunLine,
+  formatVerdict,
+  type ProgressState,
+  plural,
+  progressLine,
+  readable,
+  runsProgressLine,
+} from '../report/index.ts';
 import { epochNameOf, type RunProgress, stepsOf } from '../run/index.ts';
 import { watchSignals } from './ending.ts';
 import { canFold, escapeForLog, folded, openLiveLine, withRelativeDir } from './job-log.ts';
@@ -23,6 +32,9 @@ export interface RunViewOptions {
   readonly verbose?: boolean | undefined;
   /** Whether a summary with the details of failures follows. Then each run is only one line until the end. */
   readonly isSummarized: boolean;
+  /** Whether several runs may go on at one time. Then, and with a budget, the progress is that of the campaign, not that of a run. */
+  readonly isParallel?: boolean;
+  readonly budgetMs?: Ms | undefined;
 }
 
 /**
@@ -32,25 +44,33 @@ export interface RunViewOptions {
 export function createRunView(options: RunViewOptions): RunView {
   const texts: string[] = [];
   const style = { stepsOf, verbose: options.verbose };
-  let control: { progress(): RunProgress; interrupt(why: string): void } | undefined;
+  const { isParallel = false, budgetMs } = options;
+  const openedAt = Date.now();
+  /** The runs that go on, by their number. */
+  const controls = new Map<number, RunControl>();
+  const withFindings = new Set<number>();
+  let total: number | undefined;
+  let failureCount = 0;
   let release: (() => void) | undefined;
   let lastTick = { at: Date.now(), ok: 0 };
   let lastRate = 0;
   let startedAt = Date.now();
   let epochName = '';
-  let setup = '';
-  let isFound = false;
   const line = openLiveLine(tick);
   const signals = watchSignals((signal) => {
     if (release !== undefined) return release();
     line.print(`${signal}: stopping; once more to exit immediately`);
-    control?.interrupt(`interrupted by ${signal}`);
+    for (const control of controls.values()) control.interrupt(`interrupted by ${signal}`);
   });
 
   function tick(): void {
-    if (control === undefined) return;
     const now = Date.now();
-    const state = control.progress();
+    if (isParallel || budgetMs !== undefined) {
+      const leftMs = budgetMs === undefined ? undefined : Math.ceil((openedAt + budgetMs - now) / 1000) * 1000;
+      return line.draw(runsProgressLine({ done: texts.length, total, running: controls.size, failureCount, leftMs }, line.style));
+    }
+    const state = [...controls.values()][0]?.progress?.();
+    if (state === undefined) return;
     const okPerSecond = ((state.ok - lastTick.ok) * 1000) / Math.max(1, now - lastTick.at);
     if (line.isTerminal && now - lastTick.at < 1000) return draw(state, lastRate);
     lastTick = { at: now, ok: state.ok };
@@ -78,35 +98,35 @@ export function createRunView(options: RunViewOptions): RunView {
 
   return {
     observer: {
-      started({ plan }, dir, { number, count }) {
+      started({ plan, number, count }, dir) {
         startedAt = Date.now();
         epochName = epochNameOf(plan);
         lastTick = { at: startedAt, ok: 0 };
-        isFound = false;
-        const which = count === 1 ? '' : `[${number}/${count}] `;
-        const bugs = [...new Set(Object.values(plan.system.variants))];
-        const bug = bugs.length === 0 ? '' : ` with bug ${bugs.join(', ')}`;
-        const { nodes, name, services } = plan.system;
-        const parts = services?.map((each) => `${each.nodes.length} ${each.name}`).join(', ');
-        const cluster = parts === undefined ? plural(nodes.length, `${name} node`) : `${name} (${parts})`;
-        const isSimulated = !worldNamed(plan.world).realProcesses;
-        setup = `${plan.name}: ${cluster}${bug}, workload ${plan.workload.name}, ${faultCounts(plan)}${isSimulated ? ', simulated' : ''}, seed ${plan.seed}`;
+        total = count;
+        const which = count === 1 ? '' : `[${number}${count === undefined ? '' : `/${count}`}] `;
         // A simulated run is over at once, and its setup is in the folded details.
-        if (!isSimulated || !canFold()) line.print(`${which}${setup}`);
+        if (worldNamed(plan.world).realProcesses || !canFold()) line.print(`${which}${describeSetup(plan)}`);
         if (dir !== undefined && (line.isTerminal || count === 1)) line.print(`  ${relative('', dir)}`);
       },
-      found(checker, finding) {
+      found({ plan, number }, checker, finding) {
+        const found = `${isParallel ? `${plan.name} seed ${plan.seed}: ` : ''}found by ${checker}`;
         // The details follow when the run has ended. Until then a terminal shows each finding, and a log only that there is one.
-        if (line.isTerminal) line.print(`found by ${checker}: ${readable(describeFinding(finding))}`);
-        else if (!isFound) line.print(`found by ${checker}: a violation; the details follow when the run has ended`);
-        isFound = true;
+        if (line.isTerminal) line.print(`${found}: ${readable(describeFinding(finding))}`);
+        else if (!withFindings.has(number)) line.print(`${found}: a violation; the details follow when the run has ended`);
+        withFindings.add(number);
       },
-      running(now) {
-        control = now;
-        if (signals.interrupted()) now.interrupt('interrupted');
+      running({ number }, control) {
+        controls.set(number, control);
+        if (signals.interrupted()) control.interrupt('interrupted');
       },
-      ended(verdict: RunVerdict) {
-        control = undefined;
+      starved({ plan, number }, _, how) {
+        controls.delete(number);
+        line.print(`${plan.name} seed ${plan.seed} was starved, and will be repeated alone: ${how}`);
+      },
+      ended({ plan, number }, verdict) {
+        controls.delete(number);
+        if (verdict.outcome !== 'pass' && verdict.expected !== true) failureCount += 1;
+        const setup = describeSetup(plan);
         line.clear();
         const shown = withRelativeDir(verdict);
         texts.push(formatVerdict(shown, { ...style, color: false }));
@@ -131,6 +151,16 @@ export function createRunView(options: RunViewOptions): RunView {
       signals.close();
     },
   };
+}
+
+function describeSetup(plan: Plan): string {
+  const bugs = [...new Set(Object.values(plan.system.variants))];
+  const bug = bugs.length === 0 ? '' : ` with bug ${bugs.join(', ')}`;
+  const { nodes, name, services } = plan.system;
+  const parts = services?.map((each) => `${each.nodes.length} ${each.name}`).join(', ');
+  const cluster = parts === undefined ? plural(nodes.length, `${name} node`) : `${name} (${parts})`;
+  const world = worldNamed(plan.world).realProcesses ? '' : ', simulated';
+  return `${plan.name}: ${cluster}${bug}, workload ${plan.workload.name}, ${faultCounts(plan)}${world}, seed ${plan.seed}`;
 }
 
 function leaderOf({ leader, reportsRoles }: RunProgress, epochName: string): Pick<ProgressState, 'leader'> {

@@ -1,6 +1,6 @@
-import { Command } from 'commander';
+import { Command, Option } from 'commander';
 import { maxRepeat } from '../suite/index.ts';
-import { addCampaignOptions, environmentOption, type RunFlags, wholeNumber, worldOption } from './options.ts';
+import { addCampaignOptions, environmentOption, type RunFlags, realJobsOption, wholeNumber, worldOption } from './options.ts';
 import { reporterOption, verboseOption } from './reporters.ts';
 
 /** `faultline run`: runs a suite, a directed plan or a plan.json, on real processes or in the simulation. */
@@ -12,6 +12,16 @@ export function runCommand(): Command {
     );
   return addCampaignOptions(command, 'a new one', 'runs that did not pass')
     .addOption(environmentOption())
+    .addOption(realJobsOption('number of runs on real processes at one time, by default 1').conflicts('keepRunning'))
+    .addOption(
+      new Option('--budget <time>', 'run new seeds until this time is over, like 10m').conflicts([
+        'seed',
+        'shard',
+        'lastFailed',
+        'repeat',
+        'keepRunning',
+      ]),
+    )
     .option('--keep-running', 'keep the nodes running after the run, until Ctrl-C')
     .option('--stop-on-violation', 'end a run at its first violation')
     .option('--last-failed', 'run again only what did not pass last time, or never ran')

@@ -32,6 +32,7 @@ export {
   type OtherViolation,
   type ProgressState,
   progressLine,
+  runsProgressLine,
   type SimProgress,
   simProgressLine,
   stepLines,
@@ -78,4 +79,5 @@ export {
   searchTerms,
   summarizeCrashSearch,
   summaryLines,
+  worstRun,
 } from './words/index.ts';

@@ -7,6 +7,7 @@ export const doubts = {
   exhaustion: 'what it found may be a consequence of the exhausted resource',
   failedDisks: 'what it found may be a consequence of the disks that failed',
   failedFault: 'what it found may be a consequence of the fault that failed',
+  starvation: 'what it found may be a consequence of the other runs, which starved this one',
 } as const;
 
 /** These checkers report what is missing, an answer or a line of a trace, so the age of their evidence says nothing. */

@@ -282,7 +282,8 @@ export function describeStarvation(cpu: CpuUse): string {
   return `the machine was starved: ${describeOthers(cpu)}, which left too little to measure how fast the system is`;
 }
 
-function describeOthers({ others, waiting }: CpuUse): string {
+/** `other programs used 52 % of the CPU (pressure 31 %)`. */
+export function describeOthers({ others, waiting }: CpuUse): string {
   const percent = (share: number): string => `${Math.round(share * 100)} %`;
   return `other programs used ${percent(others)} of the CPU${waiting === null ? '' : ` (pressure ${percent(waiting)})`}`;
 }

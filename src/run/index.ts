@@ -32,6 +32,7 @@ export { inNewTask, prepareWorkers, runsPrograms } from './programs.ts';
 export { rebuildReport, recheckRun, watchRun } from './recheck-run.ts';
 export { printWarning } from './run-phases.ts';
 export { environmentNamePattern, MASKED_CHARS_MIN, type NodeEnvironment, requireEnvironment, Secrets } from './secrets.ts';
+export { type JobLimit, jobLimitOf, spawnController } from './shared-machine.ts';
 export { type SimulatedRun, simulateRun } from './simulated-run.ts';
 export {
   builtInSystems,

@@ -49,6 +49,7 @@ import {
 } from './run-phases.ts';
 import { RunRecord } from './run-record.ts';
 import { type NodeEnvironment, Secrets } from './secrets.ts';
+import { isLivenessFinding, starvationOf, withoutLivenessFindings } from './shared-machine.ts';
 
 export interface RunProgress extends PhaseProgress {
   readonly ok: number;
@@ -79,7 +80,12 @@ export interface LocalRunOptions {
   readonly kept?: KeptCluster;
   readonly drive?: typeof drivePhases;
   readonly recorded?: (event: HistoryEvent) => void;
-  readonly started?: (dir: string) => void;
+  /** The nodes start when the result has been awaited. */
+  readonly started?: (dir: string) => unknown;
+  /** For a run that shares the machine with others: called before the verdict if it was starved. Its liveness findings then do not count. */
+  readonly starved?: (how: string) => void;
+  /** Added to the note of the verdict. */
+  readonly remark?: string;
   readonly found?: (checker: string, finding: Finding) => void;
   /** Receives functions that show the progress of the run and end it, once there is progress to show. */
   readonly control?: (control: { progress(): RunProgress; interrupt(why: string): void }) => void;
@@ -94,8 +100,8 @@ export async function runLocally(options: LocalRunOptions): Promise<RunVerdict> 
   const credentials = readCredentials(system.nodes.access?.(plan.system.config) ?? {});
   const writer = createRun({ root: options.root, plan: options.plan, startedAt: new Date(), keepsLatest: options.keepsLatest });
   for (const warning of writer.warnings) process.stderr.write(`faultline: ${warning}\n`);
-  options.started?.(writer.dir);
   try {
+    await options.started?.(writer.dir);
     return await new LocalRun(options, credentials, writer).run();
   } finally {
     writer.close();
@@ -157,15 +163,22 @@ class LocalRun {
     this.#record.assertions.logs(this.#writer.dir, nodesWithJobs(this.#options.plan.system));
     this.#record.logs.read(this.#writer.dir, this.#options.plan.system.nodes, (node, line) => cluster?.logTimeOf(node, line));
     const outcome = this.#system.withFailure(result);
+    const { history } = this.#record;
+    const { starved, remark } = this.#options;
+    const starvation = starved === undefined ? undefined : starvationOf(this.#cpu, history);
+    if (starvation !== undefined) starved?.(starvation);
+    const results = this.#record.results(outcome);
     const checked = {
       outcome: {
         ...outcome,
-        remarks: [...outcome.remarks, ...(cluster?.remarks() ?? []), ...variablesRemark(this.#options.plan)],
+        remarks: [remark ?? [], outcome.remarks, cluster?.remarks() ?? [], variablesRemark(this.#options.plan)].flat(),
         ...defined({ broken: outcome.broken ?? closeError }),
       },
-      results: { ...this.#record.results(outcome), ...(this.#bypass && { vacuity: bypassed(this.#bypass) }) },
+      results: {
+        ...(starvation === undefined ? results : withoutLivenessFindings(results)),
+        ...(this.#bypass && { vacuity: bypassed(this.#bypass) }),
+      },
     };
-    const { history } = this.#record;
     return this.#record.conclude({
       ...this.#exhaustion.judge(this.#faultCheck?.judge(checked, history) ?? checked, history),
       durationMs: Math.round(performance.now() - this.#wallStart),
@@ -237,6 +250,8 @@ class LocalRun {
 
   #found(checker: string, finding: Finding): void {
     if (this.#exhaustion.isExhausted || this.#faultCheck?.failure !== undefined) return;
+    // Whether the run was starved is known only at its end.
+    if (this.#options.starved !== undefined && isLivenessFinding(checker, finding)) return;
     this.#findings += 1;
     this.#options.found?.(checker, this.#secrets.maskValue(finding));
     if (this.#options.stopOnViolation) this.#phases?.interrupt('a violation was found, and --stop-on-violation was given');

@@ -71,6 +71,11 @@ export class Gate {
     return run.outcome === 'violation' && this.countedOutcome(run) === 'pass';
   }
 
+  /** Whether a limit may fail only because this run was slow. */
+  dependsOnSpeed(run: RunSummary): boolean {
+    return this.#entries.get(run.plan ?? '')?.limits?.dependsOnSpeed(run) === true;
+  }
+
   add(run: RunSummary): CheckedRun {
     const { expected, limits } = this.#entries.get(run.plan ?? '') ?? {};
     const outcome = this.countedOutcome(run);

@@ -40,6 +40,11 @@ export class EntryLimits {
     this.#baseline?.add(figures, seed);
   }
 
+  /** Whether the run, had it been faster, might change the result: a baseline is compared with it, or it breaks a limit by itself. */
+  dependsOnSpeed({ figures }: RunSummary): boolean {
+    return figures !== undefined && (this.#baseline !== undefined || this.#eachRun.some((limit) => limit.isBrokenBy(figures)));
+  }
+
   results(): GateResult[] {
     const late =
       this.#lateMs === 0
@@ -170,6 +175,16 @@ class WorstRun {
     return this.#options.isTimed !== false;
   }
 
+  isBrokenBy(figures: RunFigures): boolean {
+    const value = this.#options.measure(figures);
+    return value !== null && !this.#holds(value);
+  }
+
+  #holds(value: number): boolean {
+    const { atLeast, allowed } = this.#options;
+    return atLeast ? value >= allowed : value <= allowed;
+  }
+
   add(figures: RunFigures, seed: number): void {
     const value = this.#options.measure(figures);
     this.#runs += 1;
@@ -194,11 +209,10 @@ class WorstRun {
     const { value, seed, cpu } = this.#worst;
     const unmeasured = this.#runs - this.#measured;
     const partly = unmeasured === 0 ? '' : `, ${unmeasured} of ${this.#runs} runs had nothing to measure: ${whyUnmeasured}`;
-    const holds = atLeast ? value >= allowed : value <= allowed;
     const stateIfMet: GateState = unmeasured > this.#runs * UNMEASURED_SHARE_MAX ? 'unmeasured' : 'met';
     const note = `${this.#measured > 1 ? 'worst: ' : ''}seed ${seed}${partly}`;
     const result = { ...base, measured: format(value), measuredValue: value };
-    if (holds) return { ...result, state: stateIfMet, note };
+    if (this.#holds(value)) return { ...result, state: stateIfMet, note };
     if (!this.isTimed) return { ...result, state: 'failed', note };
     return isStarved(cpu)
       ? { ...result, state: 'unmeasured', note: `${note}; ${describeStarvation(cpu)}` }

@@ -8,6 +8,7 @@ export {
   type ProgressState,
   progressLine,
   type ReplayReport,
+  runsProgressLine,
   type SimProgress,
   simProgressLine,
   stepLines,

@@ -82,6 +82,29 @@ export function simProgressLine(state: SimProgress, options: TerminalOptions = {
   );
 }
 
+/** The state of a campaign with several runs at one time, or with a budget. */
+interface RunsProgress {
+  readonly done: number;
+  readonly total?: number | undefined;
+  readonly running: number;
+  readonly failureCount: number;
+  readonly leftMs?: Ms | undefined;
+}
+
+export function runsProgressLine({ done, total, running, failureCount, leftMs }: RunsProgress, options: TerminalOptions = {}): string {
+  const colors = colorsOf(options);
+  const failures = `${formatCount(failureCount)} did not pass`;
+  return fitLine(
+    [
+      { text: `${total === undefined ? plural(done, 'run') : `${formatCount(done)}/${plural(total, 'run')}`} ended`, paint: colors.bold },
+      { text: `${running} running` },
+      ...(failureCount === 0 ? [] : [{ text: failures, paint: colors.red }]),
+      ...(leftMs === undefined ? [] : [{ text: leftMs > 0 ? `${formatDuration(leftMs)} left` : 'the time is over', paint: colors.dim }]),
+    ],
+    options.width,
+  );
+}
+
 export function describeRates({ seedsPerSecond: seeds, simulatedSecondsPerSecond: time, eventsPerSecond }: SimulationRates): string[] {
   return [`${formatCount(seeds)} seeds/s`, `${formatCount(time)} simulated s/s`, `${formatCount(eventsPerSecond)} events/s`];
 }

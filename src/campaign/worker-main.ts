@@ -1,0 +1,82 @@
+/** The program of a worker process: receives one plan, runs it, sends the verdict, and ends. See `worker.ts`. */
+import { exitCodes, FaultlineError, isJsonObject, type RunVerdict, toError } from '../core/index.ts';
+import { catchingUncaught, openSystems, resolvePlan, runLocally, Secrets } from '../run/index.ts';
+import { Gate } from './gate/index.ts';
+import type { FromWorker, ToWorker, WorkerJob } from './worker.ts';
+
+let secrets = new Secrets({});
+let whyInterrupted: string | undefined;
+let interruptRun: ((why: string) => void) | undefined;
+let receiveCommand = (_: string): void => {};
+
+// Without the command, nothing waits for the verdict. The guard removes the nodes.
+process.on('disconnect', leave);
+if (!process.connected) leave();
+for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interrupt(`interrupted by ${signal}`));
+process.on('uncaughtException', fail);
+process.on('message', (message: ToWorker) => {
+  if (message.kind === 'run') carryOut(message.job).then((verdict) => send({ kind: 'ended', verdict }, leave), fail);
+  else if (message.kind === 'reproduce') receiveCommand(message.command);
+  else if (message.kind === 'interrupt') interrupt(message.why);
+});
+
+async function carryOut({ gated, sharesMachine, ...job }: WorkerJob): Promise<RunVerdict> {
+  secrets = new Secrets(job.environment ?? {});
+  const { name, from } = job.plan.system;
+  const modules = from === undefined ? [] : [from];
+  const { systems, failures } = await openSystems(modules, [name]);
+  for (const failure of failures.values()) throw failure;
+  // After a request for an image, the channel no longer keeps the process alive.
+  process.channel?.ref();
+  const gate = new Gate(gated);
+  let command = '';
+  const run = (): Promise<RunVerdict> =>
+    runLocally({
+      ...job,
+      ...resolvePlan(job.plan, systems),
+      reproduce: () => command,
+      isExpected: (summary) => gate.isExpected(summary),
+      async started(dir) {
+        send({ kind: 'started', dir });
+        command = await new Promise((resolve) => {
+          receiveCommand = resolve;
+        });
+      },
+      recorded({ process: by, f, value }) {
+        if (by === 'nemesis' && f === 'phase' && isJsonObject(value) && value['name'] === 'safety') send({ kind: 'loaded' });
+      },
+      found: (checker, finding) => send({ kind: 'found', checker, finding }),
+      ...(sharesMachine ? { starved: (how) => send({ kind: 'starved', how }) } : {}),
+      control(control) {
+        interruptRun = control.interrupt;
+        if (whyInterrupted !== undefined) interruptRun(whyInterrupted);
+      },
+    });
+  return await catchingUncaught(modules, (error) => send({ kind: 'uncaught', ...describe(error) }), run);
+}
+
+function interrupt(why: string): void {
+  if (whyInterrupted !== undefined) return;
+  whyInterrupted = why;
+  interruptRun?.(why);
+}
+
+function fail(error: unknown): void {
+  send({ kind: 'failed', ...describe(error) }, leave);
+}
+
+function describe(error: unknown): Pick<FaultlineError, 'code' | 'message' | 'exitCode'> {
+  if (error instanceof FaultlineError) return { code: error.code, message: secrets.mask(error.message), exitCode: error.exitCode };
+  const { stack, message } = toError(error);
+  return { code: 'harness-failed', message: secrets.mask(stack ?? message), exitCode: 255 };
+}
+
+function send(message: FromWorker, sent: () => void = () => {}): void {
+  process.send?.(message, sent);
+}
+
+/** The exit code means nothing: only a message is a verdict. */
+function leave(): never {
+  process.exit(exitCodes.broken);
+}

@@ -1,0 +1,93 @@
+/**
+ * Carries out one run on real processes in a worker process (`worker-main.ts`). A process can hold only one cluster in namespaces, and
+ * clusters that shared an event loop would delay each other's clients and proxies. Everything that the worker needs is sent over its IPC
+ * channel, so no secret is in a file or a command line.
+ */
+import type { ChildProcess } from 'node:child_process';
+import { createInterface } from 'node:readline';
+import { fileURLToPath } from 'node:url';
+import { FaultlineError, type Finding, type GatedEntry, packageUrl, type RunVerdict } from '../core/index.ts';
+import { type LocalRunOptions, spawnController } from '../run/index.ts';
+
+export interface WorkerJob extends Pick<LocalRunOptions, 'plan' | 'root' | 'stopOnViolation' | 'keepsLatest' | 'environment' | 'remark'> {
+  /** What the suite requires of the plan's entry. */
+  readonly gated: readonly GatedEntry[];
+  /** Whether other runs may go on meanwhile. */
+  readonly sharesMachine: boolean;
+}
+
+export interface WorkerEvents {
+  /** Called at once, with the function that ends the run in order. */
+  spawned(interrupt: (why: string) => void): void;
+  /** Returns the command that repeats the run. */
+  started(dir: string): string;
+  /** The load has begun. */
+  loaded(): void;
+  found(checker: string, finding: Finding): void;
+  starved(how: string): void;
+  /** A module threw outside of the run. */
+  uncaught(error: FaultlineError): void;
+}
+
+export type ToWorker =
+  | { readonly kind: 'run'; readonly job: WorkerJob }
+  | { readonly kind: 'reproduce'; readonly command: string }
+  | { readonly kind: 'interrupt'; readonly why: string };
+
+export type FromWorker =
+  | { readonly kind: 'started'; readonly dir: string }
+  | { readonly kind: 'loaded' }
+  | { readonly kind: 'found'; readonly checker: string; readonly finding: Finding }
+  | { readonly kind: 'starved'; readonly how: string }
+  | { readonly kind: 'ended'; readonly verdict: RunVerdict }
+  | ({ readonly kind: 'uncaught' | 'failed' } & Pick<FaultlineError, 'code' | 'message' | 'exitCode'>);
+
+const workers = new Set<ChildProcess>();
+
+/** Settles when the worker has ended. Rejects if it gave no verdict; the guard of its run then removes the nodes. */
+export async function runInWorker(job: WorkerJob, events: WorkerEvents): Promise<RunVerdict> {
+  const child = spawnController(fileURLToPath(packageUrl('dist/src/campaign/worker-main.js')), job.plan.world);
+  if (workers.size === 0) process.on('exit', killWorkers);
+  workers.add(child);
+  let verdict: RunVerdict | undefined;
+  let failure: FaultlineError | undefined;
+  // The worker may have ended meanwhile.
+  const send = (message: ToWorker): void => void (child.connected && child.send(message, () => {}));
+  // A user's module may send messages too, and an image is requested by one: both have no known `kind`.
+  child.on('message', (message: FromWorker | null) => {
+    if (message?.kind === 'started') send({ kind: 'reproduce', command: events.started(message.dir) });
+    else if (message?.kind === 'loaded') events.loaded();
+    else if (message?.kind === 'found') events.found(message.checker, message.finding);
+    else if (message?.kind === 'starved') events.starved(message.how);
+    else if (message?.kind === 'ended') verdict = message.verdict;
+    else if (message?.kind === 'uncaught') events.uncaught(new FaultlineError(message.code, message.message));
+    else if (message?.kind === 'failed') failure = new FaultlineError(message.code, message.message, { exitCode: message.exitCode });
+  });
+  // Whole lines, so that those of several workers do not mix.
+  for (const input of [child.stdout, child.stderr])
+    if (input) createInterface({ input }).on('line', (line) => process.stderr.write(`${line}\n`));
+  send({ kind: 'run', job });
+  events.spawned((why) => send({ kind: 'interrupt', why }));
+  const ending = await endOf(child);
+  workers.delete(child);
+  if (workers.size === 0) process.off('exit', killWorkers);
+  if (verdict !== undefined) return verdict;
+  throw failure ?? new FaultlineError('worker-ended', `the worker process of the run ended without a verdict: ${ending}`);
+}
+
+/** A worker ends by itself when its channel closes, unless a module keeps it busy. */
+function killWorkers(): void {
+  for (const child of workers) child.kill('SIGKILL');
+}
+
+/** How the process ended, once all its messages have arrived. Its output may stay open in a process that a module has started. */
+function endOf(child: ChildProcess): Promise<string> {
+  return new Promise((resolve) => {
+    child.on('error', ({ message }) => resolve(message));
+    child.once('exit', (code, signal) => {
+      const end = (): void => resolve(signal ?? `exit code ${code}`);
+      if (child.connected) child.once('disconnect', end);
+      else setImmediate(end);
+    });
+  });
+}

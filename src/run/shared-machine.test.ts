@@ -1,0 +1,36 @@
+import { expect, it } from 'vitest';
+import type { CheckerResult } from '../core/index.ts';
+import { doubts } from './discount.ts';
+import { jobsThatFit, starvationOf, withoutLivenessFindings } from './shared-machine.ts';
+
+const GIB = 2 ** 30;
+
+it.each([
+  ['doubles on an idle machine', 4, 0, 8 * GIB, 8],
+  ['adds a third run to two that use two thirds of the CPU', 2, 0.67, 8 * GIB, 3],
+  ['keeps runs that nearly fill the CPU', 3, 0.9, 8 * GIB, 3],
+  ['removes one run from a full CPU', 3, 1, 8 * GIB, 2],
+  ['removes one run if memory is short', 3, 0.1, GIB / 2, 2],
+  ['always keeps one run', 1, 1, 0, 1],
+])('--jobs auto %s', (_, count, busy, freeBytes, fitting) => {
+  expect(jobsThatFit(count, busy, freeBytes)).toBe(fitting);
+});
+
+it('calls a run starved only if others took most of the CPU', () => {
+  expect(starvationOf({ others: 0.7, waiting: null }, [])).toBe('other programs used 70 % of the CPU');
+  expect(starvationOf({ others: 0.3, waiting: 0.3 }, [])).toBeUndefined();
+  expect(starvationOf(undefined, [])).toBeUndefined();
+});
+
+it('takes only the liveness findings from a starved run', () => {
+  const invalid = (...rules: string[]): CheckerResult => ({
+    verdict: 'invalid',
+    findings: rules.map((rule) => ({ rule, message: '', about: rule === 'late' ? { isLiveness: true } : {} })),
+  });
+  const results = { liveness: invalid('no-answer'), own: invalid('late', 'wrong'), crashes: invalid('node-died') };
+  expect(withoutLivenessFindings(results)).toEqual({
+    liveness: { verdict: 'unknown', reason: doubts.starvation, findings: [] },
+    own: invalid('wrong'),
+    crashes: invalid('node-died'),
+  });
+});

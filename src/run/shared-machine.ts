@@ -1,0 +1,93 @@
+/** Runs that share a machine: a process for each, how many of them fit, and what a run still proves if the others have starved it. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { availableParallelism, freemem } from 'node:os';
+import { readTicksOfMachine } from '../cluster/local/index.ts';
+import { commandInNamespaces } from '../cluster/namespaces/index.ts';
+import { type CheckerResult, type CpuUse, type Finding, type HistoryEvent, type Ms, type WorldName, worldNamed } from '../core/index.ts';
+import { fetchingFor } from '../images/index.ts';
+import { doubts } from './discount.ts';
+import { describeOthers, isStarved } from './figures.ts';
+
+/**
+ * Starts a program that can carry out a run in this world, with an IPC channel. It has a session of its own, so a Ctrl-C reaches only the
+ * command, which then ends its runs in order.
+ */
+export function spawnController(program: string, world: WorldName): ChildProcess {
+  const own = { file: process.execPath, args: [...process.execArgv, program] };
+  const { file, args } = worldNamed(world).privateNamespaces ? commandInNamespaces([own.file, ...own.args]) : own;
+  return fetchingFor((variables) =>
+    spawn(file, args, { stdio: ['ignore', 'pipe', 'pipe', 'ipc'], env: { ...process.env, ...variables }, detached: true }),
+  );
+}
+
+/** How many runs may go on at one time. */
+export interface JobLimit {
+  readonly now: number;
+  /** Call this several times a second, with the number of runs whose load has begun. */
+  observe(loadedCount: number): void;
+}
+
+/** Undefined for one job: such runs need no worker processes. */
+export function jobLimitOf(jobs: number | 'auto' = 1): JobLimit | undefined {
+  if (jobs === 'auto') return automaticLimit();
+  return jobs === 1 ? undefined : { now: jobs, observe: () => {} };
+}
+
+/** The use of the CPU is measured over this time. */
+const WINDOW_MS: Ms = 2000;
+/** Runs are added until they use this share of the CPU. */
+const BUSY_WANTED = 0.8;
+/** Above this share, the next run that ends is not replaced. */
+const BUSY_MAX = 0.97;
+/** A bound for what the measurement cannot see: a CPU quota, or a slow disk. */
+const JOBS_PER_CORE_MAX = 2;
+const FREE_BYTES_MIN = 2 ** 30;
+
+/** Begins with one run. Without /proc nothing can be measured, and each run gets two cores. */
+function automaticLimit(): JobLimit {
+  const read = (loadedCount: number) => ({ atMs: performance.now(), ticks: readTicksOfMachine(), loadedCount });
+  let before = read(0);
+  const limit = {
+    now: before.ticks === undefined ? Math.ceil(availableParallelism() / 2) : 1,
+    observe(loadedCount: number): void {
+      if (before.loadedCount > 0 && performance.now() - before.atMs < WINDOW_MS) return;
+      const [first, last] = [before, read(loadedCount)];
+      before = last;
+      // A run that still waits for its nodes uses little, which says nothing about its load.
+      const count = Math.min(first.loadedCount, last.loadedCount);
+      if (count === 0 || first.ticks === undefined || last.ticks === undefined) return;
+      const busy = (last.ticks.busy - first.ticks.busy) / Math.max(1, last.ticks.all - first.ticks.all);
+      // Zero if there is no limit.
+      const freeBytes = process.availableMemory() || freemem();
+      limit.now = Math.min(jobsThatFit(count, busy, freeBytes), JOBS_PER_CORE_MAX * availableParallelism());
+    },
+  };
+  return limit;
+}
+
+/** `busy`: the share of all CPU time that was used while `count` runs had load. The result is at most twice `count`. */
+export function jobsThatFit(count: number, busy: number, freeBytes: number): number {
+  if (busy > BUSY_MAX || freeBytes < FREE_BYTES_MIN) return Math.max(1, count - 1);
+  return Math.min(2 * count, Math.ceil((count * BUSY_WANTED) / busy));
+}
+
+/** How a run was starved, as a clause. Undefined if it was not. */
+export function starvationOf(cpu: CpuUse | undefined, history: readonly HistoryEvent[]): string | undefined {
+  if (isStarved(cpu)) return describeOthers(cpu);
+  return history.some(({ process: by, f }) => by === 'nemesis' && f === 'lag') ? 'the harness was late' : undefined;
+}
+
+/** Whether the finding says only that something did not happen in time. */
+export function isLivenessFinding(checker: string, { about }: Finding): boolean {
+  return checker === 'liveness' || about?.isLiveness === true;
+}
+
+/** The results of a starved run. No lack of CPU excuses a wrong answer, so all other findings count. */
+export function withoutLivenessFindings(results: Readonly<Record<string, CheckerResult>>): Record<string, CheckerResult> {
+  const counted = Object.entries(results).map(([name, result]): [string, CheckerResult] => {
+    const findings = result.findings.filter((finding) => !isLivenessFinding(name, finding));
+    if (result.verdict !== 'invalid' || findings.length === result.findings.length) return [name, result];
+    return [name, findings.length > 0 ? { ...result, findings } : { verdict: 'unknown', reason: doubts.starvation, findings }];
+  });
+  return Object.fromEntries(counted);
+}
