@@ -2,10 +2,10 @@
 import { join, relative } from 'node:path';
 import { type BugResult, type BugTable, defined, type RunSummary, type WorldName, worldNamed } from '../core/index.ts';
 import { plural, quote } from '../report/index.ts';
-import { type Expansion, resolvePlan, subjectsOf } from '../run/index.ts';
+import { type Expansion, type JobLimit, resolvePlan, subjectsOf } from '../run/index.ts';
 import { openRun, removeRuns, runFiles } from '../store/index.ts';
 import type { SuiteEntry } from '../suite/index.ts';
-import { runCampaign } from './campaign.ts';
+import { type PlannedRun, type RunControl, runCampaign } from './campaign.ts';
 import { drawLocalPlan, drawPlan } from './explore/index.ts';
 import { median } from './gate/index.ts';
 import { earliestFinding, type FoundBug, movePlan, type SearchOptions, type SearchResult, searchSeeds, type Trial } from './sim/index.ts';
@@ -15,8 +15,10 @@ interface ProcessSearchOptions extends SearchOptions {
   readonly secondsMax: number;
   /** Default: `local`. */
   readonly world?: WorldName;
-  /** How many clusters run at one time. In namespaces it is one, because host names must be unique. */
+  /** The threads of the simulation. */
   readonly jobs: number;
+  /** How many clusters run at one time. Default: one. */
+  readonly clusters: JobLimit | undefined;
   /** The results folder. Only runs with a violation, and broken ones, are kept there. */
   readonly root: string;
 }
@@ -49,7 +51,7 @@ export async function searchOnProcesses(options: ProcessSearchOptions): Promise<
       ended({ bug, seeds: runs.length, ms: performance.now() - startedAt, broken, ...defined({ found }) });
     }
   }
-  const { runs } = await runUntilFound(shown.map(withoutBug).values(), signal, options);
+  const { runs } = await runUntilFound(shown.map(withoutBug), signal, options);
   const controlSeeds = runs.filter(({ outcome }) => outcome === 'pass').length;
   const failed = runs.find(({ outcome }) => outcome === 'violation');
   if (failed === undefined) return { controlSeeds };
@@ -93,65 +95,48 @@ interface ProcessResult {
 }
 
 /** Runs the plans on several clusters at one time, until the first violation or until the signal. */
-async function runUntilFound(plans: Iterator<Expansion, void>, signal: AbortSignal, options: ProcessSearchOptions): Promise<ProcessResult> {
-  const isFound = new AbortController();
-  const runs: RunSummary[] = [];
+async function runUntilFound(plans: Iterable<Expansion>, signal: AbortSignal, options: ProcessSearchOptions): Promise<ProcessResult> {
+  const { root, ran, clusters, systems } = options;
+  const more = plannedRuns(plans);
+  const next = more.next();
+  if (next.done === true) return { runs: [] };
   let first: Omit<ProcessResult, 'runs'> = {};
-  const ended = AbortSignal.any([signal, isFound.signal]);
-  const runInTurn = async (): Promise<void> => {
-    for (let next = plans.next(); next.done !== true && !ended.aborted; next = plans.next()) {
-      const expansion = next.value;
-      const { run, found } = await runOnce(expansion, ended, options);
-      runs.push(...run);
-      if (found === undefined) continue;
-      first = { found, expansion };
-      isFound.abort();
-    }
+  const foundNothing: string[] = [];
+  const controls = new Map<number, RunControl>();
+  const stop = (): void => {
+    for (const control of controls.values()) control.interrupt('the search has ended');
   };
-  await Promise.all(Array.from({ length: worldNamed(options.world).privateNamespaces ? 1 : options.jobs }, runInTurn));
-  return { runs, ...first };
-}
-
-/** Runs a plan, until its end, its first violation or the signal. `run` is empty if the signal came before the run. */
-async function runOnce(
-  expansion: Expansion,
-  signal: AbortSignal,
-  { root, ran }: ProcessSearchOptions,
-): Promise<{ readonly run: readonly RunSummary[]; readonly found?: FoundBug }> {
-  let found: FoundBug | undefined;
-  let interrupt = (): void => {};
-  const stop = (): void => interrupt();
   signal.addEventListener('abort', stop);
   const { summary } = await runCampaign({
-    runs: [{ expansion, reproduce: (dir = '') => `npx faultline run ${quote(join(relative('', dir), runFiles.plan))}` }],
-    root,
-    stopOnViolation: true,
+    ...{ runs: [next.value], more, jobs: clusters, root, stopOnViolation: true },
     observer: {
-      started: () => {},
-      found: () => {},
-      failed: () => {},
-      starved: () => {},
-      running(_, control) {
-        interrupt = () => control.interrupt('the search has ended');
+      ...{ started: () => {}, found: () => {}, failed: () => {}, interrupted: () => signal.aborted },
+      running({ number }, control) {
+        controls.set(number, control);
         // The signal may have come while the run was being prepared.
         if (signal.aborted) stop();
       },
-      ended(_, verdict) {
+      starved: (_, { dir }) => void foundNothing.push(...(dir === undefined ? [] : [dir])),
+      ended({ number, plan }, verdict) {
+        controls.delete(number);
         ran();
-        const { dir = '', seed, reproduce } = verdict;
-        if (verdict.outcome !== 'violation') return;
-        const earliest = earliestFinding(expansion, verdict, [...openRun(dir, () => expansion.plan).history()]);
-        found = earliest === undefined ? undefined : { ...earliest, seed, reproduce };
+        const { dir, seed, reproduce, outcome } = verdict;
+        if (dir !== undefined && (outcome === 'pass' || outcome === 'inconclusive')) foundNothing.push(dir);
+        if (dir === undefined || outcome !== 'violation' || first.found !== undefined) return;
+        const expansion = resolvePlan(plan, systems);
+        const earliest = earliestFinding(expansion, verdict, [...openRun(dir, () => plan).history()]);
+        if (earliest !== undefined) first = { found: { ...earliest, seed, reproduce }, expansion };
       },
-      interrupted: () => signal.aborted,
     },
   }).finally(() => signal.removeEventListener('abort', stop));
-  const foundNothing = summary.runs.filter(({ outcome }) => outcome === 'pass' || outcome === 'inconclusive');
-  removeRuns(
-    root,
-    foundNothing.flatMap(({ dir }) => dir ?? []),
-  );
-  return { run: summary.runs, ...defined({ found }) };
+  // Not earlier, because a plan's folder goes with its last run, and a worker may just be adding one.
+  removeRuns(root, foundNothing);
+  return { runs: summary.runs, ...first };
+}
+
+function* plannedRuns(plans: Iterable<Expansion>): Generator<PlannedRun, void> {
+  for (const expansion of plans)
+    yield { expansion, reproduce: (dir = '') => `npx faultline run ${quote(join(relative('', dir), runFiles.plan))}` };
 }
 
 /** The result of all trials of one bug. `reproduce`: the command that repeats the run of a trial. */

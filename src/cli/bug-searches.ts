@@ -1,4 +1,5 @@
 /** The implementation of `faultline bugs run`, loaded only when the command runs. */
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { type ExploreStrategy, findSlowerBugs, searchOnProcesses, searchSeeds, summarizeTrials, type Trial } from '../campaign/index.ts';
 import {
@@ -20,7 +21,7 @@ import {
   worldNamed,
 } from '../core/index.ts';
 import { explainRun, firstLine, formatBugs, nameSearch, plural, renderBugs, renderBugsMarkdown } from '../report/index.ts';
-import { buildId, builtInSystems, defaultSystemName, overrideEntry } from '../run/index.ts';
+import { buildId, builtInSystems, defaultSystemName, jobLimitOf, overrideEntry } from '../run/index.ts';
 import type { SuiteEntry } from '../suite/index.ts';
 import { readInputFile } from '../suite/index.ts';
 import { recordViolation, standardOutput, watchSignals } from './ending.ts';
@@ -114,11 +115,11 @@ async function measure(kind: SearchKind, bugs: readonly SystemBug[], flags: BugS
       runCount += 1;
     },
     ended: (trial: Trial) => void trials.push(trial),
-    jobs,
+    jobs: jobs === 'auto' ? availableParallelism() : jobs,
   };
   const { controlSeeds, failedControl } =
     strategy === undefined
-      ? await searchOnProcesses({ ...options, secondsMax, root, world: kind.world })
+      ? await searchOnProcesses({ ...options, secondsMax, root, world: kind.world, clusters: jobLimitOf(jobs) })
       : await searchSeeds({ ...options, strategy });
   const repeat = ({ seed, reproduce }: Pick<RunSummary, 'seed' | 'reproduce'>, key = '', bug: string[] = []): string =>
     strategy === undefined ? reproduce : reproduceSimulated(seed, { ...flagsOf(key), bug }, strategy);

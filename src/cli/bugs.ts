@@ -1,6 +1,7 @@
+import { availableParallelism } from 'node:os';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import type { ExploreStrategy } from '../campaign/index.ts';
-import { type BugFlags, type BugSearchFlags, jobsOption, resultsOption, strategies, wholeNumber } from './options.ts';
+import { type BugFlags, type BugSearchFlags, realJobsOption, resultsOption, strategies, wholeNumber } from './options.ts';
 
 const SEEDS_MAX = 10_000;
 const SECONDS_MAX = 86_400;
@@ -46,7 +47,7 @@ function runCommand(): Command {
     .option('--seeds <n>', 'give up a trial after n seeds', wholeNumber(1, SEEDS_MAX), 500)
     .option('--seconds <n>', 'give up a trial on real processes after n seconds', wholeNumber(1, SECONDS_MAX), 60)
     .option('--trials <n>', 'search for each bug n times, each time with other seeds', wholeNumber(1, TRIALS_MAX), 1)
-    .addOption(jobsOption())
+    .addOption(realJobsOption('number of runs at one time').default(availableParallelism()))
     .option('--baseline <file>', 'fail if a bug is found much later than in this earlier bugs.json, or no longer')
     .addOption(resultsOption())
     .addHelpText(

@@ -166,7 +166,7 @@ export interface BugSearchFlags extends BugFlags {
   readonly seeds: number;
   readonly seconds: number;
   readonly trials: number;
-  readonly jobs: number;
+  readonly jobs: Jobs;
   readonly baseline?: string;
   readonly results: string;
 }
