@@ -57,7 +57,7 @@ beforeAll(async () => {
 });
 
 it('finds the fault that matters, and keeps only that plan when it is interrupted', async () => {
-  const { child, ended } = startCli(folder.path, ['shrink', 'results/latest', '--budget', '1h', '--reporter', 'json']);
+  const { child, ended } = startCli(folder.path, ['shrink', 'results/latest', '--budget', '1h', '--jobs', '3', '--reporter', 'json']);
   let stderr = '';
   child.stderr?.on('data', (bytes) => {
     stderr += String(bytes);

@@ -4,17 +4,19 @@ import { performance } from 'node:perf_hooks';
 import { Command } from 'commander';
 import { describeSize, type FailureRate, type ShrinkProgress, type ShrunkRun, shrinkRun } from '../campaign/index.ts';
 import { type CampaignSummary, exitCodes, type Plan, type RunVerdict, type Systems, worldNamed } from '../core/index.ts';
+import { jobLimitOf } from '../run/index.ts';
 import { findRun, openRun } from '../store/index.ts';
 import { isPlanFile, parsePlan } from '../suite/index.ts';
 import { watchSignals } from './ending.ts';
 import { enterWorld } from './enter-world.ts';
-import { environmentOption, resultsOption } from './options.ts';
+import { environmentOption, type Jobs, realJobsOption, resultsOption } from './options.ts';
 import { readEnvironment } from './plan-runs.ts';
 import { emit, emitShown, parseReporters, plainReporterOption } from './reporters.ts';
 import { parsePositiveDuration, readPlan } from './subject.ts';
 
 interface ShrinkFlags {
   readonly budget?: string;
+  readonly jobs?: Jobs;
   readonly env: string[];
   readonly results: string;
   readonly reporter: string[];
@@ -28,6 +30,7 @@ export function shrinkCommand(): Command {
   return new Command('shrink')
     .argument('<run>', 'run folder, run name (latest) or plan.json')
     .option('--budget <time>', `time limit, like 30s; default: ${SIMULATED_BUDGET_MS / 1000}s, on real processes ${REAL_BUDGET_MS / 1000}s`)
+    .addOption(realJobsOption('number of runs of a smaller plan at one time on real processes, by default 1'))
     .addOption(environmentOption())
     .addOption(plainReporterOption())
     .addOption(resultsOption())
@@ -61,6 +64,7 @@ async function shrink(run: string, flags: ShrinkFlags): Promise<number> {
       environment,
       root: flags.results,
       budgetMs,
+      jobs: jobLimitOf(flags.jobs),
       now: () => performance.now(),
       interrupted: view.interrupted,
       progress: view.progress,

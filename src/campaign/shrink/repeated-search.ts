@@ -17,8 +17,11 @@ export interface Candidate<Run extends FailedRun> {
 }
 
 export interface RepeatedSearchOptions<Run extends FailedRun> {
-  /** `missed`: the run ended without the failure. `not-run`: the plan is invalid, or the budget or the user ended the run. */
-  readonly runPlan: (plan: Plan) => Promise<Run | 'missed' | 'not-run'>;
+  /**
+   * `missed`: the run ended without the failure. `not-run`: the plan is invalid, or the budget or the user ended the run. `wantedMax`: the
+   * most runs of this plan, with this one, that the search may ask for in a row.
+   */
+  readonly runPlan: (plan: Plan, wantedMax: number) => Promise<Run | 'missed' | 'not-run'>;
   /** Called for each failed run that the search no longer needs. */
   readonly discard: (run: Run) => void;
   readonly timing: Timing;
@@ -98,7 +101,7 @@ export class RepeatedSearch<Run extends FailedRun> {
     let count = 0;
     let misses = 0;
     while (count < needed && misses <= missesMax) {
-      const run = await this.#options.runPlan(plan);
+      const run = await this.#options.runPlan(plan, needed - count + missesMax - misses);
       if (run === 'not-run') break;
       if (run === 'missed') misses += 1;
       else {
@@ -124,7 +127,7 @@ export class RepeatedSearch<Run extends FailedRun> {
     const { runPlan, discard, progress } = this.#options;
     const best = this.#best;
     while (best.fails.of < CONFIRMING_RUNS && missesOf(best) <= missesMax) {
-      const run = await runPlan(best.plan);
+      const run = await runPlan(best.plan, CONFIRMING_RUNS - best.fails.of);
       if (run === 'not-run') return;
       if (run !== 'missed') discard(run);
       best.fails = { count: best.fails.count + (run === 'missed' ? 0 : 1), of: best.fails.of + 1 };

@@ -12,8 +12,9 @@ import {
   timingOf,
 } from '../../core/index.ts';
 import { quote } from '../../report/index.ts';
-import { buildId, builtInSystems, type Expansion, requireEnvironment, resolvePlan, runLocally } from '../../run/index.ts';
+import { buildId, builtInSystems, type Expansion, requireEnvironment, resolvePlan } from '../../run/index.ts';
 import { openRun, pointLatest, removeRuns } from '../../store/index.ts';
+import { type RunControl, runCampaign } from '../campaign.ts';
 import { classOfRun, describeClass, type FailureClass, findingsOf } from './failure-class.ts';
 import { type Candidate, type FailedRun, RepeatedSearch } from './repeated-search.ts';
 import { describeShrink, describeSteps, type PlanSize, sizeOf } from './search.ts';
@@ -32,10 +33,14 @@ const BROKEN_RUNS_MAX = 3;
 const WATCH_MS = 100;
 
 export async function shrinkRealRun(options: ShrinkRunOptions): Promise<ShrinkResult> {
+  const trials = new RealTrials(options);
+  return await shrinkWith(trials, options).finally(() => trials.removeUnused());
+}
+
+async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promise<ShrinkResult> {
   const { plan, recorded, root, now, interrupted, progress, systems = builtInSystems, environment = {} } = options;
   requireEnvironment(plan, environment);
   const original = resolvePlan(plan, systems);
-  const trials = new RealTrials(options);
   const first = recorded === undefined ? await trials.untilViolation(original) : { verdict: recorded, runs: 1 };
   if (first === undefined) return { notReproduced: `the search ended before ${plan.name} had failed once` };
   const failure = classOfRun(first.verdict);
@@ -43,9 +48,9 @@ export async function shrinkRealRun(options: ShrinkRunOptions): Promise<ShrinkRe
   if (failure === undefined || run === undefined) throw noViolation(plan, first.verdict);
 
   let failures = recorded === undefined ? 1 : 0;
-  const runPlan = async (candidate: Plan): Promise<StoredFailure | 'missed' | 'not-run'> => {
+  const runPlan = async (candidate: Plan, wantedMax: number): Promise<StoredFailure | 'missed' | 'not-run'> => {
     const expansion = isSound(candidate, plan, failure, original.system) ? resolvable(candidate, systems) : undefined;
-    const verdict = expansion === undefined ? undefined : await trials.run(expansion);
+    const verdict = expansion === undefined ? undefined : await trials.run(expansion, wantedMax);
     if (verdict === undefined) return 'not-run';
     const failed = storedFailure(failure, verdict, candidate);
     if (failed === undefined) trials.remove(verdict);
@@ -81,6 +86,8 @@ class RealTrials {
   /** Only these folders may be removed. */
   readonly #dirs = new Set<string>();
   #brokenInARow = 0;
+  /** Finished runs of one plan that the search has not asked for yet. */
+  #ahead: { readonly plan: Plan; readonly verdicts: RunVerdict[] } | undefined;
 
   constructor(options: ShrinkRunOptions) {
     this.#options = options;
@@ -95,33 +102,15 @@ class RealTrials {
     return this.#options.interrupted() || this.elapsedMs >= this.#options.budgetMs;
   }
 
-  /** Undefined if the run was not finished. */
-  async run({ plan, ...expansion }: Expansion): Promise<RunVerdict | undefined> {
-    if (this.#mustEnd) return undefined;
-    const { root, environment } = this.#options;
-    let watch: NodeJS.Timeout | undefined;
-    let wasEnded = false;
-    const verdict = await runLocally({
-      ...expansion,
-      ...defined({ environment }),
-      plan: { ...plan, name: shrunkName(plan.name), build: buildId() },
-      root,
-      keepsLatest: true,
-      stopOnViolation: false,
-      reproduce: (dir) => reproduceCommand(dir, plan),
-      started: (dir) => this.#dirs.add(dir),
-      control: ({ interrupt }) => {
-        watch = setInterval(() => {
-          if (wasEnded || !this.#mustEnd) return;
-          wasEnded = true;
-          interrupt('the search has ended');
-        }, WATCH_MS);
-      },
-    }).finally(() => clearInterval(watch));
-    if (wasEnded || this.#options.interrupted()) {
-      this.remove(verdict);
-      return undefined;
+  /** Undefined if the run was not finished. With jobs, up to `wantedMax` runs go on at once, and the next calls return the others. */
+  async run(expansion: Expansion, wantedMax: number): Promise<RunVerdict | undefined> {
+    const { plan } = expansion;
+    if (this.#ahead?.plan !== plan || this.#ahead.verdicts.length === 0) {
+      this.removeUnused();
+      this.#ahead = { plan, verdicts: await this.#runAtOnce(expansion, Math.min(wantedMax, this.#options.jobs?.now ?? 1)) };
     }
+    const verdict = this.#ahead.verdicts.shift();
+    if (verdict === undefined) return undefined;
     this.count += 1;
     this.#brokenInARow = verdict.outcome === 'broken' ? this.#brokenInARow + 1 : 0;
     if (this.#brokenInARow >= BROKEN_RUNS_MAX)
@@ -132,10 +121,52 @@ class RealTrials {
     return verdict;
   }
 
+  /** The runs that finished, in the order of their starts: those that fail may end sooner, and would be counted too often. */
+  async #runAtOnce({ plan, ...expansion }: Expansion, count: number): Promise<RunVerdict[]> {
+    const { root, environment, jobs, interrupted } = this.#options;
+    const run = {
+      expansion: { ...expansion, plan: { ...plan, name: shrunkName(plan.name), build: buildId() } },
+      reproduce: (dir = '') => reproduceCommand(dir, plan),
+    };
+    const controls = new Map<number, RunControl>();
+    const ended = new Set<number>();
+    const finished = new Map<number, RunVerdict>();
+    const useless: RunVerdict[] = [];
+    const watch = setInterval(() => {
+      for (const [number, control] of this.#mustEnd ? controls : []) {
+        ended.add(number);
+        controls.delete(number);
+        control.interrupt('the search has ended');
+      }
+    }, WATCH_MS);
+    await runCampaign({
+      ...{ runs: new Array(count).fill(run), root, jobs, keepsLatest: true, stopOnViolation: false, ...defined({ environment }) },
+      observer: {
+        found: () => {},
+        failed: (message) => process.stderr.write(`faultline: ${message}\n`),
+        interrupted: () => this.#mustEnd,
+        started: (_, dir = '') => this.#dirs.add(dir),
+        running: ({ number }, control) => controls.set(number, control),
+        starved: (_, verdict) => useless.push(verdict),
+        ended({ number }, verdict) {
+          controls.delete(number);
+          if (ended.has(number) || interrupted()) useless.push(verdict);
+          else finished.set(number, verdict);
+        },
+      },
+    }).finally(() => clearInterval(watch));
+    for (const verdict of useless) this.remove(verdict);
+    return [...finished].sort(([a], [b]) => a - b).map(([, verdict]) => verdict);
+  }
+
+  removeUnused(): void {
+    for (const verdict of this.#ahead?.verdicts.splice(0) ?? []) this.remove(verdict);
+  }
+
   /** The first run with a violation, otherwise the last run. Undefined if a run was not finished. */
   async untilViolation(expansion: Expansion): Promise<{ verdict: RunVerdict; runs: number } | undefined> {
     for (let runs = 1; ; runs += 1) {
-      const verdict = await this.run(expansion);
+      const verdict = await this.run(expansion, FIRST_RUNS_MAX - runs + 1);
       if (verdict === undefined) return undefined;
       if (verdict.outcome !== 'violation') this.remove(verdict);
       if (verdict.outcome === 'violation' || runs === FIRST_RUNS_MAX) return { verdict, runs };

@@ -1,6 +1,6 @@
 /** What shrinking takes and returns, in simulation and on real processes. */
 import { badInput, FaultlineError, type Ms, type Plan, planNameLengthMax, type RunVerdict, type Systems } from '../../core/index.ts';
-import { type Expansion, type NodeEnvironment, resolvePlan } from '../../run/index.ts';
+import { type Expansion, type JobLimit, type NodeEnvironment, resolvePlan } from '../../run/index.ts';
 import type { PlanSize, SearchEnd } from './search.ts';
 
 export interface ShrinkRunOptions {
@@ -17,6 +17,8 @@ export interface ShrinkRunOptions {
   readonly systems?: Systems;
   /** The values of the plan's environment variables. */
   readonly environment?: NodeEnvironment;
+  /** How many runs of one candidate go on at one time on real processes. Default: one. */
+  readonly jobs?: JobLimit | undefined;
 }
 
 /** In how many runs of a plan on real processes the failure was found. */
