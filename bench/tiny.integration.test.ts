@@ -35,6 +35,11 @@ const tinyRuns: Readonly<Record<string, TinyRun>> = {
   },
   'bench:crash': { args: ['--steps=10', '--rounds=1'], prints: /of a check that starts Node.*[\d.]+ times as long/s },
   'bench:images': { args: ['--rounds=1'], prints: /busybox, command: \d+ ms with an image/ },
+  'bench:jobs': {
+    args: ['--system=raft', '--budget=100ms', '--options=--nodes 1 --nemesis none --time-limit 1s'],
+    prints: /--jobs auto: \d+ runs an hour.*[\d.]+ times as many/s,
+    mayFail: true,
+  },
   'bench:gate': {
     args: ['--right=0', '--slow=0', '--wrong=1', '--seeds=1', '--repeat=1'],
     prints: /with a bug: [01] of 1 gates right/,

@@ -71,6 +71,11 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a container', () => {
     expect(run?.log('box-1')).toContain('stopped by USR1');
   });
 
+  it('runs in several workers at one time', async () => {
+    const runs = await project.run(...system('image: oci:images:store'), ...calm, '--seeds', '1..2', '--jobs', '2');
+    expect(runs.map((run) => run.log('box-1').includes('in the volume: seed\n'))).toEqual([true, true]);
+  });
+
   it('takes the command, variables, folder and user of its service, and is not ready until it is healthy', async () => {
     const own = "image: oci:images:store, command: [sleep, 99], env: { GREETING: 'I am {node}' }, cwd: /tmp, user: root";
     const [run] = await project.run(...system(own), ...calm);
