@@ -1,4 +1,5 @@
 /** The program of a worker process: receives one plan, runs it, sends the verdict, and ends. See `worker.ts`. */
+import { Worker } from 'node:worker_threads';
 import { exitCodes, FaultlineError, isJsonObject, type RunVerdict, toError } from '../core/index.ts';
 import { catchingUncaught, openSystems, resolvePlan, runLocally, Secrets } from '../run/index.ts';
 import { Gate } from './gate/index.ts';
@@ -12,6 +13,9 @@ let receiveCommand = (_: string): void => {};
 // Without the command, nothing waits for the verdict. The guard removes the nodes.
 process.on('disconnect', leave);
 if (!process.connected) leave();
+// A checker or a module may keep this thread from noticing that, so another thread watches too.
+const watch = `setInterval(() => process.ppid === ${process.ppid} || process.kill(process.pid, 'SIGKILL'), 500)`;
+new Worker(watch, { eval: true, execArgv: [] }).unref();
 for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => interrupt(`interrupted by ${signal}`));
 process.on('uncaughtException', fail);

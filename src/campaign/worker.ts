@@ -42,13 +42,12 @@ export type FromWorker =
   | { readonly kind: 'ended'; readonly verdict: RunVerdict }
   | ({ readonly kind: 'uncaught' | 'failed' } & Pick<FaultlineError, 'code' | 'message' | 'exitCode'>);
 
-const workers = new Set<ChildProcess>();
+/** An interrupted worker has this long to end, besides the time of its checkers. */
+const END_MAX_MS = 120_000;
 
 /** Settles when the worker has ended. Rejects if it gave no verdict; the guard of its run then removes the nodes. */
 export async function runInWorker(job: WorkerJob, events: WorkerEvents): Promise<RunVerdict> {
   const child = spawnController(fileURLToPath(packageUrl('dist/src/campaign/worker-main.js')), job.plan.world);
-  if (workers.size === 0) process.on('exit', killWorkers);
-  workers.add(child);
   let verdict: RunVerdict | undefined;
   let failure: FaultlineError | undefined;
   // The worker may have ended meanwhile.
@@ -67,17 +66,13 @@ export async function runInWorker(job: WorkerJob, events: WorkerEvents): Promise
   for (const input of [child.stdout, child.stderr])
     if (input) createInterface({ input }).on('line', (line) => process.stderr.write(`${line}\n`));
   send({ kind: 'run', job });
-  events.spawned((why) => send({ kind: 'interrupt', why }));
+  events.spawned((why) => {
+    send({ kind: 'interrupt', why });
+    setTimeout(() => child.kill('SIGKILL'), END_MAX_MS + job.plan.limits.checkerBudgetMs).unref();
+  });
   const ending = await endOf(child);
-  workers.delete(child);
-  if (workers.size === 0) process.off('exit', killWorkers);
   if (verdict !== undefined) return verdict;
   throw failure ?? new FaultlineError('worker-ended', `the worker process of the run ended without a verdict: ${ending}`);
-}
-
-/** A worker ends by itself when its channel closes, unless a module keeps it busy. */
-function killWorkers(): void {
-  for (const child of workers) child.kill('SIGKILL');
 }
 
 /** How the process ended, once all its messages have arrived. Its output may stay open in a process that a module has started. */
@@ -85,7 +80,7 @@ function endOf(child: ChildProcess): Promise<string> {
   return new Promise((resolve) => {
     child.on('error', ({ message }) => resolve(message));
     child.once('exit', (code, signal) => {
-      const end = (): void => resolve(signal ?? `exit code ${code}`);
+      const end = (): void => resolve(signal ?? `exit code ${code}, as after process.exit in a system's module`);
       if (child.connected) child.once('disconnect', end);
       else setImmediate(end);
     });

@@ -38,8 +38,8 @@ function project(suite: object, { atOperation = '', inWorker = '', fields = '' }
   return cwd;
 }
 
-function start(cwd: string, args: string, env = {}) {
-  const { child, ended } = startCli(cwd, ['run', 'small.yaml', '--reporter', 'json', ...args.split(' ')], env);
+function start(cwd: string, args: string) {
+  const { child, ended } = startCli(cwd, ['run', 'small.yaml', '--reporter', 'json', ...args.split(' ')]);
   return { pid: child.pid ?? 0, ended, summary: async () => JSON.parse((await ended).stdout) as CampaignSummary };
 }
 
@@ -51,15 +51,16 @@ const runsOf = (cwd: string): string[] =>
     each.isDirectory() ? [join(cwd, 'results/small', each.name)] : [],
   );
 
+const stallFor = (ms: number): string => `Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ${ms})`;
 /** Blocks the worker's event loop for longer than the harness may be late. */
-const stall = 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300)';
+const stall = stallFor(300);
 const wrongReads = "store.get = () => 'never written'";
 
 describe.each(worlds)('two runs at one time in the world %s', (world) => {
   /** Returns when both runs have load. They would last longer than the test. */
-  async function startTwo(args = '--seeds 1..3', env = {}) {
-    const cwd = project({ timeLimit: '10m', rate: 20 });
-    const command = start(cwd, `--jobs 2 --world ${world} ${args}`, env);
+  async function startTwo(args: string, inWorker = '') {
+    const cwd = project({ timeLimit: '10m', rate: 20 }, { inWorker });
+    const command = start(cwd, `--jobs 2 --world ${world} ${args}`);
     await until('two workers with load', () => workersOf(cwd).length === 2);
     const workers = workersOf(cwd);
     const guards = workers.map((pid) => guardOf(pid) ?? 0);
@@ -90,7 +91,9 @@ describe.each(worlds)('two runs at one time in the world %s', (world) => {
   });
 
   it('leave nothing after kill -9 of the command, and are no pass for `merge`', async () => {
-    const { pid, cwd, ended, untilNothingIsLeft } = await startTwo('--budget 1h');
+    // In namespaces the command that was started inside first gives a worker two minutes.
+    const hang = world === 'local' ? `if (isFirst) ${stallFor(600_000)}` : '';
+    const { pid, cwd, ended, untilNothingIsLeft } = await startTwo('--budget 1h', hang);
     process.kill(pid, 'SIGKILL');
     await ended;
     await untilNothingIsLeft();
