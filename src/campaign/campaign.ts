@@ -204,7 +204,7 @@ class Scheduler {
   }
 
   #look(jobs: JobLimit): void {
-    jobs.observe([...this.#active].filter(({ isLoaded }) => isLoaded).length);
+    jobs.observe(this.#active.size, [...this.#active].filter(({ isLoaded }) => isLoaded).length);
     this.#wake();
   }
 

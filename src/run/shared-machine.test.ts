@@ -13,7 +13,11 @@ it.each([
   ['removes one run if memory is short', 3, 0.1, GIB / 2, 2],
   ['always keeps one run', 1, 1, 0, 1],
 ])('--jobs auto %s', (_, count, busy, freeBytes, fitting) => {
-  expect(jobsThatFit(count, busy, freeBytes)).toBe(fitting);
+  expect(jobsThatFit(count, count, busy, freeBytes)).toBe(fitting);
+});
+
+it('--jobs auto takes a run that is still starting for neither room nor a reason to remove two', () => {
+  expect([jobsThatFit(4, 1, 0.1, 8 * GIB), jobsThatFit(3, 2, 1, 8 * GIB)]).toEqual([2, 2]);
 });
 
 it('calls a run starved only if others took most of the CPU', () => {

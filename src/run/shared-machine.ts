@@ -23,8 +23,8 @@ export function spawnController(program: string, world: WorldName): ChildProcess
 /** How many runs may go on at one time. */
 export interface JobLimit {
   readonly now: number;
-  /** Call this several times a second, with the number of runs whose load has begun. */
-  observe(loadedCount: number): void;
+  /** Call this several times a second, with the number of runs, and of those whose load has begun. */
+  observe(runCount: number, loadedCount: number): void;
 }
 
 /** Undefined for one job: such runs need no worker processes. */
@@ -49,7 +49,7 @@ function automaticLimit(): JobLimit {
   let before = read(0);
   const limit = {
     now: before.ticks === undefined ? Math.ceil(availableParallelism() / 2) : 1,
-    observe(loadedCount: number): void {
+    observe(runCount: number, loadedCount: number): void {
       if (before.loadedCount > 0 && performance.now() - before.atMs < WINDOW_MS) return;
       const [first, last] = [before, read(loadedCount)];
       before = last;
@@ -59,16 +59,16 @@ function automaticLimit(): JobLimit {
       const busy = (last.ticks.busy - first.ticks.busy) / Math.max(1, last.ticks.all - first.ticks.all);
       // Zero if there is no limit.
       const freeBytes = process.availableMemory() || freemem();
-      limit.now = Math.min(jobsThatFit(count, busy, freeBytes), JOBS_PER_CORE_MAX * availableParallelism());
+      limit.now = Math.min(jobsThatFit(runCount, count, busy, freeBytes), JOBS_PER_CORE_MAX * availableParallelism());
     },
   };
   return limit;
 }
 
-/** `busy`: the share of all CPU time that was used while `count` runs had load. The result is at most twice `count`. */
-export function jobsThatFit(count: number, busy: number, freeBytes: number): number {
-  if (busy > BUSY_MAX || freeBytes < FREE_BYTES_MIN) return Math.max(1, count - 1);
-  return Math.min(2 * count, Math.ceil((count * BUSY_WANTED) / busy));
+/** `busy`: the share of all CPU time that was used while `loadedCount` of the runs had load. The result is at most twice `loadedCount`. */
+export function jobsThatFit(runCount: number, loadedCount: number, busy: number, freeBytes: number): number {
+  if (busy > BUSY_MAX || freeBytes < FREE_BYTES_MIN) return Math.max(1, runCount - 1);
+  return Math.min(2 * loadedCount, Math.ceil((loadedCount * BUSY_WANTED) / busy));
 }
 
 /** How a run was starved, as a clause. Undefined if it was not. */
