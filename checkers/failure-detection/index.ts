@@ -28,6 +28,7 @@ const rules = {
   'crash-unnoticed': {
     holds: 'A node suspects every other node that is down for long enough.',
     title: 'a node did not notice a crash',
+    isLiveness: true,
     why: 'It goes on waiting for the dead node.',
     rank: 1,
   },

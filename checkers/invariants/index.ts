@@ -57,6 +57,7 @@ export const invariants: Checker = {
       holds: 'After the faults, no query of `eventually` lists a row.',
       anomaly: 'broken invariant',
       title: 'rows were left after the faults',
+      isLiveness: true,
       rank: 4,
     },
   },

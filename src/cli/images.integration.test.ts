@@ -30,7 +30,10 @@ describe.skipIf(!['skopeo', 'docker-registry', 'etcd', 'psql'].every((name) => h
       image = await publish('etcd', { layers: [programLayer(['etcd'])] });
     });
     const store = (config: string) =>
-      project.write('etcd.yaml', `name: store\nservices:\n  db: { use: etcd, image: '${image}', replicas: 3, clients: true, config: { ${config} } }`);
+      project.write(
+        'etcd.yaml',
+        `name: store\nservices:\n  db: { use: etcd, image: '${image}', replicas: 3, clients: true, config: { ${config} } }`,
+      );
     const quick = 'heartbeatMs: 50, electionMs: 400';
 
     it('pass partitions, kills and power cuts', async () => {
@@ -85,7 +88,11 @@ invariants:
     beforeAll(async () => {
       const version = readdirSync('/usr/lib/postgresql').at(-1);
       const [bin, lib] = ['bin', 'lib'].map((name) => `/usr/lib/postgresql/${version}/${name}`);
-      const programs = [...['initdb', 'postgres', 'pg_isready'].map((name) => `${bin}/${name}`), `${lib}/plpgsql.so`, `${lib}/dict_snowball.so`];
+      const programs = [
+        ...['initdb', 'postgres', 'pg_isready'].map((name) => `${bin}/${name}`),
+        `${lib}/plpgsql.so`,
+        `${lib}/dict_snowball.so`,
+      ];
       const postgres = await publish('postgres', {
         layers: [
           programLayer(['/bin/sh', ...programs, `/usr/share/postgresql/${version}`, '/usr/share/zoneinfo/Etc']),
@@ -104,7 +111,10 @@ invariants:
       const stdin = { contents: server, resolveDir: fileURLToPath(packageUrl('.')) };
       const [bundle] = buildSync({ stdin, bundle: true, platform: 'node', write: false }).outputFiles;
       const layers = [programLayer([process.execPath]), [{ path: 'app.js', content: bundle?.text ?? '' }]];
-      const app = await buildImage(join(project.folder, 'images'), 'app', { layers, config: { Entrypoint: [process.execPath, '/app.js'] } });
+      const app = await buildImage(join(project.folder, 'images'), 'app', {
+        layers,
+        config: { Entrypoint: [process.execPath, '/app.js'] },
+      });
       project.write('shop/shop.yaml', system);
       project.write(
         'shop/compose.yaml',
@@ -126,7 +136,11 @@ volumes: { data: {} }
 
     it('passes, also under power cuts', async () => {
       const [run] = await project.run(...shop, '--nemesis', 'reset,power-cut');
-      expect(run?.checkers).toMatchObject({ invariants: { verdict: 'valid' }, crashes: { verdict: 'valid' }, vacuity: { verdict: 'valid' } });
+      expect(run?.checkers).toMatchObject({
+        invariants: { verdict: 'valid' },
+        crashes: { verdict: 'valid' },
+        vacuity: { verdict: 'valid' },
+      });
       expect(run?.faults.find(({ kind }) => kind === 'power-cut')).toMatchObject({ state: 'in-force', target: ['db-1'] });
     });
 
