@@ -1,6 +1,6 @@
 #!/usr/bin/env zx
 /**
- * npm run bench:images [-- --rounds 9]: how long three nodes take to start from a cached image, and as the same program of this machine,
+ * npm run bench:images [-- --rounds 9 --only etcd,busybox]: how long three nodes take to start from a cached image, and as the same program of this machine,
  * both in the world namespaces. The set-up is the run's time until its load begins; the command's time includes the start of Faultline
  * and the look-up of the image. Medians of alternating runs. Needs etcd, Redis and BusyBox. Build first (`npm run build`).
  */
@@ -13,7 +13,7 @@ const rounds = Number(argv.rounds ?? 9);
 const program = fileURLToPath(new URL('../dist/src/cli/main.js', import.meta.url));
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'faultline-images-'));
 const env = { ...process.env, XDG_CACHE_HOME: path.join(folder, 'cache') };
-const calls = `actions: { get: { service: s, request: 'GET /{id}' } }\ninvariants: { none: { always: { service: s, command: 'true' } } }`;
+const calls = `actions: { get: { service: s, command: 'true' } }\ninvariants: { none: { always: { service: s, command: 'true' } } }`;
 const systems = {
   etcd: (image) => `services: { s: { ${image}use: etcd, replicas: 3, clients: true } }`,
   'redis-server': (image) =>
@@ -23,9 +23,10 @@ const systems = {
 };
 
 try {
-  const image = await buildImage(path.join(folder, 'oci'), 'all', { layers: [programLayer(Object.keys(systems))] });
-  for (const [name, describe] of Object.entries(systems)) {
-    const [plain, withImage] = [describe(''), describe(`image: '${image}', `)];
+  const names = argv.only?.split(',') ?? Object.keys(systems);
+  const image = await buildImage(path.join(folder, 'oci'), 'all', { layers: [programLayer(names)] });
+  for (const name of names) {
+    const [plain, withImage] = [systems[name](''), systems[name](`image: '${image}', `)];
     measure(withImage);
     const pairs = Array.from({ length: rounds }, () => [measure(plain), measure(withImage)]);
     for (const what of ['set-up', 'command']) {

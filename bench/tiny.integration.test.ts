@@ -34,7 +34,7 @@ const tinyRuns: Readonly<Record<string, TinyRun>> = {
     mayFail: true,
   },
   'bench:crash': { args: ['--steps=10', '--rounds=1'], prints: /of a check that starts Node.*[\d.]+ times as long/s },
-  'bench:images': { args: ['--rounds=1'], prints: /busybox, command: \d+ ms with an image/ },
+  'bench:images': { args: ['--rounds=1', '--only=busybox'], prints: /busybox, command: \d+ ms with an image/ },
   'bench:jobs': {
     args: ['--system=raft', '--budget=100ms', '--options=--nodes 1 --nemesis none --time-limit 1s'],
     prints: /--jobs auto: \d+ runs an hour.*[\d.]+ times as many/s,
