@@ -87,7 +87,7 @@ export class Containers {
     if (!described.has(JSON.stringify(used))) process.stderr.write(`faultline: ${describeImage({ ...used, nodes: [node] })}\n`);
     described.add(JSON.stringify(used));
     // A command beside the program is no part of its process tree, and must not truncate its assertions.
-    const shared = Object.fromEntries(Object.entries(command.env ?? {}).filter(([name]) => !/_MARK$|_LOCAL_OUTPUT$/.test(name)));
+    const { FAULTLINE_MARK: _mark, ANTITHESIS_SDK_LOCAL_OUTPUT: _output, ...shared } = command.env ?? {};
     this.#running.set(node, {
       image: used,
       stopSignal: image.stopSignal,
