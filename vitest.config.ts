@@ -77,6 +77,11 @@ const projects = [
 
 /** They begin first, so that none of them goes on alone at the end. */
 const longest = [
+  'src/cli/applications.integration',
+  'src/cli/crash.integration',
+  'src/cli/images.integration',
+  'src/cli/containers.integration',
+  'src/cli/default-runs',
   'src/cli/postgres',
   'src/cli/releases',
   'src/cli/installed',

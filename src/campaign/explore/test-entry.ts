@@ -5,7 +5,7 @@ import { builtInSystems } from '../../run/systems.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { drawPlan, type Fixed } from './index.ts';
 
-/** Five nodes and every fault that is possible with five nodes of Raft. */
+/** Five nodes and every fault that is possible with five simulated nodes of Raft, which have no packets. */
 export const testEntry: SuiteEntry = {
   name: 'explored',
   system: { name: 'raft', nodes: nodeNames(5), args: [], variants: {}, config: {} },
@@ -14,7 +14,7 @@ export const testEntry: SuiteEntry = {
   phases: {},
   nemesis: {
     kind: 'random',
-    randomFaults: [...randomFaultsWith(builtInSystems.get('raft')?.catalog.faults).keys()],
+    randomFaults: [...randomFaultsWith(builtInSystems.get('raft')?.catalog.faults).keys()].filter((name) => name !== 'packet-loss'),
     intervalMs: 1500,
     durationMs: 1000,
   },
