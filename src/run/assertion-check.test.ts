@@ -99,6 +99,9 @@ it.each([
   ['a line as Windows saves it', `\uFEFF ${record('always', false, true, false)}\r`, 'invalid', undefined],
   ['a record without a condition', record('always', true, true, true).replace('"condition":true,', ''), 'unknown', undefined],
   ['a line that is no JSON', record('always', true, true, true).slice(0, 50), 'unknown', undefined],
+  ['lines that end in CR', `${record('always', false, true, true)}\r${record('always', false, true, false)}`, 'invalid', undefined],
+  ['a list of records', `[${record('always', false, true, false)}]`, 'unknown', undefined],
+  ['an indented record', JSON.stringify(JSON.parse(record('always', false, true, false)), null, 2), 'unknown', undefined],
   ['another event', '{"my_event":{"about":"antithesis_assert"}}', undefined, undefined],
 ])("reads %s of Antithesis's SDKs", (_, line, verdict, sometimes) => {
   const check = readLog(`${line}\n`);

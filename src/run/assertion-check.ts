@@ -93,7 +93,11 @@ export class AssertionCheck {
   /** A line without an assertion is ignored. `place` says where the line is: `line 7 of logs/n1.log`. */
   logLine(node: NodeId, line: string, place: string, mayBeTorn = false): void {
     const marked = marker.exec(line);
-    if (/^\s*\{/.test(line) && line.includes(`"${SDK_KEY}"`)) return this.#sdkRecord(node, line.trim(), place, mayBeTorn);
+    if (/^\s*(?:\[?\s*\{|"antithesis_assert")/.test(line) && /"antithesis_assert"\s*:/.test(line)) {
+      const parts = line.trim().split('\r');
+      for (const [i, part] of parts.entries()) this.#sdkRecord(node, part, place, mayBeTorn && i === parts.length - 1);
+      return;
+    }
     if (marked === null) return;
     const text = line.slice(marked.index + marked[0].length);
     const [, name, word = '', details = ''] = afterMarker.exec(text) ?? [];
@@ -128,7 +132,8 @@ export class AssertionCheck {
   #sdkRecord(node: NodeId, line: string, place: string, mayBeTorn: boolean): void {
     // The heading of the next file follows a last line without an end.
     const whole = Object(orUndefined(() => JSON.parse(line.replace(/--- \S+, assertions in \S+ ---$/, ''))));
-    if (whole[SDK_KEY] === undefined && (mayBeTorn || Object.keys(whole).length > 0)) return;
+    const isOther = Object.keys(whole).length > 0;
+    if (whole[SDK_KEY] === undefined && !Array.isArray(whole) && (mayBeTorn || isOther)) return;
     const { id, message, assert_type: type, must_hit: mustHit, hit, condition, details } = Object(whole[SDK_KEY]);
     const name = brief(String(message || id || ''), NAME_CHARS_MAX);
     const isComplete = typeof hit === 'boolean' && typeof (type === 'reachability' ? mustHit : hit && condition) === 'boolean';
