@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type ComposeService, readCompose } from '../compose/index.ts';
-import { defined, type Mount } from '../core/index.ts';
+import { defined, type Mount, mapValues } from '../core/index.ts';
 import { type ApplicationSource, readInputFile, reservedNames } from '../suite/index.ts';
 import type { ApplicationDefinition, CallDefinition, InvariantDefinition, ServiceDefinition } from '../system/index.ts';
 import { mountsOf, queriesOf } from './images.ts';
@@ -168,8 +168,4 @@ function dials({ environment, command = [], entrypoint = [] }: ComposeService, {
   const host = `(?:${aliases.map((alias) => alias.replaceAll('.', '\\.')).join('|')})`;
   const address = new RegExp(`(?<![\\w.-])${host}:\\d|(?:@|//)${host}(?:[/?]|$)|^\\S*(?:HOST|ADDR|SERVER)\\w*=${host}$`, 'i');
   return [...Object.entries(environment).map((pair) => pair.join('=')), ...entrypoint, ...command].some((text) => address.test(text));
-}
-
-function mapValues<A, B>(map: Readonly<Record<string, A>>, change: (value: A) => B): Record<string, B> {
-  return Object.fromEntries(Object.entries(map).map(([name, value]) => [name, change(value)]));
 }

@@ -9,7 +9,7 @@ import { literally, namesIn } from './templates.ts';
 
 /** A first start may initialize a database. */
 const READY_MS: Ms = 60_000;
-/** For a program that is told its ports. Any will do, because it has its address for itself. */
+/** The value of {port} if the image exposes none. Each node has its own address, so no other program uses this port. */
 const FREE_PORT = 8000;
 /** Each port needs a proxy for each pair of nodes. */
 const PORTS_MAX = 8;
@@ -69,6 +69,7 @@ export function mountsOf({ mounts = [] }: ServiceDefinition, folder: string): re
 async function open({ image: reference, user }: ServiceDefinition, folder: string): Promise<Image | undefined> {
   if (reference === undefined) return undefined;
   const image = await openImage(referenceFrom(reference, folder));
+  // Throws for an unknown user now, and not when the node starts.
   userOf(image, user);
   return image;
 }
@@ -104,8 +105,8 @@ function portsOf(service: ServiceDefinition, image: Image | undefined, isDialled
   const peer = used.includes('peerPort') ? (known.find((port) => port !== client) ?? FREE_PORT + 1) : client;
   const status = used.includes('statusPort') && { status: FREE_PORT + 2 };
   const others = Object.fromEntries(known.map((port) => [`port${port}`, port]));
-  const isMeant =
+  const isServer =
     isDialled || exposed.length > 0 || typeof ready === 'string' || speaks !== undefined || (command ?? entrypoint) === undefined;
-  const listens = given !== undefined || used.includes('port') || (known.length > 0 && isMeant);
+  const listens = given !== undefined || used.includes('port') || (known.length > 0 && isServer);
   return { ports: { client, peer, ...status, ...(typeof given === 'object' && given), ...others }, worker: service.worker ?? !listens };
 }

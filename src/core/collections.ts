@@ -77,3 +77,7 @@ export function forAll<Item>(items: readonly Item[], act: (item: Item, done: () 
       if (left === 0) done();
     });
 }
+
+export function mapValues<A, B>(map: Readonly<Record<string, A>>, change: (value: A) => B): Record<string, B> {
+  return Object.fromEntries(Object.entries(map).map(([name, value]) => [name, change(value)]));
+}

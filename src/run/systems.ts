@@ -226,7 +226,7 @@ export const transactionNames: readonly string[] = ['list-append', 'rw-register'
 const replaceableWorkloads: readonly string[] = [...transactionNames, 'watch'];
 const replaceableCheckers: readonly string[] = [...replaceableWorkloads, 'invariants'];
 
-/** Likewise for random faults. */
+/** Random faults whose names a module of an earlier release may have taken. The module's own fault then wins. */
 const replaceableFaults: readonly string[] = ['packet-loss', 'short-pauses', 'resets'];
 
 /** Whether the name stands for one of Faultline's checkers that hold transactions to a consistency level. */

@@ -10,6 +10,7 @@ import {
   type FieldGroups,
   isAssertionName,
   type JsonObject,
+  mapValues,
   type Request,
   type ServiceFault,
   type SimulatedLaunch,
@@ -75,8 +76,6 @@ const probe = { schema: is.probe, complete: probeOf, guard: answers.guardProbe }
 const jsonMap = (expected: string): Schema => that(expected, (value) => isPlainObject(value) && isJson(value));
 const isHostName = (name: unknown): boolean => isText(name) && /^\w[\w.-]{0,252}$/.test(name);
 const isDirectedPlan = (plan: unknown): boolean => isPlainObject(plan) && isText(plan['description']) && Array.isArray(plan['faults']);
-const mapValues = <A, B>(map: Readonly<Record<string, A>>, change: (value: A) => B): Record<string, B> =>
-  Object.fromEntries(Object.entries(map).map(([name, value]) => [name, change(value)]));
 
 type Table = {
   readonly [Group in keyof FieldGroups]: {

@@ -1,14 +1,14 @@
 /**
  * Tells Antithesis's SDKs where to write their assertions, and moves these to the nodes' logs, where all assertions are read. Most SDKs
- * truncate their file when they start, so each start and each command gets a new one. A program's children share its file, so what is written
- * is also read at once. The files are on no node's disk, which could lose them.
+ * truncate their file when they start, so each start and each command gets a new one. A child process may still truncate its parent's file, so
+ * each file is also read whenever it changes. The files are on no node's disk, which could lose them.
  */
 import { appendFileSync, chownSync, type FSWatcher, mkdirSync, readdirSync, readFileSync, statSync, watch } from 'node:fs';
 import { join } from 'node:path';
 import { FaultlineError, getOrInsert, messageOf, type NodeId, orUndefined, parseJson } from '../../core/index.ts';
 import type { NodeUser } from './node-user.ts';
 
-/** An SDK writes each result of an assertion once, so only guidance makes a file longer. Such a file is read only at the end. */
+/** An SDK writes each result of an assertion once, so its file is small. A larger one is read only at the end. */
 const FOLLOWED_BYTES_MAX = 1024 * 1024;
 const ofStart = /^start-\d+\.jsonl$/;
 

@@ -16,7 +16,7 @@ export class NodeContainers {
     this.#parts = parts;
   }
 
-  /** To be called when a node is ready. Entrypoints fill a new volume without syncs, and no user expects a power cut in that minute. */
+  /** Syncs the disk of a node that is ready for the first time, because entrypoints fill a new volume without syncs. */
   whenDurable(node: NodeId, done: Done): void {
     const { machines, disks } = this.#parts;
     if (machines?.containerOf(node) === undefined || this.#initialized.has(node)) return done();
@@ -61,7 +61,7 @@ export class NodeContainers {
   }
 }
 
-/** Set if the end of this node proves nothing against it. A Compose file does not always say which of its services run only once. */
+/** The error that breaks the run if this exit is no crash: the container was not set up, or a job is described as a worker. */
 export function whyNoCrash({ node, boot, how, lastLines }: NodeDeath, { name, nodes, layout }: ResolvedService): Error | undefined {
   const ours = lastLines.find((line) => line.startsWith(CONTAINER_FAILED));
   if (ours !== undefined) return new FaultlineError('namespaces-failed', `${node}: ${ours}`);
