@@ -233,6 +233,20 @@ networks: { inner: { ipam: { config: [{ subnet: 172.30.1.0/24 }] } } }
       });
     });
 
+    it('is no pass if `restart` never keeps a worker running', async () => {
+      const failing = compose.replace('test -e /again ||', 'false ||');
+      expect(await project.run(...composed(failing), '--nemesis', 'none', '--time-limit', '3s')).toMatchObject([
+        { outcome: 'inconclusive', checkers: { vacuity: { reason: expect.stringContaining('caller-1 failed again and again') } } },
+      ]);
+    });
+
+    it('breaks the run if it cannot be set up, whatever `restart` says', async () => {
+      const unplaceable = compose.replace('hostname: own-name', 'working_dir: /entry/below');
+      expect(await project.run(...composed(unplaceable), ...calm)).toMatchObject([
+        { outcome: 'broken', reason: expect.stringContaining('could not set up the container') },
+      ]);
+    });
+
     it('is not blamed for running once, but for a crash', async () => {
       const ending = (code: number) => compose.replace('    restart: on-failure\n', '').replace('exit 3', `sleep 0.3; exit ${code}`);
       expect(await project.run(...composed(ending(0)), ...calm)).toMatchObject([

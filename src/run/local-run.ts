@@ -159,6 +159,7 @@ class LocalRun {
       result = brokenResult(error, 'the cluster never ran');
     }
     this.#exhaustion.inspectNodes();
+    const looping = cluster?.workerInCrashLoop();
     const closeError = cluster === undefined ? undefined : await closed(cluster);
     this.#record.assertions.logs(this.#writer.dir, nodesWithJobs(this.#options.plan.system));
     this.#record.logs.read(this.#writer.dir, this.#options.plan.system.nodes, (node, line) => cluster?.logTimeOf(node, line));
@@ -176,6 +177,7 @@ class LocalRun {
       },
       results: {
         ...(starvation === undefined ? results : withoutLivenessFindings(results)),
+        ...(looping !== undefined && { vacuity: crashLooped(looping) }),
         ...(this.#bypass && { vacuity: bypassed(this.#bypass) }),
       },
     };
@@ -289,6 +291,11 @@ class LocalRun {
 function variablesRemark({ system }: Plan): string[] {
   const names = system.services?.find(({ variables }) => variables)?.variables;
   return names === undefined ? [] : [`the Compose file took ${names.join(', ')} from the environment`];
+}
+
+function crashLooped(node: NodeId): CheckerResult {
+  const reason = `${provesNothing}${node} failed again and again, and \`restart\` never kept it running. See logs/${node}.log`;
+  return { verdict: 'unknown', reason, findings: [] };
 }
 
 function bypassed({ from, to }: Link): CheckerResult {

@@ -32,6 +32,10 @@ import { probeNode, statusOf } from './readiness.ts';
 /** The function of a fault may have to wait for nodes that other faults hold down, so it gets this multiple of `readyTimeoutMs`. */
 const CONTROL_TIMEOUT_FACTOR = 6;
 
+/** A program is in a crash loop if it has failed this often, and has never since its first failure run for `LASTING_MS`. */
+const CRASH_LOOP_FAILURES_MIN = 3;
+const LASTING_MS: Ms = 5000;
+
 export interface LocalCluster extends Cluster {
   /** CLOCK_MONOTONIC in milliseconds when `clock` is zero. It converts trace times to times of `clock`. */
   readonly monotonicStartMs: number;
@@ -49,6 +53,8 @@ export interface LocalCluster extends Cluster {
   images(): UsedImage[] | undefined;
   /** Sentences about what the verdict does not show: programs that were started again, and what faults have missed. */
   remarks(): string[];
+  /** A worker that has failed again and again up to now. No probe shows that, because a worker is ready at once. */
+  workerInCrashLoop(): NodeId | undefined;
   /** Set if the nodes' disks have stopped working although no fault asked for that. */
   diskFailure(): Error | undefined;
 }
@@ -58,8 +64,8 @@ interface OpenCluster extends ClusterParts {
   readonly proxies: Proxies;
   readonly calls: ModuleCalls;
   readonly containers: NodeContainers;
-  /** How the programs of each node have ended, if `restart` has started them again. */
-  readonly ends: Map<NodeId, string[]>;
+  /** How and when the programs of each node have ended, if `restart` has started them again. */
+  readonly ends: Map<NodeId, { readonly how: string; readonly atMs: Ms }[]>;
   /** Set by the first call of `close`: the callbacks that wait for its end, and then its result. */
   closing?: Done[];
   closed?: { readonly error: Error | undefined };
@@ -178,7 +184,7 @@ function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
       proxies.setRunning(node, false);
       open.follower.drain(node);
     },
-    restarted: ({ how }) => getOrInsert(open.ends, node, () => []).push(how),
+    restarted: ({ how }) => getOrInsert(open.ends, node, () => []).push({ how, atMs: open.clock.now() }),
     died(death, isStarting) {
       const noCrash = whyNoCrash(death, service);
       if (noCrash !== undefined) return open.drive.abandon(noCrash);
@@ -220,6 +226,7 @@ function clusterOf(open: OpenCluster): LocalCluster {
     },
     images: () => open.containers.images(),
     remarks: () => remarksOf(open),
+    workerInCrashLoop: () => nodes.find((node) => isInCrashLoop(open, node)),
     directAddress(node) {
       const port = localNodes.get(node)?.ports()?.client;
       return port === undefined ? undefined : { host: open.hosts[node] ?? '', port };
@@ -435,10 +442,16 @@ function clientCalls(open: OpenCluster): Pick<Cluster, 'connect' | 'address' | '
   };
 }
 
+function isInCrashLoop({ ends, system, clock }: OpenCluster, node: NodeId): boolean {
+  const failures = (ends.get(node) ?? []).filter(({ how }) => how !== 'exit code 0').map(({ atMs }) => atMs);
+  const hasLasted = failures.some((atMs, i) => (failures[i + 1] ?? clock.now()) - atMs >= LASTING_MS);
+  return serviceOf(system, node).layout?.runs === 'worker' && failures.length >= CRASH_LOOP_FAILURES_MIN && !hasLasted;
+}
+
 function remarksOf({ ends, containers, proxies, system }: OpenCluster): string[] {
   const restarts = [...ends].map(
     ([node, all]) =>
-      `${node} ended by itself ${all.length === 1 ? 'once' : `${all.length} times`} (${[...new Set(all)].join(', ')}), and \`restart\` started it again`,
+      `${node} ended by itself ${all.length === 1 ? 'once' : `${all.length} times`} (${[...new Set(all.map(({ how }) => how))].join(', ')}), and \`restart\` started it again`,
   );
   const dialled = proxies.used().map(({ from, to }) => [serviceOf(system, from), serviceOf(system, to)] as const);
   const unneeded = dialled.flatMap(([from, to]) => {

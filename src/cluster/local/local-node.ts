@@ -21,6 +21,7 @@ import {
   type StartOptions,
   tooLate,
 } from '../cluster.ts';
+import { CONTAINER_FAILED } from './machines.ts';
 import { commandOf, foldersOf, type NodeContext, prepareLaunch, spawnOptionsOf } from './node-context.ts';
 import { checkFree } from './ports.ts';
 import type { ProcessExit } from './process.ts';
@@ -301,12 +302,14 @@ function spawn(self: NodeRecord, command: LaunchCommand): NodePrograms {
     isOnMachine: machines?.runs.bind(machines, node),
     // A job is over when its command exits, whatever it has left running.
     isStarting: () => self.state === 'starting' && service.layout?.runs !== 'job',
-    startsAgain(exit) {
+    startsAgain(exit, lastLines) {
       const { restart = 'no' } = service.nodes;
       const hasFailed = exit.how !== 'exit code 0';
       const starts = restart !== 'no' && (hasFailed || (restart === 'always' && service.layout?.runs !== 'job'));
-      if (starts) context.restarted?.(exit);
-      return starts;
+      // A container that Faultline could not set up breaks the run.
+      if (!starts || lastLines().some((line) => line.startsWith(CONTAINER_FAILED))) return false;
+      context.restarted?.(exit);
+      return true;
     },
     pipeFolder: context.stdio === undefined ? undefined : context.workFolder,
   });

@@ -28,7 +28,7 @@ interface ProgramsOptions extends Omit<SpawnOptions, 'command'> {
   readonly name: string;
   readonly guard: Guard;
   /** Asked when a program has ended by itself. If it returns true, the program starts again, and the node stays up. */
-  startsAgain?(exit: ProcessExit): boolean;
+  startsAgain?(exit: ProcessExit, lastLines: () => readonly string[]): boolean;
 }
 
 export function spawnPrograms({ command, name, guard, startsAgain, ...options }: ProgramsOptions): NodePrograms {
@@ -107,7 +107,7 @@ export function spawnPrograms({ command, name, guard, startsAgain, ...options }:
   function supervise(program: string, exit: ProcessExit): boolean {
     endCount += 1;
     const isHopeless = first !== undefined || (endCount >= STARTS_MAX && options.isStarting?.() === true);
-    if (isHopeless || startsAgain?.(exit) !== true) return false;
+    if (isHopeless || startsAgain?.(exit, own.lastLines) !== true) return false;
     restartAfter(Math.min(SUPERVISOR_MS, FIRST_RESTART_MS * 2 ** (endCount - 1)), program);
     return true;
   }
