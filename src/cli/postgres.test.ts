@@ -22,7 +22,8 @@ function isInstalled(): boolean {
 }
 
 async function run(...args: string[]) {
-  const { stdout } = await runBuilt(folder.path, 'run', '--system', 'postgres', '--seed', '1', '--reporter', 'json', ...args);
+  const seed = args.includes('--seed') ? [] : ['--seed', '1'];
+  const { stdout } = await runBuilt(folder.path, 'run', '--system', 'postgres', '--reporter', 'json', ...seed, ...args);
   return (JSON.parse(stdout) as CampaignSummary).runs[0];
 }
 
