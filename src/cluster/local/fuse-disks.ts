@@ -22,11 +22,13 @@ type WatchListeners = Map<string, (event: DiskEvent) => void>;
 export function withFuseDisks(folders: NodeDisks, { runFolder, nodes, ...settings }: FuseDisksOptions): NodeDisks {
   const listeners: WatchListeners = new Map();
   const server = new DiskServer(settings, nodes.length, (event) => 'id' in event && listeners.get(event.id)?.(event));
+  const holds = new Map<string, HeldOperation>();
   let lastChange = Promise.resolve();
 
   return {
     ...folders,
-    files: watchesOf(server, listeners),
+    files: watchesOf(server, listeners, holds),
+    heldFile: (node) => [...holds.values()].find((hold) => hold.node === node && !hold.hasPassed)?.operation.file,
     changed(node, change) {
       lastChange = server.change(node, change).catch(ignoreFailure);
     },
@@ -93,7 +95,7 @@ export function withFuseDisks(folders: NodeDisks, { runFolder, nodes, ...setting
   }
 }
 
-function watchesOf(server: DiskServer, listeners: WatchListeners): FileWatches {
+function watchesOf(server: DiskServer, listeners: WatchListeners, holds: Map<string, HeldOperation>): FileWatches {
   let watchCount = 0;
   return {
     watch(nodes, pattern, occurrence, held) {
@@ -103,11 +105,13 @@ function watchesOf(server: DiskServer, listeners: WatchListeners): FileWatches {
       listeners.set(id, (event) => {
         if (event.event === 'sprung') {
           hold = { node: event.node, operation: event.operation, hasPassed: false };
+          holds.set(id, hold);
           held(hold);
         } else if (hold !== undefined) hold.hasPassed = true;
       });
       server.setWatch(id, { ...pattern, nodes, occurrence }).catch(ignoreFailure);
       return () => {
+        holds.delete(id);
         // The disks first get the rules that the caller has just changed.
         if (listeners.delete(id)) setImmediate(() => server.setWatch(id, undefined).catch(ignoreFailure));
       };

@@ -31,14 +31,14 @@ export class NodeContainers {
 
   /** The error says why a power cut of these nodes would strike no data, and so would only seem to test their recovery. */
   requireData(nodes: readonly NodeId[], done: Done): void {
-    const containers = nodes.flatMap((node) => this.#parts.machines?.containerOf(node) ?? []);
+    const { machines, disks } = this.#parts;
     for (const node of nodes)
-      void this.#parts.machines
+      void machines
         ?.containerOf(node)
         ?.unstruck()
         .then((folders) => this.#unstruck.set(node, folders));
-    if (containers.length < nodes.length) return done();
-    callBack(Promise.all(containers.map((container) => container.whyNoData())), (error, reasons = []) =>
+    if (nodes.some((node) => machines?.containerOf(node) === undefined)) return done();
+    callBack(Promise.all(nodes.map((node) => machines?.containerOf(node)?.whyNoData(disks.heldFile?.(node)))), (error, reasons = []) =>
       done(error ?? (reasons.includes(undefined) ? undefined : new FaultlineError('no-data', [...new Set(reasons)].join('; ')))),
     );
   }

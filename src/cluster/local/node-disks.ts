@@ -14,8 +14,10 @@ import { stopTrees } from './process-tree.ts';
 /** The disks of a cluster's nodes: the faults that strike them, and what these faults excuse. */
 export interface NodeDisks {
   readonly calls: DiskCalls;
-  /** The next three are only on FUSE disks. */
+  /** The next four are only on FUSE disks. */
   readonly files?: FileWatches;
+  /** The file of the operation that a watch holds on this node's disk. */
+  heldFile?(node: NodeId): string | undefined;
   /** To be called when a node is ready, has got a signal, or has ended. */
   changed?(node: NodeId, change: NodeChange): void;
   /** Calls back once the disks have dealt with these changes. The disk of a killed node works again then. */

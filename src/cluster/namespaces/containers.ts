@@ -2,7 +2,6 @@
 import { realpathSync } from 'node:fs';
 import { lstat, readdir } from 'node:fs/promises';
 import { join, posix } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { badInput, describeImage, FaultlineError, type Ms, type NodeCommand, type NodeId, type ProgramCommand } from '../../core/index.ts';
 import { type Image, openImage, userOf } from '../../images/index.ts';
 import type { Container, MachinesOptions } from '../local/index.ts';
@@ -21,8 +20,6 @@ const transient = /^\/(?:tmp|run|dev|etc|var\/(?:tmp|run|log|cache))(?:\/|$)|\/_
 /** A log with a number in its name may be a write-ahead log. */
 const noData = /^\D*\.(?:log|pid|out|err)$/;
 const FOLDERS_NAMED_MAX = 5;
-/** A disk that does not list its files in this time holds an operation on one of them. */
-const LISTING_MAX_MS: Ms = 100;
 /** `prctl(PR_SET_PDEATHSIG, SIGKILL)`: the caller of a command can kill only `nsenter`. */
 const endWithParent: SystemCall = ['prctl', 1, 9, 0, 0, 0];
 
@@ -100,7 +97,7 @@ export class Containers {
               { ...command, file: other.file, args: other.args, env: { ...shared, ...other.env } },
               endWithParent,
             ),
-      whyNoData: () => this.#whyNoData(node, prepared),
+      whyNoData: (heldFile) => this.#whyNoData(node, prepared, heldFile),
       unstruck: async () => (await this.#writtenBeside(prepared)).filter((folder) => !transient.test(folder)).slice(0, FOLDERS_NAMED_MAX),
     });
     return this.#enter(node, prepared, { ...command, file, args });
@@ -129,11 +126,12 @@ export class Containers {
   }
 
   /** A node with empty volumes may keep its data in memory, which a power cut does strike. Logs alone are no data. */
-  async #whyNoData(node: NodeId, prepared: Prepared): Promise<string | undefined> {
-    if (this.#withData.has(node)) return undefined;
+  async #whyNoData(node: NodeId, prepared: Prepared, heldFile: string | undefined): Promise<string | undefined> {
+    // A listing may have to wait for the held operation, which the power cut is meant to prevent.
+    if (this.#withData.has(node) || (heldFile !== undefined && !noData.test(posix.basename(heldFile)))) return undefined;
     const volumes = prepared.mounts.filter(({ isOnDisk }) => isOnDisk === true);
-    const isWritten = foldersWritten(this.#options.dataFolderOf(node), '/', this.#beganMs).then(({ length }) => length > 0);
-    if (volumes.length > 0 && (await Promise.race([isWritten, delay(LISTING_MAX_MS, true)]))) return void this.#withData.add(node);
+    const inVolumes = volumes.length === 0 ? [] : await foldersWritten(this.#options.dataFolderOf(node), '/', this.#beganMs);
+    if (inVolumes.length > 0) return void this.#withData.add(node);
     const written = await this.#writtenBeside(prepared);
     const lasting = written.filter((folder) => !transient.test(folder));
     if (volumes.length > 0 && lasting.length === 0) return undefined;
