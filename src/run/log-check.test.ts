@@ -92,6 +92,15 @@ describe('a declared pattern', () => {
     ]);
   });
 
+  it.each(['panic: runtime error: invalid memory address or nil pointer dereference', 'server process was terminated by signal 11'])(
+    'is a finding after a failed disk call, but not after damage, if it says "%s"',
+    (line) => {
+      const countAfter = (kind: FaultReport['kind']) =>
+        checked(line, { patterns: [/^panic|signal/], faults: fault(kind, 'n2', 500) }).findings.length;
+      expect([countAfter('full-disk'), countAfter('failed-fsync'), countAfter('bit-rot')]).toEqual([1, 1, 0]);
+    },
+  );
+
   it.each([
     ['after the failed-fsync (f1)', { faults: fault('failed-fsync', 'n2', 500) }],
     ['after the bit-rot (f1)', { faults: fault('bit-rot', 'n2', 500) }],

@@ -133,11 +133,17 @@ function isQuotedIn(text: string, lastLine: string): boolean {
   return line !== '' && text.startsWith(line);
 }
 
-/** A server is right to panic on a disk that fails, and the stop of all nodes at the end is no part of the test. */
-function excuseOf({ node, atMs = Number.POSITIVE_INFINITY }: Message, { faults, history }: LoggedRun): string | undefined {
+/** No program means to end like this. */
+const memoryError = /^panic: runtime error: |\bSIGSEGV\b|\bsignal:? 11\b|Segmentation fault|AddressSanitizer/;
+
+/**
+ * A server is right to stop on a disk that fails, but not to use invalid memory because a call has returned an error. The stop of all nodes
+ * at the end is no part of the test.
+ */
+function excuseOf({ node, text, atMs = Number.POSITIVE_INFINITY }: Message, { faults, history }: LoggedRun): string | undefined {
   const fault = faults.find(
     ({ kind, target, beganAtMs = Number.POSITIVE_INFINITY }) =>
-      (kind === 'failed-fsync' || kind === 'full-disk' || faultKindOf(kind)?.damagesDisk === true) &&
+      (((kind === 'failed-fsync' || kind === 'full-disk') && !memoryError.test(text)) || faultKindOf(kind)?.damagesDisk === true) &&
       target.includes(node) &&
       beganAtMs <= atMs + FAULT_PROOF_MS,
   );
