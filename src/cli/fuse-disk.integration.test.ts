@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
-import { reportMissing } from '../../nodes/test-programs.ts';
+import { hasProgram, reportMissing } from '../../nodes/test-programs.ts';
 import { canMountFuse } from '../cluster/fuse/index.ts';
 import { readProcesses, readThreadStates } from '../cluster/local/procfs.ts';
 import { canUseNamespaces } from '../cluster/namespaces/index.ts';
@@ -34,15 +34,19 @@ function prepare(settings: object, module = 'system.mjs'): { cwd: string; args: 
 
 const read = (cwd: string, file: string): string => orUndefined(() => readFileSync(join(latestRun(cwd), file), 'utf8')) ?? '';
 
-/** Interrupts the run once its node has crashed, or has answered enough operations after the last power cut. */
-async function runUntilProven(cwd: string, args: string[]) {
+async function runUntil(cwd: string, args: string[], isProven: () => boolean) {
   const { child, ended } = startCli(cwd, args);
-  await until('a crash or 300 answers', () => {
-    const history = read(cwd, 'history.jsonl');
-    return child.exitCode !== null || history.includes('"node-died"') || history.split('"type":"ok"').length > 300;
-  });
+  await until('what the run is to show', () => child.exitCode !== null || isProven());
   child.kill('SIGINT');
   return ended;
+}
+
+/** Interrupts the run once its node has crashed, or has answered enough operations after the last power cut. */
+function runUntilProven(cwd: string, args: string[]) {
+  return runUntil(cwd, args, () => {
+    const history = read(cwd, 'history.jsonl');
+    return history.includes('"node-died"') || history.split('"type":"ok"').length > 300;
+  });
 }
 
 describe.skipIf(missing !== undefined)('a run on FUSE disks', () => {
@@ -56,6 +60,16 @@ describe.skipIf(missing !== undefined)('a run on FUSE disks', () => {
     expect(code, stdout + stderr).toBe(1);
     expect(JSON.stringify(JSON.parse(read(cwd, 'verdict.json')).faults)).toMatch(removed);
     expect(stdout).toMatch(/cannot see sync, syncfs .* FAULTLINE_DISK=image/);
+  });
+
+  it.skipIf(!hasProgram('etcd'))('aims a full disk at the defragmentation of etcd, which 3.4.23 does not survive', async () => {
+    const nemesis = { faults: ['defragmentation', 'full-disk'], interval: '800ms', duration: '600ms' };
+    const { cwd, args } = prepare({ system: 'etcd', nemesis, config: { heartbeatMs: 10, electionMs: 100 } });
+    const { stdout, stderr } = await runUntil(cwd, args, () => /panic: runtime error.*start \d/s.test(read(cwd, 'logs/n1.log')));
+    expect(read(cwd, 'logs/n1.log')).toMatch(/failed to defragment.*no space left/);
+    expect(JSON.parse(read(cwd, 'verdict.json')).results.crashes, stdout + stderr).toMatchObject({
+      findings: expect.arrayContaining([expect.objectContaining({ message: expect.stringContaining('nil pointer dereference') })]),
+    });
   });
 
   it('finds a retried fsync', async () => {

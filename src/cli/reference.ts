@@ -111,6 +111,7 @@ function faultsPage(): string {
     'Faults',
     'A fault breaks one thing for an interval. A **kind** is used in a step of a `schedule`, with all its fields. A **name** is used in `nemesis: { faults: [...] }` and `--nemesis a,b,c`: it is a kind whose target and strength are sampled from the seed. `npx faultline list kill-leader` prints the section about `kill-leader`, `npx faultline doctor` shows which faults this machine supports, and [Testing your system](your-system.md#which-faults-work) explains what your own system must provide for each fault.',
     'The weight of a name is its effect: with `soft`, the cluster keeps working; with `hard`, at most a minority of the nodes is lost; with `fatal`, nothing works until the fault ends. A soft fault may overlap a hard one.',
+    "On real processes, random plans also aim at maintenance. If the faults include a task of the system that any node does at once, like etcd's `compaction`, half of the faults of one process or disk come with such a task on the same node. The task begins up to 200 ms after a disk has become full or slow, or up to 200 ms before any other fault.",
     ...[...new Set(faultsOf(builtInSystems).map(([kind]) => sectionOf(kind)))].map(describeFaults),
     stepsText,
   );

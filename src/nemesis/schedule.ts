@@ -86,7 +86,7 @@ const defaultRestMs = 500;
 /** Minimum rest after a fault that leaves no majority: nodes must restart and elect a leader. */
 const fatalRestMs = 2000;
 /** An instant fault gets this duration, so that its effect can be observed. */
-const instantMs = 100;
+export const instantMs: Ms = 100;
 const overlapProbability = 0.3;
 /** An overlapping fault begins after this share of the first fault's duration. */
 const overlapAt = 0.4;

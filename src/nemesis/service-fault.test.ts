@@ -42,10 +42,11 @@ describe('a fault that nodes begin and end on request', () => {
     const world = createTestWorld(['n1']);
     const { clock } = world.cluster;
     const context = { clock, nodes: ['n1'], doomed: [], leader: () => undefined, failed: () => {} };
-    const stateAfter = (code: string, ending: object = { end }): string => {
+    const stateAfter = (code: string, ending: object = { end }, isDisturbed = false): string => {
       const error = new FaultlineError(code, 'not now');
       const fault = createServiceFault('f1 (stale)', { begin, ...ending }, ['n1'], {
         ...context,
+        isDisturbed: () => isDisturbed,
         cluster: { ...world.cluster, ask: (_node, _probe, done) => done(error) },
       });
       fault.begin(() => {});
@@ -53,6 +54,12 @@ describe('a fault that nodes begin and end on request', () => {
     };
     expect([stateAfter(refusedNow), stateAfter('not-found'), stateAfter(tooLate)]).toEqual(['idle', 'missing', 'missing']);
     expect(stateAfter(tooLate, {})).toBe('idle');
+    // Another fault explains a failure, but what has to be undone may be half done.
+    expect([stateAfter('failed', {}), stateAfter('failed', {}, true), stateAfter('failed', { end }, true)]).toEqual([
+      'missing',
+      'idle',
+      'missing',
+    ]);
   });
 
   it('is ended once the node goes on, if the node is paused at its end', () => {

@@ -37,6 +37,8 @@ export interface ServiceFaultContext {
   leader(service?: string): NodeId | undefined;
   /** Ends the run because a fault stays in force: the rest of the run would prove nothing. */
   failed(error: Error): void;
+  /** Whether another fault is at work, or a node is not up. */
+  isDisturbed?(): boolean;
 }
 
 /**
@@ -73,11 +75,12 @@ export function createServiceFault(
 
   /**
    * Whether the system could not do this now, so the fault is not to blame. There may be no leader for some time. A slow node may still do
-   * what it was asked for; this is no problem if nothing has to be undone.
+   * what it was asked for, and another fault may make it fail; this is no problem if nothing has to be undone.
    */
   function hadNoEffect(error: Error): boolean {
     const code = codeOf(error);
-    return isByLeader(begin) ? code !== mistaken : code === refusedNow || (code === tooLate && end === undefined);
+    if (isByLeader(begin)) return code !== mistaken;
+    return code === refusedNow || (end === undefined && (code === tooLate || context.isDisturbed?.() === true));
   }
 
   function endOn(node: NodeId, done: () => void): void {

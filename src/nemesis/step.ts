@@ -183,7 +183,8 @@ export class Step {
   }
 
   #tryResolve(requested: FaultStep = this.#step): void {
-    const resolution = resolveStep(requested, this.#order, { ...this.#context, setOffBy: this.#setOffBy });
+    const isDisturbed = (): boolean => this.#context.disturbed(this.id);
+    const resolution = resolveStep(requested, this.#order, { ...this.#context, setOffBy: this.#setOffBy, isDisturbed });
     if ('waitsFor' in resolution) this.#waitsFor = resolution.waitsFor;
     else if ('impossible' in resolution) this.#miss(resolution.impossible);
     else if (this.#context.seenOperations?.isAwaitedBy(this.id) === true) this.#awaitOperation(resolution, this.#context.seenOperations);

@@ -41,6 +41,7 @@ import {
   type UnmetNeed,
   unmetByRandomFault,
   unmetNeed,
+  withMaintenance,
 } from '../nemesis/index.ts';
 import { parseDuration, type SuiteEntry } from '../suite/index.ts';
 import { buildId } from './build-id.ts';
@@ -332,7 +333,7 @@ function faultsOf(
         safetyMs,
         support,
       };
-      return services === undefined ? drawSchedule(request) : drawServiceSchedule(request, services);
+      return services === undefined ? withMaintenance(drawSchedule(request), request) : drawServiceSchedule(request, services);
     }
   }
 }

@@ -24,7 +24,7 @@ import {
   type Timing,
   triggerRole,
 } from '../../core/index.ts';
-import { drawSchedule, type FaultSupport, unmetByRandomFault } from '../../nemesis/index.ts';
+import { drawSchedule, type FaultSupport, unmetByRandomFault, withMaintenance } from '../../nemesis/index.ts';
 import { drawStops } from '../../run/index.ts';
 import { allowsSequences, drawSequences, latestStartOf } from './draw-sequences.ts';
 
@@ -44,7 +44,7 @@ interface DrawRequest {
 
 interface DrawnFaults {
   readonly faults: readonly FaultStep[];
-  /** The same faults before ambushes replaced some of their times. */
+  /** The same faults before ambushes and maintenance replaced some of their times. */
   readonly timed: readonly FaultStep[];
   /** Whether the cluster may hardly ever serve while faults are at work. */
   readonly isHarsh: boolean;
@@ -93,7 +93,8 @@ function drawWithin(request: DrawRequest): Omit<DrawnFaults, 'isHarsh'> {
   const sequences = drawFaultSequences(request);
   if (sequences !== undefined) return { faults: sequences, timed: sequences };
   const timed = drawFaults(request);
-  return { faults: withAmbushes(timed, request), timed };
+  const randomFaults = rankRandomFaults(request).map(({ name }) => name);
+  return { faults: withMaintenance(withAmbushes(timed, request), { ...request, randomFaults }), timed };
 }
 
 /** Whether the user has chosen neither the faults nor their pace. */

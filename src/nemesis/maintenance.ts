@@ -1,0 +1,52 @@
+/**
+ * Aims faults at a system's maintenance, like a compaction. Such a task takes milliseconds, so independent faults hardly ever meet it. Here
+ * some faults of one node get a task on the same node, a moment earlier or later.
+ */
+import { drawItem, drawnFaultsMax, drawUnit, type FaultStep, faultKindOf, type Ms, type ServiceFault } from '../core/index.ts';
+import { isControl } from './cluster-fault.ts';
+import { instantMs, type ScheduleRequest } from './schedule.ts';
+import { isByLeader } from './service-fault.ts';
+import { referencesIn } from './targets.ts';
+
+const AIMED_SHARE = 0.5;
+/** The time between the two steps is from 1 ms to this, and each order of magnitude is equally likely. */
+const GAP_MAX_MS: Ms = 200;
+
+/** Uses only tasks among `randomFaults`. The simulation has its own sequences for this. */
+export function withMaintenance(
+  steps: readonly FaultStep[],
+  { seed, randomFaults, support }: Pick<ScheduleRequest, 'seed' | 'randomFaults' | 'support'>,
+): readonly FaultStep[] {
+  const tasks = randomFaults.filter((name) => support?.isSimulated === false && isTask(support.faults[name]));
+  if (tasks.length === 0) return steps;
+  const referred = new Set([...referencesIn(steps), ...steps.map(({ when }) => when.after)]);
+  const aimed = steps
+    .filter((step) => canMeetTask(step) && !referred.has(step.id) && drawUnit(seed, 'maintenance', step.id) < AIMED_SHARE)
+    .slice(0, Math.max(0, drawnFaultsMax - steps.length));
+  return steps.flatMap((step) => (aimed.includes(step) ? paired(step, drawItem(tasks, seed, 'maintenance', 'task', step.id), seed) : step));
+}
+
+/** One request that any node carries out. */
+function isTask(fault: ServiceFault | undefined): boolean {
+  return fault?.isInstant === true && fault.target === undefined && !isControl(fault.begin) && !isByLeader(fault.begin);
+}
+
+function canMeetTask(step: FaultStep): boolean {
+  const { acts, damagesDisk } = faultKindOf(step.kind) ?? {};
+  const target = 'from' in step ? undefined : step.target;
+  const isOneNode = typeof target === 'string' ? ['one', 'leader', 'follower'].includes(target) : target?.length === 1;
+  return (acts?.on === 'processes' || acts?.on === 'disks') && damagesDisk !== true && isOneNode && 'atMs' in step.when;
+}
+
+/** The task begins on a disk that is already full or slow. Other faults interrupt it, and still end when they were drawn to. */
+function paired(step: FaultStep, kind: string, seed: number): FaultStep[] {
+  const { id, forMs = instantMs } = step;
+  const task = { id: `${id}-task`, kind, forMs: Math.min(instantMs, Math.ceil(forMs / 2)) };
+  const gapMs = Math.floor(Math.min(GAP_MAX_MS, forMs / 2) ** drawUnit(seed, 'maintenance', 'gap', id));
+  const after = (first: string) => ({ target: `@${first}`, when: { atMs: gapMs, after: first } });
+  if (step.kind === 'full-disk' || step.kind === 'slow-disk') return [step, { ...task, ...after(id) } as FaultStep];
+  return [
+    { ...task, target: 'target' in step ? step.target : 'one', when: step.when },
+    { ...step, ...after(task.id), forMs: Math.max(1, forMs - gapMs) },
+  ] as FaultStep[];
+}
