@@ -242,8 +242,9 @@ export interface ServiceObservation {
   /** The names of the `sometimes` assertions of its nodes, so that campaigns also list those whose code never runs. */
   readonly sometimes?: readonly string[];
   /**
-   * A line of a node's log that matches one of these is a violation, even if the node goes on: `[/PANIC:/]`. A line that follows a fault which
-   * made the node's disk fail, or that comes while the nodes are stopped at the end, is only mentioned.
+   * A line of a node's log that matches one of these is a violation, even if the node goes on: `[/PANIC:/]`. A line that comes while the
+   * nodes are stopped at the end is only mentioned. So is one after a fault of the node's disk, unless a call failed and the line reports a
+   * memory error.
    */
   readonly logPatterns?: readonly RegExp[];
   /** Describes the message in one frame to rules and triggers; a `protocol` provides it. */
