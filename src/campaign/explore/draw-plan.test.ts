@@ -3,7 +3,7 @@ import { type AnyFault, defaultSimulation, describeFaults, faultKinds, type Plan
 import { subjectsOf } from '../../run/expand.ts';
 import { builtInSystems } from '../../run/systems.ts';
 import { flat, resolved } from '../../system/test-resolve.ts';
-import { drawPlan, type ExploreStrategy } from './draw-plan.ts';
+import { drawLocalPlan, drawPlan, type ExploreStrategy } from './draw-plan.ts';
 import { testEntry } from './test-entry.ts';
 import { expectSound } from './test-plan-rules.ts';
 
@@ -186,4 +186,12 @@ describe('plans for a system that reports no leader', () => {
     });
     expect(wrong).toEqual([]);
   });
+});
+
+it('draws plans for real processes with a client for each node, and with faults that meet maintenance', () => {
+  const entry = { ...testEntry, system: { ...testEntry.system, name: 'etcd', config: {} } };
+  const plans = seeds.slice(0, 60).map((seed) => drawLocalPlan(entry, seed).plan);
+  for (const { load, system } of plans) expect(load.concurrency).toBeGreaterThanOrEqual(system.nodes.length);
+  const tasks = plans.flatMap(({ faults }) => faults.filter(({ id }) => id.endsWith('-task')).map(({ kind }) => kind));
+  expect(new Set(tasks)).toEqual(new Set(['compaction', 'defragmentation', 'member-change']));
 });

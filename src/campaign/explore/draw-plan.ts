@@ -127,7 +127,7 @@ function swarmPlan(entry: SuiteEntry, seed: number, strategy: 'swarm' | 'pct', k
   const { faults, timed, isHarsh } = isDrawn
     ? drawAllFaults(request, plan.load)
     : { faults: plan.faults, timed: plan.faults, isHarsh: false };
-  const sound = kept.load.concurrency === undefined ? withEnoughClients(plan.load, nodes, damagedBy(faults), isHarsh) : plan.load;
+  const sound = kept.load.concurrency === undefined ? withEnoughClients(plan, damagedBy(faults), isHarsh) : plan.load;
   const lossesMs = timed.filter(({ kind }) => takesNodeAway(kind, support.faults)).flatMap((step) => startIfKnown(step, timed, isDrawn));
   const load = kept.load.ratePerSecond === undefined ? withBusyTimes(sound, seed, lossesMs, timing, phases) : sound;
   const drawn: Plan = {
@@ -318,10 +318,13 @@ function drawLoad(seed: number, { failoverMs }: Timing, { operationsPerRotation 
 /** If the cluster rarely serves, each client may complete only the one operation that it repeats until a fault is over. */
 const harshConcurrencyMin = 8;
 
-/** Client i uses node i first. At least one client gets a node with an undamaged disk: otherwise no client might get an answer any more. */
-function withEnoughClients(load: LoadPlan, nodes: readonly NodeId[], damaged: readonly NodeId[], isHarsh: boolean): LoadPlan {
-  const sound = nodes.findIndex((node) => !damaged.includes(node));
-  return { ...load, concurrency: Math.max(load.concurrency, sound + 1, isHarsh ? harshConcurrencyMin : 1) };
+/**
+ * Client i uses node i first. At least one client gets a node with an undamaged disk: otherwise no client might get an answer any more. On
+ * real processes every node gets one, because a run in which some were never asked is inconclusive.
+ */
+function withEnoughClients({ load, world, system: { nodes } }: Plan, damaged: readonly NodeId[], isHarsh: boolean): LoadPlan {
+  const askedCount = worldNamed(world).virtualTime ? nodes.findIndex((node) => !damaged.includes(node)) + 1 : nodes.length;
+  return { ...load, concurrency: Math.max(load.concurrency, askedCount, isHarsh ? harshConcurrencyMin : 1) };
 }
 
 /** A step written by hand may wait for its event for any time, or for ever. */
