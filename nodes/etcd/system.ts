@@ -141,7 +141,10 @@ async function compact(node: ProbedNode): Promise<Json> {
   noteCompaction(node);
   const { header } = await post(node, '/v3/maintenance/status');
   const revision = isJsonObject(header) ? header['revision'] : undefined;
-  return post(node, '/v3/kv/compaction', { revision: revision ?? '1' });
+  // 400: nothing was written since the last compaction.
+  return post(node, '/v3/kv/compaction', { revision: revision ?? '1' }).catch((error) => {
+    throw error.status === 400 ? Object.assign(error, { status: 409 }) : error;
+  });
 }
 
 async function changeMembers(node: ProbedNode): Promise<Json> {

@@ -141,6 +141,7 @@ async function changeElectionTimer(connection: JsonRpcConnection): Promise<Json>
   const status = String(await connection.ask('cluster/status', [database]));
   // The node may have given up its office since it was chosen, which is no failure: 409 says that it cannot do this now.
   if (!status.includes('Role: leader')) throw Object.assign(new Error('the node does not lead'), { status: 409 });
+  if (/^Election timer: .*changing to/m.test(status)) throw Object.assign(new Error('the last change is pending'), { status: 409 });
   const present = Number(/^Election timer: (\d+)/m.exec(status)?.[1]);
   return connection.ask('cluster/change-election-timer', [database, `${present + (present % 2 === 0 ? 1 : -1)}`]);
 }

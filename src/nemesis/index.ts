@@ -13,7 +13,7 @@ export {
   unmetByRandomFault,
   unmetNeed,
 } from './fault-needs.ts';
-export { withMaintenance } from './maintenance.ts';
+export { isAddedTask, withMaintenance } from './maintenance.ts';
 export { createNemesis, type Nemesis } from './nemesis.ts';
 export { drawSchedule } from './schedule.ts';
 export { drawServiceSchedule } from './service-schedule.ts';

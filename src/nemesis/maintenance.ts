@@ -8,6 +8,7 @@ import { instantMs, type ScheduleRequest } from './schedule.ts';
 import { isByLeader } from './service-fault.ts';
 import { referencesIn } from './targets.ts';
 
+const TASK_SUFFIX = '-task';
 const AIMED_SHARE = 0.5;
 /** The time between the two steps is from 1 ms to this, and each order of magnitude is equally likely. */
 const GAP_MAX_MS: Ms = 200;
@@ -26,6 +27,11 @@ export function withMaintenance(
   return steps.flatMap((step) => (aimed.includes(step) ? paired(step, drawItem(tasks, seed, 'maintenance', 'task', step.id), seed) : step));
 }
 
+/** Whether `withMaintenance` has added this step of a drawn plan. */
+export function isAddedTask({ id }: FaultStep): boolean {
+  return id.endsWith(TASK_SUFFIX);
+}
+
 /** One request that any node carries out. */
 function isTask(fault: ServiceFault | undefined): boolean {
   return fault?.isInstant === true && fault.target === undefined && !isControl(fault.begin) && !isByLeader(fault.begin);
@@ -41,7 +47,7 @@ function canMeetTask(step: FaultStep): boolean {
 /** The task begins on a disk that is already full or slow. Other faults interrupt it, and still end when they were drawn to. */
 function paired(step: FaultStep, kind: string, seed: number): FaultStep[] {
   const { id, forMs = instantMs } = step;
-  const task = { id: `${id}-task`, kind, forMs: Math.min(instantMs, Math.ceil(forMs / 2)) };
+  const task = { id: `${id}${TASK_SUFFIX}`, kind, forMs: Math.min(instantMs, Math.ceil(forMs / 2)) };
   const gapMs = Math.floor(Math.min(GAP_MAX_MS, forMs / 2) ** drawUnit(seed, 'maintenance', 'gap', id));
   const after = (first: string) => ({ target: `@${first}`, when: { atMs: gapMs, after: first } });
   if (step.kind === 'full-disk' || step.kind === 'slow-disk') return [step, { ...task, ...after(id) } as FaultStep];

@@ -18,6 +18,7 @@ import {
   sameJson,
   type Workload,
 } from '../core/index.ts';
+import { isAddedTask } from '../nemesis/index.ts';
 import { provesNothing } from '../report/index.ts';
 import { whyNodesUntested } from './node-reach.ts';
 
@@ -125,8 +126,8 @@ export function checkVacuity(
   const reasons: string[] = [];
   const missing = faults.filter((fault) => fault.state === 'missing');
   const ofLoad = faults.filter(({ ofCore }) => ofCore !== true);
-  // A drawn fault may strike a type of message that is never sent meanwhile, or a disk that is damaged already.
-  const mayMiss = (step: FaultStep): boolean => 'match' in step || faultKindOf(step.kind)?.damagesDisk === true;
+  // A drawn fault may strike a type of message that is never sent meanwhile, or a disk that is damaged already. An added task is meant to be disturbed.
+  const mayMiss = (step: FaultStep): boolean => 'match' in step || faultKindOf(step.kind)?.damagesDisk === true || isAddedTask(step);
   const mayBeIdle = new Set(plan.faultsDrawn === true ? plan.faults.filter(mayMiss).map(({ id }) => id) : []);
   const isStruck = ofLoad.some(({ state }) => state !== 'idle');
   const scheduled = isStruck ? ofLoad.filter(({ id, state }) => state !== 'idle' || !mayBeIdle.has(id)) : ofLoad;

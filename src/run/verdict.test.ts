@@ -89,6 +89,15 @@ describe('a vacuous run', () => {
     expect(check({ faultsDrawn: undefined }, 'in-force')).toBe('unknown');
   });
 
+  it('is not one whose added maintenance failed under the faults that were aimed at it', () => {
+    const check = (ids: string[]) => {
+      const faults = ['f1', ...ids].map((id) => ({ id, kind: 'kill', target: 'one', when: { atMs: 0 } }) as const);
+      const reports = [fault('in-force'), ...ids.map((id) => fault('idle', id))];
+      return checkVacuity({ ...plan, faults, faultsDrawn: true }, reports, covered(50, 100)).verdict;
+    };
+    expect([check(['f1-task', 'f2-task']), check(['f2', 'f3'])]).toEqual(['valid', 'unknown']);
+  });
+
   // Where a directed plan stops all service, what is open when it stops may be all that the clients do until it is back.
   it.each(['ack-before-fsync', 'commit-previous-term'])('is not that of the plan %s in which every client waited', (name) => {
     const directed = { ...plan, limits: { ...plan.limits, ...directedEntry('raft', name, name).limits } };
