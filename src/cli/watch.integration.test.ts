@@ -8,6 +8,12 @@ import { makeFolder, runBuilt } from './test-cli.ts';
 const folder = makeFolder();
 afterAll(() => folder.remove());
 
+it.skipIf(!hasProgram('etcd'))('is accepted by doctor', async () => {
+  const { code, stdout } = await runBuilt(folder.path, 'doctor', '--system', 'etcd', '--workload', 'watch', '--nodes', '1');
+  expect(code, stdout).toBe(0);
+  expect(stdout).toMatch(/^ok +the data has survived the kill$/m);
+});
+
 it.each(
   [
     // Without deletes, which a compaction may hide from a watch.

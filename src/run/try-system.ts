@@ -304,8 +304,12 @@ class Trial {
   }
 
   #readOf(key: string | undefined): Operation | undefined {
-    const [f] = Object.entries(this.#expansion.workload.operations).find(([, { readOnly }]) => readOnly === true) ?? [];
-    return f === undefined || key === undefined ? undefined : { f, key, value: null, readOnly: true };
+    const { workload, plan } = this.#expansion;
+    if (key === undefined) return undefined;
+    const reads = Object.entries(workload.operations).filter(([, { readOnly }]) => readOnly === true);
+    const [f] = reads.find(([name, { value }], i) => value === undefined && (i === 0 || name in plan.workload.mix)) ?? [];
+    // A read that takes an argument, like a watch, gets that of a final read.
+    return f === undefined ? finalOperations(workload, [key]).find(({ readOnly }) => readOnly) : { f, key, value: null, readOnly: true };
   }
 
   /** Retries and redirects as in a run. Returns the answer, or why there is none. */
