@@ -11,7 +11,7 @@ const clocks: FaultFamily = {
     proof:
       'The simulation reports that the clock was set. A real process reads the clock through the library that changes it, or, in Go, through the patched vDSO.',
     cannotSee:
-      'Errors in code that only measures short times with the clock of its own node. On real processes only the time of day changes, and only for programs that ask the C library of this machine for it, or are in Go on x86-64. A Go program that starts during the fault has the right time for its first 50 ms. The simulated clock of a protocol over Env never goes back: if it is set back it stands still, and if it was ahead it stays ahead after the fault.',
+      'Errors in code that only measures short times with the clock of its own node. On real processes only the time of day changes, and only for programs that ask the C library of this machine for it, or are in Go on x86-64. A Go program that starts during the fault has the right time for about 50 ms, and longer on a busy machine. The simulated clock of a protocol over Env never goes back: if it is set back it stands still, and if it was ahead it stays ahead after the fault.',
     from: "Jepsen's bump and strobe (jepsen.nemesis.time); the simulated clocks of FoundationDB and TigerBeetle (offset, drift, step).",
   },
 };
