@@ -1,5 +1,6 @@
 import type { Cluster, DiskEffect, PowerCutLoss } from '../cluster/index.ts';
 import {
+  type Clock,
   type ClockRule,
   type Done,
   defined,
@@ -90,29 +91,38 @@ export function createNodeFault(
 
 /**
  * Restarts these groups of nodes in an orderly way, one after the other. If the fault ends earlier, the others are not restarted. With
- * `settings`, the nodes have these until the fault ends, which restarts them again. A lasting change reaches all groups, and stays.
+ * `settings`, the nodes have these until the fault ends, which restarts them again. A lasting change reaches all groups, and stays;
+ * its proof has the times of `clock`.
  */
 export function createRestartFault(
   id: string,
   groups: readonly (readonly NodeId[])[],
   keeper: NodeKeeper,
-  { settings, isLasting = false }: { readonly settings?: JsonObject; readonly isLasting?: boolean } = {},
+  { settings, lasting }: { readonly settings?: JsonObject; readonly lasting?: { readonly clock: Clock } } = {},
 ): ActiveFault {
   const strikes = new Map<NodeId, Strike>();
   const boots: Record<NodeId, number> = {};
   const left = [...groups];
+  const isLasting = lasting !== undefined;
+  const now = (): Ms => roundMs(lasting?.clock.now() ?? 0);
+  const givenAtMs: Record<NodeId, Ms> = {};
+  let completedAtMs: Ms | undefined;
   let isRestarting = false;
   let ended: (() => void) | undefined;
 
   function restartNext(): void {
     const nodes = left.shift();
     isRestarting = nodes !== undefined;
-    if (nodes === undefined) return ended?.();
+    if (nodes === undefined) {
+      completedAtMs = now();
+      return ended?.();
+    }
     for (const node of nodes) keeper.onceStarted(node, (boot) => (boots[node] = boot));
-    keeper.restart(id, nodes, settings ?? {}, (struck) => {
+    const restarted = (struck: Strikes): void => {
       for (const [node, strike] of struck) strikes.set(node, strike);
       restartNext();
-    });
+    };
+    keeper.restart(id, nodes, settings ?? {}, restarted, (node) => (givenAtMs[node] = now()));
   }
 
   /** Gives the nodes their own settings back, one after the other. */
@@ -131,7 +141,12 @@ export function createRestartFault(
       ended = () => restore(settings === undefined || isLasting ? [] : [...strikes.keys()], done);
       if (!isRestarting) ended();
     },
-    proof: () => proveStrikes(strikes, { restarted: inForce(strikes), boots: { ...boots }, ...defined({ settings }) }),
+    proof() {
+      const times = isLasting ? { givenAtMs: { ...givenAtMs }, ...defined({ completedAtMs }) } : {};
+      const proof = proveStrikes(strikes, { restarted: inForce(strikes), boots: { ...boots }, ...defined({ settings }), ...times });
+      // A node that was already down gets a lasting change at its next start.
+      return isLasting && proof.state === 'merged' && strikes.size > 0 ? { ...proof, state: 'in-force' } : proof;
+    },
   };
 }
 

@@ -20,9 +20,15 @@ export interface NodeKeeper {
   kill(fault: string, nodes: readonly NodeId[], done: (strikes: Strikes) => void, whileDown?: (node: NodeId, done: Done) => void): void;
   /**
    * Stops the node in an orderly way, and calls `done` when it runs again, unless another fault holds it down. `settings` are added to the
-   * node's own until this fault restarts it again.
+   * node's own until this fault restarts it again. `isDown` is called for each node before anything can start it.
    */
-  restart(fault: string, nodes: readonly NodeId[], settings: JsonObject, done: (strikes: Strikes) => void): void;
+  restart(
+    fault: string,
+    nodes: readonly NodeId[],
+    settings: JsonObject,
+    done: (strikes: Strikes) => void,
+    isDown?: (node: NodeId) => void,
+  ): void;
   pause(fault: string, nodes: readonly NodeId[], done: (strikes: Strikes) => void): void;
   powerCut(fault: string, nodes: readonly NodeId[], done: (strikes: Strikes, loss: PowerCutLoss) => void): void;
   /** Makes disk calls of these nodes fail. They go on until they end by themselves. The fault removes the rule before its `release`. */
@@ -64,9 +70,13 @@ export function createNodeKeeper(
 
   return {
     kill: (fault, targets, done, whileDown) => strikeEach(targets, 'downBy', cluster.kill, fault, done, whileDown),
-    restart(fault, targets, settings, done) {
+    restart(fault, targets, settings, done, isDown) {
       for (const node of targets) stateOf(node).settings.set(fault, settings);
-      strikeEach(targets, 'downBy', cluster.stop, fault, (strikes) => release(fault, () => done(strikes)));
+      const whileDown = (node: NodeId, next: Done): void => {
+        isDown?.(node);
+        next();
+      };
+      strikeEach(targets, 'downBy', cluster.stop, fault, (strikes) => release(fault, () => done(strikes)), whileDown);
     },
     pause: (fault, targets, done) => strikeEach(targets, 'pausedBy', cluster.pause, fault, done),
     powerCut,

@@ -14,6 +14,7 @@ import {
   isClientEvent,
   isJsonObject,
   type Json,
+  type Ms,
   type Plan,
   sameJson,
   type Workload,
@@ -21,6 +22,7 @@ import {
 import { isAddedTask } from '../nemesis/index.ts';
 import { provesNothing } from '../report/index.ts';
 import { whyNodesUntested } from './node-reach.ts';
+import { whyUpgradeUntested } from './upgrades.ts';
 
 /** A checker that belongs to every run, in addition to those of its plan. It cannot be named in a plan or left out of a run. */
 export interface BuiltInCheck {
@@ -111,6 +113,7 @@ export function checkLiveness(liveness: CheckerResult, history: readonly History
  * - Too few operations succeeded while faults were in force, or none in the safety phase. Later ones (probes, final reads) say nothing
  *   about the load.
  * - No client reached a running node during most of the faults.
+ * - Nothing was changed after an upgrade.
  * - Nothing was changed, or no client saw a change: if each read finds nothing, nearly every order explains it.
  *
  * A vacuous run is `unknown`, never a pass. The stops of the core phase come after the load: they can be missing, but their traffic is not
@@ -119,7 +122,7 @@ export function checkLiveness(liveness: CheckerResult, history: readonly History
 export function checkVacuity(
   plan: Plan,
   faults: readonly FaultReport[],
-  { okDuringFaults, okInSafety, okChanges, sights, canSee = true }: Coverage,
+  { okDuringFaults, okInSafety, okChanges, sights, canSee = true, lastChangeMs = 0 }: Coverage,
   unavailable = false,
   history: readonly HistoryEvent[] = [],
 ): CheckerResult {
@@ -147,6 +150,7 @@ export function checkVacuity(
     const untested = history.length === 0 ? undefined : whyNodesUntested(plan, faults, history);
     if (untested !== undefined) reasons.push(untested);
   }
+  reasons.push(...[whyUpgradeUntested(faults, lastChangeMs) ?? []].flat());
   const counts = { faults: faults.length, missing: missing.length, idle: idle.length, okDuringFaults };
   if (reasons.length === 0) return { verdict: 'valid', findings: [], counts };
   return { verdict: 'unknown', reason: `${provesNothing}${reasons.join('; ')}`, findings: [], counts };
@@ -158,6 +162,8 @@ interface Coverage {
   readonly okInSafety: number;
   /** Operations that may change something and succeeded, in all phases. */
   readonly okChanges: number;
+  /** When the last of these began. */
+  readonly lastChangeMs?: Ms;
   /** Operations, in all phases, that showed their client a value which some client had written. */
   readonly sights: number;
   /**
@@ -176,14 +182,15 @@ export class FaultCoverage implements Coverage {
   readonly #inForce = new Set<string>();
   readonly #ofSafety = new Set<number>();
   readonly #duringFault = new Set<number>();
-  /** The argument of each open operation, by process. A completion may have the answer in its place. */
-  readonly #arguments = new Map<number, Json>();
+  /** The invocation of each open operation, by process. A completion may have the answer in place of the argument. */
+  readonly #invocations = new Map<number, ClientEvent>();
   #safetyOver = false;
   readonly #operations: Workload['operations'] | undefined;
   readonly canSee: boolean;
   okDuringFaults = 0;
   okInSafety = 0;
   okChanges = 0;
+  lastChangeMs = 0;
   sights = 0;
 
   /** `operations`: those of the workload. Absent: only read-only operations return a value. */
@@ -203,19 +210,22 @@ export class FaultCoverage implements Coverage {
       return;
     }
     if (event.type === 'invoke') {
-      this.#arguments.set(event.process, event.value);
+      this.#invocations.set(event.process, event);
       if (this.#safetyOver) this.#ofSafety.delete(event.process);
       else this.#ofSafety.add(event.process);
       if (this.#inForce.size > 0 && !this.#safetyOver) this.#duringFault.add(event.process);
       else this.#duringFault.delete(event.process);
       return;
     }
-    const argument = this.#arguments.get(event.process) ?? null;
-    this.#arguments.delete(event.process);
+    const { value: argument = null, time = 0 } = this.#invocations.get(event.process) ?? {};
+    this.#invocations.delete(event.process);
     if (this.#shows(event, argument)) this.sights += 1;
     // If no operation returns a value, a refusal that names what was in the way counts as an answer.
     if (event.type !== 'ok' && (this.canSee || event.seen === undefined)) return;
-    if (!this.#isReadOnly(event.f, argument)) this.okChanges += 1;
+    if (!this.#isReadOnly(event.f, argument)) {
+      this.okChanges += 1;
+      this.lastChangeMs = Math.max(this.lastChangeMs, time / 1e6);
+    }
     if (this.#ofSafety.has(event.process)) this.okInSafety += 1;
     if (this.#duringFault.has(event.process)) this.okDuringFaults += 1;
   }

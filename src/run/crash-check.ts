@@ -20,6 +20,7 @@ import {
 } from '../core/index.ts';
 import { describeFailedNode } from '../findings/index.ts';
 import { describeRemovedFrom, formatSeconds } from '../report/index.ts';
+import { upgradesIn } from './upgrades.ts';
 
 /** The faults that may leave files which a node cannot read. */
 const changingFiles: readonly FaultKind[] = [
@@ -45,7 +46,7 @@ export function checkCrashes(
   const findings = deaths.map((death): Finding => {
     const { node, boot, how, lastLines, logFile } = death;
     const died = eventOf(death, history);
-    const binary = newBinaryOf(death, faults, (died?.time ?? 0) / 1e6);
+    const binary = upgradesIn(faults).findLast(({ givenAtMs }) => (givenAtMs[node] ?? Infinity) < (died?.time ?? 0) / 1e6)?.binary;
     const what =
       binary === undefined
         ? describeExit(how)
@@ -84,16 +85,6 @@ function blamed(node: NodeId, faults: readonly FaultReport[]): string {
 /** A program that cannot read its files says so first, and sidecars may write after it. */
 function isComplaint(line: string): boolean {
   return /\b(?:error|fatal|can't|cannot|unsupported|incompatible)\b/i.test(line) && !/\bwarn/i.test(line);
-}
-
-/** The binary that a restart had given the node. `boots` has the first boot on it that became ready. */
-function newBinaryOf({ node, boot, isStarting }: NodeDeath, faults: readonly FaultReport[], atMs: Ms): string | undefined {
-  const binaries = faults.flatMap(({ kind, beganAtMs = atMs, effect }) => {
-    const { settings, boots, restarted = [] } = Object(effect);
-    const hasIt = boots?.[node] === undefined ? isStarting === true && restarted.includes(node) : boots[node] <= boot;
-    return kind === 'restart' && beganAtMs < atMs && hasIt ? (settings?.binary ?? []) : [];
-  });
-  return binaries.at(-1);
 }
 
 function eventOf({ node, boot }: NodeDeath, history: readonly HistoryEvent[]): HistoryEvent | undefined {

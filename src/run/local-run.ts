@@ -50,6 +50,7 @@ import {
 import { RunRecord } from './run-record.ts';
 import { type NodeEnvironment, Secrets } from './secrets.ts';
 import { isLivenessFinding, starvationOf, withoutLivenessFindings } from './shared-machine.ts';
+import { describeUpgrades } from './upgrades.ts';
 
 export interface RunProgress extends PhaseProgress {
   readonly ok: number;
@@ -169,10 +170,12 @@ class LocalRun {
     const starvation = starved === undefined ? undefined : starvationOf(this.#cpu, history);
     if (starvation !== undefined) starved?.(starvation);
     const results = this.#record.results(outcome);
+    const { config } = this.#options.plan.system;
+    const upgrades = await describeUpgrades(outcome.faults, (binary) => readVersion(this.#system.system, { ...config, binary }));
     const checked = {
       outcome: {
         ...outcome,
-        remarks: [remark ?? [], outcome.remarks, cluster?.remarks() ?? [], variablesRemark(this.#options.plan)].flat(),
+        remarks: [remark ?? [], upgrades, outcome.remarks, cluster?.remarks() ?? [], variablesRemark(this.#options.plan)].flat(),
         ...defined({ broken: outcome.broken ?? closeError }),
       },
       results: {

@@ -31,6 +31,7 @@ import { NodeWatch, type NodeWatchOptions } from './node-watch.ts';
 import { awaitRecovery } from './recovery.ts';
 import { startNodes } from './start-nodes.ts';
 import { catchingUncaught } from './uncaught.ts';
+import { loadOwedMs, UPGRADE_OVERTIME_MAX_MS } from './upgrades.ts';
 
 export interface RunPhasesOptions extends NodeWatchOptions {
   /** Receives messages from clients to the person who configured them. */
@@ -233,7 +234,15 @@ class Phases implements RunPhases {
     this.#safetyEndsAt = cluster.clock.now() + plan.phases.safetyMs;
     this.#nemesis.begin();
     for (const thread of this.#threads) thread.start();
-    cluster.clock.timer(plan.phases.safetyMs, () => this.#endSafety());
+    cluster.clock.timer(plan.phases.safetyMs, () => this.#endLoad());
+  }
+
+  #endLoad(overtimeMs: Ms = 0): void {
+    const { plan, cluster } = this.#options;
+    const nowMs = cluster.clock.now();
+    const owedMs = Math.min(loadOwedMs(plan, this.#nemesis.reports, nowMs), UPGRADE_OVERTIME_MAX_MS - overtimeMs);
+    if (owedMs <= 0 || this.#over) return this.#endSafety();
+    cluster.clock.timer(owedMs, () => this.#endLoad(overtimeMs + owedMs));
   }
 
   #endSafety(): void {
