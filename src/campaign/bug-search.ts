@@ -108,7 +108,7 @@ async function runUntilFound(plans: Iterable<Expansion>, signal: AbortSignal, op
   };
   signal.addEventListener('abort', stop);
   const { summary } = await runCampaign({
-    ...{ runs: [next.value], more, jobs: clusters, root, stopOnViolation: true },
+    ...{ runs: [next.value], more, jobs: clusters, root, stopOnViolation: true, keepsLatest: true },
     observer: {
       ...{ started: () => {}, found: () => {}, failed: () => {}, interrupted: () => signal.aborted },
       running({ number }, control) {

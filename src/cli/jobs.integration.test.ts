@@ -163,6 +163,17 @@ it('--stop-on-violation ends the other runs', async () => {
   expect(runs).toMatchObject([{ outcome: 'violation' }, {}]);
 });
 
+it('`bugs run` finds a bug on two clusters at one time, and leaves the link to the latest run alone', async () => {
+  const cwd = project({});
+  await start(cwd, '--seed 1').ended;
+  const before = readlinkSync(latestRun(cwd));
+  const search = ['bugs', 'run', 'stale-read', '--world', 'local', '--jobs', '2', '--seconds', '240'];
+  const { code, stdout, stderr } = await startCli(cwd, search).ended;
+  expect(code, stdout + stderr).toBe(0);
+  expect(stdout).toContain('1 of 1 bug found');
+  expect(readlinkSync(latestRun(cwd))).toBe(before);
+});
+
 describe('--budget', () => {
   const simulated = 'run --world simulated --nodes 3 --time-limit 2s --rate 50 --nemesis none'.split(' ');
 
