@@ -66,7 +66,8 @@ describe.skipIf(missing !== undefined)('a run on FUSE disks', () => {
     const nemesis = { faults: ['defragmentation', 'full-disk'], interval: '800ms', duration: '600ms' };
     const { cwd, args } = prepare({ system: 'etcd', nemesis, config: { heartbeatMs: 10, electionMs: 100 } });
     const { stdout, stderr } = await runUntil(cwd, args, () => /panic: runtime error.*start \d/s.test(read(cwd, 'logs/n1.log')));
-    expect(read(cwd, 'logs/n1.log')).toMatch(/failed to defragment.*no space left/);
+    // The panic may come before etcd has logged why the defragmentation failed.
+    expect(read(cwd, 'logs/n1.log')).toMatch(/starting defragment(?:(?!finished defragment|--- n1, start).)*panic: runtime error/s);
     expect(JSON.parse(read(cwd, 'verdict.json')).results.crashes, stdout + stderr).toMatchObject({
       findings: expect.arrayContaining([expect.objectContaining({ message: expect.stringContaining('nil pointer dereference') })]),
     });
