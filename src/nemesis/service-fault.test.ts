@@ -42,11 +42,11 @@ describe('a fault that nodes begin and end on request', () => {
     const world = createTestWorld(['n1']);
     const { clock } = world.cluster;
     const context = { clock, nodes: ['n1'], doomed: [], leader: () => undefined, failed: () => {} };
-    const stateAfter = (code: string, ending: object = { end }, isDisturbed = false): string => {
+    const stateAfter = (code: string, ending: object = { end }, mayFail = false): string => {
       const error = new FaultlineError(code, 'not now');
       const fault = createServiceFault('f1 (stale)', { begin, ...ending }, ['n1'], {
         ...context,
-        isDisturbed: () => isDisturbed,
+        mayFail: () => mayFail,
         cluster: { ...world.cluster, ask: (_node, _probe, done) => done(error) },
       });
       fault.begin(() => {});

@@ -37,8 +37,8 @@ export interface ServiceFaultContext {
   leader(service?: string): NodeId | undefined;
   /** Ends the run because a fault stays in force: the rest of the run would prove nothing. */
   failed(error: Error): void;
-  /** Whether another fault is at work, or a node is not up. */
-  isDisturbed?(): boolean;
+  /** Whether the plan has aimed another fault at this request, and so expects it to fail. */
+  mayFail?(): boolean;
 }
 
 /**
@@ -75,12 +75,12 @@ export function createServiceFault(
 
   /**
    * Whether the system could not do this now, so the fault is not to blame. There may be no leader for some time. A slow node may still do
-   * what it was asked for, and another fault may make it fail; this is no problem if nothing has to be undone.
+   * what it was asked for, and a fault that is aimed at it may make it fail; this is no problem if nothing has to be undone.
    */
   function hadNoEffect(error: Error): boolean {
     const code = codeOf(error);
     if (isByLeader(begin)) return code !== mistaken;
-    return code === refusedNow || (end === undefined && (code === tooLate || context.isDisturbed?.() === true));
+    return code === refusedNow || (end === undefined && (code === tooLate || context.mayFail?.() === true));
   }
 
   function endOn(node: NodeId, done: () => void): void {

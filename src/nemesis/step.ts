@@ -15,6 +15,7 @@ import {
 } from '../core/index.ts';
 import type { Proof } from './active-fault.ts';
 import { beginAbsence, type LeaderAbsence, type Leadership, withLeaderProof } from './leadership.ts';
+import { isAddedTask } from './maintenance.ts';
 import { type ResolveContext, type ResolvedStep, resolveStep } from './resolve-step.ts';
 import type { SeenOperations } from './seen-operations.ts';
 import { onAnyNode } from './targets.ts';
@@ -183,8 +184,9 @@ export class Step {
   }
 
   #tryResolve(requested: FaultStep = this.#step): void {
-    const isDisturbed = (): boolean => this.#context.disturbed(this.id);
-    const resolution = resolveStep(requested, this.#order, { ...this.#context, setOffBy: this.#setOffBy, isDisturbed });
+    const isAdded = this.#context.endOfDrawn !== undefined && isAddedTask(this.#step);
+    const mayFail = (): boolean => isAdded && this.#context.disturbed(this.id);
+    const resolution = resolveStep(requested, this.#order, { ...this.#context, setOffBy: this.#setOffBy, mayFail });
     if ('waitsFor' in resolution) this.#waitsFor = resolution.waitsFor;
     else if ('impossible' in resolution) this.#miss(resolution.impossible);
     else if (this.#context.seenOperations?.isAwaitedBy(this.id) === true) this.#awaitOperation(resolution, this.#context.seenOperations);
