@@ -91,20 +91,17 @@ export function createNodeFault(
 
 /**
  * Restarts these groups of nodes in an orderly way, one after the other. If the fault ends earlier, the others are not restarted. With
- * `settings`, the nodes have these until the fault ends, which restarts them again. A lasting change reaches all groups, and stays;
- * its proof has the times of `clock`.
+ * `settings`, the nodes have these until the fault ends, which restarts them again. A lasting change reaches all groups, and stays.
  */
 export function createRestartFault(
   id: string,
   groups: readonly (readonly NodeId[])[],
-  keeper: NodeKeeper,
-  { settings, lasting }: { readonly settings?: JsonObject; readonly lasting?: { readonly clock: Clock } } = {},
+  { keeper, clock }: { readonly keeper: NodeKeeper; readonly clock: Clock },
+  { settings, isLasting = false }: { readonly settings?: JsonObject; readonly isLasting?: boolean } = {},
 ): ActiveFault {
   const strikes = new Map<NodeId, Strike>();
   const boots: Record<NodeId, number> = {};
   const left = [...groups];
-  const isLasting = lasting !== undefined;
-  const now = (): Ms => roundMs(lasting?.clock.now() ?? 0);
   const givenAtMs: Record<NodeId, Ms> = {};
   let completedAtMs: Ms | undefined;
   let isRestarting = false;
@@ -114,7 +111,7 @@ export function createRestartFault(
     const nodes = left.shift();
     isRestarting = nodes !== undefined;
     if (nodes === undefined) {
-      completedAtMs = now();
+      completedAtMs = roundMs(clock.now());
       return ended?.();
     }
     for (const node of nodes) keeper.onceStarted(node, (boot) => (boots[node] = boot));
@@ -122,7 +119,10 @@ export function createRestartFault(
       for (const [node, strike] of struck) strikes.set(node, strike);
       restartNext();
     };
-    keeper.restart(id, nodes, settings ?? {}, restarted, (node) => (givenAtMs[node] = now()));
+    keeper.restart(id, nodes, settings ?? {}, restarted, (node, done) => {
+      givenAtMs[node] = roundMs(clock.now());
+      done();
+    });
   }
 
   /** Gives the nodes their own settings back, one after the other. */

@@ -6,7 +6,7 @@ import { drawItem, drawnFaultsMax, drawUnit, type FaultStep, faultKindOf, type M
 import { isControl } from './cluster-fault.ts';
 import { instantMs, type ScheduleRequest } from './schedule.ts';
 import { isByLeader } from './service-fault.ts';
-import { referencesIn } from './targets.ts';
+import { referredSteps } from './targets.ts';
 
 const TASK_SUFFIX = '-task';
 const AIMED_SHARE = 0.5;
@@ -20,7 +20,7 @@ export function withMaintenance(
 ): readonly FaultStep[] {
   const tasks = randomFaults.filter((name) => support?.isSimulated === false && isTask(support.faults[name]));
   if (tasks.length === 0) return steps;
-  const referred = new Set([...referencesIn(steps), ...steps.map(({ when }) => when.after)]);
+  const referred = referredSteps(steps);
   const aimed = steps
     .filter((step) => canMeetTask(step) && !referred.has(step.id) && drawUnit(seed, 'maintenance', step.id) < AIMED_SHARE)
     .slice(0, Math.max(0, drawnFaultsMax - steps.length));
@@ -44,7 +44,7 @@ function canMeetTask(step: FaultStep): boolean {
   return (acts?.on === 'processes' || acts?.on === 'disks') && damagesDisk !== true && isOneNode && 'atMs' in step.when;
 }
 
-/** The task begins on a disk that is already full or slow. Other faults interrupt it, and still end when they were drawn to. */
+/** A full or slow disk comes before its task. Any other fault comes after it, and is shortened so that it ends at the same time. */
 function paired(step: FaultStep, kind: string, seed: number): FaultStep[] {
   const { id, forMs = instantMs } = step;
   const task = { id: `${id}${TASK_SUFFIX}`, kind, forMs: Math.min(instantMs, Math.ceil(forMs / 2)) };

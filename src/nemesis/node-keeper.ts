@@ -20,14 +20,14 @@ export interface NodeKeeper {
   kill(fault: string, nodes: readonly NodeId[], done: (strikes: Strikes) => void, whileDown?: (node: NodeId, done: Done) => void): void;
   /**
    * Stops the node in an orderly way, and calls `done` when it runs again, unless another fault holds it down. `settings` are added to the
-   * node's own until this fault restarts it again. `isDown` is called for each node before anything can start it.
+   * node's own until this fault restarts it again. `whileDown`: as for `kill`.
    */
   restart(
     fault: string,
     nodes: readonly NodeId[],
     settings: JsonObject,
     done: (strikes: Strikes) => void,
-    isDown?: (node: NodeId) => void,
+    whileDown?: (node: NodeId, done: Done) => void,
   ): void;
   pause(fault: string, nodes: readonly NodeId[], done: (strikes: Strikes) => void): void;
   powerCut(fault: string, nodes: readonly NodeId[], done: (strikes: Strikes, loss: PowerCutLoss) => void): void;
@@ -70,12 +70,8 @@ export function createNodeKeeper(
 
   return {
     kill: (fault, targets, done, whileDown) => strikeEach(targets, 'downBy', cluster.kill, fault, done, whileDown),
-    restart(fault, targets, settings, done, isDown) {
+    restart(fault, targets, settings, done, whileDown) {
       for (const node of targets) stateOf(node).settings.set(fault, settings);
-      const whileDown = (node: NodeId, next: Done): void => {
-        isDown?.(node);
-        next();
-      };
       strikeEach(targets, 'downBy', cluster.stop, fault, (strikes) => release(fault, () => done(strikes)), whileDown);
     },
     pause: (fault, targets, done) => strikeEach(targets, 'pausedBy', cluster.pause, fault, done),

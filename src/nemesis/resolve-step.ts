@@ -74,7 +74,7 @@ function createOnNodes(step: NodeStep, order: number, struck: readonly NodeId[],
       if (how !== 'restart') return createNodeFault(step.id, { ...acts, how }, struck, keeper, disks);
       const { binary, allAtOnce } = step as NodeStep & { kind: 'restart' };
       const turns = allAtOnce === true ? [struck] : drawOrder(struck, context.seed, 'restart', step.id).map((node) => [node]);
-      return createRestartFault(step.id, turns, keeper, binary === undefined ? undefined : { settings: { binary }, lasting: context });
+      return createRestartFault(step.id, turns, context, binary === undefined ? undefined : { settings: { binary }, isLasting: true });
     }
     case 'clocks':
       return createClockFault(step.id, acts.rule(step), struck, clocks, disks);
@@ -92,7 +92,7 @@ function createOnNodes(step: NodeStep, order: number, struck: readonly NodeId[],
         return createRestartFault(
           step.id,
           struck.map((node) => [node]),
-          keeper,
+          context,
           { settings: begin.restartWith },
         );
       const { id, kind } = step;

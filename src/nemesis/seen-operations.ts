@@ -4,7 +4,7 @@
  */
 import type { FileWatches } from '../cluster/index.ts';
 import { drawUnit, type Ms, type NodeId, type OperationClass, type Plan } from '../core/index.ts';
-import { referencesIn } from './targets.ts';
+import { referredSteps } from './targets.ts';
 import { type Cause, causeOf } from './trigger.ts';
 
 const WAIT_PROBABILITY = 0.5;
@@ -21,7 +21,7 @@ export interface SeenOperations {
 export function createSeenOperations({ seed, faults, faultsDrawn }: Plan, files: FileWatches | undefined): SeenOperations | undefined {
   if (faultsDrawn !== true || files === undefined) return undefined;
   // A step that others refer to begins on time, or they could come too late for the phase.
-  const referred = new Set([...referencesIn(faults), ...faults.flatMap(({ when, until }) => [when.after, until?.after])]);
+  const referred = referredSteps(faults);
   const waiting = faults
     .filter(({ kind, when, forMs }) => (kind === 'kill' || kind === 'power-cut') && 'atMs' in when && forMs !== undefined)
     .filter(({ id }) => !referred.has(id) && drawUnit(seed, 'awaits-operation', id) < WAIT_PROBABILITY);

@@ -112,6 +112,11 @@ export function referencesIn(value: unknown): string[] {
   return typeof value === 'object' && value !== null ? Object.values(value).flatMap(referencesIn) : [];
 }
 
+/** The ids of the steps on which another step's target or time depends. */
+export function referredSteps(steps: readonly FaultStep[]): ReadonlySet<string | undefined> {
+  return new Set([...referencesIn(steps), ...steps.flatMap(({ when, until }) => [when.after, until?.after])]);
+}
+
 export function resolveReference({ step, others }: Reference, context: Pick<TargetContext, 'nodes' | 'resolved'>): Resolution<NodeId> {
   const struck = context.resolved(step);
   if (struck === undefined) return { waitsFor: `step ${step} to begin` };

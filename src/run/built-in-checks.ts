@@ -129,7 +129,8 @@ export function checkVacuity(
   const reasons: string[] = [];
   const missing = faults.filter((fault) => fault.state === 'missing');
   const ofLoad = faults.filter(({ ofCore }) => ofCore !== true);
-  // A drawn fault may strike a type of message that is never sent meanwhile, or a disk that is damaged already. An added task is meant to be disturbed.
+  // A drawn fault may strike a type of message that is never sent meanwhile, or a disk that is damaged already.
+  // Maintenance that the plan has added may fail under the fault beside it.
   const mayMiss = (step: FaultStep): boolean => 'match' in step || faultKindOf(step.kind)?.damagesDisk === true || isAddedTask(step);
   const mayBeIdle = new Set(plan.faultsDrawn === true ? plan.faults.filter(mayMiss).map(({ id }) => id) : []);
   const isStruck = ofLoad.some(({ state }) => state !== 'idle');
@@ -150,7 +151,8 @@ export function checkVacuity(
     const untested = history.length === 0 ? undefined : whyNodesUntested(plan, faults, history);
     if (untested !== undefined) reasons.push(untested);
   }
-  reasons.push(...[whyUpgradeUntested(faults, lastChangeMs) ?? []].flat());
+  const unusedUpgrade = whyUpgradeUntested(faults, lastChangeMs);
+  if (unusedUpgrade !== undefined) reasons.push(unusedUpgrade);
   const counts = { faults: faults.length, missing: missing.length, idle: idle.length, okDuringFaults };
   if (reasons.length === 0) return { verdict: 'valid', findings: [], counts };
   return { verdict: 'unknown', reason: `${provesNothing}${reasons.join('; ')}`, findings: [], counts };

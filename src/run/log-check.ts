@@ -133,7 +133,7 @@ function isQuotedIn(text: string, lastLine: string): boolean {
   return line !== '' && text.startsWith(line);
 }
 
-/** No program means to end like this. */
+/** The use of invalid memory, which is never a deliberate stop. */
 const memoryError = /^panic: runtime error: |\bSIGSEGV\b|\bsignal:? 11\b|Segmentation fault|AddressSanitizer/;
 
 /**

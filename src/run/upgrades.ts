@@ -7,7 +7,7 @@ export interface Upgrade {
   readonly binary: string;
   /** Every start of the node after this time used the binary. */
   readonly givenAtMs: Readonly<Record<NodeId, Ms>>;
-  /** When each node had been restarted, or was held down by another fault. */
+  /** When the last node was back. A node that another fault holds down is not waited for. */
   readonly completedAtMs: Ms | undefined;
 }
 
