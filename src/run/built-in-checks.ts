@@ -37,7 +37,7 @@ export const builtInChecks: readonly BuiltInCheck[] = [
     description: 'Enough happened to prove something: every fault was in force, and operations succeeded meanwhile.',
     about: {
       property:
-        'Every fault was in force, as its proof shows; at most half of them had no effect; enough operations succeeded while faults were in force (`minOkDuringFaults`), and at least one in the safety phase; clients reached every running node during at least half of the faults (`maxUnreachedNodes`); something was changed, and somebody saw a value that was written.',
+        'Every fault was in force, as its proof shows; at most half of them had no effect, not counting maintenance that a random plan has added beside a fault; enough operations succeeded while faults were in force (`minOkDuringFaults`), and at least one in the safety phase; clients reached every running node during at least half of the faults (`maxUnreachedNodes`); something was changed, also after each upgrade, and somebody saw a value that was written.',
       broken: 'A run that proves nothing is never a pass: the verdict is `unknown`, with the reason, and the run is inconclusive.',
       cannotSee:
         'Whether the faults were the ones that matter. Where service was impossible in theory (too many disks lost for a majority), fewer operations are required.',
