@@ -84,24 +84,25 @@ describe.skipIf(!programs.redis)('Redis with Sentinel, an unmodified program', (
       runBuilt(folder.path, 'run', ...args, '--seed', '1', '--results', `${workload}-${name}`, '--reporter', 'json');
     // Four clusters share the machine, and their speed is not what is tested.
     const limits = { minOkDuringFaults: 5 };
-    const written = (name: string, timeLimit: string, fault: object, config = {}) => {
+    const written = (name: string, timeLimit: string, fault: object, more = {}) => {
       const own = {
         name,
         ...suite,
-        config,
         workload,
         nodes: 3,
         timeLimit,
         settle: '3s',
         limits,
+        ...more,
         nemesis: { schedule: [{ at: '1s', ...fault }] },
       };
       writeFileSync(join(folder.path, `${workload}-${name}.yaml`), JSON.stringify(own));
       return `${workload}-${name}.yaml`;
     };
+    // On a busy machine, Sentinel would replace a primary that is only slow, and a dequeue that timed out would leave the result open.
+    const patient = { config: { downAfterMs: 15_000 }, attemptTimeout: '15s', operationTimeout: '15s' };
     const [kept, cut] = await Promise.all([
-      // On a busy machine, Sentinel would replace a primary that is only slow.
-      run('kept', written('kept', '4s', { kind: 'kill', target: 'follower', for: '500ms' }, { downAfterMs: 15_000 })),
+      run('kept', written('kept', '4s', { kind: 'kill', target: 'follower', for: '500ms' }, patient)),
       run('cut', written('cut', '10s', { kind: 'partition', shape: 'isolate', target: 'leader', for: '8s' })),
     ]);
     expect(kept, kept.stdout + kept.stderr).toMatchObject({ code: 0 });
