@@ -110,7 +110,7 @@ export const nats: System = defineSystem({
   readStatus(body) {
     if (!isJsonObject(body)) return undefined;
     const leads = body['leads'] === true;
-    return { role: leads ? 'leader' : 'follower', leads };
+    return { role: leads ? 'leader' : 'follower', leads, ...(body['disabled'] === true && { halted: true }) };
   },
   whoServes: majority,
   tolerates: (kind) => kind !== 'bit-rot',
@@ -212,6 +212,8 @@ function haveReplicasConverged(bodies: ReadonlyMap<NodeId, Json | undefined>): b
 
 /** Whether the node leads the stream of the bucket, what it has stored of it, and which other replicas it knows. */
 function streamIn(report: Json, node: NodeId): JsonObject {
+  // A server whose disk is full disables JetStream until its next start.
+  if (isJsonObject(report) && report['disabled'] === true) return { leads: false, state: null, disabled: true };
   const accounts = isJsonObject(report) && Array.isArray(report['account_details']) ? report['account_details'] : [];
   const streams = accounts.flatMap((account) =>
     isJsonObject(account) && Array.isArray(account['stream_detail']) ? account['stream_detail'] : [],

@@ -91,7 +91,9 @@ export const ovsdb: System = defineSystem({
   converged: (bodies) => [...bodies.values()].every((body) => isJsonObject(body) && body['data'] !== null) && sameStatus('data')(bodies),
   readStatus(body) {
     if (!isJsonObject(body)) return undefined;
-    const { role, term, applied, data = null } = body;
+    const { role, term, applied, failed, data = null } = body;
+    // After an I/O error a server keeps its role, but takes no part in the cluster until its next start.
+    if (failed === true) return { role: 'failed', leads: false, halted: true };
     const hash = createHash('sha256').update(JSON.stringify(data)).digest('hex').slice(0, 16);
     return {
       ...{ role: String(role), leads: role === 'leader', epoch: Number(term), atomic: true },
@@ -127,13 +129,14 @@ export const ovsdb: System = defineSystem({
 });
 
 /** `applied` is null if the status does not have it. */
-async function readCluster(control: JsonRpcConnection): Promise<{ role: string; term: number; applied: number | null }> {
+async function readCluster(control: JsonRpcConnection): Promise<{ role: string; term: number; applied: number | null; failed?: true }> {
   const text = String(await control.ask('cluster/status', [database]));
   const applied = Number(/^Log: \[\d+, (\d+)\]/m.exec(text)?.[1]) - 1 - Number(/^Entries not yet applied: (\d+)/m.exec(text)?.[1]);
   return {
     role: /^Role: (\w+)/m.exec(text)?.[1] ?? '',
     term: Number(/^Term: (\d+)/m.exec(text)?.[1] ?? 0),
     applied: applied >= 0 ? applied : null,
+    ...(/^Status: failed/m.test(text) && { failed: true }),
   };
 }
 

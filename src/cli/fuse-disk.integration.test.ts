@@ -73,6 +73,16 @@ describe.skipIf(missing !== undefined)('a run on FUSE disks', () => {
     });
   });
 
+  it.skipIf(!hasProgram('ovsdb-server'))('restarts a node that halts on a full disk without exiting', async () => {
+    const nemesis = { schedule: [{ kind: 'full-disk', target: 'n1', at: '500ms', for: '3s' }] };
+    const limits = { minOkDuringFaults: 0 };
+    const { cwd, args } = prepare({ system: 'ovsdb', nemesis, limits, timeLimit: '6s', attemptTimeout: '1s', operationTimeout: '2s' });
+    const { code, stdout, stderr } = await runBuilt(cwd, ...args);
+    expect(code, stdout + stderr).toBe(0);
+    expect(read(cwd, 'logs/n1.log')).toMatch(/entering failure mode.*--- n1, start 2/s);
+    expect(JSON.parse(read(cwd, 'verdict.json')).note).toContain('n1 halted after a fault had made the disk fail');
+  });
+
   it('finds a retried fsync', async () => {
     const schedule = [
       { kind: 'failed-fsync', target: 'n1', on: response(20), until: response(80) },

@@ -68,6 +68,8 @@ export interface Cluster {
   wipe(node: NodeId, done: Done): void;
   /** Why this node must never start again: its disk is gone, or the node found it damaged and ended. Undefined if it can start. */
   lost(node: NodeId): string | undefined;
+  /** Whether a fault has made the node's disk fail since its last start. */
+  hasDiskFailed?(node: NodeId): boolean;
   /** A client thread's connection to a node. The rules of both links apply to it. */
   connect(thread: ThreadId, node: NodeId): Connection;
   /** The address that a client thread must dial so that the rules of its links apply. Absent for simulated nodes over `Env`. */

@@ -34,6 +34,11 @@ export interface Observation {
   readonly state?: { readonly index: number; readonly hash: string };
   /** Whether `leads` and `epoch` were read at one instant, and both fields of `state` too. Otherwise checkers wait for a second status. */
   readonly atomic?: boolean;
+  /**
+   * In a status: the node has stopped serving on purpose, but its process goes on. If a fault had made its disk fail, it is restarted like
+   * a node that has exited.
+   */
+  readonly halted?: boolean;
   /** For a process with replicas of several groups: the status of each replica, by the name of its group. */
   readonly groups?: Readonly<Record<string, Omit<Observation, 'groups'>>>;
 }

@@ -48,6 +48,18 @@ describe('faults of a working disk', () => {
     expect(world.cluster.state('n2')).toBe('up');
   });
 
+  it('restarts a node that has halted once its disk works again, and only once', () => {
+    const { world, nemesis, records, failures } = play([{ id: 'f1', kind: 'full-disk', target: ['n2'], when: { atMs: 100 }, forMs: 500 }]);
+    world.runUntil(200);
+    nemesis.halted('n2');
+    world.runUntil(550);
+    expect([world.cluster.state('n2'), world.cluster.boot('n2')]).toEqual(['up', 1]);
+    world.runUntil(5000);
+    expect([world.cluster.state('n2'), world.cluster.boot('n2')]).toEqual(['up', 2]);
+    expect(records.filter(({ f }) => f === 'node-died')).toHaveLength(1);
+    expect(failures).toEqual([]);
+  });
+
   it('misdirects only the next write, and the node continues until it reads its disk', () => {
     const { world, report, failures, heal } = play([
       { id: 'f1', kind: 'misdirected-write', target: ['n2'], when: { atMs: 100 }, forMs: 300 },

@@ -63,6 +63,8 @@ export interface Nemesis {
    * Must be called when a node ends by itself. It stays down until the heal phase, or until the end of the fault that made its disk fail.
    */
   died(node: NodeId, diskFailed?: true): void;
+  /** To be called when a node has stopped serving because a fault made its disk fail. It is restarted once its disk works again. */
+  halted(node: NodeId): void;
   /**
    * Begins the core phase: ends every fault, gives up the steps that have not begun, begins the plan's core stops and cuts, and starts
    * every other node that is not lost. If a node does not come up, the error names it. Called at most once, before `endAll`.
@@ -101,6 +103,10 @@ export function createNemesis(options: NemesisOptions): Nemesis {
     neededBy: (node) => nodesNeededBy(plan.system, node),
     down: (node) => leaderships.ofNode(node).down(node),
     started: (node, boot) => leaderships.ofNode(node).started(node, boot),
+    killedHalted(node) {
+      for (const step of steps) step.disturb();
+      options.record('node-died', { node, boot: cluster.boot(node), how: 'halted after a disk error' });
+    },
     changed: retryAll,
     failed: options.failed,
   });
@@ -145,6 +151,7 @@ export function createNemesis(options: NemesisOptions): Nemesis {
       for (const step of steps) step.disturb();
       keeper.died(node, diskFailed);
     },
+    halted: keeper.halted,
     beginCore(done) {
       // To undo a fault, the leader may need nodes that the core does without.
       if (steps.every((step, i) => isDone(step) || !isByLeader(faults[plan.faults[i]?.kind ?? '']?.end))) strikeCore(done);

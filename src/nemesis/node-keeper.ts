@@ -4,10 +4,10 @@
  * same time.
  *
  * A node that ended by itself stays down until the heal, because no fault ended that could restart it. If it ended because its disk failed,
- * it stays down only until no fault makes its disk fail. A node that is lost (its disk is gone, or the node reported it as damaged) stays
- * down permanently; the heal does not wait for it and does not fail because of it. A node that was ready before but does not become ready
- * after a restart does not fail the heal either, and the next heal tries it again: it may be waiting for something that the faults took
- * away.
+ * it stays down only until no fault makes its disk fail. One that has halted instead of exiting is killed and restarted at that time. A node
+ * that is lost (its disk is gone, or the node reported it as damaged) stays down permanently; the heal does not wait for it and does not
+ * fail because of it. A node that was ready before but does not become ready after a restart does not fail the heal either, and the next
+ * heal tries it again: it may be waiting for something that the faults took away.
  */
 import { type Cluster, notBack, type PowerCutLoss, type StartOptions } from '../cluster/index.ts';
 import { type Done, FaultlineError, type JsonObject, type LastingDiskRule, type NodeId } from '../core/index.ts';
@@ -38,6 +38,7 @@ export interface NodeKeeper {
   /** Calls the listener once, at the node's next boot. */
   onceStarted(node: NodeId, listener: (boot: number) => void): void;
   died(node: NodeId, diskFailed?: true): void;
+  halted(node: NodeId): void;
   /**
    * Removes every hold except those of the faults `kept`, and starts all nodes without holds. Calls `done` when these are up, except lost
    * ones, or with an error that says what prevents it.
@@ -50,11 +51,15 @@ export interface NodeKeeperEvents {
   neededBy?(node: NodeId): readonly (readonly NodeId[])[];
   down(node: NodeId): void;
   started(node: NodeId, boot: number): void;
+  /** Called when a node that had halted has been killed. */
+  killedHalted?(node: NodeId): void;
   /** Called when a node's state has changed. */
   changed(): void;
   /** Called when the world cannot start or resume a node: a failure of the harness. */
   failed(error: Error): void;
 }
+
+type Move = 'start' | 'resume' | 'pause' | 'kill';
 
 /** A node that was started this many times in the heal phase and died each time is left down. */
 const healStartsMax = 3;
@@ -84,6 +89,10 @@ export function createNodeKeeper(
       stateOf(node).crashed = diskFailed !== true;
       events.down(node);
       events.changed();
+      settle();
+    },
+    halted(node) {
+      stateOf(node).haltedBoot = cluster.boot(node);
       settle();
     },
     heal: mover.heal,
@@ -203,14 +212,16 @@ function createMover(cluster: Cluster, nodes: readonly NodeId[], startOptions: (
     settling = false;
   }
 
-  function moveOf(node: NodeId): 'start' | 'resume' | 'pause' | 'none' {
-    const { downBy, pausedBy, diskFailsBy, barred, crashed } = stateOf(node);
+  function moveOf(node: NodeId): Move | 'none' {
+    const { downBy, pausedBy, diskFailsBy, barred, crashed, haltedBoot } = stateOf(node);
     if (barred || downBy.size > 0 || cluster.lost(node) !== undefined) return 'none';
     const state = cluster.state(node);
     if (state === 'down') return (crashed && !healing) || diskFailsBy.size > 0 ? 'none' : 'start';
     if (state === 'paused') return pausedBy.size > 0 ? 'none' : 'resume';
+    if (state !== 'up') return 'none';
     // The node was killed while paused, and the kill ended first: the pause continues.
-    return state === 'up' && pausedBy.size > 0 ? 'pause' : 'none';
+    if (pausedBy.size > 0) return 'pause';
+    return haltedBoot === cluster.boot(node) && diskFailsBy.size === 0 ? 'kill' : 'none';
   }
 
   /** A node starts after the services that it needs, unless they will not come back by themselves. */
@@ -227,14 +238,17 @@ function createMover(cluster: Cluster, nodes: readonly NodeId[], startOptions: (
     turns.take([node], (finish) => {
       const answer = (error?: Error, started?: { readonly boot: number }): void => {
         if (error !== undefined) moveFailed(node, move, error);
+        else if (move === 'kill') {
+          events.down(node);
+          events.killedHalted?.(node);
+        }
         if (started !== undefined) nodeStarted(node, started.boot);
         finish();
         events.changed();
         settle();
       };
       if (move === 'start') start(node, answer);
-      else if (move === 'resume') cluster.resume(node, answer);
-      else cluster.pause(node, answer);
+      else cluster[move](node, answer);
     });
   }
 
@@ -254,7 +268,7 @@ function createMover(cluster: Cluster, nodes: readonly NodeId[], startOptions: (
     for (const listener of listeners) listener(boot);
   }
 
-  function moveFailed(node: NodeId, move: 'start' | 'resume' | 'pause', error: Error): void {
+  function moveFailed(node: NodeId, move: Move, error: Error): void {
     const gone = cluster.state(node) === 'down';
     // The node may have sent reports before it ended.
     if (move === 'start' && gone) events.down(node);
@@ -262,7 +276,7 @@ function createMover(cluster: Cluster, nodes: readonly NodeId[], startOptions: (
     if (cluster.lost(node) !== undefined || (move === 'start' && stateOf(node).crashed)) return;
     if (error instanceof FaultlineError && error.code === notBack) notReadyAgain(node);
     else if (move === 'pause') stateOf(node).pausedBy.clear();
-    // If a node ended before it could be resumed, this is not a failure: the next move starts it.
+    // If a node ended before it could be resumed or killed, this is not a failure: the next move starts it.
     else if (move === 'start' || !gone) {
       stateOf(node).barred = true;
       events.failed(error);

@@ -157,6 +157,8 @@ interface NodeState {
   readonly settings: Map<string, JsonObject>;
   /** The node ended by itself. */
   crashed: boolean;
+  /** The boot in which the node has stopped serving because its disk failed, without exiting. */
+  haltedBoot?: number;
   /** The node could not be started or resumed, and is not tried again until the heal. */
   barred: boolean;
   /** The node was started but did not become ready. The cluster's observers are notified; it is not a failure of the world. */

@@ -78,7 +78,7 @@ export function createTestWorld(nodes: readonly NodeId[]): TestWorld {
   }
 
   const cluster: Cluster = {
-    boot: () => 1,
+    boot: (node) => boots.get(node) ?? 0,
     nodes,
     clock,
     links,

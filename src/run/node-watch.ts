@@ -41,6 +41,7 @@ export class NodeWatch {
   readonly #nemesis: Nemesis;
   readonly #evidence: LivenessEvidence;
   readonly #excused: NodeId[] = [];
+  readonly #halted = new Set<NodeId>();
   readonly #unstarted = new Set<NodeId>();
   #lastLeader: NodeObservation | undefined;
   #isOver = false;
@@ -102,6 +103,10 @@ export class NodeWatch {
         const polled = boot === boots.get(node) ? { askedAtMs, boot } : { askedAtMs };
         const observation = body === undefined ? undefined : serviceOf(system, node).observation.readStatus?.(body);
         if (observation !== undefined) this.#observed({ node, atMs: roundMs(clock.now()), ...observation, polled });
+        if (observation?.halted === true && 'boot' in polled && cluster.hasDiskFailed?.(node) === true) {
+          this.#halted.add(node);
+          this.#nemesis.halted(node);
+        }
       }
       clock.timer(STATUS_INTERVAL_MS, () => this.pollStatuses());
     });
@@ -113,13 +118,13 @@ export class NodeWatch {
 
   remarks(): string[] {
     const excused = this.#excused;
-    const unstarted = [...this.#unstarted].map((node) => `${node} exited while it started during the faults, which is no violation`);
-    if (excused.length === 0) return unstarted;
-    const often = excused.length === 1 ? 'once' : `${excused.length} times`;
-    return [
-      ...unstarted,
-      `${[...new Set(excused)].join(', ')} exited ${often} after a fault had made the disk fail, which is no violation`,
+    const others = [
+      ...[...this.#unstarted].map((node) => `${node} exited while it started during the faults, which is no violation`),
+      ...[...this.#halted].map((node) => `${node} halted after a fault had made the disk fail and needed a restart, which is no violation`),
     ];
+    if (excused.length === 0) return others;
+    const often = excused.length === 1 ? 'once' : `${excused.length} times`;
+    return [...others, `${[...new Set(excused)].join(', ')} exited ${often} after a fault had made the disk fail, which is no violation`];
   }
 
   #observed(observation: NodeObservation): void {

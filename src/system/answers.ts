@@ -65,6 +65,7 @@ export const observation: Schema = z.optional(
       progress: shape('the progress', {}, { stored: aNumber, committed: aNumber, applied: aNumber }),
       state: z.object({ index: aNumber, hash: aString }, '{ index, hash }'),
       atomic: trueOrFalse,
+      halted: trueOrFalse,
       groups: z.record(
         z.string(),
         z.lazy(() => observation),

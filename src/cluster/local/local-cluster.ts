@@ -329,7 +329,7 @@ function processCalls(open: OpenCluster): Pick<Cluster, 'start' | 'kill' | 'stop
 
 function diskCalls(
   open: OpenCluster,
-): Pick<LocalCluster, 'powerCut' | 'disk' | 'diskEffect' | 'diskFailure' | 'rebuild' | 'wipe' | 'lost'> {
+): Pick<LocalCluster, 'powerCut' | 'disk' | 'diskEffect' | 'diskFailure' | 'hasDiskFailed' | 'rebuild' | 'wipe' | 'lost'> {
   const { disks, outages, proxies, drive } = open;
   return {
     powerCut(victims, done) {
@@ -368,6 +368,7 @@ function diskCalls(
     diskEffect: (fault) => disks.effect(fault),
     wipe: (node, done) => onNode(open, node, done, (localNode, answer) => disks.wipe(localNode, answer)),
     lost: (node) => disks.lost(node),
+    hasDiskFailed: (node) => disks.hasFailed(node),
     rebuild: (node, done) =>
       onNode(open, node, done, (localNode, answer) => {
         disks.erase(localNode);

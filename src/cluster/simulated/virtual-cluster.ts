@@ -32,6 +32,7 @@ interface VirtualNode {
   readonly clock: { set(rule: ClockRule | undefined): void };
   readonly disk: {
     readonly damage: string | undefined;
+    readonly hasFailed: boolean;
     apply(fault: string, rule: DiskRule | undefined): void;
     tally(fault: string): DiskTally;
     read(file: string): Uint8Array | undefined;
@@ -129,6 +130,7 @@ export class VirtualCluster<Node extends VirtualNode> {
           done();
         }),
       lost: (node) => this.at(node).lost,
+      hasDiskFailed: (node) => this.at(node).disk.hasFailed,
       observe: (observer) => void this.observers.push(observer),
       state: (node) => this.at(node).state,
       boot: (node) => this.at(node).boot,
