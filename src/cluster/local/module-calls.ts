@@ -1,4 +1,5 @@
 /** Calls the functions of a system that work on the cluster for a while: `setUp`, `bootstrap`, and faults with `control`. */
+import { setMaxListeners } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import {
   type Clock,
@@ -66,6 +67,8 @@ export function createModuleCalls(options: ModuleCallsOptions): ModuleCalls {
   function call<Result>({ name, config, timeoutMs, act }: ModuleCall<Result>, done: (error: Error | undefined, result?: Result) => void) {
     const controller = new AbortController();
     const { signal } = controller;
+    // A function that polls may pass the signal to many sockets, of which Node would warn.
+    setMaxListeners(0, signal);
     const own: NodeProcess[] = [];
     const conclude = (error: Error | undefined, result?: Result): void => {
       if (signal.aborted) return;
