@@ -70,7 +70,7 @@ describe.skipIf(possible !== true)('the world namespaces', () => {
         },
         routerDestinations: new Array(6).fill(expect.stringMatching(/640A$/)),
         ...{ whole: answered, itself: answered, cut: silent, beside: answered, oneWay: silent, restarted: answered },
-        ...{ lostBeside: 0, lossyFromn1: ['n1'], lossyFromn2: ['n2'] },
+        ...{ lostBeside: 0, lossyFromn1: ['n1'], lossyFromn2: ['n2'], countsPassedPackets: true },
         ...{ escapedWhilePaused: ['T'], escapedAfterKill: [], unreachables: 0 },
         ...{ countedAtFirst: 0, keptWhileCut: 'silence', keptAfterHeal: 'n1', killed: 'ECONNREFUSED', isRestored: true },
         ...(traffic === 'direct' ? {} : { held: ['silence', 'silence'], undeclaredWhileHeld: 'n1', keptAfterReset: 'broken' }),

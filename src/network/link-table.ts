@@ -47,8 +47,8 @@ export interface LinkTable extends Links {
   cuts(): { readonly fault: string; readonly links: readonly Link[] }[];
   /** The faults that lose a share of the packets now, each with its links. Only a network outside the table can do that. */
   losses(): { readonly fault: string; readonly links: readonly Link[]; readonly share: number }[];
-  /** For a network that also cuts links outside the table: `count` returns how many packets it has stopped for a fault so far. */
-  countOutside(count: (fault: string) => number): void;
+  /** For a network that also cuts links outside the table: `count` returns how many packets a fault has seen and stopped so far. */
+  countOutside(count: (fault: string) => PacketCounts): void;
   /** Called after the rules of a fault have begun (`begun` names it) or those of any fault have ended. */
   onChange(listener: (begun: string | undefined) => void): () => void;
   /** Called once for each new connection that `from` dials to `to`; a refusal is counted. */
@@ -56,6 +56,8 @@ export interface LinkTable extends Links {
   /** The listener is called for each `reset` that begins. It resets the open connections that carry the link and returns their number. */
   onReset(listener: (link: Link) => number): () => void;
 }
+
+type PacketCounts = Pick<ReturnType<Links['effect']>, 'seen' | 'affected'>;
 
 export interface LinkTableOptions {
   readonly seed: number;
@@ -107,7 +109,7 @@ class RuledLinks implements LinkTable {
   readonly #resetListeners = new Set<(link: Link) => number>();
   readonly #changeListeners = new Set<(begun: string | undefined) => void>();
   #applyCount = 0;
-  #countOutside: (fault: string) => number = () => 0;
+  #countOutside: (fault: string) => PacketCounts = () => ({ seen: 0, affected: 0 });
 
   constructor({ seed, now, after }: LinkTableOptions) {
     this.now = now;
@@ -151,7 +153,7 @@ class RuledLinks implements LinkTable {
     const record = this.#faults.get(fault)?.record ?? newRecord(fault);
     const { seen, affected, connectionsRefused, connectionsReset, overflowed } = record;
     const packets = this.#countOutside(fault);
-    const effect = { seen: seen + packets, affected: affected + packets, connectionsRefused, connectionsReset };
+    const effect = { seen: seen + packets.seen, affected: affected + packets.affected, connectionsRefused, connectionsReset };
     return overflowed === 0 ? effect : { ...effect, overflowed };
   }
 
@@ -194,7 +196,7 @@ class RuledLinks implements LinkTable {
     });
   }
 
-  countOutside(count: (fault: string) => number): void {
+  countOutside(count: (fault: string) => PacketCounts): void {
     this.#countOutside = count;
   }
 

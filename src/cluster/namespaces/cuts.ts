@@ -29,15 +29,21 @@ interface Router {
 export function followCuts(table: LinkTable, { rules, addresses, proxyPorts }: Router, failed: (error: unknown) => void): () => void {
   /** By fault. */
   const counters = new Map<string, string>();
-  const counts = new Map<string, number>();
+  /** The faults that drop only a share. Each has a second counter, for all packets. */
+  const partial = new Set<string>();
+  const counts = new Map<string, { seen: number; affected: number }>();
   let inForce = '';
   let isOver = false;
 
   const stop = table.onChange(() => attempt(update));
   table.countOutside((fault) => {
     const counter = counters.get(fault);
-    if (counter !== undefined) attempt(() => counts.set(fault, read(counter)));
-    return counts.get(fault) ?? 0;
+    if (counter !== undefined)
+      attempt(() => {
+        const affected = read(counter);
+        counts.set(fault, { affected, seen: partial.has(fault) ? read(`${counter}seen`) : affected });
+      });
+    return counts.get(fault) ?? { seen: 0, affected: 0 };
   });
   return () => {
     isOver = true;
@@ -90,10 +96,13 @@ export function followCuts(table: LinkTable, { rules, addresses, proxyPorts }: R
       'ip saddr . tcp dport': links.flatMap(({ from, to }) => viaProxy(from, to)).join(', '),
       'ip daddr . tcp sport': links.flatMap(({ from, to }) => viaProxy(to, from)).join(', '),
     };
-    const action = `numgen random mod ${SHARE_STEPS} lt ${Math.ceil(share * SHARE_STEPS)} counter name ${counterOf(fault)} drop`;
+    const counter = counterOf(fault);
+    partial.add(fault);
+    const action = `counter name ${counter}seen numgen random mod ${SHARE_STEPS} lt ${Math.ceil(share * SHARE_STEPS)} counter name ${counter} drop`;
     const given = Object.entries(selections).filter(([, set]) => set !== '');
     return [
-      `add counter ip ${rules} ${counterOf(fault)}`,
+      `add counter ip ${rules} ${counter}`,
+      `add counter ip ${rules} ${counter}seen`,
       ...given.map(([key, set]) => `add rule ip ${rules} cuts ${key} { ${set} } ${action}`),
     ];
   }
