@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { refusedNow, tooLate } from '../cluster/index.ts';
+import { type Cluster, refusedNow, tooLate } from '../cluster/index.ts';
 import { FaultlineError, type Probe, type Request } from '../core/index.ts';
 import { createServiceFault } from './service-fault.ts';
 import { createTestWorld } from './test-world.ts';
@@ -60,6 +60,23 @@ describe('a fault that nodes begin and end on request', () => {
       'idle',
       'missing',
     ]);
+  });
+
+  it.each<[string, string, (cluster: Cluster) => void]>([
+    ['stays up', 'missing', () => {}],
+    ['is being killed', 'merged', ({ kill }) => kill('n1', () => {})],
+    ['is killed and back at once', 'merged', ({ kill, start }) => kill('n1', () => start('n1', { args: [], config: {} }, () => {}))],
+  ])('whose connection breaks while the node %s is %s', (_, state, strike) => {
+    const { cluster, runUntil } = createTestWorld(['n1']);
+    const fault = createServiceFault('f1 (stale)', { begin }, ['n1'], {
+      ...{ clock: cluster.clock, nodes: ['n1'], doomed: [], leader: () => undefined, failed: () => {} },
+      cluster: { ...cluster, ask: (_node, _probe, done) => done(new Error('socket hang up')) },
+    });
+    const states: string[] = [];
+    strike(cluster);
+    fault.begin(() => states.push(fault.proof().state));
+    runUntil(5000);
+    expect(states).toEqual([state]);
   });
 
   it('is ended once the node goes on, if the node is paused at its end', () => {

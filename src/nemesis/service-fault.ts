@@ -26,10 +26,12 @@ const BEGIN_BY_LEADER_MS = 2000;
 const END_TIMEOUT_MS = 5000;
 const END_BY_LEADER_MS = 30_000;
 const ASK_AGAIN_MS = 250;
+/** The connections of a node that ends may break this long before its end is known. */
+const END_NOTICED_MS = 1000;
 
 /** What these faults need from the run. */
 export interface ServiceFaultContext {
-  readonly cluster: Pick<Cluster, 'ask' | 'lost' | 'state'>;
+  readonly cluster: Pick<Cluster, 'ask' | 'boot' | 'lost' | 'state'>;
   readonly clock: Clock;
   readonly nodes: readonly NodeId[];
   /** Nodes that the run takes away for good, sooner or later, by damage to their disks. */
@@ -57,6 +59,7 @@ export function createServiceFault(
 
   function beginOn(node: NodeId, done: () => void): void {
     const isGone = (): boolean => cluster.lost(node) !== undefined || cluster.state(node) !== 'up';
+    const boot = cluster.boot(node);
     const conclude = (strike: Strike): void => {
       strikes.set(node, strike);
       done();
@@ -66,7 +69,12 @@ export function createServiceFault(
         answers[node] = answer;
         conclude({ state: 'in-force' });
       } else if (isGone()) conclude({ state: 'merged' });
-      else conclude({ state: hadNoEffect(error) ? 'idle' : 'missing', reason: error.message });
+      else if (hadNoEffect(error)) conclude({ state: 'idle', reason: error.message });
+      else {
+        strikes.set(node, { state: 'missing', reason: error.message });
+        const hasEnded = (): boolean => cluster.state(node) === 'down' || cluster.boot(node) !== boot;
+        clock.timer(END_NOTICED_MS, () => (hasEnded() ? conclude({ state: 'merged' }) : done()));
+      }
     };
     if (isByLeader(begin)) askLeader(begin, node, clock.now() + BEGIN_BY_LEADER_MS, context, answered);
     else if (isGone()) conclude({ state: 'merged' });
