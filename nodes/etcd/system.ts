@@ -142,17 +142,23 @@ async function compact(node: ProbedNode): Promise<Json> {
   const { header } = await post(node, '/v3/maintenance/status');
   const revision = isJsonObject(header) ? header['revision'] : undefined;
   // 400: nothing was written since the last compaction.
-  return post(node, '/v3/kv/compaction', { revision: revision ?? '1' }).catch((error) => {
-    throw error.status === 400 ? Object.assign(error, { status: 409 }) : error;
-  });
+  return post(node, '/v3/kv/compaction', { revision: revision ?? '1' }).catch(refusedIf(400));
+}
+
+/** Turns an error with one of these statuses into 409, which says that the node cannot do this now. */
+function refusedIf(...statuses: number[]): (error: Error & { status?: number }) => never {
+  return (error) => {
+    throw statuses.includes(error.status ?? 0) ? Object.assign(error, { status: 409 }) : error;
+  };
 }
 
 async function changeMembers(node: ProbedNode): Promise<Json> {
+  // 400 and 404: another change was quicker. A member's id depends on the second in which it is added, and is never used again.
+  const change = (path: string, body: JsonObject) => post(node, `/v3/cluster/member/${path}`, body).catch(refusedIf(400, 404));
   // An earlier change may have been interrupted before it could remove its member.
-  if ((await learnersOf(node)).length === 0)
-    await post(node, '/v3/cluster/member/add', { peerURLs: ['http://127.0.0.1:1'], isLearner: true });
+  if ((await learnersOf(node)).length === 0) await change('add', { peerURLs: ['http://127.0.0.1:1'], isLearner: true });
   const added = await learnersOf(node);
-  for (const ID of added) await post(node, '/v3/cluster/member/remove', { ID });
+  for (const ID of added) await change('remove', { ID });
   return { removed: added };
 }
 

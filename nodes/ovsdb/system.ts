@@ -111,7 +111,7 @@ export const ovsdb: System = defineSystem({
     'log-compaction': {
       description: 'makes a node replace its log by a snapshot; a leader steps down for that',
       isInstant: true,
-      begin: ({ host, ports }) => ask({ host, port: ports.status }, (connection) => connection.ask('ovsdb-server/compact', [])),
+      begin: ({ host, ports }) => ask({ host, port: ports.status }, compact),
     },
     'election-timer': {
       description: 'makes the leader change how long nodes wait for a leader, by a millisecond',
@@ -138,6 +138,13 @@ async function readCluster(control: JsonRpcConnection): Promise<{ role: string; 
     applied: applied >= 0 ? applied : null,
     ...(/^Status: failed/m.test(text) && { failed: true }),
   };
+}
+
+/** A node refuses if it has applied nothing since its last snapshot, has not joined yet, or has failed. */
+function compact(connection: JsonRpcConnection): Promise<Json> {
+  return connection.ask('ovsdb-server/compact', []).catch((error: Error) => {
+    throw /not storing a duplicate snapshot|cannot store a snapshot/.test(error.message) ? Object.assign(error, { status: 409 }) : error;
+  });
 }
 
 async function changeElectionTimer(connection: JsonRpcConnection): Promise<Json> {
