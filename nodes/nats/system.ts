@@ -170,6 +170,9 @@ async function updateStream({ host, ports }: Parameters<ProbeFunction>[0]): Prom
     const description = `updated at ${new Date().toISOString()}`;
     await streams.update(stream, { description });
     return { description };
+  } catch (cause) {
+    // Without a leader, nobody answers. 503 says that the node cannot do this now.
+    throw cause instanceof Error && /timeout|temporarily unavailable/.test(cause.message) ? Object.assign(cause, { status: 503 }) : cause;
   } finally {
     await connection.close();
   }

@@ -142,18 +142,22 @@ async function readCluster(control: JsonRpcConnection): Promise<{ role: string; 
 
 /** A node refuses if it has applied nothing since its last snapshot, has not joined yet, or has failed. */
 function compact(connection: JsonRpcConnection): Promise<Json> {
-  return connection.ask('ovsdb-server/compact', []).catch((error: Error) => {
-    throw /not storing a duplicate snapshot|cannot store a snapshot/.test(error.message) ? Object.assign(error, { status: 409 }) : error;
-  });
+  return connection.ask('ovsdb-server/compact', []).catch(refusedIf(/not storing a duplicate snapshot|cannot store a snapshot/));
+}
+
+/** Gives an error with such a message the status 409, which says that the node cannot do this now. */
+function refusedIf(message: RegExp): (error: Error) => never {
+  return (error) => {
+    throw message.test(error.message) ? Object.assign(error, { status: 409 }) : error;
+  };
 }
 
 async function changeElectionTimer(connection: JsonRpcConnection): Promise<Json> {
   const status = String(await connection.ask('cluster/status', [database]));
-  // The node may have given up its office since it was chosen, which is no failure: 409 says that it cannot do this now.
-  if (!status.includes('Role: leader')) throw Object.assign(new Error('the node does not lead'), { status: 409 });
-  if (/^Election timer: .*changing to/m.test(status)) throw Object.assign(new Error('the last change is pending'), { status: 409 });
   const present = Number(/^Election timer: (\d+)/m.exec(status)?.[1]);
-  return connection.ask('cluster/change-election-timer', [database, `${present + (present % 2 === 0 ? 1 : -1)}`]);
+  return connection
+    .ask('cluster/change-election-timer', [database, `${present + (present % 2 === 0 ? 1 : -1)}`])
+    .catch(refusedIf(/must be changed through leader|change pending/));
 }
 
 const relay = fileURLToPath(packageUrl('dist/nodes/ovsdb/relay-main.js'));
