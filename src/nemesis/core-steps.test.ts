@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Cluster } from '../cluster/index.ts';
-import type { CorePlan, FaultStep, Request } from '../core/index.ts';
+import type { ControlledCluster, CorePlan, FaultStep, Request, RunningCluster } from '../core/index.ts';
 import { lead, nodes, play } from './test-play.ts';
 
 const core: CorePlan = {
@@ -150,6 +150,27 @@ describe('the core phase', () => {
     nemesis.endAll(() => {});
     world.runUntil(70_000);
     expect(report('core-n1')).toMatchObject({ state: 'in-force', effect: { termBefore: 1, termAfter: 1 } });
+  });
+
+  it('lets a failover finish first, and does not start its old primary meanwhile', () => {
+    const failover = { description: 'fails over', begin: { control: (cluster: ControlledCluster) => cluster.kill('n1').then(() => null) } };
+    const control: (cluster: Cluster) => Cluster['control'] =
+      ({ clock }) =>
+      ({ act }, done) => {
+        void act({ signal: new AbortController().signal } as RunningCluster);
+        clock.timer(3000, () => done(undefined, null));
+      };
+    const { world, beginCore, report } = play(
+      [{ id: 'f1', kind: 'failover', target: ['n1'], when: { atMs: 100 } } as unknown as FaultStep],
+      ({ cluster }) => Object.assign(cluster, { control: control(cluster) }),
+      42,
+      { core },
+      { failover },
+    );
+    world.runUntil(1000);
+    expect(beginCore()).toBeUndefined();
+    expect(world.calls).toEqual(['kill n1 @100', 'start n1 @3100', 'kill n4 @3150']);
+    expect(report('f1').state).toBe('in-force');
   });
 
   it('heals all nodes if the plan has no core phase', () => {

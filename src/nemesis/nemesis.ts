@@ -20,7 +20,7 @@ import {
 } from '../core/index.ts';
 import { createClockSkews, type Proof } from './active-fault.ts';
 import { checkSchedule } from './check-schedule.ts';
-import { holdOf } from './cluster-fault.ts';
+import { holdOf, isControl } from './cluster-fault.ts';
 import { Leaderships } from './leadership.ts';
 import { createNodeKeeper, type NodeKeeper } from './node-keeper.ts';
 import { createSeenOperations } from './seen-operations.ts';
@@ -153,8 +153,7 @@ export function createNemesis(options: NemesisOptions): Nemesis {
     },
     halted: keeper.halted,
     beginCore(done) {
-      // To undo a fault, the leader may need nodes that the core does without.
-      if (steps.every((step, i) => isDone(step) || !isByLeader(faults[plan.faults[i]?.kind ?? '']?.end))) strikeCore(done);
+      if (steps.every((step, i) => isDone(step) || !needsAllNodes(faults[plan.faults[i]?.kind ?? '']))) strikeCore(done);
       else endAll((error) => (error === undefined ? strikeCore(done) : done(error)));
     },
     endAll,
@@ -216,6 +215,14 @@ export function createNemesis(options: NemesisOptions): Nemesis {
     healing = undefined;
     finished(healed.error);
   }
+}
+
+/**
+ * Whether a fault must end before the core phase begins. The leader may need nodes to undo it that the core does without. A function that
+ * controls the cluster may too, and only that function may start the nodes that it holds down.
+ */
+function needsAllNodes(fault: ServiceFault | undefined): boolean {
+  return isByLeader(fault?.end) || isControl(fault?.begin);
 }
 
 /** The part of a step's context that does not depend on the course of the schedule. */
