@@ -33,6 +33,18 @@ export const plans: Readonly<Record<string, DirectedPlan>> = {
       { id: `f${2 * i + 2}`, ...{ kind: 'partition', shape: 'isolate', target: 'leader', when: { atMs }, forMs: 4000 } },
     ]),
   },
+  'hole-in-log': {
+    description: 'The disk of a follower is full for two seconds. The follower goes on, and is restarted later.',
+    nodeCount: 3,
+    workload: { name: 'kv' },
+    load: { concurrency: 3 },
+    phases: { safetyMs: 7000 },
+    limits: { minOkDuringFaults: 0 },
+    faults: [
+      { id: 'f1', kind: 'full-disk', target: 'follower', when: { atMs: 1000 }, forMs: 2000 },
+      { id: 'f2', kind: 'restart', target: '@f1', when: { atMs: 5000 } },
+    ],
+  },
   'early-acknowledgement': earlyAcknowledgement(0, []),
   // With pre-vote (4.0.0), n1 returns in its old term, and acknowledges nothing until it has synced the new one. So it hears only the
   // follower at first, learns the term there, and syncs it while its disk is still fast.
