@@ -153,8 +153,8 @@ function refusedIf(...statuses: number[]): (error: Error & { status?: number }) 
 }
 
 async function changeMembers(node: ProbedNode): Promise<Json> {
-  // 400 and 404: another change was quicker. A member's id depends on the second in which it is added, and is never used again.
-  const change = (path: string, body: JsonObject) => post(node, `/v3/cluster/member/${path}`, body).catch(refusedIf(400, 404));
+  // These say that another change was quicker. A member's id depends on the second in which it is added, and is never used again.
+  const change = (path: string, body: JsonObject) => post(node, `/v3/cluster/member/${path}`, body).catch(refusedIf(400, 404, 412));
   // An earlier change may have been interrupted before it could remove its member.
   if ((await learnersOf(node)).length === 0) await change('add', { peerURLs: ['http://127.0.0.1:1'], isLearner: true });
   const added = await learnersOf(node);

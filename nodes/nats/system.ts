@@ -172,7 +172,8 @@ async function updateStream({ host, ports }: Parameters<ProbeFunction>[0]): Prom
     return { description };
   } catch (cause) {
     // Without a leader, nobody answers. 503 says that the node cannot do this now.
-    throw cause instanceof Error && /timeout|temporarily unavailable/.test(cause.message) ? Object.assign(cause, { status: 503 }) : cause;
+    if (!(cause instanceof Error) || !/timeout|temporarily unavailable/.test(cause.message)) throw cause;
+    throw Object.assign(new Error(cause.message, { cause }), { status: 503 });
   } finally {
     await connection.close();
   }
