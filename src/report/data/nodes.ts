@@ -14,6 +14,8 @@ export class NodeCollector {
   readonly node: NodeId;
   readonly #roles: RoleChange[] = [];
   readonly #boots: { readonly boot: number; fromMs: number; lastMs: number; isUp: boolean }[] = [];
+  /** For a node without a trace: when each boot first told its status. */
+  readonly #firstStatusMs = new Map<number, number>();
   readonly #committed = new StepSeries();
   readonly #applied = new StepSeries();
   #eventCount = 0;
@@ -37,7 +39,8 @@ export class NodeCollector {
   }
 
   observe(observation: NodeObservation): void {
-    const { atMs, boot, role, progress } = observation;
+    const { atMs, boot, role, progress, polled } = observation;
+    if (polled?.boot !== undefined && !this.#firstStatusMs.has(polled.boot)) this.#firstStatusMs.set(polled.boot, atMs);
     const started = this.#boots.find((each) => each.boot === boot);
     // A node is up from its first reported role; before that it reads its disk.
     if (role !== undefined && started?.isUp === false) {
@@ -95,7 +98,9 @@ export class NodeCollector {
         });
     }
     for (const { node, atMs } of deaths) {
-      if (node === this.node) spans.push({ state: 'down', fromMs: atMs, toMs: this.#upAfter(atMs) ?? endMs });
+      if (node !== this.node) continue;
+      const upMs = this.#upAfter(atMs) ?? [...this.#firstStatusMs.values()].find((statusMs) => statusMs > atMs);
+      spans.push({ state: 'down', fromMs: atMs, toMs: upMs ?? endMs });
     }
     return spans.sort((a, b) => a.fromMs - b.fromMs);
   }
