@@ -153,7 +153,7 @@ function refusedIf(...statuses: number[]): (error: Error & { status?: number }) 
 }
 
 async function changeMembers(node: ProbedNode): Promise<Json> {
-  // These say that another change was quicker. A member's id depends on the second in which it is added, and is never used again.
+  // etcd refuses if a concurrent change came first, or if a member was added in the same second: it would get the removed member's id.
   const change = (path: string, body: JsonObject) => post(node, `/v3/cluster/member/${path}`, body).catch(refusedIf(400, 404, 412));
   // An earlier change may have been interrupted before it could remove its member.
   if ((await learnersOf(node)).length === 0) await change('add', { peerURLs: ['http://127.0.0.1:1'], isLearner: true });
