@@ -4,7 +4,7 @@ import { leadingFinding } from '../findings/index.ts';
 import { runPlan, simulatedPlan } from './test-simulated.ts';
 import { summarize } from './verdict.ts';
 
-/** More seeds: `HEADLINE_SEEDS=100 npx vitest run src/run/headline-truth.test.ts`. */
+/** More seeds: `HEADLINE_SEEDS=100 npx vitest run src/run/headline-truth.integration.test.ts`. */
 const seedCount = Number(process.env['HEADLINE_SEEDS'] ?? 5);
 const seeds = Array.from({ length: seedCount }, (_, i) => i + 1);
 const nodes = ['n1', 'n2', 'n3', 'n4', 'n5'];

@@ -7,7 +7,7 @@ import { flat, resolved } from '../system/test-resolve.ts';
 import { simulateRun } from './simulated-run.ts';
 import { MessageWitness, type WitnessedMessage } from './test-message-witness.ts';
 
-/** More seeds: `FATES_SEEDS=300 npx vitest run src/run/message-fates.test.ts`. */
+/** More seeds: `FATES_SEEDS=300 npx vitest run src/run/message-fates.integration.test.ts`. */
 const seedCount = Number(process.env['FATES_SEEDS'] ?? 5);
 const seeds = Array.from({ length: seedCount }, (_, i) => i + 1);
 const strategies: readonly ExploreStrategy[] = ['swarm', 'pct'];
