@@ -2,7 +2,7 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { makeFolder, patternOf, runBuilt, runCli } from '../../src/cli/test-cli.ts';
+import { makeFolder, patternOf, runBuilt, runCli } from '../../src/e2e/support/test-cli.ts';
 import { hasProgram } from '../test-programs.ts';
 import { workloadNames } from './wire.ts';
 

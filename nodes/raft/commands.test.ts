@@ -2,8 +2,8 @@ import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { type CliResult, runCli, runCliWith } from '../../src/cli/test-cli.ts';
 import type { Json, Response } from '../../src/core/index.ts';
+import { type CliResult, runCli, runCliWith } from '../../src/e2e/support/test-cli.ts';
 import { TestWorld } from './test-world.ts';
 
 /** Simulated nodes, each behind an HTTP server. Each request first lets them agree. */

@@ -3,8 +3,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { makeFolder } from '../cli/test-cli.ts';
 import type { Systems, WorldName } from '../core/index.ts';
+import { makeFolder } from '../e2e/support/test-cli.ts';
 import { transactionsOf } from '../findings/index.ts';
 import { parsePlan } from '../suite/index.ts';
 import { flat, resolved } from '../system/test-resolve.ts';

@@ -1,0 +1,35 @@
+import { delimiter, dirname } from 'node:path';
+import { afterAll, it } from 'vitest';
+import { systems } from '../../../nodes/index.ts';
+import { testNode } from '../../../nodes/maelstrom/test-runs.ts';
+import { debianPython, reportMissing } from '../../../nodes/test-programs.ts';
+import { canUseNamespaces } from '../../cluster/namespaces/index.ts';
+import type { CampaignSummary } from '../../core/index.ts';
+import { makeFolder, startCli } from '../support/test-cli.ts';
+
+const folder = makeFolder();
+afterAll(() => folder.remove());
+
+/** How a run says that the program of a system is not installed. */
+const notInstalled = /is not an executable program|ModuleNotFoundError|spawnSync \S+ ENOENT|is not installed/;
+
+// Only the length of the load differs from the defaults.
+it.for([...systems.keys()])('%s is no violation with default options and no faults', async (name, { expect, skip }) => {
+  const namespaces = systems.get(name)?.ports === undefined || canUseNamespaces();
+  if (namespaces !== true) {
+    reportMissing(`the world namespaces (${namespaces})`);
+    skip();
+  }
+  const args = ['--system', name, '--nemesis', 'none', '--time-limit', '3s', '--seed', '1', '--reporter', 'json'];
+  if (name === 'maelstrom') args.push('--binary', testNode);
+  const env = name === 'pysyncobj' ? { PATH: dirname(debianPython) + delimiter + process.env['PATH'] } : {};
+  const { stdout, stderr } = await startCli(folder.path, ['run', ...args], env).ended;
+  const { outcome, runs } = JSON.parse(stdout) as CampaignSummary;
+  if (outcome === 'broken' && notInstalled.test(stdout)) {
+    reportMissing(name);
+    skip();
+  }
+  // On a busy machine, a system that depends on timing may be inconclusive.
+  expect(['pass', 'inconclusive'], stderr).toContain(outcome);
+  expect(runs[0]?.ops.ok, stderr).toBeGreaterThan(0);
+});

@@ -1,0 +1,261 @@
+/** `faultline crash` on the guide's program, on mistakes planted in it, and on real stores. */
+import { existsSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, describe, expect, it } from 'vitest';
+import { hasProgram, reportMissing } from '../../../nodes/test-programs.ts';
+import { type CrashFinding, crash } from '../../api/index.ts';
+import { canMountFuse } from '../../cluster/fuse/index.ts';
+import { canUseNamespaces } from '../../cluster/namespaces/index.ts';
+import { orUndefined } from '../../core/index.ts';
+import { makeFolder, runBuilt, startCli, until } from '../support/test-cli.ts';
+
+const folder = makeFolder();
+afterAll(() => folder.remove());
+
+const missing = [canUseNamespaces(), canMountFuse()].find((state) => state !== true);
+if (missing !== undefined) reportMissing(`the FUSE disk (${missing})`);
+
+const counter = readFileSync(new URL('../../../docs/crash/counter.py', import.meta.url), 'utf8');
+const commands = ['--run', 'python3 -S store.py run {dir}', '--check', 'python3 -S store.py check {dir}'];
+const withoutFsync = counter.replace('os.fsync(file.fileno())', '');
+
+function prepare(program = counter) {
+  const cwd = mkdtempSync(join(folder.path, "it's a test "));
+  writeFileSync(join(cwd, 'store.py'), program);
+  return cwd;
+}
+
+async function search(cwd: string, ...args: string[]) {
+  const { code, stdout, stderr } = await runBuilt(cwd, 'crash', '--budget', '9m', '--reporter', 'json', ...args);
+  const { runs, error } = JSON.parse(stdout);
+  const result = runs[0]?.crash;
+  return { code, stderr, error, run: runs[0], ...result, rules: result?.findings.map(({ rule, kind }: CrashFinding) => `${rule} ${kind}`) };
+}
+
+const processesIn = (cwd: string) => readdirSync('/proc').filter((pid) => orUndefined(() => readlinkSync(`/proc/${pid}/cwd`)) === cwd);
+
+const shell = (...[run = '', check = '', ...args]: readonly string[]) => search(prepare(), '--run', run, '--check', check, ...args);
+
+/** Two pages of one file, the second of which says that the first is valid. */
+const pages = (between: string) => `import os, sys
+file = os.open(sys.argv[2] + '/pages', os.O_RDWR)
+if sys.argv[1] == 'run':
+    os.pwrite(file, b'data', 0); ${between}; os.pwrite(file, b'done', 8192); os.fsync(file); print('stored')
+else:
+    is_done = os.pread(file, 4, 8192) == b'done'
+    assert is_done or not sys.stdin.read()
+    assert not is_done or os.pread(file, 4, 0) == b'data'
+`;
+
+describe.skipIf(missing !== undefined).concurrent('faultline crash', () => {
+  it.each(['default', 'ext4', 'posix'])('passes a correct program at every point on the model %s', async (model) => {
+    const result = await search(prepare(), ...commands, '--file-system', model);
+    expect(result, result.stderr).toMatchObject({ code: 0, operations: 25, points: 26, coveredPoints: 26, findings: [], notes: [] });
+    expect(result.run.headline).toBe('The check passes after crashes at all 26 points');
+    expect(result.states).toBeLessThan(40);
+  });
+
+  it('names a missing fsync, and keeps a state that fails again', async () => {
+    const cwd = prepare(withoutFsync);
+    const result = await search(cwd, ...commands, '--reporter', 'junit=junit.xml', '--reporter', 'html=all.html');
+    expect(result, result.stderr).toMatchObject({ code: 1, rules: ['missing-fsync power-cut'] });
+    const [finding] = result.findings;
+    expect(finding).toMatchObject({ loss: ['loses "write counter.new, 2 bytes at 0"'], models: { default: true, posix: true } });
+    expect(finding.operations).toContainEqual({ number: 2, text: 'write counter.new, 2 bytes at 0', isLost: true });
+    expect(result.stderr).toMatch(/VIOLATION {2}Missing fsync: .*ValueError/);
+    expect(readFileSync(join(cwd, 'junit.xml'), 'utf8')).toContain('<failure message="Missing fsync: ');
+    expect(readFileSync(join(finding.folder, 'data/counter'), 'utf8')).toBe('');
+    expect(readdirSync(result.run.dir).sort()).toEqual(['crash.json', 'finding-1', 'report.html']);
+    const again = await runBuilt(cwd, ...finding.reproduce.split(' ').slice(2));
+    expect(again).toMatchObject({ code: 1, stdout: expect.stringContaining('ValueError') });
+    expect(await runBuilt(cwd, 'crash', finding.folder, '--check', 'test -e {dir}/counter')).toMatchObject({ code: 0 });
+    expect(await runBuilt(cwd, 'clean', '--keep', '0')).toMatchObject({ stdout: 'removed 1 run\n' });
+  });
+
+  it('names a missing directory sync', async () => {
+    const result = await search(prepare(counter.replace('os.fsync(directory)', '')), ...commands);
+    expect(result, result.stderr).toMatchObject({ code: 1, rules: ['missing-directory-sync power-cut'] });
+    expect(result.findings[0]).toMatchObject({ loss: ['undoes "rename counter.new to counter"'], lastLine: 'saved 1' });
+  });
+
+  it.each(['kill,power-cut', 'power-cut'])('names a file that is rewritten in place, under %s', async (nemesis) => {
+    const program = counter.replace("open(f'{path}.new'", 'open(path').replace(/os\.rename.*/, '');
+    const result = await search(prepare(program), ...commands, '--nemesis', nemesis, '--set-up', 'echo 0 >{dir}/counter');
+    expect(result, result.stderr).toMatchObject({ code: 1, rules: [`file-rewritten-in-place ${nemesis.split(',')[0]}`] });
+    expect(result.findings[0].isConfirmed).toBe(nemesis === 'power-cut' ? undefined : true);
+  });
+
+  it('names a line that is printed before its write', async () => {
+    const result = await shell('echo a; echo >{dir}/a; sync -f {dir}', 'test -z "$(cat)" || test -e {dir}/a', '--nemesis', 'kill');
+    expect(result, result.stderr).toMatchObject({ code: 1, rules: ['early-acknowledgement kill'] });
+  });
+
+  it('kills a program between two pages of one write', async () => {
+    const run = 'dd if=/dev/zero of={dir}/a bs=9000 count=1 conv=notrunc; echo done';
+    const check = 'size=$(wc -c <{dir}/a); test $size = 9000 || { test $size = 0 && ! read -r line; }';
+    const result = await shell(run, check, '--set-up', 'touch {dir}/a', '--nemesis', 'kill');
+    expect(result, result.stderr).toMatchObject({ code: 1, rules: ['interrupted-write kill'], findings: [{ isConfirmed: true }] });
+  });
+
+  it.each(['default', 'posix'])('undoes a rename, and not the synced removal after it, on the model %s', async (model) => {
+    const run = 'cd {dir}; echo v2 >new; sync new; mv new current; rm v1; touch log; sync log; echo done';
+    const result = await shell(
+      run,
+      'cd {dir}; cat $(cat current)',
+      '--set-up',
+      'cd {dir}; touch v1 v2; echo v1 >current',
+      '--file-system',
+      model,
+    );
+    expect(result, result.stderr).toMatchObject({
+      code: 1,
+      findings: [{ loss: ['undoes "rename new to current"'], models: { ext4: false } }],
+    });
+    expect(readdirSync(join(result.findings[0].folder, 'data')).sort()).toEqual(['current', 'log', 'new', 'v2']);
+  });
+
+  it('loses a page and keeps a later one, unless a sync orders them', async () => {
+    const setUp = ['--set-up', 'head -c 12288 /dev/zero >{dir}/pages'];
+    expect(await search(prepare(pages('pass')), ...commands, ...setUp)).toMatchObject({ code: 1, rules: ['reordered-writes power-cut'] });
+    expect(await search(prepare(pages('os.fdatasync(file)')), ...commands, ...setUp)).toMatchObject({ code: 0, coveredPoints: 5 });
+  });
+
+  it.skipIf(!hasProgram('strace'))('sees sync and syncfs, which Linux does not pass to a FUSE disk', async () => {
+    const check = 'while read -r name; do grep -q x {dir}/$name || exit; done';
+    const run = (sync: string) => `for name in a b; do echo x >{dir}/$name; ${sync}; echo $name; done`;
+    expect(await shell(run('sync -f {dir}'), check)).toMatchObject({ code: 0, coveredPoints: 5 });
+    expect(await shell(run('true'), check)).toMatchObject({ code: 1 });
+  });
+
+  it('changes the boot id at a power cut, and not at a kill', async () => {
+    const id = '/proc/sys/kernel/random/boot_id';
+    const run = `cat ${id} >{dir}/new; sync {dir}/new; mv {dir}/new {dir}/id; sync {dir}; echo stored`;
+    const check = `test ! -e {dir}/id -a -z "$(cat)" || test "$(cat ${id})" = "$(cat {dir}/id)"`;
+    expect(await shell(run, check, '--nemesis', 'kill')).toMatchObject({ code: 0 });
+    expect(await shell(run, check)).toMatchObject({ code: 1, findings: [{ kind: 'power-cut', loss: [] }] });
+  });
+
+  it('lets a program stop at an I/O error, but not acknowledge and lose', async () => {
+    expect(await search(prepare(), ...commands, '--nemesis', 'io-error')).toMatchObject({ code: 0, coveredPoints: 26 });
+    const ignoring = counter.replace('os.fsync(file.fileno())', 'try: os.fsync(file.fileno())\n        except OSError: pass');
+    const result = await search(prepare(ignoring), ...commands, '--nemesis', 'io-error');
+    expect(result, result.stderr).toMatchObject({ code: 1, rules: ['unhandled-io-error io-error'] });
+    expect(result.run.headline).toContain('EIO from "fsync counter.new"');
+  });
+
+  it('does not blame a kill for writes to a mapping, which the disk sees late', async () => {
+    const program = `import mmap, os, sys
+page = mmap.mmap(os.open(sys.argv[2] + '/page', os.O_RDWR), 0)
+if sys.argv[1] == 'run':
+    for i in 1, 2: page[0] = i; print(i); open(f'{sys.argv[2]}/{i}', 'w')
+else: assert page[0] >= len(sys.stdin.readlines())`;
+    const args = [...commands, '--set-up', 'head -c 4096 /dev/zero >{dir}/page'];
+    expect(await search(prepare(program), ...args, '--nemesis', 'kill')).toMatchObject({ code: 2, findings: [{ isConfirmed: false }] });
+    expect(await search(prepare(program), ...args)).toMatchObject({ code: 1, rules: ['missing-msync power-cut'] });
+  });
+
+  it('gives each check a network of its own, and ends what it leaves behind', async () => {
+    const listening = `import socket, subprocess\ns = socket.create_server(('127.0.0.1', 4000))\nsubprocess.Popen(['sleep', '900'], pass_fds=[s.fileno()])\n`;
+    const cwd = prepare(listening + counter);
+    expect(await search(cwd, ...commands, '--jobs', '3', '--nemesis', 'kill')).toMatchObject({ code: 0, coveredPoints: 26, notes: [] });
+    expect(processesIn(cwd)).toEqual([]);
+  });
+
+  it('calls a check a hang only after a longer limit', async () => {
+    const [run, check] = ['echo x >{dir}/a; echo done', 'if test -e {dir}/a; then test -s {dir}/a || sleep 900; else ! read -r x; fi'];
+    const result = await shell(run, check, '--timeout', '1s', '--nemesis', 'kill');
+    expect(result, result.stderr).toMatchObject({ code: 1, findings: [{ ending: 'did not end within 3.0 s', isConfirmed: true }] });
+  });
+
+  it.each([
+    ['the workload fails', ['echo oops {dir} >&2; exit 3', 'ls {dir}'], /--run: .*exited with code 3\n {2}oops/],
+    ['the check fails without a crash', ['touch {dir}/a', 'cat {dir}/b'], /without a crash, but it exited with code 1.*\n {2}cat: /],
+    ['the check fails before the workload', ['touch {dir}/a', 'cat {dir}/a'], /before the workload.*--set-up/],
+    ['the lines are buffered', ['touch {dir}/a; echo 1; echo 2', 'ls {dir}'], /buffers its output/],
+    ['the lines come in blocks', ['seq 2000 | head -c 4096; touch {dir}/a; seq 9', 'ls {dir}'], /buffers its output/],
+    ['a command has no folder', ['touch a', 'ls {dir}'], /--run: expected \{dir\}/],
+    ['the set-up fails', ['touch {dir}/a', 'ls {dir}', '--set-up', 'ls {dir}/a'], /--set-up: expected exit code 0/],
+    ['the kind is unknown', ['touch {dir}/a', 'ls {dir}', '--nemesis', 'powercut'], /power-cut/],
+    ['the record is too long', ['cat /dev/zero >{dir}/a', 'ls {dir}'], /at most 50,000 file operations, 256 MiB/],
+  ])('is bad input if %s', async (_, args, message) => {
+    const { code, error } = await shell(...args);
+    expect([code, error.message]).toEqual([254, expect.stringMatching(message)]);
+  });
+
+  it.each([
+    ['nothing is written', ['ls {dir}', 'ls {dir}'], /changed nothing/],
+    ['the check cannot fail', ['echo x >{dir}/a; echo done', 'ls {dir}'], /cannot fail/],
+    [
+      'an operation that is to fail does not come again',
+      ['mkdir once && echo x >{dir}/a; echo done', '! read -r x || grep x {dir}/a', '--nemesis', 'io-error'],
+      /did not repeat/,
+    ],
+    ['nothing is tried', ['echo x >{dir}/a; echo done', '! read -r x || grep x {dir}/a', '--budget', '1ms'], /No point was tried/],
+  ])('is inconclusive if %s', async (_, args, message) => {
+    const { code, doubts } = await shell(...args);
+    expect([code, doubts[0]]).toEqual([2, expect.stringMatching(message)]);
+  });
+
+  it('divides the points among shards, which can be merged', async () => {
+    const cwd = prepare();
+    const first = await search(cwd, ...commands, '--shard', '1/2');
+    expect(await runBuilt(cwd, 'merge', 'results')).toMatchObject({ code: 2, stdout: expect.stringContaining('--shard 2/2') });
+    const second = await search(cwd, ...commands, '--shard', '2/2');
+    expect([first.coveredPoints, second.coveredPoints]).toEqual([13, 13]);
+    expect(await runBuilt(cwd, 'merge', 'results')).toMatchObject({ code: 0 });
+  });
+
+  it.each(['SIGINT', 'SIGKILL'] as const)('leaves nothing behind after %s', async (signal) => {
+    const cwd = prepare();
+    const { child, ended } = startCli(cwd, ['crash', '--run', 'touch {dir}/a started; sleep 900', '--check', 'ls {dir}']);
+    await until('the workload', () => existsSync(join(cwd, 'started')));
+    expect(processesIn(cwd).length).toBeGreaterThan(4);
+    child.kill(signal);
+    const { code } = await ended;
+    if (signal === 'SIGINT') expect(code).toBe(2);
+    await until('the end of all processes', () => processesIn(cwd).length === 0);
+    expect(readdirSync(join(cwd, 'results'), { recursive: true }).filter((path) => path.includes('work'))).toEqual([]);
+  });
+
+  it('is a function of the API', async () => {
+    const cwd = prepare(withoutFsync);
+    const [run = '', check = ''] = ['run', 'check'].map((command) => `python3 "${cwd}/store.py" ${command} {dir}`);
+    const { problem, runs } = await crash({ run, check, nemesis: ['power-cut'], results: join(cwd, 'results') });
+    expect([problem, runs[0]?.crash?.findings.length]).toEqual([expect.stringContaining('Missing fsync: '), 1]);
+  });
+
+  it.each(['WAL', 'DELETE'])('finds nothing in SQLite with the journal mode %s', async (mode) => {
+    const program = `import sqlite3, sys
+db = sqlite3.connect(sys.argv[2] + '/db', isolation_level=None)
+db.executescript('pragma journal_mode=${mode}; pragma synchronous=EXTRA; create table if not exists t (id integer primary key, v)')
+if sys.argv[1] == 'run':
+    for i in range(3): db.execute('insert into t values (?, randomblob(5000))', [i]); print(i)
+else:
+    assert db.execute('pragma integrity_check').fetchall() == [('ok',)]
+    assert db.execute('select count(*) from t').fetchone()[0] - len(sys.stdin.readlines()) in (0, 1)
+db.close()`;
+    const result = await search(prepare(program), ...commands);
+    expect(result, result.stderr).toMatchObject({ code: 0, coveredPoints: result.operations + 1, notes: [] });
+  });
+
+  it.skipIf(!hasProgram('nats-server'))('finds that NATS loses its stream if it is killed while it writes its metadata', async () => {
+    const result = await search(prepare(), '--system', 'nats', '--nemesis', 'kill', '--rate', '4', '--jobs', '4');
+    expect(result, result.stderr).toMatchObject({ code: 1 });
+    const first = result.findings.find(({ headline }: CrashFinding) => /"create .*meta\.inf"/.test(headline));
+    expect(first, result.stderr).toMatchObject({ isConfirmed: true, output: [expect.stringMatching(/second start.*KV_tested/)] });
+    expect(existsSync(first.report)).toBe(true);
+  });
+
+  it('passes a cluster whose nodes crash at one instant', async () => {
+    const result = await search(prepare(), '--system', 'raft', '--nodes', '3', '--shard', '1/30');
+    expect(result, result.stderr).toMatchObject({ code: 0, coveredPoints: result.points });
+  });
+
+  it('judges the history of a module with the checkers of its workload', async () => {
+    const module = fileURLToPath(new URL('../../../bench/programs/durable/system.mjs', import.meta.url));
+    const result = await search(prepare(), '--system', module, '--bug', 'no-directory-fsync', '--workload', 'register', '--shard', '1/3');
+    expect(result, result.stderr).toMatchObject({ code: 1, rules: ['missing-directory-sync power-cut'] });
+    expect(result.findings[0].output[0]).toMatch(/^Lost write: .* lost power/);
+  });
+});

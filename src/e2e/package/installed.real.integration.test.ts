@@ -1,0 +1,241 @@
+/** The packed file in a project that installed nothing else: its files, links and types, and every command of the README and docs/commands.md. */
+import { spawn, spawnSync } from 'node:child_process';
+import { chmodSync, cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join, normalize } from 'node:path';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { optimizeLater } from '../support/test-cli.ts';
+import { makeInstalledProject, repository } from '../support/test-own-project.ts';
+
+const folder = makeInstalledProject();
+const project = folder.path;
+const programs = join(project, 'node_modules', '.bin');
+afterAll(() => folder.remove());
+
+const readText = (path: string): string => readFileSync(join(repository, path), 'utf8');
+
+describe('the packed file', () => {
+  const { filename, files } = folder.packed;
+  const paths = files.map(({ path }) => path);
+
+  it('has the file name that the README uses', () => {
+    expect(readText('README.md')).toContain(`npm i -D ./${filename}`);
+  });
+
+  it('contains the program, the checker, the suites and all guides, but no tests or sources', () => {
+    const guides = readdirSync(join(repository, 'docs')).filter((name) => name.endsWith('.md'));
+    expect(paths).toEqual(
+      expect.arrayContaining([
+        'dist/src/cli/main.js',
+        'dist/src/cluster/local/node-clocks.c',
+        'dist/nodes/pysyncobj/server.py',
+        'dist/nodes/ovsdb/relay-main.js',
+        'dist/src/cli/templates/Dockerfile.dockerignore',
+        'dist/nodes/raft/main.js',
+        'node_modules/porcupine-wasm/dist/node.js',
+        'workloads/suites/smoke.yaml',
+        'workloads/suites/schema.json',
+        ...guides.map((name) => `docs/${name}`),
+      ]),
+    );
+    // No other files, and no tests or sources in dist.
+    const shipped =
+      /^(package\.json|LICENSE|[^/]+\.md|docs\/[^/]+\.(md|png|schema\.json)|(bench|checkers\/porcupine-wasm)\/[^/]+\.md|(docs\/(application|crash|own-system|own-raft|lessons|maelstrom)|workloads\/suites|dist|node_modules\/porcupine-wasm)\/.+)$/;
+    expect(paths.filter((path) => !shipped.test(path))).toEqual([]);
+    expect(paths.filter((path) => /\.map$|\.test\.|\/test-|(?<!\.d)\.ts$/.test(path))).toEqual([]);
+  });
+
+  it('contains every file and heading that its pages link to', () => {
+    const pages = paths.filter((path) => path.endsWith('.md'));
+    const links = pages.flatMap((page) => linksOf(page).map((to) => ({ page, to })));
+    expect(links.length).toBeGreaterThan(50);
+    const broken = links.filter(({ page, to }) => {
+      const [path = '', heading] = to.split('#');
+      const target = path === '' ? page : normalize(join(dirname(page), path)).replace(/\/$/, '');
+      if (!paths.some((each) => each === target || each.startsWith(`${target}/`))) return true;
+      return heading !== undefined && !headingsOf(target).includes(heading);
+    });
+    expect(broken).toEqual([]);
+  });
+});
+
+function linksOf(page: string): string[] {
+  const text = readText(page).replace(/```[\s\S]*?```/g, '');
+  return [...text.matchAll(/\]\(([^)\s]+)\)/g)].map(([, to = '']) => to).filter((to) => !/^[a-z]+:/.test(to));
+}
+
+/** The anchors of the headings, as on GitHub. */
+function headingsOf(page: string): string[] {
+  const headings = readText(page).matchAll(/^#+ (.+)$/gm);
+  return [...headings].map(([, title = '']) =>
+    title
+      .toLowerCase()
+      .replace(/[^\p{L}\p{N} _-]/gu, '')
+      .replaceAll(' ', '-'),
+  );
+}
+
+describe('a project that installed only faultline', () => {
+  it('can check transactions, with types', () => {
+    const lines = [
+      "import { checkTransactions, type TransactionEvent } from 'faultline/transactions';",
+      "const events: TransactionEvent[] = [{ process: 0, type: 'invoke', value: [['r', 'x', null]] }, { process: 0, type: 'ok', value: [['r', 'x', [1]]] }];",
+      "console.log(checkTransactions(events, { model: 'list-append' }).findings[0]?.evidence.kind);",
+    ];
+    expect(compile('isolation.mts', lines)).toEqual([0, '']);
+    const { stdout, stderr } = spawnSync(process.execPath, ['isolation.mjs'], { cwd: project, encoding: 'utf8' });
+    expect([stdout, stderr]).toEqual(['unwritten-value\n', '']);
+  });
+
+  it('can use the checker library, also in workers, with types', () => {
+    const lines = [
+      "import { check, checkAsync, kv, type HistoryEvent } from 'faultline/porcupine-wasm';",
+      "import { defineSystem } from 'faultline/system';",
+      'const history: HistoryEvent[] = Array.from({ length: 1000 }, (_, i) => [',
+      "  { process: 0, type: 'invoke' as const, f: 'put', key: 'k' + (i % 2), value: i },",
+      "  { process: 0, type: 'ok' as const, f: 'put', key: 'k' + (i % 2), value: i },",
+      ']).flat();',
+      "const stale: HistoryEvent[] = [{ process: 1, type: 'invoke', f: 'get', key: 'k0' }, { process: 1, type: 'ok', f: 'get', key: 'k0', value: 0 }];",
+      "const verdicts = [check(kv, history).verdict, (await checkAsync('kv', [...history, ...stale], { workers: 2 })).verdict];",
+      'console.log(verdicts.join(), typeof defineSystem);',
+      '// @ts-expect-error the model is missing',
+      'const wrong = () => check(history);',
+    ];
+    expect(compile('mine.mts', lines)).toEqual([0, '']);
+    const { stdout, stderr } = spawnSync(process.execPath, ['mine.mjs'], { cwd: project, encoding: 'utf8' });
+    expect([stdout, stderr]).toEqual(['valid,invalid function\n', '']);
+  });
+
+  it('can import `faultline` in tests, with types, and require it in CommonJS', () => {
+    const event = "{ process: 0, type: 'invoke', f: 'read', key: 'x' }";
+    const lines = [
+      "import { check, run, type RunOptions } from 'faultline';",
+      "const options: RunOptions = { system: './store.mjs', nemesis: ['partition', 'kill'], timeLimit: '5s' };",
+      'export const problem = async (): Promise<string | undefined> => (await run(options)).problem;',
+      `export const checked = check([${event}], { model: 'register' });`,
+      '// @ts-expect-error a misspelt option',
+      "export const wrong = () => run({ nemeses: ['kill'] });",
+    ];
+    expect(compile('tests.mts', lines)).toEqual([0, '']);
+    writeFileSync(
+      join(project, 'tests.cjs'),
+      `require('faultline').check([${event}], { model: 'register' }).then(({ outcome }) => console.log(outcome));`,
+    );
+    const { stdout, stderr } = spawnSync(process.execPath, ['tests.cjs'], { cwd: project, encoding: 'utf8' });
+    expect([stdout, stderr]).toEqual(['inconclusive\n', '']);
+  });
+
+  function compile(name: string, lines: readonly string[]): readonly [status: number | null, output: string] {
+    writeFileSync(join(project, name), lines.join('\n'));
+    const options = { module: 'nodenext', target: 'es2022', strict: true, types: [] };
+    writeFileSync(join(project, 'tsconfig.json'), JSON.stringify({ compilerOptions: options, include: [name] }));
+    const { status, stdout } = spawnSync(join(repository, 'node_modules/.bin/tsc'), ['-p', project], { encoding: 'utf8' });
+    return [status, stdout];
+  }
+});
+
+describe('the test of the example', () => {
+  const example = join(project, 'node_modules', 'faultline', 'docs', 'own-system');
+  const store = join(project, 'store');
+
+  it('passes, and its assertion explains the violation if the store has a bug', () => {
+    symlinkSync(join(repository, 'node_modules', 'vitest'), join(project, 'node_modules', 'vitest'));
+    cpSync(example, store, { recursive: true });
+    const text = readFileSync(join(store, 'faults.spec.mjs'), 'utf8');
+    writeFileSync(
+      join(store, 'bug.spec.mjs'),
+      text.replace('run({ ...store,', "run({ ...store, bug: 'local-reads', stopOnViolation: true,"),
+    );
+    const { status, stdout, stderr } = runVitest();
+    expect([status, stdout]).toEqual([1, expect.stringContaining('1 failed | 1 passed')]);
+    expect(stdout).toContain('✓ faults.spec.mjs');
+    expect(stderr).toContain('Your service gave wrong answers');
+    expect(stderr).toMatch(/ report +\/.+\/store\/results\/.+\/report\.html\n.* run again +npx faultline run .*--bug local-reads/);
+  });
+
+  function runVitest(): ReturnType<typeof spawnSync> {
+    // Without the environment of this test run, which would change Vitest's behaviour.
+    const env = { PATH: process.env['PATH'], HOME: process.env['HOME'], NO_COLOR: '1' };
+    return spawnSync(process.execPath, ['../node_modules/vitest/vitest.mjs', 'run', '--maxWorkers=1', '--no-isolate'], {
+      cwd: store,
+      env,
+      encoding: 'utf8',
+    });
+  }
+});
+
+describe('the README and the page of commands', () => {
+  const pages = readText('README.md') + readText('docs/commands.md');
+  const commands = [...pages.matchAll(/^ {4}(npx faultline .+?)(?: {2,}.*)?$|`(npx faultline [^`]+)`/gm)].map(
+    ([, line, inline]) => line ?? inline ?? '',
+  );
+
+  it('has commands', () => {
+    expect(commands.length).toBeGreaterThan(20);
+    // `--open` starts this program instead of a browser.
+    writeFileSync(join(programs, 'xdg-open'), '#!/bin/sh\n');
+    chmodSync(join(programs, 'xdg-open'), 0o755);
+  });
+
+  // In the order of the pages, because most commands use the results of earlier ones.
+  it.each(commands)('%s', async (command) => {
+    if (command.endsWith(' run faultline/suite.yaml')) shorten(join(project, 'faultline', 'suite.yaml'));
+    if (command.includes(' counter.py '))
+      cpSync(join(project, 'node_modules/faultline/docs/crash/counter.py'), join(project, 'counter.py'));
+    const { code, output } = await enter(command, { npx: command === commands[0] });
+    expect(expectedCodes(command), `it ended with ${code}:\n${output}`).toContain(code);
+  });
+});
+
+/** Makes the suite of `init --own` faster: each entry runs once, for half the time. */
+function shorten(file: string): void {
+  const text = readFileSync(file, 'utf8');
+  expect(text).toContain('seeds: 1..3\n');
+  expect(text).toContain('timeLimit: 6s\n');
+  writeFileSync(file, text.replace('seeds: 1..3\n', 'seeds: 1\n').replace('timeLimit: 6s\n', 'timeLimit: 3s\n'));
+}
+
+/** The allowed exit codes. A run on real processes may be inconclusive, because the machine may be busy. */
+function expectedCodes(command: string): readonly (number | null)[] {
+  if (command.includes('--bug') || command.includes('plan.json')) return [1];
+  return command.startsWith('npx faultline run') && !command.includes('--world simulated') ? [0, 2] : [0];
+}
+
+/** Options that make a command shorter, and change nothing that is tested here. */
+function faster(command: string): string {
+  // The first violation suffices, and real processes need not go on for ten seconds.
+  if (command.includes(' run --bug ') || command.endsWith(' run faultline/suite.yaml')) return ' --stop-on-violation';
+  if (command.includes(' run --nodes ')) return ' --rate 50';
+  // ci-recipes.test.ts runs the suite of `init` in full.
+  if (command.includes(' run faultline.yaml ')) return ' --time-limit 4s';
+  // Twenty seeds are not worth a second worker.
+  if (command.includes(' sim --bug ') || command.includes(' bugs run ')) return ' --jobs 1';
+  if (command.includes(' sim ')) return ' --jobs 1 --nodes 3 --rate 20';
+  return command.includes(' shrink ') ? ' --budget 1s' : '';
+}
+
+/** Runs a command in a shell. `faultline serve` is ended with Ctrl-C when it has started. */
+function enter(command: string, { npx = false } = {}): Promise<{ readonly code: number | null; readonly output: string }> {
+  // For an installed package, npx only starts the program in `.bin`, which is faster without npx.
+  const installed = npx ? command : command.replace('npx faultline', `exec node ${optimizeLater} node_modules/.bin/faultline`);
+  const line = `${installed}${faster(command)}`;
+  // The commands must not detect CI, even if this test runs there.
+  const env = { ...process.env, CI: '', PATH: `${programs}:${process.env['PATH']}` };
+  const child = spawn('sh', ['-c', line], { cwd: project, env, stdio: ['ignore', 'pipe', 'pipe'], detached: true });
+  let isRunning = true;
+  child.on('exit', () => {
+    isRunning = false;
+  });
+  const signal = (name: NodeJS.Signals): void => {
+    if (isRunning && child.pid !== undefined) process.kill(-child.pid, name);
+  };
+  // If the test fails, the program may still be running.
+  onTestFinished(() => signal('SIGKILL'));
+  let output = '';
+  for (const stream of [child.stdout, child.stderr])
+    stream.on('data', (bytes) => {
+      const isServing = output.includes('Ctrl-C');
+      output += String(bytes);
+      if (command.endsWith(' serve') && !isServing && output.includes('Ctrl-C')) signal('SIGINT');
+    });
+  return new Promise((resolve) => child.on('close', (code) => resolve({ code, output })));
+}

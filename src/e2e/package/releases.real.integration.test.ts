@@ -1,0 +1,268 @@
+/** What each release stored, documented and exported works with this build. docs/formats.md describes the fixtures. */
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { cpSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { createProgram } from '../../cli/program.ts';
+import { knownNames } from '../../cli/subject.ts';
+import { addSystemCommands } from '../../cli/system-command.ts';
+import type { GateResult } from '../../core/index.ts';
+import { loadSuite } from '../../suite/index.ts';
+import { runBuilt, runCli } from '../support/test-cli.ts';
+import { makeProject, repository } from '../support/test-own-project.ts';
+import { startServer } from '../support/test-server.ts';
+import { type Surface, surfaceOf } from '../support/test-surface.ts';
+
+const fixtures = join(repository, 'src/run/fixtures/releases');
+const simulated = ['--world', 'simulated', '--explore', 'random'];
+
+let project: ReturnType<typeof makeProject>;
+const at = (...path: string[]) => join(project.path, ...path);
+const cli = (...args: string[]) => runCli(project.path, ...args);
+const built = (...args: string[]) => runBuilt(project.path, ...args);
+const readJson = (file: string) => JSON.parse(readFileSync(at(file), 'utf8'));
+const edit = (file: string, from: string | RegExp, to: string) => writeFileSync(at(file), readFileSync(at(file), 'utf8').replace(from, to));
+const runOf = (plan: string, root = 'results') =>
+  join(root, plan, readdirSync(at(root, plan)).find((name) => !name.endsWith('.json')) ?? '');
+
+function useRelease(release: string): void {
+  beforeEach(() => {
+    project = makeProject();
+    cpSync(join(fixtures, release), project.path, { recursive: true });
+    for (const file of readdirSync(join(fixtures, release), { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.gz'))) {
+      writeFileSync(at(file.slice(0, -3)), gunzipSync(readFileSync(at(file))));
+      rmSync(at(file));
+    }
+  });
+  afterEach(() => project.remove());
+}
+
+async function baselineStates(...args: string[]): Promise<Record<string, string>> {
+  const { gate }: { gate: GateResult[] } = JSON.parse((await cli(...args, '--reporter', 'json')).stdout);
+  return Object.fromEntries(gate.filter(({ limit }) => limit.startsWith('baseline-')).map(({ limit, state }) => [limit.slice(9), state]));
+}
+
+const allMet = { p99: 'met', recovery: 'met', ok: 'met', availability: 'met' };
+
+describe.each(readdirSync(fixtures))('release %s', (release) => {
+  useRelease(release);
+
+  it('has no export, flag, name or suite key that is gone', async () => {
+    const program = await createProgram((await createProgram([])).commands.map((command) => command.name()));
+    await addSystemCommands(program, '');
+    const now = surfaceOf(repository, program);
+    const released: Surface = readJson('surface.json');
+    const gone = Object.entries(released).flatMap(([where, names]) =>
+      names.filter((name) => !now[where]?.includes(name)).map((name) => `${where} ${name}`),
+    );
+    // The help does not list a deprecated value; a test below uses it.
+    expect(gone.filter((name) => !name.endsWith('--explore guided'))).toEqual([]);
+  });
+
+  it('has types and typed code that still compile', () => {
+    symlinkSync(join(repository, 'checkers/porcupine-wasm'), at('node_modules/porcupine-wasm'));
+    const typeRoots = [join(repository, 'node_modules/@types')];
+    const compilerOptions = {
+      module: 'nodenext',
+      strict: true,
+      noUncheckedIndexedAccess: true,
+      noEmit: true,
+      allowJs: true,
+      types: ['node'],
+      typeRoots,
+    };
+    writeFileSync(at('tsconfig.json'), JSON.stringify({ compilerOptions, include: ['*.mts', 'examples/**/system.mjs'] }));
+    const { status, stdout } = spawnSync(join(repository, 'node_modules/.bin/tsc'), ['-p', project.path], { encoding: 'utf8' });
+    expect({ status, stdout }).toEqual({ status: 0, stdout: '' });
+  });
+
+  it.each([
+    ['stored', 0],
+    ['bug-stale-read-shrunk', 1],
+  ])('stored the run %s, which keeps its verdict and can be reported, exported and run again', async (plan, code) => {
+    const run = runOf(plan);
+    expect(await cli('report', run)).toMatchObject({ code: 0 });
+    for (const format of ['csv', 'jepsen-edn', 'shiviz', 'chrome-trace'])
+      expect(await cli('report', run, '--export', format, '--output', '-')).toMatchObject({
+        code: 0,
+        stdout: expect.stringContaining('n1'),
+      });
+    expect(await cli('check', run)).toMatchObject({ code });
+    expect(await cli('run', join(run, 'plan.json'))).toMatchObject({ code });
+  });
+
+  it('stored runs that are served', async () => {
+    const server = await startServer(project.path);
+    try {
+      expect(await (await fetch(server.url)).text()).toContain('bug-stale-read-shrunk');
+      expect((await fetch(`${server.url}${runOf('stored').replace('results', 'runs')}`)).status).toBe(200);
+    } finally {
+      await server.interrupt();
+    }
+  });
+
+  it('stored shards with a baseline, which can be merged and become a new baseline', async () => {
+    expect(await baselineStates('merge', 'shard-1', 'shard-2')).toMatchObject(allMet);
+    expect(await cli('baseline', 'baseline.json', 'shard-1', 'shard-2')).toMatchObject({ code: 0 });
+    expect(await cli('run', 'stored.yaml', ...simulated)).toMatchObject({ code: 0 });
+  });
+
+  it('stored a baseline that passes the same load, and fails a lower throughput', async () => {
+    const stored = readJson('baseline.json');
+    expect(await cli('run', 'stored.yaml', ...simulated)).toMatchObject({ code: 0 });
+    expect(readJson('baseline.json')).toEqual(stored);
+    edit('baseline.json', /("okCount": \[?)[\d., ]*\d/, '$1900');
+    expect(await baselineStates('run', 'stored.yaml', ...simulated)).toMatchObject({ ...allMet, ok: 'failed' });
+    edit('baseline.json', /("okCount": \[?)900/, '$1"many"');
+    expect(await cli('run', 'stored.yaml', ...simulated)).toMatchObject({
+      code: 254,
+      stderr: expect.stringContaining('entries.stored.okCount'),
+    });
+  });
+
+  it.each(readdirSync(join(fixtures, release, 'data')))(
+    'stored a data folder of %s, whose values and sessions survive two boots',
+    async (system) => {
+      for (const expected of [2, 3]) {
+        const args = [join(repository, 'dist/nodes', system, 'main.js'), '--id', 'n1', '--data', at('data', system)];
+        const node = spawn(process.execPath, [...args, '--peer-port', '0', '--client-port', '0'], { stdio: ['ignore', 'pipe', 'inherit'] });
+        const closed = once(node, 'close');
+        try {
+          const { clientPort } = JSON.parse(String((await Promise.race([once(node.stdout, 'data'), closed]))[0]));
+          const ask = async (path: string, init?: RequestInit) =>
+            (await (await fetch(`http://127.0.0.1:${clientPort}/kv/${path}`, init)).json()).value;
+          await expect.poll(() => ask('x')).toBe(expected);
+          // Each group of a sharded node elects its leader separately.
+          for (const key of ['text', 'gone', 'json']) await expect.poll(() => ask(key)).toBeDefined();
+          const headers = { 'faultline-session': 's', 'faultline-sequence': '1' };
+          expect(await ask('text/append', { method: 'POST', body: '{"value":"once"}', headers })).toBe('once');
+          expect([await ask('text'), await ask('gone'), await ask('json')]).toEqual(['once', null, { a: [-1.5, null, 'ü'] }]);
+          expect(await ask('x', { method: 'PUT', body: '{"value":3}' })).toBe(3);
+        } finally {
+          node.kill('SIGKILL');
+          await closed;
+        }
+      }
+    },
+  );
+
+  it.each(readdirSync(join(fixtures, release, 'suites')))('documented the suite %s', (file) => {
+    expect(loadSuite(at('suites', file), knownNames()).entries).not.toEqual([]);
+  });
+
+  it('documented a module that passes, and whose bug is found', async () => {
+    expect(await built('run', 'examples/suite.yaml')).toMatchObject({ code: 0 });
+  });
+});
+
+describe('the deprecated spellings of 69bd3a9', () => {
+  useRelease('69bd3a9');
+
+  it('--explore guided runs swarm', async () => {
+    const run = (strategy: string) => cli('run', '--world', 'simulated', '--seed', '1', '--time-limit', '2s', '--explore', strategy);
+    expect((await run('guided')).stderr).toContain('--explore guided is deprecated; using swarm');
+    const { digest } = readJson('results/latest/verdict.json');
+    await run('swarm');
+    expect(readJson('results/latest/verdict.json').digest).toBe(digest);
+    expect(await run('guide')).toMatchObject({ code: 254, stderr: expect.stringContaining('random, swarm, pct') });
+  });
+
+  it('a gate limit without a unit is seconds', async () => {
+    edit('stored.yaml', 'p99: 2s', 'p99: 2');
+    expect(loadSuite(at('stored.yaml'), knownNames()).entries[0]?.gate).toMatchObject({ p99Ms: 2000 });
+    expect(await cli('run', 'stored.yaml', ...simulated)).toMatchObject({
+      code: 0,
+      stderr: expect.stringMatching(/stored\.yaml:15:14: gate\.p99: .* read as 2s/),
+    });
+  });
+
+  it('`leads` aims a fault at the leader, and `tell` reaches the user', async () => {
+    const module = `import { defineSystem } from 'faultline/system';
+      import { raft } from './node_modules/faultline/dist/nodes/raft/system.js';
+      const { launch, config, converged } = raft;
+      export default defineSystem({
+        name: 'mine', traced: true, framed: true, appliesOnce: true, launch, config, converged,
+        client: (context) => (context.tell?.('hello from the client'), raft.client(context)),
+        leads: (event) => (event.event === 'lead' ? event.term : undefined),
+      });`;
+    writeFileSync(at('mine.mjs'), module);
+    const nemesis = { schedule: [{ kind: 'power-cut', target: 'leader', at: '1s', for: '1s' }] };
+    const suite = {
+      name: 'mine',
+      system: './mine.mjs',
+      nodes: 3,
+      workload: 'kv',
+      timeLimit: '6s',
+      limits: { minOkDuringFaults: 0 },
+      nemesis,
+    };
+    writeFileSync(at('mine.yaml'), JSON.stringify(suite));
+    expect(await built('run', 'mine.yaml')).toMatchObject({ code: 0, stderr: expect.stringContaining('hello from the client') });
+    const [{ state, target }] = readJson('results/latest/verdict.json').faults;
+    expect(state).toBe('in-force');
+    expect(readFileSync(at(`results/latest/trace/${target[0]}.jsonl`), 'utf8')).toMatch(/"boot":1,.*"event":"lead"/);
+  });
+
+  it('updating one entry of a baseline of format 1 keeps the others usable', async () => {
+    cpSync(at('stored.yaml'), at('other.yaml'));
+    edit('other.yaml', 'name: stored', 'name: other');
+    expect(await cli('run', 'other.yaml', ...simulated, '--update-baseline')).toMatchObject({ code: 0 });
+    expect(readJson('baseline.json')).toMatchObject({ format: 2, entries: { other: {}, stored: { okCount: [16] } } });
+    expect(await baselineStates('run', 'stored.yaml', ...simulated)).toEqual(allMet);
+  });
+});
+
+describe('what dd35473 added', () => {
+  useRelease('dd35473');
+
+  it.each([
+    ['run examples/queue/suite.yaml', 0],
+    ['sim --system ./examples/protocol/system.mjs --nemesis kill,power-cut,pause --seeds 1..200 --bug early-answers --jobs 1', 1],
+    ['bugs run stale-read --jobs 1 --baseline bugs.json', 0],
+  ])('faultline %s', async (command, code) => {
+    expect(await built(...command.split(' '))).toMatchObject({ code });
+  });
+});
+
+describe('what ce345fe added', () => {
+  useRelease('ce345fe');
+
+  it.each([
+    ['results', 'transactions'],
+    ['store', 'echo'],
+  ])('the run in %s/%s passes again, and can be reported and run', async (root, plan) => {
+    const run = runOf(plan, root);
+    for (const args of [
+      ['check', run],
+      ['report', run],
+      ['run', join(run, 'plan.json')],
+    ])
+      expect(await built(...args), args[0]).toMatchObject({ code: 0 });
+  });
+});
+
+describe('a file of a newer format', () => {
+  useRelease('dd35473');
+
+  it('is named as such, and left as it is', async () => {
+    const run = runOf('stored');
+    const cases: [file: string, ...command: string[]][] = [
+      ['baseline.json', 'run', 'stored.yaml', ...simulated],
+      ['baseline.json', 'run', 'stored.yaml', ...simulated, '--update-baseline'],
+      ['baseline.json', 'baseline', 'baseline.json'],
+      ['bugs.json', 'bugs', 'run', '--baseline', 'bugs.json'],
+      [join('shard-1/stored', ...readdirSync(at('shard-1/stored'))), 'merge', 'shard-1', 'shard-2'],
+      [join(run, 'verdict.json'), 'report', run],
+      [join(run, 'plan.json'), 'replay', run],
+    ];
+    for (const [file, ...command] of cases) {
+      edit(file, /"format": ?\d+/, '"format":99');
+      expect
+        .soft(await cli(...command), command.join(' '))
+        .toMatchObject({ code: 254, stderr: expect.stringMatching(/99.* a newer version of Faultline/) });
+      expect(readJson(file).format).toBe(99);
+    }
+  });
+});
