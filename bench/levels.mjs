@@ -13,7 +13,7 @@ import { raftSafety } from '../dist/checkers/raft-safety/index.js';
 import { statuses, storageTrace, withoutKinds } from '../dist/checkers/raft-safety/lower-levels.js';
 import { systems } from '../dist/nodes/index.js';
 import { drawPlan } from '../dist/src/campaign/explore/index.js';
-import { subjectOf } from '../dist/src/cli/subject.js';
+import { subjectOf } from '../dist/src/cli/options/subject.js';
 import { directedEntry, expandEntry, overrideEntry, resolvePlan } from '../dist/src/run/expand.js';
 import { simulateRun } from '../dist/src/run/simulated-run.js';
 

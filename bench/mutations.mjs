@@ -52,8 +52,8 @@ const mutations = [
   ['src/report/words/target.ts', 'a.size === b.size &&', ''],
   ['src/report/export/export-source.ts', 'atMs >= window.fromMs &&', ''],
   ['src/store/list-runs.ts', 'b.startedAt.getTime() - a.startedAt.getTime()', 'a.startedAt.getTime() - b.startedAt.getTime()'],
-  ['src/cli/plan-runs.ts', '(!isPart && !isCi && !existsSync(file))', '(!isPart && !existsSync(file))'],
-  ['src/cli/job-log.ts', "relative('', run.dir) || '.'", 'run.dir'],
+  ['src/cli/options/plan-runs.ts', '(!isPart && !isCi && !existsSync(file))', '(!isPart && !existsSync(file))'],
+  ['src/cli/output/job-log.ts', "relative('', run.dir) || '.'", 'run.dir'],
   ['src/runtime/bytes.ts', '!this.failed && this.#at === this.#bytes.length', '!this.failed'],
 ];
 

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, expectTypeOf, it } from 'vitest';
-import type { RunFlags } from '../cli/options.ts';
+import type { RunFlags } from '../cli/options/options.ts';
 import { makeFolder } from '../e2e/support/test-cli.ts';
 import type { RecordedEvent, RunOptions } from './index.ts';
 

@@ -73,7 +73,7 @@ const { output } = await build({
 });
 
 // Files that `tsc` does not copy: programs in other languages, and the templates of `faultline init`.
-for (const path of ['src/cluster/local/node-clocks.c', 'nodes/pysyncobj/server.py', 'src/cli/templates'])
+for (const path of ['src/cluster/local/node-clocks.c', 'nodes/pysyncobj/server.py', 'src/cli/commands/init/templates'])
   cpSync(join(dist, '..', path), join(dist, path), { recursive: true });
 
 // The bundles contain code of npm packages, whose licences must be distributed with it: dist/licences.txt.

@@ -2,8 +2,8 @@ import { CommanderError } from 'commander';
 import { badUsageExitCode, type CampaignSummary, defined, exitCodes, FaultlineError, formatLocation, withGate } from '../core/index.ts';
 import { hasOpenedModules, Secrets } from '../run/index.ts';
 import { resultsSoFar } from './ending.ts';
-import { escapeForLog } from './job-log.ts';
-import { campaignReporters, emitCampaign, parseReporters, type Reporter } from './reporters.ts';
+import { escapeForLog } from './output/job-log.ts';
+import { campaignReporters, emitCampaign, parseReporters, type Reporter } from './output/reporters.ts';
 
 /**
  * Reports an error, on stderr for people and with every requested reporter, and returns the exit code: 254 for bad usage, suites and

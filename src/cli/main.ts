@@ -2,7 +2,7 @@
 /** The `faultline` program as a process: its streams, its signals, and how it ends. */
 import { exitCodes, FaultlineError, messageOf } from '../core/index.ts';
 import { allWritten, endWith, leave, watchEnd } from './ending.ts';
-import { escapeStandardError } from './job-log.ts';
+import { escapeStandardError } from './output/job-log.ts';
 import { runCommandLine } from './program.ts';
 
 // If the reader of standard output goes away (`faultline list | head`), that is no error. A full disk is an error, but it does not hide a

@@ -17,89 +17,89 @@ const commands: readonly CommandEntry[] = [
     name: 'run',
     arguments: '[suite]',
     description: 'test a system: run a suite on real processes or in simulation',
-    load: async () => (await import('./run.ts')).runCommand,
+    load: async () => (await import('./commands/run/command.ts')).runCommand,
   },
   {
     name: 'sim',
     arguments: '[suite]',
     description: 'run many seeds in deterministic simulation',
-    load: async () => (await import('./sim.ts')).simCommand,
+    load: async () => (await import('./commands/sim/command.ts')).simCommand,
   },
   {
     name: 'crash',
     arguments: '[finding]',
     description: 'crash a program at every file operation, and check its recovery',
-    load: async () => (await import('./crash.ts')).crashCommand,
+    load: async () => (await import('./commands/crash/command.ts')).crashCommand,
   },
   {
     name: 'replay',
     arguments: '<run>',
     description: 'repeat a simulated run and compare every event',
-    load: async () => (await import('./replay.ts')).replayCommand,
+    load: async () => (await import('./commands/replay.ts')).replayCommand,
   },
   {
     name: 'shrink',
     arguments: '<run>',
     description: 'minimize a failing run',
-    load: async () => (await import('./shrink.ts')).shrinkCommand,
+    load: async () => (await import('./commands/shrink.ts')).shrinkCommand,
   },
   {
     name: 'check',
     arguments: '<path...>',
     description: 'check recorded runs again, or history and trace files',
-    load: async () => (await import('./check.ts')).checkCommand,
+    load: async () => (await import('./commands/check/command.ts')).checkCommand,
   },
   {
     name: 'merge',
     arguments: '<folder...>',
     description: 'combine the results of shards or campaigns',
-    load: async () => (await import('./merge.ts')).mergeCommand,
+    load: async () => (await import('./commands/merge.ts')).mergeCommand,
   },
   {
     name: 'baseline',
     arguments: '<file> [folder...]',
     description: 'save the performance of the last campaign as a baseline',
-    load: async () => (await import('./baseline.ts')).baselineCommand,
+    load: async () => (await import('./commands/baseline.ts')).baselineCommand,
   },
   {
     name: 'report',
     arguments: '[run...]',
     description: 'rebuild HTML reports, or export runs for other tools',
-    load: async () => (await import('./report.ts')).reportCommand,
+    load: async () => (await import('./commands/report.ts')).reportCommand,
   },
   {
     name: 'serve',
     description: 'show runs, trends and live runs in a browser',
-    load: async () => (await import('./serve.ts')).serveCommand,
+    load: async () => (await import('./commands/serve.ts')).serveCommand,
   },
   {
     name: 'bugs',
     arguments: '[name...]',
     description: 'list planted bugs, or measure how fast they are found',
-    load: async () => (await import('./bugs.ts')).bugsCommand,
+    load: async () => (await import('./commands/bugs/command.ts')).bugsCommand,
   },
   {
     name: 'list',
     arguments: '[what]',
     description: 'list systems, workloads, faults, checkers and runs',
-    load: async () => (await import('./list.ts')).listCommand,
+    load: async () => (await import('./commands/list.ts')).listCommand,
   },
   {
     name: 'init',
     arguments: '[folder]',
     description: 'create a suite and a GitHub Actions workflow',
-    load: async () => (await import('./init.ts')).initCommand,
+    load: async () => (await import('./commands/init/command.ts')).initCommand,
   },
   {
     name: 'doctor',
     arguments: '[suite]',
     description: 'show which faults this machine supports, or try a system step by step',
-    load: async () => (await import('./doctor.ts')).doctorCommand,
+    load: async () => (await import('./commands/doctor.ts')).doctorCommand,
   },
   {
     name: 'clean',
     description: 'delete old runs, or the cached images',
-    load: async () => (await import('./clean.ts')).cleanCommand,
+    load: async () => (await import('./commands/clean.ts')).cleanCommand,
   },
 ];
 
@@ -155,6 +155,6 @@ Examples:
   // Any other word is a system, if it is not misspelt. Loading systems takes time, so the commands above must not wait for it.
   const word = argv.find((arg) => !arg.startsWith('-') && arg !== 'help');
   if (word !== undefined && !commands.some(({ name }) => name === word))
-    await (await import('./system-command.ts')).addSystemCommands(program, word);
+    await (await import('./commands/system/command.ts')).addSystemCommands(program, word);
   return program;
 }

@@ -6,8 +6,8 @@ import { type About, type Checker, faultKindOf, packageUrl, type ResolvedSystem,
 import { checkers, fileModelNames } from '../registry/index.ts';
 import { builtInChecks, builtInSystems, checkerNames, defaultSystemName, expandEntry, workloadsFor } from '../run/index.ts';
 import { parseSuite, suiteJsonSchema } from '../suite/index.ts';
-import { aboutBug, faultsOf, modelName, sectionsOf, upstreamReport } from './list.ts';
-import { knownNames } from './subject.ts';
+import { aboutBug, faultsOf, modelName, sectionsOf, upstreamReport } from './commands/list.ts';
+import { knownNames } from './options/subject.ts';
 
 /** Keyed by the name of the file in docs/. */
 export const referencePages: Readonly<Record<string, () => string>> = {

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
-import { knownNames } from '../cli/subject.ts';
+import { knownNames } from '../cli/options/subject.ts';
 import { loadSuite, parseSuite } from './index.ts';
 import { known } from './test-names.ts';
 

@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { knownNames } from '../cli/subject.ts';
+import { knownNames } from '../cli/options/subject.ts';
 import { applicationJsonSchema, suiteJsonSchema } from './index.ts';
 
 /**

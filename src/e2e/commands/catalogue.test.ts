@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { catalogue, lookUp, wrapText } from '../../cli/list.ts';
+import { catalogue, lookUp, wrapText } from '../../cli/commands/list.ts';
 import { runCli } from '../support/test-cli.ts';
 
 it('every item has details, and can be looked up by its name and its rules', () => {

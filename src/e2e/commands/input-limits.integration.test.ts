@@ -2,9 +2,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
-import { cutShard } from '../../cli/plan-runs.ts';
-import { shareOf } from '../../cli/shard.ts';
-import { campaignSeeds, seedsToRun } from '../../cli/sim-seeds.ts';
+import { campaignSeeds, seedsToRun } from '../../cli/commands/sim/seeds.ts';
+import { cutShard } from '../../cli/options/plan-runs.ts';
+import { shareOf } from '../../cli/options/shard.ts';
 import { parseSeeds, readInputFile } from '../../suite/index.ts';
 import { makeFolder, runCli } from '../support/test-cli.ts';
 

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { withRelativeDir } from '../../cli/job-log.ts';
+import { withRelativeDir } from '../../cli/output/job-log.ts';
 import { makeFolder, runCliWith } from '../support/test-cli.ts';
 import { writeSuite } from '../support/test-suites.ts';
 

@@ -2,8 +2,8 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
+import { addSystemCommands } from '../../cli/commands/system/command.ts';
 import { createProgram } from '../../cli/program.ts';
-import { addSystemCommands } from '../../cli/system-command.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const pages = [

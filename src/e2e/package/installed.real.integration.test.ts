@@ -29,7 +29,7 @@ describe('the packed file', () => {
         'dist/src/cluster/local/node-clocks.c',
         'dist/nodes/pysyncobj/server.py',
         'dist/nodes/ovsdb/relay-main.js',
-        'dist/src/cli/templates/Dockerfile.dockerignore',
+        'dist/src/cli/commands/init/templates/Dockerfile.dockerignore',
         'dist/nodes/raft/main.js',
         'node_modules/porcupine-wasm/dist/node.js',
         'workloads/suites/smoke.yaml',

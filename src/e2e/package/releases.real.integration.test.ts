@@ -5,9 +5,9 @@ import { cpSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync }
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { addSystemCommands } from '../../cli/commands/system/command.ts';
+import { knownNames } from '../../cli/options/subject.ts';
 import { createProgram } from '../../cli/program.ts';
-import { knownNames } from '../../cli/subject.ts';
-import { addSystemCommands } from '../../cli/system-command.ts';
 import type { GateResult } from '../../core/index.ts';
 import { loadSuite } from '../../suite/index.ts';
 import { runBuilt, runCli } from '../support/test-cli.ts';

@@ -1,0 +1,69 @@
+import { Command } from 'commander';
+import { baselineOf, chooseCampaigns, findCampaigns, writeBaseline } from '../../campaign/index.ts';
+import { type BaselineFigures, badInput, type RunSummary, type WorldName } from '../../core/index.ts';
+import { plural } from '../../report/index.ts';
+import { buildId } from '../../run/index.ts';
+import type { StoredCampaign } from '../../store/index.ts';
+import { standardOutput } from '../ending.ts';
+import { resultsOption } from '../options/options.ts';
+
+/** `faultline baseline`: stores the measurements of the last campaign, for `gate.baseline` to compare with. */
+export function baselineCommand(): Command {
+  return new Command('baseline')
+    .argument('<file>', 'file to write')
+    .argument('[folder...]', 'results folders of `faultline run`; default: --results')
+    .option('--suite <name>', 'use only the campaign of this suite')
+    .addOption(resultsOption())
+    .addHelpText(
+      'after',
+      `
+For each entry of the suite, the file contains medians over the runs that passed: p99 latency, recovery time, successful operations, and
+availability during faults. Measure several runs: faultline run nightly.yaml --repeat 5, then faultline baseline baseline.json.`,
+    )
+    .action((file: string, folders: string[], flags: { readonly suite?: string; readonly results: string }) => {
+      process.exitCode = store(file, folders.length === 0 ? [flags.results] : folders, flags.suite);
+    });
+}
+
+function store(file: string, folders: readonly string[], suite: string | undefined): number {
+  const found = findCampaigns(folders).filter(({ record }) => suite === undefined || record.suite === suite);
+  const { lineages } = chooseCampaigns(asLastRun(found));
+  const runs = lineages.flat().flatMap((campaign) => campaign.readRuns());
+  const passed = runs.filter(({ outcome, figures }) => outcome === 'pass' && figures !== undefined);
+  const names = [...new Set(passed.map(({ plan = '' }) => plan))];
+  const worldOf = (name: string): WorldName | undefined =>
+    lineages.flat().find(({ record }) => record.entries.some((entry) => entry.name === name))?.record.world;
+  const entries = Object.fromEntries(names.flatMap((name) => entryOf(name, passed, worldOf(name))));
+  if (names.length === 0)
+    throw badInput(
+      'no-baseline',
+      `expected runs that passed${suite === undefined ? '' : ` of ${suite}`} in ${folders.join(', ')}, got none of ${plural(runs.length, 'run')}`,
+    );
+  writeBaseline(file, entries, buildId());
+  const left = runs.length - passed.length;
+  standardOutput.write(
+    `${file}: ${plural(names.length, 'entry', 'entries')} from ${plural(passed.length, 'run')}${left === 0 ? '' : `; ${plural(left, 'run')} that did not pass ${left === 1 ? 'is' : 'are'} left out`}\n`,
+  );
+  return 0;
+}
+
+/** Leaves out campaigns from before the last change of the suite, the options or Faultline: a baseline describes the current state. */
+function asLastRun(found: readonly StoredCampaign[]): StoredCampaign[] {
+  const newest = (campaigns: readonly StoredCampaign[]): StoredCampaign | undefined =>
+    campaigns.reduce<StoredCampaign | undefined>(
+      (last, each) => (last === undefined || each.record.startedAt > last.record.startedAt ? each : last),
+      undefined,
+    );
+  const build = newest(found)?.record.build;
+  return found.filter(({ record }) => {
+    const last = newest(found.filter((other) => other.record.suite === record.suite && other.record.kind === record.kind));
+    return record.build === build && record.definition === last?.record.definition;
+  });
+}
+
+function entryOf(name: string, passed: readonly RunSummary[], world: WorldName = 'local'): (readonly [string, BaselineFigures])[] {
+  const ofEntry = passed.filter(({ plan }) => plan === name);
+  // Only simulated runs have a digest.
+  const figures = baselineOf(ofEntry, ofEntry.some(({ digest }) => digest !== undefined) ? 'simulated' : world);
+  return figures === undefined ? [] : [[name, figures]];
+}

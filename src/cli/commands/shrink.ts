@@ -1,0 +1,169 @@
+import { existsSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { performance } from 'node:perf_hooks';
+import { Command } from 'commander';
+import { describeSize, type FailureRate, type ShrinkProgress, type ShrunkRun, shrinkRun } from '../../campaign/index.ts';
+import { type CampaignSummary, exitCodes, type Plan, type RunVerdict, type Systems, worldNamed } from '../../core/index.ts';
+import { jobLimitOf } from '../../run/index.ts';
+import { findRun, openRun } from '../../store/index.ts';
+import { isPlanFile, parsePlan } from '../../suite/index.ts';
+import { watchSignals } from '../ending.ts';
+import { enterWorld } from '../enter-world.ts';
+import { environmentOption, type Jobs, realJobsOption, resultsOption } from '../options/options.ts';
+import { readEnvironment } from '../options/plan-runs.ts';
+import { parsePositiveDuration, readPlan } from '../options/subject.ts';
+import { emit, emitShown, parseReporters, plainReporterOption } from '../output/reporters.ts';
+
+interface ShrinkFlags {
+  readonly budget?: string;
+  readonly jobs?: Jobs;
+  readonly env: string[];
+  readonly results: string;
+  readonly reporter: string[];
+}
+
+const SIMULATED_BUDGET_MS = 120_000;
+const REAL_BUDGET_MS = 600_000;
+
+/** `faultline shrink`: from a failing run to the smallest plan that still fails in the same way. */
+export function shrinkCommand(): Command {
+  return new Command('shrink')
+    .argument('<run>', 'run folder, run name (latest) or plan.json')
+    .option('--budget <time>', `time limit, like 30s; default: ${SIMULATED_BUDGET_MS / 1000}s, on real processes ${REAL_BUDGET_MS / 1000}s`)
+    .addOption(realJobsOption('number of runs of a smaller plan at one time on real processes, by default 1'))
+    .addOption(environmentOption())
+    .addOption(plainReporterOption())
+    .addOption(resultsOption())
+    .addHelpText(
+      'after',
+      `
+Removes faults, clients, keys and time, as long as the same checker finds the same kind of violation. The result is a new run with plan,
+history and report. Ctrl-C ends the search and keeps the smallest plan.
+
+In simulation it also removes operations and nodes, and may change the seed and the settings of the system. The result is run twice, to prove
+that it can be reproduced. On real processes each smaller plan is run several times, and the result says in how many runs it fails.
+
+Exit codes: 0 a plan that still fails, 2 the failure could not be reproduced, 254 no such run or no violation, 255 broken harness.`,
+    )
+    .action(async (run: string, flags: ShrinkFlags) => {
+      process.exitCode = await shrink(run, flags);
+    });
+}
+
+async function shrink(run: string, flags: ShrinkFlags): Promise<number> {
+  const reporters = parseReporters(flags.reporter);
+  const givenMs = flags.budget === undefined ? undefined : parsePositiveDuration(flags.budget, '--budget');
+  const environment = readEnvironment(flags.env);
+  const read = await readRun(run, flags.results);
+  await enterWorld(read.plan.world);
+  const budgetMs = givenMs ?? (worldNamed(read.plan.world).deterministic ? SIMULATED_BUDGET_MS : REAL_BUDGET_MS);
+  const view = createShrinkView();
+  try {
+    const result = await shrinkRun({
+      ...read,
+      environment,
+      root: flags.results,
+      budgetMs,
+      jobs: jobLimitOf(flags.jobs),
+      now: () => performance.now(),
+      interrupted: view.interrupted,
+      progress: view.progress,
+    });
+    view.close();
+    if ('notReproduced' in result) return reportNotReproduced(result.notReproduced, reporters);
+    const { before, after, dir, digest, fails } = result.shrunk;
+    emitShown(reporters, { json: () => ({ before, after, dir, digest, fails }), text: () => describeShrunk(result.shrunk) });
+    return exitCodes.pass;
+  } finally {
+    view.close();
+  }
+}
+
+/** A run folder contains the verdict of the run; a plan file does not. */
+async function readRun(run: string, results: string): Promise<{ plan: Plan; systems: Systems; recorded?: RunVerdict }> {
+  if (isPlanFile(run)) return readPlan(run);
+  const reader = openRun(findRun(results, run), parsePlan);
+  const read = await readPlan(join(reader.dir, 'plan.json'));
+  const recorded = reader.verdict();
+  return recorded === undefined ? read : { ...read, recorded: { ...recorded, dir: reader.dir } };
+}
+
+function reportNotReproduced(message: string, reporters: ReturnType<typeof parseReporters>): number {
+  process.stderr.write(`faultline: ${message}\n`);
+  const outcome = 'inconclusive';
+  const summary: CampaignSummary = { outcome, exitCode: exitCodes[outcome], runs: [], error: { code: 'not-reproduced', message } };
+  emit(
+    reporters.filter(({ name, file }) => name !== 'text' || file !== undefined),
+    { json: () => summary, text: () => message },
+  );
+  return summary.exitCode;
+}
+
+/** Interval for redrawing the progress line on a terminal, and for printing a new line elsewhere. */
+const TERMINAL_PROGRESS_MS = 250;
+const PLAIN_PROGRESS_MS = 5000;
+
+interface ShrinkView {
+  interrupted(): boolean;
+  progress(state: ShrinkProgress): void;
+  /** May be called twice. */
+  close(): void;
+}
+
+/** Shows a search on stderr. The first signal ends it cleanly, another one at least a second later exits immediately. */
+function createShrinkView(): ShrinkView {
+  const isTerminal = process.stderr.isTTY === true;
+  const everyMs = isTerminal ? TERMINAL_PROGRESS_MS : PLAIN_PROGRESS_MS;
+  let shownAtMs = Number.NEGATIVE_INFINITY;
+  let lineShown = false;
+  const signals = watchSignals((signal) => {
+    clearLine();
+    process.stderr.write(`${signal}: ending with the smallest plan so far; once more to exit immediately\n`);
+  });
+
+  function clearLine(): void {
+    if (lineShown) process.stderr.write('\r\x1b[2K');
+    lineShown = false;
+  }
+
+  return {
+    interrupted: signals.interrupted,
+    progress(state) {
+      if (state.elapsedMs - shownAtMs < everyMs) return;
+      shownAtMs = state.elapsedMs;
+      clearLine();
+      process.stderr.write(isTerminal ? progressLine(state) : `${progressLine(state)}\n`);
+      lineShown = isTerminal;
+    },
+    close() {
+      clearLine();
+      signals.close();
+    },
+  };
+}
+
+function progressLine({ elapsedMs, trials, size, fails }: ShrinkProgress): string {
+  const rate = fails === undefined ? '' : `; ${describeRate(fails)}`;
+  return `${(elapsedMs / 1000).toFixed(0)} s, ${trials} ${trials === 1 ? 'trial' : 'trials'}: ${describeSize(size)}${rate}`;
+}
+
+function describeRate({ count, of }: FailureRate): string {
+  return `fails in ${count} of ${of}`;
+}
+
+/** The description of the shrunk run, the size of the original run, and the path of the report. */
+function describeShrunk({ before, story, trials, end, dir, fails, reproduce }: ShrunkRun): string {
+  const ends: Readonly<Record<ShrunkRun['end'], string>> = {
+    minimal: 'nothing else can be removed',
+    budget: 'the time limit was reached; a longer --budget may find a smaller plan',
+    interrupted: 'interrupted',
+  };
+  return [
+    story,
+    '',
+    `  from        ${describeSize(before)}, in ${trials} ${trials === 1 ? 'trial' : 'trials'}: ${ends[end]}`,
+    ...(fails === undefined ? [] : [`  result      ${describeRate(fails)} runs on real processes`]),
+    ...(existsSync(`${dir}/report.html`) ? [`  report      ${relative('', dir) || '.'}/report.html`] : []),
+    `  again       ${reproduce}`,
+  ].join('\n');
+}

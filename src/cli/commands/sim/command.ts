@@ -1,0 +1,41 @@
+import { Command } from 'commander';
+import { addCampaignOptions, DEFAULT_SEEDS, jobsOption, type SimFlags } from '../../options/options.ts';
+import { reporterOption, verboseOption } from '../../output/reporters.ts';
+
+/** `faultline sim`: runs many seeds in the simulation, on all cores, and decides one outcome. */
+export function simCommand(): Command {
+  return addCampaignOptions(new Command('sim'), DEFAULT_SEEDS, 'violations')
+    .argument('[suite]', 'suite (YAML); default: the smoke suite')
+    .addOption(jobsOption())
+    .addOption(reporterOption())
+    .addOption(verboseOption())
+    .addHelpText(
+      'after',
+      `
+Each seed is expanded into a plan: cluster, load, faults, network, disks and clocks. The same plan always gives the same run. Only failing
+runs keep a folder; if there is one, a page shows all runs. The campaign ends at the first violation, or at Ctrl-C.
+
+Settings in your options and your suite are fixed; everything else may be drawn. Of the smoke suite, nearly every setting may be drawn. A
+suite without a nemesis has no faults; \`core: 0\` removes the core phase.
+
+Strategies of --explore:
+  swarm    draws nearly every setting that is not fixed (the default)
+  random   draws only the faults
+  pct      like swarm, and gives the links random priorities
+
+States of a fault: in-force (an effect was seen), idle (it had no effect), merged (another fault had already stopped its target),
+missing (it could not be applied). A seed is vacuous, and proves nothing, if more than half of its faults are idle or one is missing.
+
+  faultline sim --seeds 1..2000                    the built-in Raft under all kinds of faults
+  faultline sim --bug commit-previous-term         plant a bug and find it
+  faultline run --world simulated --seed 42        run one seed, with a report
+  faultline replay results/latest                  repeat a run and compare every event
+  faultline shrink results/latest                  find the smallest plan that still fails
+
+Exit codes: 0 pass, 1 violation, 2 inconclusive (also: more than 5 % of the seeds proved nothing), 254 bad usage, 255 broken.`,
+    )
+    .action(async (suite: string | undefined, flags: SimFlags) => {
+      const { sim } = await import('./campaign.ts');
+      process.exitCode = await sim(suite, flags);
+    });
+}

@@ -1,0 +1,489 @@
+import { randomInt } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import {
+  baselineFileOf,
+  definitionOf,
+  drawLocalPlan,
+  drawPlan,
+  gatedEntries,
+  lineageOf,
+  movePlan,
+  type NewBaseline,
+  outstandingRuns,
+  type PlannedRun,
+  requireReplaceable,
+  selectionOf,
+} from '../../campaign/index.ts';
+import { findProgram } from '../../cluster/local/index.ts';
+import {
+  badInput,
+  type CampaignRecord,
+  defined,
+  type GatedEntry,
+  kebabCase,
+  type Ms,
+  messageOf,
+  type Plan,
+  type Shard,
+  type Systems,
+  type WorldName,
+  worldNamed,
+} from '../../core/index.ts';
+import { drawUpgrade } from '../../nemesis/index.ts';
+import { plural, quote } from '../../report/index.ts';
+import {
+  buildId,
+  type Expansion,
+  environmentNamePattern,
+  expandEntry,
+  MASKED_CHARS_MIN,
+  type NodeEnvironment,
+  resolvePlan,
+} from '../../run/index.ts';
+import { readCampaigns } from '../../store/index.ts';
+import { isPlanFile, parseSeeds, type SuiteEntry } from '../../suite/index.ts';
+import { enterWorld } from '../enter-world.ts';
+import { reportLeftOut } from '../output/run-view.ts';
+import type { RunFlags, SelectionFlags, SimFlags, SubjectFlags } from './options.ts';
+import { rerunTemplate, SHARDS_MAX, shareOf } from './shard.ts';
+import {
+  fixedBy,
+  parsePositiveDuration,
+  readPlan,
+  requirePossibleFaults,
+  sameArguments,
+  splitList,
+  strategyOf,
+  subjectArguments,
+  subjectOf,
+  worldOf,
+} from './subject.ts';
+
+/** Everything that one command runs, and the limits that apply. */
+export interface PlannedCampaign
+  extends Pick<CampaignRecord, 'suite' | 'shard' | 'part' | 'continues' | 'definition' | 'selection' | 'rerun'> {
+  readonly file?: string;
+  readonly runs: readonly PlannedRun[];
+  /** With `--budget`: its time, and the runs that follow `runs` until it is over. */
+  readonly budgetMs?: Ms;
+  readonly more?: Iterator<PlannedRun, void>;
+  readonly gated: readonly GatedEntry[];
+  /** The baselines to write if the campaign passes. */
+  readonly newBaselines: readonly NewBaseline[];
+  readonly world: WorldName;
+}
+
+/** Random seeds are short, so that they are easy to type. */
+const DRAWN_SEED_MAX = 1_000_000;
+/** `run`, and a shard of `sim`, keep the result of each run in memory until their end. */
+const RUNS_MAX = 50_000;
+/** `run` lists the runs of all shards before it selects its own. */
+const LISTED_RUNS_MAX = 5_000_000;
+/** The plans of more runs take seconds, so they are announced. */
+const QUIET_RUNS_MAX = 2000;
+
+export async function planCampaign(suite: string | undefined, flags: RunFlags, environment: NodeEnvironment): Promise<PlannedCampaign> {
+  const { world: wanted = 'local', shard } = flags;
+  if (flags.keepRunning === true && !worldNamed(wanted).realProcesses)
+    throw badInput('nothing-to-keep', '--keep-running: a simulated cluster has no processes that could keep running');
+  requireRealJobs(flags, wanted);
+  const budgetMs = flags.budget === undefined ? undefined : parsePositiveDuration(flags.budget, '--budget');
+  await enterWorld(wanted);
+  if (suite !== undefined && isPlanFile(suite)) return planFile(suite, flags);
+  const subject = await subjectOf(suite, flags, wanted);
+  const world = worldOf(subject, flags.world);
+  await enterWorld(world);
+  const entries = subject.entries.map((entry) => withVariables(entry, Object.keys(environment)));
+  requireListableRuns(entries, flags, world);
+  const definition = definitionOf(entries, { kind: 'run', world, strategy: strategyOf(flags) });
+  const isContinuing = flags.lastFailed === true;
+  const all = isContinuing ? lastJobsOf(entries, subject.name, flags, world, definition) : jobsOf(entries, flags, world);
+  const selected = selectRuns(all, flags);
+  // With `--last-failed`, the runs already belong to the shard.
+  const jobs = isContinuing ? selected : cutShard(selected, shard);
+  requireFewRuns(jobs.length, shard);
+  if (jobs.length > QUIET_RUNS_MAX) process.stderr.write(`faultline: making the plans of ${plural(jobs.length, 'run')}\n`);
+  const expand = expanderOf(suite, flags, world, subject.systems);
+  const [inSelection, inShard] = [countByEntry(selected), countByEntry(jobs)];
+  const selectedEntries = entries.filter((entry) => inSelection(entry) > 0);
+  requirePossibleFaults(subject, selectedEntries, flags, world);
+  // If only some runs of an entry are repeated, limits that need all of its runs are left to `merge`.
+  const inAll = isContinuing ? countByEntry(jobsOf(entries, flags, world)) : inSelection;
+  const planned = (entry: SuiteEntry) => ({ all: Math.max(inAll(entry), inShard(entry)), here: inShard(entry) });
+  const part = partOf(flags, '--seed', [['--budget', flags.budget]]);
+  const measures = measuredBaselines(flags);
+  const newBaselines = selectedEntries.flatMap((entry) => {
+    const file = baselineFileOf(entry);
+    return file !== undefined && measures(file) ? [{ entry: entry.name, file }] : [];
+  });
+  for (const file of new Set(newBaselines.map((each) => each.file))) requireReplaceable(file);
+  if (flags.updateBaseline === true && newBaselines.length === 0)
+    throw badInput(
+      'no-baseline-named',
+      '--update-baseline: the suite has no baseline file. Add `gate: { baseline: baseline.json }` to the suite',
+    );
+  const runOf = (job: Job): PlannedRun => ({
+    expansion: expand(job.entry, job.seed),
+    reproduce: reproducer(suite, flags, entries.length === 1, job, world),
+  });
+  const { grep, grepInvert, seed: seeds, repeat } = flags;
+  const ofShards = [
+    ['--world', flags.world],
+    ['--seed', seeds],
+    ...selectionArguments(flags),
+    ['--repeat', repeat],
+    ...variables(flags),
+  ] as const;
+  return {
+    suite: subject.name,
+    ...defined({ file: subject.file }),
+    runs: jobs.map(runOf),
+    ...(budgetMs === undefined ? {} : { budgetMs, more: furtherRuns(jobs, runOf) }),
+    gated: gatedEntries(selectedEntries, { planned, world, measures, measureAnew: measureAnew(suite, flags, world) }),
+    newBaselines,
+    world,
+    ...defined({ shard, part, rerun: shard && rerunTemplate(`run ${sameArguments(suite, flags, ofShards)}`) }),
+    ...(isContinuing ? { continues: true } : {}),
+    definition,
+    selection: selectionOf(definition, { grep, grepInvert, seeds, repeat, budgetMs }),
+  };
+}
+
+function requireRealJobs({ jobs = 1 }: RunFlags, world: WorldName): void {
+  if (jobs !== 1 && !worldNamed(world).realProcesses)
+    throw badInput(
+      'jobs-simulated',
+      '--jobs: expected runs on real processes, got simulated ones; `faultline sim` runs those on all cores',
+    );
+}
+
+/** Whether a budget gives the entry new seeds. An expected violation is found with the suite's own. */
+function isSearched({ expect }: SuiteEntry): boolean {
+  return expect === undefined;
+}
+
+/** The rest of a budget: the entries take turns, each with its next seed. */
+function* furtherRuns(first: readonly Job[], runOf: (job: Job) => PlannedRun): Generator<PlannedRun, void> {
+  const searched = first.filter(({ entry }) => isSearched(entry));
+  const rounds = searched.length === 0 ? 0 : (RUNS_MAX - first.length) / searched.length;
+  for (let round = 1; round <= rounds; round += 1) for (const { entry, seed } of searched) yield runOf({ entry, seed: seed + round });
+}
+
+function countByEntry(jobs: readonly Job[]): (entry: SuiteEntry) => number {
+  const counts = new Map<string, number>();
+  for (const { entry } of jobs) counts.set(entry.name, (counts.get(entry.name) ?? 0) + 1);
+  return ({ name }) => counts.get(name) ?? 0;
+}
+
+/**
+ * Which baselines the campaign measures: all with `--update-baseline`, otherwise those whose file is missing. In CI a missing file is an
+ * error: each job would measure its own baseline, compare nothing, and pass.
+ */
+function measuredBaselines({ updateBaseline, shard, lastFailed: continues }: RunFlags): (file: string) => boolean {
+  const isPart = shard !== undefined || continues === true;
+  if (updateBaseline === true && isPart)
+    throw badInput(
+      'baseline-of-part',
+      '--update-baseline needs all runs of the suite: remove --shard and --last-failed. For shards, use `faultline baseline FILE` with their results',
+    );
+  const isCi = !['', 'false', '0'].includes(process.env['CI'] ?? '');
+  return (file) => updateBaseline === true || (!isPart && !isCi && !existsSync(file));
+}
+
+/** How to measure the baseline that a suite names. In virtual time the same seed gives the same run, so repeating it is useless. */
+export function measureAnew(suite: string | undefined, flags: SubjectFlags, world: WorldName): string {
+  const more: [string, string | number][] = [worldNamed(world).deterministic ? ['--world', world] : ['--repeat', 5]];
+  return `To measure it: npx faultline run ${sameArguments(suite, { ...flags, bug: [] }, more)} --update-baseline`;
+}
+
+/** The options that change or select what the suite runs, as text. Undefined if there are none. */
+export function partOf(
+  flags: RunFlags | SimFlags,
+  seedOption: string,
+  more: ReturnType<typeof selectionArguments> = [],
+): string | undefined {
+  const text = sameArguments(undefined, flags, [[seedOption, flags.seed], ...selectionArguments(flags), ...more]);
+  return text === '' ? undefined : text;
+}
+
+export function selectionArguments({ grep, grepInvert }: SelectionFlags): (readonly [string, string | undefined])[] {
+  return [
+    ['--grep', grep],
+    ['--grep-invert', grepInvert],
+  ];
+}
+
+function lastJobsOf(entries: readonly SuiteEntry[], suite: string, flags: RunFlags, world: WorldName, definition: string): Job[] {
+  if (flags.seed !== undefined)
+    throw badInput('seed-and-last-failed', '--last-failed runs the seeds that failed; use either --last-failed or --seed');
+  return repeated(lastFailed(entries, suite, flags.results, flags.shard, definition), flags, world);
+}
+
+function jobsOf(entries: readonly SuiteEntry[], flags: RunFlags, world: WorldName): Job[] {
+  const { shard } = flags;
+  const seeds = flags.seed === undefined ? undefined : parseSeeds(flags.seed, '--seed');
+  const withoutSeeds = entries.find((entry) => (seeds ?? entry.seeds) === undefined);
+  if (shard !== undefined && withoutSeeds !== undefined)
+    throw badInput(
+      'shard-without-seeds',
+      `--shard: ${withoutSeeds.name} has no seeds, and each shard would draw a different one: add \`seeds\` to the suite, or use --seed`,
+    );
+  return entries.flatMap((entry) => {
+    const drawn = randomInt(1, DRAWN_SEED_MAX);
+    if (flags.budget !== undefined && isSearched(entry)) return [{ entry, seed: drawn }];
+    return repeated(
+      (seeds ?? entry.seeds ?? [drawn]).map((seed) => ({ entry, seed })),
+      flags,
+      world,
+    );
+  });
+}
+
+function repeated(jobs: readonly Job[], flags: RunFlags, world: WorldName): Job[] {
+  return jobs.flatMap((job) => new Array<Job>(timesOf(job.entry, flags, world)).fill(job));
+}
+
+/** In the simulation the same plan gives the same run, so it is repeated only on request. */
+function timesOf(entry: SuiteEntry, { repeat }: RunFlags, world: WorldName): number {
+  return repeat ?? (worldNamed(world).deterministic ? 1 : entry.repeat);
+}
+
+/** The same arguments, narrowed to this run. The command names no run folder, which may be on another machine or deleted. */
+function reproducer(suite: string | undefined, flags: RunFlags, single: boolean, job: Job, world: WorldName): PlannedRun['reproduce'] {
+  const more: (readonly [string, string | number | undefined])[] = [
+    ['--world', flags.world],
+    ['--seed', job.seed],
+    ['--grep', single ? undefined : patternOf(job)],
+    ['--repeat', !worldNamed(world).deterministic && job.entry.repeat > 1 ? 1 : undefined],
+    ...variables(flags),
+  ];
+  return () => `npx faultline run ${sameArguments(suite, flags, more)}`;
+}
+
+/** Names without values, because the values are not stored. A repeated run takes them from the environment. */
+function variables({ env }: RunFlags): (readonly [string, string])[] {
+  return env.map((text) => ['--env', text.split('=')[0] ?? ''] as const);
+}
+
+function withVariables(entry: SuiteEntry, names: readonly string[]): SuiteEntry {
+  return names.length === 0 ? entry : { ...entry, system: { ...entry.system, env: names } };
+}
+
+function expanderOf(
+  suite: string | undefined,
+  flags: RunFlags,
+  world: WorldName,
+  systems: Systems,
+): (entry: SuiteEntry, seed: number) => Expansion {
+  const strategy = strategyOf(flags);
+  if (!worldNamed(world).realProcesses) return (entry, seed) => drawPlan(entry, seed, strategy, fixedBy(suite, flags), systems);
+  if (flags.explore === 'pct')
+    throw badInput('explore-local', '--explore pct needs --world simulated; real processes have swarm and random');
+  const upgradeTo = flags.upgradeTo === undefined ? undefined : binaryFor(flags.upgradeTo);
+  return (entry, seed) => {
+    const drawn =
+      flags.explore === 'swarm'
+        ? drawLocalPlan(entry, seed, fixedBy(suite, flags), systems, world)
+        : expandEntry(entry, seed, systems, world);
+    const { plan } = drawn;
+    return upgradeTo === undefined ? drawn : resolvePlan({ ...plan, faults: [...plan.faults, ...drawUpgrade(plan, upgradeTo)] }, systems);
+  };
+}
+
+/** A program that cannot be started would look like one that cannot read its files. Nodes may run in another working folder. */
+function binaryFor(given: string): string {
+  const found = given.includes('/') ? resolve(given) : findProgram(given);
+  if (found !== undefined && existsSync(found)) return found;
+  throw badInput('no-such-binary', `--upgrade-to: expected a program, but there is no ${found ?? `${given} in PATH`}`);
+}
+
+const suiteFlags = ['seed', 'grep', 'grepInvert', 'shard', 'lastFailed', 'updateBaseline', 'budget'] as const;
+
+async function planFile(file: string, flags: RunFlags): Promise<PlannedCampaign> {
+  const conflicting = new Set([
+    ...subjectArguments(flags).flatMap(([option]) => (option === '--checkers' ? [] : option)),
+    ...suiteFlags.filter((name) => flags[name] !== undefined).map((name) => `--${kebabCase(name)}`),
+  ]);
+  if (conflicting.size > 0)
+    throw badInput('plan-is-whole', `a plan.json is run unchanged; edit the file instead of using ${[...conflicting].join(', ')}`);
+  const { plan: read, systems } = await readPlan(file, flags.world);
+  requireRealJobs(flags, flags.world ?? read.world);
+  await enterWorld(flags.world ?? read.world);
+  if (read.build !== buildId()) process.stderr.write(`faultline: ${file} was made by build ${read.build}; this is ${buildId()}\n`);
+  const { plan, left } = movePlan(read, flags.world ?? read.world, systems);
+  reportLeftOut(left);
+  const checkers = flags.checkers === undefined ? plan.checkers : splitList(flags.checkers);
+  const world = flags.world === undefined ? '' : ` --world ${flags.world}`;
+  const env = variables(flags).map(([option, name]) => ` ${option} ${name}`);
+  const names = [...new Set([...(plan.system.env ?? []), ...variables(flags).map(([, name]) => name)])];
+  // The run belongs to this build, whichever build made the plan: a replay compares with this build.
+  const now: Plan = { ...plan, build: buildId(), checkers, system: { ...plan.system, ...(names.length === 0 ? {} : { env: names }) } };
+  const definition = definitionOf([], now);
+  const run = { expansion: resolvePlan(now, systems), reproduce: () => `npx faultline run ${quote(file)}${world}${env.join('')}` };
+  return {
+    suite: now.name,
+    file,
+    runs: Array.from({ length: flags.repeat ?? 1 }, () => run),
+    gated: [],
+    newBaselines: [],
+    world: now.world,
+    definition,
+    selection: definition,
+  };
+}
+
+/** One run of a suite, before its plan is made. */
+interface Job {
+  readonly entry: SuiteEntry;
+  readonly seed: number;
+}
+
+/** `ENTRY seed N`: the text that patterns are matched with. */
+function titleOf({ entry, seed }: Job): string {
+  return `${entry.name} seed ${seed}`;
+}
+
+/** A pattern for `--grep` that matches only this run: names of entries are unique. */
+function patternOf(job: Job): string {
+  return `^${titleOf(job).replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}$`;
+}
+
+/**
+ * The runs that match the patterns, before they are split into shards. Throws if there are none: running nothing must not look like a pass.
+ */
+function selectRuns(jobs: readonly Job[], flags: SelectionFlags): Job[] {
+  const selected = matching(jobs, titleOf, flags);
+  if (selected.length > 0) return selected;
+  throw nothingSelected([...new Set(jobs.map(({ entry }) => entry))], `none of ${jobs.length} runs`, flags, '"ENTRY seed N"');
+}
+
+/** Like `selectRuns`, for `sim`: every entry has every seed, so patterns are matched only with the entry's name. */
+export function selectEntries(entries: readonly SuiteEntry[], flags: SelectionFlags): SuiteEntry[] {
+  const selected = matching(entries, ({ name }) => name, flags);
+  if (selected.length > 0) return selected;
+  throw nothingSelected(entries, `none of ${entries.length} entries`, flags, 'the name of an entry');
+}
+
+/** The items whose text matches `--grep` and does not match `--grep-invert`. */
+export function matching<T>(items: readonly T[], textOf: (item: T) => string, { grep, grepInvert }: SelectionFlags): T[] {
+  const included = grep === undefined ? undefined : pattern(grep, '--grep');
+  const excluded = grepInvert === undefined ? undefined : pattern(grepInvert, '--grep-invert');
+  return items.filter((item) => included?.test(textOf(item)) !== false && excluded?.test(textOf(item)) !== true);
+}
+
+/** Takes every n-th run, so that entries and seeds are spread evenly. */
+export function cutShard<T>(runs: readonly T[], shard: Shard | undefined): readonly T[] {
+  if (shard === undefined) return runs;
+  const { index, count } = shard;
+  const part = runs.filter((_, i) => i % count === index - 1);
+  if (part.length > 0) return part;
+  throw emptyShard(shard, runs.length);
+}
+
+export function emptyShard({ index, count }: Shard, runCount: number): Error {
+  return badInput(
+    'empty-selection',
+    `--shard ${index}/${count}: nothing to run, because there are only ${runCount} runs; use at most ${runCount} shards`,
+  );
+}
+
+/** Throws if one process cannot keep the results of so many runs. */
+export function requireFewRuns(runCount: number, shard: Shard | undefined): void {
+  if (runCount <= RUNS_MAX) return;
+  if (shard === undefined)
+    throw badInput(
+      'too-many-runs',
+      `expected at most ${RUNS_MAX} runs (entries x seeds x repeat), got ${runCount}; use --shard, or \`faultline sim\` for many seeds`,
+    );
+  const advice =
+    runCount * shard.count > RUNS_MAX * SHARDS_MAX ? `even ${SHARDS_MAX} shards are too few: use several campaigns` : 'use more shards';
+  throw badInput('shard-too-large', `--shard: expected at most ${RUNS_MAX} runs in a shard, got ${runCount}; ${advice}`);
+}
+
+/** Refuses too many runs before they are listed. What patterns and `--last-failed` select is known only afterwards. */
+function requireListableRuns(entries: readonly SuiteEntry[], flags: RunFlags, world: WorldName): void {
+  const seeds = flags.seed === undefined ? undefined : parseSeeds(flags.seed, '--seed');
+  const total = entries.reduce((sum, entry) => sum + ((seeds ?? entry.seeds)?.length ?? 1) * timesOf(entry, flags, world), 0);
+  if (total > LISTED_RUNS_MAX)
+    throw badInput(
+      'too-many-runs',
+      `expected at most ${LISTED_RUNS_MAX} runs (entries x seeds x repeat) in all shards and ${RUNS_MAX} in each, got ${total}; use \`faultline sim\` for many seeds`,
+    );
+  if ((flags.grep ?? flags.grepInvert ?? flags.lastFailed) === undefined) requireFewRuns(shareOf(total, flags.shard), flags.shard);
+}
+
+/**
+ * The runs, with their seeds, that did not pass in the last campaigns of this suite, or never ran. For a shard, only its own last campaigns
+ * count: their runs already are its part.
+ */
+function lastFailed(entries: readonly SuiteEntry[], suite: string, root: string, shard: Shard | undefined, definition: string): Job[] {
+  const ofSuite = readCampaigns(root).filter(({ record }) => record.suite === suite && record.kind === 'run');
+  const earlier = lineageOf(ofSuite.filter(({ record }) => record.shard?.index === shard?.index && record.shard?.count === shard?.count));
+  const [last] = earlier;
+  if (last === undefined) {
+    const of = shard === undefined ? suite : `shard ${shard.index}/${shard.count} of ${suite}`;
+    const sharded = ofSuite.length > 0 ? ', only of other shards: use the same --shard' : '';
+    throw badInput('empty-selection', `--last-failed: nothing to run, because ${root} contains no earlier campaign of ${of}${sharded}`);
+  }
+  const open = outstandingRuns(earlier);
+  const gone = open.filter(({ plan }) => !entries.some(({ name }) => name === plan));
+  if (gone.length > 0) {
+    // Throws even if other runs can be repeated: a failed run must not be forgotten because its entry is gone.
+    const names = listNames([...new Set(gone.map(({ plan }) => plan))]);
+    throw badInput(
+      'entry-gone',
+      `--last-failed: ${plural(gone.length, 'run')} of the last campaign of ${suite} (${last.file}) did not pass, or never ran, and the suite has no entry ${names} any more; run the complete suite, without --last-failed`,
+    );
+  }
+  if (open.length === 0)
+    throw badInput(
+      'empty-selection',
+      `--last-failed: nothing to run, because every run of the last campaign of ${suite} passed (${last.file})`,
+    );
+  if (earlier.some(({ record }) => record.definition !== definition))
+    process.stderr.write(
+      `faultline: --last-failed: the suite, the options or Faultline changed since ${last.file}: these runs replace none of its results, and cannot be merged with them\n`,
+    );
+  return open.flatMap(({ plan, seed }) => entries.filter(({ name }) => name === plan).map((entry) => ({ entry, seed })));
+}
+
+const ENTRIES_SHOWN_MAX = 10;
+
+function listNames(names: readonly string[]): string {
+  return `${names.slice(0, ENTRIES_SHOWN_MAX).join(', ')}${names.length > ENTRIES_SHOWN_MAX ? ', ...' : ''}`;
+}
+
+function nothingSelected(entries: readonly SuiteEntry[], none: string, { grep, grepInvert }: SelectionFlags, matched: string): Error {
+  const options = [...(grep === undefined ? [] : [`--grep ${grep}`]), ...(grepInvert === undefined ? [] : [`--grep-invert ${grepInvert}`])];
+  const names = listNames(entries.map(({ name }) => name));
+  const message = `nothing to run: ${none} (entries: ${names}) is selected by ${options.join(' ')}; patterns are matched with ${matched}`;
+  return badInput('empty-selection', message);
+}
+
+function pattern(text: string, option: string): RegExp {
+  try {
+    return new RegExp(text);
+  } catch (error) {
+    throw badInput('bad-pattern', `${option}: expected a regular expression, got "${text}": ${messageOf(error)}`);
+  }
+}
+
+/** Parses `--env NAME=VALUE` and `--env NAME`. Warns about a value that is too short to be masked. */
+export function readEnvironment(options: readonly string[]): NodeEnvironment {
+  const environment: Record<string, string> = {};
+  for (const text of options) {
+    const at = text.indexOf('=');
+    const name = at < 0 ? text : text.slice(0, at);
+    if (!environmentNamePattern.test(name))
+      throw badInput('bad-env', `--env: expected NAME=VALUE, or NAME for a variable of your own environment; got the name "${name}"`);
+    const value = at < 0 ? process.env[name] : text.slice(at + 1);
+    if (value === undefined) throw badInput('bad-env', `--env ${name}: your own environment has no ${name}; use --env ${name}=VALUE`);
+    if (value.length < MASKED_CHARS_MIN)
+      process.stderr.write(
+        `faultline: --env ${name}: a value of less than ${MASKED_CHARS_MIN} characters is not masked in logs and traces\n`,
+      );
+    environment[name] = value;
+  }
+  return environment;
+}

@@ -1,0 +1,352 @@
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { type ExploreStrategy, type Fixed, possibleRandomFaults } from '../../campaign/index.ts';
+import {
+  badInput,
+  defaultWorkloadOf,
+  defined,
+  findSystem,
+  layoutOf,
+  liesIn,
+  type Ms,
+  messageOf,
+  type Plan,
+  packageUrl,
+  planNameLengthMax,
+  randomFaults,
+  type Systems,
+  type WorldName,
+  worldFor,
+  worldNamed,
+} from '../../core/index.ts';
+import { describeUnmet, faultUnavailable, type UnmetNeed, unmetNeed } from '../../nemesis/index.ts';
+import { quote } from '../../report/index.ts';
+import {
+  builtInSystems,
+  checkersFor,
+  checkersOf,
+  defaultSystemName,
+  directedEntry,
+  faultSupport,
+  impossibleFaults,
+  needsSeparateAddresses,
+  type OpenedSystems,
+  type Overrides,
+  openSystems,
+  overrideEntry,
+  type SystemRef,
+  systemOf,
+  workloadsFor,
+} from '../../run/index.ts';
+import {
+  type FaultProblem,
+  type KnownModule,
+  type KnownNames,
+  loadSuite,
+  misspeltSettings,
+  modulesOfSuite,
+  parseDuration,
+  parsePlan,
+  planFaultError,
+  readInputFile,
+  type SuiteEntry,
+  suiteFaultError,
+  systemsOfSuite,
+} from '../../suite/index.ts';
+import { type SubjectFlags, subjectOptions } from './options.ts';
+import { systemNamed } from './system-option.ts';
+
+const smokeSuite = shippedSuite('smoke');
+/** For a system from a user's module: contains nothing that only our own nodes support. */
+const ownSystemSuite = shippedSuite('own');
+
+interface Subject {
+  /** The suite's name, or that of the requested plan or bug. */
+  readonly name: string;
+  /** The suite's file, if one was given. */
+  readonly file?: string;
+  readonly entries: readonly SuiteEntry[];
+  /** Contains the systems of the entries. */
+  readonly systems: Systems;
+}
+
+/** What to run, changed by the options. With `--bug`, the simulation searches for the bug, and real processes run its directed plan. */
+export async function subjectOf(suite: string | undefined, flags: SubjectFlags, world: WorldName): Promise<Subject> {
+  const { system, opened } = await openSubject(suite, flags);
+  const { systems } = opened;
+  const { name, entries } = namedEntries(suite, flags, world, system, opened);
+  const overrides = overridesOf(flags, system);
+  const changed = entries.map((entry) => {
+    const { maxNodes = Number.POSITIVE_INFINITY } = findSystem(systems, system ?? entry.system)?.nodes ?? {};
+    const isChosen = suite !== undefined && entry.open?.includes('nodes') !== true;
+    const fewer = isChosen || entry.system.nodes.length <= maxNodes ? {} : { nodeCount: maxNodes };
+    return overrideEntry(entry, { ...fewer, ...overrides }, systems);
+  });
+  const warnings = changed.flatMap(({ system }) => misspeltSettings(system.config, findSystem(systems, system)?.config ?? {}));
+  for (const warning of new Set(warnings)) process.stderr.write(`faultline: ${suite ?? name}: ${warning}\n`);
+  if (flags.upgradeTo !== undefined && !worldNamed(world).realProcesses)
+    throw badInput('upgrade-simulated', '--upgrade-to: expected real processes, because the simulation runs no binaries');
+  const used = changed.map(({ system: { name, from } }) => from ?? name);
+  requireRandomFaults(overrides.randomFaults ?? [], knownNames(opened, used).faultKinds);
+  return {
+    name,
+    ...defined({ file: suite }),
+    // The user did not ask for the faults of a built-in suite.
+    entries:
+      suite === undefined && flags.nemesis === undefined ? changed.map((entry) => withSuitableFaults(entry, systems, world)) : changed,
+    systems,
+  };
+}
+
+/** The world of a campaign: the chosen one, or else `local`, unless one of its systems needs more. */
+export function worldOf({ entries, systems }: Pick<Subject, 'entries' | 'systems'>, chosen: WorldName | undefined): WorldName {
+  const wanted = chosen ?? 'local';
+  const demanding = entries
+    .flatMap((entry) => findSystem(systems, entry.system) ?? [])
+    .find((system) => worldFor(system, wanted) !== wanted);
+  if (demanding === undefined) return wanted;
+  if (chosen !== undefined) throw needsSeparateAddresses(demanding, chosen);
+  return worldFor(demanding, wanted);
+}
+
+/** Leaves out the random faults that are impossible here or with so few nodes, and those that the system does not promise to survive. */
+function withSuitableFaults(entry: SuiteEntry, systems: Systems, world: WorldName): SuiteEntry {
+  const system = findSystem(systems, entry.system);
+  if (entry.nemesis.kind !== 'random' || system === undefined) return entry;
+  const support = faultSupport(system, worldFor(system, world), { ...system.config, ...entry.system.config });
+  const { defaultFaults } = system.catalog;
+  const possible = possibleRandomFaults(defaultFaults, support).filter(([, { minNodes }]) => minNodes <= entry.system.nodes.length);
+  const suitable = new Set(possible.map(([name]) => name));
+  return {
+    ...entry,
+    nemesis: { ...entry.nemesis, randomFaults: (defaultFaults ?? entry.nemesis.randomFaults).filter((name) => suitable.has(name)) },
+  };
+}
+
+/** The system that the option names; and all systems that the option or the suite names, loaded. */
+async function openSubject(
+  suite: string | undefined,
+  flags: SubjectFlags,
+): Promise<{ readonly system: SystemRef | undefined; readonly opened: OpenedSystems }> {
+  const system = flags.system === undefined ? undefined : await systemNamed(flags.system);
+  const ofOption = system?.from === undefined ? [] : [system.from];
+  const names = [...(system === undefined ? [] : [system.name]), ...(suite === undefined ? [] : systemsOfSuite(suite))];
+  return { system, opened: await openSystems([...ofOption, ...(suite === undefined ? [] : modulesOfSuite(suite))], names) };
+}
+
+/** Without `--explore`, a directed plan runs unchanged, because it was written by hand. */
+export function strategyOf(flags: SubjectFlags): ExploreStrategy {
+  return flags.explore ?? (flags.plan === undefined ? 'swarm' : 'random');
+}
+
+/** What the user has fixed, with options or in a suite; it is never drawn. All settings of the built-in suite may be drawn. */
+export function fixedBy(suite: string | undefined, flags: SubjectFlags): Fixed {
+  const { workload, randomFaults: faults, nodeCount, concurrency, ratePerSecond, safetyMs } = overridesOf(flags, undefined);
+  return {
+    ...(suite === undefined ? {} : { keepSuite: true }),
+    ...defined({ workload, randomFaults: faults, nodeCount, concurrency, ratePerSecond, safetyMs }),
+  };
+}
+
+/** The arguments for the same runs: the suite, the options that decide what runs, and `more`. Options for the output are left out. */
+export function sameArguments(
+  suite: string | undefined,
+  flags: SubjectFlags,
+  more: readonly (readonly [string, string | number | undefined])[],
+): string {
+  const options = [...subjectArguments(flags), ...more].flatMap(([name, value]) =>
+    value === undefined ? [] : [String(value).startsWith('-') ? `${name}=${quote(String(value))}` : `${name} ${quote(String(value))}`],
+  );
+  return [...(suite === undefined ? [] : [quote(suite)]), ...options].join(' ');
+}
+
+/** The given options that decide what runs, with their values. */
+export function subjectArguments(flags: SubjectFlags): (readonly [string, string | number])[] {
+  return subjectFields.flatMap(([option, field]) => [flags[field] ?? []].flat().map((value) => [option, value] as const));
+}
+
+const subjectFields = subjectOptions.map((option) => [`${option.long}`, option.attributeName() as keyof SubjectFlags] as const);
+
+/** Parses an option's duration. Zero is bad usage. */
+export function parsePositiveDuration(text: string, option: string): Ms {
+  const ms = parseDuration(text, option);
+  if (ms > 0) return ms;
+  throw badInput('bad-duration', `${option}: expected a duration above 0, like 30s; got "${text}"`);
+}
+
+export function splitList(text: string): string[] {
+  return text
+    .split(',')
+    .map((item) => item.trim())
+    .filter((item) => item !== '');
+}
+
+function namedEntries(
+  suite: string | undefined,
+  flags: SubjectFlags,
+  world: WorldName,
+  system: SystemRef = { name: defaultSystemName },
+  opened: OpenedSystems,
+): Pick<Subject, 'name' | 'entries'> {
+  const { systems } = opened;
+  const [bug] = flags.bug.map((text) => text.split('@')[0] ?? '');
+  if (flags.plan !== undefined) {
+    if (suite !== undefined) throw badInput('plan-and-suite', '--plan is the name of a directed plan; use either --plan or a suite');
+    if (bug !== undefined && worldNamed(world).realProcesses)
+      throw badInput('plan-and-bug', '--plan runs a directed plan without its bug; use only --bug NAME to run it with the bug');
+    const name = `plan-${flags.plan}`;
+    return { name, entries: [directedEntry(system, flags.plan, name, systems)] };
+  }
+  const directed = worldNamed(world).realProcesses && suite === undefined && flags.nemesis === undefined;
+  if (directed && bug !== undefined && findSystem(systems, system)?.catalog.plans[bug] !== undefined)
+    return { name: `bug-${bug}`, entries: [directedEntry(system, bug, `bug-${bug}`, systems)] };
+  const file = suite ?? defaultSuite(system, systems);
+  if (!existsSync(file)) throw badInput('no-such-suite', `expected a suite file, got "${file}", which does not exist`, { file });
+  const { name, entries, warnings = [] } = loadSuite(file, knownNames(opened, [...systemsOfSuite(file), system.from ?? system.name]));
+  for (const warning of warnings) process.stderr.write(`faultline: ${warning}\n`);
+  if (bug === undefined) return { name, entries };
+  // With several entries, their names stay part of the new names, to identify their results.
+  const named = (entry: SuiteEntry): string =>
+    entries.length === 1 ? `bug-${bug}` : `bug-${bug}-${entry.name}`.slice(0, planNameLengthMax);
+  return { name: `bug-${bug}`, entries: entries.map((entry) => ({ ...entry, name: named(entry) })) };
+}
+
+/** A built-in system may have a suite of its name, with times that fit it. */
+function defaultSuite(system: SystemRef, systems: Systems): string {
+  const found = findSystem(systems, system);
+  if (found !== undefined && layoutOf(found) !== undefined) return shippedSuite('services');
+  if (system.from !== undefined) return ownSystemSuite;
+  if (existsSync(shippedSuite(system.name))) return shippedSuite(system.name);
+  // The smoke suite demands service during its faults, which not every built-in system promises.
+  return found?.promises.whoServes === undefined ? ownSystemSuite : smokeSuite;
+}
+
+function shippedSuite(name: string): string {
+  return fileURLToPath(packageUrl(`workloads/suites/${name}.yaml`));
+}
+
+function overridesOf(flags: SubjectFlags, system: SystemRef | undefined): Overrides {
+  const { workload, consistency, isolation, nodes, concurrency, rate } = flags;
+  return {
+    bugs: flags.bug,
+    nodeArgs: flags.nodeArg ?? [],
+    // Nodes may run in another working folder.
+    ...defined({ system, workload, binary: flags.binary?.includes('/') === true ? resolve(flags.binary) : flags.binary }),
+    ...defined({ consistency, isolation }),
+    ...(flags.nemesis === undefined ? {} : { randomFaults: flags.nemesis === 'none' ? [] : splitList(flags.nemesis) }),
+    ...defined({ nodeCount: nodes, concurrency, ratePerSecond: rate }),
+    ...(flags.timeLimit === undefined ? {} : { safetyMs: parsePositiveDuration(flags.timeLimit, '--time-limit') }),
+    ...(flags.checkers === undefined ? {} : { checkers: splitList(flags.checkers) }),
+  };
+}
+
+function requireRandomFaults(names: readonly string[], known: readonly string[]): void {
+  const unknown = names.find((name) => !known.includes(name));
+  if (unknown !== undefined) throw badInput('unknown-fault', `--nemesis: expected none, or some of ${known.join(', ')}; got "${unknown}"`);
+}
+
+const noModules: OpenedSystems = { systems: builtInSystems, failures: new Map() };
+
+/** Everything that a suite or a plan can name with the systems in `used`, by name or path. Default: all, which loads them all. */
+export function knownNames({ systems, failures }: OpenedSystems = noModules, used: Iterable<string> = systems.keys()): KnownNames {
+  const modules = new Map<string, KnownModule>();
+  for (const from of systems.keys()) {
+    if (builtInSystems.has(from)) continue;
+    const system = systemOf(systems, { name: from });
+    modules.set(from, {
+      name: system.name,
+      bugs: system.catalog.variants.map(({ name }) => name),
+      roles: system.observation.roles ?? [],
+      workloads: (system.catalog.workloads ?? []).map(({ name }) => name),
+      checkers: checkersOf(system).map(({ name }) => name),
+      ...(layoutOf(system) && defined({ nodes: layoutOf(system)?.nodes, defaultWorkload: defaultWorkloadOf(system) })),
+    });
+  }
+  for (const [from, { code, message }] of failures) modules.set(from, { code, message });
+  const keys = [...new Set(used)];
+  const workloads = keys.flatMap((key) => builtInSystems.get(key)?.catalog.workloads ?? []);
+  const checkers = keys.flatMap((key) => builtInSystems.get(key)?.catalog.checkers ?? []);
+  const faults = keys.map((key) => systems.get(key)?.catalog.faults ?? {});
+  const systemFaults = [...new Set(faults.flatMap(Object.keys))];
+  return {
+    systems: [...builtInSystems.keys()],
+    workloads: [...workloadsFor({ catalog: { workloads, checkers: [] } }).keys()],
+    checkers: [...checkersFor({ catalog: { workloads, checkers } }).keys()],
+    faultKinds: [...randomFaults.keys(), ...systemFaults],
+    systemFaults,
+    lies: faults.flatMap(liesIn),
+    bugs: (name) => (systems.get(name)?.catalog.variants ?? []).map((variant) => variant.name),
+    roles: (name) => systems.get(name)?.observation.roles ?? [],
+    modules,
+  };
+}
+
+/** A plan to run, and the systems that contain its own. */
+interface RunnablePlan {
+  readonly plan: Plan;
+  readonly systems: Systems;
+}
+
+/**
+ * Reads a plan to run. Unknown names and impossible faults are errors that contain their position. `world`: where the plan will run, if not
+ * in its own world.
+ */
+export async function readPlan(file: string, world?: WorldName): Promise<RunnablePlan> {
+  const text = readPlanText(file);
+  const { name, from } = parsePlan(text, file).system;
+  const opened = await openSystems(from === undefined ? [] : [from], [name]);
+  const plan = parsePlan(text, file, knownNames(opened, [from ?? name]));
+  requirePossiblePlan(plan, text, file, opened.systems, world);
+  return { plan, systems: opened.systems };
+}
+
+/**
+ * Refuses faults of these entries that can never take effect on the system, before anything starts. The error contains their position in
+ * the suite. Otherwise such a fault would be `missing`, and the run would prove nothing. `nemesis`: the value of the option, which replaces
+ * the suite's faults.
+ */
+export function requirePossibleFaults(
+  { entries, systems, file }: Subject,
+  selected: readonly SuiteEntry[],
+  { nemesis }: { readonly nemesis?: string },
+  world: WorldName,
+): void {
+  const names = new Set(selected.map(({ name }) => name));
+  const found = entries.flatMap((entry, i) =>
+    names.has(entry.name) ? impossibleFaults(entry, systems, world).map((unmet) => ({ ...problemOf(unmet, unmet.fault), entry: i })) : [],
+  );
+  const [first] = found;
+  if (first === undefined) return;
+  if (nemesis !== undefined) throw badInput(first.code, `--nemesis: ${first.message}`);
+  const error = file === undefined ? undefined : suiteFaultError(file, knownNames({ systems, failures: new Map() }), found);
+  throw error ?? badInput(first.code, `${entries[first.entry]?.name}: fault ${first.fault + 1}: ${first.message}`);
+}
+
+/**
+ * Like `requirePossibleFaults`, for a plan. Its text is parsed again to find the position. If a simulated plan runs in another world,
+ * faults that are impossible there are left out instead.
+ */
+function requirePossiblePlan(plan: Plan, text: string, file: string, systems: Systems, world: WorldName | undefined): void {
+  const system = findSystem(systems, plan.system);
+  if (system === undefined) return;
+  const support = faultSupport(system, world === undefined || worldNamed(world).realProcesses ? plan.world : world, plan.system.config);
+  const found = plan.faults.flatMap((step, fault) => {
+    const unmet = unmetNeed(step, support);
+    return unmet === undefined ? [] : [problemOf(unmet, fault)];
+  });
+  const error = planFaultError(text, file, found);
+  if (error !== undefined) throw error;
+}
+
+function problemOf(unmet: UnmetNeed, fault: number): FaultProblem {
+  return { code: faultUnavailable, message: describeUnmet(unmet), path: unmet.path, fault };
+}
+
+function readPlanText(file: string): string {
+  try {
+    return readInputFile(file);
+  } catch (error) {
+    throw badInput('unreadable', `expected a plan that can be read: ${messageOf(error)}`, { file });
+  }
+}

@@ -1,0 +1,185 @@
+import { relative } from 'node:path';
+import type { CampaignObserver, LeftBehind, RunControl } from '../../campaign/index.ts';
+import type { LocalCluster } from '../../cluster/local/index.ts';
+import { isInNamespaces, shellInNamespaces } from '../../cluster/namespaces/index.ts';
+import type { Ms, Plan } from '../../core/index.ts';
+import { defined, worldNamed } from '../../core/index.ts';
+import { describeFinding } from '../../findings/index.ts';
+import {
+  formatRunDetails,
+  formatRunLine,
+  formatVerdict,
+  type ProgressState,
+  plural,
+  progressLine,
+  readable,
+  runsProgressLine,
+} from '../../report/index.ts';
+import { epochNameOf, type RunProgress, stepsOf } from '../../run/index.ts';
+import { watchSignals } from '../ending.ts';
+import { canFold, escapeForLog, folded, openLiveLine, withRelativeDir } from './job-log.ts';
+
+export interface RunView {
+  readonly observer: CampaignObserver;
+  readonly keepRunning: (cluster: LocalCluster) => Promise<void>;
+  /** All runs with their details, for a file. */
+  verdictTexts(): string;
+  close(): void;
+}
+
+export interface RunViewOptions {
+  readonly verdicts: { write(text: string): void };
+  readonly verbose?: boolean | undefined;
+  /** Whether a summary with the details of failures follows. Then each run is only one line until the end. */
+  readonly isSummarized: boolean;
+  /** Whether several runs may go on at one time. Then, and with a budget, the progress is that of the campaign, not that of a run. */
+  readonly isParallel?: boolean;
+  readonly budgetMs?: Ms | undefined;
+}
+
+/**
+ * Shows runs on stderr while they go on, and handles signals: the first asks for an orderly end, another one at least a second later exits
+ * immediately (the guard then cleans up). In a CI log that can fold, a finished run is one line, with its details folded below.
+ */
+export function createRunView(options: RunViewOptions): RunView {
+  const texts: string[] = [];
+  const style = { stepsOf, verbose: options.verbose };
+  const { isParallel = false, budgetMs } = options;
+  const openedAt = Date.now();
+  /** The runs that go on, by their number. */
+  const controls = new Map<number, RunControl>();
+  const withFindings = new Set<number>();
+  let total: number | undefined;
+  let failureCount = 0;
+  let release: (() => void) | undefined;
+  let lastTick = { at: Date.now(), ok: 0 };
+  let lastRate = 0;
+  let startedAt = Date.now();
+  let epochName = '';
+  const line = openLiveLine(tick);
+  const signals = watchSignals((signal) => {
+    if (release !== undefined) return release();
+    line.print(`${signal}: stopping; once more to exit immediately`);
+    for (const control of controls.values()) control.interrupt(`interrupted by ${signal}`);
+  });
+
+  function tick(): void {
+    const now = Date.now();
+    if (isParallel || budgetMs !== undefined) {
+      const leftMs = budgetMs === undefined ? undefined : Math.ceil((openedAt + budgetMs - now) / 1000) * 1000;
+      return line.draw(runsProgressLine({ done: texts.length, total, running: controls.size, failureCount, leftMs }, line.style));
+    }
+    const state = [...controls.values()][0]?.progress?.();
+    if (state === undefined) return;
+    const okPerSecond = ((state.ok - lastTick.ok) * 1000) / Math.max(1, now - lastTick.at);
+    if (line.isTerminal && now - lastTick.at < 1000) return draw(state, lastRate);
+    lastTick = { at: now, ok: state.ok };
+    lastRate = Math.max(0, okPerSecond);
+    draw(state, lastRate);
+  }
+
+  function draw(state: RunProgress, okPerSecond: number): void {
+    const { phase, leftMs, totalMs, ok, fail, info, faults, findings } = state;
+    const text = progressLine(
+      {
+        phase,
+        elapsedMs: leftMs === undefined || totalMs === undefined ? Date.now() - startedAt : totalMs - leftMs,
+        ...defined({ totalMs }),
+        okPerSecond: Math.round(okPerSecond),
+        ops: { ok, fail, info },
+        faults: faults.map((title) => ({ kind: title, target: [] })),
+        ...leaderOf(state, epochName),
+        findingCount: findings,
+      },
+      line.style,
+    );
+    line.draw(text);
+  }
+
+  return {
+    observer: {
+      started({ plan, number, count }, dir) {
+        startedAt = Date.now();
+        epochName = epochNameOf(plan);
+        lastTick = { at: startedAt, ok: 0 };
+        total = count;
+        const which = count === 1 ? '' : `[${number}${count === undefined ? '' : `/${count}`}] `;
+        // A simulated run is over at once, and its setup is in the folded details.
+        if (worldNamed(plan.world).realProcesses || !canFold()) line.print(`${which}${describeSetup(plan)}`);
+        if (dir !== undefined && (line.isTerminal || count === 1)) line.print(`  ${relative('', dir)}`);
+      },
+      found({ plan, number }, checker, finding) {
+        const found = `${isParallel ? `${plan.name} seed ${plan.seed}: ` : ''}found by ${checker}`;
+        // The details follow when the run has ended. Until then a terminal shows each finding, and a log only that there is one.
+        if (line.isTerminal) line.print(`${found}: ${readable(describeFinding(finding))}`);
+        else if (!withFindings.has(number)) line.print(`${found}: a violation; the details follow when the run has ended`);
+        withFindings.add(number);
+      },
+      running({ number }, control) {
+        controls.set(number, control);
+        if (signals.interrupted()) control.interrupt('interrupted');
+      },
+      starved({ plan, number }, _, how) {
+        controls.delete(number);
+        line.print(`${plan.name} seed ${plan.seed} was starved, and will be repeated alone: ${how}`);
+      },
+      ended({ plan, number }, verdict) {
+        controls.delete(number);
+        if (verdict.outcome !== 'pass' && verdict.expected !== true) failureCount += 1;
+        const setup = describeSetup(plan);
+        line.clear();
+        const shown = withRelativeDir(verdict);
+        texts.push(formatVerdict(shown, { ...style, color: false }));
+        if (canFold()) options.verdicts.write(folded(formatRunLine(shown), escapeForLog(`  ${setup}\n${formatRunDetails(shown, style)}`)));
+        else options.verdicts.write(escapeForLog(options.isSummarized ? `${formatRunLine(shown)}\n` : `\n${formatVerdict(shown, style)}`));
+      },
+      failed: (message) => line.print(`faultline: ${message}`),
+      interrupted: () => signals.interrupted(),
+    },
+    keepRunning: (cluster) =>
+      new Promise((resolve) => {
+        release = resolve;
+        line.print('the run has finished; its nodes keep running until Ctrl-C:');
+        for (const node of cluster.nodes)
+          line.print(`  ${node}  ${cluster.scheme}://${cluster.hosts?.[node]}:${cluster.ports(node)?.client ?? 'down'}`);
+        if (isInNamespaces()) line.print(`they are in a private network; this opens a shell in it: ${shellInNamespaces()}`);
+        if (signals.interrupted()) resolve();
+      }),
+    verdictTexts: () => texts.join('\n'),
+    close() {
+      line.close();
+      signals.close();
+    },
+  };
+}
+
+function describeSetup(plan: Plan): string {
+  const bugs = [...new Set(Object.values(plan.system.variants))];
+  const bug = bugs.length === 0 ? '' : ` with bug ${bugs.join(', ')}`;
+  const { nodes, name, services } = plan.system;
+  const parts = services?.map((each) => `${each.nodes.length} ${each.name}`).join(', ');
+  const cluster = parts === undefined ? plural(nodes.length, `${name} node`) : `${name} (${parts})`;
+  const world = worldNamed(plan.world).realProcesses ? '' : ', simulated';
+  return `${plan.name}: ${cluster}${bug}, workload ${plan.workload.name}, ${faultCounts(plan)}${world}, seed ${plan.seed}`;
+}
+
+function leaderOf({ leader, reportsRoles }: RunProgress, epochName: string): Pick<ProgressState, 'leader'> {
+  if (leader === undefined) return reportsRoles ? {} : { leader: null };
+  return { leader: { node: leader.node, ...(leader.epoch === undefined ? {} : { epoch: `${epochName} ${leader.epoch}` }) } };
+}
+
+/** `f1 (disk-loss), f3 (bit-rot)`. */
+export function listLeftOut(left: readonly LeftBehind[]): string {
+  return left.map(({ id, kind }) => `${id} (${kind})`).join(', ');
+}
+
+/** Reports the faults that are left out, before a plan runs on real processes. */
+export function reportLeftOut(left: readonly LeftBehind[]): void {
+  if (left.length > 0) process.stderr.write(`faultline: left out on real processes: ${listLeftOut(left)}\n`);
+}
+
+/** The stops and cuts of the core phase are reported like faults, so they are counted here too. */
+function faultCounts({ faults, core, phases }: Plan): string {
+  const ofCore = core === undefined || phases.coreMs === 0 ? 0 : core.stops.length + core.cuts.length;
+  return `${plural(faults.length, 'fault')}${ofCore === 0 ? '' : ` and ${ofCore} of the core phase`}`;
+}
