@@ -14,7 +14,7 @@ import { statuses, storageTrace, withoutKinds } from '../dist/checkers/raft-safe
 import { systems } from '../dist/nodes/index.js';
 import { drawPlan } from '../dist/src/campaign/explore/index.js';
 import { subjectOf } from '../dist/src/cli/options/subject.js';
-import { directedEntry, expandEntry, overrideEntry, resolvePlan } from '../dist/src/run/expand.js';
+import { directedEntry, expandEntry, overrideEntry, resolvePlan } from '../dist/src/run/plan/expand.js';
 import { simulateRun } from '../dist/src/run/simulated-run.js';
 
 const POLL_INTERVAL_MS = 200;

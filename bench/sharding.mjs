@@ -11,8 +11,8 @@ import { positionOf, Ring } from '../dist/nodes/sharded-raft/ring.js';
 import { defaultSettings, groupNames } from '../dist/nodes/sharded-raft/settings.js';
 import { drawPlan } from '../dist/src/campaign/explore/index.js';
 import { randomFaultsWith } from '../dist/src/core/index.js';
+import { summarize } from '../dist/src/run/record/verdict.js';
 import { simulateRun } from '../dist/src/run/simulated-run.js';
-import { summarize } from '../dist/src/run/verdict.js';
 import { until, withCluster } from './raft-cluster.mjs';
 
 const keys = Array.from({ length: Number(argv.keys ?? 100_000) }, (_, i) => `key-${i}`);

@@ -5,7 +5,7 @@ import type { FaultRequest, FaultStep, Request } from '../../src/core/index.ts';
 import { createServiceFault } from '../../src/nemesis/service-fault.ts';
 import { nodes as five, play } from '../../src/nemesis/test-play.ts';
 import { createTestWorld } from '../../src/nemesis/test-world.ts';
-import { expandEntry, resolvePlan } from '../../src/run/expand.ts';
+import { expandEntry, resolvePlan } from '../../src/run/plan/expand.ts';
 import { simulateRun } from '../../src/run/simulated-run.ts';
 import { raftFaults } from './faults.ts';
 

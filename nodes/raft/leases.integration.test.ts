@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { drawPlan } from '../../src/campaign/explore/index.ts';
 import { testEntry } from '../../src/campaign/explore/test-entry.ts';
-import { directedEntry, expandEntry, resolvePlan } from '../../src/run/expand.ts';
+import { directedEntry, expandEntry, resolvePlan } from '../../src/run/plan/expand.ts';
 import { simulateRun } from '../../src/run/simulated-run.ts';
 import { TestWorld } from './test-world.ts';
 

@@ -5,10 +5,10 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { drawPlan } from '../../src/campaign/explore/index.ts';
 import { explore, foundIn, testEntry } from '../../src/campaign/explore/test-entry.ts';
 import { type Plan, type RunVerdict, randomFaultsWith } from '../../src/core/index.ts';
-import { directedEntry, expandEntry, overrideEntry, resolvePlan } from '../../src/run/expand.ts';
+import { directedEntry, expandEntry, overrideEntry, resolvePlan } from '../../src/run/plan/expand.ts';
 import { recheckRun } from '../../src/run/recheck-run.ts';
+import { summarize } from '../../src/run/record/verdict.ts';
 import { simulateRun } from '../../src/run/simulated-run.ts';
-import { summarize } from '../../src/run/verdict.ts';
 import { plantedBugs } from './rules.ts';
 
 const system = { name: 'sharded-raft' };

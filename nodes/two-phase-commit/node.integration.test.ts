@@ -5,7 +5,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { drawPlan } from '../../src/campaign/explore/index.ts';
 import { explore, testEntry } from '../../src/campaign/explore/test-entry.ts';
 import type { RunVerdict } from '../../src/core/index.ts';
-import { directedEntry, expandEntry, overrideEntry, resolvePlan } from '../../src/run/expand.ts';
+import { directedEntry, expandEntry, overrideEntry, resolvePlan } from '../../src/run/plan/expand.ts';
 import { recheckRun } from '../../src/run/recheck-run.ts';
 import { simulateRun } from '../../src/run/simulated-run.ts';
 import { plans } from './plans.ts';

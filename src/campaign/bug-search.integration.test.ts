@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { BugTable } from '../core/index.ts';
-import { builtInSystems } from '../run/systems.ts';
+import { builtInSystems } from '../run/plan/systems.ts';
 import { findSlowerBugs } from './bug-search.ts';
 import type { Pool, PoolOptions } from './sim/pool.ts';
 import { searchSeeds, type Trial } from './sim/seed-search.ts';

@@ -3,11 +3,17 @@
  * ready and stop, nothing here uses a promise or any time except the cluster's.
  */
 
-export { NO_SERVICE_RULE, NOT_REPEATABLE_CODE, phasesAfterCrash } from './after-crash.ts';
-export { AssertionCheck } from './assertion-check.ts';
 export { buildId, packedFile } from './build-id.ts';
-export { builtInChecks } from './built-in-checks.ts';
-export { drawStops, localCoreMs, withCore } from './draw-core.ts';
+export { AssertionCheck } from './checks/assertion-check.ts';
+export { builtInChecks } from './checks/built-in-checks.ts';
+export { openCheckers, withRules } from './checks/open-checkers.ts';
+export type { TriedStep } from './doctor/try-faults.ts';
+export { trySimulation } from './doctor/try-simulation.ts';
+export { trySystem } from './doctor/try-system.ts';
+export { type LocalRunOptions, type RunProgress, runLocally } from './local-run.ts';
+export { NO_SERVICE_RULE, NOT_REPEATABLE_CODE, phasesAfterCrash } from './phases/after-crash.ts';
+export { printWarning } from './phases/run-phases.ts';
+export { drawStops, localCoreMs, withCore } from './plan/draw-core.ts';
 export {
   defaultPhases,
   directedEntry,
@@ -24,16 +30,8 @@ export {
   type SystemRef,
   subjectsOf,
   systemOf,
-} from './expand.ts';
-export { describeCpu, describeStarvation, formatShare, formatTime, isPartOf, isStarved, whyPartial } from './figures.ts';
-export { type LocalRunOptions, type RunProgress, runLocally } from './local-run.ts';
-export { openCheckers, withRules } from './open-checkers.ts';
-export { inNewTask, prepareWorkers, runsPrograms } from './programs.ts';
-export { rebuildReport, recheckRun, watchRun } from './recheck-run.ts';
-export { printWarning } from './run-phases.ts';
-export { environmentNamePattern, MASKED_CHARS_MIN, type NodeEnvironment, requireEnvironment, Secrets } from './secrets.ts';
-export { type JobLimit, jobLimitOf, spawnController } from './shared-machine.ts';
-export { type SimulatedRun, simulateRun } from './simulated-run.ts';
+} from './plan/expand.ts';
+export { inNewTask, prepareWorkers, runsPrograms } from './plan/programs.ts';
 export {
   builtInSystems,
   checkerNames,
@@ -47,10 +45,12 @@ export {
   requireDeclarations,
   workloadNamed,
   workloadsFor,
-} from './systems.ts';
-export type { TriedStep } from './try-faults.ts';
-export { trySimulation } from './try-simulation.ts';
-export { trySystem } from './try-system.ts';
+} from './plan/systems.ts';
+export { rebuildReport, recheckRun, watchRun } from './recheck-run.ts';
+export { describeCpu, describeStarvation, formatShare, formatTime, isPartOf, isStarved, whyPartial } from './record/figures.ts';
+export { environmentNamePattern, MASKED_CHARS_MIN, type NodeEnvironment, requireEnvironment, Secrets } from './record/secrets.ts';
+export { buildVerdict, summarize, summarizeAll } from './record/verdict.ts';
+export { exportRun, scriptOf, stepsOf } from './record/write-report.ts';
+export { type JobLimit, jobLimitOf, spawnController } from './shared-machine.ts';
+export { type SimulatedRun, simulateRun } from './simulated-run.ts';
 export { catchingUncaught, hasOpenedModules } from './uncaught.ts';
-export { buildVerdict, summarize, summarizeAll } from './verdict.ts';
-export { exportRun, scriptOf, stepsOf } from './write-report.ts';

@@ -33,10 +33,10 @@ import {
 } from '../core/index.ts';
 import { provesNothing } from '../report/index.ts';
 import { createRun, type RunWriter } from '../store/index.ts';
-import { ExhaustionWatch } from './exhaustion.ts';
-import { FaultCheck } from './fault-check.ts';
-import { Recorder } from './recorder.ts';
-import { reservedWords } from './reserved-words.ts';
+import { ExhaustionWatch } from './checks/exhaustion.ts';
+import { FaultCheck } from './checks/fault-check.ts';
+import { describeUpgrades } from './checks/upgrades.ts';
+import { Recorder } from './clients/recorder.ts';
 import {
   brokenResult,
   drivePhases,
@@ -46,11 +46,11 @@ import {
   type RunPhasesOptions,
   type RunPhasesResult,
   RunSystem,
-} from './run-phases.ts';
-import { RunRecord } from './run-record.ts';
-import { type NodeEnvironment, Secrets } from './secrets.ts';
+} from './phases/run-phases.ts';
+import { reservedWords } from './record/reserved-words.ts';
+import { RunRecord } from './record/run-record.ts';
+import { type NodeEnvironment, Secrets } from './record/secrets.ts';
 import { isLivenessFinding, starvationOf, withoutLivenessFindings } from './shared-machine.ts';
-import { describeUpgrades } from './upgrades.ts';
 
 export interface RunProgress extends PhaseProgress {
   readonly ok: number;

@@ -26,11 +26,10 @@ import { quote } from '../report/index.ts';
 import { openRun, parseRunName, type RunReader, runFiles, writeAtomically } from '../store/index.ts';
 import { parsePlan } from '../suite/index.ts';
 import { guardWorkload } from '../system/index.ts';
-import { checkVacuity } from './built-in-checks.ts';
-import { isUnavailable } from './core-phase.ts';
-import { doubts } from './discount.ts';
-import { openCheckers, withRules } from './open-checkers.ts';
-import { RunRecord } from './run-record.ts';
+import { checkVacuity } from './checks/built-in-checks.ts';
+import { doubts } from './checks/discount.ts';
+import { openCheckers, withRules } from './checks/open-checkers.ts';
+import { isUnavailable } from './phases/core-phase.ts';
 import {
   builtInSystems,
   checkersFor,
@@ -40,9 +39,10 @@ import {
   tracedOf,
   transactionNames,
   workloadNamed,
-} from './systems.ts';
-import { buildVerdict } from './verdict.ts';
-import { buildReport } from './write-report.ts';
+} from './plan/systems.ts';
+import { RunRecord } from './record/run-record.ts';
+import { buildVerdict } from './record/verdict.ts';
+import { buildReport } from './record/write-report.ts';
 
 interface RecheckOptions {
   /** Used instead of the plan's checkers. */

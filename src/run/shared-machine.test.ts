@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { CheckerResult } from '../core/index.ts';
-import { doubts } from './discount.ts';
+import { doubts } from './checks/discount.ts';
 import { jobsThatFit, starvationOf, withoutLivenessFindings } from './shared-machine.ts';
 
 const GIB = 2 ** 30;

@@ -5,8 +5,8 @@ import { readTicksOfMachine } from '../cluster/local/index.ts';
 import { commandInNamespaces } from '../cluster/namespaces/index.ts';
 import { type CheckerResult, type CpuUse, type Finding, type HistoryEvent, type Ms, type WorldName, worldNamed } from '../core/index.ts';
 import { fetchingFor } from '../images/index.ts';
-import { doubts } from './discount.ts';
-import { describeOthers, isStarved } from './figures.ts';
+import { doubts } from './checks/discount.ts';
+import { describeOthers, isStarved } from './record/figures.ts';
 
 /**
  * Starts a program that can carry out a run in this world, with an IPC channel. It has a session of its own, so a Ctrl-C reaches only the

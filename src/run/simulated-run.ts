@@ -15,10 +15,7 @@ import {
 } from '../core/index.ts';
 import { createRun, type RunWriter } from '../store/index.ts';
 import { mapServices } from '../system/resolve.ts';
-import type { Expansion } from './expand.ts';
-import { programSimulator, providedModules, runsPrograms } from './programs.ts';
-import { Recorder } from './recorder.ts';
-import { reservedWords } from './reserved-words.ts';
+import { Recorder } from './clients/recorder.ts';
 import {
   brokenResult,
   drivePhases,
@@ -27,10 +24,13 @@ import {
   type RunPhasesResult,
   RunSystem,
   WARNINGS_MAX,
-} from './run-phases.ts';
-import { RunRecord } from './run-record.ts';
-import { Secrets } from './secrets.ts';
-import { servicesInSimulation } from './systems.ts';
+} from './phases/run-phases.ts';
+import type { Expansion } from './plan/expand.ts';
+import { programSimulator, providedModules, runsPrograms } from './plan/programs.ts';
+import { servicesInSimulation } from './plan/systems.ts';
+import { reservedWords } from './record/reserved-words.ts';
+import { RunRecord } from './record/run-record.ts';
+import { Secrets } from './record/secrets.ts';
 
 export interface SimulatedRunOptions {
   readonly expansion: Expansion;

@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { replayRun } from '../campaign/sim/index.ts';
 import { openRun } from '../store/index.ts';
 import { parsePlan } from '../suite/index.ts';
-import { resolvePlan } from './expand.ts';
+import { resolvePlan } from './plan/expand.ts';
 import { recheckRun } from './recheck-run.ts';
 import { simulateRun } from './simulated-run.ts';
 import { simulatedPlan } from './test-simulated.ts';

@@ -1,5 +1,5 @@
 import { defaultSimulation, type HistoryEvent, isClientEvent, type Plan } from '../core/index.ts';
-import { type Expansion, resolvePlan } from './expand.ts';
+import { type Expansion, resolvePlan } from './plan/expand.ts';
 import { type SimulatedRun, simulateRun } from './simulated-run.ts';
 
 /** Three seconds of load on three nodes, then a core phase without stops. There are no faults except those that a test adds. */

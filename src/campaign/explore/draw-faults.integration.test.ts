@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { builtInSystems } from '../../run/systems.ts';
+import { builtInSystems } from '../../run/plan/systems.ts';
 import { flat } from '../../system/test-resolve.ts';
 import { servedMs } from './draw-faults.ts';
 import { drawPlan } from './draw-plan.ts';

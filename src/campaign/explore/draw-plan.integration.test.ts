@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { type AnyFault, defaultSimulation, describeFaults, faultKinds, type Plan } from '../../core/index.ts';
-import { subjectsOf } from '../../run/expand.ts';
-import { builtInSystems } from '../../run/systems.ts';
+import { subjectsOf } from '../../run/plan/expand.ts';
+import { builtInSystems } from '../../run/plan/systems.ts';
 import { flat, resolved } from '../../system/test-resolve.ts';
 import { drawLocalPlan, drawPlan, type ExploreStrategy } from './draw-plan.ts';
 import { testEntry } from './test-entry.ts';

@@ -1,7 +1,7 @@
 import { defined, type JsonObject, type RunVerdict, randomFaultsWith } from '../../core/index.ts';
-import { nodeNames, overrideEntry } from '../../run/expand.ts';
+import { nodeNames, overrideEntry } from '../../run/plan/expand.ts';
+import { builtInSystems } from '../../run/plan/systems.ts';
 import { simulateRun } from '../../run/simulated-run.ts';
-import { builtInSystems } from '../../run/systems.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { drawPlan, type Fixed } from './index.ts';
 

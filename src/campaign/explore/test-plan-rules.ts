@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { expect } from 'vitest';
 import { damagedBy, majorityOf, type Plan, timingOf } from '../../core/index.ts';
 import { checkSchedule } from '../../nemesis/index.ts';
-import { builtInSystems } from '../../run/systems.ts';
+import { builtInSystems } from '../../run/plan/systems.ts';
 import { parsePlan } from '../../suite/index.ts';
 
 /** Checks what must hold for every drawn plan. One assertion for each plan: an assertion costs more than most of these checks. */

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { measureRun } from '../../run/figures.ts';
+import { measureRun } from '../../run/record/figures.ts';
 import { faultReport, TestHistory } from './test-histories.ts';
 
 const measure = (history: TestHistory, faults = [faultReport('f1'), faultReport('f2')]) => measureRun(history.sorted(), faults, {}, 100);

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { HistoryEvent, Plan, RunVerdict } from '../../core/index.ts';
-import { directedEntry, expandEntry, overrideEntry, resolvePlan } from '../../run/expand.ts';
+import { directedEntry, expandEntry, overrideEntry, resolvePlan } from '../../run/plan/expand.ts';
 import { simulateRun } from '../../run/simulated-run.ts';
 import { parsePlan } from '../../suite/index.ts';
 import type { PlanSize } from './search.ts';

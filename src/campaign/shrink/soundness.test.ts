@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { defaultSimulation, type FaultStep, type JsonObject, type Plan } from '../../core/index.ts';
-import { builtInSystems } from '../../run/systems.ts';
+import { builtInSystems } from '../../run/plan/systems.ts';
 import { resolved } from '../../system/test-resolve.ts';
 import { isSound } from './soundness.ts';
 import { smallPlan } from './test-plans.ts';

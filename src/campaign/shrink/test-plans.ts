@@ -1,5 +1,5 @@
 import type { Finding, HistoryEvent, Json, Plan, ScriptedOperation } from '../../core/index.ts';
-import { raftSmokePlan } from '../../run/test-plan.ts';
+import { raftSmokePlan } from '../../run/plan/test-plan.ts';
 import { Search, type SearchOptions, type Trial } from './search.ts';
 
 /** A simulated plan of five nodes without a bug. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Plan, RunVerdict } from '../../core/index.ts';
-import { resolvePlan } from '../../run/expand.ts';
+import { resolvePlan } from '../../run/plan/expand.ts';
 import { simulateRun } from '../../run/simulated-run.ts';
 import { movePlan, replayRun } from './replay.ts';
 import { SeedRunner } from './seed-runner.ts';

@@ -4,7 +4,7 @@
  * tree's mark, or if its parent or the leader of its session belongs to it. The mark is a number in two inherited places: an environment
  * variable, and the soft limit RLIMIT_LOCKS, which the kernel has ignored since 2.4.25 and which /proc shows to every user.
  *
- * A process that another service starts for the node (Docker, systemd) is no descendant. `src/run/fault-check.ts` notices that it serves.
+ * A process that another service starts for the node (Docker, systemd) is no descendant. `src/run/checks/fault-check.ts` notices that it serves.
  */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';

@@ -80,7 +80,7 @@ interface Opened {
 }
 
 function open(modules: readonly string[]): Opened {
-  const built = new URL('../../../dist/src/run/systems.js', import.meta.url).href;
+  const built = new URL('../../../dist/src/run/plan/systems.js', import.meta.url).href;
   const script = `
     const { openSystems } = await import(${JSON.stringify(built)});
     const { systems, failures } = await openSystems(${JSON.stringify(modules)});

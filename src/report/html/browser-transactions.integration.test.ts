@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { checkers } from '../../../checkers/index.ts';
 import { checkTransactions } from '../../../checkers/transactions/index.ts';
 import type { Checker, CheckerResult, DependencyView, TransactionsEvidence } from '../../core/index.ts';
-import { openCheckers } from '../../run/open-checkers.ts';
+import { openCheckers } from '../../run/checks/open-checkers.ts';
 import { hasBrowser } from '../../test-browser.ts';
 import { collectReport, type ReportData } from '../data/index.ts';
 import { stepsOfFindings } from '../story/story.ts';

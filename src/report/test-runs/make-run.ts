@@ -20,7 +20,7 @@ import {
   type RunVerdict,
   type TraceEvent,
 } from '../../core/index.ts';
-import { openCheckers } from '../../run/open-checkers.ts';
+import { openCheckers } from '../../run/checks/open-checkers.ts';
 import type { ReportSource } from '../data/index.ts';
 
 export interface TestRun {

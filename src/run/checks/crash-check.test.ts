@@ -1,0 +1,42 @@
+import { expect, it } from 'vitest';
+import type { FaultReport, HistoryEvent } from '../../core/index.ts';
+import { checkCrashes } from './crash-check.ts';
+
+const death = (boot: number) => ({ node: 'n1', boot, how: 'exit code 1', lastLines: ['Error: the log is damaged'] });
+const died = (boot: number, ms: number): HistoryEvent => ({
+  ...{ index: boot, time: ms * 1e6, process: 'nemesis', type: 'info', f: 'node-died' },
+  value: { node: 'n1', boot, how: 'exit code 1' },
+});
+const fault = (id: string, kind: FaultReport['kind'], beganAtMs: number, more: Partial<FaultReport> = {}): FaultReport => ({
+  ...{ id, kind, beganAtMs, target: ['n1'], state: 'in-force' },
+  ...more,
+});
+const lossOf = (file: string) => ({ lostBytes: 15, torn: false, files: [{ file, lostBytes: 15, offset: 700, torn: false }] });
+
+it('names the faults that changed the files of a node before it crashed, once for each kind of crash', () => {
+  const faults = [
+    fault('f1', 'failed-fsync', 1000),
+    fault('f2', 'bit-rot', 1100, { target: ['n2'] }),
+    fault('f3', 'full-disk', 1200, { state: 'idle' }),
+    fault('f4', 'pause', 1300),
+    fault('f5', 'power-cut', 2000, { target: ['n1', 'n2'], effect: { loss: { n1: lossOf('log'), n2: lossOf('other') } } }),
+    fault('f6', 'power-cut', 4000),
+  ];
+  const { verdict, reason, findings } = checkCrashes([death(2), death(3)], faults, [died(2, 3000), died(3, 5000)]);
+  expect([verdict, reason]).toEqual(['invalid', 'n1 exited with code 1: Error: the log is damaged.']);
+  expect(findings.map(({ message }) => message)).toEqual([
+    'Nothing in this run had stopped n1, which had been started 2 times. The last faults on its disk before the crash: ' +
+      'failed-fsync at 1.00 s (f1), power-cut at 2.00 s (f5). n1 lost 15 bytes of log (from offset 700).',
+    'Nothing in this run had stopped n1, which had been started 3 times.',
+  ]);
+});
+
+it('says which of several power cuts removed the bytes', () => {
+  const cuts = [fault('f1', 'power-cut', 1000, { effect: { loss: { n1: lossOf('log') } } }), fault('f2', 'power-cut', 2000)];
+  expect(checkCrashes([death(3)], cuts, [died(3, 3000)]).findings[0]?.message).toContain('(f2). f1: n1 lost 15 bytes of log');
+});
+
+it('says nothing about a disk that no fault has struck', () => {
+  const { findings } = checkCrashes([death(1)], [fault('f1', 'kill', 100)], [died(1, 3000)]);
+  expect(findings.map(({ message }) => message)).toEqual(['Nothing in this run had stopped n1.']);
+});

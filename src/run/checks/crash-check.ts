@@ -1,0 +1,123 @@
+/** A node must not end by itself. */
+import type { NodeDeath } from '../../cluster/index.ts';
+import {
+  type CheckerResult,
+  type CrashEvidence,
+  defined,
+  describeExit,
+  explainLog,
+  type FailedNode,
+  type FaultKind,
+  type FaultReport,
+  type Finding,
+  type HistoryEvent,
+  isFaultlinesKind,
+  isJsonObject,
+  type Ms,
+  momentOfStrike,
+  type NodeId,
+  parseLink,
+} from '../../core/index.ts';
+import { describeFailedNode } from '../../findings/index.ts';
+import { describeRemovedFrom, formatSeconds } from '../../report/index.ts';
+import { upgradesIn } from './upgrades.ts';
+
+/** The faults that may leave files which a node cannot read. */
+const changingFiles: readonly FaultKind[] = [
+  'power-cut',
+  'failed-fsync',
+  'skipped-fsync',
+  'full-disk',
+  'bit-rot',
+  'truncated-file',
+  'misdirected-write',
+];
+const FAULTS_NAMED_MAX = 3;
+
+/** One finding for each death, in their order. It contains the last lines of the log, which may be gone when somebody reads the result. `logged`: the findings of `LogCheck`, which follow. `namesLinks`: for services, which often crash with their connections. */
+export function checkCrashes(
+  deaths: readonly NodeDeath[],
+  faults: readonly FaultReport[],
+  history: readonly HistoryEvent[],
+  logged: readonly Finding[] = [],
+  namesLinks = false,
+): CheckerResult {
+  const described = new Set<string>();
+  const findings = deaths.map((death): Finding => {
+    const { node, boot, how, lastLines, logFile } = death;
+    const died = eventOf(death, history);
+    const binary = upgradesIn(faults).findLast(({ givenAtMs }) => (givenAtMs[node] ?? Infinity) < (died?.time ?? 0) / 1e6)?.binary;
+    const what =
+      binary === undefined
+        ? describeExit(how)
+        : `${death.isStarting === true ? 'could not start' : 'ran'} on ${binary}, and ${describeExit(how)}`;
+    const failed: FailedNode = {
+      node,
+      what,
+      ...defined({ why: binary && lastLines.find(isComplaint) }),
+      ...explainLog(lastLines),
+      ...(logFile === undefined ? {} : { logFile }),
+    };
+    const description = describeFailedNode(failed);
+    const onDisk = described.has(description) ? [] : whatStruckDisk(node, faults, (died?.time ?? 0) / 1e6);
+    described.add(description);
+    const stopped = `${blamed(node, faults)} had stopped ${node}${boot > 1 ? `, which had been started ${boot} times` : ''}.`;
+    return {
+      rule: 'node-died',
+      about: { title: 'a node crashed' },
+      message: [stopped, ...onDisk, ...(namesLinks ? whatStruckLinks(node, faults, (died?.time ?? 0) / 1e6) : [])].join(' '),
+      evidence: { type: 'crash', ...failed, ...defined({ event: died?.index }) } satisfies CrashEvidence,
+    };
+  });
+  if (findings.length + logged.length === 0) return { verdict: 'valid', findings };
+  const reasons = [...[...described].map((description) => `${description}.`), ...logged.slice(0, 1).map(({ message }) => message)];
+  return { verdict: 'invalid', reason: reasons.join(' '), findings: [...findings, ...logged] };
+}
+
+/** A fault that a user's module defines may do anything to a node, so the finding names it. */
+function blamed(node: NodeId, faults: readonly FaultReport[]): string {
+  const own = new Set(faults.flatMap(({ kind, target }) => (isFaultlinesKind(kind) || !target.includes(node) ? [] : [kind])));
+  return own.size === 0
+    ? 'Nothing in this run'
+    : `Nothing in this run but perhaps ${[...own].join(' or ')}, a fault of the system's module,`;
+}
+
+/** A program that cannot read its files says so first, and sidecars may write after it. */
+function isComplaint(line: string): boolean {
+  return /\b(?:error|fatal|can't|cannot|unsupported|incompatible)\b/i.test(line) && !/\bwarn/i.test(line);
+}
+
+function eventOf({ node, boot }: NodeDeath, history: readonly HistoryEvent[]): HistoryEvent | undefined {
+  return history.find(({ f, value }) => f === 'node-died' && isJsonObject(value) && value['node'] === node && value['boot'] === boot);
+}
+
+function whatStruckLinks(node: NodeId, faults: readonly FaultReport[], beforeMs: Ms): string[] {
+  const linkOf = ({ target }: FaultReport): string | undefined =>
+    target.find((text) => Object.values(parseLink(text) ?? {}).includes(node));
+  const last = faults.findLast(
+    (fault) => fault.state === 'in-force' && linkOf(fault) !== undefined && (fault.beganAtMs ?? beforeMs) < beforeMs,
+  );
+  return last === undefined
+    ? []
+    : [
+        `The last fault on its connections before the crash: ${last.id} (${last.kind}, ${linkOf(last)}) at ${formatSeconds(last.beganAtMs ?? 0)}.`,
+      ];
+}
+
+/** Sentences about the latest faults that changed the node's files before this time, and about what each power cut removed. */
+function whatStruckDisk(node: NodeId, faults: readonly FaultReport[], beforeMs: Ms): string[] {
+  const earlier = faults
+    .filter(({ kind, target, state }) => changingFiles.includes(kind) && target.includes(node) && state === 'in-force')
+    .flatMap(({ beganAtMs, ...fault }) => (beganAtMs === undefined || beganAtMs > beforeMs ? [] : [{ ...fault, beganAtMs }]))
+    .sort((a, b) => a.beganAtMs - b.beganAtMs)
+    .slice(-FAULTS_NAMED_MAX);
+  if (earlier.length === 0) return [];
+  const named = earlier.map(
+    ({ kind, id, beganAtMs, effect }) => `${kind} at ${formatSeconds(beganAtMs)} (${[id, momentOfStrike(effect) ?? []].flat().join(', ')})`,
+  );
+  const cuts = earlier.filter(({ kind }) => kind === 'power-cut');
+  const removed = cuts.flatMap(({ id, effect }) =>
+    describeRemovedFrom(node, effect).map((text) => (cuts.length > 1 ? `${id}: ${text}` : text)),
+  );
+  return [`The last ${named.length === 1 ? 'fault' : 'faults'} on its disk before the crash: ${named.join(', ')}.`, ...removed];
+}

@@ -1,0 +1,179 @@
+/**
+ * Searches the nodes' logs for errors that did not end the node's first process, as when a supervisor restarts its server. A line that
+ * matches one of the system's `logPatterns` is a violation, as with Jepsen's `log-file-pattern`. The usual panics, failed assertions and
+ * stack traces are only mentioned: whether they are harmless is not known.
+ */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import {
+  brief,
+  type CrashEvidence,
+  defined,
+  ErrorScanner,
+  type FaultReport,
+  type Finding,
+  faultKindOf,
+  getOrInsert,
+  type HistoryEvent,
+  isJsonObject,
+  type Ms,
+  type NodeId,
+  withoutColors,
+} from '../../core/index.ts';
+import { formatSeconds } from '../../report/index.ts';
+import { runFiles } from '../../store/index.ts';
+import { linesOf } from './assertion-check.ts';
+
+const MENTIONS_MAX = 3;
+/** Different messages that are kept of one run, of those that match a pattern and of the others. */
+const MESSAGES_MAX = 100;
+/** Patterns see this much of a line, so that a very long one cannot keep them busy. */
+const SEARCHED_CHARS_MAX = 4096;
+const QUOTED_CHARS_MAX = 200;
+
+/** The lines of one node that differ only in their numbers, with the first of them. */
+interface Message {
+  readonly node: NodeId;
+  readonly text: string;
+  readonly atMs: Ms | undefined;
+  readonly line: number | undefined;
+  /** The declared pattern that it matches. */
+  readonly pattern: RegExp | undefined;
+  /** Whether such a line usually ends a process. */
+  readonly isFatal: boolean;
+  count: number;
+}
+
+interface LoggedRun {
+  readonly hasServices?: boolean;
+  readonly faults: readonly FaultReport[];
+  readonly history: readonly HistoryEvent[];
+  /** The nodes whose last lines are reported anyway. */
+  readonly failed: readonly { readonly node: NodeId; readonly lastLines: readonly string[] }[];
+  /** The folder of the run, if it has one. */
+  readonly dir: string | undefined;
+}
+
+export class LogCheck {
+  readonly #patternsOf: (node: NodeId) => readonly RegExp[];
+  readonly #scanners = new Map<NodeId, ErrorScanner>();
+  readonly #matched = new Map<string, Message>();
+  readonly #others = new Map<string, Message>();
+
+  constructor(patternsOf: (node: NodeId) => readonly RegExp[] | undefined) {
+    // With the flags g and y, a pattern would continue where it matched last.
+    const withoutState = ({ source, flags }: RegExp): RegExp => new RegExp(source, flags.replace(/[gy]/g, ''));
+    const known = new Map<NodeId, readonly RegExp[]>();
+    this.#patternsOf = (node) => getOrInsert(known, node, () => (patternsOf(node) ?? []).map(withoutState));
+  }
+
+  /** Reads the logs in a run's folder, after the nodes have ended. A log that cannot be read is left to `AssertionCheck` to report. */
+  read(dir: string, nodes: readonly NodeId[], timeOf: (node: NodeId, line: number) => Ms | undefined): void {
+    for (const node of nodes) {
+      const file = join(dir, logOf(node));
+      let number = 0;
+      try {
+        for (const { line } of existsSync(file) ? linesOf(file) : []) {
+          number += 1;
+          this.#scan(node, line, number, (at) => timeOf(node, at));
+        }
+      } catch {}
+    }
+  }
+
+  /** A line of a simulated node. */
+  logLine(node: NodeId, line: string, atMs: Ms): void {
+    this.#scan(node, line, undefined, () => atMs);
+  }
+
+  /** Findings for the check of crashes, and sentences for the verdict's note. */
+  conclude(run: LoggedRun): { readonly findings: Finding[]; readonly remarks: string[] } {
+    const isNew = ({ node, text, count }: Message): boolean =>
+      count > 1 || !run.failed.some((failed) => failed.node === node && failed.lastLines.some((line) => isQuotedIn(text, line)));
+    const findings: Finding[] = [];
+    const mentions: string[] = [];
+    for (const message of [...this.#matched.values()].filter(isNew)) {
+      const excuse = excuseOf(message, run);
+      if (excuse === undefined) findings.push(findingOf(message, run));
+      else mentions.push(`${mention(message)}, which is no violation ${excuse}`);
+    }
+    // Services are stopped all at once, so each loses what it needs.
+    const isExpected = (message: Message): boolean => run.hasServices === true && excuseOf(message, { ...run, faults: [] }) !== undefined;
+    const others = [...this.#others.values()]
+      .filter((message) => isNew(message) && !isExpected(message))
+      .sort((a, b) => Number(b.isFatal) - Number(a.isFatal));
+    mentions.push(...others.map(mention));
+    const leftOut = mentions.length - MENTIONS_MAX;
+    return {
+      findings,
+      remarks: [...mentions.slice(0, MENTIONS_MAX), ...(leftOut > 0 ? [`the logs have ${leftOut} more such errors`] : [])],
+    };
+  }
+
+  #scan(node: NodeId, whole: string, number: number | undefined, timeOf: (line: number) => Ms | undefined): void {
+    const text = withoutColors(whole.slice(0, SEARCHED_CHARS_MAX)).trimEnd();
+    const pattern = this.#patternsOf(node).find((each) => each.test(text));
+    const error = getOrInsert(this.#scanners, node, () => new ErrorScanner()).next(pattern === undefined ? text : '');
+    const found = pattern === undefined ? error : { text, isFatal: true, linesBack: 0 };
+    if (found === undefined) return;
+    const messages = pattern === undefined ? this.#others : this.#matched;
+    const key = `${node} ${found.text.replace(/(?:0x)?[\da-f]*\d[\da-f]*/gi, '0')}`;
+    const known = messages.get(key);
+    if (known !== undefined) known.count += 1;
+    else if (messages.size < MESSAGES_MAX || (found.isFatal && messages.size < 2 * MESSAGES_MAX)) {
+      const line = number === undefined ? undefined : number - found.linesBack;
+      messages.set(key, { node, text: found.text.trim(), atMs: timeOf(line ?? 0), line, pattern, isFatal: found.isFatal, count: 1 });
+    }
+  }
+}
+
+/** A message may join two lines, and a last line may be cut. */
+function isQuotedIn(text: string, lastLine: string): boolean {
+  const line = withoutColors(lastLine).trim().slice(0, QUOTED_CHARS_MAX);
+  return line !== '' && text.startsWith(line);
+}
+
+/** The use of invalid memory, which is never a deliberate stop. */
+const memoryError = /^panic: runtime error: |\bSIGSEGV\b|\bsignal:? 11\b|Segmentation fault|AddressSanitizer/;
+
+/**
+ * A server is right to stop on a disk that fails, but not to use invalid memory because a call has returned an error. The stop of all nodes
+ * at the end is no part of the test.
+ */
+function excuseOf({ node, text, atMs = Number.POSITIVE_INFINITY }: Message, { faults, history }: LoggedRun): string | undefined {
+  const fault = faults.find(
+    ({ kind, target, beganAtMs = Number.POSITIVE_INFINITY }) =>
+      (((kind === 'failed-fsync' || kind === 'full-disk') && !memoryError.test(text)) || faultKindOf(kind)?.damagesDisk === true) &&
+      target.includes(node) &&
+      beganAtMs <= atMs + FAULT_PROOF_MS,
+  );
+  if (fault !== undefined) return `after the ${fault.kind} (${fault.id})`;
+  const stop = history.findLast(({ f, value }) => f === 'phase' && isJsonObject(value) && value['name'] === 'stop');
+  return stop !== undefined && Number.isFinite(atMs) && atMs > stop.time / 1e6 ? 'while the nodes are stopped at the end' : undefined;
+}
+
+/** A fault may act this long before its beginning is recorded. */
+const FAULT_PROOF_MS: Ms = 250;
+
+function findingOf(message: Message, { dir, history }: LoggedRun): Finding {
+  const { node, text, pattern, atMs } = message;
+  const why = brief(text, QUOTED_CHARS_MAX);
+  const logFile = dir === undefined ? undefined : join(dir, logOf(node));
+  const what = `logged${atMs === undefined ? '' : ` at ${formatSeconds(atMs)}`}`;
+  const event = atMs === undefined ? undefined : history.findLast(({ time }) => time / 1e6 <= atMs)?.index;
+  return {
+    rule: 'log-pattern',
+    about: { title: 'a node reported a fatal error' },
+    message: `${mention(message)}. The system declares lines that match ${pattern} to be violations.`,
+    evidence: { type: 'crash', node, what, lastLines: [why], ...defined({ why, logFile, event }) } satisfies CrashEvidence,
+  };
+}
+
+function mention({ node, text, atMs, line, count }: Message): string {
+  const when = `${count === 1 ? '' : ` ${count} times`}${atMs === undefined ? '' : `${count === 1 ? '' : ', first'} at ${formatSeconds(atMs)}`}`;
+  return `${node} logged "${brief(text, QUOTED_CHARS_MAX)}"${when} (${logOf(node)}${line === undefined ? '' : `:${line}`})`;
+}
+
+function logOf(node: NodeId): string {
+  return join(runFiles.logs, `${node}.log`);
+}

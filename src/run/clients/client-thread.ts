@@ -1,0 +1,581 @@
+import type { Cluster } from '../../cluster/index.ts';
+import {
+  type AttemptResult,
+  BUSY_FACTOR,
+  type Client,
+  type ClientContext,
+  type Clock,
+  type Completion,
+  continuation,
+  type Draw,
+  DrawSequence,
+  defined,
+  drawOperation,
+  drawUnit,
+  type ErrorMeaning,
+  finalOperation,
+  type Json,
+  type LoadPlan,
+  type Ms,
+  type NodeId,
+  nodesForClients,
+  type Operation,
+  operationErrors,
+  otherKeys,
+  type Plan,
+  type ResolvedSystem,
+  revealed,
+  roundMs,
+  type Timer,
+  type Workload,
+  type WorkloadPlan,
+} from '../../core/index.ts';
+import { ClientRoutes } from './client-routes.ts';
+import type { Recorder } from './recorder.ts';
+
+interface ThreadsOptions {
+  readonly plan: Plan;
+  readonly cluster: Cluster;
+  readonly system: ResolvedSystem;
+  readonly workload: Workload;
+  readonly recorder: Recorder;
+  readonly note: (note: { readonly [field: string]: Json }) => void;
+  /** Receives warnings from the system's client to the user. */
+  readonly warn?: (message: string) => void;
+  /** The process number of the first thread, a multiple of the concurrency. Default: 0. */
+  readonly firstProcess?: number;
+}
+
+/** Opens the client threads of a run. Each has its own client of the system and its own connections. */
+export function openThreads({ plan, cluster, system, workload, recorder, note, warn, firstProcess = 0 }: ThreadsOptions): ClientThread[] {
+  const { clock } = cluster;
+  const { config } = plan.system;
+  const nodes = nodesForClients(plan.system);
+  const errors = { ...operationErrors, ...system.clients.errors };
+  const ofRun = { ...workload, ...workload.forRun?.(plan) };
+  const routes = new ClientRoutes(cluster);
+  return Array.from({ length: plan.load.concurrency }, (_, thread) => {
+    const name = `c${thread}`;
+    const context: ClientContext = {
+      clock,
+      nodes,
+      config,
+      workload: workload.name,
+      ...(cluster.runState === undefined ? {} : { state: cluster.runState }),
+      ...(cluster.hosts === undefined ? {} : { hosts: cluster.hosts }),
+      connect: (node) => cluster.connect(name, node),
+      ...(cluster.address === undefined ? {} : { address: (node, done) => cluster.address?.(name, node, done) }),
+      ...defined({ warn, directAddress: cluster.directAddress, processEnv: cluster.processEnv, commandFor: cluster.commandFor }),
+    };
+    return new ClientThread({
+      thread,
+      firstProcess,
+      seed: plan.seed,
+      nodes,
+      nodesOf: plan.system.services && (({ f }) => nodesForClients(plan.system, ofRun.operations[f]?.service)),
+      clock,
+      client: cluster.client?.(name, context, (own) => system.clients.client(own)) ?? system.clients.client(context),
+      recorder,
+      workload: ofRun,
+      workloadPlan: plan.workload,
+      load: plan.load,
+      appliesOnce: system.clients.appliesOnce === true,
+      singleAttempt: system.clients.singleAttempt === true,
+      errors,
+      note,
+      // Actions and queries go to the node that they are given.
+      ...(plan.workload.invariants === undefined && { routes, mayDiscover: system.nodes.ports !== undefined }),
+    });
+  });
+}
+
+/** Wait before another attempt: grows with each attempt, up to the maximum. If the first attempt names a leader, there is no wait. */
+const RETRY_BACKOFF_MS = 20;
+const MAX_RETRY_BACKOFF_MS = 200;
+/** Rounds after which attempts leave a loop between nodes. A hint to a dead leader usually corrects itself with the next election. */
+const LOOP_ROUNDS = 2;
+const HINTED_LOOP_ROUNDS = 6;
+/**
+ * After its home node has turned a write down, a client writes elsewhere for this long, and then tries its home again. Otherwise each fault
+ * would drive more clients to one node, and the other nodes would get no write during later faults.
+ */
+export const AWAY_MS: Ms = 1000;
+/** An error code without a description may mean anything. */
+const unknownError = operationErrors.internal;
+/** Number of keys whose last seen value a client remembers. */
+const MAX_REMEMBERED_KEYS = 256;
+
+interface ThreadOptions {
+  /** Zero-based index of the thread. */
+  readonly thread: number;
+  readonly firstProcess?: number;
+  readonly seed: number;
+  readonly nodes: readonly NodeId[];
+  /** The nodes of the service to which an operation goes. Default: `nodes`. */
+  readonly nodesOf?: ((operation: Operation) => readonly NodeId[]) | undefined;
+  readonly clock: Clock;
+  readonly client: Client;
+  readonly recorder: Recorder;
+  readonly workload: Workload;
+  readonly workloadPlan: WorkloadPlan;
+  readonly load: LoadPlan;
+  /** Whether the system applies an operation once, so that an attempt that may have had an effect can be repeated. */
+  readonly appliesOnce: boolean;
+  readonly singleAttempt?: boolean;
+  /** The meaning of each error code. */
+  readonly errors: Readonly<Record<string, ErrorMeaning>>;
+  /** Writes an attempt that was not answered `ok` to notes.jsonl. */
+  readonly note: (note: { readonly [field: string]: Json }) => void;
+  /** Absent: every attempt goes to the node that it names, unless its result says otherwise. */
+  readonly routes?: ClientRoutes;
+  /** Whether the client can find the nodes by itself. Its first invocation then names no node. */
+  readonly mayDiscover?: boolean;
+}
+
+/** `node`: where the operation ended; undefined if that is not known. */
+type Completed = (completion: Completion, node: NodeId | undefined) => void;
+
+/** One client thread. It has one operation open at a time, which may take several attempts. */
+export class ClientThread {
+  /** The node that its reads are sent to, whatever happens to that node. */
+  readonly home: NodeId;
+  readonly #options: ThreadOptions;
+  readonly #lastSeen = new Map<string, Json>();
+  readonly #source: LoadSource;
+  /** What the workload remembers for this client. */
+  #memory: Json | undefined;
+  #process: number;
+  #sequence = 0;
+  /** The node that last accepted a write or was named as leader. */
+  #leader: NodeId | undefined;
+  /** Until then, writes begin at `#leader`. */
+  #awayUntilMs: Ms = 0;
+  /** Who decides where an attempt goes, as far as the answers so far show. */
+  #router: 'thread' | 'driver' | undefined;
+  /** Whether results say which node answered. */
+  #namesNodes = false;
+  #generating = false;
+  #busy = false;
+  #whenIdle: (() => void) | undefined;
+
+  constructor(options: ThreadOptions) {
+    this.#options = options;
+    this.#process = (options.firstProcess ?? 0) + options.thread;
+    this.#router = options.mayDiscover === true ? undefined : 'thread';
+    this.home = homeOf(options.thread, options.nodes);
+    this.#source = openLoad({ ...options, lastSeen: (key) => this.#lastSeen.get(key), memory: () => this.#memory });
+  }
+
+  /** Performs the load of the plan until `stop` or the end of its script. The safety phase begins now. */
+  start(): void {
+    this.#generating = true;
+    this.#source.begin(this.#options.clock.now());
+    this.#waitForNext();
+  }
+
+  /** Calls `idle` once the open operation, if any, has ended. */
+  stop(idle: () => void): void {
+    this.#generating = false;
+    if (this.#busy) this.#whenIdle = idle;
+    else idle();
+  }
+
+  /**
+   * Performs a probe. A read stays at the node; a write starts there and follows hints. Without a node, the operation goes where one of the
+   * load would.
+   */
+  perform(operation: Operation, node: NodeId | undefined, done: Completed): void {
+    this.#run(operation, node, node !== undefined && operation.readOnly, done);
+  }
+
+  /** Performs a final read. It stays at the node even if it changes something, as a dequeue does: it is to show what this node holds. */
+  performFinal(operation: Operation, node: NodeId, done: Completed): void {
+    this.#run(operation, node, true, done);
+  }
+
+  /** A write for `perform` that no other operation of the run repeats; undefined if the workload has none. */
+  probeWrite(attempt: number, key: string | undefined): Operation | undefined {
+    const { workload, workloadPlan, seed, thread } = this.#options;
+    return probeWrite({ workload, workloadPlan, seed, client: thread, attempt, key, lastSeen: (seen) => this.#lastSeen.get(seen) });
+  }
+
+  /** The nodes that can answer this operation. */
+  nodesOf(operation: Operation): readonly NodeId[] {
+    return this.#options.nodesOf?.(operation) ?? this.#options.nodes;
+  }
+
+  /** The final read that depends on what this client remembers, if the workload has one. */
+  ownFinalRead(): Operation | undefined {
+    const { workload } = this.#options;
+    const read = workload.finalReadOf?.(this.#memory);
+    return read && finalOperation(workload, read);
+  }
+
+  /** The final read that continues a completed one, if any. */
+  continuation(operation: Operation, completion: Completion): Operation | undefined {
+    return continuation(this.#options.workload, operation, completion);
+  }
+
+  close(): void {
+    this.#generating = false;
+    this.#options.client.close();
+  }
+
+  #waitForNext(): void {
+    const { clock } = this.#options;
+    const nextAtMs = this.#source.nextAtMs();
+    if (nextAtMs === undefined) return;
+    clock.timer(roundMs(Math.max(0, nextAtMs - clock.now())), () => {
+      if (!this.#generating) return;
+      this.#run(this.#source.take(), undefined, false, () => {
+        this.#source.ended(clock.now());
+        if (this.#generating) this.#waitForNext();
+      });
+    });
+  }
+
+  #run(operation: Operation, at: NodeId | undefined, stays: boolean, done: Completed): void {
+    const { recorder, clock, load } = this.#options;
+    const process = this.#process;
+    this.#busy = true;
+    this.#sequence += 1;
+    const isAway = !operation.readOnly && clock.now() < this.#awayUntilMs;
+    const nodes = this.nodesOf(operation);
+    const home = homeOf(this.#options.thread, nodes);
+    const wanted = at ?? (isAway ? this.#leader : undefined) ?? home;
+    const first = nodes.includes(wanted) ? wanted : home;
+    // A final read names the node that it is meant for, unless nothing will show whether that node has answered.
+    const isNamed = this.#router === 'thread' || (stays && (this.#router === undefined || this.#namesNodes));
+    const invocation = recorder.invoke(process, operation, isNamed ? first : undefined, otherKeys(this.#options.workload, operation));
+    const deadline = clock.now() + load.operationTimeoutMs;
+    this.#attempts({ operation, process, invocation, stays, deadline, nodes, home }, first, (completion, node) => {
+      recorder.complete(process, operation, completion, node);
+      this.#rememberValue(operation, completion);
+      this.#memory = this.#options.workload.remember?.(this.#memory, operation, completion);
+      if (completion.type === 'info') this.#takeNewProcess();
+      this.#busy = false;
+      this.#whenIdle?.();
+      this.#whenIdle = undefined;
+      done(completion, node);
+    });
+  }
+
+  #attempts(call: OpenCall, first: NodeId, done: Completed): void {
+    const { clock, load, note, appliesOnce, singleAttempt = false } = this.#options;
+    const repeatable = call.operation.readOnly || appliesOnce;
+    let attempt = 0;
+    let indefinite = false;
+    const tried: NodeId[] = [];
+    let wasHinted = false;
+    const next = (node: NodeId) => {
+      attempt += 1;
+      tried.push(node);
+      const left = call.deadline - clock.now();
+      this.#attempt(call.operation, node, Math.min(load.attemptTimeoutMs, left), (result) => {
+        const answerer = this.#answererOf(node, result);
+        if (result.type === 'ok') return done({ type: 'ok', value: result.value }, answerer);
+        if (node === call.home && !call.operation.readOnly) this.#awayUntilMs = clock.now() + AWAY_MS;
+        const { error, hint } = result;
+        const { invocation, process } = call;
+        const atMs = clock.now();
+        note(
+          hint === undefined
+            ? { invocation, process, attempt, node, error, atMs }
+            : { invocation, process, attempt, node, error, hint, atMs },
+        );
+        const { definite, retry } = this.#options.errors[error] ?? unknownError;
+        if (!definite) indefinite = true;
+        if (hint !== undefined) wasHinted = true;
+        const backoff = hint !== undefined && attempt === 1 ? 0 : Math.min(MAX_RETRY_BACKOFF_MS, RETRY_BACKOFF_MS * attempt);
+        // If the operation must be answered by this node, `not-leader` is the node's final answer.
+        const refusedForGood = call.stays && error === 'not-leader';
+        if (retry && !singleAttempt && !refusedForGood && (!indefinite || repeatable) && clock.now() + backoff < call.deadline) {
+          clock.timer(backoff, () => next(withoutLoop(this.#nextNode(call, node, result), tried, call.nodes, wasHinted)));
+          return;
+        }
+        const seen = result.seen === undefined ? {} : { seen: result.seen };
+        // A read has no effect, however it ended. Any other operation that may have had an effect stays unknown for good.
+        if (indefinite && !call.operation.readOnly) done({ type: 'info', error }, answerer);
+        else done({ type: 'fail', error, ...seen }, answerer);
+      });
+    };
+    next(first);
+  }
+
+  #attempt(operation: Operation, node: NodeId, timeoutMs: Ms, done: (result: AttemptResult) => void): void {
+    const { client, clock } = this.#options;
+    let timer: Timer | undefined;
+    let over = false;
+    const finish = (result: AttemptResult) => {
+      if (over) return;
+      over = true;
+      if (timer !== undefined) clock.cancel(timer);
+      if (!operation.readOnly && result.type === 'ok') this.#leader = node;
+      done(result);
+    };
+    timer = clock.timer(timeoutMs, () => {
+      client.abandon();
+      finish({ type: 'error', error: 'timeout' });
+    });
+    this.#options.routes?.ask(`c${this.#options.thread}`, node);
+    client.attempt(node, operation, { session: `p${this.#process}`, sequence: this.#sequence }, finish);
+  }
+
+  /** The node that gave this result to an attempt for `asked`; undefined if a driver chose it and does not say which. */
+  #answererOf(asked: NodeId, { type, node }: AttemptResult): NodeId | undefined {
+    if (node !== undefined) this.#namesNodes = true;
+    if (type === 'ok' && this.#router !== 'driver') {
+      const isElsewhere = node === undefined ? this.#options.routes?.isInDoubt(asked) === true : node !== asked;
+      this.#router = isElsewhere ? 'driver' : 'thread';
+    }
+    return node ?? (this.#router === 'driver' ? undefined : asked);
+  }
+
+  /**
+   * Chooses the node of the next attempt. A read stays at its node unless only a leader serves reads; a write follows the hint or tries the
+   * next node, unless the load says that clients stay.
+   */
+  #nextNode(call: OpenCall, node: NodeId, result: { readonly hint?: NodeId; readonly error: string }): NodeId {
+    const { load } = this.#options;
+    const { nodes, home } = call;
+    if (call.stays || (result.error === 'timeout' && load.staysAfterTimeout === true)) return node;
+    if (call.operation.readOnly && result.error !== 'not-leader') return home;
+    if (result.hint !== undefined && nodes.includes(result.hint)) {
+      this.#leader = result.hint;
+      return result.hint;
+    }
+    this.#leader = undefined;
+    return nodes[(nodes.indexOf(node) + 1) % nodes.length] ?? home;
+  }
+
+  #rememberValue(operation: Operation, completion: Completion): void {
+    const { key } = operation;
+    if (key === undefined) return;
+    const value = revealed(this.#options.workload, operation, completion);
+    if (value === undefined) return;
+    this.#lastSeen.delete(key);
+    this.#lastSeen.set(key, value);
+    if (this.#lastSeen.size <= MAX_REMEMBERED_KEYS) return;
+    const [oldest] = this.#lastSeen.keys();
+    if (oldest !== undefined) this.#lastSeen.delete(oldest);
+  }
+
+  /** An operation whose outcome is unknown stays open for ever, so its process number is never used again. */
+  #takeNewProcess(): void {
+    this.#process += this.#options.load.concurrency;
+    this.#sequence = 0;
+  }
+}
+
+interface OpenCall {
+  readonly operation: Operation;
+  readonly process: number;
+  /** Index of the invocation in the history. */
+  readonly invocation: number;
+  /** Whether all attempts go to the node of the first. */
+  readonly stays: boolean;
+  readonly deadline: Ms;
+  readonly nodes: readonly NodeId[];
+  readonly home: NodeId;
+}
+
+/**
+ * Breaks a loop between some nodes, like a follower that sends the client on and a dead node: after some rounds, a node
+ * that the attempts have not reached comes first. `tried`: the nodes of the attempts so far.
+ */
+function withoutLoop(chosen: NodeId, tried: readonly NodeId[], nodes: readonly NodeId[], wasHinted: boolean): NodeId {
+  if (tried.length < LOOP_ROUNDS || chosen === tried.at(-1)) return chosen;
+  const arrivalsAt = (node: NodeId): number => tried.filter((each, i) => each === node && tried[i - 1] !== node).length;
+  const fewest = Math.min(...nodes.map(arrivalsAt));
+  const isLoop = arrivalsAt(chosen) >= fewest + (wasHinted ? HINTED_LOOP_ROUNDS : LOOP_ROUNDS);
+  return (isLoop ? nodes.find((node) => arrivalsAt(node) === fewest) : undefined) ?? chosen;
+}
+
+/** The home of thread i is node i mod n, even while that node is in a minority: this makes stale data visible. */
+function homeOf(thread: number, nodes: readonly NodeId[]): NodeId {
+  return nodes[thread % nodes.length] ?? '';
+}
+
+/** The operations of one client in the safety phase, and their times on the cluster's clock. */
+interface LoadSource {
+  begin(nowMs: Ms): void;
+  /** When the next operation is due; a time in the past means now. Undefined if there are no more operations. */
+  nextAtMs(): Ms | undefined;
+  take(): Operation;
+  /** Called when the operation that was taken has ended. */
+  ended(nowMs: Ms): void;
+}
+
+interface LoadOptions {
+  /** Client thread, from 0. */
+  readonly thread: number;
+  readonly seed: number;
+  readonly workload: Workload;
+  readonly workloadPlan: WorkloadPlan;
+  readonly load: LoadPlan;
+  readonly lastSeen: (key: string) => Json | undefined;
+  readonly memory: () => Json | undefined;
+}
+
+/** Uses the plan's script if there is one, otherwise operations that the workload draws. */
+function openLoad(options: LoadOptions): LoadSource {
+  return options.load.script === undefined ? new DrawnLoad(options) : new ScriptedLoad(options.thread, options.load.script);
+}
+
+class DrawnLoad implements LoadSource {
+  readonly #options: LoadOptions;
+  #ordinal = 0;
+  #begunAtMs: Ms = 0;
+  #nextAtMs: Ms = 0;
+
+  constructor(options: LoadOptions) {
+    this.#options = options;
+  }
+
+  begin(nowMs: Ms): void {
+    const { seed, thread } = this.#options;
+    this.#begunAtMs = nowMs;
+    this.#nextAtMs = nowMs + this.#gap() * drawUnit(seed, 'offset', thread);
+  }
+
+  nextAtMs(): Ms {
+    return this.#nextAtMs;
+  }
+
+  take(): Operation {
+    const { workload, workloadPlan, thread, seed, lastSeen, memory } = this.#options;
+    const ordinal = this.#ordinal;
+    this.#ordinal += 1;
+    const draw = operationDraw(seed, thread, ordinal);
+    return drawOperation(workload, { plan: workloadPlan, client: thread, ordinal, draw, lastSeen, memory: memory() });
+  }
+
+  ended(nowMs: Ms): void {
+    const { seed, thread } = this.#options;
+    const gap = this.#gap() * (0.5 + drawUnit(seed, 'gap', thread, this.#ordinal));
+    // A client that is more than one gap behind skips what it missed. Otherwise an outage would end in a burst.
+    this.#nextAtMs = Math.max(this.#after(this.#nextAtMs, gap), nowMs - gap);
+  }
+
+  /** The time when this much of a gap has passed. In a busy time, it passes faster. */
+  #after(fromMs: Ms, gapMs: Ms): Ms {
+    let atMs = fromMs - this.#begunAtMs;
+    let leftMs = gapMs;
+    for (const [beginMs, endMs] of this.#options.load.busy ?? []) {
+      if (endMs <= atMs) continue;
+      const calmMs = Math.max(0, beginMs - atMs);
+      if (leftMs <= calmMs) break;
+      leftMs -= calmMs;
+      atMs = Math.max(atMs, beginMs);
+      const passesMs = (endMs - atMs) * BUSY_FACTOR;
+      if (leftMs <= passesMs) return this.#begunAtMs + atMs + leftMs / BUSY_FACTOR;
+      leftMs -= passesMs;
+      atMs = endMs;
+    }
+    return this.#begunAtMs + atMs + leftMs;
+  }
+
+  #gap(): Ms {
+    const { ratePerSecond, concurrency } = this.#options.load;
+    return ratePerSecond === 0 ? 0 : (concurrency * 1000) / ratePerSecond;
+  }
+}
+
+/** Performs the operations of the script: nothing is drawn, and no operation depends on what the client saw. */
+class ScriptedLoad implements LoadSource {
+  readonly #script: readonly { readonly atMs: Ms; readonly operation: Operation }[];
+  #begunAtMs: Ms = 0;
+  #next = 0;
+
+  constructor(thread: number, script: NonNullable<LoadPlan['script']>) {
+    this.#script = script.filter(({ client }) => client === thread).map(({ client: _client, atMs, ...operation }) => ({ atMs, operation }));
+  }
+
+  begin(nowMs: Ms): void {
+    this.#begunAtMs = nowMs;
+  }
+
+  nextAtMs(): Ms | undefined {
+    const next = this.#script[this.#next];
+    return next === undefined ? undefined : this.#begunAtMs + next.atMs;
+  }
+
+  take(): Operation {
+    const next = this.#script[this.#next];
+    if (next === undefined) throw new RangeError('the script of this client has no more operations');
+    this.#next += 1;
+    return next.operation;
+  }
+
+  ended(): void {}
+}
+
+/**
+ * Probes have ordinals from here on, above those of any load. So the value of a probe differs from every other value of its client, and
+ * stays the same when operations of the load (drawn or scripted) are removed.
+ */
+const PROBE_ORDINALS_FROM = 1_000_000;
+/** A workload that draws only reads this many times is assumed to have no writes. */
+const DRAWS_MAX = 64;
+
+interface ProbeOptions {
+  readonly workload: Workload;
+  readonly workloadPlan: WorkloadPlan;
+  readonly seed: number;
+  /** Client thread, from 0. */
+  readonly client: number;
+  /** Zero-based index of the probe in the run. */
+  readonly attempt: number;
+  /** The key to write to. Undefined: the workload draws the key. */
+  readonly key: string | undefined;
+  readonly lastSeen: (key: string) => Json | undefined;
+}
+
+/** Draws a write of the workload, to check whether the cluster still commits. Undefined if the workload draws no writes. */
+function probeWrite(options: ProbeOptions): Operation | undefined {
+  const { workload, workloadPlan, seed, client, key, lastSeen } = options;
+  const isRead = Object.values(workload.operations).some(({ readOnly, answers }) => readOnly === true || answers === true);
+  for (let draw = 0; draw < DRAWS_MAX; draw += 1) {
+    const ordinal = PROBE_ORDINALS_FROM + options.attempt * DRAWS_MAX + draw;
+    const context = { plan: workloadPlan, client, ordinal, draw: operationDraw(seed, client, ordinal), lastSeen };
+    // If a workload has no reads, as with a lock, another client may hold the key for good. The probe then uses the key that the workload
+    // draws for it.
+    const operation = drawOperation(workload, context, isRead ? key : undefined);
+    if (!operation.readOnly) return operation;
+  }
+  return undefined;
+}
+
+/** Draws for one operation of a client. They do not depend on other operations. */
+function operationDraw(seed: number, client: number, ordinal: number): Draw {
+  const draws = new DrawSequence(seed, 'operation', client, ordinal);
+  let count = 0;
+  const unit = (): number => {
+    count += 1;
+    return draws.unit(count);
+  };
+  const integer = (from: number, to: number): number => from + Math.floor(unit() * (to - from + 1));
+  return {
+    unit,
+    integer,
+    item(items) {
+      if (items.length === 0) throw new RangeError('item: the list is empty');
+      return items[integer(0, items.length - 1)] as (typeof items)[number];
+    },
+    weighted(weights) {
+      let sum = 0;
+      for (const name in weights) sum += Math.max(0, weights[name] ?? 0);
+      if (sum === 0) throw new RangeError('weighted: no weight is above zero');
+      let left = unit() * sum;
+      let last = '';
+      for (const name in weights) {
+        const weight = weights[name] ?? 0;
+        if (weight <= 0) continue;
+        last = name;
+        left -= weight;
+        if (left < 0) break;
+      }
+      return last;
+    },
+  };
+}

@@ -1,0 +1,189 @@
+/** Tries each fault that is possible here on a running cluster, one after the other and under load, with the proofs that a run uses. */
+import type { LocalCluster } from '../../cluster/local/index.ts';
+import {
+  type Done,
+  type FaultReport,
+  type FaultStep,
+  faultKindOf,
+  type HistoryEvent,
+  isFaultlinesKind,
+  type Json,
+  type Ms,
+  messageOf,
+  type NodeId,
+  type NodeObservation,
+  needsData,
+  nodesForClients,
+  serviceOf,
+  servicePlanOf,
+  stateUnder,
+} from '../../core/index.ts';
+import { createNemesis, type Nemesis, unmetNeed } from '../../nemesis/index.ts';
+import { FaultCheck } from '../checks/fault-check.ts';
+import { openThreads } from '../clients/client-thread.ts';
+import { Recorder } from '../clients/recorder.ts';
+import { awaitConvergence } from '../phases/core-phase.ts';
+import { askNodes } from '../phases/statuses.ts';
+import { type Expansion, faultSupport } from '../plan/expand.ts';
+
+/**
+ * The random faults of Faultline's own faults that are tried. Those that may end a node come last. Faults that destroy data are left out, and so
+ * are those of single messages.
+ */
+const tried: readonly string[] = ['partition-isolate', 'pause', 'kill', 'restart', 'power-cut', 'slow-disk', 'failed-fsync', 'full-disk'];
+/** Long enough for every client to send a request meanwhile. */
+const FAULT_MS: Ms = 600;
+const ATTEMPT_TIMEOUT_MS: Ms = 250;
+const OPERATIONS_PER_CLIENT_SECOND = 50;
+
+/** One thing that a system must be able to do before it can be tested. `advice`: what to change; it may follow a success too. */
+export interface TriedStep {
+  readonly what: string;
+  readonly works: boolean;
+  readonly advice?: string;
+}
+
+/** `separateDisks`: whether the cluster was opened with them. It stops after the first fault that fails. */
+export async function tryFaults(
+  expansion: Expansion,
+  cluster: LocalCluster,
+  separateDisks: boolean,
+  report: (step: TriedStep) => void,
+): Promise<void> {
+  const { plan, system } = expansion;
+  const { nodes, config } = plan.system;
+  const support = faultSupport(system, plan.world, config);
+  const trial = new FaultTrial(expansion, cluster);
+  for (const name of [...Object.keys(system.catalog.faults ?? {}), ...tried].sort((a, b) => Number(endsNodes(a)) - Number(endsNodes(b)))) {
+    const randomFault = support.randomFaults.get(name);
+    if (randomFault === undefined || randomFault.minNodes > nodes.length) continue;
+    const drawn = randomFault.draw(plan.seed, name, nodes, support.leader);
+    const { kind } = drawn;
+    const { isInstant, needsSeparateDisk } = faultKindOf(kind, system.catalog.faults) ?? {};
+    if (needsSeparateDisk === true && !separateDisks && system.nodes.notesDurable === true) continue;
+    const struck = [trial.serving, ...nodes].find((node) => !needsData(kind) || servicePlanOf(plan.system, node)?.isDiskless !== true);
+    const target = isFaultlinesKind(kind) ? { target: [struck] } : {};
+    const step = { ...drawn, ...target, id: name, when: { atMs: 0 }, forMs: isInstant === true ? 0 : FAULT_MS } as FaultStep;
+    const unmet =
+      struck === undefined ? 'No service has a volume. Name the folders with its data in `data`.' : unmetNeed(step, support)?.why;
+    const why = support.tolerates(kind) ? unmet : `${system.name} does not promise to survive it`;
+    const result = why === undefined ? await trial.strike(step) : { what: `${kind} is left out`, works: true, advice: why };
+    report(result);
+    if (!result.works || trial.isOver) break;
+  }
+}
+
+function endsNodes(name: string): boolean {
+  return name === 'failed-fsync' || name === 'full-disk';
+}
+
+class FaultTrial {
+  /** The cluster has not recovered from a fault, so no other can be tried. */
+  isOver = false;
+  /** The node that has last carried out a write. Only a node that serves can show that a fault has missed it. */
+  serving: NodeId;
+  readonly #expansion: Expansion;
+  readonly #cluster: LocalCluster;
+  readonly #recorder: Recorder;
+  readonly #faultCheck: FaultCheck;
+  readonly #observations = new Map<NodeId, NodeObservation>();
+  #nemesis: Nemesis | undefined;
+
+  constructor(expansion: Expansion, cluster: LocalCluster) {
+    const { plan, system, workload } = expansion;
+    const concurrency = 2 * plan.system.nodes.length;
+    const times = { attemptTimeoutMs: ATTEMPT_TIMEOUT_MS, operationTimeoutMs: ATTEMPT_TIMEOUT_MS };
+    const load = { ...plan.load, ...times, concurrency, ratePerSecond: concurrency * OPERATIONS_PER_CLIENT_SECOND };
+    this.#expansion = { ...expansion, plan: { ...plan, load } };
+    this.#cluster = cluster;
+    this.#faultCheck = new FaultCheck(cluster, concurrency, () => {});
+    this.serving = nodesForClients(plan.system)[0] ?? '';
+    const noteServing = (event: HistoryEvent): void => {
+      if (event.type === 'ok' && workload.operations[event.f]?.readOnly !== true) this.serving = event.node ?? this.serving;
+    };
+    this.#recorder = new Recorder(cluster.clock, [(event) => this.#faultCheck.event(event), noteServing]);
+    cluster.observe({
+      died: ({ node, diskFailed }) => this.#nemesis?.died(node, diskFailed),
+      trace: (item) => {
+        if (item.kind === 'event') this.#observe(item.event.node, system.observation.observe?.(item.event));
+      },
+    });
+  }
+
+  async strike(step: FaultStep): Promise<TriedStep> {
+    const { kind } = step;
+    let fault: FaultReport;
+    try {
+      await this.#settle();
+      fault = await this.#underLoad(step);
+    } catch (error) {
+      this.isOver = true;
+      const { failure } = this.#faultCheck;
+      // A system may be unable to restart after its disk has failed. That is for a run to judge.
+      if (failure === undefined && endsNodes(kind)) return { what: `${kind} strikes the nodes`, works: true, advice: messageOf(error) };
+      return { what: `${kind} strikes the nodes, and they recover`, works: false, advice: messageOf(failure ?? error) };
+    }
+    const { state, reason } = fault;
+    const { failure } = this.#faultCheck;
+    const what = `${kind} strikes the nodes${stateUnder(kind) === undefined ? '' : ': none answers meanwhile'}`;
+    if (failure !== undefined) return { what, works: false, advice: failure.message };
+    if (state === 'in-force') return { what, works: true };
+    if (state === 'missing') return { what, works: false, advice: reason ?? 'Its effect was not seen.' };
+    return {
+      what: `${kind} can begin and end`,
+      works: true,
+      advice: `It had no effect this time${reason === undefined ? '' : `: ${reason}`}.`,
+    };
+  }
+
+  /** Waits until the nodes agree, and finds out which one leads. */
+  async #settle(): Promise<void> {
+    const { plan, system } = this.#expansion;
+    const { nodes } = plan.system;
+    const cluster = this.#cluster;
+    await new Promise((resolve) =>
+      awaitConvergence({ cluster, system, asked: () => nodes, boundMs: plan.phases.convergenceMs, timeoutFactor: 1 }, resolve),
+    );
+    const bodies = await new Promise<ReadonlyMap<NodeId, Json | undefined>>((resolve) => askNodes(cluster, system, nodes, resolve));
+    for (const [node, body] of bodies) if (body !== undefined) this.#observe(node, serviceOf(system, node).observation.readStatus?.(body));
+  }
+
+  #observe(node: NodeId, observation: Omit<NodeObservation, 'node' | 'atMs'> | undefined): void {
+    if (observation === undefined) return;
+    const observed = { ...this.#observations.get(node), ...observation, node, atMs: this.#cluster.clock.now() };
+    this.#observations.set(node, observed);
+    this.#nemesis?.observe(observed);
+  }
+
+  /** The clients first get time to connect: a server that a kill has missed can be reached only by a connection that is already open. */
+  async #underLoad(step: FaultStep): Promise<FaultReport> {
+    const { plan, system, workload } = this.#expansion;
+    const { args, config } = plan.system;
+    const threads = openThreads({ plan, cluster: this.#cluster, system, workload, recorder: this.#recorder, note: () => {} });
+    for (const thread of threads) thread.start();
+    try {
+      return await new Promise<FaultReport>((resolve, reject) => {
+        const nemesis = createNemesis({
+          ...{
+            plan: { ...plan, faults: [{ ...step, when: { atMs: FAULT_MS / 2 } }] },
+            cluster: this.#cluster,
+            faults: system.catalog.faults ?? {},
+          },
+          startOptions: () => ({ args, config }),
+          record: () => {},
+          failed: reject,
+          onStepDone: (fault) => {
+            const healed: Done = (error) => (error === undefined ? resolve(fault) : reject(error));
+            this.#cluster.clock.timer(0, () => nemesis.endAll(healed));
+          },
+        });
+        this.#nemesis = nemesis;
+        for (const observation of this.#observations.values()) nemesis.observe(observation);
+        nemesis.begin();
+      });
+    } finally {
+      await Promise.all(threads.map((thread) => new Promise<void>((idle) => thread.stop(idle))));
+      for (const thread of threads) thread.close();
+    }
+  }
+}

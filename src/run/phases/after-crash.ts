@@ -1,0 +1,233 @@
+/**
+ * The phases of a cluster that starts on the files of a crash: it reads what is left, writes, restarts in good order, and reads again.
+ * Some damage shows only at the second start. The history continues the one from before the crash.
+ */
+import type { NodeDeath } from '../../cluster/index.ts';
+import {
+  type ClientEvent,
+  type Done,
+  defined,
+  FaultlineError,
+  type FaultReport,
+  type Finding,
+  type Ms,
+  type NodeId,
+  nodesForClients,
+  otherKeys,
+} from '../../core/index.ts';
+import { formatDuration } from '../../report/index.ts';
+import { type ClientThread, openThreads } from '../clients/client-thread.ts';
+import { awaitConvergence, type Convergence } from './core-phase.ts';
+import { finalRounds, readEverywhere } from './final-reads.ts';
+import { brokenResult, type drivePhases, type RunPhasesOptions, type RunPhasesResult } from './run-phases.ts';
+import { startNodes } from './start-nodes.ts';
+import { describeStatuses } from './statuses.ts';
+
+const WRITE_COUNT = 6;
+const RETRY_MS: Ms = 20;
+
+/** The rule of a finding that more time might have prevented. */
+export const NO_SERVICE_RULE = 'no-service';
+/** The code of the error if a bootstrap or a job that the crash has interrupted fails when it is repeated. */
+export const NOT_REPEATABLE_CODE = 'bootstrap-not-repeatable';
+
+export interface BeforeCrash {
+  readonly kind: 'kill' | 'power-cut';
+  readonly events: readonly ClientEvent[];
+  readonly isBootstrapped: boolean;
+}
+
+/** Each step may take the plan's `readyTimeoutMs`. */
+export function phasesAfterCrash(before: BeforeCrash): typeof drivePhases {
+  return (options, begun, done) => {
+    let result: RunPhasesResult | undefined;
+    options.cluster.drive(
+      (finish) => {
+        const recovery = new Recovery(options, before, (ended) => {
+          result ??= ended;
+          finish();
+        });
+        const progress = {
+          phase: 'heal',
+          leftMs: undefined,
+          totalMs: undefined,
+          faults: [],
+          leader: undefined,
+          reportsRoles: false,
+        } as const;
+        const fail = (error: unknown): void => recovery.end(error);
+        begun({ interrupt: fail, fail, lagged: () => {}, progress: () => progress });
+        recovery.run().then(() => recovery.end(), fail);
+      },
+      (error) => done(result !== undefined && error === undefined ? result : brokenResult(error, 'the run did not come to its end')),
+    );
+  };
+}
+
+class Failure {
+  readonly finding: Finding;
+
+  constructor(rule: string, title: string, evidence?: Finding['evidence']) {
+    this.finding = { rule, title, message: `After the crash, ${title}.`, ...defined({ evidence }) };
+  }
+}
+
+class Recovery {
+  readonly #options: RunPhasesOptions;
+  readonly #before: BeforeCrash;
+  readonly #done: (result: RunPhasesResult) => void;
+  readonly #threads: ClientThread[];
+  readonly #deaths: NodeDeath[] = [];
+  readonly #limitMs: Ms;
+  #crash: FaultReport;
+  #isOver = false;
+
+  constructor(options: RunPhasesOptions, before: BeforeCrash, done: (result: RunPhasesResult) => void) {
+    const { plan, cluster, recorder, workload } = options;
+    [this.#options, this.#before, this.#done, this.#limitMs] = [options, before, done, plan.phases.readyTimeoutMs];
+    for (const name of ['set-up', 'safety'])
+      recorder.repeat({ index: 0, time: 0, process: 'nemesis', type: 'info', f: 'phase', value: { name } });
+    const open = new Map<number, ClientEvent>();
+    for (const event of before.events) {
+      const isInvocation = event.type === 'invoke';
+      recorder.repeat(event, isInvocation ? otherKeys(workload, { ...event, readOnly: false }) : []);
+      if (isInvocation) open.set(event.process, event);
+      else open.delete(event.process);
+    }
+    const crash = { id: 'crash', kind: before.kind, target: plan.system.nodes };
+    this.#crash = { ...crash, state: 'in-force', beganAtMs: cluster.clock.now() };
+    recorder.nemesis('fault-begin', crash);
+    for (const event of open.values()) recorder.repeat({ ...event, time: 0, type: 'info', error: 'reset' });
+    const { concurrency } = plan.load;
+    const lastProcess = before.events.reduce((max, { process }) => Math.max(max, process), 0);
+    this.#threads = openThreads({ ...options, firstProcess: concurrency * (Math.floor(lastProcess / concurrency) + 1) });
+    cluster.observe({
+      failed: (error) => this.end(error),
+      died: (death) => {
+        this.#deaths.push(death);
+        recorder.nemesis('node-died', { node: death.node, boot: death.boot, how: death.how });
+        this.end();
+      },
+    });
+  }
+
+  async run(): Promise<void> {
+    const { plan, cluster, recorder } = this.#options;
+    await this.#start(this.#before.isBootstrapped, 'first');
+    this.#crash = { ...this.#crash, endedAtMs: cluster.clock.now() };
+    recorder.nemesis('fault-end', { id: this.#crash.id, state: 'in-force' });
+    if (plan.workload.invariants === undefined) await this.#read();
+    await this.#write();
+    recorder.nemesis('phase', { name: 'heal' });
+    // A service stops before those that it needs.
+    for (const { nodes } of (plan.system.services ?? [plan.system]).toReversed())
+      await Promise.all(nodes.map((node) => promised((done) => cluster.stop(node, done))));
+    await this.#start(true, 'second');
+    await this.#sleep(plan.phases.settleMs ?? 0);
+    recorder.nemesis('phase', { name: 'final-reads' });
+    await this.#read();
+  }
+
+  end(error?: unknown): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    this.#options.recorder.nemesis('phase', { name: 'stop' });
+    for (const thread of this.#threads) thread.close();
+    if (error !== undefined && !(error instanceof Failure))
+      return this.#done({ ...brokenResult(error, 'the trial failed'), deaths: this.#deaths });
+    const findings = error === undefined ? [] : [error.finding];
+    this.#done({
+      faults: [this.#crash],
+      liveness: { verdict: error === undefined ? 'valid' : 'invalid', findings },
+      deaths: this.#deaths,
+      remarks: [],
+    });
+  }
+
+  async #start(isBootstrapped: boolean, which: 'first' | 'second'): Promise<void> {
+    const { plan, cluster, system } = this.#options;
+    const { nodes, args, config, variants } = plan.system;
+    const repeated =
+      (done: Done): Done =>
+      (error) =>
+        done(error && new FaultlineError(NOT_REPEATABLE_CODE, `an interrupted bootstrap fails when it is repeated: ${error.message}`));
+    const starter: Parameters<typeof startNodes>[0] = {
+      start(node, options, done) {
+        if (nodes.includes(node)) cluster.start(node, options, done);
+        else if (isBootstrapped) done(undefined);
+        else cluster.start(node, options, repeated(done));
+      },
+      bootstrap: (node, settings, done) => (isBootstrapped ? done() : cluster.bootstrap?.(node, settings, repeated(done))),
+    };
+    const optionsOf = (node: NodeId) => ({ args, config, ...defined({ variant: variants[node] }) });
+    await promised((done) => startNodes(starter, plan.system, optionsOf, done)).catch((error: unknown) => {
+      const failed = error instanceof FaultlineError ? error.failedNode : undefined;
+      if (failed === undefined) throw error;
+      const { node, what, lastLines, why } = failed;
+      const [rule, title] = what.startsWith('was not ready') ? [NO_SERVICE_RULE, 'hung'] : ['no-restart', 'failed'];
+      throw new Failure(rule, `the ${which} start ${title}`, { type: 'crash', node, what, lastLines, ...defined({ why }) });
+    });
+    const waiting = { cluster, system, asked: () => nodes, boundMs: this.#limitMs, timeoutFactor: 1 };
+    const result = await new Promise<Convergence>((resolve) => awaitConvergence(waiting, resolve));
+    if (result.state === 'apart')
+      throw this.#noService(`the nodes did not converge after their ${which} start`, `: ${describeStatuses(result.bodies).join('; ')}`);
+  }
+
+  async #read(): Promise<void> {
+    const { plan, cluster, workload, recorder } = this.#options;
+    const [threads, nodes] = [this.#threads, plan.system.nodes];
+    const { rounds, boundMs } = finalRounds(plan, workload, recorder.keys);
+    const again = threads[0]?.continuation.bind(threads[0]);
+    for (const operations of rounds.filter(({ length }) => length > 0))
+      await this.#until('reads were not answered', async () => {
+        const reads = { threads, nodes, operations, again, clock: cluster.clock, boundMs };
+        const { undone, answers, bypassed } = await new Promise<ReadResult>((resolve) => readEverywhere(reads, resolve));
+        const error = [...answers.values()].flatMap(({ errors }) => errors).find((each) => each !== 'not-leader');
+        const isAnswered = bypassed.length > 0 || [...answers.values()].some(({ okCount }) => okCount > 0);
+        return error ?? (undone > 0 ? 'timeout' : isAnswered || !operations.some(({ readOnly }) => readOnly) || 'not-leader');
+      });
+  }
+
+  async #write(): Promise<void> {
+    const nodes = nodesForClients(this.#options.plan.system);
+    let [attempt, okCount] = [0, 0];
+    await this.#until('writes did not succeed', async () => {
+      const thread = this.#threads[attempt % this.#threads.length];
+      const operation = thread?.probeWrite(attempt, undefined);
+      attempt += 1;
+      if (thread === undefined || operation === undefined) return true;
+      const error = await new Promise<string | undefined>((resolve) =>
+        thread.perform(operation, nodes[attempt % nodes.length], (completion) =>
+          resolve(completion.type === 'ok' ? undefined : completion.error),
+        ),
+      );
+      if (error === undefined) okCount += 1;
+      return okCount >= WRITE_COUNT || (error ?? 'too slow');
+    });
+  }
+
+  /** `attempt` gives true, or its error. */
+  async #until(what: string, attempt: () => Promise<true | string>): Promise<void> {
+    const { clock } = this.#options.cluster;
+    const endMs = clock.now() + this.#limitMs;
+    for (let result = await attempt(); result !== true; result = await attempt()) {
+      if (clock.now() > endMs) throw this.#noService(what, ` (${result})`);
+      await this.#sleep(RETRY_MS);
+    }
+  }
+
+  #noService(what: string, detail = ''): Failure {
+    return new Failure(NO_SERVICE_RULE, `${what} within ${formatDuration(this.#limitMs)}${detail}`);
+  }
+
+  /** Never ends once the run is over. */
+  #sleep(ms: Ms): Promise<void> {
+    return new Promise((resolve) => this.#options.cluster.clock.timer(ms, resolve));
+  }
+}
+
+type ReadResult = Parameters<Parameters<typeof readEverywhere>[1]>[0];
+
+function promised(act: (done: Done) => void): Promise<void> {
+  return new Promise((resolve, reject) => act((error) => (error === undefined ? resolve() : reject(error))));
+}

@@ -1,0 +1,39 @@
+import type { Json, NodeId, ResolvedSystem } from '../../core/index.ts';
+
+/**
+ * Follows a system's `backlog` during one liveness check. The bound begins again whenever the backlog is lower than at its last beginning.
+ * A backlog is a natural number, so the check still ends.
+ */
+export class Backlog {
+  readonly #system: ResolvedSystem;
+  #latest: number | undefined;
+  /** The backlog must fall below this to renew the bound. In the first bound it is the highest value seen, as work may show up late. */
+  #toBeat = 0;
+  #bounds = 1;
+
+  constructor(system: ResolvedSystem) {
+    this.#system = system;
+  }
+
+  /** How many times the bound has begun. */
+  get bounds(): number {
+    return this.#bounds;
+  }
+
+  /** Statuses count only if all nodes answered, because a missing one could hide work. */
+  note(bodies: ReadonlyMap<NodeId, Json | undefined>): void {
+    if (this.#system.probes.backlog === undefined) return;
+    const known = new Map([...bodies].flatMap(([node, body]) => (body === undefined ? [] : [[node, body] as const])));
+    if (known.size < bodies.size) return;
+    this.#latest = this.#system.probes.backlog(known);
+    if (this.#bounds === 1) this.#toBeat = Math.max(this.#toBeat, this.#latest ?? 0);
+  }
+
+  /** Called when the bound has passed. Returns whether it begins again. */
+  renewBound(): boolean {
+    if (this.#latest === undefined || this.#latest >= this.#toBeat) return false;
+    this.#toBeat = this.#latest;
+    this.#bounds += 1;
+    return true;
+  }
+}

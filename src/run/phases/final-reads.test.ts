@@ -1,0 +1,127 @@
+import { describe, expect, it } from 'vitest';
+import { type Host, isClientEvent, type NodeId, type Plan, type SimulatedLaunch, type System } from '../../core/index.ts';
+import { flat, resolved } from '../../system/test-resolve.ts';
+import { clientEventsIn, runPlan, simulatedPlan } from '../test-simulated.ts';
+
+const killed = (target: NodeId): Plan => ({
+  ...simulatedPlan,
+  faults: [{ id: 'f1', kind: 'kill', target, when: { atMs: 1000 }, forMs: 500 }],
+});
+
+/** After a restart, a node of this system takes part in the protocol and answers status requests, but no request of a client. */
+function silentOnceRestarted(system: System): System {
+  const { simulate } = system;
+  if (simulate === undefined) throw new Error('expected a system that can be simulated');
+  return {
+    ...system,
+    simulate(launch: SimulatedLaunch) {
+      const host = simulate(launch);
+      return launch.boot >= 2 ? statusOnly(host) : host;
+    },
+  };
+}
+
+function statusOnly(host: Host): Host {
+  return {
+    start: (ready) => host.start(ready),
+    message: (from, bytes) => host.message(from, bytes),
+    request: (request, respond) => host.request(request, request.path === '/status' ? respond : () => undefined),
+    cancelled: (id) => host.cancelled(id),
+    drain: (done) => host.drain(done),
+    stop: () => host.stop(),
+    status: () => host.status(),
+    get statistics() {
+      return host.statistics;
+    },
+  };
+}
+
+/** Once the load has ended, this system answers only a client that is alone. */
+function overloadedAtTheEnd(system: System): System {
+  let waiting = 0;
+  return {
+    ...system,
+    client(context) {
+      const client = system.client(context);
+      let isWaiting = false;
+      const wait = (now: boolean): void => {
+        waiting += Number(now) - Number(isWaiting);
+        isWaiting = now;
+      };
+      return {
+        ...client,
+        attempt(node, operation, identity, done) {
+          wait(true);
+          if (waiting > 1 && context.clock.now() > simulatedPlan.phases.safetyMs) return;
+          client.attempt(node, operation, identity, (result) => {
+            wait(false);
+            done(result);
+          });
+        },
+        abandon() {
+          wait(false);
+          client.abandon();
+        },
+      };
+    },
+  };
+}
+
+function livenessOfRun(plan: Plan, change: (system: System) => System = (system) => system) {
+  const { verdict, history } = runPlan(plan, (expansion) => ({ ...expansion, system: resolved(change(flat(expansion.system))) }));
+  const { verdict: liveness, findings } = verdict.results['liveness'] ?? expect.fail();
+  return { outcome: verdict.outcome, liveness, findings, note: verdict.note ?? '', finalReads: clientEventsIn(history, 'final-reads') };
+}
+
+describe('a node that answers no client once every fault has ended', () => {
+  it('is a finding with the errors of its final reads', () => {
+    const { outcome, findings, finalReads, note } = livenessOfRun(killed('n2'), silentOnceRestarted);
+    expect(outcome).toBe('violation');
+    const tried = finalReads.filter((event) => isClientEvent(event) && event.type === 'invoke' && event.node === 'n2').length;
+    expect(tried).toBeGreaterThan(1);
+    expect(note).toContain('final reads were left out');
+    expect(findings).toEqual([
+      {
+        rule: 'no-answer',
+        title: 'n2 ran and answered no client',
+        about: { title: 'a running node answered no client' },
+        node: 'n2',
+        message: `n2 was up and held the same data as the others after every fault had ended, but none of its ${tried} final reads was answered: timeout (${tried}).`,
+        evidence: { node: 'n2', reads: tried, errors: ['timeout'] },
+      },
+    ]);
+  });
+
+  it('is found even if every node is like that', () => {
+    const { findings } = livenessOfRun(killed('all'), silentOnceRestarted);
+    expect(findings.map(({ rule, evidence }) => [rule, evidence?.['node']])).toEqual([
+      ['no-answer', 'n1'],
+      ['no-answer', 'n2'],
+      ['no-answer', 'n3'],
+    ]);
+  });
+
+  it('is no finding if the node is only too slow for all clients at once', () => {
+    const { findings, finalReads } = livenessOfRun(simulatedPlan, overloadedAtTheEnd);
+    expect(findings).toEqual([]);
+    expect(finalReads.filter(({ type }) => type === 'fail').length).toBeGreaterThan(3);
+  });
+
+  it('is no finding after a single failed read', () => {
+    const oneKey: Plan = { ...killed('n2'), workload: { ...simulatedPlan.workload, keyCount: 1, operationsPerRotation: 10_000 } };
+    expect(livenessOfRun(oneKey, silentOnceRestarted).findings).toEqual([]);
+  });
+
+  it('leaves liveness unknown without final reads', () => {
+    const plan: Plan = { ...killed('n2'), phases: { ...simulatedPlan.phases, finalReadsMs: 0 } };
+    expect(livenessOfRun(plan, silentOnceRestarted)).toMatchObject({ liveness: 'unknown', finalReads: [] });
+  });
+
+  it('does not exist in a correct system, with any seed', () => {
+    const targets: readonly NodeId[] = ['n1', 'n2', 'leader', 'all'];
+    for (let seed = 1; seed <= 12; seed += 1) {
+      const plan: Plan = { ...killed(targets[seed % targets.length] ?? 'n1'), seed };
+      expect([seed, livenessOfRun(plan).outcome]).toEqual([seed, 'pass']);
+    }
+  });
+});

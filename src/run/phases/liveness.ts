@@ -1,0 +1,422 @@
+import type { LateStart, NodeDeath } from '../../cluster/index.ts';
+import {
+  type CheckerResult,
+  defined,
+  type FaultReport,
+  type Finding,
+  faultKindOf,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  layoutOf,
+  type Ms,
+  type NodeId,
+  nodesNeededBy,
+  type Plan,
+  type ResolvedSystem,
+  type RuleExplanation,
+  type StuckEvidence,
+  stateUnder,
+  whoServesWith,
+  worldNamed,
+} from '../../core/index.ts';
+import { formatDuration } from '../../report/index.ts';
+import { type Convergence, type CoreResult, coreNodes, describeBound, unavailableResult } from './core-phase.ts';
+import { FAILED_READS_MIN, type NodeAnswers } from './final-reads.ts';
+import { recoveryFindings, type Unrecovered } from './recovery.ts';
+import { describeException, describeStatuses, describeValues, quoteFailure, type StatusResponses, silentNodes } from './statuses.ts';
+
+/** What the phases after safety have shown so far. A field is absent if its phase did not begin or did not finish. */
+export interface LivenessEvidence {
+  core?: CoreResult;
+  convergence?: Convergence | { readonly state: 'unavailable'; readonly why: string };
+  /** Results of the final reads, for nodes that are up. */
+  answers?: ReadonlyMap<NodeId, NodeAnswers>;
+  /** Replicas of an application that carried out no action after the faults. */
+  unrecovered?: readonly Unrecovered[];
+  /** The nodes whose final reads a driver has sent where it liked. */
+  bypassed?: readonly NodeId[];
+  /** Whether all nodes held the same data before there was any load or fault. */
+  togetherAtStart?: boolean;
+  /** The first mistake of the system's `status` during the load. */
+  statusException?: string | undefined;
+  /** Starts that took too long, and how they ended. */
+  late?: readonly LateEvidence[];
+  /** Number of operations in the whole run that were answered `ok`. */
+  okCount?: number;
+  /** Whether an operation that changes something has succeeded. */
+  hasActed?: boolean;
+}
+
+const coreStuck: RuleExplanation = {
+  anomaly: 'liveness violated',
+  title: 'a healthy majority did not serve',
+  why: 'A majority whose nodes run and reach each other must be able to agree and answer clients.',
+};
+const coreRestless: RuleExplanation = {
+  title: 'a healthy majority kept replacing its leader',
+  why: 'A leader that a majority reaches must stay, whoever else cannot reach it: each election interrupts the service.',
+};
+const noConvergence: RuleExplanation = {
+  title: 'the nodes did not converge',
+  why: 'After every fault has ended and every node was restarted, all nodes must hold the same data again within the allowed time.',
+};
+
+/**
+ * Checks that the core served, that the healed cluster converged, and that each of its nodes answers. If the run ended before convergence,
+ * the result is unknown unless there is a finding.
+ */
+export function livenessOf(evidence: LivenessEvidence, plan: Plan, system: ResolvedSystem): CheckerResult {
+  const { core, convergence } = evidence;
+  const isExcused = neverAnswered(evidence, plan) || didNotComeBack(evidence.late) || evidence.hasActed === false;
+  const recovery = recoveryFindings(isExcused ? [] : (evidence.unrecovered ?? []), plan);
+  const findings = [
+    ...recovery.findings,
+    ...coreFindings(evidence, plan, system),
+    ...lateFindings(evidence.late, plan),
+    ...convergenceFindings(evidence, plan, system),
+    ...answerFindings(evidence, plan),
+  ];
+  const [first] = findings;
+  if (first !== undefined) return { verdict: 'invalid', reason: findings.map(({ message }) => message).join(' '), findings };
+  const exception = exceptionIn(evidence);
+  if (exception !== undefined) {
+    const reason = `${exception}. That may be a mistake in ${plan.system.from}, so it is not held against the node. To say that a node gives no answer, return false`;
+    return { verdict: 'unknown', reason, findings: [] };
+  }
+  if (recovery.doubt !== undefined) return { verdict: 'unknown', reason: recovery.doubt, findings: [] };
+  if (convergence === undefined) return { verdict: 'unknown', reason: 'the run ended before convergence was checked', findings: [] };
+  if (convergence.state === 'unavailable') return unavailableResult(convergence.why);
+  if (neverConverged(evidence, plan)) {
+    const reason = `the nodes did not converge even before the load and the faults: \`converged\` of ${plan.system.from} may compare values that differ from node to node`;
+    return { verdict: 'unknown', reason, findings: [] };
+  }
+  if (onlyDiffers(evidence, system)) {
+    const reason = `the status of the nodes differs at the end${differing(convergence)}: without \`converged\`, the whole status is compared, with values that may differ from node to node; name the field that must be equal, as in sameStatus('index')`;
+    return { verdict: 'unknown', reason, findings: [] };
+  }
+  if (neverAnswered(evidence, plan)) {
+    const reason = `not one operation of the run was answered ok: nothing shows that the client of ${plan.system.from} can talk to the system`;
+    return { verdict: 'unknown', reason, findings: [] };
+  }
+  // Nodes that need time to settle may differ, and only their own final reads show that they no longer do.
+  if (plan.phases.settleMs !== undefined && (evidence.bypassed ?? []).length > 0)
+    return { verdict: 'unknown', reason: `${describeBypass(evidence)}, and this workload must read every node`, findings: [] };
+  const data: JsonObject =
+    convergence.state === 'apart' ? {} : { afterMs: Math.round(convergence.afterMs), state: convergence.state, ...coreData(core) };
+  return { verdict: 'valid', findings: [], data };
+}
+
+/** Notes on these phases for readers of the verdict, although nothing is wrong. */
+export function livenessRemarks(evidence: LivenessEvidence): string[] {
+  const { core, convergence, late, bypassed = [] } = evidence;
+  const remarks = lateRemarks(late);
+  if (evidence.statusException !== undefined && exceptionIn(evidence) === undefined) remarks.push(evidence.statusException);
+  if (bypassed.length > 0)
+    remarks.push(`${describeBypass(evidence)}. Findings name a node only if results say which one answered: ok(value, { node })`);
+  if (core?.state === 'slow') remarks.push(`slow: the core served only after ${formatDuration(Math.max(core.afterMs, core.againMs))}`);
+  if (core?.state === 'unavailable') remarks.push(core.why);
+  if (convergence?.state === 'unavailable') remarks.push(convergence.why);
+  if (convergence?.state === 'slow')
+    remarks.push(`slow: the nodes converged only ${formatDuration(convergence.afterMs)} after the faults were healed`);
+  return remarks;
+}
+
+/** The exception of a probe that kept a phase from being decided. */
+function exceptionIn({ core, convergence, late = [] }: LivenessEvidence): string | undefined {
+  const { node, lastFailure } = late.find((each) => isFinding(each) && each.start.lastFailure?.isException === true)?.start ?? {};
+  if (lastFailure !== undefined) return `after a restart of ${node}, ${quoteFailure(lastFailure)}`;
+  const ofCore = core?.state === 'stuck' && core.waitedFor === 'agreement' ? describeException(core.bodies) : undefined;
+  return ofCore ?? (convergence?.state === 'apart' ? describeException(convergence.bodies) : undefined);
+}
+
+function describeBypass({ bypassed = [] }: LivenessEvidence): string {
+  return `the client chooses nodes itself, so the final reads for ${bypassed.join(', ')} may have gone to other nodes`;
+}
+
+function coreFindings(evidence: LivenessEvidence, plan: Plan, system: ResolvedSystem): Finding[] {
+  const { core, togetherAtStart } = evidence;
+  if (core === undefined || plan.core === undefined || neverAnswered(evidence, plan)) return [];
+  const states: Readonly<Record<string, string>> = { dead: 'dead', 'cut-off': 'cut off' };
+  const away = plan.core.stops.map(({ node, how }) => `${node} ${states[how] ?? `lying (${how})`}`);
+  const cuts = plan.core.cuts.map(({ from, to }) => `${from} -> ${to} cut`);
+  const who = `The core (${[coreNodes(plan.system.nodes, plan.core).join(', '), [...away, ...cuts].join(', ') || 'nobody away'].join('; ')})`;
+  if (core.state === 'restless') {
+    const message = `${who} elected ${core.elections} leaders within ${formatDuration(core.waitedMs)}, though nothing changed around it.`;
+    const title = `a healthy majority elected ${core.elections} leaders, though nothing changed around it`;
+    return [{ rule: 'core-restless', title, message, about: coreRestless }];
+  }
+  if (core.state !== 'stuck' || (core.waitedFor === 'agreement' && describeException(core.bodies) !== undefined)) return [];
+  // If there is no `converged`, or it was false before there was any data, it is unknown which values must be equal.
+  if (core.waitedFor === 'agreement' && plan.system.from !== undefined && (togetherAtStart === false || system.probes.comparesAll === true))
+    return [];
+  const within = bound(core.waitedMs, plan.phases.coreMs, plan);
+  const what =
+    core.heldMs === undefined
+      ? `${who} did not serve ${within}`
+      : `${who} served at first, but ${formatDuration(core.heldMs)} later it did not serve again ${within}`;
+  const why = whyStuck(core, plan, system);
+  return [
+    {
+      rule: 'core-stuck',
+      title: `${coreStuck.title}: ${why}`,
+      message: describeNodes(`${what}: ${why}.`, system, core.bodies),
+      about: coreStuck,
+      evidence: { type: 'liveness', waitedFor: core.waitedFor, states: describeStatuses(core.bodies) } satisfies StuckEvidence,
+    },
+  ];
+}
+
+function whyStuck(core: Extract<CoreResult, { state: 'stuck' }>, plan: Plan, system: ResolvedSystem): string {
+  const { waitedFor, trouble } = core;
+  const last = trouble === undefined ? '' : ` (${trouble})`;
+  switch (waitedFor) {
+    case 'agreement':
+      return describeCoreDifference(system, plan, core.bodies);
+    case 'write':
+      return `no write was answered ok${last}`;
+    case 'read':
+      return `no read was answered ok${last}`;
+    default:
+      return waitedFor satisfies never;
+  }
+}
+
+function convergenceFindings(evidence: LivenessEvidence, plan: Plan, system: ResolvedSystem): Finding[] {
+  const { convergence } = evidence;
+  if (convergence?.state !== 'apart' || neverConverged(evidence, plan)) return [];
+  if (onlyDiffers(evidence, system) || didNotComeBack(evidence.late)) return [];
+  const { waitedMs, bodies } = convergence;
+  if (describeException(bodies) !== undefined && silentNodes(bodies).length === 0) return [];
+  const within = bound(waitedMs, plan.phases.convergenceMs, plan);
+  const what = `With every fault ended and every node running, the nodes did not converge ${within}`;
+  const difference = describeDifference(system, bodies);
+  return [
+    {
+      rule: 'no-convergence',
+      title: `${noConvergence.title}: ${difference}`,
+      message: describeNodes(`${what}: ${difference}.`, system, bodies),
+      about: noConvergence,
+      evidence: { states: describeStatuses(bodies) },
+    },
+  ];
+}
+
+/** If no client was ever answered, the user's description of the system may be wrong. This does not count against the system. */
+function neverAnswered({ okCount }: LivenessEvidence, { system }: Plan): boolean {
+  return system.from !== undefined && okCount === 0;
+}
+
+/**
+ * If the nodes did not converge even before the load and the faults, the user's `converged` may be wrong. This does not count against the
+ * system.
+ */
+function neverConverged({ convergence, togetherAtStart }: LivenessEvidence, { system }: Plan): boolean {
+  return system.from !== undefined && convergence?.state === 'apart' && togetherAtStart === false;
+}
+
+/**
+ * Whether the statuses differ, every node answers, and the system does not define what must be equal. Checkers find real differences in the
+ * final reads.
+ */
+function onlyDiffers({ convergence }: LivenessEvidence, { probes: { comparesAll } }: ResolvedSystem): boolean {
+  if (comparesAll !== true || convergence?.state !== 'apart') return false;
+  return [...convergence.bodies.values()].every((body) => body !== undefined);
+}
+
+/** The names of the fields that differ. */
+function differing(convergence: LivenessEvidence['convergence']): string {
+  if (convergence?.state !== 'apart') return '';
+  const bodies = [...convergence.bodies.values()].filter((body) => body !== undefined).filter(isJsonObject);
+  const fields = [...new Set(bodies.flatMap((body) => Object.keys(body)))];
+  const apart = fields.filter((field) => new Set(bodies.map((body) => JSON.stringify(body[field]))).size > 1);
+  return apart.length === 0 ? '' : ` (${apart.join(', ')})`;
+}
+
+/**
+ * Nodes that hold the same data may still not serve: status requests bypass the clients' links, and a node may answer nothing else. A node
+ * that refers readers to the leader behaves as designed, as long as another node answers.
+ */
+function answerFindings(evidence: LivenessEvidence, plan: Plan): Finding[] {
+  const { convergence, answers } = evidence;
+  // A query that fails is never a violation.
+  if (
+    answers === undefined ||
+    plan.workload.invariants !== undefined ||
+    (convergence?.state !== 'converged' && convergence?.state !== 'slow')
+  )
+    return [];
+  if (neverAnswered(evidence, plan) || didNotComeBack(evidence.late)) return [];
+  const isServed = [...answers.values()].some(({ okCount }) => okCount > 0);
+  return [...answers].flatMap(([node, { okCount, errors }]): Finding[] => {
+    if (okCount > 0 || errors.length < FAILED_READS_MIN) return [];
+    if (isServed && errors.filter((error) => error !== 'not-leader').length < FAILED_READS_MIN) return [];
+    const kinds = [...new Set(errors)];
+    const counted = kinds.map((kind) => `${kind} (${errors.filter((error) => error === kind).length})`);
+    const reads = `none of its ${errors.length} final reads was answered`;
+    const message = `${node} was up and held the same data as the others after every fault had ended, but ${reads}: ${counted.join(', ')}.`;
+    return [
+      {
+        rule: 'no-answer',
+        title: `${node} ran and answered no client`,
+        node,
+        message,
+        about: { title: 'a running node answered no client' },
+        evidence: { node, reads: errors.length, errors: kinds },
+      },
+    ];
+  });
+}
+
+/** Describes the plan's bound and, if the wait was extended with real processes, how long the harness waited. */
+function bound(waitedMs: number, allowedMs: number, { world }: Plan): string {
+  return worldNamed(world).virtualTime ? `within ${formatDuration(allowedMs)} of virtual time` : describeBound(waitedMs, allowedMs);
+}
+
+function coreData(core: CoreResult | undefined): JsonObject {
+  if (core === undefined) return {};
+  if (core.state !== 'served' && core.state !== 'slow') return { core: core.state };
+  return { core: core.state, coreAfterMs: Math.round(core.afterMs), coreAgainMs: Math.round(core.againMs) };
+}
+
+interface LateEvidence {
+  readonly start: LateStart;
+  /**
+   * Every fault had ended when the node was started. A node that was started earlier may have waited for something that a fault took away.
+   */
+  readonly isHealed: boolean;
+  /** Why the node had to be started again. */
+  readonly why: string;
+}
+
+/** A message shows at most this many lines of a log; the evidence has more. */
+const LOG_LINES_MAX = 3;
+const LOG_LINE_CHARS_MAX = 200;
+
+/** The starts of one run that took too long. */
+export class LateStarts {
+  readonly all: LateEvidence[] = [];
+  #healAtMs = Number.POSITIVE_INFINITY;
+
+  /** Called when every fault has been asked to end: nothing obstructs nodes that are started from now on. */
+  heal(atMs: Ms): void {
+    this.#healAtMs = atMs;
+  }
+
+  get isHealed(): boolean {
+    return Number.isFinite(this.#healAtMs);
+  }
+
+  add(start: LateStart, faults: readonly FaultReport[], deaths: readonly NodeDeath[]): void {
+    const why = whyStarted(start, faults, new Set(deaths.map(({ node }) => node)));
+    this.all.push({ start, isHealed: start.fromMs >= this.#healAtMs, why });
+  }
+
+  isGone(node: NodeId): boolean {
+    return this.all.some((late) => isFinding(late) && late.start.node === node);
+  }
+}
+
+/** Why a node was down: the last fault that stopped it before this start, or its own end. */
+function whyStarted({ node, fromMs }: LateStart, faults: readonly FaultReport[], died: ReadonlySet<NodeId>): string {
+  const struck = faults
+    .filter(({ kind, target, state }) => stateUnder(kind) === 'down' && state !== 'missing' && target.includes(node))
+    .filter(({ beganAtMs = Number.POSITIVE_INFINITY }) => beganAtMs <= fromMs)
+    .sort((a, b) => (a.beganAtMs ?? 0) - (b.beganAtMs ?? 0));
+  const last = struck.at(-1);
+  if (died.has(node) || last?.beganAtMs === undefined) return died.has(node) ? 'had ended by itself' : 'had ended';
+  return `${faultKindOf(last.kind)?.befell?.one ?? 'was stopped'} at ${formatDuration(last.beganAtMs)} (fault ${last.id})`;
+}
+
+const notReadyAgain: RuleExplanation = {
+  title: 'a node did not come back',
+  why: 'A node that was killed or lost power must become ready again once it is started again and every fault has ended.',
+};
+
+function lateFindings(late: readonly LateEvidence[] = [], plan: Plan): Finding[] {
+  const gone = late.filter(isFinding).map(({ start }) => start.node);
+  const lacksNeed = ({ start }: LateEvidence): boolean =>
+    nodesNeededBy(plan.system, start.node)
+      .flat()
+      .some((node) => gone.includes(node));
+  const counted = late.filter((each) => isFinding(each) && !lacksNeed(each) && each.start.lastFailure?.isException !== true);
+  return counted.map(({ start, why }) => {
+    const { node, boot, fromMs, waitedMs, allowedMs, lastLines, logFile, lastFailure } = start;
+    const shown = lastLines.slice(-LOG_LINES_MAX).map((line) => JSON.stringify(line.slice(0, LOG_LINE_CHARS_MAX)));
+    const log = shown.length === 0 ? 'It wrote nothing.' : `Its log ends: ${shown.join(', ')}.`;
+    const within = bound(waitedMs, allowedMs, plan);
+    const again = `was started again at ${formatDuration(fromMs)}, when every fault had ended, and did not become ready`;
+    const probe = lastFailure === undefined ? '' : ` Its last probe: ${quoteFailure(lastFailure)}.`;
+    const message = `${node} ${why}, ${again} ${within}.${probe} ${logFile === undefined ? '' : log}`.trimEnd();
+    const evidence = { node, boot, fromMs, waitedMs, lastLines: [...lastLines], ...defined({ logFile }) };
+    return { rule: 'did-not-come-back', title: `${node} did not come back`, node, message, about: notReadyAgain, evidence };
+  });
+}
+
+/** Notes on late starts that are not findings. */
+function lateRemarks(late: readonly LateEvidence[] = []): string[] {
+  return late.flatMap((one) => {
+    const { start } = one;
+    // A node with a finding needs no note.
+    if (isFinding(one) || late.some((other) => isFinding(other) && other.start.node === start.node)) return [];
+    const after = `${start.node}, started again at ${formatDuration(start.fromMs)},`;
+    if (start.isReady) return [`slow: ${after} was ready only after ${formatDuration(start.waitedMs)}`];
+    return [
+      `slow: ${after} was not ready within ${formatDuration(start.waitedMs)}, which does not count against it, because faults were in force`,
+    ];
+  });
+}
+
+function didNotComeBack(late: readonly LateEvidence[] = []): boolean {
+  return late.some(isFinding);
+}
+
+function isFinding({ start, isHealed }: LateEvidence): boolean {
+  return isHealed && !start.isReady;
+}
+
+/** Maximum length of a message. A longer one ends with the number of nodes that it leaves out; the evidence has them all. */
+const MESSAGE_CHARS_MAX = 300;
+const LAST_PROBE = 'The last probe of';
+
+/** The sentence, followed by what each node reports about itself, as far as there is room. */
+function describeNodes(sentence: string, system: ResolvedSystem, bodies: StatusResponses): string {
+  const silentFirst = [...bodies].sort(([a], [b]) => Number(bodies.failures?.has(b) === true) - Number(bodies.failures?.has(a) === true));
+  const statuses = silentFirst.flatMap(([node, body]) => {
+    const failure = bodies.failures?.get(node);
+    if (body === undefined) return [failure === undefined ? `${node} does not answer` : `${LAST_PROBE} ${node}: ${quoteFailure(failure)}`];
+    return system.probes.describeStatus === undefined ? [] : [system.probes.describeStatus(body)];
+  });
+  let message = sentence;
+  for (const [i, each] of statuses.entries()) {
+    const longer = `${message}${i === 0 ? ' ' : '; '}${each}`;
+    if (longer.length > MESSAGE_CHARS_MAX && (i > 0 || !each.startsWith(LAST_PROBE)))
+      return `${message}${i === 0 ? ' ' : '; '}${statuses.length - i} more in the evidence.`;
+    message = longer;
+  }
+  return statuses.length === 0 ? message : `${message}.`;
+}
+
+/** What differs between the nodes, as the end of a sentence. */
+function describeDifference(system: ResolvedSystem, bodies: StatusResponses): string {
+  const known = new Map<NodeId, Json>();
+  for (const [node, body] of bodies) if (body !== undefined) known.set(node, body);
+  const all = silentNodes(bodies);
+  // A node owes no answer while one that it needs gives none.
+  const silent = all.filter(
+    (node) =>
+      !nodesNeededBy(layoutOf(system) ?? {}, node)
+        .flat()
+        .some((needed) => all.includes(needed)),
+  );
+  if (silent.length > 0) return `${silent.join(', ')} ${silent.length === 1 ? 'does' : 'do'} not answer`;
+  if (system.probes.converged(known)) return 'they held the same data only after the time was over';
+  return system.probes.describeApart?.(known) ?? describeValues(known) ?? 'their statuses are equal, but `converged` does not accept them';
+}
+
+/** What differs between the nodes of a core. If links inside it are cut, only the first group of nodes that could serve is compared. */
+function describeCoreDifference(system: ResolvedSystem, { system: { nodes, config }, core }: Plan, bodies: StatusResponses): string {
+  const whoServes = whoServesWith(system, config);
+  const [group] = whoServes({ nodes, up: [...bodies.keys()], cuts: core?.cuts ?? [] });
+  return describeDifference(system, group === undefined ? bodies : new Map(group.map((node) => [node, bodies.get(node)])));
+}

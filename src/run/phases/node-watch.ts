@@ -1,0 +1,140 @@
+import type { Cluster, ClusterObserver, NodeDeath } from '../../cluster/index.ts';
+import {
+  leadingService,
+  type Ms,
+  type NodeId,
+  type NodeObservation,
+  nodesNeededBy,
+  type Plan,
+  type ResolvedSystem,
+  readsStatus,
+  roundMs,
+  serviceOf,
+} from '../../core/index.ts';
+import type { Nemesis } from '../../nemesis/index.ts';
+import type { Recorder } from '../clients/recorder.ts';
+import { LateStarts, type LivenessEvidence } from './liveness.ts';
+import { askNodes, describeException } from './statuses.ts';
+
+/** Time between two status requests. */
+const STATUS_INTERVAL_MS = 200;
+
+export interface NodeWatchOptions {
+  readonly plan: Plan;
+  readonly cluster: Cluster;
+  readonly system: ResolvedSystem;
+  readonly recorder: Recorder;
+  /** The time on the clock of trace events when the run's time is zero. */
+  readonly monotonicStartMs: Ms;
+  /** Receives what nodes report about themselves, in the order in which it becomes known. */
+  readonly observed: (observation: NodeObservation) => void;
+}
+
+/** Follows the nodes through a run: their roles, from traces or statuses, their deaths and their late starts. It tells the nemesis of each. */
+export class NodeWatch {
+  /** Without the deaths that a disk fault excuses. */
+  readonly deaths: NodeDeath[] = [];
+  readonly late: LateStarts = new LateStarts();
+  /** Number of leaders so far. A node that is polled reports more than once that it leads. */
+  elections = 0;
+  readonly #options: NodeWatchOptions;
+  readonly #nemesis: Nemesis;
+  readonly #evidence: LivenessEvidence;
+  readonly #excused: NodeId[] = [];
+  readonly #halted = new Set<NodeId>();
+  readonly #unstarted = new Set<NodeId>();
+  #lastLeader: NodeObservation | undefined;
+  #isOver = false;
+
+  constructor(options: NodeWatchOptions, nemesis: Nemesis, evidence: LivenessEvidence) {
+    this.#options = options;
+    this.#nemesis = nemesis;
+    this.#evidence = evidence;
+  }
+
+  /** The nodes that are expected to serve once every fault has ended. */
+  fitNodes(): NodeId[] {
+    const { plan, cluster } = this.#options;
+    return plan.system.nodes.filter((node) => cluster.lost(node) === undefined && !this.late.isGone(node));
+  }
+
+  observer(): ClusterObserver {
+    const { plan, cluster, system, recorder, monotonicStartMs } = this.#options;
+    return {
+      trace: (item) => {
+        if (item.kind !== 'event') return;
+        const { event } = item;
+        const observation = system.observation.observe?.(event);
+        if (observation !== undefined)
+          this.#observed(Object.assign({ node: event.node, boot: event.boot, atMs: roundMs(event.at - monotonicStartMs) }, observation));
+        this.#nemesis.trace(event);
+      },
+      died: (death) => {
+        // Many programs exit if they cannot connect at their start. The node must start once the faults have ended.
+        const lackedNeed = death.isStarting === true && nodesNeededBy(plan.system, death.node).length > 0 && !this.late.isHealed;
+        if (lackedNeed) this.#unstarted.add(death.node);
+        else if (cluster.lost(death.node) === undefined && death.diskFailed !== true) this.deaths.push(death);
+        else this.#excused.push(death.node);
+        recorder.nemesis('node-died', { node: death.node, boot: death.boot, how: death.how });
+        this.#nemesis.died(death.node, death.diskFailed);
+      },
+      late: (start) => this.late.add(start, this.#nemesis.reports(), this.deaths),
+    };
+  }
+
+  /** Reads the status of nodes until `stopPolling`, for a system without a trace. */
+  pollStatuses(): void {
+    const { cluster, system } = this.#options;
+    const { clock } = cluster;
+    if (this.#isOver || !readsStatus(system)) return;
+    const askedAtMs = roundMs(clock.now());
+    const boots = new Map(
+      this.fitNodes()
+        .filter((node) => serviceOf(system, node).observation.readStatus !== undefined)
+        .map((node) => [node, cluster.boot(node)]),
+    );
+    askNodes(cluster, system, [...boots.keys()], (bodies) => {
+      if (this.#isOver) return;
+      // A driver has its own errors for a node that a fault has struck. These classes are those of mistakes in code.
+      const exception = describeException(bodies);
+      if (/ threw (?:Type|Reference|Range)Error/.test(exception ?? '')) this.#evidence.statusException ??= exception;
+      for (const [node, body] of bodies) {
+        const boot = cluster.boot(node);
+        const polled = boot === boots.get(node) ? { askedAtMs, boot } : { askedAtMs };
+        const observation = body === undefined ? undefined : serviceOf(system, node).observation.readStatus?.(body);
+        if (observation !== undefined) this.#observed({ node, atMs: roundMs(clock.now()), ...observation, polled });
+        if (observation?.halted === true && 'boot' in polled && cluster.hasDiskFailed?.(node) === true) {
+          this.#halted.add(node);
+          this.#nemesis.halted(node);
+        }
+      }
+      clock.timer(STATUS_INTERVAL_MS, () => this.pollStatuses());
+    });
+  }
+
+  stopPolling(): void {
+    this.#isOver = true;
+  }
+
+  remarks(): string[] {
+    const excused = this.#excused;
+    const others = [
+      ...[...this.#unstarted].map((node) => `${node} exited while it started during the faults, which is no violation`),
+      ...[...this.#halted].map((node) => `${node} halted after a fault had made the disk fail and needed a restart, which is no violation`),
+    ];
+    if (excused.length === 0) return others;
+    const often = excused.length === 1 ? 'once' : `${excused.length} times`;
+    return [...others, `${[...new Set(excused)].join(', ')} exited ${often} after a fault had made the disk fail, which is no violation`];
+  }
+
+  #observed(observation: NodeObservation): void {
+    const { leads, node, epoch } = observation;
+    const isCounted = leadingService(this.#options.plan.system)?.nodes.includes(node) !== false;
+    if (leads === true && isCounted && (this.#lastLeader?.node !== node || this.#lastLeader.epoch !== epoch)) {
+      this.elections += 1;
+      this.#lastLeader = observation;
+    }
+    this.#nemesis.observe(observation);
+    this.#options.observed(observation);
+  }
+}

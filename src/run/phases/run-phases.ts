@@ -1,0 +1,445 @@
+import type { NodeDeath, StartOptions } from '../../cluster/index.ts';
+import {
+  type CheckerResult,
+  type CorePlan,
+  type Done,
+  defined,
+  FaultlineError,
+  type FaultReport,
+  isTolerated,
+  type Json,
+  type JsonObject,
+  type Ms,
+  momentOfStrike,
+  type NodeId,
+  type PhaseName,
+  type Plan,
+  type ResolvedSystem,
+  readsStatus,
+  type Workload,
+  whoServesWith,
+} from '../../core/index.ts';
+import { createNemesis, type Nemesis } from '../../nemesis/index.ts';
+import { oneLine, readable } from '../../report/index.ts';
+import { guardWorkload } from '../../system/index.ts';
+import { guardResolved } from '../../system/resolve.ts';
+import { loadOwedMs, UPGRADE_OVERTIME_MAX_MS } from '../checks/upgrades.ts';
+import { openThreads } from '../clients/client-thread.ts';
+import { catchingUncaught } from '../uncaught.ts';
+import { awaitConvergence, checkCoreAvailability, coreNodes, lostNodes, timeoutFactorOf, whyNoRecovery } from './core-phase.ts';
+import { finalRounds, readEverywhere } from './final-reads.ts';
+import { type LivenessEvidence, livenessOf, livenessRemarks } from './liveness.ts';
+import { NodeWatch, type NodeWatchOptions } from './node-watch.ts';
+import { awaitRecovery } from './recovery.ts';
+import { startNodes } from './start-nodes.ts';
+
+export interface RunPhasesOptions extends NodeWatchOptions {
+  /** Receives messages from clients to the person who configured them. */
+  readonly warn?: (message: string) => void;
+  readonly workload: Workload;
+  readonly note: (note: { readonly [field: string]: Json }) => void;
+  readonly violationFound: () => boolean;
+  /** Called after the final reads. The cluster is stopped once `release` is called. */
+  readonly hold: (release: () => void) => void;
+}
+
+export interface RunPhasesResult {
+  readonly faults: readonly FaultReport[];
+  readonly liveness: CheckerResult;
+  /** Without nodes that ended because their disk was damaged: a node must do that. */
+  readonly deaths: readonly NodeDeath[];
+  /** The harness failed. */
+  readonly broken?: Error;
+  readonly interrupted?: string;
+  readonly remarks: readonly string[];
+}
+
+export interface PhaseProgress {
+  readonly phase: PhaseName | 'set-up';
+  /** Time until the safety phase ends; undefined outside it. */
+  readonly leftMs: number | undefined;
+  readonly faults: readonly string[];
+  /** Length of the safety phase; undefined outside it. */
+  readonly totalMs: number | undefined;
+  readonly leader: { readonly node: NodeId; readonly epoch: number | undefined } | undefined;
+  /** Whether nodes can report that they lead. */
+  readonly reportsRoles: boolean;
+}
+
+export interface RunPhases {
+  /** Ends the run early, in good order. */
+  interrupt(why: string): void;
+  /** Ends the run at once: the harness cannot go on. */
+  fail(error: Error): void;
+  /** Records that the harness was late. Its nodes share the machine, so they may have stood still too, as in a `pause`. */
+  lagged(lag: { readonly fromMs: Ms; readonly toMs: Ms }): void;
+  progress(): PhaseProgress;
+}
+
+/** An interrupted run waits at most this long for its faults to end. A node that restarts may not be ready for minutes. */
+const INTERRUPTED_HEAL_MAX_MS = 15_000;
+
+/** The remarks name the moments of at most this many faults. The table of faults has all. */
+const STRIKES_NAMED_MAX = 5;
+
+/** Names the file operations and lines of logs at which faults struck. */
+function strikeRemarks(faults: readonly FaultReport[]): string[] {
+  const all = faults.flatMap(({ id, kind, state, effect }) => {
+    const moment = state === 'in-force' ? momentOfStrike(effect) : undefined;
+    return moment === undefined ? [] : [`${id} (${kind}) struck ${moment}`];
+  });
+  return all.length <= STRIKES_NAMED_MAX
+    ? all
+    : [...all.slice(0, STRIKES_NAMED_MAX), `the report has ${all.length - STRIKES_NAMED_MAX} more`];
+}
+
+/** The result of a run that the harness could not carry out. `reason` says what is not known of the system because of that. */
+export function brokenResult(error: unknown, reason: string): RunPhasesResult {
+  const broken = error instanceof Error ? error : new FaultlineError('harness-failed', String(error));
+  return { faults: [], liveness: { verdict: 'unknown', reason, findings: [] }, deaths: [], broken, remarks: [] };
+}
+
+/**
+ * Runs the phases in the time of their cluster. Calls `begun` when the nodes start, and `done` once, when nothing of the phases runs any
+ * more and every timer has ended.
+ */
+export function drivePhases(options: RunPhasesOptions, begun: (phases: RunPhases) => void, done: (result: RunPhasesResult) => void): void {
+  const { cluster, recorder, monotonicStartMs } = options;
+  let result: RunPhasesResult | undefined;
+  cluster.drive(
+    (finish) => {
+      recorder.nemesis('phase', { name: 'set-up', monotonicMs: monotonicStartMs });
+      begun(
+        new Phases(options, (ended) => {
+          result = ended;
+          finish();
+        }),
+      );
+    },
+    (error) => {
+      // If the cluster itself failed, what the nodes did may be a consequence of that, so it says nothing about them.
+      if (result !== undefined && error === undefined) done(result);
+      else done(brokenResult(error ?? 'the run ended without a result', 'the run did not come to its end'));
+    },
+  );
+}
+
+/** The phases of one run. They run in the same way in every world: without promises, and with no timer except the cluster's clock. */
+class Phases implements RunPhases {
+  readonly #options: RunPhasesOptions;
+  readonly #done: (result: RunPhasesResult) => void;
+  readonly #nemesis: Nemesis;
+  readonly #threads: ReturnType<typeof openThreads>;
+  readonly #watch: NodeWatch;
+  readonly #evidence: LivenessEvidence = {};
+  readonly #remarks: string[] = [];
+  #phase: PhaseProgress['phase'] = 'set-up';
+  /** Set during the safety phase. */
+  #safetyEndsAt: Ms | undefined;
+  #interrupted: string | undefined;
+  #over = false;
+  /** How often the harness was late, if the system does not promise to survive a pause. */
+  #lagsOutside = 0;
+
+  /** Starts the nodes. Calls `done` once. */
+  constructor(options: RunPhasesOptions, done: (result: RunPhasesResult) => void) {
+    const { plan, cluster, system, recorder } = options;
+    this.#options = options;
+    this.#done = done;
+    const whoServes = whoServesWith(system, plan.system.config);
+    // After several times this long without its leader, a cluster must have another one: the nemesis then expects a higher epoch.
+    const failoverMaxMs = system.promises.timing?.(plan.system.config).failoverMs[1];
+    this.#nemesis = createNemesis({
+      plan,
+      cluster,
+      startOptions: (node) => this.#startOptions(node),
+      record: (f, value) => recorder.nemesis(f, value),
+      failed: (error) => this.#finish(error),
+      ...defined({ failoverMaxMs, epochName: system.observation.epochName, faults: system.catalog.faults }),
+      whoServes,
+    });
+    this.#threads = openThreads(options);
+    this.#watch = new NodeWatch(options, this.#nemesis, this.#evidence);
+    cluster.observe({ ...this.#watch.observer(), failed: (error) => this.#finish(error) });
+    startNodes(
+      cluster,
+      plan.system,
+      (node) => this.#startOptions(node),
+      (error) => this.#bootstrapped(error),
+      () => this.#over,
+    );
+  }
+
+  interrupt(why: string): void {
+    if (this.#over || this.#interrupted !== undefined) return;
+    this.#interrupted = why;
+    if (this.#safetyEndsAt !== undefined) this.#endSafety();
+    else if (this.#phase !== 'heal') this.#finish();
+    if (!this.#over) this.#options.cluster.clock.timer(INTERRUPTED_HEAL_MAX_MS, () => this.#finish());
+  }
+
+  fail(error: Error): void {
+    this.#finish(error);
+  }
+
+  lagged({ fromMs, toMs }: { readonly fromMs: Ms; readonly toMs: Ms }): void {
+    const { plan, system, recorder } = this.#options;
+    const isOutside = !isTolerated(system, 'pause', plan.system.config);
+    if (isOutside) this.#lagsOutside += 1;
+    recorder.nemesis('lag', { fromMs, toMs, ...(isOutside ? { isOutside } : {}) });
+  }
+
+  progress(): PhaseProgress {
+    const { plan, system, cluster } = this.#options;
+    return {
+      phase: this.#phase,
+      totalMs: this.#safetyEndsAt === undefined ? undefined : plan.phases.safetyMs,
+      leftMs: this.#safetyEndsAt === undefined ? undefined : Math.max(0, this.#safetyEndsAt - cluster.clock.now()),
+      faults: this.#nemesis.active(),
+      leader: this.#nemesis.leader(),
+      reportsRoles: system.observation.observe !== undefined || readsStatus(system),
+    };
+  }
+
+  #startOptions(node: NodeId): StartOptions {
+    const { args, config, variants } = this.#options.plan.system;
+    const timeoutFactor = this.#phase === 'heal' && this.#interrupted === undefined ? this.#timeoutFactor() : 1;
+    return { args, config, timeoutFactor, ...defined({ variant: variants[node] }) };
+  }
+
+  #timeoutFactor(): number {
+    return timeoutFactorOf(this.#options.plan, this.#options.violationFound());
+  }
+
+  /** Waits for a leader, so that the load does not begin during an election. If there is none in time, the run goes on. */
+  #bootstrapped(error?: Error): void {
+    if (this.#over) return;
+    if (error !== undefined) return this.#finish(error);
+    this.#watch.pollStatuses();
+    this.#awaitConvergence(1, ({ state }) => {
+      this.#evidence.togetherAtStart = state !== 'apart';
+      if (!this.#over) this.#safety();
+    });
+  }
+
+  #awaitConvergence(timeoutFactor: number, done: Parameters<typeof awaitConvergence>[1]): void {
+    const { plan, cluster, system } = this.#options;
+    awaitConvergence({ cluster, system, asked: () => this.#watch.fitNodes(), boundMs: plan.phases.convergenceMs, timeoutFactor }, done);
+  }
+
+  #safety(): void {
+    const { plan, cluster } = this.#options;
+    if (this.#interrupted !== undefined) return this.#finish();
+    this.#enter('safety');
+    this.#safetyEndsAt = cluster.clock.now() + plan.phases.safetyMs;
+    this.#nemesis.begin();
+    for (const thread of this.#threads) thread.start();
+    cluster.clock.timer(plan.phases.safetyMs, () => this.#endLoad());
+  }
+
+  #endLoad(overtimeMs: Ms = 0): void {
+    const { plan, cluster } = this.#options;
+    const nowMs = cluster.clock.now();
+    const owedMs = Math.min(loadOwedMs(plan, this.#nemesis.reports, nowMs), UPGRADE_OVERTIME_MAX_MS - overtimeMs);
+    if (owedMs <= 0 || this.#over) return this.#endSafety();
+    cluster.clock.timer(owedMs, () => this.#endLoad(overtimeMs + owedMs));
+  }
+
+  #endSafety(): void {
+    const { core, phases } = this.#options.plan;
+    if (this.#safetyEndsAt === undefined) return;
+    this.#safetyEndsAt = undefined;
+    if (core === undefined || phases.coreMs === 0 || this.#interrupted !== undefined) return this.#heal();
+    this.#enter('core');
+    this.#whenIdleAnd(this.#nemesis.beginCore, () => this.#checkCore(core));
+  }
+
+  #checkCore(core: CorePlan): void {
+    const { plan, cluster, recorder } = this.#options;
+    // If a node is not ready yet, the core phase is skipped: the node is started again after every fault has ended, and only that start counts.
+    const isWhole = coreNodes(plan.system.nodes, core).every((node) => cluster.state(node) === 'up' || cluster.lost(node) !== undefined);
+    if (!isWhole) return this.#heal();
+    const elections = () => this.#watch.elections;
+    const check = {
+      ...this.#options,
+      core,
+      threads: this.#threads,
+      key: recorder.newestKey,
+      timeoutFactor: this.#timeoutFactor(),
+      elections,
+    };
+    checkCoreAvailability(check, (result) => {
+      if (this.#over) return;
+      this.#evidence.core = result;
+      this.#heal();
+    });
+  }
+
+  #heal(): void {
+    this.#enter('heal');
+    if (this.#interrupted === undefined) this.#watch.late.heal(this.#options.cluster.clock.now());
+    this.#whenIdleAnd(this.#nemesis.endAll, () => this.#converge());
+  }
+
+  /** Stops the load. Calls `next` once every client is idle and the nemesis has done its part. */
+  #whenIdleAnd(nemesisPart: (done: Done) => void, next: () => void): void {
+    let left = this.#threads.length + 1;
+    const oneDone = () => {
+      left -= 1;
+      if (left === 0 && !this.#over) next();
+    };
+    for (const thread of this.#threads) thread.stop(oneDone);
+    nemesisPart((error) => (error === undefined ? oneDone() : this.#finish(error)));
+  }
+
+  #converge(): void {
+    const { plan, cluster } = this.#options;
+    if (this.#interrupted !== undefined) return this.#finish();
+    if (this.#foundUnavailable() || this.#watch.fitNodes().length === 0) return this.#holdAndFinish();
+    this.#enter('convergence');
+    this.#awaitConvergence(this.#timeoutFactor(), (result) => {
+      if (this.#over) return;
+      if (result.state === 'apart' && this.#foundUnavailable()) return this.#holdAndFinish();
+      this.#evidence.convergence = result;
+      const { settleMs = 0, finalReadsMs } = plan.phases;
+      if (finalReadsMs === 0) this.#holdAndFinish();
+      else if (settleMs === 0) this.#finalReads();
+      else cluster.clock.timer(settleMs, () => this.#finalReads());
+    });
+  }
+
+  /** If too many disks are lost, the nodes cannot converge, and the remaining phases are skipped. */
+  #foundUnavailable(): boolean {
+    const { plan, cluster, system } = this.#options;
+    const { nodes, config } = plan.system;
+    const why = whyNoRecovery({ nodes, lost: lostNodes(cluster, nodes) }, whoServesWith(system, config));
+    if (why !== undefined) this.#evidence.convergence = { state: 'unavailable', why };
+    return why !== undefined;
+  }
+
+  #finalReads(): void {
+    if (this.#over) return;
+    const { plan, cluster } = this.#options;
+    this.#enter('final-reads');
+    if (plan.workload.invariants === undefined || this.#evidence.convergence?.state === 'apart') return this.#readEverywhere();
+    const boundMs = plan.phases.convergenceMs * this.#timeoutFactor();
+    awaitRecovery({ threads: this.#threads, nodes: this.#watch.fitNodes(), clock: cluster.clock, boundMs }, (left) => {
+      this.#evidence.unrecovered = left;
+      this.#readEverywhere();
+    });
+  }
+
+  #readEverywhere(round = 0): void {
+    if (this.#over) return;
+    const { plan, cluster, workload, recorder } = this.#options;
+    const { rounds, boundMs } = finalRounds(plan, workload, recorder.keys);
+    const operations = rounds[round] ?? [];
+    const again = this.#threads[0]?.continuation.bind(this.#threads[0]);
+    const reads = { threads: this.#threads, nodes: this.#watch.fitNodes(), operations, again, clock: cluster.clock, boundMs };
+    readEverywhere(reads, ({ undone, answers, bypassed }) => {
+      if (this.#over) return;
+      this.#evidence.bypassed = bypassed;
+      // A node that ended in the meantime is reported for that instead.
+      this.#evidence.answers = new Map([...answers].filter(([node]) => cluster.state(node) === 'up' && cluster.lost(node) === undefined));
+      if (undone > 0) this.#remarks.push(`${undone} final reads were left out when finalReadsMs (${boundMs}) had passed`);
+      if (round + 1 < rounds.length) this.#readEverywhere(round + 1);
+      else this.#holdAndFinish();
+    });
+  }
+
+  #holdAndFinish(): void {
+    this.#options.hold(() => this.#finish());
+  }
+
+  #finish(broken?: Error): void {
+    if (this.#over) return;
+    this.#over = true;
+    this.#watch.stopPolling();
+    const { plan, cluster, system, recorder } = this.#options;
+    const { counts, remarks: ofMessages = [] } = cluster.endMessages?.() ?? {};
+    const remarks = [...this.#remarks, ...ofMessages, ...this.#watch.remarks()];
+    this.#enter('stop', defined({ counts }));
+    for (const thread of this.#threads) thread.close();
+    const evidence = { ...this.#evidence, okCount: recorder.tally.ok, hasActed: recorder.hasChanged, late: this.#watch.late.all };
+    const isOutside = ({ state, kind }: FaultReport) => state === 'in-force' && !isTolerated(system, kind, plan.system.config);
+    const faults = this.#nemesis.reports().map((fault): FaultReport => (isOutside(fault) ? { ...fault, isOutside: true } : fault));
+    remarks.push(...strikeRemarks(faults));
+    const outside = faults.filter(isOutside).map(({ id, kind }) => `${id} (${kind})`);
+    if (outside.length > 0)
+      remarks.push(`${system.name} does not promise to survive ${outside.join(', ')}: what goes wrong then is no violation`);
+    if (this.#lagsOutside > 0)
+      remarks.push(
+        `the machine was so busy that the harness stood still ${this.#lagsOutside} times, and perhaps the nodes too. ${system.name} does not promise to survive pauses, so what goes wrong then is no violation`,
+      );
+    this.#done({
+      faults,
+      liveness: livenessOf(evidence, plan, system),
+      deaths: this.#watch.deaths,
+      remarks: [...livenessRemarks(evidence), ...remarks],
+      ...defined({ broken, interrupted: this.#interrupted }),
+    });
+  }
+
+  #enter(name: PhaseName, more: JsonObject = {}): void {
+    this.#phase = name;
+    this.#options.recorder.nemesis('phase', { name, ...more });
+  }
+}
+
+/** The liveness result if the description of the system failed: what it reports about nodes cannot be trusted. */
+const unknownLiveness: CheckerResult = { verdict: 'unknown', reason: 'the description of the system failed', findings: [] };
+
+/** The system and the workload of one run. Those of a user's module are guarded: their errors end the run as a failure of the harness. */
+export class RunSystem {
+  readonly system: ResolvedSystem;
+  readonly workload: Workload;
+  readonly #from: string | undefined;
+  #failure: FaultlineError | undefined;
+  #phases: RunPhases | undefined;
+
+  constructor({ system: { from } }: Plan, system: ResolvedSystem, workload: Workload) {
+    this.#from = from;
+    const isBrought = from !== undefined && system.catalog.workloads?.includes(workload) === true;
+    this.workload = isBrought ? guardWorkload(workload, from, (error) => this.#failed(error)) : workload;
+    this.system = from === undefined ? system : guardResolved(system, from, (error) => this.#failed(error));
+  }
+
+  /** The first error in the description of the system. */
+  get failure(): FaultlineError | undefined {
+    return this.#failure;
+  }
+
+  /** Sets the phases that end if the module fails. If it has failed already, they end at once. */
+  endsWith(phases: RunPhases): void {
+    this.#phases = phases;
+    if (this.#failure !== undefined) phases.fail(this.#failure);
+  }
+
+  /** Adds a failure of the system's description to the result of the phases. */
+  withFailure(result: RunPhasesResult): RunPhasesResult {
+    return this.#failure === undefined ? result : { ...result, broken: this.#failure, liveness: unknownLiveness };
+  }
+
+  /** Awaits `run`. If the module throws an error meanwhile that nobody catches, the run ends in good order, as with its other errors. */
+  during<T>(run: () => Promise<T>): Promise<T> {
+    return catchingUncaught(this.#from === undefined ? [] : [this.#from], (error) => this.#failed(error), run);
+  }
+
+  #failed(error: FaultlineError): void {
+    this.#failure ??= error;
+    this.#phases?.fail(error);
+  }
+}
+
+/** A process prints at most this many different warnings. */
+export const WARNINGS_MAX = 3;
+const printedWarnings = new Set<string>();
+
+/** Prints a message of a user's client on standard error: one line, without anything that a terminal or GitHub interprets. */
+export function printWarning(message: string, write: (line: string) => void = (line) => void process.stderr.write(line)): void {
+  if (printedWarnings.size >= WARNINGS_MAX || printedWarnings.has(message)) return;
+  printedWarnings.add(message);
+  write(
+    `faultline: ${readable(oneLine(message)).replaceAll('##[', '##\\[')}${printedWarnings.size === WARNINGS_MAX ? ' (further warnings are not shown)' : ''}\n`,
+  );
+}

@@ -1,0 +1,88 @@
+/** Asks nodes for their status, and says in words why some gave none or how the others differ. */
+import type { Cluster, ProbeFailure } from '../../cluster/index.ts';
+import { brief, isJsonObject, type Json, type NodeId, probeThrew, type ResolvedSystem, serviceOf } from '../../core/index.ts';
+
+const REASON_CHARS_MAX = 240;
+const VALUE_CHARS_MAX = 40;
+const FIELDS_MAX = 3;
+
+/** Status responses by node, in the order of the requests; undefined for nodes that did not answer, which are also in `failures`. */
+export type StatusResponses = ReadonlyMap<NodeId, Json | undefined> & { readonly failures?: ReadonlyMap<NodeId, ProbeFailure> };
+
+/** Asks these nodes for their status. The requests bypass all links. */
+export function askNodes(
+  cluster: Cluster,
+  system: ResolvedSystem,
+  nodes: readonly NodeId[],
+  done: (bodies: StatusResponses) => void,
+): void {
+  const failures = new Map<NodeId, ProbeFailure>();
+  const bodies = Object.assign(new Map<NodeId, Json | undefined>(nodes.map((node) => [node, undefined])), { failures });
+  let left = nodes.length;
+  if (left === 0) done(bodies);
+  for (const node of nodes) {
+    cluster.ask(node, serviceOf(system, node).probes.status, (error, answer) => {
+      bodies.set(node, answer);
+      if (error !== undefined) {
+        const reason = typeof error.cause === 'string' ? error.cause : error.message;
+        failures.set(node, { reason, isException: Object(error).code === probeThrew });
+      }
+      left -= 1;
+      if (left === 0) done(bodies);
+    });
+  }
+}
+
+/** The nodes that gave no answer although the system's `status` worked. */
+export function silentNodes(bodies: StatusResponses): NodeId[] {
+  return [...bodies].flatMap(([node, body]) => (body === undefined && bodies.failures?.get(node)?.isException !== true ? [node] : []));
+}
+
+/** `for n1, status threw TypeError: ...`; undefined if the system's `status` threw no exception. */
+export function describeException({ failures = new Map() }: StatusResponses): string | undefined {
+  const [node, failure] = [...failures].find(([, { isException }]) => isException) ?? [];
+  return failure === undefined ? undefined : `for ${node}, ${quoteFailure(failure)}`;
+}
+
+export function quoteFailure({ reason }: ProbeFailure): string {
+  return brief(reason.replace(/\s+/g, ' ').replace(/\.$/, ''), REASON_CHARS_MAX);
+}
+
+export function describeStatuses(bodies: StatusResponses): string[] {
+  return [...bodies].map(([node, body]) => {
+    const failure = bodies.failures?.get(node);
+    if (body !== undefined) return `${node}: ${JSON.stringify(body)}`;
+    return `${node}: no answer${failure === undefined ? '' : ` (${quoteFailure(failure)})`}`;
+  });
+}
+
+/**
+ * `index is 7 on n1 and n2, 5 on n3`; undefined if the bodies are equal. Fields in which fewer nodes differ come first, since those that
+ * differ on all nodes are often only names and counters.
+ */
+export function describeValues(bodies: ReadonlyMap<NodeId, Json>): string | undefined {
+  const byField = new Map<string, Map<NodeId, Json>>();
+  for (const [node, body] of bodies)
+    for (const [field, value] of leavesOf(body, '')) byField.set(field, (byField.get(field) ?? new Map()).set(node, value));
+  const differing = [...byField]
+    .map(([field, values]) => ({ field, groups: groupsOf([...bodies.keys()], values) }))
+    .filter(({ groups }) => groups.length > 1)
+    .sort((a, b) => a.groups.length - b.groups.length);
+  const shown = differing
+    .slice(0, FIELDS_MAX)
+    .map(({ field, groups }) => `${brief(field, VALUE_CHARS_MAX) || 'the status'} is ${groups.join(', ')}`);
+  return shown.length === 0 ? undefined : shown.join('; ');
+}
+
+function leavesOf(value: Json, path: string): [path: string, value: Json][] {
+  if (!isJsonObject(value)) return [[path, value]];
+  return Object.entries(value).flatMap(([name, item]) => leavesOf(item, path === '' ? name : `${path}.${name}`));
+}
+
+/** Each value with its nodes: `7 on n1 and n2`. */
+function groupsOf(nodes: readonly NodeId[], values: ReadonlyMap<NodeId, Json>): string[] {
+  const textOf = (node: NodeId): string => JSON.stringify(values.get(node)) ?? 'absent';
+  return [...new Set(nodes.map(textOf))].map(
+    (text) => `${brief(text, VALUE_CHARS_MAX)} on ${nodes.filter((node) => textOf(node) === text).join(' and ')}`,
+  );
+}

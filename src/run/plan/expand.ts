@@ -1,0 +1,453 @@
+import { isDeepStrictEqual } from 'node:util';
+import { realCapabilities } from '../../cluster/local/index.ts';
+import {
+  badInput,
+  type Checker,
+  type ConsistencyLevel,
+  defaultConsistency,
+  defaultWorkloadOf,
+  defined,
+  didYouMean,
+  findSystem,
+  type JsonObject,
+  type LimitsPlan,
+  type LoadPlan,
+  layoutOf,
+  liesIn,
+  type Ms,
+  type NodeId,
+  needsNamespaces,
+  type PhasesPlan,
+  type Plan,
+  type Probe,
+  planFormat,
+  type ResolvedSystem,
+  type ServicePlan,
+  type SystemPlan,
+  type Systems,
+  type Workload,
+  type WorkloadPlan,
+  type WorldName,
+  workloadDefaults,
+  worldFor,
+  worldNamed,
+} from '../../core/index.ts';
+import {
+  checkSchedule,
+  drawSchedule,
+  drawServiceSchedule,
+  type FaultSupport,
+  supportOf,
+  type UnmetNeed,
+  unmetByRandomFault,
+  unmetNeed,
+  withMaintenance,
+} from '../../nemesis/index.ts';
+import { parseDuration, type SuiteEntry } from '../../suite/index.ts';
+import { buildId } from '../build-id.ts';
+import { withCore } from './draw-core.ts';
+import { runsPrograms, whyNoProgramSimulation } from './programs.ts';
+import {
+  builtInSystems,
+  checkerNames,
+  checkersFor,
+  checksTransactions,
+  chooseCheckers,
+  requireDeclarations,
+  workloadNamed,
+} from './systems.ts';
+
+/** A plan with the objects that its names refer to. */
+export interface Expansion {
+  readonly plan: Plan;
+  readonly system: ResolvedSystem;
+  readonly workload: Workload;
+  readonly checkers: readonly Checker[];
+}
+
+const defaultLoad: LoadPlan = { concurrency: 10, ratePerSecond: 200, attemptTimeoutMs: 1000, operationTimeoutMs: 3000 };
+
+export const defaultPhases: PhasesPlan = {
+  readyTimeoutMs: 20_000,
+  safetyMs: 20_000,
+  coreMs: 0,
+  convergenceMs: 10_000,
+  finalReadsMs: 15_000,
+  stopMs: 5000,
+};
+
+const defaultLimits: LimitsPlan = {
+  minOkDuringFaults: 50,
+  checkerBudgetMs: 30_000,
+  checkerMemoryBytes: 1024 * 1024 * 1024,
+  harnessLagMs: 250,
+};
+
+/** Identifies a system: one of Faultline's, or one from a module. */
+export type SystemRef = Pick<SystemPlan, 'name' | 'from'>;
+
+/** Turns one entry of a suite and a seed into a plan for real processes. The schedule of random faults is drawn here, once. */
+export function expandEntry(entry: SuiteEntry, seed: number, systems: Systems = builtInSystems, world: WorldName = 'local'): Expansion {
+  return resolvePlan(planOf(entry, seed, systems, world), systems);
+}
+
+/** The faults that are possible with this system, with these settings, in this world. */
+export function faultSupport(system: ResolvedSystem, world: WorldName, settings: JsonObject = {}): FaultSupport {
+  return supportOf(
+    system,
+    worldNamed(world).realProcesses ? realCapabilities(worldNamed(world)) : undefined,
+    settings,
+    runsPrograms(system),
+  );
+}
+
+/**
+ * The requested faults of an entry that can never come into force. `fault`: zero-based index of the step, or of the name in the list to
+ * draw from.
+ */
+export function impossibleFaults(entry: SuiteEntry, systems: Systems, world: WorldName): (UnmetNeed & { readonly fault: number })[] {
+  const { nemesis } = entry;
+  if (nemesis.kind === 'none') return [];
+  const system = systemOf(systems, entry.system);
+  const support = faultSupport(system, world, { ...system.config, ...entry.system.config });
+  const unmet =
+    nemesis.kind === 'random'
+      ? nemesis.randomFaults.map((name) => unmetByRandomFault(name, support))
+      : nemesis.steps.map((step) => unmetNeed(step, support));
+  return unmet.flatMap((need, fault) => (need === undefined ? [] : [{ ...need, fault }]));
+}
+
+/**
+ * Turns an entry into a plan for real processes, with the defaults of its system and workload. `world`: where its random faults must be
+ * possible.
+ */
+export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world: WorldName = 'local'): Plan {
+  const { system, workload } = subjectsOf(entry, systems);
+  const phases = { ...defaultPhases, ...defined({ settleMs: workload.settleMs, readyTimeoutMs: readyTimeoutOf(system) }), ...entry.phases };
+  const config = { ...system.config, ...entry.system.config };
+  const lies = liesIn(system.catalog.faults);
+  if (system.observation.traceContains !== undefined) {
+    const declarations = [...checkersFor(system).values()].flatMap(({ traceFormat }) => traceFormat?.declarations ?? []);
+    requireDeclarations(system.observation.traceContains, declarations, `${entry.system.from ?? system.name}: traceContains`);
+  }
+  const checkers = entry.checkers ?? [...new Set(checkerNames([...workload.checkers, ...system.catalog.checkers]))];
+  const checksQueues = checkers.some((name) => name === 'total-queue' || name === 'at-least-once-queue');
+  const plan: Plan = {
+    format: planFormat,
+    build: buildId(),
+    name: entry.name,
+    seed,
+    world: worldFor(system, world),
+    system: {
+      ...entry.system,
+      ...(entry.system.from === undefined
+        ? {}
+        : defined({ traced: system.observation.traced, traceContains: system.observation.traceContains })),
+      ...(entry.system.from === undefined || system.observation.epochName === undefined ? {} : { epochName: system.observation.epochName }),
+      ...(entry.system.from === undefined || lies.length === 0 ? {} : { lies }),
+      ...defined({ roles: system.observation.roles }),
+      ...layoutOf(system),
+      config,
+    },
+    workload: supported(system, workload, {
+      ...workloadDefaults(workload),
+      ...(isOfSystem(workload, system) ? storedWorkload(workload) : {}),
+      ...entry.workload,
+      ...defined({ consistency: levelOf(entry, system, config, [...checkerNames(workload.checkers), ...checkers]) }),
+      ...defined({ queue: checksQueues ? system.promises.queue?.(config) : undefined }),
+    }),
+    load: { ...defaultLoad, ...entry.load },
+    phases,
+    faults: faultsOf(entry, seed, phases.safetyMs, faultSupport(system, world, config), layoutOf(system)?.services),
+    ...(entry.nemesis.kind === 'random' ? { faultsDrawn: true as const } : {}),
+    checkers,
+    limits: { ...defaultLimits, ...entry.limits },
+  };
+  return withCore(plan, system);
+}
+
+function readyTimeoutOf({ name, nodes: { readyTimeout } }: ResolvedSystem): Ms | undefined {
+  return typeof readyTimeout === 'string' ? parseDuration(readyTimeout, `${name}: readyTimeout`) : readyTimeout;
+}
+
+/** The system and the workload that an entry names. */
+export function subjectsOf(entry: SuiteEntry, systems: Systems): { readonly system: ResolvedSystem; readonly workload: Workload } {
+  const system = systemOf(systems, entry.system);
+  return { system, workload: workloadNamed(entry.workload.name, system) };
+}
+
+/** The level that the transactions of a run are held to; undefined if none of these checkers has levels. */
+function levelOf(
+  entry: SuiteEntry,
+  system: ResolvedSystem,
+  settings: JsonObject,
+  checkers: readonly string[],
+): ConsistencyLevel | undefined {
+  const { consistency, workload } = entry;
+  if (checkers.some((name) => checksTransactions(name, system))) {
+    // The system is asked in any case, so that it refuses wrong settings before it starts.
+    const promised = system.promises.consistency?.(settings);
+    return consistency ?? workload.consistency ?? promised ?? defaultConsistency;
+  }
+  if (consistency === undefined) return undefined;
+  throw badInput(
+    'no-transactions',
+    `consistency ${consistency}: expected a workload that is checked against a level (list-append, rw-register, bank), got "${workload.name}"`,
+  );
+}
+
+/** Leaves out the operations that the system's client does not support. */
+function supported(system: ResolvedSystem, { operations: kinds, checkers }: Workload, workload: WorkloadPlan): WorkloadPlan {
+  const { name } = system;
+  const { operations, onlyWorkloads } = system.catalog;
+  if (onlyWorkloads?.includes(workload.name) === false)
+    throw badInput(
+      'unsupported-workload',
+      `expected a workload of "${name}" (${onlyWorkloads.join(', ')}), got "${workload.name}". --workload or a suite chooses it.`,
+    );
+  if (operations === undefined) return workload;
+  const mix = Object.fromEntries(Object.entries(workload.mix).filter(([f]) => operations.includes(f)));
+  const drawn = (weights: WorkloadPlan['mix']): string[] => Object.keys(weights).filter((f) => (weights[f] ?? 0) > 0);
+  const changes = (f: string): boolean => kinds[f]?.readOnly !== true;
+  // A client of registers also has the `read` of `bank`, which proves nothing without transfers.
+  const needsChanges = checkerNames(checkers).some((checker) => checksTransactions(checker, system)) && drawn(workload.mix).some(changes);
+  if (needsChanges ? drawn(mix).some(changes) : drawn(mix).length > 0) return { ...workload, mix };
+  const expected = `expected a workload whose changes the client of "${name}" supports (${operations.join(', ')})`;
+  throw badInput('unsupported-workload', `${expected}, got "${workload.name}", which has ${Object.keys(workload.mix).join(', ')}`);
+}
+
+function isOfSystem(workload: Workload, { catalog: { workloads = [] } }: ResolvedSystem): boolean {
+  return workloads.includes(workload);
+}
+
+/** What a plan stores about a workload, so that the run can be read without the workload's module. */
+function storedWorkload({ model, operations }: Workload): Pick<WorkloadPlan, 'model' | 'readOnly'> {
+  const readOnly = Object.keys(operations).filter((f) => operations[f]?.readOnly === true);
+  return { ...(typeof model === 'string' ? { model } : {}), readOnly };
+}
+
+function isRequest(probe: Probe): boolean {
+  return typeof probe !== 'function' && 'method' in probe;
+}
+
+/** Finds what the names in a plan refer to. Throws for anything that this build cannot run. */
+export function resolvePlan(plan: Plan, systems: Systems = builtInSystems): Expansion {
+  const system = systemOf(systems, plan.system);
+  const workload = workloadNamed(plan.workload.name, system);
+  for (const variant of Object.values(plan.system.variants)) {
+    const known = system.catalog.variants.map(({ name }) => name);
+    if (!known.includes(variant)) throw badInput('unknown-bug', `expected a bug of ${system.name} (${known.join(', ')}), got "${variant}"`);
+  }
+  const [planned, present] = [plan.system, layoutOf(system)].map(
+    (each) => each?.services?.find(({ variables }) => variables)?.variables?.join(', ') ?? 'none',
+  );
+  if (planned !== present)
+    throw badInput(
+      'services-changed',
+      `expected the variables that the plan's Compose file took from the environment (${planned}), got ${present}`,
+    );
+  if (!isDeepStrictEqual(plan.system.services, layoutOf(system)?.services))
+    throw badInput(
+      'services-changed',
+      `expected ${plan.system.from ?? system.name} to have the services and replicas of the plan, got others`,
+    );
+  const { maxNodes = Number.POSITIVE_INFINITY } = system.nodes;
+  if (plan.system.nodes.length > maxNodes)
+    throw badInput('too-many-nodes', `nodes: expected at most ${maxNodes} for ${system.name}, got ${plan.system.nodes.length}`);
+  const { realProcesses } = worldNamed(plan.world);
+  if (needsNamespaces(system) && !worldNamed(plan.world).privateNamespaces) throw needsSeparateAddresses(system, plan.world);
+  const obstacle = !realProcesses && runsPrograms(system) ? whyNoProgramSimulation(system, plan) : undefined;
+  if (obstacle !== undefined)
+    throw badInput('world-unavailable', `expected a system that can be simulated, got "${system.name}": ${obstacle}`);
+  const { probes } = system.services[0];
+  const unsupported = (['status', 'ready'] as const).find((name) => probes[name] !== undefined && !isRequest(probes[name]));
+  if (!realProcesses && !runsPrograms(system) && unsupported !== undefined)
+    throw badInput(
+      'world-unavailable',
+      `expected a path or a request for \`${unsupported}\` of a simulated system, got a function or a command in "${system.name}": a simulated node has no process`,
+    );
+  checkSchedule(plan.faults, plan.system.nodes, faultSupport(system, plan.world, plan.system.config), system.observation.roles);
+  return { plan, system, workload, checkers: chooseCheckers(plan.checkers, system) };
+}
+
+export function needsSeparateAddresses({ name, nodes }: ResolvedSystem, world: WorldName): Error {
+  const why =
+    nodes.image === undefined ? 'all its nodes listen on the same ports, so each needs an address of its own' : 'it runs an image';
+  return badInput('world-unavailable', `expected the world "namespaces" for ${name}, got "${world}": ${why}`);
+}
+
+/** Turns a directed plan of a system into an entry. Defaults apply to everything that the plan leaves open. */
+export function directedEntry(ref: string | SystemRef, planName: string, entryName: string, systems: Systems = builtInSystems): SuiteEntry {
+  const { name: systemName, ...from } = typeof ref === 'string' ? { name: ref } : ref;
+  const system = systemOf(systems, { name: systemName, ...from });
+  const plan = system.catalog.plans[planName];
+  if (plan === undefined)
+    throw badInput(
+      'unknown-plan',
+      `expected a directed plan of ${systemName} (${Object.keys(system.catalog.plans).join(', ')}), got "${planName}"`,
+    );
+  return {
+    name: entryName,
+    description: plan.description,
+    system: {
+      name: systemName,
+      ...from,
+      nodes: nodeNames(plan.nodeCount ?? 5),
+      args: plan.args ?? [],
+      variants: {},
+      config: plan.config ?? {},
+    },
+    workload: { name: defaultWorkloadOf(system) ?? 'kv', ...plan.workload },
+    load: plan.load ?? {},
+    phases: plan.phases ?? {},
+    nemesis: { kind: 'schedule', steps: plan.faults },
+    limits: plan.limits ?? {},
+    repeat: 1,
+  };
+}
+
+export function nodeNames(count: number): string[] {
+  return Array.from({ length: count }, (_, i) => `n${i + 1}`);
+}
+
+function faultsOf(
+  entry: SuiteEntry,
+  seed: number,
+  safetyMs: number,
+  support: FaultSupport,
+  services?: readonly ServicePlan[],
+): Plan['faults'] {
+  const { nemesis } = entry;
+  switch (nemesis.kind) {
+    case 'none':
+      return [];
+    case 'schedule':
+      return nemesis.steps;
+    case 'random': {
+      const request = {
+        seed,
+        nodes: entry.system.nodes,
+        randomFaults: [...nemesis.randomFaults],
+        intervalMs: nemesis.intervalMs,
+        durationMs: nemesis.durationMs,
+        safetyMs,
+        support,
+      };
+      return services === undefined ? withMaintenance(drawSchedule(request), request) : drawServiceSchedule(request, services);
+    }
+  }
+}
+
+/** Throws bad input for an unknown system. */
+export function systemOf(systems: Systems, ref: SystemRef): ResolvedSystem {
+  const system = findSystem(systems, ref);
+  if (system !== undefined) return system;
+  throw badInput('unknown-system', `expected a system (${[...systems.keys()].join(', ')}), got "${ref.from ?? ref.name}"`);
+}
+
+/** Options of the command line that override an entry. */
+export interface Overrides {
+  readonly system?: SystemRef;
+  readonly workload?: string;
+  /** Empty: no faults. */
+  readonly randomFaults?: readonly string[];
+  readonly nodeCount?: number;
+  readonly concurrency?: number;
+  readonly ratePerSecond?: number;
+  readonly safetyMs?: Ms;
+  /** `NAME` or `NAME@n2`. */
+  readonly bugs: readonly string[];
+  readonly checkers?: readonly string[];
+  readonly nodeArgs: readonly string[];
+  /** Replaces the system's setting of this name. */
+  readonly binary?: string;
+  /** Replaces the system's setting of this name. */
+  readonly isolation?: string;
+  readonly consistency?: ConsistencyLevel;
+}
+
+const defaultIntervalMs = 3000;
+const defaultDurationMs = 2000;
+
+export function overrideEntry(entry: SuiteEntry, overrides: Overrides, systems: Systems = builtInSystems): SuiteEntry {
+  const { name, from, ...rest } = entry.system;
+  const ref = overrides.system ?? { name, ...defined({ from }) };
+  // Settings and bugs belong to one system and mean nothing to another one.
+  const own = ref.name === name && ref.from === from ? rest : { ...rest, config: {}, variants: {}, args: [] };
+  const system = findSystem(systems, ref);
+  const fixed = system && layoutOf(system)?.nodes;
+  if (fixed !== undefined && overrides.nodeCount !== undefined)
+    throw badInput('nodes-of-services', `--nodes: ${ref.name} has services, so set \`replicas\` of each in ${ref.from} instead`);
+  const nodes = fixed ?? (overrides.nodeCount === undefined ? entry.system.nodes : nodeNames(overrides.nodeCount));
+  const { concurrency, ratePerSecond, safetyMs, checkers, consistency } = overrides;
+  return {
+    ...entry,
+    system: {
+      ...own,
+      ...ref,
+      nodes,
+      config: { ...own.config, ...binaryOf(overrides, ref, systems), ...isolationOf(overrides, ref, systems) },
+      args: [...own.args, ...overrides.nodeArgs],
+      variants: { ...own.variants, ...variantsOf(overrides.bugs, ref, nodes, systems) },
+    },
+    workload: workloadOf(entry, overrides, systems),
+    load: {
+      ...entry.load,
+      ...defined({ concurrency, ratePerSecond }),
+    },
+    phases: safetyMs === undefined ? entry.phases : { ...entry.phases, safetyMs },
+    nemesis: nemesisOf(entry, overrides.randomFaults),
+    ...defined({ checkers, consistency }),
+  };
+}
+
+function binaryOf({ binary }: Overrides, ref: SystemRef, systems: Systems): JsonObject {
+  if (binary === undefined) return {};
+  if (Object.hasOwn(systemOf(systems, ref).config, 'binary')) return { binary };
+  const advice = "A module declares it as `config: { binary: 'mydb' }`, and its `launch` starts `config.binary`";
+  throw badInput('no-binary-setting', `--binary: expected a system with the setting \`binary\`, got "${ref.name}". ${advice}`);
+}
+
+function isolationOf({ isolation }: Overrides, ref: SystemRef, systems: Systems): JsonObject {
+  if (isolation === undefined) return {};
+  if (Object.hasOwn(systemOf(systems, ref).config, 'isolation')) return { isolation };
+  const advice = 'To check its transactions against another level, use --consistency';
+  throw badInput('no-isolation-setting', `--isolation: expected a system with the setting \`isolation\`, got "${ref.name}". ${advice}`);
+}
+
+/** If the command line chooses another system than the entry has, the default workload of that system replaces the entry's. */
+function workloadOf(entry: SuiteEntry, { workload, system }: Overrides, systems: Systems): SuiteEntry['workload'] {
+  const isOther = system !== undefined && (system.name !== entry.system.name || system.from !== entry.system.from);
+  const chosen = isOther ? findSystem(systems, system) : undefined;
+  const name = workload ?? (chosen === undefined ? undefined : defaultWorkloadOf(chosen));
+  return name === undefined ? entry.workload : { name };
+}
+
+function nemesisOf(entry: SuiteEntry, randomFaults: readonly string[] | undefined): SuiteEntry['nemesis'] {
+  if (randomFaults === undefined) return entry.nemesis;
+  if (randomFaults.length === 0) return { kind: 'none' };
+  const { nemesis } = entry;
+  const pace = nemesis.kind === 'random' ? nemesis : { intervalMs: defaultIntervalMs, durationMs: defaultDurationMs };
+  return { kind: 'random', randomFaults, intervalMs: pace.intervalMs, durationMs: pace.durationMs };
+}
+
+function variantsOf(bugs: readonly string[], ref: SystemRef, nodes: readonly NodeId[], systems: Systems): Record<NodeId, string> {
+  const known = findSystem(systems, ref)?.catalog.variants.map(({ name }) => name) ?? [];
+  const variants: Record<NodeId, string> = {};
+  for (const bug of bugs) {
+    const [name = '', node] = bug.split('@');
+    if (!known.includes(name))
+      throw badInput(
+        'unknown-bug',
+        `--bug: expected one of ${known.join(', ')}, optionally with @node; got "${bug}"${didYouMean(name, known)}`,
+      );
+    if (node !== undefined && !nodes.includes(node))
+      throw badInput('unknown-node', `--bug ${bug}: expected a node (${nodes.join(', ')}), got "${node}"`);
+    for (const at of node === undefined ? nodes : [node]) {
+      if (variants[at] !== undefined && variants[at] !== name)
+        throw badInput('bug-conflict', `--bug: ${at} can have one bug, got ${variants[at]} and ${name}`);
+      variants[at] = name;
+    }
+  }
+  return variants;
+}

@@ -1,0 +1,289 @@
+import {
+  type CheckerResult,
+  type ClientEvent,
+  type CpuUse,
+  type FaultReport,
+  firstAtOrAfter,
+  firstIndex,
+  type GatedEntry,
+  type HistoryEvent,
+  isClientEvent,
+  isJsonObject,
+  type Json,
+  lagWithin,
+  type Ms,
+  type RunFigures,
+  roundMs,
+  type Span,
+} from '../../core/index.ts';
+import { evaluatedRules, formatCount, formatMs } from '../../report/index.ts';
+
+/** A quantile uses at most this many latencies. */
+const SAMPLES_MAX = 2_000_000;
+
+/** Errors that are answers about the data: the system processed the request and refused it. */
+const answeredFailures: readonly (string | undefined)[] = [undefined, 'precondition-failed', 'not-a-string'];
+/** Every other operation counts as a write, as in the performance checker. */
+const readKinds: ReadonlySet<string> = new Set(['get', 'read']);
+/** The phases before the load, and the phase of the load. */
+const untilLoad: readonly Json[] = ['set-up', 'safety'];
+
+/**
+ * What a gate measures of a run, from its history. Operations that were under way while the harness itself was late are left out of latency
+ * and availability, and such time is left out of recovery: the delay may be the harness's or the system's. A fault that was `missing` or
+ * `idle` does not count as a period under faults. `ratePerSecond` is the rate of the load; 0 means a closed loop.
+ */
+export function measureRun(
+  history: Iterable<HistoryEvent>,
+  faults: readonly FaultReport[],
+  results: Readonly<Record<string, CheckerResult>>,
+  ratePerSecond: number,
+): RunFigures {
+  const load = readLoad(history, new Set(faults.filter(({ state }) => state === 'in-force' || state === 'merged').map(({ id }) => id)));
+  const kept = load.operations.filter(({ fromMs, toMs }) => !overlapsAny({ fromMs, toMs: toMs ?? load.span.toMs }, load.lags));
+  const underFaults = kept.filter(({ underFault }) => underFault);
+  const disturbed = withRecovery(load);
+  const outside: EndedOk[] = [];
+  const during: EndedOk[] = [];
+  for (const { f, ended, fromMs, toMs } of kept) {
+    if (ended !== 'ok' || toMs === undefined) continue;
+    (overlapsAny({ fromMs, toMs }, disturbed) ? during : outside).push({ isRead: readKinds.has(f), ms: toMs - fromMs });
+  }
+  return {
+    okCount: load.operations.filter(({ ended }) => ended === 'ok').length,
+    duringFaults: {
+      answered: underFaults.filter(({ ended }) => ended !== 'unanswered').length,
+      asked: underFaults.length,
+      p99Ms: quantile(during, 0.99),
+    },
+    p99Ms: quantile(outside, 0.99),
+    overallP99Ms: quantile([...outside, ...during], 0.99),
+    latencyMs: ratePerSecond === 0 ? null : lowerQuartile([...outside, ...during]),
+    recovery: recoveryOf(load),
+    rules: [...(evaluatedRules(results) ?? [])].flatMap(([rule, count]) => (count > 0 ? [rule] : [])),
+    lag: { ms: roundMs(lagWithin(load.span, load.lags)), operations: load.operations.length - kept.length },
+  };
+}
+
+/** Reads and writes have the same weight, however many there are of each: a system may become slower at only one of them. */
+function lowerQuartile(operations: readonly EndedOk[]): Ms | null {
+  const quick = [true, false].flatMap(
+    (isRead) =>
+      quantile(
+        operations.filter((operation) => operation.isRead === isRead),
+        0.25,
+      ) ?? [],
+  );
+  return quick.length === 0 ? null : roundMs(quick.reduce((product, ms) => product * ms, 1) ** (1 / quick.length));
+}
+
+interface EndedOk {
+  readonly isRead: boolean;
+  readonly ms: Ms;
+}
+
+interface LoadOperation extends Pick<Span, 'fromMs'> {
+  readonly f: string;
+  readonly underFault: boolean;
+  toMs?: Ms;
+  ended: 'ok' | 'answered' | 'unanswered';
+}
+
+interface Load {
+  readonly span: Span;
+  readonly operations: readonly LoadOperation[];
+  /** The periods during which at least one fault was at work. */
+  readonly stretches: readonly Span[];
+  readonly writesAtMs: readonly Ms[];
+  readonly lags: readonly Span[];
+}
+
+function readLoad(history: Iterable<HistoryEvent>, atWork: ReadonlySet<string>): Load {
+  const operations: LoadOperation[] = [];
+  const open = new Map<number, LoadOperation>();
+  const writesAtMs: Ms[] = [];
+  const lags: Span[] = [];
+  const stretches = openSpans();
+  let beganMs: Ms | undefined;
+  let endedMs: Ms | undefined;
+  let nowMs = 0;
+  for (const event of history) {
+    nowMs = event.time / 1e6;
+    if (isClientEvent(event)) client(event);
+    else {
+      const { id, name, fromMs, toMs } = isJsonObject(event.value) ? event.value : {};
+      if (event.f === 'phase' && name === 'safety') beganMs ??= nowMs;
+      if (event.f === 'phase' && name !== undefined && !untilLoad.includes(name)) endedMs ??= nowMs;
+      if (event.f === 'lag' && typeof fromMs === 'number' && typeof toMs === 'number') lags.push({ fromMs, toMs });
+      if (event.f === 'fault-begin' && atWork.has(String(id))) stretches.begin(String(id), nowMs);
+      if (event.f === 'fault-end') stretches.end(String(id), nowMs);
+    }
+  }
+  return {
+    span: { fromMs: beganMs ?? 0, toMs: endedMs ?? nowMs },
+    operations,
+    stretches: stretches.finish(nowMs),
+    writesAtMs,
+    lags: withoutOverlaps(lags),
+  };
+
+  function client({ type, process, f, error }: ClientEvent): void {
+    if (type === 'invoke') {
+      if (beganMs === undefined || endedMs !== undefined) return void open.delete(process);
+      const operation: LoadOperation = { f, fromMs: nowMs, underFault: stretches.isOpen(), ended: 'unanswered' };
+      operations.push(operation);
+      open.set(process, operation);
+      return;
+    }
+    const operation = open.get(process);
+    if (operation === undefined) return;
+    open.delete(process);
+    operation.toMs = nowMs;
+    if (type === 'ok') operation.ended = 'ok';
+    else if (type === 'fail' && answeredFailures.includes(error)) operation.ended = 'answered';
+    if (type === 'ok' && !readKinds.has(f)) writesAtMs.push(nowMs);
+  }
+}
+
+/**
+ * Each period under faults, extended to the first successful write after it, but not into the next period. Without writes: not extended.
+ */
+function withRecovery({ span, stretches, writesAtMs }: Load): Span[] {
+  return stretches.map(({ fromMs, toMs }, i) => {
+    const nextMs = stretches[i + 1]?.fromMs ?? Math.max(span.toMs, toMs);
+    const writeMs = writesAtMs.length === 0 ? toMs : (firstAtOrAfter(writesAtMs, toMs) ?? nextMs);
+    return { fromMs, toMs: Math.min(writeMs, nextMs) };
+  });
+}
+
+/** If the first write came only after the next fault had begun, or after the load, the recovery is cut short: its time is a lower bound. */
+function recoveryOf({ span, stretches, writesAtMs, lags }: Load): RunFigures['recovery'] {
+  const complete: Ms[] = [];
+  const cut: Ms[] = [];
+  for (const [i, { toMs: fromMs }] of stretches.entries()) {
+    if (fromMs >= span.toMs) continue;
+    const untilMs = Math.min(stretches[i + 1]?.fromMs ?? span.toMs, span.toMs);
+    const writeMs = firstAtOrAfter(writesAtMs, fromMs);
+    const toMs = writeMs === undefined || writeMs > untilMs ? untilMs : writeMs;
+    const lagMs = lagWithin({ fromMs, toMs }, lags);
+    // The harness was late during the whole recovery, so nothing was measured.
+    if (lagMs > 0 && toMs - fromMs <= lagMs) continue;
+    (toMs === writeMs ? complete : cut).push(roundMs(toMs - fromMs - lagMs));
+  }
+  return {
+    longestMs: largest(complete),
+    count: complete.length,
+    cutShort: { longestMs: largest(cut), count: cut.length },
+  };
+}
+
+function largest(values: readonly Ms[]): Ms | null {
+  return values.length === 0 ? null : values.reduce((most, value) => Math.max(most, value));
+}
+
+/** The quantile by nearest rank. */
+function quantile(operations: readonly EndedOk[], share: number): Ms | null {
+  if (operations.length === 0) return null;
+  const sorted = Float64Array.from(operations.slice(0, SAMPLES_MAX), ({ ms }) => ms).sort();
+  return roundMs(sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? 0);
+}
+
+/** Sorts lags by start and removes overlaps. Each lag was recorded when it was over. */
+function withoutOverlaps(lags: readonly Span[]): Span[] {
+  const spans: Span[] = [];
+  for (const { fromMs, toMs } of [...lags].sort((a, b) => a.fromMs - b.fromMs)) {
+    const begin = Math.max(fromMs, spans.at(-1)?.toMs ?? fromMs);
+    if (toMs > begin) spans.push({ fromMs: begin, toMs });
+  }
+  return spans;
+}
+
+/** Whether `span` overlaps one of `others`, which are sorted and do not overlap. */
+function overlapsAny(span: Span, others: readonly Span[]): boolean {
+  const next = others[firstIndex(others.length, (i) => (others[i]?.toMs ?? 0) > span.fromMs)];
+  return next !== undefined && next.fromMs < span.toMs;
+}
+
+interface OpenSpans {
+  begin(id: string, atMs: Ms): void;
+  end(id: string, atMs: Ms): void;
+  isOpen(): boolean;
+  /** The periods during which at least one interval was open, in order. */
+  finish(atMs: Ms): Span[];
+}
+
+/** Merges overlapping intervals. */
+function openSpans(): OpenSpans {
+  const open = new Set<string>();
+  const spans: Span[] = [];
+  let beganMs = 0;
+  return {
+    begin(id, atMs) {
+      if (open.size === 0) beganMs = atMs;
+      open.add(id);
+    },
+    end(id, atMs) {
+      if (open.delete(id) && open.size === 0) spans.push({ fromMs: beganMs, toMs: atMs });
+    },
+    isOpen: () => open.size > 0,
+    finish(atMs) {
+      return open.size === 0 ? spans : [...spans, { fromMs: beganMs, toMs: atMs }];
+    },
+  };
+}
+
+/** If other programs used a larger share of the CPU than this, the machine was starved. One busy core of two is less. */
+const OTHERS_MAX = 0.6;
+/** If the machine was starved when the baseline was measured, other programs must use this much more than they did then. */
+const OTHERS_MORE = 0.1;
+/** Other programs that use less than this slow nothing measurably. */
+const OTHERS_NOTICED = 0.15;
+/** The share of time for which the load itself makes processes wait for a CPU, if no baseline gives it. */
+const WAITING_USUAL = 0.2;
+/** Bursts that use all processors at once raise the waiting time by more than this. One busy core of two hardly raises it. */
+const WAITING_MORE = 0.35;
+
+/** `98.72 %`: rounded down, so that a share below a limit never looks equal to it. */
+export function formatShare(share: number): string {
+  return `${Math.floor(share * 10_000 + 1e-9) / 100} %`;
+}
+
+/** Precise enough to be compared with a limit: 1,001 ms must not look like the allowed 1 s. */
+export function formatTime(ms: number): string {
+  if (ms < 100) return formatMs(ms);
+  return ms < 10_000 ? `${formatCount(Number(ms.toFixed(1)))} ms` : `${Number((ms / 1000).toFixed(2))} s`;
+}
+
+/** Whether other shards have runs of the entry. */
+export function isPartOf({ planned }: GatedEntry): boolean {
+  return planned.here < planned.all;
+}
+
+export function whyPartial({ planned }: GatedEntry): string {
+  return `this shard has ${planned.here} of its ${planned.all} runs: \`faultline merge\` checks it`;
+}
+
+/** Whether other programs left so little CPU that slow answers say nothing about the system. `before`: the CPU use during the baseline. */
+export function isStarved(cpu: CpuUse | undefined, before?: CpuUse): cpu is CpuUse {
+  if (cpu === undefined) return false;
+  const { others, waiting } = cpu;
+  if (others > Math.max(OTHERS_MAX, (before?.others ?? 0) + OTHERS_MORE)) return true;
+  // Processes of the load also wait for each other, so waiting counts only if other programs were active.
+  return others > OTHERS_NOTICED && (waiting ?? 0) > (before?.waiting ?? WAITING_USUAL) + WAITING_MORE;
+}
+
+/** `the machine was busy: other programs used 52 % of the CPU (pressure 31 %)`. */
+export function describeCpu(cpu: CpuUse): string {
+  return `the machine was ${cpu.others > OTHERS_NOTICED ? 'busy' : 'not busy'}: ${describeOthers(cpu)}`;
+}
+
+/** Why the times of a run on a starved machine prove nothing. */
+export function describeStarvation(cpu: CpuUse): string {
+  return `the machine was starved: ${describeOthers(cpu)}, which left too little to measure how fast the system is`;
+}
+
+/** `other programs used 52 % of the CPU (pressure 31 %)`. */
+export function describeOthers({ others, waiting }: CpuUse): string {
+  const percent = (share: number): string => `${Math.round(share * 100)} %`;
+  return `other programs used ${percent(others)} of the CPU${waiting === null ? '' : ` (pressure ${percent(waiting)})`}`;
+}

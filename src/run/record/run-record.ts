@@ -1,0 +1,210 @@
+import type { ClusterObserver } from '../../cluster/index.ts';
+import {
+  type Checker,
+  type CheckerResult,
+  type CpuUse,
+  defined,
+  FaultlineError,
+  type Finding,
+  type HistoryEvent,
+  type Ms,
+  type NodeObservation,
+  type Plan,
+  type ResolvedSystem,
+  type RunSummary,
+  type RunVerdict,
+  serviceOf,
+  type TraceItem,
+  toError,
+  type Workload,
+} from '../../core/index.ts';
+import { openRun, type RunWriter } from '../../store/index.ts';
+import { AssertionCheck } from '../checks/assertion-check.ts';
+import { checkLiveness, checkVacuity, FaultCoverage } from '../checks/built-in-checks.ts';
+import { checkCrashes } from '../checks/crash-check.ts';
+import { LogCheck } from '../checks/log-check.ts';
+import { openCheckers, type RunCheckers } from '../checks/open-checkers.ts';
+import { withSilentNodes } from '../checks/silent-nodes.ts';
+import { TraceCheck } from '../checks/trace-check.ts';
+import { isUnavailable } from '../phases/core-phase.ts';
+import type { RunPhasesResult } from '../phases/run-phases.ts';
+import { readOnlyOperations } from '../plan/systems.ts';
+import type { Secrets } from './secrets.ts';
+import { buildVerdict, withExpectation } from './verdict.ts';
+import { buildReport } from './write-report.ts';
+
+interface RunRecordOptions {
+  readonly plan: Plan;
+  readonly workload: Pick<Workload, 'model' | 'operations'>;
+  /** Whether the nodes write traces. */
+  readonly traced: boolean;
+  readonly checkers: readonly Checker[];
+  /** The system whose nodes run. Absent for a stored run: its traces can no longer be compared with messages and files. */
+  readonly system?: ResolvedSystem;
+  /** Receives each certain finding while the run goes on. */
+  readonly found?: (checker: string, finding: Finding) => void;
+  /** Absent: nothing is stored. */
+  readonly writer?: RunWriter | undefined;
+  /** Masked in everything that is stored or shown. Checkers get the original values: masking would make different values equal. */
+  readonly secrets?: Secrets;
+  /** Called once, if a file cannot be written. After that, nothing more is written. */
+  readonly writeFailed?: (error: Error) => void;
+}
+
+/** What `conclude` needs beyond the record. */
+interface EndedRun {
+  readonly outcome: RunPhasesResult;
+  readonly results: Readonly<Record<string, CheckerResult>>;
+  readonly durationMs: Ms;
+  /** The real time that a simulated run took. */
+  readonly wallMs?: Ms;
+  readonly cpu?: CpuUse | undefined;
+  readonly digest?: string;
+  readonly systemVersion?: string;
+  readonly images?: RunSummary['images'];
+  /** The command that repeats the run. */
+  readonly reproduce: string;
+  /** Whether the suite expects the violation of this run. */
+  readonly isExpected?: ((run: RunSummary) => boolean) | undefined;
+}
+
+/**
+ * Records and checks one run, in either world or from its files. Each event is written to its file first, and then passed to the checkers.
+ */
+export class RunRecord {
+  readonly history: HistoryEvent[] = [];
+  readonly coverage: FaultCoverage;
+  readonly assertions: AssertionCheck;
+  readonly logs: LogCheck;
+  readonly #options: RunRecordOptions;
+  readonly #checkers: RunCheckers;
+  readonly #traceCheck: TraceCheck | undefined;
+  readonly #startedAt = new Date();
+  #canWrite: boolean;
+  /** Errors in the logs that are no findings. */
+  #logRemarks: readonly string[] = [];
+
+  constructor(options: RunRecordOptions) {
+    const { plan, workload, traced, checkers, found = () => undefined } = options;
+    this.#options = options;
+    this.#canWrite = options.writer !== undefined;
+    this.coverage = new FaultCoverage(readOnlyOperations(plan, workload), workload.operations);
+    this.#checkers = openCheckers({ plan, model: workload.model, traced, checkers, found });
+    this.assertions = new AssertionCheck(options.system?.observation.sometimes ?? [], (finding) => found('assertions', finding));
+    this.logs = new LogCheck((node) => options.system && serviceOf(options.system, node).observation.logPatterns);
+    if (options.system === undefined || !traced) return;
+    this.#traceCheck = new TraceCheck({ plan, system: options.system, found: (finding) => found('trace', finding) });
+  }
+
+  event(event: HistoryEvent): void {
+    this.#write((writer) => writer.history(this.#masked(event)));
+    this.history.push(event);
+    this.coverage.history(event);
+    this.#checkers.history(event);
+  }
+
+  trace(item: TraceItem): void {
+    this.#traceCheck?.trace(item);
+    this.assertions.trace(item);
+    this.#checkers.trace(item);
+  }
+
+  /** What the cluster sees of its nodes. */
+  observer(): ClusterObserver {
+    return {
+      trace: (item) => this.trace(item),
+      sent: (link, frame) => this.#traceCheck?.sent(link, frame),
+      ended: (read) => this.#traceCheck?.ended(read),
+    };
+  }
+
+  note(note: Parameters<RunWriter['note']>[0]): void {
+    this.#write((writer) => writer.note(this.#masked(note)));
+  }
+
+  observation(observation: NodeObservation): void {
+    this.#write((writer) => writer.observation(this.#masked(observation)));
+    this.#checkers.observation(observation);
+  }
+
+  /** Ends the checkers of the plan, and returns their results. */
+  checkerResults(): Record<string, CheckerResult> {
+    const { system } = this.#options;
+    const results = this.#checkers.finish();
+    if (system?.catalog.noteOn === undefined) return results;
+    const noted = (finding: Finding): Finding => ({ ...finding, ...defined({ note: system.catalog.noteOn?.(finding) }) });
+    return Object.fromEntries(Object.entries(results).map(([name, result]) => [name, { ...result, findings: result.findings.map(noted) }]));
+  }
+
+  /** The results of all checks. Called once, after the phases. */
+  results({ liveness, deaths, faults, broken }: RunPhasesResult): Record<string, CheckerResult> {
+    const failed = [...deaths, ...(broken instanceof FaultlineError && broken.failedNode !== undefined ? [broken.failedNode] : [])];
+    const logged = this.logs.conclude({
+      faults,
+      history: this.history,
+      failed,
+      dir: this.#options.writer?.dir,
+      hasServices: this.#options.plan.system.services !== undefined,
+    });
+    this.#logRemarks = logged.remarks;
+    return {
+      ...this.checkerResults(),
+      liveness: withSilentNodes(checkLiveness(liveness, this.history), this.#options.plan, faults, this.history),
+      crashes: checkCrashes(deaths, faults, this.history, logged.findings, this.#options.plan.system.services !== undefined),
+      ...defined({ trace: this.#traceCheck?.result(), assertions: this.assertions.result() }),
+      vacuity: checkVacuity(this.#options.plan, faults, this.coverage, isUnavailable(liveness), this.history),
+    };
+  }
+
+  /**
+   * Returns the verdict, and stores it with the report. A run whose verdict or report cannot be written is `broken`; the results of its
+   * checkers are kept.
+   */
+  conclude({ outcome, isExpected, ...ended }: EndedRun): RunVerdict {
+    const { plan, writer, secrets } = this.#options;
+    const { faults, interrupted } = outcome;
+    const remarks = [...outcome.remarks, ...this.#logRemarks];
+    const verdictWith = (broken: Error | undefined): RunVerdict => {
+      const verdict = buildVerdict({
+        ...{ plan, startedAt: this.#startedAt, history: this.history, faults, remarks, ...ended },
+        ...defined({ dir: writer?.dir, broken, interrupted, sometimes: this.assertions.sometimes() }),
+      });
+      return this.#maskedVerdict(withExpectation(verdict, isExpected));
+    };
+    const verdict = verdictWith(outcome.broken);
+    if (writer === undefined) return verdict;
+    try {
+      writer.verdict(verdict);
+      const reader = openRun(writer.dir, () => plan);
+      const history = secrets === undefined || secrets.isEmpty ? this.history : reader.history();
+      writer.report(buildReport({ plan, verdict, history, reader }));
+      return verdict;
+    } catch (error) {
+      const unreported: RunVerdict = { ...verdictWith(outcome.broken ?? toError(error)), noReport: true };
+      // If only the report failed, the stored verdict must not remain a pass.
+      this.#write(() => writer.verdict(unreported));
+      return unreported;
+    }
+  }
+
+  #masked<T>(value: T): T {
+    return this.#options.secrets?.maskValue(value) ?? value;
+  }
+
+  /** The run's folder, build, start time and command come from the harness and contain nothing of a node. */
+  #maskedVerdict(verdict: RunVerdict): RunVerdict {
+    const { dir, build, startedAt, reproduce } = verdict;
+    return { ...this.#masked(verdict), ...defined({ dir }), build, startedAt, reproduce };
+  }
+
+  #write(write: (writer: RunWriter) => void): void {
+    const { writer, writeFailed } = this.#options;
+    if (!this.#canWrite || writer === undefined) return;
+    try {
+      write(writer);
+    } catch (error) {
+      this.#canWrite = false;
+      writeFailed?.(toError(error));
+    }
+  }
+}

@@ -1,0 +1,232 @@
+import {
+  type CampaignSummary,
+  type CheckerResult,
+  type CpuUse,
+  defined,
+  exitCodes,
+  FaultlineError,
+  type FaultReport,
+  type Finding,
+  type HistoryEvent,
+  isClientEvent,
+  isJsonObject,
+  type Ms,
+  type Outcome,
+  outcomeOf,
+  type Plan,
+  type RunFigures,
+  type RunSummary,
+  type RunVerdict,
+  SometimesCounts,
+  withGate,
+  worstOutcome,
+} from '../../core/index.ts';
+import {
+  anomalyKindOf,
+  collectFailedNodes,
+  describeClientLoss,
+  leadingFinding,
+  nameOfAnomaly,
+  orderFindings,
+  unseenSyncRemarks,
+  withCauses,
+} from '../../findings/index.ts';
+import { checkerFigures, explainOutcome } from '../../report/index.ts';
+import { measureRun } from './figures.ts';
+
+interface VerdictInput {
+  readonly plan: Plan;
+  /** Absent if nothing is stored. */
+  readonly dir?: string;
+  readonly startedAt: Date;
+  /** In the time of the run's world. */
+  readonly durationMs: number;
+  /** Real time that a simulated run took. */
+  readonly wallMs?: number;
+  readonly results: Readonly<Record<string, CheckerResult>>;
+  readonly history: readonly HistoryEvent[];
+  readonly faults: readonly FaultReport[];
+  readonly reproduce: string;
+  readonly remarks: readonly string[];
+  /** Only for real processes, if the machine reports it. */
+  readonly cpu?: CpuUse | undefined;
+  readonly broken?: Error;
+  readonly interrupted?: string;
+  /** Identifies what happened in a simulated run. */
+  readonly digest?: string;
+  readonly systemVersion?: string;
+  readonly images?: RunSummary['images'];
+  readonly sometimes?: RunSummary['sometimes'] | undefined;
+}
+
+/**
+ * Builds the verdict of a run. A proven violation counts whatever else went wrong; otherwise a failed harness is `broken`. If the system does
+ * not promise to survive a fault of the run, or a pause on a busy machine, later findings prove nothing against it, and without earlier ones
+ * the run is `inconclusive`.
+ */
+export function buildVerdict(input: VerdictInput): RunVerdict {
+  const { plan, broken, interrupted } = input;
+  const { counted, isExcused } = excuse(input);
+  const results = orderFindings(withCauses(counted, input));
+  const reason = broken === undefined ? interrupted : `${broken.message}`;
+  const notStarted = broken instanceof FaultlineError && broken.failedNode !== undefined ? [broken.failedNode] : [];
+  const failedNodes = collectFailedNodes(results, notStarted);
+  // The remarks of a run that is checked again have it already.
+  const unseen = unseenSyncRemarks(leadingFinding(results)?.finding, input.faults).filter((text) => !input.remarks.join().includes(text));
+  const remarks = [...input.remarks, ...unseen];
+  return {
+    format: 1,
+    plan: plan.name,
+    build: plan.build,
+    startedAt: input.startedAt.toISOString(),
+    durationMs: input.durationMs,
+    ...defined({ wallMs: input.wallMs, dir: input.dir }),
+    seed: plan.seed,
+    outcome: outcomeWith(results, isExcused, input),
+    checkers: Object.fromEntries(
+      Object.entries(results).map(([name, { verdict, reason: why }]) => [name, why === undefined ? { verdict } : { verdict, reason: why }]),
+    ),
+    ops: countOperations(input.history),
+    faults: input.faults,
+    reproduce: input.reproduce,
+    results,
+    ...defined({ reason }),
+    ...(broken === undefined ? {} : { code: broken instanceof FaultlineError ? broken.code : 'harness-failed' }),
+    ...(failedNodes.length === 0 ? {} : { failedNodes }),
+    ...(remarks.length === 0 ? {} : { note: remarks.join('; ') }),
+    // An interrupted load is incomplete, so it has no figures.
+    ...(reason === undefined ? { figures: figuresOf(input, results) } : {}),
+    ...defined({ digest: input.digest, systemVersion: input.systemVersion, images: input.images, sometimes: input.sometimes }),
+  };
+}
+
+function figuresOf({ plan, history, faults, cpu }: VerdictInput, results: VerdictInput['results']): RunFigures {
+  const figures = measureRun(history, faults, results, plan.load.ratePerSecond);
+  const ofCheckers = checkerFigures(results);
+  return { ...figures, ...defined({ cpu }), ...(Object.keys(ofCheckers).length === 0 ? {} : { ofCheckers }) };
+}
+
+/** The JSON document for several runs. `unfinished`: outcomes for planned runs that were not carried out. */
+export function summarizeAll(verdicts: readonly RunVerdict[], unfinished: readonly Outcome[] = []): CampaignSummary {
+  const outcome = worstOutcome([...verdicts.map((verdict) => verdict.outcome), ...unfinished]);
+  const broken = verdicts.find((verdict) => verdict.outcome === 'broken');
+  const runs = verdicts.map(summarize);
+  const counts = new SometimesCounts();
+  for (const run of runs) counts.add(run);
+  const sometimes = counts.list();
+  return {
+    ...withGate(outcome, false),
+    exitCode: exitCodes[outcome],
+    runs,
+    ...(sometimes.length === 0 ? {} : { sometimes }),
+    ...(broken === undefined ? {} : { error: { code: broken.code ?? 'harness-failed', message: broken.reason ?? 'the harness failed' } }),
+  };
+}
+
+/** The part of a verdict that the JSON document contains. */
+export function summarize(verdict: RunVerdict): RunSummary {
+  const { dir, seed, outcome, digest, checkers, ops, faults, reproduce, note, plan, durationMs, figures, failedNodes } = verdict;
+  const { headline, lede } = explainOutcome(verdict);
+  const loss = verdict.outcome === 'violation' ? describeClientLoss(verdict) : undefined;
+  return {
+    ...defined({ dir }),
+    seed,
+    outcome,
+    ...defined({ digest, systemVersion: verdict.systemVersion, images: verdict.images }),
+    checkers,
+    ops,
+    faults,
+    reproduce,
+    ...defined({ note }),
+    plan,
+    durationMs,
+    headline,
+    // A pass needs no explanation. Its text would contain counts of evaluated rules, which may differ when the run is checked again.
+    ...(verdict.outcome === 'pass' ? {} : { explanation: loss === undefined ? lede : `${loss} ${lede}` }),
+    ...defined({ figures, sometimes: verdict.sometimes }),
+    ...(isVacuous(verdict) ? { vacuous: true } : {}),
+    ...defined({ failedNodes, noReport: verdict.noReport }),
+    ...leadOf(verdict),
+  };
+}
+
+/** Adds the suite's expectation to the verdict, so that the run's own page shows it too. */
+export function withExpectation(verdict: RunVerdict, isExpected: ((run: RunSummary) => boolean) | undefined): RunVerdict {
+  return isExpected?.(summarize(verdict)) === true ? { ...verdict, expected: true } : verdict;
+}
+
+/** The finding that the headline of a violation is about: for programs, and for grouping runs with the same finding. */
+function leadOf({ outcome, results }: RunVerdict): Pick<RunSummary, 'leading'> {
+  const lead = outcome === 'violation' ? leadingFinding(results) : undefined;
+  if (lead === undefined) return {};
+  const { checker, finding } = lead;
+  const kind = anomalyKindOf(finding);
+  const { title, rank } = finding.about ?? {};
+  return {
+    leading: {
+      checker,
+      rule: finding.rule,
+      ...defined({ kind, anomaly: kind === undefined ? nameOfAnomaly(finding) : undefined, title, rank }),
+    },
+  };
+}
+
+/** Whether the run is inconclusive only because too little happened. */
+function isVacuous({ outcome, results, reason }: RunVerdict): boolean {
+  const unknown = Object.entries(results).filter(([, { verdict }]) => verdict === 'unknown');
+  return outcome === 'inconclusive' && reason === undefined && unknown.length === 1 && unknown[0]?.[0] === 'vacuity';
+}
+
+/** When the first thing began that the system does not promise to survive; infinite if there was none. */
+function excusedFrom({ faults, history }: Pick<VerdictInput, 'faults' | 'history'>): Ms {
+  const faultsMs = faults.flatMap(({ isOutside, beganAtMs = 0 }) => (isOutside === true ? [beganAtMs] : []));
+  const lagsMs = history.flatMap(({ f, value }) =>
+    f === 'lag' && isJsonObject(value) && value['isOutside'] === true ? [Number(value['fromMs'])] : [],
+  );
+  return Math.min(...faultsMs, ...lagsMs);
+}
+
+/**
+ * Finds out which results count. If a client saw something wrong before the system was excused, only that counts. Otherwise `isExcused` is
+ * true, and all findings are kept to explain the run.
+ */
+function excuse(input: VerdictInput): { readonly counted: Results; readonly isExcused: boolean } {
+  const { results, history } = input;
+  const fromMs = excusedFrom(input);
+  if (!Number.isFinite(fromMs)) return { counted: results, isExcused: false };
+  const isEarly = ({ events = [] }: Finding): boolean =>
+    events.length > 0 && events.every((index) => (history[index]?.time ?? Number.POSITIVE_INFINITY) / 1e6 < fromMs);
+  if (!Object.values(results).some(({ findings }) => findings.some(isEarly))) return { counted: results, isExcused: true };
+  const reason = 'what it found came after a fault that the system does not promise to survive';
+  const counted = Object.entries(results).map(([name, result]): [string, CheckerResult] => {
+    const findings = result.findings.filter(isEarly);
+    const isLate = result.verdict === 'invalid' && findings.length === 0;
+    return [name, { ...result, findings, ...(isLate ? { verdict: 'unknown', reason } : {}) }];
+  });
+  return { counted: Object.fromEntries(counted), isExcused: false };
+}
+
+function outcomeWith(results: Results, isExcused: boolean, { broken, interrupted }: VerdictInput): Outcome {
+  const outcome = outcomeOf(Object.values(results));
+  if (outcome === 'violation' && !isExcused) return outcome;
+  if (broken !== undefined) return 'broken';
+  return interrupted === undefined && outcome !== 'violation' ? outcome : 'inconclusive';
+}
+
+function countOperations(history: readonly HistoryEvent[]): { ok: number; fail: number; info: number } {
+  const open = new Set<number>();
+  const ops = { ok: 0, fail: 0, info: 0 };
+  for (const event of history) {
+    if (!isClientEvent(event)) continue;
+    if (event.type === 'invoke') open.add(event.process);
+    else {
+      open.delete(event.process);
+      ops[event.type] += 1;
+    }
+  }
+  // Operations without an answer: their effect is unknown.
+  ops.info += open.size;
+  return ops;
+}
+
+type Results = Readonly<Record<string, CheckerResult>>;

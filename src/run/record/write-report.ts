@@ -1,0 +1,170 @@
+import { closeSync, openSync, readSync, statSync } from 'node:fs';
+import { relative, resolve } from 'node:path';
+import {
+  defined,
+  getOrInsert,
+  type HistoryEvent,
+  isClientEvent,
+  isJsonObject,
+  type Plan,
+  type ResolvedSystem,
+  type RunSummary,
+  type RunVerdict,
+  roundMs,
+  type ScriptedOperation,
+  type TraceEvent,
+  type TraceItem,
+} from '../../core/index.ts';
+import { anomalyKindOf, leadingFinding, transactionsOf } from '../../findings/index.ts';
+import {
+  collectReport,
+  type ExportFormat,
+  type ExportSource,
+  type ExportWindow,
+  type ReportData,
+  renderReport,
+  stepsOfFindings,
+} from '../../report/index.ts';
+import { openRun, type RunReader } from '../../store/index.ts';
+import { parsePlan } from '../../suite/index.ts';
+import { describeBugs, epochNameOf, liesOf, observationsOf, readOnlyOperations, workloadNamed } from '../plan/systems.ts';
+
+/** The report shows the end of each node's log, at most this much of it. */
+const LOG_TAIL_BYTES = 64 * 1024;
+
+interface ReportInput {
+  readonly plan: Plan;
+  readonly verdict: RunVerdict;
+  readonly history: Iterable<HistoryEvent>;
+  /** Reads everything else from the run's folder. */
+  readonly reader: RunReader;
+}
+
+/** Builds the page of a run from the contents of its folder. */
+export function buildReport(input: ReportInput): string {
+  return renderReport(collectRun(input));
+}
+
+type Steps = Readonly<ReturnType<typeof stepsOfFindings>>;
+
+/** A run is printed to the terminal and to a file, and its folder is read only once for both. */
+const stepsByRun = new WeakMap<RunVerdict | RunSummary, Steps>();
+
+/** The steps that the page of a run shows for each finding, read from the run's folder. Empty if the folder cannot be read. */
+export function stepsOf(run: RunVerdict | RunSummary): Steps {
+  return getOrInsert(stepsByRun, run, () => readSteps(run));
+}
+
+function readSteps(run: RunVerdict | RunSummary): Steps {
+  if (run.dir === undefined || !('results' in run ? hasSteps(run) : run.leading !== undefined)) return [];
+  try {
+    const reader = openRun(run.dir, parsePlan);
+    const verdict = 'results' in run ? run : reader.verdict();
+    if (verdict === undefined || !hasSteps(verdict)) return [];
+    return stepsOfFindings(collectRun({ plan: reader.plan, verdict, history: reader.history(), reader }));
+  } catch {
+    // The folder of a merged run may be on another machine. The verdict is still printed, with the checker's message.
+    return [];
+  }
+}
+
+/** Only anomalies have steps, and they come before all other findings. */
+function hasSteps({ results }: RunVerdict): boolean {
+  const { finding = {} } = leadingFinding(results) ?? {};
+  return (anomalyKindOf(finding) ?? transactionsOf(finding)) !== undefined;
+}
+
+function collectRun({ plan, verdict, history, reader }: ReportInput): ReportData {
+  const tails = reader.logs().map(({ node, path }) => ({ node, ...lastLines(path) }));
+  return collectReport({
+    plan,
+    verdict,
+    history,
+    notes: reader.notes(),
+    trace: eventsOf(reader.trace()),
+    observations: observationsOf(reader),
+    epochName: epochNameOf(plan),
+    lies: liesOf(plan),
+    bugs: describeBugs(plan),
+    logTails: Object.fromEntries(tails.map(({ node, lines }) => [node, lines])),
+    cutLogs: tails.filter(({ isCut }) => isCut).map(({ node }) => node),
+  });
+}
+
+function* eventsOf(trace: Iterable<TraceItem>): Generator<TraceEvent> {
+  for (const item of trace) if (item.kind === 'event') yield item.event;
+}
+
+function lastLines(path: string): { readonly lines: string[]; readonly isCut: boolean } {
+  const size = statSync(path).size;
+  const bytes = Buffer.alloc(Math.min(size, LOG_TAIL_BYTES));
+  const fd = openSync(path, 'r');
+  try {
+    readSync(fd, bytes, 0, bytes.length, size - bytes.length);
+  } finally {
+    closeSync(fd);
+  }
+  const lines = bytes
+    .toString('utf8')
+    .split('\n')
+    .filter((line) => line !== '');
+  return { lines, isCut: size > bytes.length };
+}
+
+export interface ExportRequest {
+  readonly dir: string;
+  readonly format: ExportFormat;
+  readonly window?: ExportWindow;
+  readonly warn: (warning: string) => void;
+}
+
+/** Exports a recorded run in another tool's format, piece by piece. No checker runs: the recorded data is enough. */
+export function* exportRun({ dir, format, window, warn }: ExportRequest): Generator<string> {
+  const reader = openRun(dir, parsePlan);
+  const events = reader.events();
+  const source: ExportSource = {
+    plan: reader.plan,
+    name: nameOf(reader.dir, reader.plan),
+    history: () => reader.history(),
+    observations: () => observationsOf(reader),
+    epochName: epochNameOf(reader.plan),
+    traces: new Map([...reader.traces()].map(([node, read]) => [node, () => eventsOf(read())])),
+    ...(events === undefined ? {} : { eventLog: () => reader.events() ?? [] }),
+  };
+  yield* format.write(source, { warn, ...defined({ window }) });
+  // Each reading of the history repeats the same warnings.
+  for (const warning of new Set(reader.warnings)) warn(warning);
+}
+function nameOf(dir: string, plan: Plan): string {
+  return `${plan.name}/${relative(resolve(dir, '..'), dir)}`;
+}
+
+/**
+ * Returns a script of what the clients of a recorded run did in its safety phase: the same operations, by the same threads, each at the
+ * time it was invoked. In the simulated world, under the same plan, the script gives the same history, so operations can then be removed
+ * from it. Final reads and the probes of the core phase are not included, because these phases perform them again. Throws `badInput` for a
+ * plan whose workload is not known.
+ */
+export function scriptOf(history: readonly HistoryEvent[], plan: Plan, system?: ResolvedSystem): ScriptedOperation[] {
+  const workload = workloadNamed(plan.workload.name, system);
+  const isReadOnly = readOnlyOperations(plan, workload);
+  const script: ScriptedOperation[] = [];
+  let beganAtNs: number | undefined;
+  for (const event of history) {
+    if (!isClientEvent(event)) {
+      if (event.f !== 'phase') continue;
+      if (beganAtNs !== undefined) break;
+      if (isJsonObject(event.value) && event.value['name'] === 'safety') beganAtNs = event.time;
+    } else if (event.type === 'invoke' && beganAtNs !== undefined)
+      script.push({
+        client: event.process % plan.load.concurrency,
+        atMs: roundMs((event.time - beganAtNs) / 1e6),
+        f: event.f,
+        ...defined({ key: event.key }),
+        value: event.value,
+        readOnly: isReadOnly(event.f, event.value),
+        ...(workload.operations[event.f]?.answers === true ? { answers: true as const } : {}),
+      });
+  }
+  return script;
+}

@@ -1,0 +1,160 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { replayRun } from '../../campaign/sim/index.ts';
+import type { FaultStep, Plan, RunSummary, RunVerdict, TraceEvent } from '../../core/index.ts';
+import { leadingFinding } from '../../findings/index.ts';
+import {
+  type CampaignDocument,
+  collectReport,
+  formatCampaign,
+  formatReplay,
+  formatRuns,
+  formatVerdict,
+  type ReportData,
+  renderAnnotations,
+  renderJunit,
+  renderMarkdown,
+} from '../../report/index.ts';
+import { openRun as openPage } from '../../report/story/run.ts';
+import { storyOf } from '../../report/story/story.ts';
+import { readVerdict } from '../../serve/runs/read-run.ts';
+import { openRun } from '../../store/index.ts';
+import { parsePlan } from '../../suite/index.ts';
+import { resolvePlan } from '../plan/expand.ts';
+import { observationsOf } from '../plan/systems.ts';
+import { recheckRun } from '../recheck-run.ts';
+import { summarize } from '../record/verdict.ts';
+import { stepsOf } from '../record/write-report.ts';
+import { simulateRun } from '../simulated-run.ts';
+import { simulatedPlan } from '../test-simulated.ts';
+
+const base = {
+  ...simulatedPlan,
+  workload: { ...simulatedPlan.workload, keyCount: 8 },
+  load: { ...simulatedPlan.load, concurrency: 6, ratePerSecond: 200 },
+};
+const isolated = (id: string, atMs: number): FaultStep => ({
+  id,
+  kind: 'partition',
+  shape: 'isolate',
+  target: 'leader',
+  when: { atMs },
+  forMs: 800,
+});
+
+/** Leaders answer reads without confirming that they still lead, and are isolated twice: many keys have wrong answers of several kinds. */
+const staleReads: Plan = {
+  ...base,
+  seed: 1,
+  system: { ...base.system, variants: { n1: 'stale-read', n2: 'stale-read', n3: 'stale-read' } },
+  faults: [isolated('f0', 700), isolated('f1', 1900)],
+};
+
+const withoutRepetitions = (text: string): string => text.replace(/ \(and \d+ more of this kind\)$/gm, '');
+
+/** One node has the same bug. The others acknowledge writes before they are on disk, and all lose power: one of many wrong keys lost a write. */
+const lostWrite: Plan = {
+  ...base,
+  seed: 24,
+  system: { ...base.system, variants: { n1: 'stale-read', n2: 'ack-before-fsync', n3: 'ack-before-fsync' } },
+  faults: [isolated('f0', 700), { id: 'f1', kind: 'power-cut', target: 'all', when: { atMs: 1900 }, forMs: 200 }],
+};
+
+describe.each([
+  ['stale reads', staleReads, 'stale-read', /^Stale read: n\d answered a read of k\d+ with an old value$/],
+  [
+    'stale reads and a lost write',
+    lostWrite,
+    'lost-write',
+    /^Lost write: key k\d+ lost a write that n\d had acknowledged before all 3 nodes lost power$/,
+  ],
+] as const)('a recorded run with wrong answers for several keys: %s', (_, plan, kind, words) => {
+  const root = mkdtempSync(join(tmpdir(), 'faultline-headline-'));
+  let dir = '';
+  let verdict: RunVerdict;
+  let summary: RunSummary;
+  let headline = '';
+  let campaign: CampaignDocument;
+  let data: ReportData;
+
+  beforeAll(() => {
+    const expansion = resolvePlan(plan);
+    dir = simulateRun({ expansion, root, reproduce: () => 'again' }).verdict.dir ?? expect.fail();
+    const reader = openRun(dir, parsePlan);
+    verdict = reader.verdict() ?? expect.fail();
+    summary = summarize(verdict);
+    headline = summary.headline ?? expect.fail();
+    campaign = {
+      summary: { outcome: 'violation', exitCode: 1, runs: [summary] },
+      suite: 'several',
+      startedAt: new Date(verdict.startedAt),
+      reasons: [],
+    };
+    const trace = [...reader.trace()].flatMap((item): TraceEvent[] => (item.kind === 'event' ? [item.event] : []));
+    const observations = observationsOf(reader);
+    data = collectReport({ plan: reader.plan, verdict, history: reader.history(), trace, observations, epochName: 'term' });
+  });
+  afterAll(() => rmSync(root, { recursive: true, force: true }));
+
+  it('has findings of several keys and kinds', () => {
+    const { findings = [] } = verdict.results['linearizability'] ?? {};
+    expect(new Set(findings.map(({ key }) => key)).size).toBeGreaterThan(2);
+    expect(headline).toMatch(words);
+    const lead = leadingFinding(verdict.results)?.finding ?? expect.fail();
+    expect(summary.leading).toEqual({ checker: 'linearizability', rule: 'not-linearizable', kind });
+    expect(headline).toContain(lead.key);
+  });
+
+  it('has the same headline in the terminal, Markdown, JUnit and annotations', () => {
+    expect(formatVerdict(verdict, { color: false })).toMatch(new RegExp(`^VIOLATION {2}${headline}\n`));
+    expect(withoutRepetitions(formatVerdict(verdict, { color: false }))).toContain(`\n  ${headline}\n`);
+    expect(renderMarkdown(campaign)).toContain(headline);
+    expect(renderJunit(campaign)).toContain(`message="${headline}"`);
+    expect(renderAnnotations(campaign).split('\n')[0]).toContain(headline);
+    expect(renderAnnotations(campaign)).not.toContain('below');
+  });
+
+  it('has the same headline in the summary of `sim` and in a replay', () => {
+    const finding = { checker: 'linearizability', rule: 'not-linearizable' };
+    const rates = { eventsPerSecond: 1, simulatedSecondsPerSecond: 1, seedsPerSecond: 1 };
+    const counts = { seedCount: 1, plannedCount: 1, violationCount: 1, brokenCount: 0, vacuousCount: 0, unkeptCount: 0, elapsedMs: 1 };
+    const report = { outcome: 'violation', reasons: [], seedRanges: [], vacuous: [], others: [], faults: [], rates, ...counts } as const;
+    const text = formatCampaign({ ...report, stoppedAtViolation: true, first: { run: summary, message: 'm', finding } }, { color: false });
+    expect(text).toMatch(new RegExp(`^VIOLATION {2}Seed ${plan.seed}: ${headline}\n`));
+    const replay = replayRun({ recorded: { plan: openRun(dir, parsePlan).plan, verdict }, strict: false });
+    expect(formatReplay(replay, { color: false })).toContain(`outcome   violation: ${headline}\n`);
+  });
+
+  it('has the same headline in `serve` and on the page, which adds the time', () => {
+    const page = openPage(data);
+    expect(page.findings[0]?.title).toBe(headline);
+    const story = storyOf(page, page.findings[0]?.finding ?? expect.fail());
+    expect(story?.headline).toMatch(/ at \d\.\d\d s/);
+    const withoutCommas = (text: string | undefined) => text?.replaceAll(',', '');
+    expect(withoutCommas(story?.headline.replace(/ at \d\.\d\d s/, ''))).toBe(withoutCommas(headline));
+    const shown = readVerdict(dir);
+    expect(shown).toMatchObject({ headline });
+    expect(shown !== undefined && 'findings' in shown ? shown.findings.map(({ title }) => title) : []).toContain(headline);
+  });
+
+  it('has the same numbered steps in the terminal as on the page', () => {
+    const page = openPage(data);
+    const sentences = storyOf(page, page.findings[0]?.finding ?? expect.fail())?.sentences ?? [];
+    expect(sentences.length).toBeGreaterThan(2);
+    const steps = sentences.map((sentence, i) => `    ${i + 1}. ${sentence}\n`).join('');
+    const text = formatVerdict(verdict, { color: false, stepsOf });
+    expect(withoutRepetitions(text)).toContain(`\n  ${headline}\n${steps}`);
+    expect(text).not.toMatch(/process \d/i);
+    expect(formatRuns(campaign, { color: false, stepsOf })).toContain(steps);
+  });
+
+  it("has the checker's message in the terminal if its folder is gone", () => {
+    expect(formatVerdict({ ...verdict, dir: `${dir}-gone` }, { color: false, stepsOf })).toContain('is not linearizable. Process');
+  });
+
+  it('has the same headline when it is checked again', () => {
+    expect(summarize(recheckRun(dir)).headline).toBe(headline);
+  });
+});
