@@ -1,24 +1,24 @@
 import type { System } from '../src/core/index.ts';
+import { etcd } from './adapters/etcd/system.ts';
+import { galera } from './adapters/galera/system.ts';
+import { maelstrom } from './adapters/maelstrom/system.ts';
+import { mariadb } from './adapters/mariadb/system.ts';
+import { mongodb } from './adapters/mongodb/system.ts';
+import { nats } from './adapters/nats/system.ts';
+import { ovsdb } from './adapters/ovsdb/system.ts';
+import { postgres } from './adapters/postgres/system.ts';
+import { pysyncobj } from './adapters/pysyncobj/system.ts';
+import { redis } from './adapters/redis/system.ts';
+import { zookeeper } from './adapters/zookeeper/system.ts';
 import { bully } from './bully/system.ts';
-import { etcd } from './etcd/system.ts';
 import { failureDetector } from './failure-detector/system.ts';
-import { galera } from './galera/system.ts';
 import { logicalClocks } from './logical-clocks/system.ts';
-import { maelstrom } from './maelstrom/system.ts';
-import { mariadb } from './mariadb/system.ts';
-import { mongodb } from './mongodb/system.ts';
-import { nats } from './nats/system.ts';
-import { ovsdb } from './ovsdb/system.ts';
 import { pbft } from './pbft/system.ts';
-import { postgres } from './postgres/system.ts';
 import { primaryBackup } from './primary-backup/system.ts';
-import { pysyncobj } from './pysyncobj/system.ts';
 import { raft } from './raft/system.ts';
-import { redis } from './redis/system.ts';
 import { ricartAgrawala } from './ricart-agrawala/system.ts';
 import { shardedRaft } from './sharded-raft/system.ts';
 import { twoPhaseCommit } from './two-phase-commit/system.ts';
-import { zookeeper } from './zookeeper/system.ts';
 
 /** The system that is used if none is named. */
 export const defaultSystemName: string = raft.name;

@@ -104,21 +104,6 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
 /** Files of a node's folder that stand between it and the harness, or make a process of it. */
 const harnessSide = new Set(['system.ts', 'client.ts', 'commands.ts', 'faults.ts', 'plans.ts', 'workloads.ts', 'main.ts', 'status.ts']);
 
-/** Adapters of third-party programs have no protocol code: all their files are on the harness side. */
-const adapters = new Set([
-  'etcd',
-  'galera',
-  'maelstrom',
-  'mariadb',
-  'mongodb',
-  'nats',
-  'ovsdb',
-  'postgres',
-  'pysyncobj',
-  'redis',
-  'zookeeper',
-]);
-
 const root = fileURLToPath(new URL('../', import.meta.url));
 const tops = ['src', 'nodes', 'workloads', 'checkers'];
 
@@ -223,20 +208,22 @@ function moduleOf(file: string): string {
   const parts = file.split('/');
   const [top = '', second = '', third = ''] = parts;
   if (parts.length === 2) return top;
-  if (top === 'nodes') return harnessSide.has(third) || adapters.has(second) ? `nodes/${second} (harness side)` : `nodes/${second}`;
+  // Adapters of third-party programs have no protocol code: all their files are on the harness side.
+  if (top === 'nodes' && second === 'adapters') return `nodes/${third} (harness side)`;
+  if (top === 'nodes') return harnessSide.has(third) ? `nodes/${second} (harness side)` : `nodes/${second}`;
   if (top === 'src' && second === 'cluster' && parts.length > 3) return `src/cluster/${third}`;
   return `${top}/${second}`;
 }
 
 function isEntry(file: string, target: string): boolean {
   if (target.endsWith('/index.ts')) return true;
-  const sameNode = file.split('/').slice(0, 2).join('/') === target.split('/').slice(0, 2).join('/');
+  const sameNode = moduleOf(file).split(' ')[0] === moduleOf(target).split(' ')[0];
   if (target.startsWith('nodes/') && sameNode) return true;
   // The index.ts of this module is what users import, so the harness has a second entry.
   if (file.startsWith('src/') && target === 'src/system/resolve.ts') return true;
   // The Cluster interface is the face of its folder; a world is below it and may import it directly.
   if (file.startsWith('src/cluster/') && target === 'src/cluster/cluster.ts') return true;
-  return /^nodes\/[^/]+\/system\.ts$/.test(target) || /^workloads\/[^/]+$/.test(target);
+  return /^nodes\/(adapters\/)?[^/]+\/system\.ts$/.test(target) || /^workloads\/[^/]+$/.test(target);
 }
 
 function findCycle(imports: readonly Import[]): string | undefined {

@@ -15,7 +15,9 @@ import { build } from 'rolldown';
 const dist = join(dirname(fileURLToPath(import.meta.url)), '../../dist');
 const systemList = join(dist, 'nodes/index.js');
 const { systems, defaultSystemName } = await import(pathToFileURL(systemList).href);
-const systemNames = [...systems.keys()];
+const systemFolders = Object.fromEntries(
+  [...systems.keys()].map((name) => [name, existsSync(join(dist, '../nodes', name)) ? `nodes/${name}` : `nodes/adapters/${name}`]),
+);
 const entries = [
   'src/cli/main',
   'src/campaign/worker-main',
@@ -24,7 +26,9 @@ const entries = [
   'src/cluster/fuse/server-main',
   'src/crash/system-main',
   // The nodes of a system run its `main.js`, or load its `system.js` if it has no `main.js`.
-  ...systemNames.flatMap((name) => [`nodes/${name}/main`, `nodes/${name}/system`]).filter((entry) => existsSync(join(dist, `${entry}.js`))),
+  ...Object.values(systemFolders)
+    .flatMap((folder) => [`${folder}/main`, `${folder}/system`])
+    .filter((entry) => existsSync(join(dist, `${entry}.js`))),
   'src/api/index',
   'src/system/index',
   'src/system/node-main',
@@ -57,7 +61,7 @@ const { output } = await build({
           ? undefined
           : `import { bundledSystems } from '../src/registry/lazy-systems.js';
              export const defaultSystemName = ${JSON.stringify(defaultSystemName)};
-             export const systems = await bundledSystems(${JSON.stringify(systemNames)});`,
+             export const systems = await bundledSystems(${JSON.stringify(systemFolders)});`,
     },
     {
       name: 'dist-url',
@@ -73,7 +77,7 @@ const { output } = await build({
 });
 
 // Files that `tsc` does not copy: programs in other languages, and the templates of `faultline init`.
-for (const path of ['src/cluster/local/node-clocks.c', 'nodes/pysyncobj/server.py', 'src/cli/commands/init/templates'])
+for (const path of ['src/cluster/local/node-clocks.c', 'nodes/adapters/pysyncobj/server.py', 'src/cli/commands/init/templates'])
   cpSync(join(dist, '..', path), join(dist, path), { recursive: true });
 
 // The bundles contain code of npm packages, whose licences must be distributed with it: dist/licences.txt.

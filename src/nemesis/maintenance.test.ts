@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { etcd } from '../../nodes/etcd/system.ts';
+import { etcd } from '../../nodes/adapters/etcd/system.ts';
 import type { FaultStep } from '../core/index.ts';
 import { resolved } from '../system/test-resolve.ts';
 import { checkSchedule } from './check-schedule.ts';

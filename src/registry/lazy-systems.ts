@@ -22,10 +22,11 @@ export function lazySystems<T>(keys: Iterable<string>, load: (key: string) => T 
 
 /**
  * The built-in systems as the bundled program has them: `src/cli/build.mjs` puts this in place of `nodes/index.ts`. Systems are looked up
- * by synchronous code, so they are loaded with `require`.
+ * by synchronous code, so they are loaded with `require`. `folders` has the folder of each system, by its name.
  */
-export async function bundledSystems(names: readonly string[]): Promise<ReadonlyMap<string, System>> {
-  const urlOf = (name: string): URL => packageUrl(`dist/nodes/${name}/system.js`);
+export async function bundledSystems(folders: Readonly<Record<string, string>>): Promise<ReadonlyMap<string, System>> {
+  const names = Object.keys(folders);
+  const urlOf = (name: string): URL => packageUrl(`dist/${folders[name]}/system.js`);
   const require = createRequire(import.meta.url);
   const modules = new Map<string, object>();
   // Node 21 and Node 22 before 22.12 cannot require an ES module, so they load all systems at the start.

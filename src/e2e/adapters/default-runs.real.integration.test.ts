@@ -1,7 +1,7 @@
 import { delimiter, dirname } from 'node:path';
 import { afterAll, it } from 'vitest';
+import { testNode } from '../../../nodes/adapters/maelstrom/test-runs.ts';
 import { systems } from '../../../nodes/index.ts';
-import { testNode } from '../../../nodes/maelstrom/test-runs.ts';
 import { debianPython, reportMissing } from '../../../nodes/test-programs.ts';
 import { canUseNamespaces } from '../../cluster/namespaces/index.ts';
 import type { CampaignSummary } from '../../core/index.ts';

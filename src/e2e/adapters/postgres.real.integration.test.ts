@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { defaultConfig, programOf } from '../../../nodes/postgres/server.ts';
+import { defaultConfig, programOf } from '../../../nodes/adapters/postgres/server.ts';
 import { hasProgram } from '../../../nodes/test-programs.ts';
 import { localCapabilities } from '../../cluster/local/index.ts';
 import type { CampaignSummary } from '../../core/index.ts';

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { testNode } from '../../../nodes/adapters/maelstrom/test-runs.ts';
 import { systems } from '../../../nodes/index.ts';
-import { testNode } from '../../../nodes/maelstrom/test-runs.ts';
 import { debianPython, hasProgram } from '../../../nodes/test-programs.ts';
 import { localCapabilities } from '../../cluster/local/index.ts';
 import { defaultWorkloadOf } from '../../core/index.ts';

@@ -4,8 +4,8 @@ import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { defaultConfig as mariadbConfig, programOf as mariadbProgram } from '../../../nodes/mariadb/system.ts';
-import { defaultConfig as postgresConfig, programOf as postgresProgram } from '../../../nodes/postgres/server.ts';
+import { defaultConfig as mariadbConfig, programOf as mariadbProgram } from '../../../nodes/adapters/mariadb/system.ts';
+import { defaultConfig as postgresConfig, programOf as postgresProgram } from '../../../nodes/adapters/postgres/server.ts';
 import { hasProgram } from '../../../nodes/test-programs.ts';
 import { orUndefined, packageUrl } from '../../core/index.ts';
 

@@ -14,7 +14,9 @@ function systemsLoadedBy(...args: string[]): string[] {
   const coverage = join(folder.path, args.join(' '));
   execFileSync(process.execPath, [main, ...args], { cwd: folder.path, env: { ...process.env, NODE_V8_COVERAGE: coverage }, stdio: 'pipe' });
   const scripts = readdirSync(coverage).map((file) => readFileSync(join(coverage, file), 'utf8'));
-  return [...builtInSystems.keys()].filter((name) => scripts.some((text) => text.includes(`/dist/nodes/${name}/system.js`)));
+  return [...builtInSystems.keys()].filter((name) =>
+    scripts.some((text) => new RegExp(`/dist/nodes/(adapters/)?${name}/system.js`).test(text)),
+  );
 }
 
 it('loads only the systems that a command uses', () => {

@@ -1,11 +1,11 @@
 /**
  * Third-party programs that need an address for each node. Their clusters start slowly, so only the controls run here. That each database
- * passes with its default settings is tested in `default-runs.test.ts`.
+ * passes with its default settings is tested in `../adapters/default-runs.real.integration.test.ts`.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { defaultConfig as galeraConfig } from '../../../nodes/galera/server.ts';
+import { defaultConfig as galeraConfig } from '../../../nodes/adapters/galera/server.ts';
 import { hasProgram, reportMissing } from '../../../nodes/test-programs.ts';
 import { canUseNamespaces } from '../../cluster/namespaces/index.ts';
 import { type CampaignSummary, packageUrl, type RunVerdict } from '../../core/index.ts';

@@ -28,7 +28,7 @@ beforeEach(() => {
   folders.push(folder);
   project = folder.path;
   writeFileSync(join(project, 'faultline.yaml'), suite);
-  // `npm ci` does nothing here, and `npx` starts this build. installed.test.ts uses the packed file.
+  // `npm ci` does nothing here, and `npx` starts this build. The tests of `installed` use the packed file.
   program('npm', '[ "$*" = ci ] || [ "$*" = "run build --if-present" ]');
   program('sudo', 'echo "$*" >> sudo.log');
   const inSimulation = 'if [ "$1" = run ]; then set -- "$@" --world simulated; fi';

@@ -27,8 +27,8 @@ describe('the packed file', () => {
       expect.arrayContaining([
         'dist/src/cli/main.js',
         'dist/src/cluster/local/node-clocks.c',
-        'dist/nodes/pysyncobj/server.py',
-        'dist/nodes/ovsdb/relay-main.js',
+        'dist/nodes/adapters/pysyncobj/server.py',
+        'dist/nodes/adapters/ovsdb/relay-main.js',
         'dist/src/cli/commands/init/templates/Dockerfile.dockerignore',
         'dist/nodes/raft/main.js',
         'node_modules/porcupine-wasm/dist/node.js',
@@ -205,7 +205,7 @@ function faster(command: string): string {
   // The first violation suffices, and real processes need not go on for ten seconds.
   if (command.includes(' run --bug ') || command.endsWith(' run faultline/suite.yaml')) return ' --stop-on-violation';
   if (command.includes(' run --nodes ')) return ' --rate 50';
-  // ci-recipes.test.ts runs the suite of `init` in full.
+  // The tests of `ci-recipes` run the suite of `init` in full.
   if (command.includes(' run faultline.yaml ')) return ' --time-limit 4s';
   // Twenty seeds are not worth a second worker.
   if (command.includes(' sim --bug ') || command.includes(' bugs run ')) return ' --jobs 1';

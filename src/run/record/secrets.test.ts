@@ -71,7 +71,7 @@ describe('secrets', () => {
 });
 
 describe('values that are words of what is stored', () => {
-  const stored = join(import.meta.dirname, 'fixtures', 'simulated-run-1');
+  const stored = join(import.meta.dirname, '..', 'fixtures', 'simulated-run-1');
   const plan = JSON.parse(readFileSync(join(stored, 'plan.json'), 'utf8')) as Plan;
   const files = ['history.jsonl', 'notes.jsonl', 'verdict.json', 'trace/n1.jsonl', 'trace/n2.jsonl', 'trace/n3.jsonl'];
   const lines = files.flatMap((file) => readFileSync(join(stored, file), 'utf8').trim().split('\n'));

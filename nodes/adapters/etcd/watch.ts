@@ -1,0 +1,79 @@
+/** The workload `watch` on etcd's JSON gateway, which streams a watch as one line for each response. */
+import { Agent, type IncomingMessage, request } from 'node:http';
+import { createInterface } from 'node:readline';
+import { json } from 'node:stream/consumers';
+import type { Address, AttemptResult, Json, JsonObject, Operation, System } from '../../../src/core/index.ts';
+import { asyncClient, error, ok, Watcher, type WatchItem } from '../../../src/system/index.ts';
+import { decode, encode, encodeJson } from './values.ts';
+
+type Stored = { readonly key: string; readonly value?: string; readonly mod_revision: string };
+
+/** The fields that are used of all responses. The gateway leaves out zeros and empty lists, and the type of a put. */
+interface Body {
+  readonly header?: { readonly revision: string };
+  readonly error?: unknown;
+  readonly deleted?: string;
+  readonly kvs?: readonly Stored[];
+  readonly events?: readonly { readonly type?: 'DELETE'; readonly kv: Stored }[];
+  readonly compact_revision?: string;
+  readonly canceled?: true;
+}
+
+type Target = Address & { readonly agent: Agent };
+
+/** All keys that begin with "k". */
+const keys = { key: encode('k'), range_end: encode('l') };
+
+export const watchClient: System['client'] = asyncClient(({ state = {} }) => ({
+  async open(address) {
+    const target = { ...address, agent: new Agent({ keepAlive: true }) };
+    // A failure here is definite, while a write on a connection that was never made would have an unknown outcome.
+    await json(await post(target, 'maintenance/status', {}));
+    const watcher = new Watcher(async (from, emit, signal) => {
+      const response = await post(target, 'watch', { create_request: { ...keys, start_revision: from } }, signal);
+      const lines = createInterface({ input: response });
+      lines.on('line', (line) => itemsIn(line, state['compactsItself'] === true).forEach(emit));
+      lines.on('error', emit);
+      response.on('close', () => emit(new Error('the stream has ended')));
+    });
+    return { target, watcher };
+  },
+  attempt: ({ target, watcher }, operation) => (operation.f === 'watch' ? watcher.next(operation.value) : attempt(target, operation)),
+  close: ({ target }) => target.agent.destroy(),
+}));
+
+async function attempt(target: Target, { f, key = '', value }: Operation): Promise<AttemptResult> {
+  const requests: Readonly<Record<string, [string, JsonObject]>> = {
+    put: ['kv/put', { key: encode(key), value: encodeJson(value) }],
+    delete: ['kv/deleterange', { key: encode(key) }],
+    compact: ['kv/compaction', { revision: value }],
+  };
+  const [path, sent] = requests[f] ?? ['kv/range', keys];
+  const body = (await json(await post(target, path, sent))) as Body;
+  if (f === 'compact' && String(body.error).includes('has been compacted')) return ok();
+  if (body.header === undefined) return error('internal');
+  const revision = Number(body.header.revision);
+  if (f === 'list') return ok({ revision, entries: (body.kvs ?? []).map((stored) => changeOf(stored)) });
+  return ok(f === 'delete' && body.deleted === undefined ? null : revision);
+}
+
+function post({ host, port, agent }: Target, path: string, body: JsonObject, signal?: AbortSignal): Promise<IncomingMessage> {
+  return new Promise((resolve, reject) => {
+    const options = { host, port, agent, signal, method: 'POST', path: `/v3/${path}` };
+    request(options, resolve).on('error', reject).end(JSON.stringify(body));
+  });
+}
+
+function itemsIn(line: string, isAutomatic: boolean): WatchItem[] {
+  try {
+    const { events = [], compact_revision: compacted, canceled }: Body = JSON.parse(line).result;
+    if (compacted !== undefined) return [{ compacted: Number(compacted), ...(isAutomatic && { automatic: true }) }];
+    return canceled ? [new Error('the watch was canceled')] : events.map(({ type, kv }) => changeOf(kv, type));
+  } catch {
+    return [new Error(`expected a result, got ${line}`)];
+  }
+}
+
+function changeOf({ key, value, mod_revision }: Stored, type?: 'DELETE'): [number, string, Json] {
+  return [Number(mod_revision), decode(key), type === 'DELETE' ? null : JSON.parse(decode(value))];
+}

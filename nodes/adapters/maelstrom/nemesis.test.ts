@@ -1,0 +1,37 @@
+import { expect, it } from 'vitest';
+import { drawInteger } from '../../../src/core/index.ts';
+import { drawFaults, type NemesisRequest } from './nemesis.ts';
+
+const nodes = ['n0', 'n1', 'n2', 'n3', 'n4', 'n5', 'n6'];
+const draw = (request: Partial<NemesisRequest>) =>
+  drawFaults({ names: ['partition'], seed: 1, nodes, intervalMs: 10_000, safetyMs: 60_000, warn: () => {}, ...request });
+
+it('draws one fault at a time, and ends each named one at least once while there is load', () => {
+  for (let seed = 1; seed <= 200; seed += 1) {
+    const safetyMs = drawInteger(1000, 100_000, seed);
+    const names = ['partition', 'kill', 'drop'].slice(0, 1 + (seed % 3));
+    const spans = draw({ seed, safetyMs, names }).map(({ kind, when, forMs = 0 }) => {
+      const fromMs = 'atMs' in when ? when.atMs : Number.NaN;
+      return { kind, fromMs, toMs: fromMs + forMs };
+    });
+    expect(spans.every(({ fromMs, toMs }, i) => fromMs > (spans[i - 1]?.toMs ?? 0) && toMs > fromMs && toMs <= safetyMs)).toBe(true);
+    expect(new Set(spans.flatMap(({ kind, toMs }) => (toMs < safetyMs ? [kind] : [])))).toEqual(new Set(names));
+  }
+});
+
+it("draws Maelstrom's four partitions", () => {
+  const shapes = draw({ intervalMs: 300 }).map((step) => ('target' in step ? step.target?.length : 'ring'));
+  expect(new Set(shapes)).toEqual(new Set([1, 2, 3, 'ring']));
+});
+
+it('strikes one type of messages', () => {
+  expect(draw({ names: ['drop:gossip_ok'] })[0]).toMatchObject({ kind: 'drop', match: { type: 'gossip_ok' } });
+  expect(() => draw({ names: ['kill:gossip'] })).toThrow('expected a type of messages only after drop');
+  expect(() => draw({ names: ['partitions'] })).toThrow('--nemesis: expected partition, kill');
+});
+
+it('leaves out the partitions of a single node, with a warning', () => {
+  const warnings: string[] = [];
+  expect(draw({ nodes: ['n0'], warn: (warning) => warnings.push(warning) })).toEqual([]);
+  expect(warnings).toEqual(['--nemesis partition needs at least 2 nodes, so it is left out']);
+});

@@ -1,0 +1,88 @@
+/**
+ * The workload `watch` on a stream of JetStream with one subject for each key. A bucket would not do, because it drops a key's older values
+ * without telling its watchers. A revision is a sequence number, a delete is an empty message, and a compaction is a purge.
+ */
+import type { JetStreamManager } from '@nats-io/jetstream';
+import type { NatsConnection } from '@nats-io/transport-node';
+import type { AttemptResult, System } from '../../../src/core/index.ts';
+import { asyncClient, error, type OpenStream, ok, Watcher } from '../../../src/system/index.ts';
+
+const prefix = 'changes.';
+const HEARTBEAT_MS = 500;
+
+export function watchClient(stream: string): System['client'] {
+  return asyncClient(({ nodes, state = {} }) => ({
+    async open({ host, port }) {
+      const [transport, jetstream] = await Promise.all([import('@nats-io/transport-node'), import('@nats-io/jetstream')]);
+      const nats = await transport.connect({ servers: `${host}:${port}`, reconnect: false, ignoreClusterUpdates: true, timeout: 2000 });
+      try {
+        const manager = await jetstream.jetstreamManager(nats, { timeout: 2000, checkAPI: false });
+        if (state['hasBucket'] !== true)
+          await manager.streams.add({ name: stream, subjects: [`${prefix}*`], num_replicas: Math.min(3, nodes.length) });
+        state['hasBucket'] = true;
+        return { nats, manager, watcher: new Watcher(consumerOf(nats, manager, stream)) };
+      } catch (cause) {
+        await nats.close();
+        throw cause;
+      }
+    },
+    async attempt({ manager, watcher }, { f, key, value }) {
+      if (f === 'watch') return watcher.next(value);
+      if (f !== 'compact') return publish(manager, `${prefix}${key}`, f === 'put' ? JSON.stringify(value) : '');
+      // Old servers take the sequence 1 for "everything".
+      if (Number(value) > 1) await manager.streams.purge(stream, { seq: Number(value) });
+      return ok();
+    },
+    close({ nats, watcher }) {
+      watcher.close();
+      return nats.close();
+    },
+  }));
+}
+
+async function publish(manager: JetStreamManager, subject: string, data: string): Promise<AttemptResult> {
+  try {
+    return ok((await manager.jetstream().publish(subject, data)).seq);
+  } catch (cause) {
+    // The library's name for a message that had no receiver, as during an election.
+    if (Object(cause).name === 'JetStreamNotEnabled') return error('no-leader');
+    throw cause;
+  }
+}
+
+/**
+ * A push consumer without acknowledgements. NATS may lose a message on its way, or the consumer with its server. So a gap in the consumer's
+ * own numbering, or silence, breaks the stream, as it does for the ordered consumers of NATS's libraries.
+ */
+function consumerOf(nats: NatsConnection, manager: JetStreamManager, stream: string): OpenStream {
+  return async (from, emit, signal) => {
+    const inbox = `_INBOX.${crypto.randomUUID()}`;
+    const silence = setTimeout(() => emit(new Error('the consumer is silent')), 3 * HEARTBEAT_MS);
+    let [delivered, next] = [0, from];
+    const subscription = nats.subscribe(inbox, {
+      callback(failure, message) {
+        if (failure !== null) return emit(failure);
+        silence.refresh();
+        const isHeartbeat = message.headers?.code === 100;
+        // The subject for an acknowledgement has the sequence numbers of the stream and of the consumer. Its long form has two more before.
+        const tokens = (message.reply ?? '').split('.');
+        const [revision = 0, number] = tokens.slice(tokens.length > 9 ? 7 : 5).map(Number);
+        if (!isHeartbeat) delivered += 1;
+        if ((isHeartbeat ? Number(message.headers?.get('Nats-Last-Consumer')) : number) !== delivered) return emit(new Error('a gap'));
+        if (isHeartbeat) return;
+        // A consumer passes over purged messages in silence. The checker decides whether a purge explains the jump.
+        if (revision > next) return emit({ compacted: revision });
+        next = Math.max(next, revision + 1);
+        emit([revision, message.subject.slice(prefix.length), message.data.length === 0 ? null : message.json()]);
+      },
+    });
+    signal.addEventListener('abort', () => {
+      clearTimeout(silence);
+      subscription.unsubscribe();
+    });
+    await manager.consumers.add(stream, {
+      ...{ deliver_subject: inbox, deliver_policy: 'by_start_sequence', opt_start_seq: from, ack_policy: 'none' },
+      ...{ idle_heartbeat: HEARTBEAT_MS * 1e6, num_replicas: 1, mem_storage: true },
+    });
+  };
+}

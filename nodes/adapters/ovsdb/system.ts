@@ -1,0 +1,354 @@
+import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { existsSync, writeFileSync } from 'node:fs';
+import { connect, type Socket } from 'node:net';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import {
+  type Address,
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  type NodeId,
+  type NodeLaunch,
+  type Operation,
+  packageUrl,
+  type System,
+} from '../../../src/core/index.ts';
+import {
+  type AttemptResult,
+  asyncClient,
+  attemptOnKey,
+  type Configured,
+  defineSystem,
+  error,
+  majority,
+  sameStatus,
+} from '../../../src/system/index.ts';
+import { readClusterLog } from './cluster-log.ts';
+import { plans } from './plans.ts';
+
+interface OvsdbConfig {
+  /** The program: a name that is searched in PATH, or a path. Then `ovsdb-tool` must be in the same folder. */
+  readonly binary: string;
+  /** How long nodes wait for their leader until they elect another one. They add up to a second at random. */
+  readonly electionMs: number;
+  /** The leader then answers reads from its own copy, without asking the others. Its manual says that such reads are always fresh. */
+  readonly leaderReads: boolean;
+  /** Clients then use the leader alone, as those of OVN do. Transactions that reach another node often have to begin again. */
+  readonly leaderOnly: boolean;
+}
+
+const defaultConfig: OvsdbConfig = { binary: 'ovsdb-server', electionMs: 1000, leaderReads: false, leaderOnly: true };
+
+/** The name of the database, and the table with all keys. */
+const database = 'Store';
+const table = 'Entry';
+
+const schema = {
+  name: database,
+  version: '1.0.0',
+  tables: { [table]: { columns: { key: { type: 'string' }, value: { type: 'string' } }, indexes: [['key']], isRoot: true } },
+};
+
+/** An unmodified ovsdb-server (2.16 or newer) from the PATH: the database of Open vSwitch and OVN, replicated with its own Raft. */
+export const ovsdb: System = defineSystem({
+  name: 'ovsdb',
+  description: 'OVSDB, the database of Open vSwitch and OVN: the unmodified program `ovsdb-server` in your PATH.',
+  logPatterns: [/assertion .* failed in /],
+  config: defaultConfig,
+  version: ({ binary }) => ({ file: binary, args: ['--version'] }),
+  sidecars: ['relay'],
+  launch(start) {
+    const { node, peers, ports, sidecars, dataFolder, args } = start;
+    const peer = sidecars['relay']?.port ?? ports.peer;
+    const relayed = [
+      ...Object.entries(peers).map(([other, address]) => [socketOf(other), addressOf(address)]),
+      [{ host: '127.0.0.1', port: peer }, socketOf(node)],
+      [{ host: '127.0.0.1', port: ports.status }, controlSocket],
+    ];
+    return {
+      file: start.config.binary,
+      args: [
+        ...[`--remote=ptcp:${ports.client}:127.0.0.1`, `--unixctl=${join(dataFolder, controlSocket)}`],
+        ...['-vconsole:info', '-vsyslog:off', databaseFile(start), ...args],
+      ],
+      env: { OVS_RUNDIR: dataFolder },
+      listens: { ...ports, peer },
+      sidecars: { relay: { file: process.execPath, args: [relay, dataFolder, JSON.stringify(relayed)] } },
+    };
+  },
+  ready: ({ host, ports }) => ask({ host, port: ports.client }, async (connection) => (await readServer(connection))['connected'] ?? false),
+  status: ({ host, ports }) =>
+    ask({ host, port: ports.status }, async (control) => {
+      const before = await readCluster(control);
+      const data = await ask({ host, port: ports.client }, (connection) => Promise.race([readAll(connection), sleep(BUSY_MS, null)]));
+      const { applied, ...after } = await readCluster(control);
+      // The data belongs to an index only if nothing was applied while it was read.
+      return { ...after, applied: applied === before.applied ? applied : null, data };
+    }),
+  converged: (bodies) => [...bodies.values()].every((body) => isJsonObject(body) && body['data'] !== null) && sameStatus('data')(bodies),
+  readStatus(body) {
+    if (!isJsonObject(body)) return undefined;
+    const { role, term, applied, failed, data = null } = body;
+    // After an I/O error a server keeps its role, but takes no part in the cluster until its next start.
+    if (failed === true) return { role: 'failed', leads: false, halted: true };
+    const hash = createHash('sha256').update(JSON.stringify(data)).digest('hex').slice(0, 16);
+    return {
+      ...{ role: String(role), leads: role === 'leader', epoch: Number(term), atomic: true },
+      ...(typeof applied === 'number' && data !== null && { state: { index: applied, hash } }),
+    };
+  },
+  readLog: ({ dataFolder }) => readClusterLog(join(dataFolder, databaseName)),
+  checkers: ['raft-safety'],
+  epochName: 'term',
+  whoServes: majority,
+  tolerates: (kind) => kind !== 'bit-rot',
+  timing: ({ electionMs }) => ({ roundMs: Math.ceil(electionMs / 3), failoverMs: [electionMs, 2 * electionMs + 1000] }),
+  otherWorkloads: ['register', 'set'],
+  faults: {
+    'log-compaction': {
+      description: 'makes a node replace its log by a snapshot; a leader steps down for that',
+      isInstant: true,
+      begin: ({ host, ports }) => ask({ host, port: ports.status }, compact),
+    },
+    'election-timer': {
+      description: 'makes the leader change how long nodes wait for a leader, by a millisecond',
+      isInstant: true,
+      target: 'leader',
+      begin: ({ host, ports }) => ask({ host, port: ports.status }, changeElectionTimer),
+    },
+  },
+  plans,
+  client: asyncClient({
+    open: (address) => JsonRpcConnection.open(address),
+    attempt: (connection, operation, _, { config }) => attempt(connection, operation, config),
+    close: (connection) => connection.close(),
+  }),
+});
+
+/** `applied` is null if the status does not have it. */
+async function readCluster(control: JsonRpcConnection): Promise<{ role: string; term: number; applied: number | null; failed?: true }> {
+  const text = String(await control.ask('cluster/status', [database]));
+  const applied = Number(/^Log: \[\d+, (\d+)\]/m.exec(text)?.[1]) - 1 - Number(/^Entries not yet applied: (\d+)/m.exec(text)?.[1]);
+  return {
+    role: /^Role: (\w+)/m.exec(text)?.[1] ?? '',
+    term: Number(/^Term: (\d+)/m.exec(text)?.[1] ?? 0),
+    applied: applied >= 0 ? applied : null,
+    ...(/^Status: failed/m.test(text) && { failed: true }),
+  };
+}
+
+/** A node refuses if it has applied nothing since its last snapshot, has not joined yet, or has failed. */
+function compact(connection: JsonRpcConnection): Promise<Json> {
+  return connection.ask('ovsdb-server/compact', []).catch(refusedIf(/not storing a duplicate snapshot|cannot store a snapshot/));
+}
+
+/** Gives an error with such a message the status 409, which says that the node cannot do this now. */
+function refusedIf(message: RegExp): (error: Error) => never {
+  return (error) => {
+    throw message.test(error.message) ? Object.assign(error, { status: 409 }) : error;
+  };
+}
+
+async function changeElectionTimer(connection: JsonRpcConnection): Promise<Json> {
+  const status = String(await connection.ask('cluster/status', [database]));
+  const present = Number(/^Election timer: (\d+)/m.exec(status)?.[1]);
+  return connection
+    .ask('cluster/change-election-timer', [database, `${present + (present % 2 === 0 ? 1 : -1)}`])
+    .catch(refusedIf(/must be changed through leader|change pending/));
+}
+
+const relay = fileURLToPath(packageUrl('dist/nodes/adapters/ovsdb/relay-main.js'));
+const databaseName = 'store.db';
+const controlSocket = 'control.sock';
+
+function socketOf(node: NodeId): string {
+  return `${node}.sock`;
+}
+
+function addressOf(address: string): Address {
+  const [host = '', port] = address.split(':');
+  return { host, port: Number(port) };
+}
+
+/** The first node creates the cluster; the others join it when they start for the first time. */
+function databaseFile({ node, addresses, dataFolder, config }: Configured<NodeLaunch, OvsdbConfig>): string {
+  const file = join(dataFolder, databaseName);
+  if (existsSync(file)) return file;
+  const [first, ...others] = Object.keys(addresses).map((name) => `unix:${socketOf(name)}`);
+  const own = `unix:${socketOf(node)}`;
+  const { binary, electionMs } = config;
+  const tool = binary.replace(/[^/]*$/, 'ovsdb-tool');
+  if (own === first) {
+    const description = join(dataFolder, 'schema.json');
+    writeFileSync(description, JSON.stringify(schema));
+    execFileSync(tool, [`--election-timer=${electionMs}`, 'create-cluster', file, description, own]);
+  } else {
+    const remotes = [first ?? '', ...others.filter((other) => other !== own)];
+    execFileSync(tool, ['join-cluster', file, database, own, ...remotes]);
+  }
+  return file;
+}
+
+/** A node answers nothing while a write waits for the others. */
+const BUSY_MS = 100;
+
+async function readAll(connection: JsonRpcConnection): Promise<JsonObject> {
+  const [read] = (await transact(connection, [select([])])) ?? [];
+  return Object.fromEntries(
+    rowsIn(read)
+      .map(({ key, value }): [string, Json] => [key, value])
+      .sort(),
+  );
+}
+
+/** Opens a connection for a single question. */
+async function ask<Answer>(address: Address, question: (connection: JsonRpcConnection) => Promise<Answer>): Promise<Answer> {
+  const connection = await JsonRpcConnection.open(address);
+  try {
+    return await question(connection);
+  } finally {
+    connection.close();
+  }
+}
+
+async function attempt(connection: JsonRpcConnection, operation: Operation, config: OvsdbConfig): Promise<AttemptResult> {
+  const { key = '', readOnly } = operation;
+  if (config.leaderOnly && (await readServer(connection))['leader'] !== true) return error('not-leader');
+  const where = [['key', '==', key]];
+  return attemptOnKey(operation, {
+    async read() {
+      const [read] = (await transact(connection, [select(where), ...(readOnly && config.leaderReads ? [] : change)])) ?? [];
+      return { value: rowsIn(read)[0]?.value ?? null };
+    },
+    async writeIf(value, found) {
+      const rows = found.value === null ? [] : [{ value: JSON.stringify(found.value) }];
+      const unchanged = { op: 'wait', timeout: 0, table, where, columns: ['value'], until: '==', rows };
+      return (await transact(connection, [unchanged, ...replace(key, value)])) !== undefined;
+    },
+    write: (value) => transact(connection, replace(key, value)),
+  });
+}
+
+/** Carries out a transaction. Resolves to the result of each step, or to undefined if a `wait` found other values, so that nothing was done. */
+async function transact(
+  connection: JsonRpcConnection,
+  steps: readonly JsonObject[],
+  name = database,
+): Promise<readonly Json[] | undefined> {
+  const results = await connection.ask('transact', [name, ...steps]);
+  if (!Array.isArray(results)) throw new Error(`expected the results of a transaction, got ${JSON.stringify(results)}`);
+  const failed = results.find((result) => isJsonObject(result) && 'error' in result);
+  if (!isJsonObject(failed)) return results;
+  if (failed['error'] === 'timed out') return undefined;
+  throw new Error(`${failed['error']}: ${failed['details']}`);
+}
+
+function select(where: readonly Json[]): JsonObject {
+  return { op: 'select', table, where, columns: ['key', 'value'] };
+}
+
+function replace(key: string, value: Json): JsonObject[] {
+  const insert = { op: 'insert', table, row: { key, value: JSON.stringify(value) } };
+  return [{ op: 'delete', table, where: [['key', '==', key]] }, ...(value === null ? [] : [insert])];
+}
+
+/**
+ * A node answers a transaction that changes nothing from its own copy, which may be old. So reads replace this row, which nobody needs:
+ * what writes is ordered by the leader.
+ */
+const change = replace('', 0);
+
+function rowsIn(result: Json | undefined): { readonly key: string; readonly value: Json }[] {
+  const rows = isJsonObject(result) && Array.isArray(result['rows']) ? result['rows'] : [];
+  return rows.filter(isJsonObject).map(({ key, value }) => ({ key: String(key), value: JSON.parse(String(value)) as Json }));
+}
+
+/** What a node says about its own part in the cluster: whether it leads, and whether it is connected to a majority. */
+async function readServer(connection: JsonRpcConnection): Promise<JsonObject> {
+  const step = { op: 'select', table: 'Database', where: [['name', '==', database]], columns: ['leader', 'connected'] };
+  const [read] = (await transact(connection, [step], '_Server')) ?? [];
+  const [row] = isJsonObject(read) && Array.isArray(read['rows']) ? read['rows'] : [];
+  return isJsonObject(row) ? row : {};
+}
+
+/** A connection that speaks JSON-RPC as OVSDB does (RFC 7047, section 4): objects that follow each other without a separator. */
+export class JsonRpcConnection {
+  readonly #socket: Socket;
+  readonly #objects = new ObjectSplitter();
+  readonly #waiting = new Map<number, { resolve(result: Json): void; reject(error: Error): void }>();
+  #requests = 0;
+
+  private constructor(socket: Socket) {
+    this.#socket = socket;
+    socket.on('data', (text: string) => {
+      for (const object of this.#objects.add(text)) this.#receive(JSON.parse(object) as JsonObject);
+    });
+    socket.on('close', () => {
+      for (const { reject } of this.#waiting.values()) reject(new Error('the connection was closed before the answer'));
+      this.#waiting.clear();
+    });
+  }
+
+  static open({ host, port }: Address): Promise<JsonRpcConnection> {
+    return new Promise((resolve, reject) => {
+      const socket = connect(port, host).setNoDelay().setEncoding('utf8');
+      // Once the connection is open, `close` follows every error, and tells those who wait.
+      socket.on('error', reject);
+      socket.once('connect', () => resolve(new JsonRpcConnection(socket)));
+    });
+  }
+
+  /** Resolves to the result. Rejects if the server reports an error, or if the connection is closed before the answer. */
+  ask(method: string, params: readonly Json[]): Promise<Json> {
+    if (this.#socket.destroyed) return Promise.reject(new Error('the connection is closed'));
+    this.#requests += 1;
+    const id = this.#requests;
+    return new Promise((resolve, reject) => {
+      this.#waiting.set(id, { resolve, reject });
+      this.#socket.write(JSON.stringify({ method, params, id }));
+    });
+  }
+
+  close(): void {
+    this.#socket.destroy();
+  }
+
+  #receive({ method, params = [], id = null, result = null, error = null }: JsonObject): void {
+    // The server asks now and then whether its client is still there.
+    if (method === 'echo') return void this.#socket.write(JSON.stringify({ id, result: params, error: null }));
+    const waiting = this.#waiting.get(Number(id));
+    this.#waiting.delete(Number(id));
+    if (error === null) waiting?.resolve(result);
+    else waiting?.reject(new Error(isJsonObject(error) ? JSON.stringify(error) : String(error)));
+  }
+}
+
+/** Finds the ends of JSON objects in a stream of text. */
+export class ObjectSplitter {
+  #object = '';
+  #depth = 0;
+  #isInString = false;
+  #isEscaped = false;
+
+  /** Adds text to the stream, and returns the objects that are complete now. */
+  add(text: string): string[] {
+    const complete: string[] = [];
+    for (const character of text) {
+      this.#object += character;
+      if (this.#isEscaped) this.#isEscaped = false;
+      else if (character === '\\') this.#isEscaped = true;
+      else if (character === '"') this.#isInString = !this.#isInString;
+      else if (!this.#isInString && character === '{') this.#depth += 1;
+      else if (!this.#isInString && character === '}') {
+        this.#depth -= 1;
+        if (this.#depth > 0) continue;
+        complete.push(this.#object);
+        this.#object = '';
+      }
+    }
+    return complete;
+  }
+}

@@ -1,0 +1,73 @@
+/**
+ * Replaces the primary as a careful operator would. With synchronous replication this must lose no acknowledged commit: each one is on at
+ * least one standby, the old primary is fenced first, and the standby with the most WAL is promoted.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import type { ControlledCluster, Json, JsonObject, NodeId, ServiceFault } from '../../../src/core/index.ts';
+import { ask } from './client.ts';
+import { primaryOf, RETRY_MS } from './server.ts';
+
+export const failover: ServiceFault = {
+  description: 'partitions and then kills the primary, promotes the standby with the most WAL, and rebuilds the old primary as a standby',
+  target: 'leader',
+  isolates: true,
+  minNodes: 2,
+  begin: { control: failOverAlone },
+};
+
+async function failOverAlone(cluster: ControlledCluster): Promise<Json> {
+  const { state, targets } = cluster;
+  if (state['isFailingOver'] === true) throw refusal('another failover is in progress');
+  if (!targets.includes(primaryOf(cluster))) throw refusal(`the primary is ${primaryOf(cluster)}, not ${targets.join(' or ')}`);
+  if (cluster.nodes.length === 1) throw refusal('there is no standby');
+  state['isFailingOver'] = true;
+  try {
+    return await failOver(cluster, primaryOf(cluster));
+  } finally {
+    state['isFailingOver'] = false;
+  }
+}
+
+async function failOver(cluster: ControlledCluster, old: NodeId): Promise<Json> {
+  const standbys = cluster.nodes.filter((node) => node !== old);
+  // A standby that is being rebuilt still needs the primary.
+  for (const standby of standbys) await cluster.whenUp(standby);
+  cluster.isolate(old);
+  await delay(Number(cluster.config['failoverDelayMs']), undefined, { signal: cluster.signal });
+  await cluster.kill(old);
+  // WAL that arrived after the choice would take a standby past the point where the new timeline forks.
+  cluster.resetConnections(old);
+  cluster.heal(old);
+
+  const positions: Record<NodeId, number> = {};
+  for (const standby of standbys) positions[standby] = Number((await askUntil(cluster, standby, position, 'settled'))['lsn']);
+  const promoted = standbys.reduce((best, node) => ((positions[node] ?? 0) > (positions[best] ?? 0) ? node : best));
+  cluster.state['primary'] = promoted;
+  await askUntil(cluster, promoted, promotion, 'promoted');
+  await cluster.rebuild(old);
+  return { promoted, positions };
+}
+
+/** A standby that has just restarted knows how much WAL it has only once it has replayed all of it, and waits for more. */
+const position = `
+  select (greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn()) - '0/0')::float8 as lsn,
+    not exists (select from pg_stat_wal_receiver) and exists (
+      select from pg_stat_activity where backend_type = 'startup' and wait_event in ('RecoveryWalStream', 'RecoveryRetrieveRetryInterval')
+    ) as settled`;
+
+const promotion = 'select case when pg_is_in_recovery() then pg_promote(true, 1) else true end as promoted';
+
+/** Repeats a statement until this column of its result is true. Other faults may kill or pause the node meanwhile. */
+async function askUntil(cluster: ControlledCluster, node: NodeId, statement: string, column: string): Promise<JsonObject> {
+  const { host, signal } = cluster;
+  for (;;) {
+    await cluster.whenUp(node);
+    const row = await ask({ host, port: cluster.ports(node).client }, statement, signal).catch(() => undefined);
+    if (row?.[column] === true) return row;
+    await delay(RETRY_MS, undefined, { signal });
+  }
+}
+
+function refusal(reason: string): Error {
+  return Object.assign(new Error(reason), { status: 409 });
+}

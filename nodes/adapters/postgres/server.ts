@@ -1,0 +1,129 @@
+/** How a PostgreSQL server gets its data directory and starts. */
+import { existsSync, readdirSync, realpathSync, rmSync, statSync } from 'node:fs';
+import { delimiter, dirname, join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { FaultlineError, type LaunchCommand, type NodeId, type NodeLaunch, type RunningCluster } from '../../../src/core/index.ts';
+import type { Configured } from '../../../src/system/index.ts';
+
+export interface PostgresConfig {
+  /** The program `postgres`. `initdb` and `pg_basebackup` must be in the same folder. */
+  readonly binary: string;
+  /** `on`: a commit waits for the disks of the primary and of one standby. `local`: only for the primary's. `off`: for none. */
+  readonly synchronousCommit: 'on' | 'remote_apply' | 'remote_write' | 'local' | 'off';
+  /** Every other connection commits with `synchronous_commit=local`, as applications do for less important writes. */
+  readonly mixedCommits: boolean;
+  readonly fsync: boolean;
+  /** Standbys then answer reads, which may be stale. */
+  readonly readsFromStandbys: boolean;
+  /** How long a failover leaves the primary partitioned before it kills it. */
+  readonly failoverDelayMs: number;
+}
+
+export const defaultConfig: PostgresConfig = {
+  binary: 'postgres',
+  synchronousCommit: 'on',
+  mixedCommits: false,
+  fsync: true,
+  readsFromStandbys: false,
+  failoverDelayMs: 500,
+};
+
+type Launch = Configured<NodeLaunch, PostgresConfig>;
+
+export const RETRY_MS = 100;
+export const superuser = 'postgres';
+/** Messages are in English, whatever locales the machine has. */
+const env = { LC_ALL: 'C' };
+
+/** The node that is the primary, or that a failover has chosen to become it. */
+export function primaryOf({ state, nodes }: RunningCluster): NodeId {
+  return String(state['primary'] ?? nodes[0]);
+}
+
+/** The first primary creates the database. Every other node copies it from the primary, and so does a primary that was replaced. */
+export async function setUp({ node, peers, dataFolder, config }: Launch, cluster: RunningCluster): Promise<void> {
+  const run = (tool: string, args: readonly string[]): Promise<string> =>
+    cluster.run(node, { file: programOf(config, tool), args: ['--pgdata', directoryIn(dataFolder), '--no-sync', ...args], env });
+  if (node === primaryOf(cluster)) {
+    await run('initdb', ['--username', superuser, '--auth', 'trust', '--no-locale', '--encoding', 'UTF8', '--wal-segsize', '1']);
+    return;
+  }
+  for (;;) {
+    const primary = primaryOf(cluster);
+    await cluster.whenUp(primary);
+    try {
+      const source = connectionString(node, [peers[primary] ?? '']);
+      await run('pg_basebackup', ['--dbname', source, '--checkpoint', 'fast', '--write-recovery-conf', '--no-manifest']);
+      return;
+    } catch (error) {
+      // Faults may interrupt the copy. Before the first failover there are none, so the error would only repeat.
+      if (cluster.state['primary'] === undefined) throw error;
+      await delay(RETRY_MS, undefined, { signal: cluster.signal });
+    }
+  }
+}
+
+export function launch({ node, peers, ports, dataFolder, config, args }: Launch): LaunchCommand {
+  const { synchronousCommit, fsync } = config;
+  const others = Object.keys(peers);
+  // A crash can leave an empty lock file. PostgreSQL then refuses to start until an operator removes it.
+  const lockFile = join(directoryIn(dataFolder), 'postmaster.pid');
+  if (statSync(lockFile, { throwIfNoEntry: false })?.size === 0) rmSync(lockFile);
+  const settings = {
+    port: ports.client,
+    listen_addresses: '127.0.0.1',
+    unix_socket_directories: '',
+    // The backend of a client that gave up stays until its commit has reached a standby.
+    max_connections: 300,
+    // The default of a second is as long as clients wait for an answer.
+    deadlock_timeout: '20ms',
+    shared_buffers: '16MB',
+    dynamic_shared_memory_type: 'mmap',
+    // Otherwise the server would hide the crash of a backend.
+    restart_after_crash: 'off',
+    fsync: fsync ? 'on' : 'off',
+    synchronous_commit: synchronousCommit,
+    synchronous_standby_names: others.length === 0 ? '' : `ANY 1 (${others.map((other) => `"${other}"`).join(', ')})`,
+    // A standby streams from whichever other node is the primary. A primary ignores this setting.
+    primary_conninfo: others.length === 0 ? '' : connectionString(node, Object.values(peers)),
+    wal_keep_size: '256MB',
+    wal_retrieve_retry_interval: `${RETRY_MS}ms`,
+  };
+  return {
+    file: programOf(config, 'postgres'),
+    args: ['-D', directoryIn(dataFolder), ...Object.entries(settings).flatMap(([name, value]) => ['-c', `${name}=${value}`]), ...args],
+    env,
+    listens: { client: ports.client, peer: ports.client },
+  };
+}
+
+function directoryIn(dataFolder: string): string {
+  return join(dataFolder, 'postgres');
+}
+
+function connectionString(node: NodeId, addresses: readonly string[]): string {
+  const [hosts, ports] = [0, 1].map((part) => addresses.map((address) => address.split(':')[part]).join(','));
+  return `host=${hosts} port=${ports} user=${superuser} application_name=${node} target_session_attrs=primary sslmode=disable gssencmode=disable`;
+}
+
+/** The path of `postgres`, or of a tool beside it. Debian and Red Hat keep them outside PATH, in a folder for each major version. */
+export function programOf({ binary }: PostgresConfig, tool: string): string {
+  const folders = [
+    ...(process.env['PATH'] ?? '').split(delimiter),
+    ...versionFolders('/usr/lib/postgresql', ''),
+    ...versionFolders('/usr', 'pgsql-'),
+  ];
+  const found = (binary.includes('/') ? [binary] : folders.map((folder) => join(folder, binary))).find(existsSync);
+  if (found === undefined)
+    throw new FaultlineError(
+      'node-not-spawned',
+      `Expected the program "${binary}", but it is not installed. On Debian: apt-get install postgresql. Or give its path with --binary.`,
+    );
+  return tool === 'postgres' ? found : join(dirname(realpathSync(found)), tool);
+}
+
+/** The newest version comes first. */
+function versionFolders(parent: string, prefix: string): string[] {
+  const names = existsSync(parent) ? readdirSync(parent).filter((name) => name.startsWith(prefix)) : [];
+  return names.sort((a, b) => b.localeCompare(a, 'en', { numeric: true })).map((name) => join(parent, name, 'bin'));
+}

@@ -1,0 +1,56 @@
+import { badInput, isJsonObject, type Json, type System } from '../../../src/core/index.ts';
+import { defineSystem, sameStatus } from '../../../src/system/index.ts';
+import { ask, database, schema } from './client.ts';
+import { driver, url } from './driver.ts';
+import { failover } from './failover.ts';
+import { plans } from './plans.ts';
+import { defaultConfig, launch, primaryOf, programOf, setUp } from './server.ts';
+
+const status = `
+  select pg_is_in_recovery() as standby,
+    case when not pg_is_in_recovery() then ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int end as timeline,
+    (select md5(coalesce(string_agg(key || '=' || value, ',' order by key), ''))
+      from (select key, value from kv union all select k, v from faultline) as rows) as data`;
+
+/**
+ * An unmodified PostgreSQL (14 or newer). The first node begins as the primary, and the others are its streaming standbys. PostgreSQL never
+ * replaces a primary by itself: the fault `failover` does what an operator would.
+ */
+export const postgres: System = defineSystem({
+  name: 'postgres',
+  description: 'PostgreSQL, alone or with synchronous streaming standbys: the unmodified program `postgres` of your distribution.',
+  logPatterns: [/\b(?:PANIC|TRAP): /, /was terminated by signal (?:4|6|7|8|11):/],
+  config: { ...defaultConfig, ...database.config },
+  consistency(settings) {
+    const level = database.consistency(settings);
+    if (level !== 'serializable' || !settings.readsFromStandbys) return level;
+    throw badInput('bad-config', 'isolation: expected at most repeatable-read with readsFromStandbys, since standbys refuse serializable');
+  },
+  version: (settings) => ({ file: programOf(settings, 'postgres'), args: ['--version'] }),
+  // PostgreSQL refuses to run as root. Not every installation has a user `postgres`.
+  user: 'nobody',
+  // SIGTERM would wait until all clients have left.
+  stopSignal: 'SIGINT',
+  setUp,
+  launch,
+  ready: async ({ host, ports, signal }) => ask({ host, port: ports.client }, 'select 1', signal),
+  async bootstrap(cluster) {
+    const address = { host: cluster.host, port: cluster.ports(primaryOf(cluster)).client };
+    for (const statement of schema) await ask(address, statement, cluster.signal);
+  },
+  status: ({ host, ports, signal }): Promise<Json> => ask({ host, port: ports.client }, status, signal),
+  converged: sameStatus('data'),
+  epochName: 'timeline',
+  readStatus(body) {
+    if (!isJsonObject(body)) return undefined;
+    return body['standby'] === true ? { role: 'standby', leads: false } : { role: 'primary', leads: true, epoch: Number(body['timeline']) };
+  },
+  operations: ['read', 'write', 'cas', 'get', 'put', 'append', 'delete', 'add', 'remove', 'txn', 'transfer'],
+  otherWorkloads: ['kv', 'set'],
+  faults: { failover },
+  defaultFaults: ['partition-isolate', 'kill', 'pause', 'failover', 'power-cut'],
+  plans,
+  client: database.client,
+  url,
+  driver,
+});

@@ -1,0 +1,47 @@
+/** The operations of `register`, `kv` and `set` as reads and versioned writes of znodes. Values are stored as JSON. */
+import { badInput, type Json, type System } from '../../../src/core/index.ts';
+import { type AttemptResult, error, keyValueClient } from '../../../src/system/index.ts';
+import { ANY_VERSION, Session } from './session.ts';
+
+/**
+ * A server answers reads from its own copy, which may be stale. The setting `beforeReads` chooses what a client does about that. ZooKeeper
+ * promises a linearizable read only after a write: a leader answers `sync` without asking a quorum whether it still leads.
+ */
+const barriers: Readonly<Record<string, (session: Session) => Promise<unknown>>> = {
+  write: (session) => session.set('/', '', ANY_VERSION),
+  sync: (session) => session.sync('/'),
+  nothing: async () => {},
+};
+
+export const client: System['client'] = keyValueClient<Session, { value: Json; version?: number }>(({ config: { beforeReads } }) => {
+  const barrier = Object.hasOwn(barriers, String(beforeReads)) ? barriers[String(beforeReads)] : undefined;
+  if (barrier === undefined)
+    throw badInput('bad-config', `beforeReads: expected one of ${Object.keys(barriers).join(', ')}, got ${JSON.stringify(beforeReads)}`);
+  return {
+    open: (address) => Session.open(address),
+    read: (session, key) =>
+      barrier(session)
+        .then(() => session.get(pathOf(key)))
+        .then(
+          (znode) => (znode === undefined ? { value: null } : { value: JSON.parse(znode.data), version: znode.version }),
+          ifReset('refused'),
+        ),
+    writeIf(session, key, value, { version }) {
+      const [path, data] = [pathOf(key), JSON.stringify(value)];
+      return (version === undefined ? session.create(path, data) : session.set(path, data, version)).catch(ifReset('reset'));
+    },
+    close: (session) => session.close(),
+  };
+});
+
+function pathOf(key: string): string {
+  return `/key-${encodeURIComponent(key)}`;
+}
+
+/** A server closes all connections when it loses its quorum. */
+function ifReset(meaning: 'refused' | 'reset'): (cause: unknown) => AttemptResult {
+  return (cause) => {
+    if (Object(cause).code === 'ECONNRESET') return error(meaning);
+    throw cause;
+  };
+}
