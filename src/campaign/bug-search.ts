@@ -5,9 +5,9 @@ import { plural, quote } from '../report/index.ts';
 import { type Expansion, type JobLimit, resolvePlan, subjectsOf } from '../run/index.ts';
 import { openRun, removeRuns, runFiles } from '../store/index.ts';
 import type { SuiteEntry } from '../suite/index.ts';
-import { type PlannedRun, type RunControl, runCampaign } from './campaign.ts';
 import { drawLocalPlan, drawPlan } from './explore/index.ts';
 import { median } from './gate/index.ts';
+import { type PlannedRun, type RunControl, runCampaign } from './run-campaign.ts';
 import { earliestFinding, type FoundBug, movePlan, type SearchOptions, type SearchResult, searchSeeds, type Trial } from './sim/index.ts';
 
 interface ProcessSearchOptions extends SearchOptions {

@@ -1,7 +1,6 @@
 /** Many runs: draws their plans (`explore`), runs seeds (`sim`), shrinks failures, searches for planted bugs, gates and merges the results. */
 
 export { findSlowerBugs, searchOnProcesses, summarizeTrials } from './bug-search.ts';
-export { type CampaignObserver, type PlannedRun, type RunControl, type RunPosition, runCampaign } from './campaign.ts';
 export {
   type CampaignKeeper,
   closeCampaign,
@@ -24,6 +23,7 @@ export {
   writeBaseline,
 } from './gate/index.ts';
 export { mergeCampaigns } from './merge.ts';
+export { type CampaignObserver, type PlannedRun, type RunControl, type RunPosition, runCampaign } from './run-campaign.ts';
 export { describeSize, type FailureRate, type ShrinkProgress, type ShrunkRun, shrinkRun } from './shrink/index.ts';
 export {
   type LeftBehind,

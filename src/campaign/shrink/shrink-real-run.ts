@@ -14,7 +14,7 @@ import {
 import { quote } from '../../report/index.ts';
 import { buildId, builtInSystems, type Expansion, requireEnvironment, resolvePlan } from '../../run/index.ts';
 import { openRun, pointLatest, removeRuns } from '../../store/index.ts';
-import { type RunControl, runCampaign } from '../campaign.ts';
+import { type RunControl, runCampaign } from '../run-campaign.ts';
 import { classOfRun, describeClass, type FailureClass, findingsOf } from './failure-class.ts';
 import { type Candidate, type FailedRun, RepeatedSearch } from './repeated-search.ts';
 import { describeShrink, describeSteps, type PlanSize, sizeOf } from './search.ts';

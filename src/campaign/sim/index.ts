@@ -3,6 +3,7 @@
  * moves plans between the simulation and real processes.
  */
 export { type LeftBehind, movePlan, type RecordedRun, type Replay, replayRun } from './replay.ts';
-export { CampaignTally, earliestFinding } from './seed-runner.ts';
+export { earliestFinding } from './seed-runner.ts';
 export { type FoundBug, type SearchOptions, type SearchResult, searchSeeds, type Trial } from './seed-search.ts';
 export { runSimCampaign, type SimCampaign, type SimObserver } from './sim-campaign.ts';
+export { CampaignTally } from './tally.ts';

@@ -5,14 +5,12 @@ import {
   type FaultReport,
   type HistoryEvent,
   monotonicStartOf,
-  type Outcome,
   type RunSummary,
   type RunVerdict,
   type Systems,
-  worstOutcome,
 } from '../../core/index.ts';
 import { leadingFinding } from '../../findings/index.ts';
-import { explainFailure, FaultCounts, type FaultTally, type VacuousSeed } from '../../report/index.ts';
+import { explainFailure } from '../../report/index.ts';
 import type { Expansion } from '../../run/index.ts';
 import { builtInSystems, openCheckers, simulateRun, summarize } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
@@ -256,122 +254,4 @@ function notDeterministic(run: RunSummary, verdict: RunVerdict): FaultlineError 
 
 function show({ outcome, digest }: RunSummary): string {
   return `${outcome} with digest ${digest?.slice(0, 16) ?? 'none'}`;
-}
-
-/** If more than this share of the seeds is vacuous, the campaign is inconclusive. */
-const VACUOUS_SHARE_MAX = 0.05;
-/** In a campaign of this many seeds, each kind of fault planned in `KIND_PLANNED_SEEDS_MIN` seeds or more must have been in force once. */
-export const KIND_CAMPAIGN_SEEDS_MIN = 200;
-export const KIND_PLANNED_SEEDS_MIN = 20;
-/** At most this many seeds of each kind of problem are listed. */
-const LISTED_MAX = 5;
-
-interface TallyResult {
-  readonly outcome: Outcome;
-  /** Why the campaign is not a pass, apart from violations, as sentences. */
-  readonly reasons: readonly string[];
-}
-
-/**
- * Decides the outcome of a campaign, from its seeds in order. Vacuous seeds count only if more than 5 % are vacuous. If a kind of fault was
- * planned often and never took effect, the campaign proves nothing about it. Keeps counts, not runs.
- */
-export class CampaignTally {
-  readonly #faults = new FaultCounts();
-  readonly #vacuous: VacuousSeed[] = [];
-  readonly #inconclusive: string[] = [];
-  readonly #broken: string[] = [];
-  readonly #worst: Outcome[] = [];
-  seedCount = 0;
-  violationCount = 0;
-  vacuousCount = 0;
-  brokenCount = 0;
-  inconclusiveCount = 0;
-  firstBroken: { readonly code: string; readonly message: string } | undefined;
-
-  add({ run, vacuous, failure }: Pick<SeedResult, 'run' | 'vacuous' | 'failure'>): void {
-    this.seedCount += 1;
-    this.#faults.add(run.faults);
-    if (vacuous) {
-      this.vacuousCount += 1;
-      this.#vacuous.push(...atMost(LISTED_MAX - this.#vacuous.length, { seed: run.seed, reason: whyVacuous(run) }));
-      return;
-    }
-    this.#worst.splice(0, this.#worst.length, worstOutcome([...this.#worst, run.outcome]));
-    switch (run.outcome) {
-      case 'pass':
-        return;
-      case 'violation':
-        this.violationCount += 1;
-        return;
-      case 'inconclusive':
-        this.inconclusiveCount += 1;
-        this.#inconclusive.push(...atMost(LISTED_MAX - this.#inconclusive.length, `seed ${run.seed}: ${whyInconclusive(run)}`));
-        return;
-      case 'broken':
-        this.brokenCount += 1;
-        this.firstBroken ??= failure ?? { code: 'harness-failed', message: 'the harness failed' };
-        this.#broken.push(...atMost(LISTED_MAX - this.#broken.length, `seed ${run.seed}: ${failure?.message ?? 'the harness failed'}`));
-        return;
-      default:
-        return run.outcome satisfies never;
-    }
-  }
-
-  /** Sorted by the name of the kind. */
-  faults(): readonly FaultTally[] {
-    return this.#faults.list();
-  }
-
-  /** The first few vacuous seeds. */
-  get vacuous(): readonly VacuousSeed[] {
-    return this.#vacuous;
-  }
-
-  /** `leftOut`: the number of seeds that were not run because of an interrupt. */
-  result(leftOut: number): TallyResult {
-    const reasons: string[] = [];
-    const share = this.seedCount === 0 ? 0 : this.vacuousCount / this.seedCount;
-    if (share > VACUOUS_SHARE_MAX)
-      reasons.push(
-        `${this.vacuousCount} of ${this.seedCount} seeds are vacuous (${percent(share)}): at most ${percent(VACUOUS_SHARE_MAX)} may be`,
-      );
-    for (const kind of this.#neverInForce())
-      reasons.push(`no ${kind.kind} fault ever took effect, though ${kind.seeds} seeds planned one: the campaign proves nothing about it`);
-    if (leftOut > 0) reasons.push(`it was interrupted: ${leftOut} seeds were not run`);
-    const campaign: readonly Outcome[] = reasons.length > 0 ? ['inconclusive'] : [];
-    reasons.push(...withRest(this.#inconclusive, this.inconclusiveCount, 'inconclusive'));
-    reasons.push(...withRest(this.#broken, this.brokenCount, 'broken'));
-    return { outcome: worstOutcome([...this.#worst, ...campaign]), reasons };
-  }
-
-  #neverInForce(): readonly FaultTally[] {
-    if (this.seedCount < KIND_CAMPAIGN_SEEDS_MIN) return [];
-    return this.faults().filter(({ seeds, inForce }) => seeds >= KIND_PLANNED_SEEDS_MIN && inForce === 0);
-  }
-}
-
-function whyInconclusive({ checkers, note }: RunSummary): string {
-  const unknown = Object.entries(checkers).filter(([, { verdict }]) => verdict === 'unknown');
-  const [name, result] = unknown.find(([checker]) => checker !== 'vacuity') ?? unknown[0] ?? [];
-  return name === undefined ? (note ?? 'it gave no reason') : `${name}: ${result?.reason ?? 'it gave no reason'}`;
-}
-
-/** The shortest of several reasons. */
-function whyVacuous({ checkers }: RunSummary): string {
-  const reasons = (checkers['vacuity']?.reason ?? 'it gave no reason').replace(/^the run proves nothing: /, '').split('; ');
-  return reasons.reduce((shortest, reason) => (reason.length < shortest.length ? reason : shortest));
-}
-
-/** The listed seeds, and how many more there are of that kind. */
-function withRest(lines: readonly string[], count: number, what: string): string[] {
-  return count <= lines.length ? [...lines] : [...lines, `and ${count - lines.length} more seeds are ${what}`];
-}
-
-function atMost<T>(room: number, item: T): T[] {
-  return room > 0 ? [item] : [];
-}
-
-function percent(share: number): string {
-  return `${(share * 100).toFixed(1)} %`;
 }

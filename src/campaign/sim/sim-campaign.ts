@@ -20,7 +20,8 @@ import {
 import type { Campaign as CampaignResult } from '../campaign-record.ts';
 import { checkCampaign, Gate } from '../gate/index.ts';
 import { openWorkerPool, type Pool, type PoolOptions } from './pool.ts';
-import { CampaignTally, keepRun, type SeedFinding, type SeedResult, SeedRunner, type SimJob, type SimSubject } from './seed-runner.ts';
+import { keepRun, type SeedFinding, type SeedResult, SeedRunner, type SimJob, type SimSubject } from './seed-runner.ts';
+import { CampaignTally } from './tally.ts';
 
 /** At most this many failing runs keep a folder. For the others, only the command that repeats them is shown. */
 const KEPT_RUNS_MAX = 25;

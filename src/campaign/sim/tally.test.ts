@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { SeedResult } from './seed-runner.ts';
-import { CampaignTally, KIND_CAMPAIGN_SEEDS_MIN, KIND_PLANNED_SEEDS_MIN } from './seed-runner.ts';
+import { CampaignTally, KIND_CAMPAIGN_SEEDS_MIN, KIND_PLANNED_SEEDS_MIN } from './tally.ts';
 import { faultOf, seedOf } from './test-seeds.ts';
 
 function tallyOf(results: readonly SeedResult[]): CampaignTally {
