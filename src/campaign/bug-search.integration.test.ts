@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { BugTable } from '../core/index.ts';
 import { builtInSystems } from '../run/plan/systems.ts';
 import { findSlowerBugs } from './bug-search.ts';
-import type { Pool, PoolOptions } from './sim/pool.ts';
+import type { Pool } from './sim/pool.ts';
 import { searchSeeds, type Trial } from './sim/seed-search.ts';
 import { openBackwardsPool, seedOf, smallEntry } from './sim/test-seeds.ts';
 
@@ -28,12 +28,9 @@ it('with repetitions, a search goes on until a plan shows the bug with nearly ev
   const earliest = { checker: 'liveness', rule: 'stuck', unnoticed: true };
   /** By seed: how often the bug was seen again. */
   const again = [0, 3, 7, 5, 9, 10];
-  const openPool = ({ take, ended }: PoolOptions): Pool => ({
-    async run() {
-      for (let [job] = take(1); job !== undefined; [job] = take(1))
-        ended({ ...seedOf(job.seed, 'violation', { earliest, again: again[job.seed] ?? 0 }), position: job.position });
-    },
-    ...{ wake: () => {}, limit: () => {}, close: async () => {} },
+  const openPool = (): Pool => ({
+    run: async ({ seed }) => seedOf(seed, 'violation', { earliest, again: again[seed] ?? 0 }),
+    ...{ limit: () => {}, close: async () => {} },
   });
   const bestOf = async (seedsMax: number): Promise<(number | undefined)[][]> => {
     const trials: Trial[] = [];

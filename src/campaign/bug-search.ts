@@ -7,7 +7,7 @@ import { openRun, removeRuns, runFiles } from '../store/index.ts';
 import type { SuiteEntry } from '../suite/index.ts';
 import { drawLocalPlan, drawPlan } from './explore/index.ts';
 import { median } from './gate/index.ts';
-import { type PlannedRun, type RunControl, runCampaign } from './run-campaign.ts';
+import { type PlannedRun, runCampaign } from './run-campaign.ts';
 import { earliestFinding, type FoundBug, movePlan, type SearchOptions, type SearchResult, searchSeeds, type Trial } from './sim/index.ts';
 
 interface ProcessSearchOptions extends SearchOptions {
@@ -42,9 +42,10 @@ export async function searchOnProcesses(options: ProcessSearchOptions): Promise<
       const startedAt = performance.now();
       const seeds = simulated.flatMap(({ bug: of, found }) => (of === bug ? (found?.seed ?? []) : []));
       const knownSeed = seeds.find((seed) => Math.floor((seed - 1) / simulation.seedsMax) === trial);
-      const timeUp = AbortSignal.timeout(secondsMax * 1000);
+      const timeUp = new AbortController();
+      setTimeout(() => timeUp.abort('the search has ended'), secondsMax * 1000).unref();
       const plans = plansOf(entry, 1 + trial * seedsMax, knownSeed, options);
-      const { runs, found, expansion } = await runUntilFound(plans, AbortSignal.any([signal, timeUp]), options);
+      const { runs, found, expansion } = await runUntilFound(plans, AbortSignal.any([signal, timeUp.signal]), options);
       if (signal.aborted && found === undefined) return { controlSeeds: 0 };
       if (expansion !== undefined) shown.push(expansion);
       const broken = runs.filter(({ outcome }) => outcome === 'broken').length;
@@ -102,23 +103,11 @@ async function runUntilFound(plans: Iterable<Expansion>, signal: AbortSignal, op
   if (next.done === true) return { runs: [] };
   let first: Omit<ProcessResult, 'runs'> = {};
   const foundNothing: string[] = [];
-  const controls = new Map<number, RunControl>();
-  const stop = (): void => {
-    for (const control of controls.values()) control.interrupt('the search has ended');
-  };
-  signal.addEventListener('abort', stop);
   const { summary } = await runCampaign({
-    ...{ runs: [next.value], more, jobs: clusters, root, stopOnViolation: true, keepsLatest: true },
+    ...{ runs: [next.value], more, jobs: clusters, root, signal, stopOnViolation: true, keepsLatest: true },
     observer: {
-      ...{ started: () => {}, found: () => {}, failed: () => {}, interrupted: () => signal.aborted },
-      running({ number }, control) {
-        controls.set(number, control);
-        // The signal may have come while the run was being prepared.
-        if (signal.aborted) stop();
-      },
       starved: (_, { dir }) => void foundNothing.push(...(dir === undefined ? [] : [dir])),
-      ended({ number, plan }, verdict) {
-        controls.delete(number);
+      ended({ plan }, verdict) {
         ran();
         const { dir, seed, reproduce, outcome } = verdict;
         if (dir !== undefined && (outcome === 'pass' || outcome === 'inconclusive')) foundNothing.push(dir);
@@ -128,7 +117,7 @@ async function runUntilFound(plans: Iterable<Expansion>, signal: AbortSignal, op
         if (earliest !== undefined) first = { found: { ...earliest, seed, reproduce }, expansion };
       },
     },
-  }).finally(() => signal.removeEventListener('abort', stop));
+  });
   // Not earlier, because a plan's folder goes with its last run, and a worker may just be adding one.
   removeRuns(root, foundNothing);
   return { runs: summary.runs, ...first };

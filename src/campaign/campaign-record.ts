@@ -12,7 +12,7 @@ import {
   type RunName,
   type RunSummary,
 } from '../core/index.ts';
-import { type CampaignDocument, collectCampaign, plural, renderCampaign } from '../report/index.ts';
+import { type CampaignDocument, collectCampaign, renderCampaign } from '../report/index.ts';
 import { buildId } from '../run/index.ts';
 import {
   campaignPageOf,
@@ -24,6 +24,7 @@ import {
   writeCampaignPage,
 } from '../store/index.ts';
 import type { SuiteEntry } from '../suite/index.ts';
+import { describeLeftRuns } from './campaign.ts';
 
 /** While all runs pass, the record is updated at most this often. */
 const KEPT_EVERY_MS = 1000;
@@ -40,16 +41,6 @@ export interface CampaignIdentity
   readonly planned: readonly RunName[];
   /** With a budget, further runs follow the planned ones. */
   readonly budgetMs?: number;
-}
-
-/** What the runs of a campaign have shown. */
-export interface Campaign {
-  readonly summary: CampaignSummary;
-  /** Planned runs that were not carried out. */
-  readonly left: readonly RunName[];
-  readonly leftBecause?: string;
-  /** Sentences that say why the campaign did not pass, in addition to what its runs report. */
-  readonly reasons: readonly string[];
 }
 
 /** A hash of what is requested, equal for all shards and selections: the entries in full, how they are carried out, and the code. */
@@ -139,21 +130,6 @@ function asPlanned(gated: readonly GatedEntry[], runs: readonly Partial<RunName>
     return { ...entry, planned: { all: count, here: count } };
   });
   return { entries, plannedCount: runs.length };
-}
-
-/** The end of a campaign of `run` or `sim`: closes its record, if it has one, and returns what reporters get. `file`: that of the suite. */
-export function closeCampaign(
-  { suite, startedAt, gated, shard, file }: Pick<CampaignIdentity, 'suite' | 'startedAt' | 'gated' | 'shard'> & { readonly file?: string },
-  keeper: CampaignKeeper | undefined,
-  { summary, left, leftBecause, reasons }: Campaign,
-): CampaignDocument {
-  const whole = { ...summary, ...defined({ shard: shard && `${shard.index}/${shard.count}` }) };
-  return { summary: keeper?.close(whole, left, leftBecause) ?? whole, suite, startedAt, reasons, entries: gated, ...defined({ file }) };
-}
-
-/** The reason why a campaign with planned runs that were not carried out is inconclusive. */
-export function describeLeftRuns(count: number, because = 'it ended early'): string {
-  return `${because}: ${plural(count, 'run')} ${count === 1 ? 'was' : 'were'} not carried out`;
 }
 
 function hashOf(value: unknown): string {

@@ -1,9 +1,10 @@
 /** Many runs: draws their plans (`explore`), runs seeds (`sim`), shrinks failures, searches for planted bugs, gates and merges the results. */
 
 export { findSlowerBugs, searchOnProcesses, summarizeTrials } from './bug-search.ts';
+export { type CampaignResult, campaignOf } from './campaign.ts';
 export {
+  type CampaignIdentity,
   type CampaignKeeper,
-  closeCampaign,
   definitionOf,
   keepCampaignPage,
   openCampaignRecord,
@@ -23,7 +24,8 @@ export {
   writeBaseline,
 } from './gate/index.ts';
 export { mergeCampaigns } from './merge.ts';
-export { type CampaignObserver, type PlannedRun, type RunControl, type RunPosition, runCampaign } from './run-campaign.ts';
+export { type CampaignObserver, type PlannedRun, runCampaign } from './run-campaign.ts';
+export { schedule } from './schedule.ts';
 export { describeSize, type FailureRate, type ShrinkProgress, type ShrunkRun, shrinkRun } from './shrink/index.ts';
 export {
   type LeftBehind,
@@ -31,7 +33,6 @@ export {
   type RecordedRun,
   replayRun,
   runSimCampaign,
-  type SimCampaign,
   type SimObserver,
   searchSeeds,
   type Trial,

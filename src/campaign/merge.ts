@@ -24,7 +24,7 @@ import { describeLimit, groupBy, plural, quote, RunList, type RunsBeyond } from 
 import { summarize } from '../run/index.ts';
 import { runFiles, type StoredCampaign } from '../store/index.ts';
 import { type ChosenCampaigns, keyOf, nameShards, rangesOf } from './choose-campaigns.ts';
-import { type CampaignResult, type CheckedRun, checkCampaign, Gate } from './gate/index.ts';
+import { type CheckedRun, checkCampaign, Gate, type GatedOutcome } from './gate/index.ts';
 import { CampaignTally } from './sim/index.ts';
 
 export interface MergedCampaign {
@@ -139,7 +139,7 @@ function commandsFor(open: readonly OpenShards[]): string[] {
 }
 
 /** A limit that the shards deferred, and that cannot be evaluated here either, makes a pass inconclusive. */
-function withoutDeferred(result: CampaignResult, reasons: string[]): CampaignResult {
+function withoutDeferred(result: GatedOutcome, reasons: string[]): GatedOutcome {
   const deferred = result.gate?.find(({ state }) => state === 'deferred');
   if (deferred === undefined || result.outcome !== 'pass') return result;
   reasons.push(`${describeLimit(deferred)}: not all of its runs are here`);

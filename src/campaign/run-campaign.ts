@@ -1,13 +1,11 @@
+/** The campaign of `run`, and the real runs of `replay`, `shrink` and `bugs run`. */
 import { existsSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import {
-  type CampaignSummary,
   defined,
   FaultlineError,
   type Finding,
-  type GatedEntry,
   type Ms,
-  type Outcome,
   type Plan,
   type RunName,
   type RunSummary,
@@ -32,11 +30,10 @@ import {
   summarize,
 } from '../run/index.ts';
 import { pointLatest } from '../store/index.ts';
-import { type Campaign, describeLeftRuns } from './campaign-record.ts';
-import { checkCampaign, Gate } from './gate/index.ts';
+import { Campaign, type CampaignOptions, type CampaignResult } from './campaign.ts';
 import { runInWorker } from './worker.ts';
 
-export interface CampaignOptions {
+interface RunCampaignOptions extends CampaignOptions {
   readonly runs: readonly PlannedRun[];
   /** Further runs, which follow `runs`. */
   readonly more?: Iterator<PlannedRun, void>;
@@ -51,8 +48,6 @@ export interface CampaignOptions {
   readonly stopOnViolation: boolean;
   /** Ends the campaign after this many runs that did not pass. */
   readonly bail?: number;
-  /** What a suite requires of its entries in addition to "no violation". */
-  readonly gated?: readonly GatedEntry[];
   /** Environment variables for every node's process, by name. */
   readonly environment?: Readonly<Record<string, string>>;
   readonly keepRunning?: LocalRunOptions['keepRunning'];
@@ -79,34 +74,26 @@ export interface RunPosition {
   readonly count: number | undefined;
 }
 
-export interface RunControl {
-  /** Absent for a run in a worker process. */
-  progress?(): RunProgress;
-  interrupt(why: string): void;
-}
-
 /** Receives what happens in a campaign, to show it to people. */
 export interface CampaignObserver {
   /** The folder of a simulated run is unknown until the run has ended. */
-  started(run: RunPosition, dir: string | undefined): void;
-  found(run: RunPosition, checker: string, finding: Finding): void;
-  /** May come before `started`. */
-  running(run: RunPosition, control: RunControl): void;
+  started?(run: RunPosition, dir: string | undefined): void;
+  found?(run: RunPosition, checker: string, finding: Finding): void;
+  /** May come before `started`. A run in a worker process has no `progress`. */
+  running?(run: RunPosition, progress?: () => RunProgress): void;
   /** The harness failed outside of any run. */
-  failed(message: string): void;
+  failed?(message: string): void;
   /** The verdict has `expected` if the suite expects its violation. */
   ended(run: RunPosition, verdict: RunVerdict): void;
   /** Called instead of `ended`: this verdict does not count, and the run will be repeated alone. */
   starved(run: RunPosition, verdict: RunVerdict, how: string): void;
-  /** Whether the campaign was interrupted. Called between runs. */
-  interrupted(): boolean;
 }
 
 /**
  * Carries out plans, each in its world, and checks each run by itself. The worst outcome is the campaign's. Other requirements of the suite
  * are checked over all runs. Throws bad input if a value for `--env` is missing that a plan needs.
  */
-export async function runCampaign(options: CampaignOptions): Promise<Campaign> {
+export async function runCampaign(options: RunCampaignOptions): Promise<CampaignResult> {
   const { observer, runs: planned, environment = {} } = options;
   for (const { expansion } of planned) requireEnvironment(expansion.plan, environment);
   const uncaught: FaultlineError[] = [];
@@ -116,9 +103,9 @@ export async function runCampaign(options: CampaignOptions): Promise<Campaign> {
   const reportUncaught = ({ code, message }: FaultlineError): void => {
     const error = new FaultlineError(code, secrets.mask(message));
     uncaught.push(error);
-    observer.failed(error.message);
+    observer.failed?.(error.message);
   };
-  return await catchingUncaught(modules, reportUncaught, () => new Scheduler(options, reportUncaught).carryOut(uncaught));
+  return await catchingUncaught(modules, reportUncaught, () => new RunCampaign(options, reportUncaught).run(uncaught));
 }
 
 /** How often a campaign with workers looks whether the machine has room for another. */
@@ -131,7 +118,8 @@ interface Slot extends PlannedRun {
   readonly position: RunPosition;
   dir?: string | undefined;
   isLoaded?: boolean;
-  interrupt?: (why: string) => void;
+  /** Set while its current attempt can be interrupted. */
+  interrupt?: ((why: string) => void) | undefined;
   /** How its current attempt was starved. */
   starvation?: string | undefined;
   /** Set if the run is repeated alone: the reason, for its verdict. */
@@ -139,103 +127,84 @@ interface Slot extends PlannedRun {
   result?: RunSummary;
 }
 
-/** Begins runs in their order while there is room. A repeat waits until all other runs have ended, and none begins while it goes on. */
-class Scheduler {
-  readonly #options: CampaignOptions;
+class RunCampaign extends Campaign {
+  readonly #options: RunCampaignOptions;
   readonly #reportUncaught: (error: FaultlineError) => void;
-  readonly #gate: Gate;
   readonly #slots: Slot[] = [];
   readonly #active = new Set<Slot>();
-  readonly #repeats: Slot[] = [];
   readonly #unstarted: { readonly slot: Slot; readonly failure: unknown }[] = [];
+  /** In the order of their ends. */
   readonly #runs: RunSummary[] = [];
-  readonly #outcomes = new Set<Outcome>();
-  #beganAtMs = 0;
-  #begunCount = 0;
+  #endMs = Number.POSITIVE_INFINITY;
   #failedCount = 0;
   #brokenInARow = 0;
-  #error: CampaignSummary['error'];
-  #stopReason: string | undefined;
-  /** Errors of the observer or of `keep`, which end the campaign. */
-  readonly #thrown: unknown[] = [];
-  #wake = (): void => {};
 
-  constructor(options: CampaignOptions, reportUncaught: (error: FaultlineError) => void) {
+  constructor(options: RunCampaignOptions, reportUncaught: (error: FaultlineError) => void) {
+    super(options);
     this.#options = options;
     this.#reportUncaught = reportUncaught;
-    this.#gate = new Gate(options.gated ?? []);
     for (const run of options.runs) this.#add(run);
   }
 
   /** `uncaught`: errors that belong to no run. More may be added while the runs are carried out. */
-  async carryOut(uncaught: readonly FaultlineError[]): Promise<Campaign> {
-    const { jobs, environment = {} } = this.#options;
+  async run(uncaught: readonly FaultlineError[]): Promise<CampaignResult> {
+    const { runs: planned, jobs, budgetMs, environment = {} } = this.#options;
     this.#planAhead();
     this.#keep();
-    this.#beganAtMs = performance.now();
-    const timer = jobs === undefined ? undefined : setInterval(() => this.#look(jobs), LOOK_MS);
-    try {
-      await this.#beginAll();
-    } finally {
-      clearInterval(timer);
-    }
+    if (budgetMs !== undefined) this.#endMs = performance.now() + budgetMs;
+    const look = (): void => jobs?.observe(this.#active.size, [...this.#active].filter(({ isLoaded }) => isLoaded).length);
+    const timer = jobs === undefined ? undefined : setInterval(look, LOOK_MS);
+    await this.carryOutAll().finally(() => clearInterval(timer));
     for (const { slot, failure } of this.#unstarted) {
       // Without any result, the error is thrown as it is. Otherwise it must not hide what other runs have shown.
       if (this.#runs.length === 0) throw failure;
       this.#count(slot, brokenVerdict(slot, failure, environment));
     }
-    return this.#conclude(uncaught);
-  }
-
-  async #beginAll(): Promise<void> {
-    for (;;) {
-      // A simulated run blocks the thread, so signals are handled between runs.
-      await new Promise((resolve) => setImmediate(resolve));
-      if (this.#thrown.length > 0) throw this.#thrown[0];
-      this.#stopReason ??= this.#whyStop();
-      const slot = this.#stopReason === undefined ? this.#next() : undefined;
-      if (slot !== undefined) this.#begin(slot);
-      else if (this.#active.size === 0) return;
-      else
-        await new Promise<void>((resolve) => {
-          this.#wake = resolve;
-        });
+    if (!this.isStopped && performance.now() >= this.#endMs) {
+      this.stop('its budget was spent (--budget)');
+      this.#slots.splice(Math.max(this.begunCount, planned.length));
     }
+    const runs = this.#slots.flatMap(({ result }) => result ?? []);
+    if ((jobs ?? budgetMs) !== undefined) this.#pointLatestAtWorst(runs);
+    return this.conclude(runs, uncaught[0]);
   }
 
-  #look(jobs: JobLimit): void {
-    jobs.observe(this.#active.size, [...this.#active].filter(({ isLoaded }) => isLoaded).length);
-    this.#wake();
+  protected get plannedCount(): number {
+    return this.#slots.length;
   }
 
-  #whyStop(): string | undefined {
-    const { observer, bail = Number.POSITIVE_INFINITY, stopOnViolation, budgetMs } = this.#options;
-    if (observer.interrupted()) return 'it was interrupted';
-    if (this.#failedCount >= bail) return `it ended after ${plural(bail, 'run')} that did not pass (--bail)`;
-    if (stopOnViolation && this.#outcomes.has('violation')) return 'it ended at the first violation (--stop-on-violation)';
-    if (budgetMs !== undefined && this.#brokenInARow >= BROKEN_IN_A_ROW_MAX)
-      return `it ended after ${BROKEN_IN_A_ROW_MAX} broken runs in a row`;
-    return undefined;
+  protected get room(): number {
+    return performance.now() >= this.#endMs ? 0 : (this.#options.jobs?.now ?? 1);
   }
 
-  get #isTimeOver(): boolean {
-    return performance.now() - this.#beganAtMs >= (this.#options.budgetMs ?? Number.POSITIVE_INFINITY);
+  protected nameOf(position: number): RunName {
+    const { name, seed } = this.#slotAt(position).position.plan;
+    return { plan: name, seed };
   }
 
-  /** Takes the run that may begin now. */
-  #next(): Slot | undefined {
-    if (this.#repeats.length > 0) return this.#active.size === 0 ? this.#repeats.shift() : undefined;
-    const isFull = this.#active.size >= (this.#options.jobs?.now ?? 1) || [...this.#active].some(({ remark }) => remark !== undefined);
-    const slot = isFull || this.#isTimeOver ? undefined : this.#slots[this.#begunCount];
-    if (slot === undefined) return undefined;
-    this.#begunCount += 1;
+  protected async carryOut(position: number): Promise<void> {
+    const slot = this.#slotAt(position);
     this.#planAhead();
+    this.#active.add(slot);
+    const verdict = await this.#attempt(slot).catch((failure: unknown) => void this.#unstarted.push({ slot, failure }));
+    this.#active.delete(slot);
+    if (verdict !== undefined) this.#ended(slot, verdict);
+    else this.stop(`${slot.position.plan.name} seed ${slot.position.plan.seed} could not be carried out`);
+  }
+
+  protected interrupt(why: string): void {
+    for (const slot of this.#active) slot.interrupt?.(why);
+  }
+
+  #slotAt(position: number): Slot {
+    const slot = this.#slots[position];
+    if (slot === undefined) throw new Error(`a campaign of ${this.#slots.length} runs has none at position ${position}`);
     return slot;
   }
 
   /** One run of `more` is always planned, so a campaign that is interrupted or killed has a missing run, and is no pass. */
   #planAhead(): void {
-    const next = this.#begunCount === this.#slots.length ? this.#options.more?.next() : undefined;
+    const next = this.begunCount === this.#slots.length ? this.#options.more?.next() : undefined;
     if (next !== undefined && next.done !== true) this.#add(next.value);
   }
 
@@ -245,52 +214,46 @@ class Scheduler {
     this.#slots.push({ ...run, position: { plan: run.expansion.plan, number: this.#slots.length + 1, count } });
   }
 
-  #begin(slot: Slot): void {
-    this.#active.add(slot);
-    this.#attempt(slot)
-      .then(
-        (verdict) => this.#ended(slot, verdict),
-        (failure: unknown) => {
-          this.#unstarted.push({ slot, failure });
-          this.#stopReason ??= `${slot.position.plan.name} seed ${slot.position.plan.seed} could not be carried out`;
-        },
-      )
-      .catch((error: unknown) => this.#thrown.push(error))
-      .finally(() => {
-        this.#active.delete(slot);
-        this.#wake();
-      });
-  }
-
   /** Rejects if the run could not begin. */
   async #attempt(slot: Slot): Promise<RunVerdict> {
-    const { root, stopOnViolation, keepsLatest, keepRunning, observer, environment, jobs, gated = [] } = this.#options;
+    const { root, stopOnViolation, keepsLatest, keepRunning, observer, signal, environment, jobs, gated = [] } = this.#options;
     const { expansion, reproduce, position, remark } = slot;
     const { plan } = expansion;
-    const isExpected = (run: RunSummary): boolean => this.#gate.isExpected(run);
+    const isExpected = (run: RunSummary): boolean => this.gate.isExpected(run);
     if (!worldNamed(plan.world).realProcesses) {
-      observer.started(position, undefined);
+      observer.started?.(position, undefined);
       return await inNewTask(expansion.system, () => simulateRun({ expansion, root, reproduce, isExpected, warn: printWarning }).verdict);
     }
     const common = { root, stopOnViolation, ...defined({ environment, keepsLatest, remark }) };
-    const found = (checker: string, finding: Finding): void => observer.found(position, checker, finding);
+    const found = (checker: string, finding: Finding): void => observer.found?.(position, checker, finding);
+    const running = (interrupt: (why: string) => void, progress?: () => RunProgress): void => {
+      slot.interrupt = interrupt;
+      observer.running?.(position, progress);
+      // The signal may have come while the run was being prepared.
+      if (signal.aborted) interrupt(String(signal.reason));
+    };
+    // A run whose nodes are kept running has finished, so a signal does not interrupt it.
+    const hold: LocalRunOptions['keepRunning'] =
+      keepRunning &&
+      ((cluster) => {
+        slot.interrupt = undefined;
+        return keepRunning(cluster);
+      });
     if (jobs === undefined)
       return await runLocally({
-        ...{ ...expansion, ...common, reproduce, isExpected, found, ...defined({ keepRunning }) },
-        started: (dir) => observer.started(position, dir),
-        control: (control) => observer.running(position, control),
+        ...{ ...expansion, ...common, reproduce, isExpected, found, ...defined({ keepRunning: hold }) },
+        started: (dir) => observer.started?.(position, dir),
+        control: ({ interrupt, progress }) => running(interrupt, progress),
       });
+    Object.assign(slot, { dir: undefined, isLoaded: false, starvation: undefined } satisfies Partial<Slot>);
     const job = { ...common, plan, gated: gated.filter(({ name }) => name === plan.name), sharesMachine: remark === undefined };
     return await runInWorker(job, {
       found,
       uncaught: this.#reportUncaught,
-      spawned(interrupt) {
-        Object.assign(slot, { interrupt, dir: undefined, isLoaded: false, starvation: undefined } satisfies Partial<Slot>);
-        observer.running(position, { interrupt });
-      },
+      spawned: running,
       started(dir) {
         slot.dir = dir;
-        observer.started(position, dir);
+        observer.started?.(position, dir);
         return reproduce(dir);
       },
       loaded() {
@@ -306,65 +269,44 @@ class Scheduler {
   }
 
   #ended(slot: Slot, verdict: RunVerdict): void {
-    const { observer, stopOnViolation } = this.#options;
     const { starvation, position } = slot;
     const { outcome, reason, dir } = verdict;
     // A starved run has no liveness findings, so a violation is one of safety. An interrupted run has a `reason`.
-    const isOpen = outcome === 'inconclusive' || (outcome === 'pass' && this.#gate.dependsOnSpeed(verdict));
-    if (starvation !== undefined && reason === undefined && isOpen) {
-      slot.remark = `repeated alone, because its first run (${basename(dir ?? '')}) was starved: ${starvation}`;
-      this.#repeats.push(slot);
-      return observer.starved(position, verdict, starvation);
-    }
-    this.#count(slot, verdict);
-    if (stopOnViolation && this.#outcomes.has('violation'))
-      for (const other of this.#active) other.interrupt?.('another run found a violation, and --stop-on-violation was given');
+    const isOpen = outcome === 'inconclusive' || (outcome === 'pass' && this.gate.dependsOnSpeed(verdict));
+    if (starvation === undefined || reason !== undefined || !isOpen) return this.#count(slot, verdict);
+    slot.remark = `repeated alone, because its first run (${basename(dir ?? '')}) was starved: ${starvation}`;
+    this.repeatAlone(position.number - 1);
+    this.#options.observer.starved(position, verdict, starvation);
   }
 
   #count(slot: Slot, verdict: RunVerdict): void {
-    const { run, outcome } = this.#gate.add(summarize(verdict));
+    const { observer, bail = Number.POSITIVE_INFINITY, stopOnViolation, budgetMs } = this.#options;
+    const failure = { code: verdict.code ?? 'harness-failed', message: verdict.reason ?? 'the harness failed' };
+    const { run, outcome } = this.count(slot.position.number - 1, summarize(verdict), failure);
     slot.result = run;
     this.#runs.push(run);
     this.#keep();
-    this.#outcomes.add(outcome);
+    observer.ended(slot.position, verdict);
     if (outcome !== 'pass') this.#failedCount += 1;
+    if (this.#failedCount >= bail) this.stop(`it ended after ${plural(bail, 'run')} that did not pass (--bail)`);
+    if (stopOnViolation && outcome === 'violation') {
+      this.stop('it ended at the first violation (--stop-on-violation)');
+      this.interrupt('another run found a violation, and --stop-on-violation was given');
+    }
     this.#brokenInARow = outcome === 'broken' ? this.#brokenInARow + 1 : 0;
-    if (verdict.outcome === 'broken')
-      this.#error ??= { code: verdict.code ?? 'harness-failed', message: verdict.reason ?? 'the harness failed' };
-    this.#options.observer.ended(slot.position, verdict);
+    if (budgetMs !== undefined && this.#brokenInARow >= BROKEN_IN_A_ROW_MAX)
+      this.stop(`it ended after ${BROKEN_IN_A_ROW_MAX} broken runs in a row`);
   }
 
   #keep(): void {
-    this.#options.keep?.(this.#runs, () => this.#left());
+    this.#options.keep?.(this.#runs, () => this.left());
   }
 
-  #left(): RunName[] {
-    return this.#slots.flatMap(({ result, position: { plan } }) => (result === undefined ? [{ plan: plan.name, seed: plan.seed }] : []));
-  }
-
-  #conclude([failure]: readonly FaultlineError[]): Campaign {
-    const { runs: planned, jobs, budgetMs, keepsLatest, root } = this.#options;
-    const isSpent = this.#stopReason === undefined && this.#isTimeOver;
-    if (isSpent) this.#slots.splice(Math.max(this.#begunCount, planned.length));
-    const stopReason = isSpent ? 'its budget was spent (--budget)' : this.#stopReason;
-    const runs = this.#slots.flatMap(({ result }) => result ?? []);
-    // The run that began last is arbitrary here, and `shrink results/latest` needs a violation.
+  /** With jobs or a budget, the run that began last is arbitrary, and `shrink results/latest` needs a violation. */
+  #pointLatestAtWorst(runs: readonly RunSummary[]): void {
+    const { keepsLatest, root } = this.#options;
     const { dir } = worstRun(runs.filter(({ outcome, expected }) => outcome !== 'pass' && expected !== true)) ?? {};
-    if ((jobs ?? budgetMs) !== undefined && keepsLatest !== true && dir !== undefined && existsSync(dir)) pointLatest(resolve(root), dir);
-    // Runs that were left out prove nothing.
-    const left = this.#left();
-    const error = this.#error ?? (failure && { code: failure.code, message: failure.message });
-    const result = checkCampaign(this.#gate, [
-      ...this.#outcomes,
-      ...(left.length > 0 ? (['inconclusive'] as const) : []),
-      ...(failure === undefined ? [] : (['broken'] as const)),
-    ]);
-    return {
-      summary: { ...result, runs, ...defined({ error }) },
-      left,
-      ...defined({ leftBecause: stopReason }),
-      reasons: left.length > 0 ? [describeLeftRuns(left.length, stopReason)] : [],
-    };
+    if (keepsLatest !== true && dir !== undefined && existsSync(dir)) pointLatest(resolve(root), dir);
   }
 }
 

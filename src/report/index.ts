@@ -36,6 +36,7 @@ export {
   type SimProgress,
   simProgressLine,
   stepLines,
+  type TerminalOptions,
   type VacuousSeed,
 } from './terminal/index.ts';
 export {

@@ -123,10 +123,10 @@ export class Gate {
 }
 
 /** `gate` is absent if the suite requires nothing besides "no violation". */
-export type CampaignResult = Pick<CampaignSummary, 'outcome' | 'exitCode' | 'violated' | 'reason' | 'gate' | 'sometimes'>;
+export type GatedOutcome = Pick<CampaignSummary, 'outcome' | 'exitCode' | 'violated' | 'reason' | 'gate' | 'sometimes'>;
 
 /** The outcome of a campaign with its gate: a limit that does not hold fails it, one that could not be measured makes it inconclusive. */
-export function checkCampaign(gate: Gate, outcomes: Iterable<Outcome>): CampaignResult {
+export function checkCampaign(gate: Gate, outcomes: Iterable<Outcome>): GatedOutcome {
   const reached = defined({ sometimes: gate.sometimes() });
   if (!gate.hasRequirements) return { ...withExitCode(withGate(worstOutcome(outcomes), false)), ...reached };
   const results = gate.results();
@@ -136,7 +136,7 @@ export function checkCampaign(gate: Gate, outcomes: Iterable<Outcome>): Campaign
   return { ...result, ...(result.violated === 'limit' ? { reason: describeGate(results) } : {}), gate: results, ...reached };
 }
 
-function withExitCode(result: ReturnType<typeof withGate>): CampaignResult {
+function withExitCode(result: ReturnType<typeof withGate>): GatedOutcome {
   return { ...result, exitCode: exitCodes[result.outcome] };
 }
 

@@ -5,10 +5,10 @@
 export { baselineOf, median, requireReplaceable, writeBaseline } from './baseline.ts';
 export {
   baselineFileOf,
-  type CampaignResult,
   type CheckedRun,
   checkCampaign,
   Gate,
+  type GatedOutcome,
   gatedEntries,
   type NewBaseline,
   updateBaselines,

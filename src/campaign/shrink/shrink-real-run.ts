@@ -14,7 +14,7 @@ import {
 import { quote } from '../../report/index.ts';
 import { buildId, builtInSystems, type Expansion, requireEnvironment, resolvePlan } from '../../run/index.ts';
 import { openRun, pointLatest, removeRuns } from '../../store/index.ts';
-import { type RunControl, runCampaign } from '../run-campaign.ts';
+import { runCampaign } from '../run-campaign.ts';
 import { classOfRun, describeClass, type FailureClass, findingsOf } from './failure-class.ts';
 import { type Candidate, type FailedRun, RepeatedSearch } from './repeated-search.ts';
 import { describeShrink, describeSteps, type PlanSize, sizeOf } from './search.ts';
@@ -128,29 +128,21 @@ class RealTrials {
       expansion: { ...expansion, plan: { ...plan, name: shrunkName(plan.name), build: buildId() } },
       reproduce: (dir = '') => reproduceCommand(dir, plan),
     };
-    const controls = new Map<number, RunControl>();
-    const ended = new Set<number>();
     const finished = new Map<number, RunVerdict>();
     const useless: RunVerdict[] = [];
-    const watch = setInterval(() => {
-      for (const [number, control] of this.#mustEnd ? controls : []) {
-        ended.add(number);
-        controls.delete(number);
-        control.interrupt('the search has ended');
-      }
-    }, WATCH_MS);
+    const end = new AbortController();
+    const look = (): void => void (this.#mustEnd && end.abort('the search has ended'));
+    const watch = setInterval(look, WATCH_MS);
+    look();
     await runCampaign({
       ...{ runs: new Array(count).fill(run), root, jobs, keepsLatest: true, stopOnViolation: false, ...defined({ environment }) },
+      signal: end.signal,
       observer: {
-        found: () => {},
         failed: (message) => process.stderr.write(`faultline: ${message}\n`),
-        interrupted: () => this.#mustEnd,
         started: (_, dir = '') => this.#dirs.add(dir),
-        running: ({ number }, control) => controls.set(number, control),
         starved: (_, verdict) => useless.push(verdict),
         ended({ number }, verdict) {
-          controls.delete(number);
-          if (ended.has(number) || interrupted()) useless.push(verdict);
+          if (end.signal.aborted || interrupted()) useless.push(verdict);
           else finished.set(number, verdict);
         },
       },

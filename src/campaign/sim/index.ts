@@ -5,5 +5,5 @@
 export { type LeftBehind, movePlan, type RecordedRun, type Replay, replayRun } from './replay.ts';
 export { earliestFinding } from './seed-runner.ts';
 export { type FoundBug, type SearchOptions, type SearchResult, searchSeeds, type Trial } from './seed-search.ts';
-export { runSimCampaign, type SimCampaign, type SimObserver } from './sim-campaign.ts';
+export { runSimCampaign, type SimObserver } from './sim-campaign.ts';
 export { CampaignTally } from './tally.ts';

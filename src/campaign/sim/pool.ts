@@ -12,22 +12,17 @@ const BATCH_SEEDS_MAX = 64;
 const YOUNG_GENERATION_MIB = 96;
 
 export interface PoolOptions {
+  /** The number of worker threads. */
   readonly jobs: number;
   readonly subject: SimSubject;
-  /** Takes the next jobs in order, at most `most`. Empty if there are none at the moment. */
-  readonly take: (most: number) => readonly SimJob[];
-  /** Called for every job that was taken and not skipped because of the limit, in any order. */
-  readonly ended: (result: SeedResult) => void;
 }
 
-/** Runs the jobs of a campaign in parallel. */
+/** Runs seeds in parallel. They begin in the order of the calls, and end in any order. */
 export interface Pool {
-  /** Resolves when no jobs are left and every worker is idle. Rejects with `FaultlineError` if workers cannot run at all. */
-  run(): Promise<void>;
-  /** Call this when there may be new jobs to take. */
-  wake(): void;
-  /** Jobs at this position or later are no longer started. */
-  limit(position: number): void;
+  /** Undefined if the job was skipped. Rejects with `FaultlineError` if workers cannot run at all. */
+  run(job: SimJob): Promise<SeedResult | undefined>;
+  /** From now on, only the first `count` jobs may begin. The others are skipped. */
+  limit(count: number): void;
   close(): Promise<void>;
 }
 
@@ -37,52 +32,59 @@ export function openWorkerPool(options: PoolOptions): Pool {
   return new WorkerPool(options);
 }
 
+interface Request {
+  /** In the order of the calls, from 0. */
+  readonly position: number;
+  readonly job: SimJob;
+  resolve(result: SeedResult | undefined): void;
+  reject(error: Error): void;
+}
+
 interface Member {
   readonly number: number;
   readonly worker: Worker;
-  /** Jobs sent to the worker and not answered yet, by position. Empty if the worker is idle. */
-  readonly sent: Map<number, SimJob>;
-  ready: boolean;
-  busy: boolean;
-  batchAt: number;
-  batchCount: number;
-  msPerSeed: number | undefined;
+  /** Requests that the worker has not answered yet, by position. */
+  readonly sent: Map<number, Request>;
+  state: 'starting' | 'idle' | 'busy';
+  /** How many seeds it can run in the time of a batch, judged by its last batch. */
+  batchSize: number;
 }
 
 class WorkerPool implements Pool {
   readonly #options: PoolOptions;
   readonly #shared: Int32Array;
-  readonly #members: Member[] = [];
-  /** Jobs that a dead worker had not started. */
-  #returned: SimJob[] = [];
+  readonly #members: Member[];
+  readonly #waiting: Request[] = [];
+  #requestCount = 0;
   #deaths = 0;
-  #closing = false;
-  #settle: { resolve(): void; reject(error: Error): void } | undefined;
+  #isClosing = false;
+  #failure: FaultlineError | undefined;
 
   constructor(options: PoolOptions) {
     this.#options = options;
     this.#shared = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT * (1 + options.jobs)));
     Atomics.store(this.#shared, LIMIT_AT, 2 ** 31 - 1);
+    this.#members = Array.from({ length: options.jobs }, (_, number) => this.#start(number));
   }
 
-  run(): Promise<void> {
+  run(job: SimJob): Promise<SeedResult | undefined> {
     return new Promise((resolve, reject) => {
-      this.#settle = { resolve, reject };
-      for (let number = 0; number < this.#options.jobs; number += 1) this.#members[number] = this.#start(number);
+      if (this.#failure !== undefined) return reject(this.#failure);
+      const position = this.#requestCount++;
+      if (position >= Atomics.load(this.#shared, LIMIT_AT)) return resolve(undefined);
+      this.#waiting.push({ position, job, resolve, reject });
+      for (const member of this.#members) this.#feed(member);
     });
   }
 
-  wake(): void {
-    for (const member of this.#members) if (member.ready && !member.busy) this.#feed(member);
-    this.#lookForEnd();
-  }
-
-  limit(position: number): void {
-    Atomics.store(this.#shared, LIMIT_AT, Math.min(position, Atomics.load(this.#shared, LIMIT_AT)));
+  limit(count: number): void {
+    Atomics.store(this.#shared, LIMIT_AT, Math.min(count, Atomics.load(this.#shared, LIMIT_AT)));
+    const first = this.#waiting.findIndex(({ position }) => position >= count);
+    for (const { resolve } of first < 0 ? [] : this.#waiting.splice(first)) resolve(undefined);
   }
 
   async close(): Promise<void> {
-    this.#closing = true;
+    this.#isClosing = true;
     await Promise.all(this.#members.map(({ worker }) => worker.terminate()));
   }
 
@@ -98,16 +100,7 @@ class WorkerPool implements Pool {
     });
     worker.stdout.resume();
     worker.stderr.resume();
-    const member: Member = {
-      number,
-      worker,
-      sent: new Map(),
-      ready: false,
-      busy: false,
-      batchAt: 0,
-      batchCount: 0,
-      msPerSeed: undefined,
-    };
+    const member: Member = { number, worker, sent: new Map(), state: 'starting', batchSize: 1 };
     let failure: Error | undefined;
     worker.on('message', (message: FromWorker) => this.#receive(member, message));
     worker.on('error', (error: unknown) => {
@@ -118,72 +111,50 @@ class WorkerPool implements Pool {
   }
 
   #receive(member: Member, message: FromWorker): void {
-    switch (message.kind) {
-      case 'ready':
-        member.ready = true;
-        this.#feed(member);
-        break;
-      case 'result':
-        member.sent.delete(message.result.position);
-        this.#options.ended(message.result);
-        break;
-      case 'idle':
-        member.sent.clear();
-        member.busy = false;
-        if (member.batchCount > 0) member.msPerSeed = (performance.now() - member.batchAt) / member.batchCount;
-        this.#feed(member);
-        break;
-      default:
-        message satisfies never;
+    if (message.kind === 'result') {
+      member.sent.get(message.position)?.resolve(message.result);
+      member.sent.delete(message.position);
+      return;
     }
-    this.#lookForEnd();
+    for (const { resolve } of member.sent.values()) resolve(undefined);
+    member.sent.clear();
+    member.state = 'idle';
+    member.batchSize = Math.max(1, Math.min(BATCH_SEEDS_MAX, Math.floor(BATCH_TARGET_MS / message.msPerSeed)));
+    this.#feed(member);
   }
 
+  /** A batch leaves the other workers their share of the waiting jobs. */
   #feed(member: Member): void {
-    if (this.#closing) return;
-    const most =
-      member.msPerSeed === undefined ? 1 : Math.max(1, Math.min(BATCH_SEEDS_MAX, Math.floor(BATCH_TARGET_MS / member.msPerSeed)));
-    const jobs = this.#returned.length > 0 ? this.#returned.splice(0, most) : this.#options.take(most);
-    if (jobs.length === 0) return;
-    for (const job of jobs) member.sent.set(job.position, job);
-    member.busy = true;
-    member.batchAt = performance.now();
-    member.batchCount = jobs.length;
-    const batch: ToWorker = { kind: 'batch', jobs };
-    member.worker.postMessage(batch);
+    if (this.#isClosing || member.state !== 'idle' || this.#waiting.length === 0) return;
+    const requests = this.#waiting.splice(0, Math.min(member.batchSize, Math.ceil(this.#waiting.length / this.#options.jobs)));
+    for (const request of requests) member.sent.set(request.position, request);
+    member.state = 'busy';
+    member.worker.postMessage(requests.map(({ position, job }) => ({ position, job })) satisfies Batch);
   }
 
   /** The seed that the worker was running is broken. Other workers take the jobs that it had not started. */
   #died(member: Member, error: Error): void {
-    if (this.#closing) return;
+    if (this.#isClosing) return;
     this.#deaths += 1;
-    const at = Atomics.load(this.#shared, positionAt(member.number));
-    if (!member.ready || this.#deaths > WORKER_DEATHS_MAX) return this.#fail(error);
-    const job = member.sent.get(at);
-    member.sent.delete(at);
-    this.#returned.push(...member.sent.values());
+    if (member.state === 'starting' || this.#deaths > WORKER_DEATHS_MAX) return this.#fail(error);
+    const running = member.sent.get(Atomics.load(this.#shared, positionAt(member.number)));
+    this.#waiting.push(...[...member.sent.values()].filter((request) => request !== running));
+    this.#waiting.sort((a, b) => a.position - b.position);
     this.#members[member.number] = this.#start(member.number);
-    if (job !== undefined) {
-      const { name = '', system } = this.#options.subject.entries[job.entry] ?? {};
-      const broken =
-        system?.from === undefined
-          ? new FaultlineError('worker-ended', `the worker that ran it ended: ${error.message}`, { cause: error })
-          : new FaultlineError('uncaught', `${system.from}: code of this module ended the worker, as process.exit does: ${error.message}`, {
-              cause: error,
-            });
-      this.#options.ended(brokenSeed(job.position, job.seed, name, broken));
-    }
-  }
-
-  #lookForEnd(): void {
-    const working = this.#members.some(({ ready, busy }) => !ready || busy);
-    if (!working && this.#returned.length === 0) this.#settle?.resolve();
+    if (running === undefined) return;
+    const { name = '', system } = this.#options.subject.entries[running.job.entry] ?? {};
+    const [code, what] =
+      system?.from === undefined
+        ? ['worker-ended', 'the worker that ran it ended']
+        : ['uncaught', `${system.from}: code of this module ended the worker, as process.exit does`];
+    running.resolve(brokenSeed(running.job.seed, name, new FaultlineError(code, `${what}: ${error.message}`, { cause: error })));
   }
 
   #fail(error: Error): void {
-    this.#closing = true;
+    this.#isClosing = true;
     const what = this.#deaths > WORKER_DEATHS_MAX ? `${this.#deaths} worker threads ended` : 'a worker thread could not start';
-    this.#settle?.reject(new FaultlineError('workers-failed', `${what}, the last with: ${error.message}`, { cause: error }));
+    this.#failure = new FaultlineError('workers-failed', `${what}, the last with: ${error.message}`, { cause: error });
+    for (const { reject } of [...this.#waiting, ...this.#members.flatMap(({ sent }) => [...sent.values()])]) reject(this.#failure);
   }
 }
 
@@ -204,10 +175,9 @@ export function positionAt(worker: number): number {
 /** The worker is running no job. */
 export const NO_POSITION = -1;
 
-export type ToWorker = { readonly kind: 'batch'; readonly jobs: readonly SimJob[] };
+export type Batch = readonly Pick<Request, 'position' | 'job'>[];
 
 export type FromWorker =
-  | { readonly kind: 'ready' }
-  | { readonly kind: 'result'; readonly result: SeedResult }
-  /** The batch is finished. Jobs without a result were beyond the limit. */
-  | { readonly kind: 'idle' };
+  | { readonly kind: 'result'; readonly position: number; readonly result: SeedResult }
+  /** The worker has started, or finished a batch. Jobs without a result were beyond the limit. */
+  | { readonly kind: 'idle'; readonly msPerSeed: number };

@@ -31,8 +31,6 @@ export interface SimSubject {
 
 /** One run of a campaign: a seed of one of the subject's entries. */
 export interface SimJob {
-  /** Position in the campaign's order, from 0. */
-  readonly position: number;
   readonly seed: number;
   /** Index into the subject's entries. */
   readonly entry: number;
@@ -48,8 +46,12 @@ export class SeedRunner {
     this.#systems = systems;
   }
 
-  /** Throws `FaultlineError` for an entry that cannot run. */
-  expand({ entry: index, seed }: Pick<SimJob, 'entry' | 'seed'>): Expansion {
+  /** Throws `FaultlineError` for an entry that cannot run, so that this is reported once, and not for each seed. */
+  requireRunnable(seed: number): void {
+    for (const entry of this.#subject.entries.keys()) this.expand({ seed, entry });
+  }
+
+  expand({ entry: index, seed }: SimJob): Expansion {
     const { entries, strategy, fixed } = this.#subject;
     const entry = entries[index];
     if (entry === undefined) throw new Error(`a campaign of ${entries.length} entries has no entry ${index}`);
@@ -58,17 +60,17 @@ export class SeedRunner {
 
   /** Any error makes the seed `broken`. Writes no files. */
   run(job: SimJob): SeedResult {
-    const { position, seed } = job;
+    const startMs = performance.now();
     const { entries, stopOnViolation = false, repeats = 0 } = this.#subject;
     try {
       const expansion = this.expand(job);
       const ran = simulateRun({ expansion, reproduce: () => '', stopOnViolation });
-      const result = seedResult(position, ran.verdict, ran, entries[job.entry]?.gate !== undefined);
+      const result = seedResult(ran.verdict, ran, entries[job.entry]?.gate !== undefined);
       const earliest = stopOnViolation ? earliestFinding(expansion, ran.verdict, ran.history) : undefined;
       const again = earliest === undefined || repeats === 0 ? undefined : countAgain(expansion, repeats);
-      return { ...result, ...defined({ earliest, again }) };
+      return { ...result, ...defined({ earliest, again }), tookMs: performance.now() - startMs };
     } catch (error) {
-      return brokenSeed(position, seed, entries[job.entry]?.name ?? '', error);
+      return brokenSeed(job.seed, entries[job.entry]?.name ?? '', error);
     }
   }
 }
@@ -88,8 +90,6 @@ const MESSAGE_CHARS_MAX = 2000;
 
 /** What a campaign keeps of one seed: small, plain data that can be sent to threads. */
 export interface SeedResult {
-  /** Position in the campaign's order, from 0. */
-  readonly position: number;
   /** Without `dir`. `reproduce` is empty until the campaign sets it. */
   readonly run: RunSummary;
   /** Whether the run is inconclusive only because too little happened. */
@@ -106,6 +106,8 @@ export interface SeedResult {
   readonly rules?: readonly string[];
   readonly eventCount: number;
   readonly virtualMs: number;
+  /** Real time, with the repeats. Absent if the run threw an error. */
+  readonly tookMs?: number;
 }
 
 export interface SeedFinding {
@@ -119,7 +121,6 @@ export interface SeedFinding {
  * pass: a campaign may have a million runs.
  */
 function seedResult(
-  position: number,
   verdict: RunVerdict,
   { eventCount, virtualMs }: { readonly eventCount: number; readonly virtualMs: number },
   measured = false,
@@ -128,7 +129,6 @@ function seedResult(
   const { outcome, faults, vacuous } = summary;
   const finding = firstFinding(verdict);
   return {
-    position,
     run: {
       ...summary,
       faults: faults.map(bare),
@@ -149,13 +149,12 @@ function seedResult(
 }
 
 /** The result of a seed whose run threw an error or ended its worker. */
-export function brokenSeed(position: number, seed: number, plan: string, error: unknown): SeedResult {
+export function brokenSeed(seed: number, plan: string, error: unknown): SeedResult {
   const code = error instanceof FaultlineError ? error.code : 'harness-failed';
   // An error that is not meant for users is a defect of Faultline, so the stack is shown.
   const message = error instanceof FaultlineError ? error.message : error instanceof Error ? (error.stack ?? error.message) : String(error);
   const { headline, more } = explainFailure({ code, reason: message });
   return {
-    position,
     run: {
       seed,
       plan,

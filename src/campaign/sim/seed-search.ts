@@ -1,8 +1,9 @@
 import { defined, type Ms, type RunSummary, type Systems } from '../../core/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import type { ExploreStrategy, Fixed } from '../explore/index.ts';
+import { schedule } from '../schedule.ts';
 import { openWorkerPool, type Pool, type PoolOptions } from './pool.ts';
-import { type EarliestFinding, type SeedResult, SeedRunner, type SimJob, type SimSubject } from './seed-runner.ts';
+import { type EarliestFinding, type SeedResult, SeedRunner, type SimJob } from './seed-runner.ts';
 
 export interface SearchOptions {
   /** The entries to search, each with a planted bug. */
@@ -81,103 +82,83 @@ export async function searchSeeds(options: SimSearchOptions): Promise<SearchResu
   return await new SeedSearch(options).run();
 }
 
-/** The seeds of one trial, of a bug or of a control. */
-interface SeedRange {
-  /** Index into the entries: first the controls, then those with a bug. */
-  readonly entry: number;
-  readonly firstSeed: number;
-  taken: number;
-  takenAtMs: Ms;
-  /** Number of seeds that were run, and their time. */
-  seeds: number;
-  ms: Ms;
-  broken: number;
-  /** The first violation, or with `repeats` the one that was seen again most often. */
-  best: FoundBug | undefined;
-  isOver: boolean;
-}
-
 class SeedSearch {
   readonly #options: SimSearchOptions;
-  readonly #subject: SimSubject;
-  readonly #ranges: readonly SeedRange[];
   readonly #pool: Pool;
-  /** Number of seeds that each control runs. It grows when a trial took longer to find its bug. */
-  #controlSeedsMax: number;
+  /** How many seeds of each trial the controls have begun. */
+  #controlDepth = 0;
+  #controlSeeds = 0;
   #failedControl: SearchResult['failedControl'];
 
   constructor(options: SimSearchOptions) {
-    const { controls, planted, strategy, fixed = {}, repeats = 0, systems, jobs, trials, seedsMax, openPool = openWorkerPool } = options;
+    const { controls, planted, strategy, fixed = {}, repeats = 0, systems, jobs, openPool = openWorkerPool } = options;
+    const subject = { entries: [...controls, ...planted], strategy, fixed, stopOnViolation: true, repeats };
+    new SeedRunner(subject, systems).requireRunnable(1);
     this.#options = options;
-    this.#subject = { entries: [...controls, ...planted], strategy, fixed, stopOnViolation: true, repeats };
-    this.#controlSeedsMax = Math.min(CONTROL_SEEDS_MIN, seedsMax);
-    // An entry that cannot run is reported before anything starts.
-    const runner = new SeedRunner(this.#subject, systems);
-    for (const entry of this.#subject.entries.keys()) runner.expand({ seed: 1, entry });
-    const unused = { taken: 0, takenAtMs: 0, seeds: 0, ms: 0, broken: 0, best: undefined, isOver: false };
-    this.#ranges = [...this.#subject.entries.keys()].flatMap((entry) =>
-      Array.from({ length: trials }, (_, trial) => ({ ...unused, entry, firstSeed: 1 + trial * seedsMax })),
-    );
-    this.#pool = openPool({ jobs, subject: this.#subject, take: () => this.#take(), ended: (result) => this.#ended(result) });
+    this.#pool = openPool({ jobs, subject });
   }
 
   async run(): Promise<SearchResult> {
-    const { signal } = this.#options;
+    const { planted, seedsMax, jobs, signal } = this.#options;
+    const trials = planted.flatMap((_, bug) => this.#firstSeeds().map((firstSeed) => () => this.#search(bug, firstSeed)));
     const stop = (): void => this.#pool.limit(0);
+    if (signal.aborted) stop();
     signal.addEventListener('abort', stop);
     try {
-      await this.#pool.run();
+      await this.#runControls(Math.min(CONTROL_SEEDS_MIN, seedsMax));
+      await schedule((runningCount) => (runningCount < jobs ? trials.shift() : undefined));
     } finally {
       signal.removeEventListener('abort', stop);
       await this.#pool.close();
     }
-    const controls = this.#ranges.filter((range) => this.#isControl(range));
-    return { controlSeeds: controls.reduce((sum, { seeds }) => sum + seeds, 0), ...defined({ failedControl: this.#failedControl }) };
+    return { controlSeeds: this.#controlSeeds, ...defined({ failedControl: this.#failedControl }) };
   }
 
-  #isControl({ entry }: SeedRange): boolean {
-    return entry < this.#options.controls.length;
+  #firstSeeds(): number[] {
+    const { trials, seedsMax } = this.#options;
+    return Array.from({ length: trials }, (_, trial) => 1 + trial * seedsMax);
   }
 
-  /** The next seed of the first range that is not finished. A control may have several runs at once, because its time is not measured. */
-  #take(): SimJob[] {
-    if (this.#options.signal.aborted || this.#failedControl !== undefined) return [];
-    for (const [index, range] of this.#ranges.entries()) {
-      const { entry, firstSeed, taken } = range;
-      const isReady = this.#isControl(range) ? taken < this.#controlSeedsMax : !range.isOver && taken === range.seeds;
-      if (!isReady) continue;
-      range.taken += 1;
-      range.takenAtMs = performance.now();
-      return [{ position: index * this.#options.seedsMax + taken, seed: firstSeed + taken, entry }];
+  /** Runs each control on the first `depth` seeds of each trial, as far as that has not been done. */
+  async #runControls(depth: number): Promise<void> {
+    const offsets = Array.from({ length: depth }, (_, offset) => offset).slice(this.#controlDepth);
+    this.#controlDepth += offsets.length;
+    const seeds = this.#firstSeeds().flatMap((firstSeed) => offsets.map((offset) => firstSeed + offset));
+    await Promise.all(this.#options.controls.flatMap((_, entry) => seeds.map((seed) => this.#runControl({ seed, entry }))));
+  }
+
+  async #runControl(job: SimJob): Promise<void> {
+    const { run } = (await this.#simulate(job)) ?? {};
+    if (run === undefined) return;
+    this.#controlSeeds += 1;
+    if (run.outcome !== 'violation' && run.outcome !== 'broken') return;
+    this.#failedControl ??= { control: job.entry, run };
+    this.#pool.limit(0);
+  }
+
+  /** One trial. It finds the first violation, or with `repeats` the one that was seen again most often. */
+  async #search(bug: number, firstSeed: number): Promise<void> {
+    const { controls, seedsMax, repeats = 0, ended } = this.#options;
+    const trial = { bug, seeds: 0, ms: 0, broken: 0 };
+    let found: FoundBug | undefined;
+    while (trial.seeds < seedsMax && (found === undefined || (found.again ?? 0) < repeats * CERTAIN_SHARE)) {
+      const result = await this.#simulate({ seed: firstSeed + trial.seeds, entry: controls.length + bug });
+      if (result === undefined) return;
+      const { run, earliest, again = 0, tookMs = 0 } = result;
+      trial.seeds += 1;
+      trial.ms += tookMs;
+      if (run.outcome === 'broken') trial.broken += 1;
+      if (earliest !== undefined && again > (found?.again ?? -1))
+        found = { ...earliest, seed: run.seed, reproduce: run.reproduce, ...(repeats === 0 ? {} : { again }) };
     }
-    return [];
+    ended({ ...trial, ...defined({ found }) });
+    if (found !== undefined) await this.#runControls(trial.seeds);
   }
 
-  #ended(result: SeedResult): void {
-    const { seedsMax, controls, repeats = 0, ran, ended } = this.#options;
-    const range = this.#ranges[Math.floor(result.position / seedsMax)];
-    if (range === undefined) return;
-    const { run, earliest } = result;
-    range.seeds += 1;
-    range.ms += performance.now() - range.takenAtMs;
-    if (run.outcome === 'broken') range.broken += 1;
-    ran();
-    const { again = 0 } = result;
-    if (earliest !== undefined && again > (range.best?.again ?? -1))
-      range.best = { ...earliest, seed: run.seed, reproduce: run.reproduce, ...(repeats === 0 ? {} : { again }) };
-    const found = range.best;
-    const isCertain = found !== undefined && (found.again ?? 0) >= repeats * CERTAIN_SHARE;
-    if (this.#isControl(range)) {
-      if (run.outcome === 'violation' || run.outcome === 'broken') {
-        this.#failedControl ??= { control: range.entry, run };
-        this.#pool.limit(0);
-      }
-    } else if (isCertain || range.seeds === seedsMax) {
-      range.isOver = true;
-      if (found !== undefined) this.#controlSeedsMax = Math.max(this.#controlSeedsMax, range.seeds);
-      const { entry, seeds, ms, broken } = range;
-      ended({ bug: entry - controls.length, seeds, ms, broken, ...defined({ found }) });
-    }
-    this.#pool.wake();
+  /** Undefined if the search has ended. */
+  async #simulate(job: SimJob): Promise<SeedResult | undefined> {
+    const result = await this.#pool.run(job);
+    if (result !== undefined) this.#options.ran();
+    return result;
   }
 }

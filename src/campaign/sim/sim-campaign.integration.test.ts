@@ -5,7 +5,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import type { RunSummary } from '../../core/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { keepRun, SeedRunner } from './seed-runner.ts';
-import { runSimCampaign, type SimCampaign, type SimCampaignOptions } from './sim-campaign.ts';
+import { runSimCampaign, type SimCampaignOptions, type SimCampaignResult } from './sim-campaign.ts';
 import { openBackwardsPool, smallEntry } from './test-seeds.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-sim-'));
@@ -16,7 +16,7 @@ type Changes = Partial<SimCampaignOptions> & {
   readonly safetyMs?: number;
 };
 
-function campaign(changes: Changes): Promise<SimCampaign> {
+function campaign(changes: Changes): Promise<SimCampaignResult> {
   const { entries = [smallEntry()], safetyMs = 2000, ...options } = changes;
   return runSimCampaign({
     subject: { entries, strategy: 'swarm', fixed: { randomFaults: ['kill', 'partition-leader'], safetyMs, nodeCount: 3 } },
@@ -28,6 +28,7 @@ function campaign(changes: Changes): Promise<SimCampaign> {
     reproduce: (seed) => `again ${seed}`,
     observer: { running: () => {}, failed: () => {} },
     openPool: openBackwardsPool,
+    signal: new AbortController().signal,
     ...options,
   });
 }
@@ -66,21 +67,12 @@ describe('a campaign in the simulation', () => {
   });
 
   it('is inconclusive with the finished runs if it is interrupted', async () => {
-    let interrupt = (): void => {};
-    const observer = {
-      running: (control: { interrupt(): void }) => {
-        interrupt = control.interrupt;
-      },
-      failed: () => {},
-    };
+    const stop = new AbortController();
     const openPool: SimCampaignOptions['openPool'] = (options) => {
-      const ended: typeof options.ended = (result) => {
-        options.ended(result);
-        interrupt();
-      };
-      return openBackwardsPool({ ...options, ended });
+      const pool = openBackwardsPool(options);
+      return { ...pool, run: (job) => pool.run(job).finally(() => stop.abort('interrupted')) };
     };
-    const { summary, report } = await campaign({ jobs: 1, observer, openPool });
+    const { summary, report } = await campaign({ jobs: 1, signal: stop.signal, openPool });
     expect(summary).toMatchObject({ outcome: 'inconclusive', exitCode: 2, runs: [{ seed: 1 }] });
     expect(report.reasons.join()).toContain('5 seeds were not run');
   });
@@ -93,7 +85,7 @@ describe('a campaign in the simulation', () => {
 
 describe('a failing run that is repeated to keep it', () => {
   const runner = new SeedRunner({ entries: [smallEntry()], strategy: 'swarm', fixed: { safetyMs: 1000 } });
-  const job = { position: 0, seed: 3, entry: 0 };
+  const job = { seed: 3, entry: 0 };
   const { run } = runner.run(job);
 
   it('has the same result', () => {

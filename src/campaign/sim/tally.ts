@@ -31,7 +31,6 @@ export class CampaignTally {
   vacuousCount = 0;
   brokenCount = 0;
   inconclusiveCount = 0;
-  firstBroken: { readonly code: string; readonly message: string } | undefined;
 
   add({ run, vacuous, failure }: Pick<SeedResult, 'run' | 'vacuous' | 'failure'>): void {
     this.seedCount += 1;
@@ -54,7 +53,6 @@ export class CampaignTally {
         return;
       case 'broken':
         this.brokenCount += 1;
-        this.firstBroken ??= failure ?? { code: 'harness-failed', message: 'the harness failed' };
         this.#broken.push(...atMost(LISTED_MAX - this.#broken.length, `seed ${run.seed}: ${failure?.message ?? 'the harness failed'}`));
         return;
       default:

@@ -1,7 +1,7 @@
 import type { FaultReport, FaultState, Outcome, RunSummary } from '../../core/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import type { Pool, PoolOptions } from './pool.ts';
-import { type SeedResult, SeedRunner, type SimJob } from './seed-runner.ts';
+import { type SeedResult, SeedRunner } from './seed-runner.ts';
 
 /** A made-up result of a seed. */
 export function seedOf(seed: number, outcome: Outcome, more: Partial<SeedResult> & { faults?: readonly FaultReport[] } = {}): SeedResult {
@@ -15,7 +15,7 @@ export function seedOf(seed: number, outcome: Outcome, more: Partial<SeedResult>
     faults,
     reproduce: '',
   };
-  return { position: seed - 1, run, vacuous: false, eventCount: 10, virtualMs: 1000, ...rest };
+  return { run, vacuous: false, eventCount: 10, virtualMs: 1000, ...rest };
 }
 
 export function faultOf(kind: FaultReport['kind'], state: FaultState): FaultReport {
@@ -44,26 +44,25 @@ export function smallEntry(bug?: string): SuiteEntry {
 }
 
 /** Runs a campaign's jobs in this thread, several at once, later ones ending first: results must not depend on the speed of workers. */
-export function openBackwardsPool(options: PoolOptions): Pool {
-  const runner = new SeedRunner(options.subject);
-  let limit = Number.MAX_SAFE_INTEGER;
+export function openBackwardsPool({ subject, jobs }: PoolOptions): Pool {
+  const runner = new SeedRunner(subject);
+  const waiting: (() => void)[] = [];
+  let running: (() => void)[] = [];
+  let [count, limit, countBefore] = [0, Number.MAX_SAFE_INTEGER, 0];
+  const timer = setInterval(() => {
+    // Jobs begin once no more are being added.
+    if (running.length === 0 && count === countBefore) running = waiting.splice(0, jobs);
+    countBefore = count;
+    running.pop()?.();
+  });
   return {
-    async run() {
-      for (let jobs = takeAll(options); jobs.length > 0; jobs = takeAll(options)) {
-        for (const job of jobs.reverse()) {
-          await new Promise((resolve) => setImmediate(resolve));
-          if (job.position < limit) options.ended(runner.run(job));
-        }
-      }
+    run(job) {
+      const position = count++;
+      return new Promise((resolve) => waiting.push(() => resolve(position < limit ? runner.run(job) : undefined)));
     },
-    wake: () => {},
-    limit(position) {
-      limit = Math.min(limit, position);
+    limit(allowed) {
+      limit = Math.min(limit, allowed);
     },
-    close: () => Promise.resolve(),
+    close: async () => clearInterval(timer),
   };
-}
-
-function takeAll(options: PoolOptions): SimJob[] {
-  return Array.from({ length: options.jobs }, () => options.take(1)).flat();
 }

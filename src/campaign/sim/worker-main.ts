@@ -1,6 +1,6 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { openSystems } from '../../run/index.ts';
-import { type FromWorker, LIMIT_AT, NO_POSITION, positionAt, type ToWorker, type WorkerStart } from './pool.ts';
+import { type Batch, type FromWorker, LIMIT_AT, NO_POSITION, positionAt, type WorkerStart } from './pool.ts';
 import { SeedRunner } from './seed-runner.ts';
 
 /** The main function of a worker thread: loads the code once, runs the seeds that it receives, and prints nothing. */
@@ -14,16 +14,17 @@ async function main(): Promise<void> {
   const { systems } = await openSystems(modules, names);
   const runner = new SeedRunner(subject, systems);
   const send = (message: FromWorker): void => port.postMessage(message);
-  port.on('message', ({ jobs }: ToWorker) => {
-    for (const job of jobs) {
-      if (job.position >= Atomics.load(shared, LIMIT_AT)) continue;
-      Atomics.store(shared, positionAt(number), job.position);
-      send({ kind: 'result', result: runner.run(job) });
+  port.on('message', (batch: Batch) => {
+    const startMs = performance.now();
+    for (const { position, job } of batch) {
+      if (position >= Atomics.load(shared, LIMIT_AT)) continue;
+      Atomics.store(shared, positionAt(number), position);
+      send({ kind: 'result', position, result: runner.run(job) });
     }
     Atomics.store(shared, positionAt(number), NO_POSITION);
-    send({ kind: 'idle' });
+    send({ kind: 'idle', msPerSeed: (performance.now() - startMs) / batch.length });
   });
-  send({ kind: 'ready' });
+  send({ kind: 'idle', msPerSeed: Number.POSITIVE_INFINITY });
 }
 
 await main();

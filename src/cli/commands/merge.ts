@@ -9,7 +9,7 @@ import {
   openBrowser,
   parseReporters,
   reporterOption,
-  textsOf,
+  textsOfRuns,
   verboseOption,
 } from '../output/reporters.ts';
 
@@ -56,8 +56,7 @@ async function merge(folders: readonly string[], { reporter, out, open, verbose 
     process.stderr.write(`faultline: ${chosen.older.length - OLDER_SHOWN_MAX} more campaigns are older, and are ignored\n`);
   const merged: CampaignDocument = mergeCampaigns(chosen);
   const document = out === undefined || page === undefined ? merged : keepCampaignPage(merged, page);
-  const { summary, fileText } = textsOf(document, verbose);
-  const exitCode = emitCampaign(reporters, document, { summary, fileText: () => fileText });
+  const exitCode = emitCampaign(reporters, document, textsOfRuns(document, verbose));
   if (open === true && page !== undefined) await openBrowser(page);
   return exitCode;
 }

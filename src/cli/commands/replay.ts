@@ -11,6 +11,7 @@ import { enterWorld } from '../enter-world.ts';
 import { resultsOption, wholeNumber, worldOption } from '../options/options.ts';
 import { readPlan } from '../options/subject.ts';
 import { standardError } from '../output/job-log.ts';
+import { withProgress } from '../output/progress.ts';
 import { emitShown, parseReporters, plainReporterOption } from '../output/reporters.ts';
 import { createRunView, listLeftOut, reportLeftOut } from '../output/run-view.ts';
 
@@ -94,27 +95,25 @@ async function replayLocally(recorded: Plan, world: WorldName, systems: Systems,
   reportLeftOut(left);
   const expansion = resolvePlan(plan, systems);
   const reproduce = (): string => `npx faultline run ${quote(file)} --world ${world}`;
-  const view = createRunView({ verdicts: standardError, isSummarized: false });
-  try {
-    const { summary } = await runCampaign({
+  const { summary } = await withProgress((progress) =>
+    runCampaign({
       runs: Array.from({ length: times }, () => ({ expansion, reproduce })),
       root: flags.results,
       stopOnViolation: false,
-      observer: view.observer,
-    });
-    const count = (expected: Outcome): number => summary.runs.filter(({ outcome }) => outcome === expected).length;
-    const failed = count('violation');
-    const others = (['inconclusive', 'broken'] as const).filter((outcome) => count(outcome) > 0);
-    const otherCounts = others.map((outcome) => `, ${count(outcome)} ${outcome}`).join('');
-    const leftOut = left.length === 0 ? '' : `, where ${listLeftOut(left)} ${left.length === 1 ? 'was' : 'were'} left out`;
-    emitShown(reporters, {
-      json: () => ({ ...summary, fails: { count: failed, of: summary.runs.length }, leftOut: left }),
-      text: () => `fails ${failed} of ${summary.runs.length} on real processes${otherCounts}${leftOut}`,
-    });
-    return summary.exitCode;
-  } finally {
-    view.close();
-  }
+      signal: progress.signal,
+      observer: createRunView(progress, { verdicts: standardError, isSummarized: false }).observer,
+    }),
+  );
+  const count = (expected: Outcome): number => summary.runs.filter(({ outcome }) => outcome === expected).length;
+  const failed = count('violation');
+  const others = (['inconclusive', 'broken'] as const).filter((outcome) => count(outcome) > 0);
+  const otherCounts = others.map((outcome) => `, ${count(outcome)} ${outcome}`).join('');
+  const leftOut = left.length === 0 ? '' : `, where ${listLeftOut(left)} ${left.length === 1 ? 'was' : 'were'} left out`;
+  emitShown(reporters, {
+    json: () => ({ ...summary, fails: { count: failed, of: summary.runs.length }, leftOut: left }),
+    text: () => `fails ${failed} of ${summary.runs.length} on real processes${otherCounts}${leftOut}`,
+  });
+  return summary.exitCode;
 }
 
 /** Reads a run's folder with all stored data, or a single plan file. A plan file inside a run's folder counts as that run. */

@@ -1,18 +1,8 @@
 /**
- * Output for people, in a terminal or in the log of a CI job: progress lines on standard error, details that a CI system folds, and text
- * from nodes that must not act as CI commands.
+ * Output for people, in a terminal or in the log of a CI job: details that a CI system folds, and text from nodes
+ * that must not act as CI commands.
  */
 import { relative } from 'node:path';
-
-/** On a terminal, the progress line is redrawn at this interval. */
-const TERMINAL_PROGRESS_MS = 250;
-/** Elsewhere every line stays in the log. The first one comes after this time, later ones after six times as long. */
-const PLAIN_PROGRESS_MS = 5000;
-const PLAIN_PROGRESS_EVERY = 6;
-
-/** Used if the terminal does not report its width. */
-const WIDTH_UNKNOWN = 80;
-const WIDTH_PLAIN = 200;
 
 type FoldingLog = 'github' | 'gitlab' | 'buildkite';
 
@@ -113,58 +103,4 @@ export function escapeDocument(format: 'json' | 'xml', text: string): string {
 /** The run, with its folder as a path relative to the working folder. */
 export function withRelativeDir<T extends { readonly dir?: string }>(run: T): T {
   return run.dir === undefined ? run : { ...run, dir: relative('', run.dir) || '.' };
-}
-
-/** Progress on stderr: one redrawn line on a terminal, separate lines elsewhere. */
-export interface LiveLine {
-  readonly isTerminal: boolean;
-  /** Color and width for the drawn line. */
-  readonly style: { readonly color: boolean; readonly width: number };
-  draw(text: string): void;
-  /** Prints a line that stays. */
-  print(text: string): void;
-  clear(): void;
-  close(): void;
-}
-
-/** `tick` is called whenever the line should be drawn. */
-export function openLiveLine(tick: () => void): LiveLine {
-  const isTerminal = process.stderr.isTTY === true;
-  let tickCount = 0;
-  const ticker = setInterval(
-    () => {
-      if (isTerminal || tickCount % PLAIN_PROGRESS_EVERY === 0) tick();
-      tickCount += 1;
-    },
-    isTerminal ? TERMINAL_PROGRESS_MS : PLAIN_PROGRESS_MS,
-  );
-  let shown = false;
-  const clear = (): void => {
-    if (shown) process.stderr.write('\r\x1b[2K');
-    shown = false;
-  };
-  return {
-    isTerminal,
-    get style() {
-      return {
-        color: isTerminal && (process.env['NO_COLOR'] ?? '') === '',
-        width: isTerminal ? process.stderr.columns || WIDTH_UNKNOWN : WIDTH_PLAIN,
-      };
-    },
-    draw(text) {
-      if (isTerminal) {
-        process.stderr.write(`\r\x1b[2K${text}`);
-        shown = true;
-      } else process.stderr.write(`${escapeForLog(text)}\n`);
-    },
-    print(text) {
-      clear();
-      process.stderr.write(`${escapeForLog(text)}\n`);
-    },
-    clear,
-    close() {
-      clearInterval(ticker);
-      clear();
-    },
-  };
 }

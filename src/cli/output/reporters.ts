@@ -1,9 +1,8 @@
 /** Writes the results of a command with each `--reporter`, to a file or to standard output. The summary for people comes last. */
 
 import { spawn } from 'node:child_process';
-import { appendFileSync, existsSync, statSync } from 'node:fs';
+import { appendFileSync, statSync } from 'node:fs';
 import { platform } from 'node:os';
-import { join } from 'node:path';
 import { Option } from 'commander';
 import { renderCampaignPage } from '../../campaign/index.ts';
 import { badInput, type CampaignSummary, FaultlineError, messageOf } from '../../core/index.ts';
@@ -15,9 +14,9 @@ import {
   renderJunit,
   renderMarkdown,
   stepSummary,
+  type TerminalOptions,
 } from '../../report/index.ts';
 import { stepsOf } from '../../run/index.ts';
-import { runFiles } from '../../store/index.ts';
 import { standardOutput } from '../ending.ts';
 import { collect } from '../options/options.ts';
 import { canFold, escapeDocument, escapeForLog, folded, standardError, unfolded, withRelativeDir } from './job-log.ts';
@@ -94,19 +93,24 @@ export function outputForPeople(reporters: readonly Reporter[]): { write(text: s
   return isOnOutput(reporters, 'text') ? standardOutput : standardError;
 }
 
-/** The summary of several runs, for the end of a job's log (`summary`) and for a file (`fileText`). */
-export function textsOf(document: CampaignDocument, verbose?: boolean): { readonly summary: string; readonly fileText: string } {
-  const shown = { ...document, summary: { ...document.summary, runs: document.summary.runs.map(withRelativeDir) } };
+/** The summary of a campaign, for the end of a job's log and for a file. */
+export function textsOf(format: (options: TerminalOptions) => string, verbose?: boolean): CampaignTexts {
   return {
-    summary: `\n${unfolded(escapeForLog(formatRuns(shown, { stepsOf, verbose })))}`,
-    fileText: formatRuns(shown, { color: false, stepsOf, verbose }),
+    summary: `\n${unfolded(escapeForLog(format({ stepsOf, verbose })))}`,
+    fileText: () => format({ color: false, stepsOf, verbose }),
   };
 }
 
+/** A summary that lists the runs. */
+export function textsOfRuns(document: CampaignDocument, verbose?: boolean): CampaignTexts {
+  const shown = { ...document, summary: { ...document.summary, runs: document.summary.runs.map(withRelativeDir) } };
+  return textsOf((options) => formatRuns(shown, options), verbose);
+}
+
 /** The texts of a campaign for people. */
-interface CampaignTexts {
+export interface CampaignTexts {
   /** Written after the output of all reporters, so that a job's log ends with it. Absent if it was already printed. */
-  readonly summary?: string;
+  readonly summary?: string | undefined;
   /** For `text=FILE`. */
   readonly fileText: () => string;
 }
@@ -214,15 +218,6 @@ export function emitShown(reporters: readonly Reporter[], render: PlainTexts): v
 /** Also creates the folder: CI jobs often keep their results in a separate one. */
 export function writeReport(file: string, text: string): void {
   writeFile('reporter-unwritable', file, text);
-}
-
-/** Opens the result for `--open`: the page over several runs, or the report of a single run. */
-export async function openReport({ page, summary: { runs } }: CampaignDocument): Promise<void> {
-  const [only, ...others] = runs;
-  const report = only?.dir === undefined || others.length > 0 ? undefined : join(only.dir, runFiles.report);
-  const target = page ?? (report !== undefined && existsSync(report) ? report : undefined);
-  if (target === undefined) return void process.stderr.write('faultline: there is no page to open, because no run was kept\n');
-  await openBrowser(target);
 }
 
 /** Opens a file or an address in the user's browser, without a shell. If that fails, only a message is printed. */

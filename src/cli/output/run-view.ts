@@ -1,5 +1,5 @@
 import { relative } from 'node:path';
-import type { CampaignObserver, LeftBehind, RunControl } from '../../campaign/index.ts';
+import type { CampaignObserver, LeftBehind } from '../../campaign/index.ts';
 import type { LocalCluster } from '../../cluster/local/index.ts';
 import { isInNamespaces, shellInNamespaces } from '../../cluster/namespaces/index.ts';
 import type { Ms, Plan } from '../../core/index.ts';
@@ -14,17 +14,17 @@ import {
   progressLine,
   readable,
   runsProgressLine,
+  type TerminalOptions,
 } from '../../report/index.ts';
 import { epochNameOf, type RunProgress, stepsOf } from '../../run/index.ts';
-import { watchSignals } from '../ending.ts';
-import { canFold, escapeForLog, folded, openLiveLine, withRelativeDir } from './job-log.ts';
+import { canFold, escapeForLog, folded, withRelativeDir } from './job-log.ts';
+import type { Progress } from './progress.ts';
 
 export interface RunView {
   readonly observer: CampaignObserver;
   readonly keepRunning: (cluster: LocalCluster) => Promise<void>;
   /** All runs with their details, for a file. */
   verdictTexts(): string;
-  close(): void;
 }
 
 export interface RunViewOptions {
@@ -37,53 +37,41 @@ export interface RunViewOptions {
   readonly budgetMs?: Ms | undefined;
 }
 
-/**
- * Shows runs on stderr while they go on, and handles signals: the first asks for an orderly end, another one at least a second later exits
- * immediately (the guard then cleans up). In a CI log that can fold, a finished run is one line, with its details folded below.
- */
-export function createRunView(options: RunViewOptions): RunView {
+/** Shows runs while they go on. In a CI log that can fold, a finished run is one line, with its details folded below. */
+export function createRunView(progress: Progress, options: RunViewOptions): RunView {
   const texts: string[] = [];
   const style = { stepsOf, verbose: options.verbose };
   const { isParallel = false, budgetMs } = options;
   const openedAt = Date.now();
   /** The runs that go on, by their number. */
-  const controls = new Map<number, RunControl>();
+  const running = new Map<number, (() => RunProgress) | undefined>();
   const withFindings = new Set<number>();
   let total: number | undefined;
   let failureCount = 0;
-  let release: (() => void) | undefined;
   let lastTick = { at: Date.now(), ok: 0 };
-  let lastRate = 0;
+  let okPerSecond = 0;
   let startedAt = Date.now();
   let epochName = '';
-  const line = openLiveLine(tick);
-  const signals = watchSignals((signal) => {
-    if (release !== undefined) return release();
-    line.print(`${signal}: stopping; once more to exit immediately`);
-    for (const control of controls.values()) control.interrupt(`interrupted by ${signal}`);
-  });
+  progress.show(isParallel || budgetMs !== undefined ? lineOfCampaign : lineOfRun);
 
-  function tick(): void {
-    const now = Date.now();
-    if (isParallel || budgetMs !== undefined) {
-      const leftMs = budgetMs === undefined ? undefined : Math.ceil((openedAt + budgetMs - now) / 1000) * 1000;
-      return line.draw(runsProgressLine({ done: texts.length, total, running: controls.size, failureCount, leftMs }, line.style));
-    }
-    const state = [...controls.values()][0]?.progress?.();
-    if (state === undefined) return;
-    const okPerSecond = ((state.ok - lastTick.ok) * 1000) / Math.max(1, now - lastTick.at);
-    if (line.isTerminal && now - lastTick.at < 1000) return draw(state, lastRate);
-    lastTick = { at: now, ok: state.ok };
-    lastRate = Math.max(0, okPerSecond);
-    draw(state, lastRate);
+  function lineOfCampaign(lineStyle: TerminalOptions): string {
+    const leftMs = budgetMs === undefined ? undefined : Math.ceil((openedAt + budgetMs - Date.now()) / 1000) * 1000;
+    return runsProgressLine({ done: texts.length, total, running: running.size, failureCount, leftMs }, lineStyle);
   }
 
-  function draw(state: RunProgress, okPerSecond: number): void {
+  function lineOfRun(lineStyle: TerminalOptions): string | undefined {
+    const state = [...running.values()][0]?.();
+    if (state === undefined) return undefined;
     const { phase, leftMs, totalMs, ok, fail, info, faults, findings } = state;
-    const text = progressLine(
+    const now = Date.now();
+    if (!progress.isTerminal || now - lastTick.at >= 1000) {
+      okPerSecond = Math.max(0, ((ok - lastTick.ok) * 1000) / Math.max(1, now - lastTick.at));
+      lastTick = { at: now, ok };
+    }
+    return progressLine(
       {
         phase,
-        elapsedMs: leftMs === undefined || totalMs === undefined ? Date.now() - startedAt : totalMs - leftMs,
+        elapsedMs: leftMs === undefined || totalMs === undefined ? now - startedAt : totalMs - leftMs,
         ...defined({ totalMs }),
         okPerSecond: Math.round(okPerSecond),
         ops: { ok, fail, info },
@@ -91,9 +79,8 @@ export function createRunView(options: RunViewOptions): RunView {
         ...leaderOf(state, epochName),
         findingCount: findings,
       },
-      line.style,
+      lineStyle,
     );
-    line.draw(text);
   }
 
   return {
@@ -105,51 +92,43 @@ export function createRunView(options: RunViewOptions): RunView {
         total = count;
         const which = count === 1 ? '' : `[${number}${count === undefined ? '' : `/${count}`}] `;
         // A simulated run is over at once, and its setup is in the folded details.
-        if (worldNamed(plan.world).realProcesses || !canFold()) line.print(`${which}${describeSetup(plan)}`);
-        if (dir !== undefined && (line.isTerminal || count === 1)) line.print(`  ${relative('', dir)}`);
+        if (worldNamed(plan.world).realProcesses || !canFold()) progress.print(`${which}${describeSetup(plan)}`);
+        if (dir !== undefined && (progress.isTerminal || count === 1)) progress.print(`  ${relative('', dir)}`);
       },
       found({ plan, number }, checker, finding) {
         const found = `${isParallel ? `${plan.name} seed ${plan.seed}: ` : ''}found by ${checker}`;
         // The details follow when the run has ended. Until then a terminal shows each finding, and a log only that there is one.
-        if (line.isTerminal) line.print(`${found}: ${readable(describeFinding(finding))}`);
-        else if (!withFindings.has(number)) line.print(`${found}: a violation; the details follow when the run has ended`);
+        if (progress.isTerminal) progress.print(`${found}: ${readable(describeFinding(finding))}`);
+        else if (!withFindings.has(number)) progress.print(`${found}: a violation; the details follow when the run has ended`);
         withFindings.add(number);
       },
-      running({ number }, control) {
-        controls.set(number, control);
-        if (signals.interrupted()) control.interrupt('interrupted');
-      },
+      running: ({ number }, state) => running.set(number, state),
       starved({ plan, number }, _, how) {
-        controls.delete(number);
-        line.print(`${plan.name} seed ${plan.seed} was starved, and will be repeated alone: ${how}`);
+        running.delete(number);
+        progress.print(`${plan.name} seed ${plan.seed} was starved, and will be repeated alone: ${how}`);
       },
       ended({ plan, number }, verdict) {
-        controls.delete(number);
+        running.delete(number);
         if (verdict.outcome !== 'pass' && verdict.expected !== true) failureCount += 1;
         const setup = describeSetup(plan);
-        line.clear();
+        progress.clear();
         const shown = withRelativeDir(verdict);
         texts.push(formatVerdict(shown, { ...style, color: false }));
         if (canFold()) options.verdicts.write(folded(formatRunLine(shown), escapeForLog(`  ${setup}\n${formatRunDetails(shown, style)}`)));
         else options.verdicts.write(escapeForLog(options.isSummarized ? `${formatRunLine(shown)}\n` : `\n${formatVerdict(shown, style)}`));
       },
-      failed: (message) => line.print(`faultline: ${message}`),
-      interrupted: () => signals.interrupted(),
+      failed: (message) => progress.print(`faultline: ${message}`),
     },
     keepRunning: (cluster) =>
       new Promise((resolve) => {
-        release = resolve;
-        line.print('the run has finished; its nodes keep running until Ctrl-C:');
+        progress.signal.addEventListener('abort', () => resolve());
+        progress.print('the run has finished; its nodes keep running until Ctrl-C:');
         for (const node of cluster.nodes)
-          line.print(`  ${node}  ${cluster.scheme}://${cluster.hosts?.[node]}:${cluster.ports(node)?.client ?? 'down'}`);
-        if (isInNamespaces()) line.print(`they are in a private network; this opens a shell in it: ${shellInNamespaces()}`);
-        if (signals.interrupted()) resolve();
+          progress.print(`  ${node}  ${cluster.scheme}://${cluster.hosts?.[node]}:${cluster.ports(node)?.client ?? 'down'}`);
+        if (isInNamespaces()) progress.print(`they are in a private network; this opens a shell in it: ${shellInNamespaces()}`);
+        if (progress.signal.aborted) resolve();
       }),
     verdictTexts: () => texts.join('\n'),
-    close() {
-      line.close();
-      signals.close();
-    },
   };
 }
 

@@ -24,7 +24,7 @@ function* outcomes(workload: string, system: string, bug?: string, systems = bui
   } as const;
   const runner = new SeedRunner({ entries: [entry], strategy: 'swarm', fixed: { keepSuite: true, safetyMs: 4000 } }, systems);
   for (const seed of seeds) {
-    const { run } = runner.run({ position: seed - 1, seed, entry: 0 });
+    const { run } = runner.run({ seed, entry: 0 });
     const isExcused = run.outcome === 'inconclusive' && JSON.stringify(run).includes('of unknown outcome may have taken');
     yield isExcused ? 'excused loss' : run.outcome;
   }

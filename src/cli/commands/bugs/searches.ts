@@ -31,11 +31,12 @@ import { explainRun, firstLine, formatBugs, nameSearch, plural, renderBugs, rend
 import { buildId, builtInSystems, defaultSystemName, jobLimitOf, overrideEntry } from '../../../run/index.ts';
 import type { SuiteEntry } from '../../../suite/index.ts';
 import { readInputFile } from '../../../suite/index.ts';
-import { recordViolation, standardOutput, watchSignals } from '../../ending.ts';
+import { recordViolation, standardOutput } from '../../ending.ts';
 import { enterWorld } from '../../enter-world.ts';
 import type { BugSearchFlags, SubjectFlags } from '../../options/options.ts';
 import { subjectOf, worldOf } from '../../options/subject.ts';
-import { escapeDocument, escapeForLog, openLiveLine } from '../../output/job-log.ts';
+import { escapeDocument, escapeForLog } from '../../output/job-log.ts';
+import { type Progress, withProgress } from '../../output/progress.ts';
 import { writeReport } from '../../output/reporters.ts';
 import { type SystemBug, selectBugs } from '../list.ts';
 import { reproduceSeed } from '../sim/campaign.ts';
@@ -47,12 +48,10 @@ export async function runBugs(names: readonly string[], flags: BugSearchFlags): 
   const baseline = flags.baseline === undefined ? undefined : readTable(flags.baseline);
   const startedAt = new Date().toISOString();
   const measured: MeasuredSearch[] = [];
-  const view = openSearchView();
-  try {
-    for (const search of searches) if (!view.signal.aborted) measured.push(await measure(search, bugs, flags, view));
-  } finally {
-    view.close();
-  }
+  const isInterrupted = await withProgress(async (progress) => {
+    for (const search of searches) if (!progress.signal.aborted) measured.push(await measure(search, bugs, flags, progress));
+    return progress.signal.aborted;
+  });
   const table: BugTable = {
     ...{ format: 1, build: buildId(), startedAt, seedsMax: flags.seeds, secondsMax: flags.seconds },
     searches: measured.map(({ search }) => search),
@@ -69,7 +68,6 @@ export async function runBugs(names: readonly string[], flags: BugSearchFlags): 
   writeReport(join(folder, 'bugs.html'), renderBugs(table));
   const files = `\n${join(folder, 'bugs.html')}, also as bugs.md and bugs.json\n`;
   standardOutput.write(flags.json === true ? escapeDocument('json', json) : escapeForLog(`${formatBugs(table)}${files}`));
-  const isInterrupted = view.signal.aborted;
   if (baseline !== undefined) {
     const slower = findSlowerBugs(table, baseline);
     if (slower === undefined && !isInterrupted)
@@ -106,18 +104,19 @@ interface MeasuredSearch {
 }
 
 /** Searches for each bug in one way. Throws if the nodes fail without a bug: what was found may then have nothing to do with the bugs. */
-async function measure(kind: SearchKind, bugs: readonly SystemBug[], flags: BugSearchFlags, view: SearchView): Promise<MeasuredSearch> {
+async function measure(kind: SearchKind, bugs: readonly SystemBug[], flags: BugSearchFlags, progress: Progress): Promise<MeasuredSearch> {
   const { strategy } = kind;
   const { seeds: seedsMax, seconds: secondsMax, trials: trialCount, jobs, results: root } = flags;
   const { keys, ...entries } = await entriesOf(bugs, kind.world);
   const trials: Trial[] = [];
   let runCount = 0;
-  view.show(() => {
+  progress.show(({ width }) => {
     const found = trials.filter((trial) => trial.found !== undefined).length;
-    return `${nameSearch(kind)}: ${trials.length} of ${plural(bugs.length * trialCount, 'search', 'searches')} ended, ${found} found a bug  ${plural(runCount, 'run')}`;
+    const ended = `${trials.length} of ${plural(bugs.length * trialCount, 'search', 'searches')} ended`;
+    return `${nameSearch(kind)}: ${ended}, ${found} found a bug  ${plural(runCount, 'run')}`.slice(0, width);
   });
   const options = {
-    ...{ ...entries, trials: trialCount, seedsMax, signal: view.signal },
+    ...{ ...entries, trials: trialCount, seedsMax, signal: progress.signal },
     ran() {
       runCount += 1;
     },
@@ -176,35 +175,6 @@ async function entriesOf(bugs: readonly SystemBug[], world: WorldName): Promise<
 
 function flagsOf(key: string): SubjectFlags {
   return { ...(key === defaultSystemName ? {} : { system: key }), bug: [] };
-}
-
-interface SearchView {
-  /** Aborted by the first Ctrl-C. */
-  readonly signal: AbortSignal;
-  /** `text` is called whenever the progress is shown. */
-  show(text: () => string): void;
-  close(): void;
-}
-
-/** Shows the progress on stderr. */
-function openSearchView(): SearchView {
-  const stop = new AbortController();
-  let text = (): string => '';
-  const line = openLiveLine(() => line.draw(text().slice(0, line.style.width)));
-  const signals = watchSignals((signal) => {
-    line.print(`${signal}: stopping; once more to exit immediately`);
-    stop.abort();
-  });
-  return {
-    signal: stop.signal,
-    show(next) {
-      text = next;
-    },
-    close() {
-      line.close();
-      signals.close();
-    },
-  };
 }
 
 /** Reads an earlier `bugs.json`. */

@@ -1,31 +1,15 @@
 /** The implementation of `faultline run`, loaded only when the command runs. */
 
-import {
-  type CampaignKeeper,
-  type CampaignObserver,
-  closeCampaign,
-  keepCampaignPage,
-  openCampaignRecord,
-  runCampaign,
-  updateBaselines,
-} from '../../../campaign/index.ts';
-import type { CampaignSummary, RunName, RunSummary } from '../../../core/index.ts';
-import { defined } from '../../../core/index.ts';
+import { type CampaignObserver, runCampaign, updateBaselines } from '../../../campaign/index.ts';
+import { type CampaignSummary, defined, type RunSummary } from '../../../core/index.ts';
 import { buildId, type JobLimit, jobLimitOf, type NodeEnvironment } from '../../../run/index.ts';
-import { campaignPageOf } from '../../../store/index.ts';
 import { recordFinishedRuns, recordViolation } from '../../ending.ts';
 import type { RunFlags } from '../../options/options.ts';
 import { type PlannedCampaign, planCampaign, readEnvironment } from '../../options/plan-runs.ts';
+import { CampaignOutput } from '../../output/campaign-output.ts';
 import { canFold } from '../../output/job-log.ts';
-import {
-  campaignReporters,
-  emitCampaign,
-  openReport,
-  outputForPeople,
-  parseReporters,
-  type Reporter,
-  textsOf,
-} from '../../output/reporters.ts';
+import { withProgress } from '../../output/progress.ts';
+import { campaignReporters, outputForPeople, parseReporters, type Reporter, textsOfRuns } from '../../output/reporters.ts';
 import { createRunView } from '../../output/run-view.ts';
 
 export async function run(suite: string | undefined, flags: RunFlags): Promise<number> {
@@ -50,17 +34,12 @@ export async function runPlanned(
   // A single run of a suite without a gate needs no summary, unless its details are folded.
   const hasOverallResult = hasSeveralRuns || planned.gated.some(({ expect, limits }) => expect !== undefined || limits !== undefined);
   const isSummarized = hasOverallResult || canFold();
-  const view = createRunView({
-    verdicts: outputForPeople(reporters),
-    verbose: flags.verbose,
-    isSummarized,
-    isParallel: jobs !== undefined,
-    budgetMs,
-  });
-  const startedAt = new Date();
-  let keeper: CampaignKeeper | undefined;
-  try {
-    const campaign = await runCampaign({
+  const people = outputForPeople(reporters);
+  const output = new CampaignOutput({ kind: 'run', ...planned }, flags, reporters);
+  return await withProgress(async (progress) => {
+    const isParallel = jobs !== undefined;
+    const view = createRunView(progress, { verdicts: people, verbose: flags.verbose, isSummarized, isParallel, budgetMs });
+    const result = await runCampaign({
       runs: planned.runs,
       ...defined({ more, budgetMs, jobs }),
       root: flags.results,
@@ -70,29 +49,26 @@ export async function runPlanned(
       environment,
       ...(flags.keepRunning === true ? { keepRunning: view.keepRunning } : {}),
       keep: (runs, left) => {
-        keeper ??= openCampaignRecord(flags.results, { kind: 'run', startedAt, ...planned, planned: namesOf(planned) });
-        keeper.keep(runs, left);
+        output.keep(runs, left);
         recordFinishedRuns(runs);
         const last = runs.at(-1);
         if (last !== undefined) ended?.(last);
       },
+      signal: progress.signal,
       observer: recordingViolations(view.observer, planned),
     });
-    const summary = { ...campaign.summary, ...defined({ part: partRun(planned) }) };
-    const base = closeCampaign({ ...planned, startedAt }, keeper, { ...campaign, summary });
-    const document = hasSeveralRuns && keeper !== undefined ? keepCampaignPage(base, campaignPageOf(keeper.file)) : base;
-    const { summary: summaryText, fileText } = textsOf(document, flags.verbose);
-    // Printed before the summary, which comes last.
-    if (planned.newBaselines.length > 0) outputForPeople(reporters).write(`${saveBaselines(planned, base.summary)}\n`);
-    const exitCode = emitCampaign(reporters, document, {
-      ...(isSummarized ? { summary: summaryText } : {}),
-      fileText: () => [view.verdictTexts(), ...(hasOverallResult ? [fileText] : [])].join('\n'),
+    progress.clear();
+    const summary = { ...result.summary, ...defined({ part: partRun(planned) }) };
+    return await output.end({ ...result, summary }, hasSeveralRuns, (document) => {
+      // Printed before the summary, which comes last.
+      if (planned.newBaselines.length > 0) people.write(`${saveBaselines(planned, document.summary)}\n`);
+      const ofRuns = textsOfRuns(document, flags.verbose);
+      return {
+        summary: isSummarized ? ofRuns.summary : undefined,
+        fileText: () => [view.verdictTexts(), ...(hasOverallResult ? [ofRuns.fileText()] : [])].join('\n'),
+      };
     });
-    if (flags.open === true) await openReport(document);
-    return exitCode;
-  } finally {
-    view.close();
-  }
+  });
 }
 
 function jobsFor({ newBaselines }: PlannedCampaign, flags: CampaignFlags): JobLimit | undefined {
@@ -119,13 +95,9 @@ function recordingViolations(observer: CampaignObserver, { gated }: PlannedCampa
     ...observer,
     found(run, ...finding) {
       if (!controls.has(run.plan.name)) recordViolation();
-      observer.found(run, ...finding);
+      observer.found?.(run, ...finding);
     },
   };
-}
-
-function namesOf({ runs }: PlannedCampaign): RunName[] {
-  return runs.map(({ expansion: { plan } }) => ({ plan: plan.name, seed: plan.seed }));
 }
 
 /** Which part of the suite was run. Without a suite file there is no part: the options define everything. */
