@@ -76,6 +76,13 @@ const { output } = await build({
   ],
 });
 
+// `loadExeca` cannot wait for an import, so it requires a bundle that shares no chunk with the others.
+await build({
+  input: fileURLToPath(import.meta.resolve('execa')),
+  platform: 'node',
+  output: { file: join(dist, 'execa.cjs'), format: 'cjs', comments: { legal: true, annotation: false, jsdoc: false } },
+});
+
 // Files that `tsc` does not copy: programs in other languages, and the templates of `faultline init`.
 for (const path of ['src/cluster/local/node-clocks.c', 'nodes/adapters/pysyncobj/server.py', 'src/cli/commands/init/templates'])
   cpSync(join(dist, '..', path), join(dist, path), { recursive: true });

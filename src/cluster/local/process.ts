@@ -1,6 +1,7 @@
 import { accessSync, closeSync, constants, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { delimiter, join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import {
   type Clock,
   defined,
@@ -11,6 +12,7 @@ import {
   type NodeCommand,
   type NodeId,
   type ProgramCommand,
+  packageUrl,
   type ResolvedSystem,
 } from '../../core/index.ts';
 import { openLogPart, readLastLines } from './log-file.ts';
@@ -303,8 +305,8 @@ type Execa = typeof import('execa');
 const requireHere = createRequire(import.meta.url);
 let loaded: Execa | undefined;
 
-/** Loads execa only for the first process: most commands spawn none, and loading it takes a fifth of the time that they need to start. */
+/** Loads execa only for the first process, because most commands spawn none. The build has bundled its hundred files into one. */
 export function loadExeca(): Execa['execa'] {
-  loaded ??= requireHere('execa') as Execa;
+  loaded ??= requireHere(fileURLToPath(packageUrl('dist/execa.cjs'))) as Execa;
   return loaded.execa;
 }
