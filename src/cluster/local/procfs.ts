@@ -130,7 +130,8 @@ const firstFieldAfterName = 3;
 
 /** The second field is the program's name in parentheses, and may itself contain blanks and parentheses. The rest follows the last `)`. */
 function fieldsAfterName(file: string): string[] | undefined {
-  const text = readQuietly(file)?.toString('latin1');
+  // Each scan of /proc reads this file of every process. Only for UTF-8 does Node read a file in one native call, without buffers.
+  const text = orUndefined(() => readFileSync(file, 'utf8'));
   if (text === undefined) return undefined;
   return text
     .slice(text.lastIndexOf(')') + 2)
