@@ -7,25 +7,49 @@
  *     NAME.real.integration.test.ts    `npm run test:integration`; starts real clusters
  *     NAME.random.test.ts              a tenth of its rounds in `npm test`, and all in `npm run test:integration`
  */
+import { readFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
+import { BaseSequencer, type TestSpecification } from 'vitest/node';
+
+// Node reads these certificates at every start, which takes twice as long as the rest of the start. No test leaves the machine.
+delete process.env['NODE_EXTRA_CA_CERTS'];
+
+const cores = availableParallelism();
 
 const named = (suffix: string): string[] => [`{src,nodes,workloads,checkers,bench}/**/*${suffix}.test.ts`];
 
-/** Real clusters run when the rest is through, four files at a time: they mostly wait, and many at once would only starve each other. */
-const afterTheRest = { maxWorkers: 4, sequence: { groupOrder: 1 } };
+const realClusters = {
+  // They run when the rest is through, because a fuzzer would starve them.
+  sequence: { groupOrder: 1 },
+  // A file has one cluster at a time, which waits for most of its run.
+  maxWorkers: 3 * cores,
+  // Only `repeatStarvedRuns` in src/e2e/support/test-starvation.ts begins a message with these words.
+  retry: { count: 2, condition: /^After a starved run/ },
+};
 
 /** A file belongs to the first project that includes it. */
 const projects = [
-  // Benchmarks use every core, and would starve the real clusters of other tests.
-  { name: 'integration-benchmarks', include: ['bench/*.integration.test.ts'], sequence: { groupOrder: 2 } },
-  { name: 'integration-real', include: named('.real.integration'), ...afterTheRest },
+  { name: 'integration-real', include: named('.real.integration'), ...realClusters },
   { name: 'integration', include: [...named('.integration'), ...named('.random')] },
-  { name: 'real', include: named('.real'), ...afterTheRest },
+  { name: 'real', include: named('.real'), ...realClusters },
   { name: 'unit', include: named('') },
 ].map((project, index, all): TestProjectInlineConfiguration => {
   const taken = all.slice(0, index).flatMap(({ include }) => include);
   return { extends: true, test: { ...project, exclude: taken } };
 });
+
+/**
+ * Long files begin first, so that none goes on alone at the end. Vitest knows their durations only from an earlier run, and otherwise goes
+ * by their size. A file that needs a third-party program takes long however small it is.
+ */
+class ProgramsFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const sorted = await super.sort(files);
+    const first = new Set(sorted.filter(({ moduleId }) => /\/test-(programs|browser)\.ts'/.test(readFileSync(moduleId, 'utf8'))));
+    return [...first, ...sorted.filter((file) => !first.has(file))];
+  }
+}
 
 export default defineConfig({
   test: {
@@ -33,8 +57,9 @@ export default defineConfig({
     testTimeout: 600_000,
     hookTimeout: 600_000,
     expect: { poll: { timeout: 120_000 } },
-    // Vitest leaves one core free, which on a machine of two cores is half of the machine.
-    maxWorkers: '100%',
+    // The additional worker uses the core on which another waits for a process, a socket or the disk.
+    maxWorkers: cores + 1,
+    sequence: { sequencer: ProgramsFirst },
     // Transformed modules are kept on disk. Transforming all of them takes 20 s of CPU.
     experimental: { fsModuleCache: true },
     // A worker keeps the modules that it has loaded: loading them anew for each file costs a minute. So no test may leave anything changed in one.
