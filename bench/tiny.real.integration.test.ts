@@ -1,83 +1,12 @@
-/** Runs every benchmark at a tiny size, so that none breaks unnoticed. What they measure is not asserted, only that they print figures. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { execa } from 'execa';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, it } from 'vitest';
+import { repeatStarvedRuns } from '../src/e2e/support/test-starvation.ts';
+import { expectFigures, runsWithClusters } from './test-tiny-runs.ts';
 
-const root = fileURLToPath(new URL('..', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'faultline-tiny-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
+repeatStarvedRuns(folder);
 
-interface TinyRun {
-  readonly args: readonly string[];
-  /** A line near the end of the output. */
-  readonly prints: RegExp;
-  /** The exit code tells how a short run on real processes ended, which depends on the machine's load. */
-  readonly mayFail?: true;
-}
-
-const tinyRuns: Readonly<Record<string, TinyRun>> = {
-  bench: { args: ['--seconds=1', '--nodes=3', '--concurrency=2', '--starts=1', '--pairs=0'], prints: /\d+ fsync\/s/ },
-  'bench:raft': { args: ['--times=1', '--seconds=1', '--megabytes=1'], prints: /\d+ MB\/s.*restart of all nodes/ },
-  'bench:sim': {
-    args: ['--seeds=1', '--memory=1', '--plans=1', '--pairs=1', `--against=${root}`],
-    prints: /of the CPU.*times as many.*1 seeds: heap \d+ MiB/s,
-  },
-  'bench:levels': { args: ['--only=stale-read', '--controls=1'], prints: /\| 1 bugs \|.*\n.*1 seeds without a bug/ },
-  'bench:coverage': { args: ['--seeds=2'], prints: /snapshots\.ts:\d+ .*2 seeds: \d+ blocks/s },
-  'bench:report': { args: ['--operations=1000', '--only-build'], prints: /1,000 operations: [\d.]+ MB/ },
-  'bench:disk': {
-    args: ['--cuts=1', '--seeds=1', '--only=sqlite,retried-fsync'],
-    prints: /sqlite: survived [012] power cuts.*retried-fsync: a violation in [01] of 1 seeds/s,
-    mayFail: true,
-  },
-  'bench:crash': { args: ['--steps=10', '--rounds=1'], prints: /of a check that starts Node.*[\d.]+ times as long/s },
-  'bench:images': { args: ['--rounds=1', '--only=busybox'], prints: /busybox, command: \d+ ms with an image/ },
-  'bench:jobs': {
-    args: ['--system=raft', '--budget=100ms', '--options=--nodes 1 --nemesis none --time-limit 1s'],
-    prints: /--jobs auto: \d+ runs an hour.*[\d.]+ times as many/s,
-    mayFail: true,
-  },
-  'bench:gate': {
-    args: ['--right=0', '--slow=0', '--wrong=1', '--seeds=1', '--repeat=1'],
-    prints: /with a bug: [01] of 1 gates right/,
-    mayFail: true,
-  },
-  'bench:merge': { args: ['--shards=2', '--runs=100'], prints: /[\d.]+ times as long\n.*200/s },
-  'bench:detectors': {
-    args: ['--seeds=1', '--minutes=0.25', `--svg=${folder}/detectors.svg`],
-    prints: /swim .* notices a crash in \d+ ms/,
-  },
-  'bench:pbft': { args: ['--rounds=1', '--seconds=2', '--clients=2'], prints: /An operation of PBFT: [\d.]+ ms/ },
-  'bench:sharding': { args: ['--keys=500', '--groups=3', '--seeds=1'], prints: /\| 2 to 3 \| \d+ \|.*seeds 1 to 1: /s },
-  'bench:comparisons': { args: ['--seeds=1', `--svg=${folder}/waiting.svg`], prints: /dead for 8 s: participants wait for [\d.]+ s/ },
-  'bench:checker': {
-    args: ['--scale=0.01', '--only=3a,3b,4a,7-5r,8-no,9-queue2k,files,transactions,registers,eventual,edn-bank,start'],
-    prints: /\| 6b \| importing/,
-  },
-  'bench:router': {
-    args: ['--seconds=1', '--pairs=1', '--nodes=3', '--time-limit=1'],
-    prints: /ratio [\d.]+\n3 nodes, \d+ messages: median delivery [\d.]+ ms.*the replay is identical/s,
-  },
-  soak: { args: ['--seeds=1', '--runs=2', `--results=${folder}/soak`], prints: /^2 runs: /m, mayFail: true },
-  size: { args: [], prints: /^all +\d+ files +\d+ lines/m },
-  same: { args: [root, '--quick'], prints: /^no differences$/m },
-  mutations: { args: ['--check'], prints: /\d+ mutations apply/ },
-};
-
-it('every script in bench has a tiny run', () => {
-  const { scripts }: { scripts: Record<string, string> } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-  const names = Object.entries(scripts).flatMap(([name, command]) => (/ bench\/\S+\.mjs/.test(command) ? [name] : []));
-  expect(Object.keys(tinyRuns).sort()).toEqual(names.sort());
-});
-
-it.each(Object.entries(tinyRuns))('npm run %s', async (name, { args, prints, mayFail }) => {
-  const { all, exitCode } = await execa('npm', ['run', '--silent', name, '--', ...args], { cwd: root, all: true, reject: false });
-  expect(all).toMatch(prints);
-  // bench:coverage quotes source code after each file and line.
-  const figures = all.replace(/^([\w-]+\.ts:\d+) {2}.*$/gm, '$1');
-  expect(figures).not.toMatch(/\bNaN\b|\bundefined\b|wrong verdict/);
-  if (mayFail !== true) expect(exitCode, all).toBe(0);
-});
+it.each(Object.entries(runsWithClusters))('npm run %s', (name, run) => expectFigures(folder, name, run));

@@ -1,0 +1,76 @@
+/** Every benchmark runs at a tiny size, so that none breaks unnoticed. What they measure is not asserted, only that they print figures. */
+import { fileURLToPath } from 'node:url';
+import { execa } from 'execa';
+import { expect } from 'vitest';
+
+export const root: string = fileURLToPath(new URL('..', import.meta.url));
+
+interface TinyRun {
+  /** `{dir}` stands for a temporary folder. */
+  readonly args: readonly string[];
+  /** A line near the end of the output. */
+  readonly prints: RegExp;
+  /** The exit code tells whether a planted bug was found, for which so small a run is not always enough. */
+  readonly mayMissBug?: true;
+}
+
+export const runsWithClusters: Readonly<Record<string, TinyRun>> = {
+  bench: { args: ['--seconds=1', '--nodes=3', '--concurrency=2', '--starts=1', '--pairs=0'], prints: /\d+ fsync\/s/ },
+  'bench:raft': { args: ['--times=1', '--seconds=1', '--megabytes=1'], prints: /\d+ MB\/s.*restart of all nodes/ },
+  'bench:disk': {
+    args: ['--cuts=1', '--seeds=1', '--only=sqlite,retried-fsync'],
+    prints: /sqlite: survived [012] power cuts.*retried-fsync: a violation in [01] of 1 seeds/s,
+    mayMissBug: true,
+  },
+  'bench:crash': { args: ['--steps=10', '--rounds=1'], prints: /of a check that starts Node.*[\d.]+ times as long/s },
+  'bench:images': { args: ['--rounds=1', '--only=busybox'], prints: /busybox, command: \d+ ms with an image/ },
+  'bench:jobs': {
+    args: ['--system=raft', '--budget=100ms', '--options=--nodes 1 --nemesis none --time-limit 1s'],
+    prints: /--jobs auto: \d+ runs an hour.*[\d.]+ times as many/s,
+  },
+  'bench:gate': {
+    args: ['--right=0', '--slow=0', '--wrong=1', '--seeds=1', '--repeat=1'],
+    prints: /with a bug: [01] of 1 gates right/,
+    mayMissBug: true,
+  },
+  'bench:pbft': { args: ['--rounds=1', '--seconds=2', '--clients=2'], prints: /An operation of PBFT: [\d.]+ ms/ },
+  'bench:router': {
+    args: ['--seconds=1', '--pairs=1', '--nodes=3', '--time-limit=1'],
+    prints: /ratio [\d.]+\n3 nodes, \d+ messages: median delivery [\d.]+ ms.*the replay is identical/s,
+  },
+  soak: { args: ['--seeds=1', '--runs=2', '--results={dir}/soak'], prints: /^2 runs: /m },
+};
+
+export const otherRuns: Readonly<Record<string, TinyRun>> = {
+  'bench:sim': {
+    args: ['--seeds=1', '--memory=1', '--plans=1', '--pairs=1', `--against=${root}`],
+    prints: /of the CPU.*times as many.*1 seeds: heap \d+ MiB/s,
+  },
+  'bench:levels': { args: ['--only=stale-read', '--controls=1'], prints: /\| 1 bugs \|.*\n.*1 seeds without a bug/ },
+  'bench:coverage': { args: ['--seeds=2'], prints: /snapshots\.ts:\d+ .*2 seeds: \d+ blocks/s },
+  'bench:report': { args: ['--operations=1000', '--only-build'], prints: /1,000 operations: [\d.]+ MB/ },
+  'bench:merge': { args: ['--shards=2', '--runs=100'], prints: /[\d.]+ times as long\n.*200/s },
+  'bench:detectors': {
+    args: ['--seeds=1', '--minutes=0.25', '--svg={dir}/detectors.svg'],
+    prints: /swim .* notices a crash in \d+ ms/,
+  },
+  'bench:sharding': { args: ['--keys=500', '--groups=3', '--seeds=1'], prints: /\| 2 to 3 \| \d+ \|.*seeds 1 to 1: /s },
+  'bench:comparisons': { args: ['--seeds=1', '--svg={dir}/waiting.svg'], prints: /dead for 8 s: participants wait for [\d.]+ s/ },
+  'bench:checker': {
+    args: ['--scale=0.01', '--only=3a,3b,4a,7-5r,8-no,9-queue2k,files,transactions,registers,eventual,edn-bank,start'],
+    prints: /\| 6b \| importing/,
+  },
+  size: { args: [], prints: /^all +\d+ files +\d+ lines/m },
+  same: { args: [root, '--quick'], prints: /^no differences$/m },
+  mutations: { args: ['--check'], prints: /\d+ mutations apply/ },
+};
+
+export async function expectFigures(folder: string, name: string, { args, prints, mayMissBug }: TinyRun): Promise<void> {
+  const command = ['run', '--silent', name, '--', ...args.map((arg) => arg.replace('{dir}', folder))];
+  const { all, exitCode } = await execa('npm', command, { cwd: root, env: { TMPDIR: folder }, all: true, reject: false });
+  expect(all).toMatch(prints);
+  // bench:coverage quotes source code after each file and line.
+  const figures = all.replace(/^([\w-]+\.ts:\d+) {2}.*$/gm, '$1');
+  expect(figures).not.toMatch(/\bNaN\b|\bundefined\b|wrong verdict/);
+  if (mayMissBug !== true) expect(exitCode, all).toBe(0);
+}
