@@ -1,14 +1,14 @@
-/** `faultline crash` on the guide's program, on mistakes planted in it, and on real stores. */
+/** `faultline crash` on the guide's program, on mistakes planted in it, and on SQLite. */
 import { existsSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { hasProgram, reportMissing } from '../../../nodes/test-programs.ts';
-import { type CrashFinding, crash } from '../../api/index.ts';
+import { crash } from '../../api/index.ts';
 import { canMountFuse } from '../../cluster/fuse/index.ts';
 import { canUseNamespaces } from '../../cluster/namespaces/index.ts';
 import { orUndefined } from '../../core/index.ts';
 import { makeFolder, runBuilt, startCli, until } from '../support/test-cli.ts';
+import { search } from '../support/test-crash.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
@@ -24,13 +24,6 @@ function prepare(program = counter) {
   const cwd = mkdtempSync(join(folder.path, "it's a test "));
   writeFileSync(join(cwd, 'store.py'), program);
   return cwd;
-}
-
-async function search(cwd: string, ...args: string[]) {
-  const { code, stdout, stderr } = await runBuilt(cwd, 'crash', '--budget', '9m', '--reporter', 'json', ...args);
-  const { runs, error } = JSON.parse(stdout);
-  const result = runs[0]?.crash;
-  return { code, stderr, error, run: runs[0], ...result, rules: result?.findings.map(({ rule, kind }: CrashFinding) => `${rule} ${kind}`) };
 }
 
 const processesIn = (cwd: string) => readdirSync('/proc').filter((pid) => orUndefined(() => readlinkSync(`/proc/${pid}/cwd`)) === cwd);
@@ -237,25 +230,5 @@ else:
 db.close()`;
     const result = await search(prepare(program), ...commands);
     expect(result, result.stderr).toMatchObject({ code: 0, coveredPoints: result.operations + 1, notes: [] });
-  });
-
-  it.skipIf(!hasProgram('nats-server'))('finds that NATS loses its stream if it is killed while it writes its metadata', async () => {
-    const result = await search(prepare(), '--system', 'nats', '--nemesis', 'kill', '--rate', '4', '--jobs', '4');
-    expect(result, result.stderr).toMatchObject({ code: 1 });
-    const first = result.findings.find(({ headline }: CrashFinding) => /"create .*meta\.inf"/.test(headline));
-    expect(first, result.stderr).toMatchObject({ isConfirmed: true, output: [expect.stringMatching(/second start.*KV_tested/)] });
-    expect(existsSync(first.report)).toBe(true);
-  });
-
-  it('passes a cluster whose nodes crash at one instant', async () => {
-    const result = await search(prepare(), '--system', 'raft', '--nodes', '3', '--shard', '1/30');
-    expect(result, result.stderr).toMatchObject({ code: 0, coveredPoints: result.points });
-  });
-
-  it('judges the history of a module with the checkers of its workload', async () => {
-    const module = fileURLToPath(new URL('../../../bench/programs/durable/system.mjs', import.meta.url));
-    const result = await search(prepare(), '--system', module, '--bug', 'no-directory-fsync', '--workload', 'register', '--shard', '1/3');
-    expect(result, result.stderr).toMatchObject({ code: 1, rules: ['missing-directory-sync power-cut'] });
-    expect(result.findings[0].output[0]).toMatch(/^Lost write: .* lost power/);
   });
 });
