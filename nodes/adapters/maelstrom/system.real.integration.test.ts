@@ -4,11 +4,13 @@ import { afterAll, describe, expect, it } from 'vitest';
 import type { CampaignSummary, RunSummary } from '../../../src/core/index.ts';
 import { processesOf, runBuilt } from '../../../src/e2e/support/test-cli.ts';
 import { makeProject, repository } from '../../../src/e2e/support/test-own-project.ts';
+import { repeatStarvedRuns } from '../../../src/e2e/support/test-starvation.ts';
 import { maelstrom } from './system.ts';
 import { testNode } from './test-runs.ts';
 
 const folder = makeProject();
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 
 let runCount = 0;
 

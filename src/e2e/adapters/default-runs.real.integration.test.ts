@@ -1,3 +1,4 @@
+/** Every built-in system passes on real processes. */
 import { delimiter, dirname } from 'node:path';
 import { afterAll, it } from 'vitest';
 import { testNode } from '../../../nodes/adapters/maelstrom/test-runs.ts';
@@ -6,15 +7,17 @@ import { debianPython, reportMissing } from '../../../nodes/test-programs.ts';
 import { canUseNamespaces } from '../../cluster/namespaces/index.ts';
 import type { CampaignSummary } from '../../core/index.ts';
 import { makeFolder, startCli } from '../support/test-cli.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 
 /** How a run says that the program of a system is not installed. */
 const notInstalled = /is not an executable program|ModuleNotFoundError|spawnSync \S+ ENOENT|is not installed/;
 
 // Only the length of the load differs from the defaults.
-it.for([...systems.keys()])('%s is no violation with default options and no faults', async (name, { expect, skip }) => {
+it.for([...systems.keys()])('%s passes with default options and no faults', async (name, { expect, skip }) => {
   const namespaces = systems.get(name)?.ports === undefined || canUseNamespaces();
   if (namespaces !== true) {
     reportMissing(`the world namespaces (${namespaces})`);
@@ -29,7 +32,9 @@ it.for([...systems.keys()])('%s is no violation with default options and no faul
     reportMissing(name);
     skip();
   }
-  // On a busy machine, a system that depends on timing may be inconclusive.
-  expect(['pass', 'inconclusive'], stderr).toContain(outcome);
+  expect(outcome, stderr).toBe('pass');
   expect(runs[0]?.ops.ok, stderr).toBeGreaterThan(0);
+  // Its logs are read from its files, with the rules of Raft.
+  if (name === 'ovsdb')
+    expect(runs[0]?.figures?.rules).toEqual(expect.arrayContaining(['election-safety', 'log-matching', 'state-machine-safety']));
 });

@@ -7,9 +7,11 @@ import { hasProgram } from '../../../nodes/test-programs.ts';
 import { localCapabilities } from '../../cluster/local/index.ts';
 import type { CampaignSummary } from '../../core/index.ts';
 import { makeFolder, runBuilt, startCli, until } from '../support/test-cli.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 
 const canCutPower = localCapabilities().separateDisks?.() === true;
 

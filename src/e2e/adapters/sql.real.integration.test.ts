@@ -7,9 +7,11 @@ import { defaultConfig as postgresConfig, programOf as postgresProgram } from '.
 import { hasProgram } from '../../../nodes/test-programs.ts';
 import { orUndefined, type RunVerdict } from '../../core/index.ts';
 import { makeFolder, runBuilt } from '../support/test-cli.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 
 /** Without a rate limit all transactions overlap, so an anomaly that a level allows occurs many times. */
 const load = ['--nodes', '1', '--nemesis', 'none', '--rate', '0', '--concurrency', '10', '--time-limit', '4s'];

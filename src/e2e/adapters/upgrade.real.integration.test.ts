@@ -2,10 +2,12 @@ import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { hasProgram } from '../../../nodes/test-programs.ts';
-import { makeFolder, runBuilt } from '../support/test-cli.ts';
+import { makeFolder, runBuilt, runCli } from '../support/test-cli.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 const load = ['--system', 'etcd', '--nodes', '3', '--nemesis', 'none', '--time-limit', '4s', '--reporter', 'json'];
 
 function binary(name: string, script: string): string {
@@ -89,6 +91,6 @@ describe.skipIf(!hasProgram('etcd'))('--upgrade-to', () => {
     [['run', '--system', 'raft', '--upgrade-to', 'etcd'], 'has no setting `binary`'],
     [['sim', '--upgrade-to', 'etcd'], 'expected real processes'],
   ])('refuses %j', async (args, why) => {
-    expect(await runBuilt(folder.path, ...args)).toMatchObject({ code: 254, stderr: expect.stringContaining(why) });
+    expect(await runCli(folder.path, ...args)).toMatchObject({ code: 254, stderr: expect.stringContaining(why) });
   });
 });

@@ -4,9 +4,11 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { hasProgram } from '../../../nodes/test-programs.ts';
 import { makeFolder, runBuilt } from '../support/test-cli.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 
 it.skipIf(!hasProgram('etcd'))('is accepted by doctor', async () => {
   const { code, stdout } = await runBuilt(folder.path, 'doctor', '--system', 'etcd', '--workload', 'watch', '--nodes', '1');

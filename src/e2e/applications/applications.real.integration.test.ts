@@ -8,6 +8,7 @@ import { defaultConfig as mariadbConfig, programOf as mariadbProgram } from '../
 import { defaultConfig as postgresConfig, programOf as postgresProgram } from '../../../nodes/adapters/postgres/server.ts';
 import { hasProgram } from '../../../nodes/test-programs.ts';
 import { orUndefined, packageUrl } from '../../core/index.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const pathOf = (path: string): string => fileURLToPath(packageUrl(path));
 const folder = mkdtempSync(join(tmpdir(), 'faultline-applications-'));
@@ -33,6 +34,7 @@ beforeAll(async () => {
   await faultline('init', '--app');
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
+repeatStarvedRuns(folder);
 
 const short = ['--time-limit', '8s', '--seed', '1'];
 const simulated = [...short, '--world', 'simulated'];
@@ -40,7 +42,8 @@ const wrongShop = () => write('wrong.yaml', read('shop.yaml').replace("DEDUPLICA
 
 describe.each(['local', 'namespaces', 'simulated'])('the example of init --app in the world %s', (world) => {
   it('keeps its invariant', async () => {
-    const { checkers } = await run('--system', './faultline/shop.yaml', '--world', world, ...short);
+    const { outcome, explanation, checkers } = await run('--system', './faultline/shop.yaml', '--world', world, ...short);
+    expect(outcome, explanation).toBe('pass');
     expect(checkers).toMatchObject({ invariants: { verdict: 'valid' }, crashes: { verdict: 'valid' }, vacuity: { verdict: 'valid' } });
   });
 
@@ -210,13 +213,14 @@ invariants: { kept: { once: note, query: { service: db, redis: LRANGE notes 0 -1
     expect((await run('--system', write('locked.yaml', system('redis://{address}')), ...calm)).verdict.reason).toContain('NOAUTH');
   });
 
-  it.skipIf(!hasProgram('patroni'))('Patroni loses inserts in a failover only in asynchronous mode', { timeout: 600_000 }, async () => {
-    // On a starved machine a run can end undecided, which proves nothing either way.
-    let verdict = 'unknown';
-    for (let seed = 1; seed <= 3 && verdict === 'unknown'; seed += 1)
-      verdict = (await run('failover.yaml', '--seed', `${seed}`)).checkers.invariants.verdict;
-    expect(verdict).toBe('valid');
-    write('patroni.yaml', read('patroni.yaml').replace('synchronous_mode: true', 'synchronous_mode: false'));
-    expect((await run('failover.yaml', '--seeds', '1..3', '--bail')).headline).toMatch(/^Lost write: "no insert is lost"/);
+  describe.skipIf(!hasProgram('patroni'))('Patroni', () => {
+    it('loses no insert in a failover in synchronous mode', async () => {
+      expect((await run('failover.yaml', '--seed', '1')).checkers.invariants.verdict).toBe('valid');
+    });
+
+    it('loses inserts in asynchronous mode', async () => {
+      write('patroni.yaml', read('patroni.yaml').replace('synchronous_mode: true', 'synchronous_mode: false'));
+      expect((await run('failover.yaml', '--seeds', '1..3', '--bail')).headline).toMatch(/^Lost write: "no insert is lost"/);
+    });
   });
 });

@@ -8,9 +8,11 @@ import { packageUrl } from '../../core/index.ts';
 import { buildImage, programLayer } from '../../images/test-images.ts';
 import { until } from '../support/test-cli.ts';
 import { Project } from '../support/test-containers.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const project = new Project();
 afterAll(() => project.remove());
+repeatStarvedRuns(project.folder);
 const calm = ['--nemesis', 'none', '--time-limit', '1s'];
 
 const entrypoint = `#!/bin/sh

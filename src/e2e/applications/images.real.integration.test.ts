@@ -7,9 +7,11 @@ import { hasProgram } from '../../../nodes/test-programs.ts';
 import { packageUrl } from '../../core/index.ts';
 import { buildImage, type ImageSpec, programLayer, type Registry, startRegistry } from '../../images/test-images.ts';
 import { Project } from '../support/test-containers.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const project = new Project();
 afterAll(() => project.remove());
+repeatStarvedRuns(project.folder);
 
 describe.skipIf(!['skopeo', 'docker-registry', 'etcd', 'psql'].every((name) => hasProgram(name)))('images from a registry', () => {
   let registry: Registry;

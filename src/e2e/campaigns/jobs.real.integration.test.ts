@@ -7,9 +7,11 @@ import { type CampaignSummary, orUndefined, type RunVerdict } from '../../core/i
 import { latestRun, makeFolder, processesOf, runCli, startCli, until } from '../support/test-cli.ts';
 import { guardOf, stateOf } from '../support/test-leftovers.ts';
 import { writeSmallSystem } from '../support/test-small-system.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 
 const possible = canUseNamespaces();
 if (possible !== true) reportMissing(`the world namespaces (${possible})`);
@@ -126,8 +128,7 @@ describe('a starved run', () => {
     const { runs, outcome } = await summary();
     expect((await ended).stderr).toMatch(/small seed \d was starved, and will be repeated alone/);
     expect(runs.map(({ seed }) => seed)).toEqual([1, 2]);
-    // On a busy machine too little may happen in so short a run.
-    expect(['pass', 'inconclusive']).toContain(outcome);
+    expect(outcome).toBe('pass');
     const verdicts = runsOf(cwd).map((dir) => JSON.parse(readFileSync(join(dir, 'verdict.json'), 'utf8')));
     expect(verdicts.map((each) => each.outcome)).not.toContain('violation');
     expect(verdicts.map(({ checkers }) => checkers.liveness.reason).join()).toMatch(/starved this one|harness itself stood still/);

@@ -222,8 +222,7 @@ describe('shards', () => {
       runCli(folder.path, 'sim', sharded(), '--seeds', '1..4', '--shard', `${i}/2`, '--results', `sim-${i}`, '--jobs', '1');
     const [one, two] = await Promise.all([sim(1), sim(2)]);
     const { code, summary } = await merge('sim-1', 'sim-2');
-    expect([one.code, two.code]).not.toContain(1);
-    expect([0, 2]).toContain(code);
+    expect([one.code, two.code, code], one.stdout + two.stdout).toEqual([0, 0, 0]);
     expect(titlesOf(summary.runs).sort()).toEqual(
       [1, 2, 3, 4].flatMap((seed) => [`sharded-control ${seed}`, `sharded-good ${seed}`]).sort(),
     );

@@ -6,10 +6,12 @@ import { hasProgram } from '../../../nodes/test-programs.ts';
 import { canSetClocks } from '../../cluster/local/index.ts';
 import { processesOf, runBuilt } from '../support/test-cli.ts';
 import { makeProject, repository } from '../support/test-own-project.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const folder = makeProject();
 const project = folder.path;
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 beforeEach(() => rmSync(join(project, 'faultline'), { recursive: true, force: true }));
 
 const cli = (...args: string[]) => runBuilt(project, ...args);

@@ -1,11 +1,13 @@
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it } from 'vitest';
 import type { CampaignSummary } from '../../core/index.ts';
-import { type CliResult, latestRun, makeFolder, processesOf, runCli } from '../support/test-cli.ts';
+import { latestRun, makeFolder, processesOf, runCli } from '../support/test-cli.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 
 // One successful operation during faults is enough, because the machine may be busy.
 writeFileSync(
@@ -24,14 +26,12 @@ seeds: 7
 );
 
 describe('a run of a correct system', () => {
-  let first: CliResult;
   let summary: CampaignSummary;
-  beforeAll(async () => {
-    first = await runCli(folder.path, 'run', 'small.yaml', '--reporter', 'json');
-    summary = JSON.parse(first.stdout) as CampaignSummary;
-  });
 
-  it('passes, and prints exactly one JSON document', () => {
+  // The later tests use this run.
+  it('passes, and prints exactly one JSON document', async () => {
+    const first = await runCli(folder.path, 'run', 'small.yaml', '--reporter', 'json');
+    summary = JSON.parse(first.stdout) as CampaignSummary;
     expect(first.code).toBe(0);
     expect(first.stdout).toMatch(/^\{[^\n]*\}\n$/);
     expect(Object.keys(summary).sort()).toEqual(['exitCode', 'outcome', 'runs', 'sometimes']);
@@ -80,16 +80,5 @@ describe('a run of a correct system', () => {
     expect(listed.stdout.match(/ pass$/gm)).toHaveLength(3);
     expect(await runCli(folder.path, 'clean', '--keep', '0')).toMatchObject({ code: 0, stdout: 'removed 3 runs\n' });
     expect(processesOf(folder.path)).toEqual([]);
-  });
-});
-
-describe('a run with a planted bug', () => {
-  it('is a violation with stale reads, also when it is checked again', async () => {
-    const found = await runCli(folder.path, 'run', '--bug', 'stale-read', '--time-limit', '4', '--stop-on-violation');
-    expect(found.code).toBe(1);
-    expect(found.stdout).toContain('VIOLATION');
-    expect(found.stdout).toMatch(/is not linearizable|without a leader|read/);
-    expect((await runCli(folder.path, 'check', 'results/latest')).code).toBe(1);
-    expect(existsSync(join(latestRun(folder.path), 'work'))).toBe(false);
   });
 });

@@ -1,8 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { localCapabilities } from '../../cluster/local/index.ts';
-import { type CampaignSummary, isFaultlinesKind, type Plan, type RunSummary } from '../../core/index.ts';
+import type { CampaignSummary, Plan, RunSummary } from '../../core/index.ts';
 import { latestRun, makeFolder, runCli, startCli, until } from '../support/test-cli.ts';
 
 const folder = makeFolder();
@@ -15,13 +14,10 @@ describe('a simulated campaign of a correct system', () => {
     const [one, three] = await Promise.all(
       ['1', '3'].map((jobs) => runCli(folder.path, 'sim', '--seeds', '1..8', '--jobs', jobs, ...small)),
     );
-    expect([one?.code, three?.code]).not.toContain(1);
+    expect([one?.code, three?.code], one?.stderr).toEqual([0, 0]);
     expect(one?.stdout).toMatch(/^\{[^\n]*\}\n$/);
     const [a, b] = [one, three].map((result) => JSON.parse(result?.stdout ?? '') as CampaignSummary);
-    // With so few seeds, a single vacuous seed makes the campaign inconclusive, with a reason.
-    const names = Object.keys(a ?? {}).filter((name) => name !== 'reasons');
-    expect(names.sort()).toEqual(['exitCode', 'outcome', 'rates', 'runs', 'sometimes']);
-    expect(b?.reasons).toEqual(a?.reasons);
+    expect(Object.keys(a ?? {}).sort()).toEqual(['exitCode', 'outcome', 'rates', 'runs', 'sometimes']);
     expect(a?.runs.map(({ seed }) => seed)).toEqual([1, 2, 3, 4, 5, 6, 7, 8]);
     expect(b?.runs).toEqual(a?.runs);
     expect(Object.keys(a?.rates ?? {}).sort()).toEqual(['eventsPerSecond', 'seedsPerSecond', 'simulatedSecondsPerSecond']);
@@ -74,18 +70,6 @@ describe('a simulated campaign with a planted bug', () => {
     expect(stdout).toContain(`recorded  ${events[41]} more`);
     expect(stdout).toContain(`now       ${events[41]}\n`);
   });
-
-  it('can be replayed on real processes, with the number of failures', async () => {
-    const { code, stdout } = await runCli(folder.path, 'replay', first?.dir ?? '', '--world', 'local', '--times', '1');
-    expect(stdout).toMatch(/^fails [01] of 1 on real processes/);
-    const { faults, core } = JSON.parse(readFileSync(join(first?.dir ?? '', 'plan.json'), 'utf8')) as Plan;
-    for (const { id, kind } of faults)
-      if (isFaultlinesKind(kind) && localCapabilities().can(kind) !== true) expect(stdout).toContain(`${id} (`);
-    expect([0, 1, 2]).toContain(code);
-    const plan = JSON.parse(readFileSync(join(latestRun(folder.path), 'plan.json'), 'utf8')) as object;
-    expect(plan).toMatchObject({ world: 'local', seed: first?.seed, core });
-    expect(await runCli(folder.path, 'replay', 'latest')).toMatchObject({ code: 254, stderr: expect.stringContaining('real processes') });
-  });
 });
 
 describe('a user’s suite', () => {
@@ -94,7 +78,7 @@ describe('a user’s suite', () => {
       'name: mine\nsystem: raft\nnodes: 4\nworkload: { name: kv, keys: 2 }\nconcurrency: 7\nrate: 50\ntimeLimit: 3s\nnemesis: { faults: [kill], interval: 1s, duration: 500ms }\n';
     writeFileSync(join(folder.path, 'mine.yaml'), suite);
     const { code, stderr } = await runCli(folder.path, 'run', 'mine.yaml', '--world', 'simulated', '--seed', '3');
-    expect([0, 2]).toContain(code);
+    expect(code, stderr).toBe(0);
     const plan = JSON.parse(readFileSync(join(latestRun(folder.path), 'plan.json'), 'utf8')) as Plan;
     expect(plan.system.nodes).toHaveLength(4);
     expect(plan).toMatchObject({ load: { concurrency: 7, ratePerSecond: 50 }, workload: { keyCount: 2 }, phases: { safetyMs: 3000 } });

@@ -5,9 +5,11 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { localCapabilities } from '../../cluster/local/index.ts';
 import { main, makeFolder, runBuilt } from '../support/test-cli.ts';
 import { writeSmallSystem } from '../support/test-small-system.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 
 const quick = { convergence: '300ms', finalReads: '300ms' };
 const leak = "for (;;) fs.openSync('/dev/null', 'r')";

@@ -9,9 +9,11 @@ import { readProcesses, readThreadStates } from '../../cluster/local/procfs.ts';
 import { canUseNamespaces } from '../../cluster/namespaces/index.ts';
 import { orUndefined } from '../../core/index.ts';
 import { latestRun, makeFolder, runBuilt, startCli, until } from '../support/test-cli.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 
 const missing = [canUseNamespaces(), canMountFuse()].find((state) => state !== true);
 if (missing !== undefined) reportMissing(`the FUSE disk (${missing})`);
@@ -105,7 +107,7 @@ describe.skipIf(missing !== undefined)('a run on FUSE disks', () => {
   it.each([
     ['kill -9 of the disks', 'server', 'SIGKILL', ['broken']],
     ['kill -9 of the controller', 'controller', 'SIGKILL', [undefined, 'broken', 'inconclusive']],
-    ['Ctrl-C', 'command', 'SIGINT', ['inconclusive', 'pass']],
+    ['Ctrl-C', 'command', 'SIGINT', ['inconclusive']],
   ] as const)('leaves nothing after %s, while a node waits for a sync', async (_, victim, signal, outcomes) => {
     const slow = { kind: 'slow-disk', target: 'n1', latency: '9m', on: response(20) };
     const { cwd, args } = prepare({ nemesis: { schedule: [slow] } });

@@ -7,9 +7,11 @@ import { localCapabilities } from '../../cluster/local/index.ts';
 import type { RunVerdict } from '../../core/index.ts';
 import { main, makeFolder, processesOf, runBuilt } from '../support/test-cli.ts';
 import { writeSmallSystem } from '../support/test-small-system.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 
 const canCutPower = localCapabilities().separateDisks?.() === true;
 const durable = {

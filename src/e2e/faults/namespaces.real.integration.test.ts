@@ -10,11 +10,13 @@ import { type ProcessEntry, readProcesses, readStartTime, readThreadStates } fro
 import { canUseNamespaces, namespaceMachines } from '../../cluster/namespaces/index.ts';
 import { toolEnvironment } from '../../cluster/namespaces/tools.ts';
 import { latestRun, main, makeFolder, runBuilt, startCli, until } from '../support/test-cli.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const fixture = (name: string): string => fileURLToPath(new URL(`../../cluster/namespaces/fixtures/${name}`, import.meta.url));
 const folder = makeFolder();
 chmodSync(folder.path, 0o755);
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 
 const possible = canUseNamespaces();
 if (possible !== true) reportMissing(`the world namespaces (${possible})`);
@@ -104,7 +106,11 @@ describe.skipIf(possible !== true)('the world namespaces', () => {
   it('runs a system for the loopback interface unchanged, twice in one process and with a secret, and proves partitions by counters', async () => {
     const cwd = newFolder();
     const steps = ['{ kind: partition, shape: isolate, target: n1, at: 0s, for: 2s }', '{ kind: kill, target: n2, at: 0s, for: 100ms }'];
-    const suite = writeSuite(cwd, `system: raft\nrate: 50\ntimeLimit: 4s\nnemesis: { schedule: [${steps}] }`);
+    // The faults leave no majority at first, so nothing need succeed during them.
+    const suite = writeSuite(
+      cwd,
+      `system: raft\nrate: 50\ntimeLimit: 4s\nlimits: { minOkDuringFaults: 0 }\nnemesis: { schedule: [${steps}] }`,
+    );
     const { runs } = await run({
       suite,
       world: 'namespaces',
@@ -113,9 +119,8 @@ describe.skipIf(possible !== true)('the world namespaces', () => {
       results: join(cwd, 'results'),
     });
     expect(runs).toHaveLength(2);
-    for (const { dir = '', outcome, ops, faults, reproduce } of runs) {
-      // A busy machine may make a run inconclusive.
-      expect(['pass', 'inconclusive']).toContain(outcome);
+    for (const { dir = '', outcome, explanation, ops, faults, reproduce } of runs) {
+      expect(outcome, explanation).toBe('pass');
       expect(readFileSync(join(dir, 'trace/n3.jsonl'), 'utf8')).toContain('"node":"n3"');
       expect(ops.ok).toBeGreaterThan(0);
       expect(faults.map(({ state }) => state)).toEqual(['in-force', 'in-force']);

@@ -8,9 +8,11 @@ import { canMountFuse } from '../../cluster/fuse/index.ts';
 import { canUseNamespaces } from '../../cluster/namespaces/index.ts';
 import { type FaultReport, momentOfStrike, orUndefined } from '../../core/index.ts';
 import { latestRun, makeFolder, runBuilt, startCli, until } from '../support/test-cli.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 
 const missing = [canUseNamespaces(), canMountFuse()].find((state) => state !== true);
 if (missing !== undefined) reportMissing(`the FUSE disk (${missing})`);

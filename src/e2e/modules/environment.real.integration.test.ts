@@ -5,9 +5,11 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { CampaignSummary, Plan } from '../../core/index.ts';
 import { type CliResult, latestRun, makeFolder, processesOf, runCli, runCliWith, startCli, until } from '../support/test-cli.ts';
 import { guardOf } from '../support/test-leftovers.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 
 const token = 's3cr3t-t0ken-value';
 /** Makes a node print its token, and crash at the third write of its first boot with the token in the error message. */

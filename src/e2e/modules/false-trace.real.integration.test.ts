@@ -3,9 +3,11 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import type { CampaignSummary } from '../../core/index.ts';
 import { makeFolder, runCli } from '../support/test-cli.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 
 it('finds nodes whose traces hide what they sent', async () => {
   // Loaded into each node before its program. A follower writes another event where it has acknowledged entries.

@@ -5,9 +5,11 @@ import { afterAll, beforeEach, describe, expect, it } from 'vitest';
 import type { CampaignSummary } from '../../core/index.ts';
 import { makeFolder, runBuilt } from '../support/test-cli.ts';
 import { writeSmallSystem } from '../support/test-small-system.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 beforeEach(() => rmSync(join(folder.path, 'calls'), { force: true }));
 
 /** In a module: appends a line to the file that `calls` reads. */

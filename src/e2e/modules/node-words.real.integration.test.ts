@@ -4,9 +4,11 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { latestRun, makeFolder, runBuilt, startCli } from '../support/test-cli.ts';
 import { writeSmallSystem } from '../support/test-small-system.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 
 async function run(name: string, system: Parameters<typeof writeSmallSystem>[2], suite: object = {}) {
   writeSmallSystem(folder.path, name, system, { timeLimit: '1s', ...suite });

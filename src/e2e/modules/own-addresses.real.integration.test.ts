@@ -10,9 +10,11 @@ import { hasProgram, reportMissing } from '../../../nodes/test-programs.ts';
 import { canUseNamespaces } from '../../cluster/namespaces/index.ts';
 import { type CampaignSummary, packageUrl, type RunVerdict } from '../../core/index.ts';
 import { makeFolder, runBuilt } from '../support/test-cli.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 
 async function run(...args: string[]) {
   const { stdout, stderr } = await runBuilt(folder.path, 'run', ...args, '--reporter', 'json');
@@ -102,9 +104,9 @@ describe.for([
   const isMissing = !hasNamespaces || !hasProgram(program, args);
 
   it.skipIf(isMissing)(`is caught by the control ${control}`, { timeout: 1_800_000 }, async () => {
-    // A busy machine may leave too few operations in the fault.
-    let verdict: string | undefined;
-    for (let seed = 1; seed <= 5 && verdict !== 'invalid'; seed++)
+    // The anomaly needs a coincidence, which a run may miss.
+    let verdict: string | undefined = 'valid';
+    for (let seed = 1; seed <= 5 && verdict === 'valid'; seed++)
       verdict = (await run('--system', system, '--plan', control, '--seed', `${seed}`)).results[checker]?.verdict;
     expect(verdict).toBe('invalid');
   });

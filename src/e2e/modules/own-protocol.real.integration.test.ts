@@ -3,10 +3,12 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { processesOf, runCli } from '../support/test-cli.ts';
 import { makeProject, repository } from '../support/test-own-project.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const folder = makeProject();
 const project = folder.path;
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 
 describe('a system with its own protocol', () => {
   it('is tested with its own client library, over a protocol that is not HTTP', async () => {

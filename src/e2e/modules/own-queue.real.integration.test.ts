@@ -9,10 +9,12 @@ import { afterAll, expect, it } from 'vitest';
 import { processesOf } from '../support/test-cli.ts';
 import { makeInstalledProject, repository } from '../support/test-own-project.ts';
 import { get, startServer } from '../support/test-server.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const folder = makeInstalledProject();
 const project = folder.path;
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 cpSync(join(repository, 'docs/own-system/queue'), project, { recursive: true });
 
 interface Run {

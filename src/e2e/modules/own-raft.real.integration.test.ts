@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hasProgram } from '../../../nodes/test-programs.ts';
 import { latestRun, runCli } from '../support/test-cli.ts';
 import { makeProject, repository } from '../support/test-own-project.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const goSettings = ['GO111MODULE=off', 'GOPATH=/usr/share/gocode'];
 const libraries = ['github.com/hashicorp/raft-boltdb', 'go.etcd.io/etcd/raft', 'go.etcd.io/bbolt'];
@@ -14,6 +15,7 @@ const hasGo = hasProgram('env', [...goSettings, 'go', 'list', ...libraries]);
 const folder = makeProject();
 const project = folder.path;
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 cpSync(join(repository, 'docs/own-raft'), project, { recursive: true });
 
 const readVerdict = () => JSON.parse(readFileSync(join(latestRun(project), 'verdict.json'), 'utf8'));

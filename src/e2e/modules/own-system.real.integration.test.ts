@@ -5,10 +5,12 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { processesOf, runBuilt, runCli } from '../support/test-cli.ts';
 import { makeProject, repository } from '../support/test-own-project.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const folder = makeProject();
 const project = folder.path;
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 
 const cli = (...args: string[]) => runCli(project, ...args);
 /** In a process of its own: a module that was loaded once stays loaded. */

@@ -4,9 +4,11 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { CampaignSummary } from '../../core/index.ts';
 import { createTestAuthority } from '../../runtime/process/test-certificates.ts';
 import { latestRun, makeFolder, runCli } from '../support/test-cli.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 
 const token = 'the-token-of-this-test';
 

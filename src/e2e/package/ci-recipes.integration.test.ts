@@ -135,16 +135,17 @@ describe('the action', () => {
   const action = parse(readFileSync(join(root, 'action.yml'), 'utf8')) as Action;
   const [step] = action.runs.steps;
 
-  /** Runs the step like GitHub, with these inputs. */
+  /** Runs the step like GitHub, with these inputs, in simulation. */
   async function act(
     inputs: Readonly<Record<string, string>>,
     runner = 'self-hosted',
   ): Promise<{ status: number | null; output: string; outputs: string; summary: string }> {
     const values: Record<string, string> = Object.fromEntries(Object.entries(action.inputs).map(([name, input]) => [name, input.default]));
+    Object.assign(values, inputs, { args: `--world\nsimulated\n${inputs['args'] ?? ''}` });
     const env = Object.fromEntries(
       Object.entries(step?.env ?? {}).map(([name, text]) => [
         name,
-        text.replace(/\$\{\{ inputs\.([a-z]+) \}\}/g, (_, input: string) => inputs[input] ?? values[input] ?? ''),
+        text.replace(/\$\{\{ inputs\.([a-z]+) \}\}/g, (_, input: string) => values[input] ?? ''),
       ]),
     );
     const files = { GITHUB_OUTPUT: join(project, 'outputs'), GITHUB_STEP_SUMMARY: join(project, 'summary') };

@@ -5,11 +5,13 @@ import { dirname, join, normalize } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { optimizeLater } from '../support/test-cli.ts';
 import { makeInstalledProject, repository } from '../support/test-own-project.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const folder = makeInstalledProject();
 const project = folder.path;
 const programs = join(project, 'node_modules', '.bin');
 afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
 
 const readText = (path: string): string => readFileSync(join(repository, path), 'utf8');
 
@@ -182,7 +184,7 @@ describe('the README and the page of commands', () => {
     if (command.includes(' counter.py '))
       cpSync(join(project, 'node_modules/faultline/docs/crash/counter.py'), join(project, 'counter.py'));
     const { code, output } = await enter(command, { npx: command === commands[0] });
-    expect(expectedCodes(command), `it ended with ${code}:\n${output}`).toContain(code);
+    expect(code, output).toBe(expectedCode(command));
   });
 });
 
@@ -194,10 +196,8 @@ function shorten(file: string): void {
   writeFileSync(file, text.replace('seeds: 1..3\n', 'seeds: 1\n').replace('timeLimit: 6s\n', 'timeLimit: 3s\n'));
 }
 
-/** The allowed exit codes. A run on real processes may be inconclusive, because the machine may be busy. */
-function expectedCodes(command: string): readonly (number | null)[] {
-  if (command.includes('--bug') || command.includes('plan.json')) return [1];
-  return command.startsWith('npx faultline run') && !command.includes('--world simulated') ? [0, 2] : [0];
+function expectedCode(command: string): number {
+  return command.includes('--bug') || command.includes('plan.json') ? 1 : 0;
 }
 
 /** Options that make a command shorter, and change nothing that is tested here. */

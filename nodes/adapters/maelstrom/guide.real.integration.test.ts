@@ -1,0 +1,14 @@
+import { afterAll, describe, it } from 'vitest';
+import { repeatStarvedRuns } from '../../../src/e2e/support/test-starvation.ts';
+import { hasProgram } from '../../test-programs.ts';
+import { examples, expectExample, expectStep, makeGuideFolder, steps } from './test-guide.ts';
+
+const folder = makeGuideFolder();
+afterAll(() => folder.remove());
+repeatStarvedRuns(folder.path);
+
+it.each(steps.filter(({ isReal }) => isReal))('the guide shows what is printed by: $command', (step) => expectStep(folder.path, step));
+
+describe.skipIf(!hasProgram('python3'))('the examples in Python', () => {
+  it.each(examples.filter(({ isReal }) => isReal))('$file is a $outcome', (example) => expectExample(folder.path, example));
+});
