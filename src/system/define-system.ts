@@ -12,7 +12,7 @@ import {
   type Variant,
 } from '../core/index.ts';
 import type { ApplicationDefinition } from './application.ts';
-import { type ClientContext, type DefinedSystem, type DeprecatedDefinition, fromLeads } from './deprecated.ts';
+import { type ClientContext, type DeprecatedDefinition, fromLeads, type System as PublicSystem } from './deprecated.ts';
 import { type Field, fields } from './fields.ts';
 import { fromProtocol, type Protocol } from './protocol.ts';
 import * as is from './schemas.ts';
@@ -20,6 +20,9 @@ import type { ReadsSettings } from './settings.ts';
 import { isPlainObject, shown } from './values.ts';
 
 type Required = 'name' | 'client';
+
+/** Not exported, so that the declarations of a user's project spell it out: they could not import it from this file. */
+type DefinedSystem = PublicSystem & { leads: NonNullable<PublicSystem['leads']> };
 
 /** A `System` in which only the fields without a default are required: its name, how a node is launched, and how a client talks to it. */
 export interface SystemDefinition

@@ -42,8 +42,6 @@ export interface System extends Core.System, Partial<Leads> {
   launch(launch: NodeLaunch): Core.LaunchCommand;
 }
 
-export type DefinedSystem = System & Leads;
-
 /** The fields of a `SystemDefinition` that have a deprecated part. */
 export interface DeprecatedDefinition extends Partial<Leads> {
   client(context: Core.ClientContext & Tells): Core.Client;

@@ -25,8 +25,8 @@ import { shown } from './values.ts';
 /** A request of a client: the body is any value that JSON can hold. */
 export type HttpRequest = Omit<Request, 'body'> & { readonly body?: unknown };
 
-/** The `client` of a system. `defineSystem` infers `Config`. */
-export type ClientFactory<Config> = (context: ClientContext<Config | object>) => Client;
+/** The `client` of a system. `defineSystem` infers `Config`. Not exported, so that the declarations of a user's project spell it out. */
+type ClientFactory<Config> = (context: ClientContext<Config | object>) => Client;
 
 /** The last argument of a client's callbacks. `config` holds the settings of the run. */
 export type CallContext<Config> = Omit<CompleteContext, 'config'> & { readonly config: Config };

@@ -1,13 +1,6 @@
 /** The workloads `register`, `kv` and `set` for a store that offers only reads and conditional writes. */
 import type { AttemptResult, Json, JsonObject, Operation } from '../core/index.ts';
-import {
-  type AsyncClientOptions,
-  asyncClient,
-  type CallContext,
-  type ClientFactory,
-  checkedOptions,
-  type PerClient,
-} from './http-client.ts';
+import { type AsyncClientOptions, asyncClient, type CallContext, checkedOptions, type PerClient } from './http-client.ts';
 import { FunctionFailure, Unexpected } from './module-failure.ts';
 import { ok } from './results.ts';
 import { aFunction, shape } from './schemas.ts';
@@ -46,7 +39,7 @@ const optionsSchema = shape(
 /** An `asyncClient` that reads a key, computes its new value, and writes it if no other client has changed the key meanwhile. */
 export function keyValueClient<Connection, Read extends Found = Found, Config = JsonObject>(
   options: PerClient<KeyValueClientOptions<Connection, Read, Config>, Config>,
-): ClientFactory<Config> {
+): ReturnType<typeof asyncClient<Connection, Config>> {
   const storeOf = checkedOptions('keyValueClient', options, optionsSchema);
   return asyncClient<Connection, Config>((context) => {
     const store = storeOf(context);
