@@ -1,21 +1,25 @@
 /** What each release stored, documented and exported works with this build. docs/formats.md describes the fixtures. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { hasProgram } from '../../../nodes/test-programs.ts';
 import { addSystemCommands } from '../../cli/commands/system/command.ts';
 import { knownNames } from '../../cli/options/subject.ts';
 import { createProgram } from '../../cli/program.ts';
+import { findProgram } from '../../cluster/local/process.ts';
 import type { GateResult } from '../../core/index.ts';
+import { buildImage, programLayer } from '../../images/test-images.ts';
+import { serveResults } from '../../serve/index.ts';
 import { loadSuite } from '../../suite/index.ts';
-import { runBuilt, runCli } from '../support/test-cli.ts';
+import { runBuilt, runCli, startCli } from '../support/test-cli.ts';
 import { makeProject, repository } from '../support/test-own-project.ts';
-import { startServer } from '../support/test-server.ts';
 import { type Surface, surfaceOf } from '../support/test-surface.ts';
 
 const fixtures = join(repository, 'src/run/fixtures/releases');
+const releases = readdirSync(fixtures);
 const simulated = ['--world', 'simulated', '--explore', 'random'];
 
 let project: ReturnType<typeof makeProject>;
@@ -27,16 +31,41 @@ const edit = (file: string, from: string | RegExp, to: string) => writeFileSync(
 const runOf = (plan: string, root = 'results') =>
   join(root, plan, readdirSync(at(root, plan)).find((name) => !name.endsWith('.json')) ?? '');
 
+const pageOf = (plan: string) => runOf(plan).replace('results', '/runs');
+const filesOf = (release: string, folder: string) =>
+  existsSync(join(fixtures, release, folder)) ? readdirSync(join(fixtures, release, folder)) : [];
+
 function useRelease(release: string): void {
   beforeEach(() => {
     project = makeProject();
-    cpSync(join(fixtures, release), project.path, { recursive: true });
-    for (const file of readdirSync(join(fixtures, release), { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.gz'))) {
-      writeFileSync(at(file.slice(0, -3)), gunzipSync(readFileSync(at(file))));
-      rmSync(at(file));
-    }
+    unpack(release, project.path);
   });
   afterEach(() => project.remove());
+}
+
+function unpack(release: string, folder: string): void {
+  cpSync(join(fixtures, release), folder, { recursive: true });
+  for (const name of readdirSync(join(fixtures, release), { recursive: true, encoding: 'utf8' }).filter((each) => each.endsWith('.gz'))) {
+    const file = join(folder, name);
+    writeFileSync(file.slice(0, -'.gz'.length), gunzipSync(readFileSync(file)));
+    rmSync(file);
+  }
+}
+
+/** The pages that `faultline serve` has at these paths. */
+async function served(...paths: string[]): Promise<string[]> {
+  const server = await serveResults({ root: at('results'), port: 0, watch: () => undefined, failed: console.error });
+  const read = async (path: string) => {
+    const response = await fetch(new URL(path, server.url));
+    expect(response.status, path).toBe(200);
+    return response.text();
+  };
+  try {
+    await expect.poll(() => read('/')).not.toContain('Still reading');
+    return await Promise.all(paths.map(read));
+  } finally {
+    await server.close();
+  }
 }
 
 async function baselineStates(...args: string[]): Promise<Record<string, string>> {
@@ -46,37 +75,45 @@ async function baselineStates(...args: string[]): Promise<Record<string, string>
 
 const allMet = { p99: 'met', recovery: 'met', ok: 'met', availability: 'met' };
 
-describe.each(readdirSync(fixtures))('release %s', (release) => {
-  useRelease(release);
-
-  it('has no export, flag, name or suite key that is gone', async () => {
+describe('the interfaces of all releases', () => {
+  it('have no export, flag, name or suite key that is gone', async () => {
     const program = await createProgram((await createProgram([])).commands.map((command) => command.name()));
     await addSystemCommands(program, '');
     const now = surfaceOf(repository, program);
-    const released: Surface = readJson('surface.json');
-    const gone = Object.entries(released).flatMap(([where, names]) =>
-      names.filter((name) => !now[where]?.includes(name)).map((name) => `${where} ${name}`),
-    );
+    const gone = releases.flatMap((release) => {
+      const released: Surface = JSON.parse(readFileSync(join(fixtures, release, 'surface.json'), 'utf8'));
+      return Object.entries(released).flatMap(([where, names]) =>
+        names.filter((name) => !now[where]?.includes(name)).map((name) => `${release}: ${where} ${name}`),
+      );
+    });
     // The help does not list a deprecated value; a test below uses it.
     expect(gone.filter((name) => !name.endsWith('--explore guided'))).toEqual([]);
   });
 
-  it('has types and typed code that still compile', () => {
+  it('have types, typed code and modules that still compile', () => {
+    project = makeProject();
+    onTestFinished(() => project.remove());
+    for (const release of releases) unpack(release, at(release));
     symlinkSync(join(repository, 'checkers/porcupine-wasm'), at('node_modules/porcupine-wasm'));
-    const typeRoots = [join(repository, 'node_modules/@types')];
     const compilerOptions = {
       module: 'nodenext',
       strict: true,
       noUncheckedIndexedAccess: true,
       noEmit: true,
+      // The compiler must then be able to name the type of everything that a user exports, like the result of `defineSystem`.
+      declaration: true,
       allowJs: true,
       types: ['node'],
-      typeRoots,
+      typeRoots: [join(repository, 'node_modules/@types')],
     };
-    writeFileSync(at('tsconfig.json'), JSON.stringify({ compilerOptions, include: ['*.mts', 'examples/**/system.mjs'] }));
+    writeFileSync(at('tsconfig.json'), JSON.stringify({ compilerOptions, include: ['*/*.mts', '*/examples/**/system.mjs'] }));
     const { status, stdout } = spawnSync(join(repository, 'node_modules/.bin/tsc'), ['-p', project.path], { encoding: 'utf8' });
     expect({ status, stdout }).toEqual({ status: 0, stdout: '' });
   });
+});
+
+describe.each(releases)('release %s', (release) => {
+  useRelease(release);
 
   it.each([
     ['stored', 0],
@@ -94,13 +131,9 @@ describe.each(readdirSync(fixtures))('release %s', (release) => {
   });
 
   it('stored runs that are served', async () => {
-    const server = await startServer(project.path);
-    try {
-      expect(await (await fetch(server.url)).text()).toContain('bug-stale-read-shrunk');
-      expect((await fetch(`${server.url}${runOf('stored').replace('results', 'runs')}`)).status).toBe(200);
-    } finally {
-      await server.interrupt();
-    }
+    const pages = await served('/', pageOf('stored'));
+    expect(pages[0]).toContain('bug-stale-read-shrunk');
+    expect(pages[1]).toContain('stored, seed 1');
   });
 
   it('stored shards with a baseline, which can be merged and become a new baseline', async () => {
@@ -122,38 +155,43 @@ describe.each(readdirSync(fixtures))('release %s', (release) => {
     });
   });
 
-  it.each(readdirSync(join(fixtures, release, 'data')))(
-    'stored a data folder of %s, whose values and sessions survive two boots',
-    async (system) => {
-      for (const expected of [2, 3]) {
-        const args = [join(repository, 'dist/nodes', system, 'main.js'), '--id', 'n1', '--data', at('data', system)];
-        const node = spawn(process.execPath, [...args, '--peer-port', '0', '--client-port', '0'], { stdio: ['ignore', 'pipe', 'inherit'] });
-        const closed = once(node, 'close');
-        try {
-          const { clientPort } = JSON.parse(String((await Promise.race([once(node.stdout, 'data'), closed]))[0]));
-          const ask = async (path: string, init?: RequestInit) =>
-            (await (await fetch(`http://127.0.0.1:${clientPort}/kv/${path}`, init)).json()).value;
-          await expect.poll(() => ask('x')).toBe(expected);
-          // Each group of a sharded node elects its leader separately.
-          for (const key of ['text', 'gone', 'json']) await expect.poll(() => ask(key)).toBeDefined();
-          const headers = { 'faultline-session': 's', 'faultline-sequence': '1' };
-          expect(await ask('text/append', { method: 'POST', body: '{"value":"once"}', headers })).toBe('once');
-          expect([await ask('text'), await ask('gone'), await ask('json')]).toEqual(['once', null, { a: [-1.5, null, 'ü'] }]);
-          expect(await ask('x', { method: 'PUT', body: '{"value":3}' })).toBe(3);
-        } finally {
-          node.kill('SIGKILL');
-          await closed;
-        }
+  it.each(filesOf(release, 'data'))('stored a data folder of %s, whose values and sessions survive two boots', async (system) => {
+    for (const expected of [2, 3]) {
+      const args = [join(repository, 'dist/nodes', system, 'main.js'), '--id', 'n1', '--data', at('data', system)];
+      const node = spawn(process.execPath, [...args, '--peer-port', '0', '--client-port', '0'], { stdio: ['ignore', 'pipe', 'inherit'] });
+      const closed = once(node, 'close');
+      try {
+        const { clientPort } = JSON.parse(String((await Promise.race([once(node.stdout, 'data'), closed]))[0]));
+        const ask = async (path: string, init?: RequestInit) =>
+          (await (await fetch(`http://127.0.0.1:${clientPort}/kv/${path}`, init)).json()).value;
+        await expect.poll(() => ask('x')).toBe(expected);
+        // Each group of a sharded node elects its leader separately.
+        for (const key of ['text', 'gone', 'json']) await expect.poll(() => ask(key)).toBeDefined();
+        const headers = { 'faultline-session': 's', 'faultline-sequence': '1' };
+        expect(await ask('text/append', { method: 'POST', body: '{"value":"once"}', headers })).toBe('once');
+        expect([await ask('text'), await ask('gone'), await ask('json')]).toEqual(['once', null, { a: [-1.5, null, 'ü'] }]);
+        expect(await ask('x', { method: 'PUT', body: '{"value":3}' })).toBe(3);
+      } finally {
+        node.kill('SIGKILL');
+        await closed;
       }
-    },
-  );
-
-  it.each(readdirSync(join(fixtures, release, 'suites')))('documented the suite %s', (file) => {
-    expect(loadSuite(at('suites', file), knownNames()).entries).not.toEqual([]);
+    }
   });
 
-  it('documented a module that passes, and whose bug is found', async () => {
-    expect(await built('run', 'examples/suite.yaml')).toMatchObject({ code: 0 });
+  it.each(filesOf(release, 'suites'))('documented the suite %s', (file) => {
+    expect(loadSuite(at('suites', file), knownNames()).entries).not.toEqual([]);
+  });
+});
+
+// dd35473 has the module and the suite of ce345fe, and 093a4ed has all its examples.
+describe.each([
+  ['69bd3a9', 'local'],
+  ['ce345fe', 'simulated'],
+])('the module that %s documented', (release, world) => {
+  useRelease(release);
+
+  it(`passes in the world ${world}, and its bug is found`, async () => {
+    expect(await built('run', 'examples/suite.yaml', '--world', world)).toMatchObject({ code: 0 });
   });
 });
 
@@ -226,20 +264,79 @@ describe('what dd35473 added', () => {
   });
 });
 
-describe('what ce345fe added', () => {
-  useRelease('ce345fe');
+describe.each(['ce345fe', '093a4ed'])("the transactions and Maelstrom's store of %s", (release) => {
+  useRelease(release);
 
   it.each([
-    ['results', 'transactions'],
-    ['store', 'echo'],
-  ])('the run in %s/%s passes again, and can be reported and run', async (root, plan) => {
+    ['results', 'transactions', cli],
+    ['store', 'echo', built],
+  ])('the run in %s/%s passes again, and can be reported and run', async (root, plan, runner) => {
     const run = runOf(plan, root);
-    for (const args of [
-      ['check', run],
-      ['report', run],
-      ['run', join(run, 'plan.json')],
-    ])
-      expect(await built(...args), args[0]).toMatchObject({ code: 0 });
+    expect(await cli('check', run)).toMatchObject({ code: 0 });
+    expect(await cli('report', run)).toMatchObject({ code: 0 });
+    expect(await runner('run', join(run, 'plan.json'))).toMatchObject({ code: 0 });
+  });
+});
+
+describe('what 093a4ed added', () => {
+  useRelease('093a4ed');
+
+  it.each([
+    ['application', 'each payment is stored once'],
+    ['compose', 'each note is kept'],
+  ])('the run of the %s keeps its verdict, and can be reported and served', async (plan, invariant) => {
+    const run = runOf(plan);
+    expect(await cli('check', run)).toMatchObject({ code: 0, stdout: expect.stringContaining(`"${invariant}" holds`) });
+    expect(await cli('report', run)).toMatchObject({ code: 0 });
+    const [page] = await served(pageOf(plan), `${pageOf(plan)}/report`);
+    expect(page).toContain('The invariants hold under 1 fault');
+  });
+
+  it("the application's plan runs again on real processes", async () => {
+    expect(await built('run', join(runOf('application'), 'plan.json'))).toMatchObject({ code: 0 });
+  });
+
+  it('the documented application passes, and its bug is found', async () => {
+    const run = () => built('run', '--system', './application/shop.yaml', '--world', 'simulated', '--seed', '1', '--time-limit', '6s');
+    expect(await run()).toMatchObject({ code: 0 });
+    edit('application/shop.yaml', "DEDUPLICATE: 'yes'", "DEDUPLICATE: 'no'");
+    expect(await run()).toMatchObject({ code: 1, stdout: expect.stringContaining('each payment is stored once') });
+  });
+
+  it.each(['booking', 'patroni'])('the documented system %s.yaml is accepted', async (name) => {
+    expect(await cli('list', name, '--system', `./application/${name}.yaml`)).toMatchObject({ code: 0, stderr: '' });
+  });
+
+  it.skipIf(!hasProgram('psql'))('the documented system with PostgreSQL runs, and its bug is found', async () => {
+    expect(
+      await built('run', '--system', './application/booking.yaml', '--nemesis', 'none', '--time-limit', '2s', '--rate', '0'),
+    ).toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining('"no double booking" does not hold'),
+    });
+  });
+
+  it.skipIf(!hasProgram('busybox', ['true']))('the plan of the Compose system runs again', async () => {
+    const applets = ['sh', 'httpd', 'sync', 'ls'].map((name) => ({ path: `bin/${name}`, symlink: 'busybox' }));
+    const busybox = { path: 'bin/busybox', from: findProgram('busybox') ?? '' };
+    await buildImage(at('images'), 'busybox', { layers: [programLayer(['busybox']), [busybox, ...applets]] });
+    const { ended } = startCli(project.path, ['run', join(runOf('compose'), 'plan.json')], { XDG_CACHE_HOME: at('cache') });
+    expect(await ended).toMatchObject({ code: 0 });
+  });
+
+  it('the search of crash points can be reported, merged and served', async () => {
+    const [campaign = ''] = readdirSync(at('results/crash')).filter((name) => name.endsWith('.campaign.json'));
+    expect(await cli('report', join('results/crash', campaign))).toMatchObject({ code: 0 });
+    cpSync(at('results/crash'), at('search/crash'), { recursive: true });
+    expect(await cli('merge', 'search')).toMatchObject({ code: 1, stdout: expect.stringContaining('Missing fsync') });
+    const [page] = await served('/campaigns', `/campaigns/crash/${campaign.replace('.json', '.html')}`);
+    expect(page).toMatch(/violation.*crash, 2026/s);
+  });
+
+  it.skipIf(!hasProgram('python3'))('the finding of crash fails again, and passes with another check', async () => {
+    const finding = join(runOf('crash'), 'finding-1');
+    expect(await built('crash', finding)).toMatchObject({ code: 1, stdout: expect.stringContaining('ValueError') });
+    expect(await built('crash', finding, '--check', 'test -e {dir}/counter')).toMatchObject({ code: 0 });
   });
 });
 
