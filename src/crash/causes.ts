@@ -144,9 +144,9 @@ export class Causes {
     const { trials, record, longLimitMs } = this.#prober;
     let byName = true;
     for (let attempt = 0; attempt < KILLS_MAX; attempt += 1) {
-      const trap = record.trapAt(points[attempt % points.length] ?? 0, 'hold', byName);
-      if (trap === undefined) continue;
-      const options = { trap, limitMs: this.#options.workloadLimitMs, check: { limitMs: longLimitMs } };
+      const watch = record.watchFor(points[attempt % points.length] ?? 0, 'hold', byName);
+      if (watch === undefined) continue;
+      const options = { watch, limitMs: this.#options.workloadLimitMs, check: { limitMs: longLimitMs } };
       const { verdict } = await this.#prober.again(first, () => trials.runWorkload(options));
       if (verdict !== undefined && isFailure(verdict)) return verdict;
       // The name may have a random part that its pattern does not show.

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { posix } from 'node:path';
 import { BLOCK_BYTES, keepingAll } from '../cluster/disk-model/index.ts';
-import { type Inode, type RecordedCall, SECTOR_BYTES, type Trap, type VolumeCall } from '../cluster/fuse/index.ts';
+import { type Inode, type RecordedCall, SECTOR_BYTES, type VolumeCall, type Watch } from '../cluster/fuse/index.ts';
 import { addTo, type FileOperation, type Ms, matchesOperation, patternOfFile, type System } from '../core/index.ts';
 import { DiskState } from './disk-state.ts';
 
@@ -117,13 +117,13 @@ export class CrashRecord {
   }
 
   /** Finds this operation in another run. `byName`: by the pattern of its file too. Undefined for the write-back of a mapping. */
-  trapAt(index: number, effect: Trap['effect'], byName = true): { readonly disk: string; readonly trap: Trap } | undefined {
+  watchFor(index: number, effect: Watch['effect'], byName = true): Watch | undefined {
     const wanted = this.#points[index];
     if (wanted?.operation === undefined || this.isMapped(index)) return undefined;
     const pattern = { call: wanted.operation.call, ...(byName && { file: patternOfFile(wanted.operation.file) }) };
     const isLike = (each: RecordedCall, at: number): boolean =>
       each.disk === wanted.disk && !this.isMapped(at) && each.operation !== undefined && matchesOperation(pattern, each.operation);
-    return { disk: wanted.disk, trap: { ...pattern, effect, occurrence: this.#points.slice(0, index + 1).filter(isLike).length } };
+    return { ...pattern, nodes: [wanted.disk], effect, occurrence: this.#points.slice(0, index + 1).filter(isLike).length };
   }
 
   /** Without a loss, this is what a kill leaves. The model keeps what is durable, and loses more where its order demands that. */

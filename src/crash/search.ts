@@ -1,6 +1,6 @@
 /** Records the workload, and tries its points, the most different first, until the budget is used up. */
 import { join } from 'node:path';
-import type { Trap } from '../cluster/fuse/index.ts';
+import type { Watch } from '../cluster/fuse/index.ts';
 import {
   badInput,
   type CrashFinding,
@@ -225,17 +225,17 @@ class Search {
   async #tryErrors(point: number, rank: number): Promise<boolean> {
     const prober = this.#prober;
     const { record, trials } = prober;
-    const both: Trap['effect'][] = record.stepOf(point)?.needsSpace === true ? ['ENOSPC', 'EIO'] : ['EIO'];
+    const both: Watch['effect'][] = record.stepOf(point)?.needsSpace === true ? ['ENOSPC', 'EIO'] : ['EIO'];
     for (const error of both.filter((_, i) => rank <= 0 || i === rank % both.length)) {
       const run = async (byName: boolean) => {
-        const trap = record.trapAt(point, error, byName);
-        return trap && trials.together(() => trials.runWorkload({ trap, limitMs: this.#workloadLimitMs }));
+        const watch = record.watchFor(point, error, byName);
+        return watch && trials.together(() => trials.runWorkload({ watch, limitMs: this.#workloadLimitMs }));
       };
       const first = await run(true);
       // At the end, and at the write-back of a mapping, the program makes no call that could fail.
       if (first === undefined) return true;
-      const { record: again, hasSprung } = (first.hasSprung ? first : await run(false)) ?? first;
-      if (!hasSprung) {
+      const { record: again, isReached } = (first.isReached ? first : await run(false)) ?? first;
+      if (!isReached) {
         prober.doubts.add('Some operations could not be made to fail, because the workload did not repeat them.');
         return false;
       }

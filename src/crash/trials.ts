@@ -4,7 +4,14 @@ import * as fs from 'node:fs';
 import { freemem } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { type DiskEvent, DiskServer, RECORDED_BYTES_MAX, RECORDED_OPERATIONS_MAX, type Trap } from '../cluster/fuse/index.ts';
+import {
+  type DiskEvent,
+  DiskServer,
+  type NodeChange,
+  RECORDED_BYTES_MAX,
+  RECORDED_OPERATIONS_MAX,
+  type Watch,
+} from '../cluster/fuse/index.ts';
 import { removeInside } from '../cluster/local/index.ts';
 import { runTool } from '../cluster/namespaces/index.ts';
 import { badInput, type FaultlineError, type Ms, orUndefined, type System, withoutColors } from '../core/index.ts';
@@ -41,8 +48,8 @@ export interface CheckOptions {
 export interface WorkloadOptions {
   readonly limitMs: Ms;
   /** After `hold` the workload is killed. */
-  readonly trap?: { readonly disk: string; readonly trap: Trap };
-  /** Given if the check is to run on the same disks, once the trap has sprung. */
+  readonly watch?: Watch;
+  /** Given if the check is to run on the same disks, once the watch has met its operation. */
   readonly check?: CheckOptions;
 }
 
@@ -50,7 +57,8 @@ export interface WorkloadRun {
   readonly record: CrashRecord;
   /** Undefined if it has exited with 0; otherwise how it ended, with its last errors. */
   readonly failure: string | undefined;
-  readonly hasSprung: boolean;
+  /** Whether the watch has met its operation. */
+  readonly isReached: boolean;
   readonly verdict: Verdict | undefined;
 }
 
@@ -119,7 +127,7 @@ export class Trials {
     this.#contents = new Map([['.', contentOf(join(folder, 'data'))]]);
   }
 
-  async runWorkload({ limitMs, trap, check }: WorkloadOptions): Promise<WorkloadRun> {
+  async runWorkload({ limitMs, watch, check }: WorkloadOptions): Promise<WorkloadRun> {
     const { disks, workload: text } = this.subject;
     const folder = this.#newFolder();
     const outputFile = join(folder, 'lines');
@@ -128,18 +136,21 @@ export class Trials {
     const events = new Set<DiskEvent['event']>();
     let sandbox: Sandbox | undefined;
     let killed: Promise<unknown> | undefined;
-    const onAll = (act: (disk: string) => Promise<void>): Promise<unknown> => Promise.all(disks.map(act));
-    const server = new DiskServer({ seed: 0, fileSystem: this.#fileSystem, witnesses }, disks.length, ({ event }) => {
+    const tellDisks = (change: NodeChange): Promise<unknown> => Promise.all(disks.map((disk) => server.change(disk, change)));
+    const server: DiskServer = new DiskServer({ seed: 0, fileSystem: this.#fileSystem, witnesses }, disks.length, ({ event }) => {
       events.add(event);
-      if (event === 'sprung' && trap?.trap.effect !== 'hold') return;
+      if (event === 'reached' && watch?.effect !== 'hold') return;
       void sandbox?.kill();
-      killed = Promise.allSettled([delay(KILL_SPREADS_MS).then(() => onAll((disk) => server.release(disk, 'refuse')))]);
+      killed = Promise.allSettled([delay(KILL_SPREADS_MS).then(() => tellDisks('killed'))]);
     });
     this.#servers.add(server);
     try {
       for (const [i, [disk, content]] of [...this.#contents].entries())
         await server.mount(disk, join(folder, 'data', disk), join(folder, `disk-${i}`), content);
-      if (trap !== undefined) await server.setTrap(trap.disk, 'crash', trap.trap);
+      if (watch !== undefined) {
+        await server.setWatch('crash', watch);
+        await tellDisks('up');
+      }
       sandbox = this.#open(folder, true);
       const { code } = await this.#runOnce(
         folder,
@@ -151,9 +162,9 @@ export class Trials {
       if (events.has('overflow') || fs.statSync(outputFile).size > OUTPUT_BYTES_MAX) throw tooLong();
       const output = fs.readFileSync(outputFile);
       const record = new CrashRecord(this.#contents, calls, output, this.subject.marksIn(output));
-      const run = { record, failure: code === 0 ? undefined : failureOf(folder, code, limitMs), hasSprung: events.has('sprung') };
-      if (check === undefined || !run.hasSprung) return { ...run, verdict: undefined };
-      await onAll((disk) => server.dropCaches(disk).then(() => server.release(disk, 'pass')));
+      const run = { record, failure: code === 0 ? undefined : failureOf(folder, code, limitMs), isReached: events.has('reached') };
+      if (check === undefined || !run.isReached) return { ...run, verdict: undefined };
+      await tellDisks('ended');
       fs.writeFileSync(outputFile, output.subarray(0, output.lastIndexOf('\n') + 1));
       sandbox = this.#open(folder, false);
       const verdict = await this.#check(folder, sandbox, check);

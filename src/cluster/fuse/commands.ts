@@ -1,15 +1,16 @@
 /** What the controller and the disk's process tell each other. */
 import { join } from 'node:path';
-import type { LastingDiskRule, NodeId, OperationClass, System } from '../../core/index.ts';
+import type { LastingDiskRule, Ms, NodeId, OperationClass, System } from '../../core/index.ts';
 import type { NodeLoss } from '../cluster.ts';
 import type { VolumeCall } from './calls.ts';
 import type { RecordedCall, Witnesses } from './recording.ts';
-import type { Trap } from './traps.ts';
 import type { NodeChange, Watch, WatchEvent } from './watches.ts';
 
 export interface DiskSettings {
   readonly seed: number;
   readonly fileSystem?: System['fileSystem'] | undefined;
+  /** An operation that a watch holds goes on after this time. Default: never. */
+  readonly holdMaxMs?: Ms;
   /** Given if the calls are recorded. */
   readonly witnesses?: Witnesses;
 }
@@ -22,13 +23,11 @@ export type DiskCommand =
       readonly settings: DiskSettings;
       readonly content: readonly VolumeCall[];
     }
-  | { readonly type: 'trap'; readonly id: string; readonly trap?: Trap | undefined }
-  | { readonly type: 'release'; readonly how: 'pass' | 'refuse' }
   | { readonly type: 'set-watch'; readonly id: string; readonly watch?: Watch | undefined }
   | { readonly type: 'change'; readonly change: NodeChange }
   | { readonly type: 'rule'; readonly fault: string; readonly rule?: LastingDiskRule | undefined }
   | { readonly type: 'exempt'; readonly isExempt: boolean }
-  | { readonly type: 'sync' | 'boot' | 'stall' | 'switch-off' | 'cut' | 'drop-caches' | 'record' | 'classes' };
+  | { readonly type: 'sync' | 'boot' | 'stall' | 'switch-off' | 'cut' | 'record' | 'classes' };
 
 /** Commands are answered in order. A command that fails ends the process. */
 export interface CommandMessage {
@@ -45,7 +44,7 @@ export interface AnswerMessage {
   readonly classes?: readonly OperationClass[];
 }
 
-/** What the process reports without a question. `overflow`: the record has exceeded a limit. A trap reports `sprung` as a watch does. */
+/** What the process reports without a question. `overflow`: the record has exceeded a limit. */
 export type DiskEvent = WatchEvent | { readonly event: 'overflow' };
 
 /**

@@ -15,7 +15,6 @@ import type { VolumeCall } from './calls.ts';
 import { type AnswerMessage, type CommandMessage, type DiskCommand, type DiskEvent, type DiskSettings, effectsFileIn } from './commands.ts';
 import type { DiskEffects } from './faulty-disk.ts';
 import type { RecordedCall } from './recording.ts';
-import type { Trap } from './traps.ts';
 import type { NodeChange, Watch } from './watches.ts';
 
 /** If the process does not answer within this time, it is killed, so that no node waits for it for ever. */
@@ -107,25 +106,7 @@ export class DiskServer {
     await this.#ask(node, { type: 'rule', fault, rule });
   }
 
-  /** Undefined removes the trap. The event `sprung` tells when the program meets it. */
-  async setTrap(node: NodeId, id: string, trap: Trap | undefined): Promise<void> {
-    await this.#ask(node, { type: 'trap', id, trap });
-  }
-
-  /**
-   * Ends the hold of a trap. A process cannot end while it is held, so after SIGKILL `refuse` lets it end without any further operation.
-   * `pass` then makes the disk work again.
-   */
-  async release(node: NodeId, how: 'pass' | 'refuse'): Promise<void> {
-    await this.#ask(node, { type: 'release', how });
-  }
-
-  /** After `refuse`, the kernel may have cached the bytes of a refused write. No process may use the disk meanwhile. */
-  async dropCaches(node: NodeId): Promise<void> {
-    await this.#ask(node, { type: 'drop-caches' });
-  }
-
-  /** The event `sprung` tells when the watch holds an operation. Undefined removes the watch, and lets that operation go on. */
+  /** The event `reached` tells when the watch meets its operation. Undefined removes the watch, and lets a held operation go on. */
   async setWatch(id: string, watch: Watch | undefined): Promise<void> {
     const [node = ''] = this.#storages.keys();
     await this.#ask(node, { type: 'set-watch', id, watch });

@@ -8,6 +8,5 @@ export { DiskServer } from './disk-server.ts';
 export type { Inode } from './inode.ts';
 export { canMountFuse } from './mount.ts';
 export { RECORDED_BYTES_MAX, RECORDED_OPERATIONS_MAX, type RecordedCall } from './recording.ts';
-export type { Trap } from './traps.ts';
 export { SECTOR_BYTES, Volume } from './volume.ts';
-export type { NodeChange } from './watches.ts';
+export type { NodeChange, Watch } from './watches.ts';

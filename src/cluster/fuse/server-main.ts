@@ -7,8 +7,7 @@ import { type AnswerMessage, type CommandMessage, type DiskCommand, type DiskEve
 import { FaultyDisk } from './faulty-disk.ts';
 import { mountFuse } from './mount.ts';
 import { Recording } from './recording.ts';
-import { Session, type Watchers } from './session.ts';
-import { Traps } from './traps.ts';
+import { Session } from './session.ts';
 import { Volume } from './volume.ts';
 import { type ArmedWatches, WatchedDisk } from './watches.ts';
 
@@ -19,7 +18,6 @@ interface Mounted {
   readonly volume: Volume;
   readonly disk: FaultyDisk;
   readonly session: Session;
-  readonly traps: Traps;
   readonly watched: WatchedDisk;
 }
 
@@ -49,7 +47,7 @@ async function carryOut({ node, command }: CommandMessage): Promise<AnswerMessag
   if (command.type === 'mount') mounts.set(node, mount(node, command));
   const mounted = mounts.get(node);
   if (mounted === undefined) throw new Error(`expected a mounted disk of ${node} for "${command.type}"`);
-  const { volume, disk, session, traps, watched } = mounted;
+  const { volume, disk, session, watched } = mounted;
   switch (command.type) {
     case 'mount':
       session.serve();
@@ -57,12 +55,6 @@ async function carryOut({ node, command }: CommandMessage): Promise<AnswerMessag
       return {};
     case 'rule':
       disk.setRule(command.fault, command.rule);
-      return {};
-    case 'trap':
-      traps.set(command.id, command.trap);
-      return {};
-    case 'release':
-      session.release(command.how);
       return {};
     case 'set-watch':
       if (command.watch === undefined) watches.delete(command.id);
@@ -74,9 +66,6 @@ async function carryOut({ node, command }: CommandMessage): Promise<AnswerMessag
       return {};
     case 'classes':
       return { classes: watched.classes };
-    case 'drop-caches':
-      await session.withoutCaches(() => {});
-      return {};
     case 'record':
       // This changes nothing, and notes a sync after the last call.
       recording?.add(node, { type: 'attributes', inode: volume.root.number, attributes: {} }, undefined);
@@ -127,16 +116,17 @@ function mount(node: NodeId, { folder, storage, settings, content }: Extract<Dis
     renameSync(`${effectsFile}.new`, effectsFile);
   });
   if (settings.witnesses !== undefined) recording ??= new Recording(settings.witnesses, () => report({ event: 'overflow' }));
-  const traps = new Traps((id, operation) => report({ event: 'sprung', node, id, operation }));
-  const watchers: Watchers = {
-    traps,
+  const watched = new WatchedDisk({
+    ...{ node, armed: watches, holdMaxMs: settings.holdMaxMs, report },
+    retryHeld: () => session.retryHeld(),
+    dropCaches: () => session.withoutCaches(() => {}),
+  });
+  const session: Session = new Session(mountFuse(folder), volume, disk, storage, {
+    watched,
     splitsWrites: recording !== undefined,
     carriedOut: (call, operation) => recording?.add(node, call, operation),
-  };
-  const session = new Session(mountFuse(folder), volume, disk, storage, watchers);
-  const watched = new WatchedDisk(node, watches, session, report);
-  traps.watcher = watched;
-  return { volume, disk, traps, session, watched };
+  });
+  return { volume, disk, session, watched };
 }
 
 function report(event: DiskEvent): void {

@@ -31,8 +31,8 @@ import {
   Request,
   ROOT_ID,
 } from './protocol.ts';
-import type { Traps } from './traps.ts';
 import { INODES_MAX, NAME_BYTES_MAX, type Volume } from './volume.ts';
+import type { WatchedDisk } from './watches.ts';
 
 const { S_IFDIR, S_IFLNK, O_DIRECT } = constants;
 const setFlags = { mode: 1, uid: 2, gid: 4, size: 8, accessed: 16, modified: 32 } as const;
@@ -44,11 +44,11 @@ const SYNC_DATA_ONLY = 1;
 /** How long the reply to a failed write waits for the kernel to drop a page that the writer may have locked. */
 const LOCKED_PAGE_MS: Ms = 250;
 
-/** Thrown for a request that a trap holds. */
+/** Thrown for a request that a watch holds. */
 const held = Symbol('held');
 
-export interface Watchers {
-  readonly traps: Traps;
+interface Watchers {
+  readonly watched: WatchedDisk;
   /** Linux checks for SIGKILL after each page of a write. If this is set, a write of several pages is two operations. */
   readonly splitsWrites: boolean;
   /** Gets each call that was carried out, before the program gets its reply. */
@@ -105,9 +105,8 @@ export class Session {
     return result;
   }
 
-  /** Answers the requests that a trap has held. `refuse`: these fail, and so does every later operation until the next release. */
-  release(how: 'pass' | 'refuse'): void {
-    this.#watchers.traps.state = how;
+  /** Receives the requests again that a watch has held. */
+  retryHeld(): void {
     for (const bytes of this.#held.splice(0)) this.#receive(bytes);
   }
 
@@ -229,10 +228,10 @@ export class Session {
     return error === undefined ? this.#carryOut(call, operation) : refuse(error);
   }
 
-  /** Lets the traps see the call. Throws `held` if the call must wait, so nothing may have changed before. */
+  /** Lets the watches see the call. Throws `held` if the call must wait, so nothing may have changed before. */
   #admit(call: VolumeCall): { readonly operation: FileOperation | undefined; readonly error?: DiskError | undefined } {
     const operation = operationOf(this.#volume, call);
-    const effect = operation && this.#watchers.traps.meet(operation);
+    const effect = operation && this.#watchers.watched.meet(operation);
     if (effect === 'hold') throw held;
     return { operation, error: effect };
   }
@@ -252,7 +251,7 @@ export class Session {
     const { unique } = request;
     const call = { type: (request.u32(8) & SYNC_DATA_ONLY) === 0 ? 'fsync' : 'fdatasync', inode: inode.number } as const;
     const { operation, error } = this.#admit(call);
-    if (this.#watchers.traps.state === 'refuse') refuse('EIO');
+    if (this.#watchers.watched.isRefusing) refuse('EIO');
     if (error !== undefined) {
       this.#disk.failSync(inode);
       this.#watchers.carriedOut({ ...call, type: 'failed-sync' }, undefined);

@@ -1,6 +1,6 @@
 /**
- * The file triggers of a run. Unlike a trap, a watch counts the operations of several disks together, and sees only nodes that are up: a
- * node that starts or stops cannot be struck, and the files of a node that is down are changed by the controller.
+ * Holds a program just before one of its file operations, or makes that operation fail. File triggers and crash searches use this. A watch
+ * sees only nodes that are up: a node that starts or stops cannot be struck, and the controller changes the files of a node that is down.
  */
 import {
   type FileOperation,
@@ -11,35 +11,43 @@ import {
   type OperationClass,
   patternOfFile,
 } from '../../core/index.ts';
-import type { Session } from './session.ts';
+import type { DiskError } from '../disk-model/index.ts';
 
-/** A held operation goes on after this time. Its fault, or the controller itself, may be waiting for the disk. */
-const HOLD_MAX_MS: Ms = 2000;
 /** Further classes of operations of one disk are not counted. */
 const CLASSES_MAX = 1000;
 
-/** Holds the n-th matching operation of these nodes, counted from 1. */
+/** Acts once, on the n-th matching operation of these nodes together, counted from 1. */
 export interface Watch extends FilePattern {
   readonly nodes: readonly NodeId[];
   readonly occurrence: number;
+  /** `hold`: the operation, and all later ones on its disk, wait until the watch is removed or the node gets a signal. */
+  readonly effect: 'hold' | DiskError;
 }
 
 /** The node is ready, its processes have got a signal (`paused`: SIGSTOP, `stopping`: its stop signal, `killed`: SIGKILL), or they have ended. */
 export type NodeChange = 'up' | 'paused' | 'stopping' | 'killed' | 'ended';
 
-/** `sprung`: the watch holds an operation. `passed`: that operation has gone on before the watch was removed. */
+/** `reached`: the watch has met its operation. `passed`: a held operation has gone on before the watch was removed. */
 export type WatchEvent =
-  | { readonly event: 'sprung'; readonly node: NodeId; readonly id: string; readonly operation: FileOperation }
+  | { readonly event: 'reached'; readonly node: NodeId; readonly id: string; readonly operation: FileOperation }
   | { readonly event: 'passed'; readonly id: string };
 
 /** The watches that wait for their operation, by id. All disks share them. */
 export type ArmedWatches = Map<string, { readonly watch: Watch; left: number }>;
 
+interface WatchedDiskOptions {
+  readonly node: NodeId;
+  readonly armed: ArmedWatches;
+  /** A held operation goes on after this time. Default: never. */
+  readonly holdMaxMs: Ms | undefined;
+  report(event: WatchEvent): void;
+  /** Receives the held requests again. */
+  retryHeld(): void;
+  dropCaches(): Promise<void>;
+}
+
 export class WatchedDisk {
-  readonly #node: NodeId;
-  readonly #armed: ArmedWatches;
-  readonly #session: Session;
-  readonly #report: (event: WatchEvent) => void;
+  readonly #options: WatchedDiskOptions;
   /** The watches for which the disk is held. */
   readonly #holders = new Set<string>();
   readonly #classes = new Map<string, OperationClass>();
@@ -49,34 +57,42 @@ export class WatchedDisk {
   /** The next operation is the one that was held, and has been counted. */
   #isRepeated = false;
 
-  constructor(node: NodeId, armed: ArmedWatches, session: Session, report: (event: WatchEvent) => void) {
-    this.#node = node;
-    this.#armed = armed;
-    this.#session = session;
-    this.#report = report;
+  constructor(options: WatchedDiskOptions) {
+    this.#options = options;
   }
 
   get classes(): OperationClass[] {
     return [...this.#classes.values()];
   }
 
-  /** Counts the operation, and returns whether it must wait. */
-  holds(operation: FileOperation): boolean {
+  /** Whether every operation fails, because the node was killed while it was held. */
+  get isRefusing(): boolean {
+    return this.#isRefusing;
+  }
+
+  /** Counts the operation, and returns what happens to it. Undefined if it is carried out. */
+  meet(operation: FileOperation): Watch['effect'] | undefined {
+    const { node, armed, holdMaxMs, report } = this.#options;
+    if (this.#isRefusing) return 'EIO';
+    if (this.#holders.size > 0) return 'hold';
     const isRepeated = this.#isRepeated;
     this.#isRepeated = false;
-    if (isRepeated || !this.#isUp) return false;
+    if (isRepeated || !this.#isUp) return undefined;
     this.#count(operation);
-    for (const [id, armed] of this.#armed) {
-      if (!armed.watch.nodes.includes(this.#node) || !matchesOperation(armed.watch, operation)) continue;
-      armed.left -= 1;
-      if (armed.left > 0) continue;
-      this.#armed.delete(id);
-      this.#holders.add(id);
-      this.#report({ event: 'sprung', node: this.#node, id, operation });
+    let error: DiskError | undefined;
+    for (const [id, waiting] of armed) {
+      const { watch } = waiting;
+      if (!watch.nodes.includes(node) || !matchesOperation(watch, operation)) continue;
+      waiting.left -= 1;
+      if (waiting.left > 0) continue;
+      armed.delete(id);
+      if (watch.effect === 'hold') this.#holders.add(id);
+      else error = watch.effect;
+      report({ event: 'reached', node, id, operation });
     }
-    if (this.#holders.size === 0) return false;
-    this.#expiry = setTimeout(() => this.#passEarly(), HOLD_MAX_MS);
-    return true;
+    if (this.#holders.size === 0) return error;
+    if (holdMaxMs !== undefined) this.#expiry = setTimeout(() => this.#passEarly(), holdMaxMs);
+    return 'hold';
   }
 
   /** The operation goes on once no other watch holds it. */
@@ -84,18 +100,18 @@ export class WatchedDisk {
     if (this.#holders.delete(id) && this.#holders.size === 0) this.#pass();
   }
 
-  /** A held thread can neither stop nor end, so each signal ends the hold. After SIGKILL the operation fails. */
+  /** A held thread can neither stop nor end, so each signal ends the hold. After SIGKILL all operations fail until the node has ended. */
   async change(change: NodeChange): Promise<void> {
     if (change !== 'paused') this.#isUp = change === 'up';
     if (change === 'killed' && this.#holders.size > 0) {
       clearTimeout(this.#expiry);
       this.#holders.clear();
       this.#isRefusing = true;
-      this.#session.release('refuse');
+      this.#options.retryHeld();
     } else if (change === 'ended' && this.#isRefusing) {
+      // The kernel may have cached the bytes of a refused write.
+      await this.#options.dropCaches();
       this.#isRefusing = false;
-      await this.#session.withoutCaches(() => {});
-      this.#session.release('pass');
     } else this.#passEarly();
   }
 
@@ -107,7 +123,7 @@ export class WatchedDisk {
 
   #passEarly(): void {
     if (this.#holders.size === 0) return;
-    for (const id of this.#holders) this.#report({ event: 'passed', id });
+    for (const id of this.#holders) this.#options.report({ event: 'passed', id });
     this.#holders.clear();
     this.#pass();
   }
@@ -115,7 +131,7 @@ export class WatchedDisk {
   #pass(): void {
     clearTimeout(this.#expiry);
     this.#isRepeated = true;
-    this.#session.release('pass');
+    this.#options.retryHeld();
     this.#isRepeated = false;
   }
 }

@@ -9,6 +9,8 @@ import { type DiskOwner, killVictim, type NodeDisks, notRestoredCode, type Power
 
 /** Nodes run on for this long after their last sync has ended, like on a disk that is slow at that moment. */
 const STALL_MS: Ms = 25;
+/** A held operation goes on after this time. Its fault, or the controller itself, may be waiting for the disk. */
+const HOLD_MAX_MS: Ms = 2000;
 
 interface FuseDisksOptions extends DiskSettings {
   readonly runFolder: string;
@@ -21,7 +23,8 @@ type WatchListeners = Map<string, (event: DiskEvent) => void>;
 /** `folders`: disks that are plain folders. They keep track of damage and lost nodes. */
 export function withFuseDisks(folders: NodeDisks, { runFolder, nodes, ...settings }: FuseDisksOptions): NodeDisks {
   const listeners: WatchListeners = new Map();
-  const server = new DiskServer(settings, nodes.length, (event) => 'id' in event && listeners.get(event.id)?.(event));
+  const notify = (event: DiskEvent): void => void ('id' in event && listeners.get(event.id)?.(event));
+  const server = new DiskServer({ ...settings, holdMaxMs: HOLD_MAX_MS }, nodes.length, notify);
   const holds = new Map<string, HeldOperation>();
   let lastChange = Promise.resolve();
 
@@ -103,13 +106,13 @@ function watchesOf(server: DiskServer, listeners: WatchListeners, holds: Map<str
       const id = `watch ${watchCount}`;
       let hold: (Omit<HeldOperation, 'hasPassed'> & { hasPassed: boolean }) | undefined;
       listeners.set(id, (event) => {
-        if (event.event === 'sprung') {
+        if (event.event === 'reached') {
           hold = { node: event.node, operation: event.operation, hasPassed: false };
           holds.set(id, hold);
           held(hold);
         } else if (hold !== undefined) hold.hasPassed = true;
       });
-      server.setWatch(id, { ...pattern, nodes, occurrence }).catch(ignoreFailure);
+      server.setWatch(id, { ...pattern, nodes, occurrence, effect: 'hold' }).catch(ignoreFailure);
       return () => {
         holds.delete(id);
         // The disks first get the rules that the caller has just changed.
