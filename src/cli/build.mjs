@@ -84,8 +84,17 @@ await build({
 });
 
 // Files that `tsc` does not copy: programs in other languages, and the templates of `faultline init`.
-for (const path of ['src/cluster/local/node-clocks.c', 'nodes/adapters/pysyncobj/server.py', 'src/cli/commands/init/templates'])
-  cpSync(join(dist, '..', path), join(dist, path), { recursive: true });
+const copied = [
+  'nodes/adapters/galera/supervisor.bash',
+  'nodes/adapters/pysyncobj/server.py',
+  'src/cli/commands/init/templates',
+  'src/cluster/local/node-clocks.c',
+  'src/cluster/local/try-mount.sh',
+  'src/cluster/namespaces/system-calls.pl',
+  'src/crash/sandbox-report.sh',
+  'src/crash/sandbox-set-up.sh',
+];
+for (const path of copied) cpSync(join(dist, '..', path), join(dist, path), { recursive: true });
 
 // The bundles contain code of npm packages, whose licences must be distributed with it: dist/licences.txt.
 const packages = new Set(
@@ -104,8 +113,8 @@ const licences = [...packages].sort().map((folder) => {
 });
 writeFileSync(join(dist, 'licences.txt'), licences.join('\n---\n\n'));
 
-// The build's id, which every run stores: a hash of all JavaScript files in dist.
+// The build's id, which every run stores: a hash of all JavaScript, Perl and shell files in dist.
 const hash = createHash('sha256');
 for (const file of readdirSync(dist, { recursive: true, encoding: 'utf8' }).sort())
-  if (file.endsWith('.js')) hash.update(file).update(readFileSync(join(dist, file)));
+  if (/\.(?:js|pl|sh|bash)$/.test(file)) hash.update(file).update(readFileSync(join(dist, file)));
 writeFileSync(join(dist, 'code-hash.txt'), hash.digest('hex').slice(0, 12));

@@ -3,35 +3,24 @@
  * quick check. A command that leaves a process or a temporary file behind ends its sandbox, so each command finds an empty one.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
-import { statSync, utimesSync, writeFileSync } from 'node:fs';
+import { readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { pathOf, toolFailed } from '../cluster/namespaces/index.ts';
 import { type Ms, orUndefined } from '../core/index.ts';
 import { quote } from '../report/index.ts';
 
-/** Programs store absolute paths, so every command sees its folder here. No user may create a path elsewhere without leaving it behind. */
+/** Programs store absolute paths, so every command sees its folder here. This tmpfs is private, so nothing is left behind on the host. */
 export const SANDBOX_FOLDER = '/dev/shm/faultline';
 export const DATA_FOLDER: string = `${SANDBOX_FOLDER}/data`;
 const BOOT_ID_FILE = '/dev/shm/.boot_id';
 
-/** A workload's processes have ids from here on, and a check's begin below half of it. So a stale pid file names no process of a check. */
+/** The processes of a workload and of a check get different ids, so a stale pid file names no process of a check. */
 const WORKLOAD_PIDS_FROM = 20_000;
+const CHECK_PIDS_FROM = 100;
+/** A sandbox whose ids have passed this one runs no further check. */
+const CHECK_PID_MAX = 10_000;
 
-/** Prints the shell's pid outside, and then reads commands. Without TIME_WAIT, the next command can listen on the same port. */
-const setUpScript = `folder=$1 mount=$2 ip=$3 pid=$4; shift 4
-read -r outside _ </proc/self/stat; exec 3<"$folder"
-"$mount" -t proc proc /proc; "$mount" -t tmpfs tmpfs /dev/shm; "$ip" link set lo up
-mkdir ${SANDBOX_FOLDER}; "$mount" --no-canonicalize --rbind /proc/self/fd/3 ${SANDBOX_FOLDER}; exec 3<&-
-: >${BOOT_ID_FILE}; "$mount" --bind ${BOOT_ID_FILE} /proc/sys/kernel/random/boot_id; "$mount" --make-rshared /
-{ echo 0 >/proc/sys/net/ipv4/tcp_max_tw_buckets; echo "$pid" >/proc/sys/kernel/ns_last_pid; } 2>/dev/null || :
-echo "$outside"; exec "$@" /bin/sh -s`;
-
-/** Prints the exit code, and whether the sandbox can be used again. */
-const endScript = `code=$?; set -- /dev/shm/*; read -r _ _ _ _ pid </proc/loadavg
-if kill -0 -1 || [ $# != 1 ] || [ "$pid" -gt ${WORKLOAD_PIDS_FROM / 2} ] || { read -r _ && read -r _; } </proc/sysvipc/shm
-then echo "$code used"; else echo "$code"; fi 2>/dev/null`;
-
-/** It is no parent of the command, so it does not wait for what the command leaves behind. Only these calls stop the program. */
+/** With `-D`, strace is no parent of the command, and does not wait for processes that are left behind. Only these calls stop the program. */
 const tracer = 'strace -D -f -qq --seccomp-bpf -e trace=sync,syncfs -e signal=none -o';
 let canTrace: boolean | undefined;
 
@@ -78,13 +67,16 @@ export class Sandbox {
   constructor({ folder, isWorkload, isPrivileged }: SandboxOptions) {
     const namespaces = ['--net', '--ipc', '--mount', '--pid', '--fork', '--kill-child'];
     const drop = isPrivileged || process.getuid?.() === 0 ? [] : [pathOf('setpriv'), '--inh-caps=-all', '--'];
-    const shell = ['/bin/sh', '-ec', setUpScript, 'sh', folder, pathOf('mount'), pathOf('ip'), `${isWorkload ? WORKLOAD_PIDS_FROM : 100}`];
+    const firstPid = isWorkload ? WORKLOAD_PIDS_FROM : CHECK_PIDS_FROM;
+    const settings = [pathOf('mount'), pathOf('ip'), folder, SANDBOX_FOLDER, BOOT_ID_FILE, `${firstPid}`];
+    const shell = ['/bin/sh', '-ec', readScript('sandbox-set-up.sh'), 'sh', ...settings];
     // Python would print its lines only when it exits.
     const env = { ...process.env, TMPDIR: '/dev/shm', PYTHONUNBUFFERED: '1' };
     const args = ['--pdeathsig=KILL', '--', pathOf('unshare'), ...namespaces, '--', ...shell, ...drop];
     const child = spawn(pathOf('setpriv'), args, { detached: true, env });
     let errors = '';
     child.stdin.on('error', () => {});
+    child.stdin.write(readScript('sandbox-report.sh'));
     child.stderr.on('data', (text) => {
       errors ||= text;
     });
@@ -111,7 +103,7 @@ export class Sandbox {
     const path = (name: string): string => `${SANDBOX_FOLDER}/${name}`;
     const streams = `<${input === undefined ? '/dev/null' : path(input)} >>${path(output)} 2>${errors === undefined ? '&1' : path(errors)}`;
     const tracing = syncs !== undefined && seesSyncs() ? `${tracer} ${path(syncs)} ` : '';
-    this.#child.stdin?.write(`{ ${tracing}/bin/sh -c ${quote(text)} ${streams}; ${endScript}; }\n`);
+    this.#child.stdin?.write(`{ ${tracing}/bin/sh -c ${quote(text)} ${streams}; report_exit $? ${CHECK_PID_MAX}; }\n`);
     const timer = setTimeout(() => void this.kill(), Math.min(limitMs, 2 ** 31 - 1));
     const { done, value = '' } = await this.#lines.next();
     clearTimeout(timer);
@@ -122,7 +114,7 @@ export class Sandbox {
     return { code: code === undefined ? undefined : Number(code), hasReadBootId };
   }
 
-  /** Sends SIGKILL to all processes, by way of the first. Resolves when they have ended. */
+  /** Sends SIGKILL to all processes, by killing the first of the PID namespace. Resolves when they have ended. */
   async kill(): Promise<void> {
     const isFirst = !this.#isKilled;
     this.#isKilled = true;
@@ -130,4 +122,9 @@ export class Sandbox {
     if (isFirst && pid !== undefined && this.#child.exitCode === null) orUndefined(() => process.kill(pid, 'SIGKILL'));
     await this.#ended;
   }
+}
+
+/** The shell gets the text, because the sandbox's mounts may hide the package's files. */
+function readScript(name: string): string {
+  return readFileSync(new URL(name, import.meta.url), 'utf8');
 }

@@ -17,6 +17,7 @@ import {
 } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { FaultlineError, type Ms, type ServiceNodes } from '../../core/index.ts';
 import { loadExeca } from './process.ts';
 
@@ -59,13 +60,10 @@ export function canMountImages(platform: NodeJS.Platform = process.platform): tr
 
 /** Root in a container usually lacks CAP_SYS_ADMIN or loop devices, and only an attempt shows that. */
 function tryToMount(): true | string {
-  const script = `
-    folder=$(mktemp -d -t faultline-mount-XXXXXX) && trap 'rm -rf "$folder"' EXIT && mkdir "$folder/data" &&
-    truncate -s 4M "$folder/disk" && mkfs.ext4 -q -F -b 1024 "$folder/disk" &&
-    mount -o ${MOUNT_OPTIONS} "$folder/disk" "$folder/data" && umount -l "$folder/data"`;
+  const script = fileURLToPath(new URL('./try-mount.sh', import.meta.url));
   // In a session of its own, the script cleans up even if this process and its group are killed.
   const options = { detached: true, encoding: 'utf8', env: { ...process.env, PATH: adminPath() }, timeout: PROBE_MAX_MS } as const;
-  const { status, stderr, error } = spawnSync('/bin/sh', ['-c', script], options);
+  const { status, stderr, error } = spawnSync('/bin/sh', [script, MOUNT_OPTIONS], options);
   if (status === 0) return true;
   const got = error?.message ?? stderr.trim().split('\n')[0];
   return `Faultline could not mount a disk image, to give each node a disk of its own (${got}). That needs mkfs.ext4, loop devices and CAP_SYS_ADMIN; in Docker, --privileged`;

@@ -1,7 +1,9 @@
 /**
  * Makes system calls that Node cannot, and then becomes a program. No tool of util-linux installs a seccomp filter, and a process for each
- * mount would double the time of a start. Perl can do both, and Debian and Ubuntu always have it.
+ * mount would double the time of a start. Perl can do both (`system-calls.pl`), and Debian and Ubuntu
+ * always have it.
  */
+import { readFileSync } from 'node:fs';
 import { badInput, type ProgramCommand } from '../../core/index.ts';
 import { CONTAINER_FAILED } from '../local/index.ts';
 import { findTool } from './tools.ts';
@@ -34,27 +36,7 @@ export const AT_FDCWD = -100;
 /** A call with its arguments, or the writing of a text to a file. A buffer is a BPF program. With `?`, it may fail. */
 export type SystemCall = readonly [name: `${keyof typeof numbers | 'write'}${'' | '?'}`, ...args: (string | number | Buffer)[]];
 
-/**
- * Reads each call as its name, its number, the count of its arguments, and these with a letter for their type. The program's variables wait
- * under other names, so that none of them changes Perl or the tools before it, and no secret is in a command line.
- */
-const script = String.raw`
-while ((my $name = shift) ne '--') {
-  my ($number, $count) = splice @ARGV, 0, 2;
-  my @given = splice @ARGV, 0, $count;
-  my @args = map { my $value = substr $_, 1; /^n/ ? 0 + $value : /^s/ ? $value : pack 'S x6 P', length($value) / 16, $bpf = pack 'H*', $value } @given;
-  my $ok = $name eq 'write' ? open(F, '>', $args[0]) && syswrite(F, $args[1]) && close(F) : syscall($number, @args) >= 0;
-  $ok or $name =~ /\?$/ or print(STDERR "${CONTAINER_FAILED}: $name @{[map { /^s(.*)/s } @given]}: $!\n"), exit 125;
-}
-@ARGV or exit;
-%ENV = map { split /=/, $ENV{$_}, 2 } grep { /^FAULTLINE_PASSED_/ } keys %ENV;
-exec { $ARGV[0] } @ARGV;
-my ($error, $hint) = ("$!", $! == 2 && -f $ARGV[0] ? ' (its interpreter is missing, or its lines end in CRLF)' : '');
-print STDERR "cannot run $ARGV[0] in the image: $error$hint\n";
-exit 127;
-`;
-
-/** `program`: what the process then becomes, with exactly its variables. */
+/** `program`: what the process then becomes, with exactly its variables. They are not in the command line, because they may be secret. */
 export function withSystemCalls(calls: readonly SystemCall[], program?: ProgramCommand): Required<Omit<ProgramCommand, 'cwd'>> {
   const perl = findTool('perl');
   if (perl === undefined) throw badInput('images-unavailable', 'images need the program perl. On Debian: apt-get install perl-base');
@@ -69,9 +51,11 @@ export function withSystemCalls(calls: readonly SystemCall[], program?: ProgramC
     ...args.map(typed),
   ]);
   const passed = Object.entries(program?.env ?? {}).map(([name, value], i) => [`FAULTLINE_PASSED_${i}`, `${name}=${value}`]);
+  // Perl gets the text, because the package's files may be out of its reach.
+  const script = readFileSync(new URL('./system-calls.pl', import.meta.url), 'utf8');
   return {
     file: perl,
-    args: ['-e', script, ...words, '--', ...(program === undefined ? [] : [program.file, ...program.args])],
+    args: ['-e', script, CONTAINER_FAILED, ...words, '--', ...(program === undefined ? [] : [program.file, ...program.args])],
     env: { ...Object.fromEntries(passed), LC_ALL: 'C' },
   };
 }
