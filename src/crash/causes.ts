@@ -6,8 +6,8 @@ import { dirname } from 'node:path';
 import { type CrashFinding, type CrashKind, describeOperation, type Ms, patternOfFile } from '../core/index.ts';
 import { formatCount } from '../report/index.ts';
 import type { Example } from './kept-finding.ts';
-import type { Crash, Prober } from './prober.ts';
 import type { Loss, State, Step } from './record.ts';
+import type { Crash, Prober } from './state-checker.ts';
 import { isFailure, type Verdict } from './trials.ts';
 
 /** Threads may change the order of operations, so a real kill is tried this often. */

@@ -7,10 +7,10 @@ import { badInput, brief, type CrashFinding, capitalize, defined, describeOperat
 import { quote } from '../report/index.ts';
 import { runFiles } from '../store/index.ts';
 import { parsePlan, readInputFile } from '../suite/index.ts';
-import type { Crash, Prober } from './prober.ts';
+import { type SubjectSpec, subjectOf } from './program.ts';
 import type { State } from './record.ts';
 import { DATA_FOLDER } from './sandbox.ts';
-import { type SubjectSpec, subjectOf } from './subject.ts';
+import type { Crash, Prober } from './state-checker.ts';
 import { excerptOf, Trials, type Verdict } from './trials.ts';
 
 const [SHOWN_BEFORE, SHOWN_AFTER, SHOWN_LOST] = [5, 3, 4];

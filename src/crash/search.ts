@@ -13,10 +13,10 @@ import {
 } from '../core/index.ts';
 import { Causes } from './causes.ts';
 import { keepFinding } from './kept-finding.ts';
-import { Prober } from './prober.ts';
+import { type SubjectSpec, subjectOf } from './program.ts';
 import type { CrashRecord, Loss, Model } from './record.ts';
 import { seesSyncs } from './sandbox.ts';
-import { type SubjectSpec, subjectOf } from './subject.ts';
+import { Prober } from './state-checker.ts';
 import { Interrupted, isFailure, Trials, type Verdict } from './trials.ts';
 
 /** The set-up and the workload may take this long, or as long as the budget. */

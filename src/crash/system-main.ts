@@ -16,8 +16,8 @@ import {
 } from '../core/index.ts';
 import { explainOutcome, failedNodeLines, stepLines } from '../report/index.ts';
 import { NO_SERVICE_RULE, NOT_REPEATABLE_CODE, openSystems, phasesAfterCrash, resolvePlan, runLocally, stepsOf } from '../run/index.ts';
+import { type Status, trialExitCodes } from './program.ts';
 import { DATA_FOLDER, SANDBOX_FOLDER } from './sandbox.ts';
-import { type Status, trialExitCodes } from './subject.ts';
 
 type Line = Partial<ClientEvent & Record<'setUp' | 'launches' | 'launched', NodeId>> & {
   readonly isChange?: boolean;

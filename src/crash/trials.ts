@@ -17,9 +17,9 @@ import { runTool } from '../cluster/namespaces/index.ts';
 import { badInput, type FaultlineError, type Ms, orUndefined, type System, withoutColors } from '../core/index.ts';
 import { formatCount, formatDuration } from '../report/index.ts';
 import { contentOf, FOLDER_MODE } from './disk-state.ts';
+import type { Status, Subject } from './program.ts';
 import { type Contents, CrashRecord, type State } from './record.ts';
 import { type Command, type Exit, Sandbox } from './sandbox.ts';
-import type { Status, Subject } from './subject.ts';
 
 const MEMORY_SHARE = 1 / 8;
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
