@@ -45,6 +45,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   ],
   'src/campaign': ['src/run', 'src/suite', 'src/nemesis', 'src/report', 'src/findings', 'src/store', 'src/core'],
   'src/crash': [
+    'src/campaign',
     'src/run',
     'src/suite',
     'src/report',

@@ -1,4 +1,4 @@
-/** A disk in memory, and its ways from and to a real folder. */
+/** A disk in memory, which can be read from a real folder and written to one. */
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { applyCall, type Inode, RECORDED_BYTES_MAX, Volume, type VolumeCall } from '../cluster/fuse/index.ts';
@@ -69,7 +69,7 @@ export class DiskState {
 /** The calls that give an empty volume the content of this folder. */
 export function contentOf(folder: string): VolumeCall[] {
   const calls: VolumeCall[] = [];
-  /** By the real inode's number, that in the volume. */
+  /** The volume's number for each real inode. */
   const numbers = new Map<bigint, number>();
   let byteCount = 0;
   add(Buffer.from(folder));

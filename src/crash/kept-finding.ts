@@ -7,13 +7,16 @@ import { badInput, brief, type CrashFinding, capitalize, defined, describeOperat
 import { quote } from '../report/index.ts';
 import { runFiles } from '../store/index.ts';
 import { parsePlan, readInputFile } from '../suite/index.ts';
-import { type SubjectSpec, subjectOf } from './program.ts';
+import { type ProgramSpec, programOf } from './program.ts';
 import type { State } from './record.ts';
 import { DATA_FOLDER } from './sandbox.ts';
-import type { Crash, Prober } from './state-checker.ts';
-import { excerptOf, Trials, type Verdict } from './trials.ts';
+import type { Crash, StateChecker } from './state-checker.ts';
+import { type CheckResult, excerptOf, Trials } from './trials.ts';
 
-const [SHOWN_BEFORE, SHOWN_AFTER, SHOWN_LOST] = [5, 3, 4];
+/** How many operations a finding lists: before the crash, after it, and of those that are lost. */
+const SHOWN_BEFORE = 5;
+const SHOWN_AFTER = 3;
+const SHOWN_LOST = 4;
 const WHY_CHARS_MAX = 100;
 const LINE_CHARS_MAX = 300;
 
@@ -22,7 +25,7 @@ export interface Example extends Crash, Pick<CrashFinding, 'kind' | 'anomaly' | 
   /** `a kill after "create log"`. */
   readonly what: string;
   readonly state: State;
-  readonly verdict: Verdict;
+  readonly failure: CheckResult;
   readonly loss?: readonly string[];
   /** The indexes of the operations that are lost. */
   readonly lost?: readonly number[];
@@ -31,30 +34,31 @@ export interface Example extends Crash, Pick<CrashFinding, 'kind' | 'anomaly' | 
 const stored = z.object({
   format: z.literal(1),
   subject: z.union([z.object({ run: z.string(), check: z.string() }), z.object({ plan: z.looseObject({}) })]),
-  /** That of the workload, and after a power cut that of the check. */
+  /** The boot id of the workload. After a power cut, the check gets `newBootId`. */
   bootId: z.string(),
   newBootId: z.string().optional(),
   limitMs: z.number(),
 });
 
-export function keepFinding(folder: string, subject: SubjectSpec, prober: Prober, example: Example): CrashFinding {
-  const { kind, anomaly, what, point, state, verdict, loss = [], lost = [], models, isConfirmed } = example;
-  const { record, trials } = prober;
+export function keepFinding(folder: string, spec: ProgramSpec, checker: StateChecker, example: Example): CrashFinding {
+  const { kind, anomaly, what, point, state, failure, loss = [], lost = [], models, isConfirmed } = example;
+  const { record, trials } = checker;
   fs.mkdirSync(folder);
   state.writeTo(join(folder, 'data'));
   fs.writeFileSync(join(folder, 'lines.txt'), state.lines);
-  fs.writeFileSync(join(folder, 'output.txt'), verdict.output.map((line) => `${line}\n`).join(''));
-  const { bootId: newBootId, limitMs } = prober.optionsOf(example, prober.longLimitMs);
+  fs.writeFileSync(join(folder, 'output.txt'), failure.output.map((line) => `${line}\n`).join(''));
+  const { bootId: newBootId, limitMs } = checker.optionsOf(example, checker.longLimitMs);
   fs.writeFileSync(
     join(folder, 'finding.json'),
-    `${JSON.stringify({ format: 1, subject, bootId: trials.bootId, newBootId, limitMs }, null, 2)}\n`,
+    `${JSON.stringify({ format: 1, subject: spec, bootId: trials.bootId, newBootId, limitMs }, null, 2)}\n`,
   );
-  const run = verdict.results && orUndefined(() => fs.realpathSync(join(verdict.results ?? '', 'latest')));
+  const { results } = failure;
+  const run = results && orUndefined(() => fs.realpathSync(join(results, 'latest')));
   if (run) fs.cpSync(run, join(folder, 'run'), { recursive: true });
   const around = Array.from({ length: SHOWN_BEFORE + SHOWN_AFTER }, (_, i) => point - SHOWN_BEFORE + i);
   const shown = [...new Set([...lost.slice(0, SHOWN_LOST), ...around])].sort((a, b) => a - b);
-  const why = verdict.why === undefined || (verdict.status === 'late' && !trials.subject.isSystem) ? `it ${verdict.ending}` : verdict.why;
-  const lastLine = trials.subject.lastLineOf(Buffer.from(state.lines).toString().split('\n').filter(Boolean));
+  const why = failure.why === undefined || (failure.isTimeout && !trials.program.isSystem) ? `it ${failure.ending}` : failure.why;
+  const lastLine = trials.program.lastLineOf(Buffer.from(state.lines).toString().split('\n').filter(Boolean));
   return {
     rule: anomaly.toLowerCase().replace('/', '').replaceAll(' ', '-'),
     ...{ anomaly, kind, point, loss, folder },
@@ -65,21 +69,21 @@ export function keepFinding(folder: string, subject: SubjectSpec, prober: Prober
         ? { number: index + 1, text: shortened(describeOperation(operation)), ...(lost.includes(index) && { isLost: true }) }
         : [];
     }),
-    ending: trials.subject.isSystem ? 'failed' : verdict.ending,
-    output: excerptOf(verdict.output).map((line) => brief(line, LINE_CHARS_MAX)),
+    ending: trials.program.isSystem ? 'failed' : failure.ending,
+    output: excerptOf(failure.output).map((line) => brief(line, LINE_CHARS_MAX)),
     ...defined({ lastLine: lastLine && brief(lastLine, LINE_CHARS_MAX), models, isConfirmed }),
     ...(run && { report: join(folder, 'run', runFiles.report) }),
     reproduce: `npx faultline crash ${quote(relative('', folder))}`,
   };
 }
 
-/** Without the path of the data folder, and with the beginning of each long hash. */
+/** Removes the path of the data folder, and cuts long hashes. */
 function shortened(text: string): string {
   return text.replaceAll(`${DATA_FOLDER}/`, '').replace(/[\da-f]{25,}/g, (digits) => `${digits.slice(0, 8)}…`);
 }
 
 /** Runs the check of a kept finding on a copy of its data. `check` replaces the stored command. */
-export async function repeatFinding(folder: string, work: string, signal: AbortSignal, check?: string): Promise<Verdict> {
+export async function repeatFinding(folder: string, work: string, signal: AbortSignal, check?: string): Promise<CheckResult> {
   const file = join(folder, 'finding.json');
   if (['finding.json', 'lines.txt', 'data'].some((name) => !fs.existsSync(join(folder, name))))
     throw badInput('no-finding', `expected the folder of a finding, with finding.json, lines.txt and data, got "${folder}"`);
@@ -89,7 +93,7 @@ export async function repeatFinding(folder: string, work: string, signal: AbortS
   if (data === undefined) throw badInput('no-finding', `expected a finding of format 1, got ${got}`, { file });
   const { subject, bootId, newBootId, limitMs } = data;
   const spec = 'plan' in subject ? { plan: parsePlan(JSON.stringify(subject.plan), file) } : subject;
-  const trials = new Trials(subjectOf(check === undefined ? spec : { run: '', check }), work, undefined, bootId);
+  const trials = new Trials(programOf(check === undefined ? spec : { run: '', check }), work, undefined, bootId);
   const writeTo = (copy: string): void => {
     const { status, stderr } = spawnSync('cp', ['-a', '--', join(folder, 'data'), copy], { encoding: 'utf8' });
     if (status !== 0) throw badInput('no-finding', `expected to copy the data of the finding, got: ${stderr}`);

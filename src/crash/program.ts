@@ -1,38 +1,59 @@
-/** What is crashed: a workload and a check, which are the user's commands or those of `system-main.ts`. */
+/** The program under test: a workload and a check, which are the user's commands or those of `system-main.ts`. */
 import { fileURLToPath } from 'node:url';
-import { explainLog, isJsonObject, type Ms, nodesWithJobs, type Plan, packageUrl, parseJson, worldNamed } from '../core/index.ts';
+import {
+  explainLog,
+  isJsonObject,
+  type Ms,
+  nodesWithJobs,
+  type Plan,
+  packageUrl,
+  parseJson,
+  type Verdict,
+  worldNamed,
+} from '../core/index.ts';
 import { quote } from '../report/index.ts';
 import type { DurableMark } from './record.ts';
 import { DATA_FOLDER } from './sandbox.ts';
 
 /** Stored with each finding. Commands have `{dir}` for the data folder. */
-export type SubjectSpec = { readonly run: string; readonly check: string; readonly setUp?: string } | { readonly plan: Plan };
+export type ProgramSpec = { readonly run: string; readonly check: string; readonly setUp?: string } | { readonly plan: Plan };
 
-/** `late`: a limit of time was reached. `skipped`: the state cannot be tried. `undecided`: the trial has failed, not the program. */
-export type Status = 'pass' | 'fail' | 'late' | 'skipped' | 'undecided';
+/** What a check says about a state. `unknown`: the trial has failed, and not the program. */
+export interface Judgement {
+  readonly verdict: Verdict;
+  /** The verdict is `invalid` only because a time limit was reached. */
+  readonly isTimeout: boolean;
+  /** The verdict is `unknown` because the state cannot be tried. */
+  readonly isSkipped: boolean;
+  /** The most telling line of the check's output. */
+  readonly why: string | undefined;
+}
 
-/** The exit codes of a system's trial. No runtime uses them for its own failures. */
-export const trialExitCodes: Readonly<Record<Status, number>> = { pass: 0, fail: 41, late: 42, skipped: 43, undecided: 44 };
+/** The exit codes of a system's check. No runtime uses them for its own failures. */
+export const checkExitCodes = { valid: 0, invalid: 41, timeout: 42, skipped: 43, unknown: 44 } as const;
 
-export interface Subject {
+export interface Program {
   readonly isSystem: boolean;
   /** Paths below the data folder, each with a disk of its own. */
   readonly disks: readonly string[];
+  /** Whether its commands need capabilities in their sandbox. */
   readonly isPrivileged: boolean;
-  /** The limit of a check that has taken this long without a crash. */
+  /** The time limit for checks, given how long a check took without a crash. */
   limitFor(tookMs: Ms): Ms;
   readonly setUp: string | undefined;
   readonly workload: string;
   /** The command of a check with this limit, and the time after which that command is killed. */
   check(limitMs: Ms, crash: 'kill' | 'power-cut'): { readonly text: string; readonly limitMs: Ms };
-  /** `code`: undefined if the check was killed. `why`: the line of the output that says most. */
-  judge(code: number | undefined, output: readonly string[]): { readonly status: Status; readonly why: string | undefined };
+  /** `code`: undefined if the check was killed. */
+  judge(code: number | undefined, output: readonly string[]): Judgement;
+  /** Where the workload's output says that a disk has become durable. */
   marksIn(output: Buffer): DurableMark[];
+  /** The last acknowledged step in these lines of the workload, for people. */
   lastLineOf(lines: readonly string[]): string | undefined;
 }
 
-export function subjectOf(spec: SubjectSpec): Subject {
-  if ('plan' in spec) return systemSubject(spec.plan);
+export function programOf(spec: ProgramSpec): Program {
+  if ('plan' in spec) return systemProgram(spec.plan);
   const fill = (command: string): string => command.replaceAll('{dir}', DATA_FOLDER);
   return {
     isSystem: false,
@@ -43,7 +64,9 @@ export function subjectOf(spec: SubjectSpec): Subject {
     workload: fill(spec.run),
     check: (limitMs) => ({ text: fill(spec.check), limitMs }),
     judge: (code, output) => ({
-      status: code === undefined ? 'late' : code === 0 ? 'pass' : 'fail',
+      verdict: code === 0 ? 'valid' : 'invalid',
+      isTimeout: code === undefined,
+      isSkipped: false,
       why: output.find((line) => /^(?:fail|error|fatal|panic)/i.test(line)) ?? explainLog(output).why ?? output.at(-1),
     }),
     marksIn: () => [],
@@ -54,14 +77,13 @@ export function subjectOf(spec: SubjectSpec): Subject {
 /** A trial of a system waits several times, each time up to the limit, and then stops its nodes. */
 const WAITS_MAX = 8;
 
-function systemSubject(plan: Plan): Subject {
+function systemProgram(plan: Plan): Program {
   const nodes = nodesWithJobs(plan.system);
   const diskOf = (node: unknown): string => `${node}/data`;
   const isPrivileged = worldNamed(plan.world).privateNamespaces;
-  const program = [process.execPath, fileURLToPath(packageUrl('dist/src/crash/system-main.js')), JSON.stringify(plan)].map(quote).join(' ');
-  // A cluster in the world `namespaces` takes those of the sandbox for its own, and leaves its rules there.
-  const command = `${isPrivileged ? ': >/dev/shm/used; FAULTLINE_NAMESPACES=$$ ' : ''}exec ${program}`;
-  const statuses = Object.entries(trialExitCodes) as [Status, number][];
+  const main = [process.execPath, fileURLToPath(packageUrl('dist/src/crash/system-main.js')), JSON.stringify(plan)].map(quote).join(' ');
+  // A cluster in the world `namespaces` uses the sandbox's namespaces and leaves its rules there. The file prevents their reuse.
+  const command = `${isPrivileged ? ': >/dev/shm/used; FAULTLINE_NAMESPACES=$$ ' : ''}exec ${main}`;
   return {
     isSystem: true,
     disks: nodes.map(diskOf),
@@ -74,9 +96,14 @@ function systemSubject(plan: Plan): Subject {
       text: `${command} ${Math.ceil(limitMs / 1000) * 1000} ${crash}`,
       limitMs: WAITS_MAX * (limitMs + plan.phases.stopMs),
     }),
-    judge: (code, output) => ({ status: statuses.find(([, each]) => each === code)?.[0] ?? 'undecided', why: output[0] }),
+    judge(code, [why]) {
+      const { valid, invalid, timeout, skipped } = checkExitCodes;
+      const verdict = code === valid ? 'valid' : code === invalid || code === timeout ? 'invalid' : 'unknown';
+      return { verdict, isTimeout: code === timeout, isSkipped: code === skipped, why };
+    },
     marksIn(output) {
-      let [printed, since] = [0, 0];
+      let printed = 0;
+      let since = 0;
       return output
         .toString('latin1')
         .split('\n')

@@ -6,23 +6,24 @@ import { type Inode, type RecordedCall, SECTOR_BYTES, type VolumeCall, type Watc
 import { addTo, type FileOperation, type Ms, matchesOperation, patternOfFile, type System } from '../core/index.ts';
 import { DiskState } from './disk-state.ts';
 
-/** A power cut spares all files but one, for this many of those that were changed last. */
+/** For this many of the files that were changed last, a power cut is tried that loses only that file. */
 const SINGLE_FILES_MAX = 4;
 
 /** By disk, which is a path below the data folder: the durable content before the run. */
 export type Contents = ReadonlyMap<string, readonly VolumeCall[]>;
 
-/** All that is on this disk becomes durable once so many bytes are printed. */
+/** Everything on the disk becomes durable when the workload has printed `printed` bytes. */
 export interface DurableMark {
   readonly disk: string;
   readonly printed: number;
-  /** No crash is tried while this writes: the set-up of the disk, or the module's `launch`, which began at `since` printed bytes. */
+  /** What writes until then: the disk's set-up, or the module's `launch` from `since` printed bytes on. No crash is tried meanwhile. */
   readonly writer?: 'set-up' | { readonly since: number };
 }
 
-/** A power cut loses this operation, and the later ones of its file or the later changes of names. Or only a part of a write. */
+/** A power cut loses this operation and all later ones of its file. If it changes a name, all later changes of names are lost. */
 export interface Loss {
   readonly index: number;
+  /** So many bytes of the write are kept. */
   readonly tornBytes?: number;
   /** Only the page at this offset is lost. */
   readonly page?: number;
@@ -63,7 +64,10 @@ export class CrashRecord {
   readonly #endMs = Date.now();
 
   constructor(contents: Contents, calls: readonly RecordedCall[], output: Buffer, marks: readonly DurableMark[]) {
-    [this.#contents, this.#calls, this.output, this.#marks] = [contents, calls, output, marks];
+    this.output = output;
+    this.#contents = contents;
+    this.#calls = calls;
+    this.#marks = marks;
     this.#points = calls.filter(({ operation }) => operation !== undefined);
     this.operations = calls.flatMap(({ disk, operation }) => {
       if (operation === undefined) return [];
@@ -85,7 +89,7 @@ export class CrashRecord {
     return [...before, ...lengths.values()].reduce((sum, length) => sum + length, 0);
   }
 
-  /** Whether several lines were printed, and only in whole blocks until the last operation. States would then be ahead of their lines. */
+  /** Whether the lines came only in whole blocks, or after the last operation. A check would then miss lines of steps that are done. */
   get isOutputBuffered(): boolean {
     return `${this.output}`.trim().includes('\n') && this.#points.every(({ printed }) => printed % BLOCK_BYTES === 0);
   }
@@ -97,7 +101,7 @@ export class CrashRecord {
     return !this.#marks.some(isWriting);
   }
 
-  /** Whether the kernel has written back a mapping there, which the program had changed earlier. */
+  /** Whether this operation is the kernel's write-back of a mapping. The program made the change earlier. */
   isMapped(index: number): boolean {
     const { call } = this.#points[index] ?? {};
     return call?.type === 'write' && call.isMapped === true;
@@ -116,7 +120,7 @@ export class CrashRecord {
     return printed.subarray(0, printed.lastIndexOf('\n') + 1);
   }
 
-  /** Finds this operation in another run. `byName`: by the pattern of its file too. Undefined for the write-back of a mapping. */
+  /** A watch that finds this operation in another run. `byName`: the file's pattern must match too. Undefined for a write-back. */
   watchFor(index: number, effect: Watch['effect'], byName = true): Watch | undefined {
     const wanted = this.#points[index];
     if (wanted?.operation === undefined || this.isMapped(index)) return undefined;
@@ -126,7 +130,7 @@ export class CrashRecord {
     return { ...pattern, nodes: [wanted.disk], effect, occurrence: this.#points.slice(0, index + 1).filter(isLike).length };
   }
 
-  /** Without a loss, this is what a kill leaves. The model keeps what is durable, and loses more where its order demands that. */
+  /** Without a loss, this is what a kill leaves. The model never loses what is durable, and loses more if its order of writes demands it. */
   stateAt(point: number, losses: readonly Loss[] = [], model?: Model, lines: Buffer = this.linesAt(point)): State {
     const { disks, steps } = this.#replay(point, model);
     for (const { index, tornBytes, page } of losses) {
@@ -169,7 +173,8 @@ export class CrashRecord {
     const lists = this.unsyncedAt(point, model)
       .map((steps) => steps.slice(steps.findLastIndex(isSpared) + 1))
       .filter((steps) => steps.length > 0);
-    const [files, names] = [lists.filter(([step]) => step?.inode !== undefined), lists.filter(([step]) => step?.inode === undefined)];
+    const files = lists.filter(([step]) => step?.inode !== undefined);
+    const names = lists.filter(([step]) => step?.inode === undefined);
     const from = (position: number, chosen: Step[][]): Loss[] => chosen.map((steps) => ({ index: steps.at(position)?.index ?? 0 }));
     const latest = files[0]?.at(-1)?.index === point - 1 ? files[0] : undefined;
     const cuts = [

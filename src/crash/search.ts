@@ -1,6 +1,7 @@
 /** Records the workload, and tries its points, the most different first, until the budget is used up. */
 import { join } from 'node:path';
-import type { Watch } from '../cluster/fuse/index.ts';
+import { schedule } from '../campaign/index.ts';
+import type { DiskError } from '../cluster/disk-model/index.ts';
 import {
   badInput,
   type CrashFinding,
@@ -8,28 +9,31 @@ import {
   type CrashResult,
   getOrInsert,
   type Ms,
+  messageOf,
   type Shard,
   type System,
 } from '../core/index.ts';
 import { Causes } from './causes.ts';
+import { runControls } from './controls.ts';
 import { keepFinding } from './kept-finding.ts';
-import { type SubjectSpec, subjectOf } from './program.ts';
-import type { CrashRecord, Loss, Model } from './record.ts';
+import { type ProgramSpec, programOf } from './program.ts';
+import type { CrashRecord } from './record.ts';
 import { seesSyncs } from './sandbox.ts';
-import { Prober } from './state-checker.ts';
-import { Interrupted, isFailure, Trials, type Verdict } from './trials.ts';
+import { type Crash, StateChecker } from './state-checker.ts';
+import { Interrupted, Trials, type WorkloadRun } from './trials.ts';
 
 /** The set-up and the workload may take this long, or as long as the budget. */
 const WORKLOAD_LIMIT_MS: Ms = 120_000;
-/** A third of the time that the first check may take, if the workload was quicker. */
+/** The time limit of a check until the controls have measured one, unless the workload took longer. */
 const FIRST_LIMIT_MS: Ms = 20_000;
+/** A kill leaves one state and a power cut several, so kills go through the points this many times as fast. */
 const KILLS_AHEAD = 3;
 
 export interface SearchOptions {
-  readonly subject: SubjectSpec;
+  readonly program: ProgramSpec;
   readonly kinds: readonly CrashKind[];
   readonly fileSystem: System['fileSystem'];
-  /** Counts from the first crash. The first failure is still explained after it. */
+  /** Counts from the first crash. Failures are explained beyond it until there is one finding. */
   readonly budgetMs: Ms;
   /** The limit of a check. Default: measured. */
   readonly limitMs: Ms | undefined;
@@ -51,7 +55,7 @@ export type CrashProgress = CrashResult & { readonly leftMs: Ms };
 interface Task {
   readonly point: number;
   readonly kind: CrashKind;
-  /** How many earlier points lie between operations of the same two classes. */
+  /** How many earlier points lie between operations of the same two classes. It is -1 for the first point after a class. */
   readonly rank: number;
   readonly isPostponed?: true;
 }
@@ -59,7 +63,7 @@ interface Task {
 /** The caller must be in namespaces of its own. Throws bad input if the workload fails, or the check fails without a crash. */
 export async function searchCrashes(options: SearchOptions): Promise<CrashResult> {
   const { signal, budgetMs } = options;
-  const trials = new Trials(subjectOf(options.subject), options.work, options.fileSystem);
+  const trials = new Trials(programOf(options.program), options.work, options.fileSystem);
   const close = (): void => void trials.close();
   let search: Search | undefined;
   signal.addEventListener('abort', close);
@@ -69,7 +73,7 @@ export async function searchCrashes(options: SearchOptions): Promise<CrashResult
     await trials.setUp(limitMs);
     const startMs = performance.now();
     const { record, failure } = await trials.runWorkload({ limitMs });
-    requireUsable(record, failure, trials.subject.isSystem);
+    requireUsable(record, failure, trials.program.isSystem);
     search = new Search(options, trials, record, performance.now() - startMs);
     await search.run();
     return search.result();
@@ -77,7 +81,7 @@ export async function searchCrashes(options: SearchOptions): Promise<CrashResult
     const result = search?.result() ?? { ...nothingTried, doubts: [] };
     // A finding counts, however the search has ended.
     if (!(error instanceof Interrupted) && result.findings.every(({ isConfirmed }) => isConfirmed === false)) throw error;
-    const doubt = error instanceof Interrupted ? 'The search was interrupted.' : `The search ended early: ${(error as Error).message}`;
+    const doubt = error instanceof Interrupted ? 'The search was interrupted.' : `The search ended early: ${messageOf(error)}`;
     return { ...result, doubts: [doubt, ...result.doubts] };
   } finally {
     signal.removeEventListener('abort', close);
@@ -100,30 +104,31 @@ function requireUsable(record: CrashRecord, failure: string | undefined, isSyste
 
 class Search {
   readonly #options: SearchOptions;
-  readonly #prober: Prober;
+  readonly #checker: StateChecker;
   readonly #causes: Causes;
   readonly #workloadLimitMs: Ms;
   readonly #points: readonly number[];
   readonly #covered: ReadonlyMap<CrashKind, Set<number>>;
-  /** For each step of the workload, the first point at which a check hung. A step is known by the number of bytes printed before it. */
+  /** For each step of the workload, the first point at which a check hung. */
   readonly #hangs = new Map<number, number>();
-  readonly #queue: Task[] = [];
+  #queue: Task[] = [];
   readonly #findings: CrashFinding[] = [];
   #endMs = Number.POSITIVE_INFINITY;
 
   constructor(options: SearchOptions, trials: Trials, record: CrashRecord, workloadMs: Ms) {
-    const { kinds, shard: { index, count } = { index: 1, count: 1 } } = options;
+    const { kinds, shard } = options;
+    const { index, count } = shard ?? { index: 1, count: 1 };
     this.#options = options;
-    this.#prober = new Prober(trials, record, options.limitMs ?? Math.max(FIRST_LIMIT_MS, workloadMs));
-    this.#workloadLimitMs = 2 * trials.subject.limitFor(workloadMs);
+    this.#checker = new StateChecker(trials, record, options.limitMs ?? Math.max(FIRST_LIMIT_MS, workloadMs));
+    this.#workloadLimitMs = 2 * trials.program.limitFor(workloadMs);
     const all = Array.from({ length: record.end === 0 ? 0 : record.end + 1 }, (_, point) => point);
     this.#points = all.filter((point) => record.isCrashPoint(point) && point % count === index - 1);
     this.#covered = new Map(kinds.map((kind) => [kind, new Set()]));
     this.#causes = new Causes({
-      ...{ prober: this.#prober, kinds, workloadLimitMs: this.#workloadLimitMs },
+      ...{ checker: this.#checker, kinds, workloadLimitMs: this.#workloadLimitMs },
       isOver: () => performance.now() > this.#endMs && this.#findings.some(({ isConfirmed }) => isConfirmed !== false),
       found: (example) => {
-        const finding = keepFinding(join(options.folder, `finding-${this.#findings.length + 1}`), options.subject, this.#prober, example);
+        const finding = keepFinding(join(options.folder, `finding-${this.#findings.length + 1}`), options.program, this.#checker, example);
         this.#findings.push(finding);
         options.found(finding);
       },
@@ -131,25 +136,25 @@ class Search {
   }
 
   async run(): Promise<void> {
-    const { budgetMs, jobs, limitMs, begun } = this.#options;
+    const { budgetMs, jobs, limitMs, kinds, signal, begun } = this.#options;
     begun(() => ({ ...this.result(), leftMs: Math.max(0, Math.min(budgetMs, this.#endMs - performance.now())) }));
-    if (this.#prober.record.end === 0) return void this.#prober.doubts.add('The workload changed nothing in its data folder.');
-    this.#prober.trials.preferMemory(jobs * this.#prober.record.byteCount);
-    const jobCount = await this.#prober.tryControls(jobs, limitMs !== undefined);
+    const { record, trials, doubts, notes } = this.#checker;
+    if (record.end === 0) return void doubts.add('The workload changed nothing in its data folder.');
+    trials.preferMemory(jobs * record.byteCount);
+    const jobCount = await runControls(this.#checker, jobs, limitMs !== undefined);
     this.#endMs = performance.now() + budgetMs;
-    for (const task of this.#tasks()) this.#queue.push(task);
-    let next = 0;
-    const work = async (): Promise<void> => {
-      for (let task = this.#queue[next++]; task !== undefined; task = this.#queue[next++]) {
-        // States that are known take no turn of the event loop, which signals and the progress need.
-        await new Promise(setImmediate);
-        if (this.#options.signal.aborted) throw new Interrupted();
-        if (performance.now() > this.#endMs) return;
+    this.#queue = orderTasks(record, this.#points, kinds);
+    let begunCount = 0;
+    await schedule((runningCount) => {
+      const task = this.#queue[begunCount];
+      if (task === undefined || runningCount >= jobCount) return undefined;
+      if (signal.aborted) throw new Interrupted();
+      if (performance.now() > this.#endMs) return undefined;
+      begunCount += 1;
+      return async () => {
         if (await this.#try(task)) this.#covered.get(task.kind)?.add(task.point);
-      }
-    };
-    await Promise.all(Array.from({ length: jobCount }, work));
-    const { doubts, notes } = this.#prober;
+      };
+    });
     for (const [kind, { size }] of this.#covered) if (size + this.#findings.length === 0) doubts.add(`No point was tried with ${kind}.`);
     if (performance.now() > this.#endMs && this.result().coveredPoints < this.#points.length)
       notes.add('The budget ended before all points were tried. To try them, raise --budget.');
@@ -158,7 +163,7 @@ class Search {
   }
 
   result(): CrashResult {
-    const { record, stateCount, doubts, notes } = this.#prober;
+    const { record, stateCount, doubts, notes } = this.#checker;
     const covered = [...this.#covered];
     return {
       operations: record.end,
@@ -172,77 +177,107 @@ class Search {
     };
   }
 
-  /** By rank, so a first start and maintenance come early. Among the first of each pair of classes, those with a new class come first. */
-  #tasks(): Task[] {
-    const { record } = this.#prober;
-    const counts = new Map<string, number>();
-    const count = (key: string): number => (counts.set(key, (counts.get(key) ?? 0) + 1).get(key) ?? 1) - 1;
-    const ranked = this.#points.map((point) => {
-      const [before, after] = [record.classOf(point - 1), record.classOf(point)];
-      const isNew = count(before) === 0;
-      return { point, rank: count(`${before}\n${after}`) - (isNew ? 0.5 : 0) };
-    });
-    ranked.sort((a, b) => a.rank - b.rank);
-    // A kill is a single state, so kills run ahead of the other kinds.
-    const turnOf = (kind: CrashKind, i: number): number => (kind === 'kill' ? i : KILLS_AHEAD * i);
-    const tasks = this.#options.kinds.flatMap((kind) => ranked.map((task, i) => ({ ...task, kind, turn: turnOf(kind, i) })));
-    return tasks.sort((a, b) => a.turn - b.turn);
-  }
-
   /** Whether the point is covered. */
   async #try(task: Task): Promise<boolean> {
-    const { point, kind, rank, isPostponed = false } = task;
-    const prober = this.#prober;
+    const { point, kind, rank } = task;
     if (kind === 'io-error') return this.#tryErrors(point, rank);
     if (this.#causes.isExplained(point)) return true;
     // The points after a hang in the same step probably hang too, and would use up the budget.
-    const step = prober.record.linesAt(point).length;
-    const postpone = (): boolean => !isPostponed && this.#queue.push({ ...task, isPostponed: true }) > 0;
-    if (point > (this.#hangs.get(step) ?? point) && postpone()) return false;
-    const settle = async (losses?: readonly Loss[], model?: Model): Promise<boolean> => {
-      const crash = { point, losses, model };
-      const verdict = await prober.probe(crash);
-      if (!isFailure(verdict)) return verdict.status === 'pass';
-      if (verdict.status === 'late' && getOrInsert(this.#hangs, step, () => point) !== point && postpone()) return false;
-      return (await this.#causes.explain(crash)) || (await prober.probe(crash)).status === 'pass';
-    };
+    if (point > (this.#hangs.get(this.#stepAt(point)) ?? point) && this.#postpone(task)) return false;
     if (this.#options.kinds.includes('kill')) {
-      const isCovered = await settle();
+      const isCovered = await this.#tryCrash(task, { point });
       // Where a kill fails, a power cut would only show the same cause.
-      if (kind === 'kill' || !isCovered || (await prober.fails({ point }))) return isCovered;
+      if (kind === 'kill' || !isCovered || (await this.#checker.fails({ point }))) return isCovered;
     }
-    if (!(await settle([]))) return false;
-    if (await prober.fails({ point, losses: [] })) return true;
+    return this.#tryPowerCuts(task);
+  }
+
+  /** Begins with the power cut that loses nothing. If that fails, the others would only show the same cause. */
+  async #tryPowerCuts(task: Task): Promise<boolean> {
+    const { point } = task;
+    if (!(await this.#tryCrash(task, { point, losses: [] }))) return false;
+    if (await this.#checker.fails({ point, losses: [] })) return true;
     // The model `posix` keeps names in order, but POSIX also allows the losses of the default model.
     const { fileSystem } = this.#options;
     for (const model of fileSystem === 'posix' ? [undefined, fileSystem] : [fileSystem])
-      for (const losses of prober.record.cutsAt(point, model, (step) => this.#causes.isKnown(step)))
-        if (performance.now() > this.#endMs || !(await settle(losses, model))) return false;
+      for (const losses of this.#checker.record.cutsAt(point, model, (step) => this.#causes.isKnown(step)))
+        if (performance.now() > this.#endMs || !(await this.#tryCrash(task, { point, losses, model }))) return false;
     return true;
   }
 
-  /** Runs the workload again, and fails the operation at this point. If it needs space, the first of its kind gets both errors, and later ones alternate. */
+  /** Whether the crash passes the check, or its failure is explained. */
+  async #tryCrash(task: Task, crash: Crash): Promise<boolean> {
+    const { point } = crash;
+    const { verdict, isTimeout } = await this.#checker.check(crash);
+    if (verdict !== 'invalid') return verdict === 'valid';
+    const isFurtherHang = isTimeout && getOrInsert(this.#hangs, this.#stepAt(point), () => point) !== point;
+    if (isFurtherHang && this.#postpone(task)) return false;
+    // The explanation may have raised the time limit, within which the check now passes.
+    return (await this.#causes.explain(crash)) || (await this.#checker.check(crash)).verdict === 'valid';
+  }
+
+  /** A step of the workload is known by the number of bytes printed before it. */
+  #stepAt(point: number): number {
+    return this.#checker.record.linesAt(point).length;
+  }
+
+  /** Moves a task to the end of the queue. False if it has been moved before. */
+  #postpone(task: Task): boolean {
+    if (task.isPostponed === true) return false;
+    this.#queue.push({ ...task, isPostponed: true });
+    return true;
+  }
+
+  /**
+   * Makes the operation at this point fail. An operation that needs space can fail in two ways: the first point of its kind gets both
+   * errors, and later ones alternate.
+   */
   async #tryErrors(point: number, rank: number): Promise<boolean> {
-    const prober = this.#prober;
-    const { record, trials } = prober;
-    const both: Watch['effect'][] = record.stepOf(point)?.needsSpace === true ? ['ENOSPC', 'EIO'] : ['EIO'];
-    for (const error of both.filter((_, i) => rank <= 0 || i === rank % both.length)) {
-      const run = async (byName: boolean) => {
-        const watch = record.watchFor(point, error, byName);
-        return watch && trials.together(() => trials.runWorkload({ watch, limitMs: this.#workloadLimitMs }));
-      };
-      const first = await run(true);
+    const errors: DiskError[] = this.#checker.record.stepOf(point)?.needsSpace === true ? ['ENOSPC', 'EIO'] : ['EIO'];
+    for (const error of errors.filter((_, i) => rank <= 0 || i === rank % errors.length)) {
+      const run = await this.#runWithError(point, error);
       // At the end, and at the write-back of a mapping, the program makes no call that could fail.
-      if (first === undefined) return true;
-      const { record: again, isReached } = (first.isReached ? first : await run(false)) ?? first;
-      if (!isReached) {
-        prober.doubts.add('Some operations could not be made to fail, because the workload did not repeat them.');
+      if (run === undefined) return true;
+      if (!run.isReached) {
+        this.#checker.doubts.add('Some operations could not be made to fail, because the workload did not repeat them.');
         return false;
       }
-      const state = again.stateAt(again.end);
-      const verdict: Verdict = await prober.probe({ point }, state);
-      if (isFailure(verdict) ? !(await this.#causes.explainError(point, error, state, verdict)) : verdict.status !== 'pass') return false;
+      const state = run.record.stateAt(run.record.end);
+      const result = await this.#checker.check({ point }, state);
+      if (result.verdict === 'unknown') return false;
+      if (result.verdict === 'invalid' && !(await this.#causes.explainError(point, error, state, result))) return false;
     }
     return true;
   }
+
+  /** Runs the workload again. If the operation does not come again on a file of that name, a second run ignores the name. */
+  async #runWithError(point: number, error: DiskError): Promise<WorkloadRun | undefined> {
+    const { record, trials } = this.#checker;
+    const run = async (byName: boolean): Promise<WorkloadRun | undefined> => {
+      const watch = record.watchFor(point, error, byName);
+      return watch && trials.together(() => trials.runWorkload({ watch, limitMs: this.#workloadLimitMs }));
+    };
+    const first = await run(true);
+    return first?.isReached === false ? run(false) : first;
+  }
+}
+
+/**
+ * The order in which points are tried. A point lies between two operations, and each has a class like `write wal/*.log`. One point of each
+ * pair of classes comes first, then a second of each pair, and so on. So rare work, like a first start or a compaction, is reached early.
+ */
+function orderTasks(record: CrashRecord, points: readonly number[], kinds: readonly CrashKind[]): Task[] {
+  const classes = new Set<string>();
+  const pairCounts = new Map<string, number>();
+  const ranked = points.map((point) => {
+    const before = record.classOf(point - 1);
+    const pair = `${before}\n${record.classOf(point)}`;
+    const rank = classes.has(before) ? (pairCounts.get(pair) ?? 0) : -1;
+    classes.add(before);
+    pairCounts.set(pair, (pairCounts.get(pair) ?? 0) + 1);
+    return { point, rank };
+  });
+  ranked.sort((a, b) => a.rank - b.rank);
+  const tasks = kinds.flatMap((kind) => ranked.map((task, i) => ({ ...task, kind, turn: kind === 'kill' ? i : KILLS_AHEAD * i })));
+  return tasks.sort((a, b) => a.turn - b.turn);
 }

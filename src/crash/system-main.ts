@@ -1,7 +1,8 @@
 /**
- * The workload and the check of a system, as a program in a sandbox: `PLAN` runs the plan and prints its history; `PLAN LIMIT_MS KIND` reads
- * such lines and starts the nodes on their files. Besides events, the lines tell which node is set up, when the module's `launch` runs,
- * the end of the bootstrap, and the module's `state`.
+ * The workload and the check of a system, as a program in a sandbox.
+ *
+ *     system-main.js PLAN                  the workload: runs the plan, and prints its history as lines of JSON
+ *     system-main.js PLAN LIMIT_MS KIND    the check: reads such lines, and starts the nodes on the files that a crash has left
  */
 import { readFileSync, writeSync } from 'node:fs';
 import {
@@ -16,12 +17,20 @@ import {
 } from '../core/index.ts';
 import { explainOutcome, failedNodeLines, stepLines } from '../report/index.ts';
 import { NO_SERVICE_RULE, NOT_REPEATABLE_CODE, openSystems, phasesAfterCrash, resolvePlan, runLocally, stepsOf } from '../run/index.ts';
-import { type Status, trialExitCodes } from './program.ts';
+import { checkExitCodes } from './program.ts';
 import { DATA_FOLDER, SANDBOX_FOLDER } from './sandbox.ts';
 
-type Line = Partial<ClientEvent & Record<'setUp' | 'launches' | 'launched', NodeId>> & {
+/** A line of the workload: an event of a client, or one of the other fields. */
+type Line = Partial<ClientEvent> & {
+  /** Only with an event: whether its operation may change data. */
   readonly isChange?: boolean;
+  /** The set-up of this node has ended. */
+  readonly setUp?: NodeId;
+  /** The module's `launch` begins for this node, or has returned. */
+  readonly launches?: NodeId;
+  readonly launched?: NodeId;
   readonly isBootstrapped?: true;
+  /** The module's `state`, whenever it has changed. */
   readonly state?: RunState;
 };
 
@@ -34,14 +43,14 @@ const { systems } = await openSystems(plan.system.from === undefined ? [] : [pla
 const expansion = resolvePlan(plan, systems);
 const common = { ...expansion, root: `${SANDBOX_FOLDER}/results`, reproduce: () => 'npx faultline crash FINDING', stopOnViolation: false };
 const verdict = await (limit === undefined ? record() : check());
-const status = statusOf(verdict);
-if (status !== 'pass') {
+const ending = endingOf(verdict);
+if (ending !== 'valid') {
   const { headline, lede } = explainOutcome(verdict);
-  const text = stepLines(stepsOf(verdict)[0]) ?? (verdict.failedNodes === undefined && status === 'fail' ? [lede] : []);
-  writeSync(2, `${[status === 'undecided' ? `${headline}: ${lede}` : headline, ...text, ...failedNodeLines(verdict)].join('\n')}\n`);
+  const text = stepLines(stepsOf(verdict)[0]) ?? (verdict.failedNodes === undefined && ending === 'invalid' ? [lede] : []);
+  writeSync(2, `${[ending === 'unknown' ? `${headline}: ${lede}` : headline, ...text, ...failedNodeLines(verdict)].join('\n')}\n`);
 }
-// Whether the recorded run is valid, the check without a crash decides.
-process.exit(limit === undefined ? Number(verdict.outcome === 'broken') : trialExitCodes[status]);
+// The workload fails only if the harness does. A violation in its history fails the control, which is a check without a crash.
+process.exit(limit === undefined ? Number(verdict.outcome === 'broken') : checkExitCodes[ending]);
 
 function planAfterCrash(limitMs: number): Plan {
   const phases = { ...recorded.phases, readyTimeoutMs: limitMs, finalReadsMs: limitMs };
@@ -86,7 +95,8 @@ function check(): Promise<RunVerdict> {
     .split('\n')
     .flatMap((line) => (line === '' ? [] : [JSON.parse(line) as Line]));
   const events = lines.flatMap(({ isChange, ...event }) => (isChange === undefined ? [] : [event as ClientEvent]));
-  const [setUpNodes, state = {}] = [lines.flatMap(({ setUp }) => setUp ?? []), lines.findLast((line) => line.state)?.state];
+  const setUpNodes = lines.flatMap(({ setUp }) => setUp ?? []);
+  const state = lines.findLast((line) => line.state)?.state ?? {};
   return runLocally({
     ...common,
     kept: { workFolder: DATA_FOLDER, startMs: (events.at(-1)?.time ?? 0) / 1e6, state, setUpNodes },
@@ -98,8 +108,8 @@ function check(): Promise<RunVerdict> {
   });
 }
 
-function statusOf({ outcome, code, results }: RunVerdict): Status {
-  if (outcome === 'pass') return outcome;
-  if (outcome !== 'violation') return code === NOT_REPEATABLE_CODE ? 'skipped' : 'undecided';
-  return Object.values(results).every(({ findings }) => findings.every(({ rule }) => rule === NO_SERVICE_RULE)) ? 'late' : 'fail';
+function endingOf({ outcome, code, results }: RunVerdict): keyof typeof checkExitCodes {
+  if (outcome === 'pass') return 'valid';
+  if (outcome !== 'violation') return code === NOT_REPEATABLE_CODE ? 'skipped' : 'unknown';
+  return Object.values(results).every(({ findings }) => findings.every(({ rule }) => rule === NO_SERVICE_RULE)) ? 'timeout' : 'invalid';
 }

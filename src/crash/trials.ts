@@ -1,4 +1,4 @@
-/** Runs the commands of a subject, each in a sandbox: the set-up, the workload on FUSE disks, and the check on a state. */
+/** Runs the commands of a program, each in a sandbox: the set-up, the workload on FUSE disks, and the check on a state. */
 import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { freemem } from 'node:os';
@@ -17,37 +17,36 @@ import { runTool } from '../cluster/namespaces/index.ts';
 import { badInput, type FaultlineError, type Ms, orUndefined, type System, withoutColors } from '../core/index.ts';
 import { formatCount, formatDuration } from '../report/index.ts';
 import { contentOf, FOLDER_MODE } from './disk-state.ts';
-import type { Status, Subject } from './program.ts';
+import type { Judgement, Program } from './program.ts';
 import { type Contents, CrashRecord, type State } from './record.ts';
 import { type Command, type Exit, Sandbox } from './sandbox.ts';
 
+/** Trials use a tmpfs if their files need at most this share of the free memory. */
 const MEMORY_SHARE = 1 / 8;
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
-/** Of a longer output of a check, its beginning and its end are kept. */
+/** If the output of a check is longer, only its beginning and its end are kept. */
 const KEPT_OUTPUT_BYTES = 64 * 1024;
-/** SIGKILL goes to the first process of a sandbox, whose end passes it on to the others. */
+/** Killing a sandbox kills its first process. The kernel needs this time to kill the others. */
 const KILL_SPREADS_MS: Ms = 50;
 
-export interface Verdict extends Pick<Exit, 'hasReadBootId'> {
-  readonly status: Status;
+export interface CheckResult extends Judgement, Pick<Exit, 'hasReadBootId'> {
   /** `exited with code 1`. */
   readonly ending: string;
-  readonly why: string | undefined;
   readonly output: readonly string[];
   readonly tookMs: Ms;
-  /** Of a system's trial that did not pass: the folder of its results, until the trials are closed. */
+  /** The results folder of a system's check that did not pass. It exists until the trials are closed. */
   readonly results?: string;
 }
 
 export interface CheckOptions {
-  /** Absent: that of the workload. */
+  /** Default: the boot id of the workload. */
   readonly bootId?: string | undefined;
   readonly limitMs: Ms;
 }
 
 export interface WorkloadOptions {
   readonly limitMs: Ms;
-  /** After `hold` the workload is killed. */
+  /** If the watch holds an operation, the workload is killed there. */
   readonly watch?: Watch;
   /** Given if the check is to run on the same disks, once the watch has met its operation. */
   readonly check?: CheckOptions;
@@ -59,14 +58,15 @@ export interface WorkloadRun {
   readonly failure: string | undefined;
   /** Whether the watch has met its operation. */
   readonly isReached: boolean;
-  readonly verdict: Verdict | undefined;
+  /** Absent if no check has run. */
+  readonly checked?: CheckResult;
 }
 
 /** Thrown by every trial once the trials are closed. */
 export class Interrupted extends Error {}
 
 export class Trials {
-  readonly subject: Subject;
+  readonly program: Program;
   readonly bootId: string;
   readonly #work: string;
   readonly #fileSystem: System['fileSystem'];
@@ -82,10 +82,13 @@ export class Trials {
   #isClosed = false;
 
   /** `work`: a temporary folder, which the caller removes. */
-  constructor(subject: Subject, work: string, fileSystem: System['fileSystem'], bootId: string = randomUUID()) {
-    [this.subject, this.#work, this.#fileSystem, this.bootId] = [subject, work, fileSystem, bootId];
+  constructor(program: Program, work: string, fileSystem: System['fileSystem'], bootId: string = randomUUID()) {
+    this.program = program;
+    this.bootId = bootId;
+    this.#work = work;
+    this.#fileSystem = fileSystem;
     this.#root = work;
-    this.#contents = new Map(subject.disks.map((disk) => [disk, []]));
+    this.#contents = new Map(program.disks.map((disk) => [disk, []]));
   }
 
   /** Calls `act` while no call of `alone` runs. */
@@ -119,7 +122,7 @@ export class Trials {
   }
 
   async setUp(limitMs: Ms): Promise<void> {
-    const { setUp: text } = this.subject;
+    const { setUp: text } = this.program;
     if (text === undefined) return;
     const folder = this.#newFolder();
     const { code } = await this.#runOnce(folder, { text, output: 'errors', bootId: this.bootId, limitMs });
@@ -128,7 +131,7 @@ export class Trials {
   }
 
   async runWorkload({ limitMs, watch, check }: WorkloadOptions): Promise<WorkloadRun> {
-    const { disks, workload: text } = this.subject;
+    const { disks, workload: text } = this.program;
     const folder = this.#newFolder();
     const outputFile = join(folder, 'lines');
     const witnesses = { output: outputFile, syncs: join(folder, 'syncs') };
@@ -161,15 +164,15 @@ export class Trials {
       const calls = await server.record();
       if (events.has('overflow') || fs.statSync(outputFile).size > OUTPUT_BYTES_MAX) throw tooLong();
       const output = fs.readFileSync(outputFile);
-      const record = new CrashRecord(this.#contents, calls, output, this.subject.marksIn(output));
+      const record = new CrashRecord(this.#contents, calls, output, this.program.marksIn(output));
       const run = { record, failure: code === 0 ? undefined : failureOf(folder, code, limitMs), isReached: events.has('reached') };
-      if (check === undefined || !run.isReached) return { ...run, verdict: undefined };
+      if (check === undefined || !run.isReached) return run;
       await tellDisks('ended');
       fs.writeFileSync(outputFile, output.subarray(0, output.lastIndexOf('\n') + 1));
       sandbox = this.#open(folder, false);
-      const verdict = await this.#check(folder, sandbox, check);
+      const checked = await this.#check(folder, sandbox, check);
       if (server.failure !== undefined) throw server.failure;
-      return { ...run, verdict };
+      return { ...run, checked };
     } catch (error) {
       throw this.#isClosed ? new Interrupted() : error;
     } finally {
@@ -180,7 +183,7 @@ export class Trials {
     }
   }
 
-  async check(state: Omit<State, 'key'>, options: CheckOptions): Promise<Verdict> {
+  async check(state: Omit<State, 'key'>, options: CheckOptions): Promise<CheckResult> {
     if (this.#isClosed) throw new Interrupted();
     const { folder, sandbox: idle } = this.#idle.pop() ?? { folder: this.#newFolder() };
     const sandbox = idle ?? this.#open(folder, false);
@@ -188,13 +191,13 @@ export class Trials {
     fs.rmSync(data, { recursive: true, force: true });
     state.writeTo(data);
     fs.writeFileSync(join(folder, 'lines'), state.lines);
-    const verdict = await this.#check(folder, sandbox, options);
+    const result = await this.#check(folder, sandbox, options);
     if (sandbox.isUsable) this.#idle.push({ folder, sandbox });
     else {
       await this.#close(sandbox);
       fs.rmSync(folder, { recursive: true, force: true });
     }
-    return verdict;
+    return result;
   }
 
   /** Ends every process. Trials that still run throw `Interrupted`. */
@@ -203,21 +206,22 @@ export class Trials {
     await Promise.all([...[...this.#sandboxes].map((sandbox) => sandbox.kill()), ...[...this.#servers].map((server) => server.close())]);
   }
 
-  async #check(folder: string, sandbox: Sandbox, { bootId = this.bootId, limitMs }: CheckOptions): Promise<Verdict> {
-    const [outputFile, results] = [join(folder, 'output'), join(folder, 'results')];
+  async #check(folder: string, sandbox: Sandbox, { bootId = this.bootId, limitMs }: CheckOptions): Promise<CheckResult> {
+    const outputFile = join(folder, 'output');
+    const results = join(folder, 'results');
     fs.rmSync(outputFile, { force: true });
-    if (this.subject.isSystem) fs.rmSync(results, { recursive: true, force: true });
+    if (this.program.isSystem) fs.rmSync(results, { recursive: true, force: true });
     const startMs = performance.now();
-    const command = this.subject.check(limitMs, bootId === this.bootId ? 'kill' : 'power-cut');
+    const command = this.program.check(limitMs, bootId === this.bootId ? 'kill' : 'power-cut');
     const { code, hasReadBootId } = await sandbox.run({ ...command, input: 'lines', output: 'output', bootId });
     if (this.#isClosed) throw new Interrupted();
     const output = code === 0 ? [] : readOutput(outputFile);
     const ending = endingOf(code, command.limitMs);
-    const verdict = { ...this.subject.judge(code, output), ending, output, hasReadBootId, tookMs: performance.now() - startMs };
-    if (code === 0 || !fs.existsSync(results)) return verdict;
+    const result = { ...this.program.judge(code, output), ending, output, hasReadBootId, tookMs: performance.now() - startMs };
+    if (code === 0 || !fs.existsSync(results)) return result;
     const kept = join(this.#root, randomUUID());
     fs.renameSync(results, kept);
-    return { ...verdict, results: kept };
+    return { ...result, results: kept };
   }
 
   async #runOnce(folder: string, command: Command, sandbox = this.#open(folder, true)): Promise<Exit> {
@@ -232,7 +236,7 @@ export class Trials {
     this.#folderCount += 1;
     const folder = join(this.#root, `${this.#folderCount}`);
     // Root may run nodes as another user.
-    for (const path of [folder, join(folder, 'data'), ...this.subject.disks.map((disk) => join(folder, 'data', disk))]) {
+    for (const path of [folder, join(folder, 'data'), ...this.program.disks.map((disk) => join(folder, 'data', disk))]) {
       fs.mkdirSync(path, { recursive: true });
       fs.chmodSync(path, FOLDER_MODE);
     }
@@ -241,7 +245,7 @@ export class Trials {
 
   #open(folder: string, isWorkload: boolean): Sandbox {
     if (this.#isClosed) throw new Interrupted();
-    const sandbox = new Sandbox({ folder, isWorkload, isPrivileged: this.subject.isPrivileged });
+    const sandbox = new Sandbox({ folder, isWorkload, isPrivileged: this.program.isPrivileged });
     this.#sandboxes.add(sandbox);
     return sandbox;
   }
@@ -250,10 +254,6 @@ export class Trials {
     await sandbox?.kill();
     if (sandbox !== undefined) this.#sandboxes.delete(sandbox);
   }
-}
-
-export function isFailure({ status }: Verdict): boolean {
-  return status === 'fail' || status === 'late';
 }
 
 const SHOWN_LINES_MAX = 12;

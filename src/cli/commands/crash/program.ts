@@ -16,20 +16,20 @@ import { checkerNames, faultSupport, nodeNames, planOf, resolvePlan, subjectsOf 
 import type { CrashFlags } from '../../options/options.ts';
 import { splitList, subjectArguments, subjectOf, worldOf } from '../../options/subject.ts';
 
-/** A small load gives few points that are alike. */
+/** The load is small, because more operations would mostly add points that are alike. */
 const load = { concurrency: 2, ratePerSecond: 20 };
 const LOAD_MS: Ms = 1500;
 const MAINTENANCE_MS: Ms = 800;
-/** They measure the load, and do not judge the recovery. */
+/** These checkers measure the load, and do not judge the recovery. */
 const measuring = ['statistics', 'performance'];
 
-export type CrashSubject = Pick<SearchOptions, 'subject' | 'kinds' | 'fileSystem'> & { readonly name: string };
+export type CrashProgram = Pick<SearchOptions, 'program' | 'kinds' | 'fileSystem'> & { readonly name: string };
 
-export async function crashSubjectOf({ nemesis, ...flags }: CrashFlags): Promise<CrashSubject> {
+export async function crashProgramOf({ nemesis, ...flags }: CrashFlags): Promise<CrashProgram> {
   const { run, check, setUp } = flags;
   const kinds = nemesis === undefined ? undefined : kindsOf(nemesis);
   const fileSystem = flags.fileSystem === 'default' ? undefined : flags.fileSystem;
-  if (flags.system !== undefined && (run ?? check ?? setUp) === undefined) return systemSubject(flags, kinds, fileSystem);
+  if (flags.system !== undefined && (run ?? check ?? setUp) === undefined) return systemProgram(flags, kinds, fileSystem);
   if (run === undefined || check === undefined || flags.system !== undefined)
     throw badInput('nothing-to-crash', "expected either --run 'COMMAND {dir}' with --check 'COMMAND {dir}', or --system NAME");
   const [unused] = subjectArguments(flags)[0] ?? (flags.seed === undefined ? [] : ['--seed']);
@@ -37,7 +37,7 @@ export async function crashSubjectOf({ nemesis, ...flags }: CrashFlags): Promise
   for (const [option, command] of Object.entries({ '--run': run, '--check': check, '--set-up': setUp }))
     if (command?.includes('{dir}') === false)
       throw badInput('no-data-folder', `${option}: expected {dir} in the command, which stands for the data folder, got "${command}"`);
-  return { name: 'crash', subject: { run, check, ...(setUp && { setUp }) }, kinds: kinds ?? ['kill', 'power-cut'], fileSystem };
+  return { name: 'crash', program: { run, check, ...(setUp && { setUp }) }, kinds: kinds ?? ['kill', 'power-cut'], fileSystem };
 }
 
 function kindsOf(text: string): CrashKind[] {
@@ -48,16 +48,17 @@ function kindsOf(text: string): CrashKind[] {
   throw badInput('unknown-fault', `${expected}${didYouMean(unknown, crashKinds)}`);
 }
 
-async function systemSubject(
+async function systemProgram(
   flags: CrashFlags,
   kinds: CrashKind[] | undefined,
-  fileSystem: CrashSubject['fileSystem'],
-): Promise<CrashSubject> {
-  const subject = await subjectOf(undefined, { ...flags, nemesis: 'none' }, 'local');
-  const { systems, entries: [base] = [] } = subject;
+  fileSystem: CrashProgram['fileSystem'],
+): Promise<CrashProgram> {
+  const suite = await subjectOf(undefined, { ...flags, nemesis: 'none' }, 'local');
+  const { systems } = suite;
+  const [base] = suite.entries;
   if (base === undefined) throw badInput('nothing-to-crash', `--system: ${flags.system} has no workload`);
   const { system, workload } = subjectsOf(base, systems);
-  const world = worldOf(subject, undefined);
+  const world = worldOf(suite, undefined);
   const nodes = layoutOf(system)?.nodes ?? nodeNames(flags.nodes ?? 1);
   const config = { ...system.config, ...base.system.config };
   const { faults = {} } = system.catalog;
@@ -85,7 +86,8 @@ async function systemSubject(
   };
   const { plan } = resolvePlan(planOf(entry, seed, systems, world), systems);
   return {
-    ...{ name, subject: { plan } },
+    name,
+    program: { plan },
     kinds: kinds ?? (['kill', 'power-cut'] as const).filter((kind) => kind === 'kill' || isTolerated(system, kind, config)),
     fileSystem: flags.fileSystem === undefined ? system.nodes.fileSystem : fileSystem,
   };

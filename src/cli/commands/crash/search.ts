@@ -18,7 +18,7 @@ import { CampaignOutput } from '../../output/campaign-output.ts';
 import { escapeForLog } from '../../output/job-log.ts';
 import { type Progress, withProgress } from '../../output/progress.ts';
 import { campaignReporters, parseReporters, textsOf } from '../../output/reporters.ts';
-import { crashSubjectOf } from './program.ts';
+import { crashProgramOf } from './program.ts';
 
 export async function crash(finding: string | undefined, flags: CrashFlags): Promise<number> {
   const reporters = parseReporters(flags.reporter, campaignReporters);
@@ -26,7 +26,7 @@ export async function crash(finding: string | undefined, flags: CrashFlags): Pro
   const budgetMs = parsePositiveDuration(flags.budget, '--budget');
   const limitMs = flags.timeout === undefined ? undefined : parsePositiveDuration(flags.timeout, '--timeout');
   await enterWorld('namespaces');
-  const { name, ...tested } = await crashSubjectOf(flags);
+  const { name, ...tested } = await crashProgramOf(flags);
   const canMount = canMountFuse();
   if (canMount !== true) throw new FaultlineError('platform-unsupported', `A program cannot be recorded here: ${canMount}.`);
   const { jobs, shard, seed = 1 } = flags;
@@ -81,10 +81,10 @@ async function repeat(folder: string, flags: CrashFlags): Promise<number> {
   await enterWorld('namespaces');
   const stored = createSearchFolder(flags.results, 'crash', new Date(), 0);
   try {
-    const { status, ending, output } = await guarded(stored.dir, (work, { signal }) =>
+    const { verdict, ending, output } = await guarded(stored.dir, (work, { signal }) =>
       repeatFinding(resolve(folder), work, signal, flags.check),
     );
-    const outcome = status === 'pass' ? 'pass' : status === 'fail' || status === 'late' ? 'violation' : 'inconclusive';
+    const outcome = verdict === 'valid' ? 'pass' : verdict === 'invalid' ? 'violation' : 'inconclusive';
     const lines = [...output, `${outcome.toUpperCase()}  On the state of ${folder}, the check ${ending}`];
     standardOutput.write(escapeForLog(`${readable(lines.join('\n'), { lines: true })}\n`));
     return exitCodes[outcome];

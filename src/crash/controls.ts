@@ -1,0 +1,65 @@
+/** Tests the check itself, before any crash: it must pass where nothing is wrong, and fail on damaged files. */
+import { badInput, FaultlineError } from '../core/index.ts';
+import { formatDuration } from '../report/index.ts';
+import type { State } from './record.ts';
+import type { StateChecker } from './state-checker.ts';
+import { type CheckResult, excerptOf } from './trials.ts';
+
+/** At most this many checks run at one time, to see whether they disturb each other. */
+const TOGETHER_MAX = 4;
+
+/** Returns how many checks can run at one time. Sets the time limit of a check, unless it is given. Throws if a control fails. */
+export async function runControls(checker: StateChecker, jobs: number, isLimitGiven: boolean): Promise<number> {
+  const { record, trials } = checker;
+  const { program } = trials;
+  const finalState = record.stateAt(record.end);
+  const check = (): Promise<CheckResult> => trials.check(finalState, { limitMs: checker.longLimitMs });
+  const together = await Promise.all([check(), ...Array.from({ length: Math.min(jobs, TOGETHER_MAX) - 1 }, check)]);
+  const isDisturbed = together.length > 1 && together.some(({ verdict }) => verdict !== 'valid');
+  const result = isDisturbed ? await check() : together[0];
+  if (result.verdict !== 'valid') throw program.isSystem ? failedSystem(checker, result) : failedCheck(result, 'without a crash');
+  if (isDisturbed)
+    checker.notes.add('Checks disturb each other, perhaps through a file outside the data folder, so they ran one at a time.');
+  checker.readsBootId = result.hasReadBootId;
+  if (!isLimitGiven) checker.limitMs = program.limitFor(result.tookMs);
+  if (!program.isSystem) await tryUsersCheck(checker, finalState);
+  else if (program.lastLineOf(`${record.output}`.split('\n')) === undefined)
+    checker.doubts.add('No write was acknowledged in the recorded run, so none could be lost. Raise --time-limit.');
+  return isDisturbed ? 1 : jobs;
+}
+
+/** The user's check must pass before the first operation. It should fail if all writes are lost, and must fail if all bytes are changed. */
+async function tryUsersCheck(checker: StateChecker, finalState: State): Promise<void> {
+  const { record, trials } = checker;
+  const passes = async (state: State, limitMs = checker.limitMs): Promise<boolean> =>
+    (await trials.check(state, { limitMs })).verdict === 'valid';
+  const initialState = record.stateAt(0, [], undefined, record.linesAt(-1));
+  const result = await checker.check({ point: 0 }, initialState);
+  if (result.verdict !== 'valid' && !(await passes(initialState, checker.longLimitMs))) throw failedCheck(result, 'before the workload');
+  if (!(await passes({ ...initialState, lines: finalState.lines }))) return;
+  const damaged: State = { ...finalState, writeTo: (folder) => finalState.writeTo(folder, (page) => page.map((byte) => ~byte)) };
+  if (await passes(damaged)) checker.doubts.add('The check cannot fail: it passes without the files, and with every byte of them changed.');
+  else checker.notes.add('The check passes if all writes of the workload are lost, so it finds damaged files, but no lost writes.');
+}
+
+function failedSystem({ longLimitMs }: StateChecker, result: CheckResult): FaultlineError {
+  const message = `expected the system to pass after an orderly stop, within ${formatDuration(longLimitMs)}; got:${outputOf(result)}`;
+  return new FaultlineError('control-failed', message, { exitCode: result.verdict === 'invalid' ? 254 : 255 });
+}
+
+function failedCheck(result: CheckResult, when: 'without a crash' | 'before the workload'): FaultlineError {
+  const advice =
+    when === 'without a crash'
+      ? 'It gets all lines of the workload, and a copy of the folder with other inode numbers.'
+      : 'A crash can come before the first write: let the check accept that if it gets no line, or create the files with --set-up.';
+  return badInput(
+    'control-failed',
+    `--check: expected exit code 0 on the folder ${when}, but it ${result.ending}. ${advice}${outputOf(result)}`,
+  );
+}
+
+function outputOf({ output }: CheckResult): string {
+  return excerptOf(output)
+    .map((line) => `\n  ${line}`)
+    .join('');
+}
