@@ -52,6 +52,7 @@ class ProgramsFirst extends BaseSequencer {
 }
 
 export default defineConfig({
+  oxc: { jsx: { importSource: 'preact' } },
   test: {
     // These bounds only end a hang, and nothing timed is asserted: a machine that does other work may take many times as long as an idle one.
     testTimeout: 600_000,

@@ -59,14 +59,14 @@ describe.skipIf(!hasBrowser())('the results in a browser', () => {
     await expect.poll(() => rows(page)).toBe(11);
     expect(new URL(page.url()).searchParams.get('q')).toBe('plan:smoke !seed:3');
     await expect.poll(() => page.locator('#run-count').textContent()).toBe('11 runs');
-    expect(await page.locator('.charts figure').count()).toBe(4);
+    expect(await page.locator('.panel svg').count()).toBe(4);
     await page.reload();
     expect(await rows(page)).toBe(11);
     await page.locator('input[type=search]').fill('no such run');
-    await page.locator('.empty').waitFor();
+    await page.locator('.waiting').waitFor();
     await page.locator('input[type=search]').fill('');
     await expect.poll(() => rows(page)).toBe(15);
-    await page.locator('.filters a', { hasText: 'violation' }).click();
+    await page.locator('.chips a', { hasText: 'violation' }).click();
     expect(await rows(page)).toBe(2);
     await page.locator('thead a', { hasText: 'duration' }).click();
     expect(await page.locator('th[aria-sort]').getAttribute('aria-sort')).toBe('descending');
@@ -90,7 +90,9 @@ describe.skipIf(!hasBrowser())('the results in a browser', () => {
   it('shows a run, and its working report in a sandbox', async () => {
     const { page, complaints } = await open(`/runs/nightly/${nameOf(20)}`);
     expect(await page.locator('h1').textContent()).toBe('Stale read: n2 answered a read of k3 with an old value');
-    await page.locator('a.way', { hasText: 'Report' }).click();
+    await page.getByLabel('Copy the command').click();
+    await expect.poll(() => page.locator('.command button').textContent()).toBe('copied');
+    await page.locator('.tiles a', { hasText: 'Report' }).click();
     await page.locator('h1').waitFor();
     expect(await page.title()).toContain('violation');
     expect(await page.evaluate(() => self.origin)).toBe('null');
@@ -131,6 +133,7 @@ describe.skipIf(!hasBrowser())('the results in a browser', () => {
       { index: 3, time: 3e6, process: 'nemesis', type: 'info', f: 'fault-begin', value: { id: hostile, kind: hostile, target: [hostile] } },
     );
     await expect.poll(() => page.locator('[data-live=fail]').textContent()).toBe('1');
+    expect(await page.locator('[data-live=info]').textContent()).toBe('0');
     expect(await page.locator('[aria-current=step]').textContent()).toBe('safety');
     await expect.poll(() => page.locator('svg.rates rect.fail').count()).toBe(1);
     expect(await page.locator('[data-live=top]').textContent()).toBe('1');

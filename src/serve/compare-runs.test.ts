@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { compareRuns } from './compare-runs.ts';
-import { diffPage } from './html/diff-page.ts';
+import { diffPage } from './page/diff.tsx';
+import { renderPage } from './page/layout.tsx';
 import { RunIndex } from './runs/run-index.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-compare-'));
@@ -37,7 +38,7 @@ it('treats findings with the same rule and key as equal, even if their kinds dif
   expect(comparison.findings.both.map(({ key }) => key)).toEqual(['k1', 'k1']);
   expect(comparison.findings.before.map(({ key }) => key)).toEqual(['k2', 'k3']);
   expect(comparison.findings.after.map(({ key }) => key)).toEqual(['k4']);
-  const page = diffPage(comparison).text;
+  const page = renderPage(diffPage(comparison));
   expect(page).toContain('Stale read or lost write: a read of k1 missed an acknowledged write</b> × 2');
   expect(page).toContain('Stale read: a read of k4 saw an old value');
 });

@@ -2,17 +2,18 @@ import { createReadStream, readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { extname, join } from 'node:path';
 import { pipeline, type Readable } from 'node:stream';
+import type { VNode } from 'preact';
 import { FaultlineError, orUndefined, packageUrl } from '../core/index.ts';
 import { isRunning, listCampaignPages, runFiles } from '../store/index.ts';
 import { archiveRun } from './archive-run.ts';
 import { compareRuns } from './compare-runs.ts';
-import { diffAddress, diffPage } from './html/diff-page.ts';
-import type { Markup } from './html/markup.ts';
-import { errorPage, runAddress } from './html/markup.ts';
-import { livePage, runPage } from './html/run-page.ts';
-import { campaignsPage, runsPage } from './html/runs-page.ts';
 import { LIVE_VIEWS_MAX, type LiveHub } from './live/live-hub.ts';
 import { viewOf } from './live/live-view.ts';
+import { campaignsPage } from './page/campaigns.tsx';
+import { diffPage } from './page/diff.tsx';
+import { diffAddress, errorPage, renderPage, runAddress } from './page/layout.tsx';
+import { livePage, runPage } from './page/run.tsx';
+import { runsPage } from './page/runs.tsx';
 import { readCampaign, readVerdict } from './runs/read-run.ts';
 import { filesOf, openInside } from './runs/run-files.ts';
 import type { ListedRun, RunIndex } from './runs/run-index.ts';
@@ -69,7 +70,7 @@ function overview({ index }: Site, run: ListedRun, answer: Answer): void {
   const ofPlan = index.listing.runs.filter(({ plan }) => plan === run.plan);
   const previous = ofPlan[ofPlan.findIndex(({ dir }) => dir === run.dir) + 1];
   const shown = verdict === undefined || 'trouble' in verdict ? undefined : verdict;
-  answer.page(200, runPage({ run, verdict: shown, files: filesOf(run.dir), previous }));
+  answer.page(200, runPage(run, shown, filesOf(run.dir), previous));
 }
 
 function report({ root }: Site, run: ListedRun, answer: Answer): void {
@@ -280,8 +281,8 @@ export class Answer {
     return this.#response;
   }
 
-  page(status: number, page: Markup): void {
-    this.text(status, 'text/html; charset=utf-8', page.text);
+  page(status: number, page: VNode): void {
+    this.text(status, 'text/html; charset=utf-8', renderPage(page));
   }
 
   text(status: number, type: string, text: string, trust: Trust = 'own'): void {

@@ -3,9 +3,9 @@ import { createServer, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import { badInput, FaultlineError } from '../core/index.ts';
 import { isRunning } from '../store/index.ts';
-import { errorPage } from './html/markup.ts';
 import { LiveHub } from './live/live-hub.ts';
 import type { OpenWatcher } from './live/live-run.ts';
+import { errorPage } from './page/layout.tsx';
 import { Answer, answerRequest, guard, isRefusal, readAssets, type ServerBounds, type Site, serverBounds } from './routes.ts';
 import { RunIndex } from './runs/run-index.ts';
 

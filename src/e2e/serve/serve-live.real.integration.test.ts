@@ -40,7 +40,7 @@ describe('the live view', () => {
         .search(/\p{Cc}|\u202e/u),
     ).toBe(-1);
     const page = await get(site.server.port, `${live}/live`);
-    expect(page.body).toContain('<meta http-equiv="refresh" content="2">');
+    expect(page.body).toContain('<meta http-equiv="refresh" content="2"/>');
     expect(page.body.match(/<img|onerror="/)).toEqual(null);
     appendFileSync(history, '"}\n');
     write({ index: 5, time: 5e6, process: 'nemesis', type: 'info', f: 'fault-end', value: { id: 'f1', state: 'in-force' } });

@@ -47,7 +47,7 @@ it('uses no other colour for text', () => {
     './page/campaign/style.css',
     './page/bugs/style.css',
     './page/finding/views/transactions.css',
-    '../../serve/page/style.css',
+    '../../serve/page/additions.css',
   ];
   const text = sheets.map((path) => readFileSync(new URL(path, import.meta.url), 'utf8')).join('\n');
   const used = [...text.matchAll(/[\s;{]color: ([^;]+);/g)].map(([, value = '']) => value);

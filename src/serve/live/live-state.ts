@@ -30,7 +30,7 @@ export interface LiveState {
   readonly ended?: { readonly standing: string; readonly headline: string };
 }
 
-/** A live state as text, for the page and for its updates. So the browser only inserts texts and widths, and formats no numbers. */
+/** A live state as text, for the page and for its updates. So the browser formats no numbers. */
 export interface LiveView {
   readonly phase: string;
   /** All phases of the run, in order. */

@@ -2,7 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { campaignsPage } from '../html/runs-page.ts';
+import { campaignsPage } from '../page/campaigns.tsx';
+import { renderPage } from '../page/layout.tsx';
 import { readCampaign } from './read-run.ts';
 
 const name = '20261121T063725.123Z.campaign.html';
@@ -33,9 +34,9 @@ const run = {
 it('lists each campaign with its result, its number of runs, and the options that selected a part', () => {
   const summary = { outcome: 'broken', exitCode: 2, part: '--grep <kv>', runs: [run] };
   storeAndRead(JSON.stringify({ plannedCount: 4, left: [{ plan: 'kv', seed: 4 }], summary }));
-  const page = campaignsPage(root, [{ suite: 'nightly', name }], (each) => readCampaign(root, each)).text;
+  const page = renderPage(campaignsPage(root, [{ suite: 'nightly', name }], (each) => readCampaign(root, each)));
   expect(page).toContain('broken</span>');
-  expect(page).toContain('>--grep &#60;kv&#62;</span>');
+  expect(page).toContain('>--grep &lt;kv></span>');
   expect(page).toContain('<td class="number">1 of 4</td>');
   expect(page).toMatch(/>Your service did not start: n1 is not ready \(kv seed 3\)<\/td>/);
 });

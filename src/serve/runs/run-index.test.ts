@@ -2,7 +2,8 @@ import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { runsPage } from '../html/runs-page.ts';
+import { renderPage } from '../page/layout.tsx';
+import { runsPage } from '../page/runs.tsx';
 import { parseQuery, RunIndex, search, statusOf } from './run-index.ts';
 
 let root: string;
@@ -78,7 +79,7 @@ describe('RunIndex', () => {
       ['inconclusive', 'Only 8 operations succeeded.'],
       ['broken', 'The harness itself failed: n1 did not become ready'],
     ]);
-    const page = runsPage(root, index.listing, parseQuery(new URLSearchParams('outcome=expected'))).text;
+    const page = renderPage(runsPage(root, index.listing, parseQuery(new URLSearchParams('outcome=expected')), []));
     expect(page).toContain('violation, expected');
     expect(search(index.listing.runs, 'outcome:violation')).toHaveLength(1);
   });
@@ -88,12 +89,12 @@ describe('RunIndex', () => {
     const index = new RunIndex(root, 3);
     expect(await read(index)).toEqual(['5 pass', '4 pass', '3 pass']);
     expect(index.listing.omitted).toBe(2);
-    const page = runsPage(root, index.listing, parseQuery(new URLSearchParams())).text;
+    const page = renderPage(runsPage(root, index.listing, parseQuery(new URLSearchParams()), []));
     expect(page).toContain('Only the newest 3 runs are shown; 2 older runs are left out.');
   });
 
   it('shows the number of unread runs during the first read', () => {
     const listing = { runs: [], unread: 12_000, omitted: 0 };
-    expect(runsPage(root, listing, parseQuery(new URLSearchParams())).text).toContain('0 runs are read, 12,000 are not yet');
+    expect(renderPage(runsPage(root, listing, parseQuery(new URLSearchParams()), []))).toContain('0 runs are read, 12,000 are not yet');
   });
 });

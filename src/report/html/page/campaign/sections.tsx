@@ -3,6 +3,7 @@ import { useState } from 'preact/hooks';
 import type { GateResult, GateState } from '../../../../core/index.ts';
 import type { CampaignPage, ControlRow, EntryRow, FindingGroup, MatrixGrid } from '../../../campaign/page-data.ts';
 import { formatCount, nameLimit, plural, readable, runStates, spaced } from '../../../words/index.ts';
+import { Banner, Panel } from '../parts/frame.tsx';
 import { Command } from '../parts/tree.tsx';
 import type { RunSelection } from './selection.ts';
 import { nameOf, RunLink, State, signOf } from './state-sign.tsx';
@@ -14,9 +15,7 @@ export type SelectRuns = (what: Partial<RunSelection>) => void;
 export function Outcome({ page, selectRuns }: { readonly page: CampaignPage; readonly selectRuns: SelectRuns }): VNode {
   const { outcome, word, headline, lede, missing, counts, runCount, part } = page;
   return (
-    <section class={`outcome ${outcome}`} aria-label="Outcome">
-      <p class="word">{word}</p>
-      <h1>{readable(headline)}</h1>
+    <Banner tone={outcome} word={word} headline={readable(headline)}>
       {part === undefined ? null : (
         <p class="lede">
           Run with <code>{readable(part)}</code>: these options select a part of the suite or change it, so the page does not cover all of
@@ -53,7 +52,7 @@ export function Outcome({ page, selectRuns }: { readonly page: CampaignPage; rea
           </ul>
         </>
       )}
-    </section>
+    </Banner>
   );
 }
 
@@ -205,35 +204,32 @@ const controlStates: Readonly<Record<GateState, string>> = {
 export function Controls({ controls }: { readonly controls: readonly ControlRow[] }): VNode | null {
   if (controls.length === 0) return null;
   return (
-    <section aria-labelledby="controls">
-      <h2 id="controls">Violations that the suite expects</h2>
-      <div class="panel wide">
-        <table>
-          <caption class="spoken">Entries with an expected violation</caption>
-          <thead>
-            <tr>
-              <th scope="col">entry</th>
-              <th scope="col">state</th>
-              <th scope="col">result</th>
+    <Panel id="controls" title="Violations that the suite expects" isWide>
+      <table>
+        <caption class="spoken">Entries with an expected violation</caption>
+        <thead>
+          <tr>
+            <th scope="col">entry</th>
+            <th scope="col">state</th>
+            <th scope="col">result</th>
+          </tr>
+        </thead>
+        <tbody>
+          {controls.map(({ entry, state, sentence }) => (
+            <tr key={entry}>
+              <th scope="row">{readable(entry)}</th>
+              <td class={`verdict ${gateTones[state]}`}>
+                <span class="sign" aria-hidden="true">
+                  {gateSigns[state]}
+                </span>
+                {controlStates[state]}
+              </td>
+              <td>{readable(sentence)}</td>
             </tr>
-          </thead>
-          <tbody>
-            {controls.map(({ entry, state, sentence }) => (
-              <tr key={entry}>
-                <th scope="row">{readable(entry)}</th>
-                <td class={`verdict ${gateTones[state]}`}>
-                  <span class="sign" aria-hidden="true">
-                    {gateSigns[state]}
-                  </span>
-                  {controlStates[state]}
-                </td>
-                <td>{readable(sentence)}</td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </div>
-    </section>
+          ))}
+        </tbody>
+      </table>
+    </Panel>
   );
 }
 
@@ -308,71 +304,59 @@ export function Coverage({ page }: { readonly page: CampaignPage }): VNode {
   const { ops, rules, measuredRuns, checkers } = coverage;
   return (
     <>
-      <section aria-labelledby="faults">
-        <h2 id="faults">Faults over all runs</h2>
-        <div class="panel wide">
-          {coverage.faults.length === 0 ? <p class="none">No run had a fault planned.</p> : <FaultTable page={page} />}
-        </div>
-      </section>
+      <Panel id="faults" title="Faults over all runs" isWide>
+        {coverage.faults.length === 0 ? <p class="none">No run had a fault planned.</p> : <FaultTable page={page} />}
+      </Panel>
       {page.sometimes === undefined ? null : (
-        <section aria-labelledby="sometimes">
-          <h2 id="sometimes">Sometimes assertions</h2>
-          <div class="panel">
-            <p class="reason">Number of runs that reached each assertion:</p>
-            <ul class="counts">
-              {page.sometimes.map(({ name, runs }) => (
-                <li key={name}>
-                  {readable(name)} <b>{runs === 0 ? 'never' : formatCount(runs)}</b>
-                </li>
-              ))}
-            </ul>
-          </div>
-        </section>
+        <Panel id="sometimes" title="Sometimes assertions">
+          <p class="reason">Number of runs that reached each assertion:</p>
+          <ul class="counts">
+            {page.sometimes.map(({ name, runs }) => (
+              <li key={name}>
+                {readable(name)} <b>{runs === 0 ? 'never' : formatCount(runs)}</b>
+              </li>
+            ))}
+          </ul>
+        </Panel>
       )}
       <div class={rules.length > 0 ? 'two' : ''}>
         {rules.length > 0 ? (
-          <section aria-labelledby="rules">
-            <h2 id="rules">Rules checked</h2>
-            <div class="panel">
-              <p class="reason">Number of runs that checked each rule, out of {plural(measuredRuns, 'run')} with this data:</p>
-              <ul class="counts">
-                {rules.map(({ name, runs }) => (
-                  <li key={name}>
-                    {readable(spaced(name))} <b>{formatCount(runs)}</b>
-                  </li>
-                ))}
-              </ul>
-            </div>
-          </section>
+          <Panel id="rules" title="Rules checked">
+            <p class="reason">Number of runs that checked each rule, out of {plural(measuredRuns, 'run')} with this data:</p>
+            <ul class="counts">
+              {rules.map(({ name, runs }) => (
+                <li key={name}>
+                  {readable(spaced(name))} <b>{formatCount(runs)}</b>
+                </li>
+              ))}
+            </ul>
+          </Panel>
         ) : null}
-        <section aria-labelledby="checkers">
-          <h2 id="checkers">Verdicts by checker</h2>
-          <div class="panel wide">
-            <table>
-              <caption class="spoken">Number of runs by checker and verdict</caption>
-              <thead>
-                <tr>
-                  <th scope="col">checker</th>
-                  {['valid', 'invalid', 'unknown'].map((name) => (
-                    <th key={name} scope="col" class="number">
-                      {name}
-                    </th>
-                  ))}
-                </tr>
-              </thead>
-              <tbody>
-                {checkers.map(({ name, valid, invalid, unknown }) => (
-                  <tr key={name}>
-                    <th scope="row">{readable(name)}</th>
-                    <td class="number">{formatCount(valid)}</td>
-                    <td class={`number ${invalid > 0 ? 'invalid' : ''}`}>{formatCount(invalid)}</td>
-                    <td class={`number ${unknown > 0 ? 'unknown' : ''}`}>{formatCount(unknown)}</td>
-                  </tr>
+        <Panel id="checkers" title="Verdicts by checker" isWide>
+          <table>
+            <caption class="spoken">Number of runs by checker and verdict</caption>
+            <thead>
+              <tr>
+                <th scope="col">checker</th>
+                {['valid', 'invalid', 'unknown'].map((name) => (
+                  <th key={name} scope="col" class="number">
+                    {name}
+                  </th>
                 ))}
-              </tbody>
-            </table>
-          </div>
-        </section>
+              </tr>
+            </thead>
+            <tbody>
+              {checkers.map(({ name, valid, invalid, unknown }) => (
+                <tr key={name}>
+                  <th scope="row">{readable(name)}</th>
+                  <td class="number">{formatCount(valid)}</td>
+                  <td class={`number ${invalid > 0 ? 'invalid' : ''}`}>{formatCount(invalid)}</td>
+                  <td class={`number ${unknown > 0 ? 'unknown' : ''}`}>{formatCount(unknown)}</td>
+                </tr>
+              ))}
+            </tbody>
+          </table>
+        </Panel>
       </div>
       <p class="totals">
         {formatCount(ops.ok)} operations succeeded, {formatCount(ops.fail)} failed and {formatCount(ops.info)} ended unknown

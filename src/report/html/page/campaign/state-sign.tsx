@@ -2,25 +2,29 @@ import type { VNode } from 'preact';
 import type { RunRow } from '../../../campaign/page-data.ts';
 import type { RunState } from '../../../words/index.ts';
 
-const signs: Readonly<Record<RunState, string>> = { pass: '✓', expected: '✓', violation: '✗', inconclusive: '?', broken: '!' };
-const names: Readonly<Record<RunState, string>> = {
-  pass: 'pass',
-  expected: 'violation, expected',
-  violation: 'violation',
-  inconclusive: 'inconclusive',
-  broken: 'broken',
+/** `faultline serve` also lists runs that have no verdict. */
+type Standing = RunState | 'running' | 'unfinished';
+
+const standings: Readonly<Record<Standing, { readonly sign: string; readonly name: string }>> = {
+  pass: { sign: '✓', name: 'pass' },
+  expected: { sign: '✓', name: 'violation, expected' },
+  violation: { sign: '✗', name: 'violation' },
+  inconclusive: { sign: '?', name: 'inconclusive' },
+  broken: { sign: '!', name: 'broken' },
+  running: { sign: '●', name: 'running' },
+  unfinished: { sign: '–', name: 'no verdict' },
 };
 
-export function signOf(state: RunState): string {
-  return signs[state];
+export function signOf(state: Standing): string {
+  return standings[state].sign;
 }
 
-export function nameOf(state: RunState): string {
-  return names[state];
+export function nameOf(state: Standing): string {
+  return standings[state].name;
 }
 
 /** The state of a run, shown by a sign, a colour and a name, so that no reader depends on one of them. */
-export function State({ state }: { readonly state: RunState }): VNode {
+export function State({ state }: { readonly state: Standing }): VNode {
   return (
     <span class={`standing ${state}`}>
       <span class="sign" aria-hidden="true">

@@ -1,7 +1,9 @@
 /** The page of `faultline crash`: what was covered, and each finding with the file operations around its crash. */
+
 import { render, type VNode } from 'preact';
 import type { CrashFinding, RunSummary } from '../../../../core/index.ts';
 import { describeCoverage, factsOf, formatDuration, plural, readable } from '../../../words/index.ts';
+import { Banner } from '../parts/frame.tsx';
 import { startPage } from '../start-page.ts';
 import '../style.css';
 import './style.css';
@@ -25,9 +27,7 @@ function Search({ run: { outcome, headline = '', crash, reproduce, durationMs = 
         <span>crash</span>
       </header>
       <main>
-        <section class={`outcome ${outcome}`} aria-label="Outcome">
-          <p class="word">{outcome}</p>
-          <h1>{readable(headline)}</h1>
+        <Banner tone={outcome} word={outcome} headline={readable(headline)}>
           <p class="lede">
             The workload made {plural(operations, 'file operation')}. The search covered {crash && describeCoverage(crash)}, in{' '}
             {formatDuration(durationMs)}. {readable([...doubts, ...notes].join(' '))}
@@ -35,7 +35,7 @@ function Search({ run: { outcome, headline = '', crash, reproduce, durationMs = 
           <p class="command">
             <code>{readable(reproduce)}</code>
           </p>
-        </section>
+        </Banner>
         {findings.length === 0 ? null : <h2>What happened</h2>}
         {findings.map((finding, i) => (
           <FindingPanel key={finding.folder} finding={finding} number={i + 1} />

@@ -1,9 +1,11 @@
 /** The page of `faultline check FILE`: for each history its verdict, and its findings with their transactions. */
+
 import { render, type VNode } from 'preact';
 import type { Finding, Verdict } from '../../../../core/index.ts';
 import { describeFinding, transactionsOf } from '../../../../findings/index.ts';
 import { capitalize, formatNumber, levelLines, readable, spaced, summaryLines } from '../../../words/index.ts';
 import type { CheckedHistories } from '../../histories.ts';
+import { Banner } from '../parts/frame.tsx';
 import { startPage } from '../start-page.ts';
 import '../style.css';
 import { Transactions } from '../finding/views/transactions.tsx';
@@ -42,9 +44,7 @@ function CheckedHistory({ history: { file, model, result } }: { readonly history
   const headline = first === undefined ? (reason ?? (verdict === 'valid' ? 'no violation was found' : verdict)) : describeFinding(first);
   return (
     <article class="history">
-      <section class={`outcome ${outcomes[verdict]}`} aria-label="Outcome">
-        <p class="word">{verdict}</p>
-        <h1>{readable(capitalize(headline))}</h1>
+      <Banner tone={outcomes[verdict]} word={verdict} headline={readable(capitalize(headline))}>
         <p class="lede">
           <code>{readable(file)}</code>, as {readable(model)}. {[...levelLines(result), ...summaryLines(result)].join(' ')}
         </p>
@@ -57,7 +57,7 @@ function CheckedHistory({ history: { file, model, result } }: { readonly history
               </li>
             ))}
         </ul>
-      </section>
+      </Banner>
       {findings.length === 0 ? null : <h2>What happened</h2>}
       {findings.map((finding, i) => (
         <FindingPanel key={i} finding={finding} number={i + 1} />

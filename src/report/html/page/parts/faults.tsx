@@ -16,6 +16,7 @@ import {
 import { serviceOf } from '../timeline/draw-nodes.ts';
 import { centerOn, type View } from '../timeline/layout.ts';
 import { type FaultFigures, faultFigures, limitsReached, messagesAffected, ruleFigures } from './figures.ts';
+import { Panel } from './frame.tsx';
 import { Facts } from './tree.tsx';
 
 interface FaultsProps {
@@ -33,55 +34,52 @@ export function Faults({ run, setView, timeline }: FaultsProps): VNode {
     timeline.current?.scrollIntoView({ block: 'nearest' });
   };
   return (
-    <section aria-labelledby="faults">
-      <h2 id="faults">Faults and their effects</h2>
-      <div class="panel wide">
-        {faults.length === 0 ? (
-          <p class="none">The plan has no faults.</p>
-        ) : (
-          <table>
-            <thead>
-              <tr>
-                <th scope="col">fault</th>
-                <th scope="col">target</th>
-                <th scope="col">from, for</th>
-                <th scope="col">state</th>
-                <th scope="col">effect</th>
-                <th scope="col" class="number">
-                  ok during
-                </th>
-                <th scope="col" class="number">
-                  fail
-                </th>
-                <th scope="col" class="number">
-                  unknown
-                </th>
-                {figures.size === 0 ? null : (
-                  <>
-                    <th scope="col" class="number">
-                      longest gap
-                    </th>
-                    <th scope="col" class="number">
-                      recovered after
-                    </th>
-                  </>
-                )}
-              </tr>
-            </thead>
-            <tbody>
-              {faults.map((fault) => (
-                <Row
-                  key={fault.id}
-                  fault={fault}
-                  figures={figures.size === 0 ? undefined : (figures.get(fault.id) ?? unmeasured)}
-                  jump={jump}
-                />
-              ))}
-            </tbody>
-          </table>
-        )}
-      </div>
-    </section>
+    <Panel id="faults" title="Faults and their effects" isWide>
+      {faults.length === 0 ? (
+        <p class="none">The plan has no faults.</p>
+      ) : (
+        <table>
+          <thead>
+            <tr>
+              <th scope="col">fault</th>
+              <th scope="col">target</th>
+              <th scope="col">from, for</th>
+              <th scope="col">state</th>
+              <th scope="col">effect</th>
+              <th scope="col" class="number">
+                ok during
+              </th>
+              <th scope="col" class="number">
+                fail
+              </th>
+              <th scope="col" class="number">
+                unknown
+              </th>
+              {figures.size === 0 ? null : (
+                <>
+                  <th scope="col" class="number">
+                    longest gap
+                  </th>
+                  <th scope="col" class="number">
+                    recovered after
+                  </th>
+                </>
+              )}
+            </tr>
+          </thead>
+          <tbody>
+            {faults.map((fault) => (
+              <Row
+                key={fault.id}
+                fault={fault}
+                figures={figures.size === 0 ? undefined : (figures.get(fault.id) ?? unmeasured)}
+                jump={jump}
+              />
+            ))}
+          </tbody>
+        </table>
+      )}
+    </Panel>
   );
 }
 
@@ -155,12 +153,9 @@ function scalarOf(value: Json): string {
 /** The coverage of the run: without it a pass proves nothing. */
 export function Coverage({ run }: { readonly run: Run }): VNode {
   return (
-    <section aria-labelledby="coverage">
-      <h2 id="coverage">Coverage</h2>
-      <div class="panel">
-        <Facts rows={rowsOf(run)} />
-      </div>
-    </section>
+    <Panel id="coverage" title="Coverage">
+      <Facts rows={rowsOf(run)} />
+    </Panel>
   );
 }
 

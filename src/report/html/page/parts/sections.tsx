@@ -26,6 +26,7 @@ import {
 } from '../../../words/index.ts';
 import { describeBlame } from '../finding/blame.ts';
 import { messagesAffected, remainingFigures, ruleFigures } from './figures.ts';
+import { Banner, Chips, Panel } from './frame.tsx';
 import { readLanes } from './lanes.tsx';
 import { Command, Tree } from './tree.tsx';
 
@@ -56,21 +57,17 @@ export function Outcome({ run }: { readonly run: Run }): VNode {
   const log = failedNodeLines(verdict);
   const isViolation = verdict.outcome === 'violation' && first !== undefined;
   const isExpected = verdict.outcome === 'violation' && verdict.expected === true;
+  const word = isExpected ? 'violation, expected by the suite' : verdict.outcome;
+  const story = isViolation ? storyOf(run, first.finding) : undefined;
   return (
-    <section class={`outcome ${isExpected ? 'expected' : verdict.outcome}`} aria-label="Outcome">
-      <p class="word">{isExpected ? 'violation, expected by the suite' : verdict.outcome}</p>
-      <h1>{(isViolation ? storyOf(run, first.finding)?.headline : undefined) ?? readable(headline)}</h1>
+    <Banner tone={isExpected ? 'expected' : verdict.outcome} word={word} headline={story?.headline ?? readable(headline)}>
       {isViolation ? <Answers run={run} finding={first.finding} /> : <p class="lede">{readable(lede, { lines: true })}</p>}
       {log.length === 0 ? null : <pre class="log">{log.map((line) => readable(line, { lines: true })).join('\n')}</pre>}
       {isExpected ? <p class="note">The suite expects this violation, so the run counts as a pass.</p> : null}
       <Note verdict={verdict} />
-      <ul class="chips" aria-label="Coverage">
-        {coverage(run).map((chip) => (
-          <li key={chip}>{chip}</li>
-        ))}
-      </ul>
+      <Chips label="Coverage" items={coverage(run)} />
       <Command text={readable(verdict.reproduce)} />
-    </section>
+    </Banner>
   );
 }
 
@@ -139,33 +136,30 @@ const COUNTS_SHOWN_MAX = 20;
 export function Checkers({ run }: { readonly run: Run }): VNode {
   const results = Object.entries(run.data.verdict.results).filter(([name, result]) => !onlyMeasures(name, result));
   return (
-    <section aria-labelledby="checkers">
-      <h2 id="checkers">Verdict by checker</h2>
-      <div class="panel">
-        {results.length === 0 ? <p class="none">No checker has a result.</p> : null}
-        <table>
-          <tbody>
-            {results.map(([name, result]) => (
-              <tr key={name}>
-                <th scope="row" class="checker">
-                  <span class={`sign ${result.verdict}`} aria-hidden="true">
-                    {signs[result.verdict]}
-                  </span>
-                  {readable(titleOfChecker(name))}
-                </th>
-                <td>
-                  <span class={`verdict ${result.verdict}`}>{result.verdict}</span>
-                  {result.findings.length === 0 ? null : <span class="dim"> {findingsOf(run, name, result.findings.length)}</span>}
-                  <Reason text={reasonOf(run.data.verdict, name)} />
-                  <Counts {...result} />
-                  <RulesNotEvaluated result={result} />
-                </td>
-              </tr>
-            ))}
-          </tbody>
-        </table>
-      </div>
-    </section>
+    <Panel id="checkers" title="Verdict by checker">
+      {results.length === 0 ? <p class="none">No checker has a result.</p> : null}
+      <table>
+        <tbody>
+          {results.map(([name, result]) => (
+            <tr key={name}>
+              <th scope="row" class="checker">
+                <span class={`sign ${result.verdict}`} aria-hidden="true">
+                  {signs[result.verdict]}
+                </span>
+                {readable(titleOfChecker(name))}
+              </th>
+              <td>
+                <span class={`verdict ${result.verdict}`}>{result.verdict}</span>
+                {result.findings.length === 0 ? null : <span class="dim"> {findingsOf(run, name, result.findings.length)}</span>}
+                <Reason text={reasonOf(run.data.verdict, name)} />
+                <Counts {...result} />
+                <RulesNotEvaluated result={result} />
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </Panel>
   );
 }
 
@@ -227,12 +221,9 @@ export function Performance({ run }: { readonly run: Run }): VNode | null {
   return (
     <>
       {figures.map(([name, { data }]) => (
-        <section key={name} aria-labelledby={`figures-${name}`}>
-          <h2 id={`figures-${name}`}>{name === 'performance' ? 'Performance and availability' : name}</h2>
-          <div class="panel wide">
-            <Tree value={remainingFigures(name, data ?? null)} />
-          </div>
-        </section>
+        <Panel key={name} id={`figures-${name}`} title={name === 'performance' ? 'Performance and availability' : name} isWide>
+          <Tree value={remainingFigures(name, data ?? null)} />
+        </Panel>
       ))}
     </>
   );
@@ -262,19 +253,16 @@ export function WhatWasRun({ run }: { readonly run: Run }): VNode {
     ...(verdict.dir === undefined ? [] : [['folder', verdict.dir] as const]),
   ];
   return (
-    <section aria-labelledby="what">
-      <h2 id="what">What was run</h2>
-      <div class="panel">
-        <dl>
-          {rows.map(([name, value]) => (
-            <div key={name}>
-              <dt>{name}</dt>
-              <dd>{readable(value)}</dd>
-            </div>
-          ))}
-        </dl>
-      </div>
-    </section>
+    <Panel id="what" title="What was run">
+      <dl>
+        {rows.map(([name, value]) => (
+          <div key={name}>
+            <dt>{name}</dt>
+            <dd>{readable(value)}</dd>
+          </div>
+        ))}
+      </dl>
+    </Panel>
   );
 }
 
@@ -283,23 +271,20 @@ export function LogTails({ run }: { readonly run: Run }): VNode | null {
   const tails = Object.entries(run.data.logTails).filter(([, lines]) => lines.length > 0);
   if (tails.length === 0) return null;
   return (
-    <section aria-labelledby="logs">
-      <h2 id="logs">Last lines of the logs</h2>
-      <div class="panel">
-        {tails.map(([node, lines]) => (
-          <details key={node}>
-            <summary>
-              {readable(node)}{' '}
-              <span class="dim">
-                {run.data.cutLogs.includes(node)
-                  ? `the last ${plural(lines.length, 'line')}: logs/${readable(node)}.log has more`
-                  : plural(lines.length, 'line')}
-              </span>
-            </summary>
-            <pre class="log">{lines.map((line) => readable(line, { lines: true })).join('\n')}</pre>
-          </details>
-        ))}
-      </div>
-    </section>
+    <Panel id="logs" title="Last lines of the logs">
+      {tails.map(([node, lines]) => (
+        <details key={node}>
+          <summary>
+            {readable(node)}{' '}
+            <span class="dim">
+              {run.data.cutLogs.includes(node)
+                ? `the last ${plural(lines.length, 'line')}: logs/${readable(node)}.log has more`
+                : plural(lines.length, 'line')}
+            </span>
+          </summary>
+          <pre class="log">{lines.map((line) => readable(line, { lines: true })).join('\n')}</pre>
+        </details>
+      ))}
+    </Panel>
   );
 }

@@ -1,0 +1,4 @@
+/** The parts of the report's pages that `faultline serve` uses too. They have their own entry, so that other commands do not load Preact. */
+export { nameOf, State } from './campaign/state-sign.tsx';
+export { Banner, Chips, Panel } from './parts/frame.tsx';
+export { Command } from './parts/tree.tsx';
