@@ -1,6 +1,6 @@
 /**
- * Output for people, in a terminal or in the log of a CI job: details that a CI system folds, and text from nodes
- * that must not act as CI commands.
+ * Output for people, in a terminal or in the log of a CI job: details that a CI system folds, and text from nodes that must not act as
+ * CI commands.
  */
 import { relative } from 'node:path';
 

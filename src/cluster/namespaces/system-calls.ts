@@ -1,7 +1,6 @@
 /**
  * Makes system calls that Node cannot, and then becomes a program. No tool of util-linux installs a seccomp filter, and a process for each
- * mount would double the time of a start. Perl can do both (`system-calls.pl`), and Debian and Ubuntu
- * always have it.
+ * mount would double the time of a start. Perl can do both (`system-calls.pl`), and Debian and Ubuntu always have it.
  */
 import { readFileSync } from 'node:fs';
 import { badInput, type ProgramCommand } from '../../core/index.ts';
