@@ -30,12 +30,13 @@ export interface ProcessEntry {
   readonly isZombie: boolean;
 }
 
-/** All processes of the machine. Empty if there is no /proc. */
+/** All processes of the machine, without the kernel's threads, which are often the majority. Empty if there is no /proc. */
 export function readProcesses(): ProcessEntry[] {
   return listNumbers('/proc').flatMap((pid) => {
     const fields = fieldsAfterName(`/proc/${pid}/stat`);
     if (fields === undefined) return [];
     const field = (number: number): string => fields[number - firstFieldAfterName] ?? '';
+    if ((Number(field(flagsField)) & PF_KTHREAD) !== 0) return [];
     const [parent = 0, group = 0, session = 0] = [parentField, groupField, sessionField].map(field).map(Number);
     return [{ pid, parent, group, session, startTime: field(startTimeField), isZombie: isGone(field(firstFieldAfterName)) }];
   });
@@ -124,9 +125,11 @@ export function mountsBelow(folder: string): string[] {
 const parentField = 4;
 const groupField = 5;
 const sessionField = 6;
+const flagsField = 9;
 const userTimeField = 14;
 const startTimeField = 22;
 const firstFieldAfterName = 3;
+const PF_KTHREAD = 0x20_0000;
 
 /** The second field is the program's name in parentheses, and may itself contain blanks and parentheses. The rest follows the last `)`. */
 function fieldsAfterName(file: string): string[] | undefined {
