@@ -41,14 +41,20 @@ const projects = [
 
 /**
  * Long files begin first, so that none goes on alone at the end. Vitest knows their durations only from an earlier run, and otherwise goes
- * by their size. A file that needs a third-party program takes long however small it is.
+ * by their size, which says little about a file that starts programs. A project stays together, because a worker serves only one.
  */
-class ProgramsFirst extends BaseSequencer {
+class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const sorted = await super.sort(files);
-    const first = new Set(sorted.filter(({ moduleId }) => /\/test-(programs|browser)\.ts'/.test(readFileSync(moduleId, 'utf8'))));
-    return [...first, ...sorted.filter((file) => !first.has(file))];
+    const ranked = (await super.sort(files)).map((file) => ({ file, rank: rankOf(file.moduleId) }));
+    ranked.sort((a, b) => a.file.project.name.localeCompare(b.file.project.name) || a.rank - b.rank);
+    return ranked.map(({ file }) => file);
   }
+}
+
+/** First the files that need third-party programs, then those that run whole commands, then the rest. */
+function rankOf(path: string): number {
+  if (/\/test-(programs|browser)\.ts'/.test(readFileSync(path, 'utf8'))) return 0;
+  return /\/(src\/e2e|nodes\/adapters|bench)\//.test(path) ? 1 : 2;
 }
 
 export default defineConfig({
@@ -60,7 +66,7 @@ export default defineConfig({
     expect: { poll: { timeout: 120_000 } },
     // The additional worker uses the core on which another waits for a process, a socket or the disk.
     maxWorkers: cores + 1,
-    sequence: { sequencer: ProgramsFirst },
+    sequence: { sequencer: LongestFirst },
     // Transformed modules are kept on disk. Transforming all of them takes 20 s of CPU.
     experimental: { fsModuleCache: true },
     // A worker keeps the modules that it has loaded: loading them anew for each file costs a minute. So no test may leave anything changed in one.
