@@ -34,7 +34,8 @@ describe.each(['local', 'simulated'])('in the world %s', (world) => {
       { kind: 'kill', target: 'n1', at: '500ms', for: '300ms' },
       { kind: 'pause', target: 'n2', at: '500ms', for: '300ms' },
     ];
-    const { checkers, faults } = await run(world, { args: ['service'], timeLimit: '3s', nemesis: { schedule } });
+    const { outcome, explanation, checkers, faults } = await run(world, { args: ['service'], timeLimit: '3s', nemesis: { schedule } });
+    expect(outcome, explanation).toBe('pass');
     expect([checkers['linearizability'], checkers['crashes']]).toEqual([{ verdict: 'valid' }, { verdict: 'valid' }]);
     expect(faults.map(({ state }) => state)).toEqual(['in-force', 'in-force']);
     expect(processesOf(folder.path)).toEqual([]);
@@ -57,7 +58,8 @@ describe.each(['local', 'simulated'])('in the world %s', (world) => {
     const page = readFileSync(join(repository, 'docs/stdio.md'), 'utf8');
     for (const [text, name = ''] of page.matchAll(/(?<=```js\n)\/\/ (\S+\.mjs)\n[\s\S]*?(?=```)/g))
       writeFileSync(join(folder.path, name), text);
-    const { checkers } = await run(world, { system: './system.mjs', config: {}, nodes: 1, workload: 'register' });
+    const { outcome, explanation, checkers } = await run(world, { system: './system.mjs', config: {}, nodes: 1, workload: 'register' });
+    expect(outcome, explanation).toBe('pass');
     expect(checkers['linearizability']).toEqual({ verdict: 'valid' });
   });
 });

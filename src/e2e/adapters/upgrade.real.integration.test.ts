@@ -19,11 +19,15 @@ function binary(name: string, script: string): string {
 describe.skipIf(!hasProgram('etcd'))('--upgrade-to', () => {
   it('leaves every node on the other binary, whether they move one by one, all at once, or in two parts', async () => {
     const newer = binary('newer', 'echo "this is the newer one"; exec etcd "$@"');
-    const { runs } = JSON.parse((await runBuilt(folder.path, 'run', ...load, '--upgrade-to', newer, '--seeds', '1..3')).stdout);
+    // Nothing can succeed while all nodes move at once.
+    writeFileSync(join(folder.path, 'moves.yaml'), 'name: moves\nsystem: etcd\nworkload: kv\nlimits: { minOkDuringFaults: 0 }\n');
+    const { stdout } = await runBuilt(folder.path, 'run', 'moves.yaml', ...load, '--upgrade-to', newer, '--seeds', '1..3');
+    const { runs } = JSON.parse(stdout);
     const read = (dir: string, name: string) => readFileSync(resolve(folder.path, dir, name), 'utf8');
     const steps = runs.map(({ dir }: { dir: string }) => JSON.parse(read(dir, 'plan.json')).faults);
     expect(steps).toMatchObject([[{ target: ['n1', 'n2', 'n3'] }], [{ allAtOnce: true }], [{ id: 'upgrade' }, { id: 'upgrade-rest' }]]);
-    for (const { dir, checkers, reproduce, note } of runs) {
+    for (const { dir, outcome, explanation, checkers, reproduce, note } of runs) {
+      expect(outcome, explanation).toBe('pass');
       expect(note).toMatch(/moved to .+newer \(this is the newer one\): n\d at \d/);
       expect(checkers).toMatchObject({ linearizability: { verdict: 'valid' }, crashes: { verdict: 'valid' } });
       expect(reproduce).toContain('--upgrade-to ./newer');

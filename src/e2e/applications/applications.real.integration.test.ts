@@ -28,6 +28,13 @@ async function run(...args: string[]) {
   return { ...last, verdict: JSON.parse(readFileSync(resolve(folder, last.dir, 'verdict.json'), 'utf8')) };
 }
 
+/** A run that must pass, with all its invariants checked. */
+async function runToPass(...args: string[]) {
+  const result = await run(...args);
+  expect(result, result.explanation).toMatchObject({ outcome: 'pass', checkers: { invariants: { verdict: 'valid' } } });
+  return result;
+}
+
 beforeAll(async () => {
   cpSync(pathOf('docs/application'), folder, { recursive: true });
   symlinkSync(pathOf('node_modules'), join(folder, 'node_modules'));
@@ -42,8 +49,7 @@ const wrongShop = () => write('wrong.yaml', read('shop.yaml').replace("DEDUPLICA
 
 describe.each(['local', 'namespaces', 'simulated'])('the example of init --app in the world %s', (world) => {
   it('keeps its invariant', async () => {
-    const { outcome, explanation, checkers } = await run('--system', './faultline/shop.yaml', '--world', world, ...short);
-    expect(outcome, explanation).toBe('pass');
+    const { checkers } = await runToPass('--system', './faultline/shop.yaml', '--world', world, ...short);
     expect(checkers).toMatchObject({ invariants: { verdict: 'valid' }, crashes: { verdict: 'valid' }, vacuity: { verdict: 'valid' } });
   });
 
@@ -101,8 +107,7 @@ describe('services', () => {
           `  seed: { command: node job.mjs ${code}, job: true, needs: [ledger], env: { LEDGER: '{ledger.url}' } }\n  worker: { command: node idle.mjs }\nactions:`,
         );
     const how = ['--world', world, '--nemesis', 'none', '--time-limit', '1s'];
-    const { dir, checkers } = await run('--system', write('job.yaml', withJob(0)), ...how);
-    expect(checkers.invariants.verdict).toBe('valid');
+    const { dir } = await runToPass('--system', write('job.yaml', withJob(0)), ...how);
     expect(read(`${dir}/history.jsonl`)).toContain('"rows":["seed","1');
     expect(await run('--system', write('job.yaml', withJob(3)), ...how)).toMatchObject({
       outcome: 'broken',
@@ -150,7 +155,7 @@ describe('services', () => {
       .replace("service: api, request: 'POST /payments/{id}'", "service: ledger, command: 'node client.mjs {url} {id}'")
       .replace('request: GET /entries', "command: 'node client.mjs {url}'");
     const suite = `name: commands\nsystem: ${write('commands.yaml', system)}\nconcurrency: 1\ntimeLimit: 2s\nattemptTimeout: 20s\noperationTimeout: 20s`;
-    expect((await run(write('commands-suite.yaml', suite))).checkers.invariants.verdict).toBe('valid');
+    await runToPass(write('commands-suite.yaml', suite));
   });
 
   it('doctor tries each action and query', async () => {
@@ -171,12 +176,7 @@ describe('shipped databases as services', () => {
     'a double booking happens at repeatable read, and not at serializable',
     async () => {
       expect((await run('--system', './booking.yaml', ...load)).headline).toBe('Broken invariant: "no double booking" does not hold');
-      const { checkers } = await run(
-        '--system',
-        write('serial.yaml', read('booking.yaml').replace('repeatable read', 'serializable')),
-        ...load,
-      );
-      expect(checkers.invariants.verdict).toBe('valid');
+      await runToPass('--system', write('serial.yaml', read('booking.yaml').replace('repeatable read', 'serializable')), ...load);
     },
   );
 
@@ -186,7 +186,7 @@ describe('shipped databases as services', () => {
 services: { db: { use: mariadb, schema: notes.sql } }
 actions: { note: { service: db, with: { text: ["'); drop table notes; --"] }, sql: 'insert into notes values ({id}, {text})' } }
 invariants: { kept: { once: note, query: { service: db, sql: "select id from notes where text like '%drop table%'" } } }`;
-    expect((await run('--system', write('notes.yaml', system), ...load)).checkers.invariants.verdict).toBe('valid');
+    await runToPass('--system', write('notes.yaml', system), ...load);
   });
 
   it.skipIf(!hasProgram('redis-server'))('a Redis client that repeats unanswered commands is caught', async () => {
@@ -215,7 +215,7 @@ invariants: { kept: { once: note, query: { service: db, redis: LRANGE notes 0 -1
 
   describe.skipIf(!hasProgram('patroni'))('Patroni', () => {
     it('loses no insert in a failover in synchronous mode', async () => {
-      expect((await run('failover.yaml', '--seed', '1')).checkers.invariants.verdict).toBe('valid');
+      await runToPass('failover.yaml', '--seed', '1');
     });
 
     it('loses inserts in asynchronous mode', async () => {

@@ -203,6 +203,7 @@ networks: { inner: { ipam: { config: [{ subnet: 172.30.1.0/24 }] } } }
     it('has its names, address, volumes, secrets and restart policy', async () => {
       const [run] = await project.run(...composed(compose), '--nemesis', 'none', '--time-limit', '2s');
       expect(run?.log('caller-1')).toContain(`own-name\n${'served {port} *** well\n'.repeat(3)}`);
+      expect(run?.outcome, run?.explanation).toBe('pass');
       expect(run?.checkers).toMatchObject({ invariants: { verdict: 'valid' }, crashes: { verdict: 'valid' } });
       expect(run?.note).toContain('caller-1 ended by itself once (exit code 3), and `restart` started it again');
     });

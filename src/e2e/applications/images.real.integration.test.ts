@@ -48,6 +48,7 @@ describe.skipIf(!['skopeo', 'docker-registry', 'etcd', 'psql'].every((name) => h
       // The process in the private network then has to ask for the image.
       const runs = await project.run(suite, '--seeds', '1..5', '--world', 'namespaces');
       const held = {
+        outcome: 'pass',
         checkers: { linearizability: { verdict: 'valid' }, crashes: { verdict: 'valid' } },
         faults: Array(3).fill({ state: 'in-force' }),
         images: [{ reference: image, nodes: ['db-1', 'db-2', 'db-3'] }],
@@ -138,6 +139,7 @@ volumes: { data: {} }
 
     it('passes, also under power cuts', async () => {
       const [run] = await project.run(...shop, '--nemesis', 'reset,power-cut');
+      expect(run?.outcome, run?.explanation).toBe('pass');
       expect(run?.checkers).toMatchObject({
         invariants: { verdict: 'valid' },
         crashes: { verdict: 'valid' },

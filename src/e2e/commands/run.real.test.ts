@@ -1,8 +1,8 @@
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { CampaignSummary } from '../../core/index.ts';
-import { latestRun, makeFolder, processesOf, runCli } from '../support/test-cli.ts';
+import { latestRun, makeFolder, processesOf, runBuilt, runCli } from '../support/test-cli.ts';
 import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const folder = makeFolder();
@@ -70,15 +70,16 @@ describe('a run of a correct system', () => {
   });
 
   it('can be repeated from its plan while another run uses the results folder; `list` and `clean` find all runs', async () => {
+    const cwd = mkdtempSync(join(folder.path, 'again-'));
     const [same, other] = await Promise.all([
-      runCli(folder.path, 'run', join(summary.runs[0]?.dir ?? '', 'plan.json'), '--reporter', 'json'),
-      runCli(folder.path, 'run', '--nodes', '1', '--time-limit', '3', '--nemesis', 'none', '--reporter', 'json'),
+      runCli(cwd, 'run', join(summary.runs[0]?.dir ?? '', 'plan.json'), '--reporter', 'json'),
+      runBuilt(cwd, 'run', '--nodes', '1', '--time-limit', '3', '--nemesis', 'none', '--reporter', 'json'),
     ]);
     expect([same.code, other.code]).toEqual([0, 0]);
     expect(JSON.parse(same.stdout)).toMatchObject({ outcome: 'pass', runs: [{ seed: 7 }] });
-    const listed = await runCli(folder.path, 'list', 'runs');
-    expect(listed.stdout.match(/ pass$/gm)).toHaveLength(3);
-    expect(await runCli(folder.path, 'clean', '--keep', '0')).toMatchObject({ code: 0, stdout: 'removed 3 runs\n' });
+    const listed = await runCli(cwd, 'list', 'runs');
+    expect(listed.stdout.match(/ pass$/gm)).toHaveLength(2);
+    expect(await runCli(cwd, 'clean', '--keep', '0')).toMatchObject({ code: 0, stdout: 'removed 2 runs\n' });
     expect(processesOf(folder.path)).toEqual([]);
   });
 });

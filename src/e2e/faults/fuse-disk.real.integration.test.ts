@@ -99,7 +99,8 @@ describe.skipIf(missing !== undefined)('a run on FUSE disks', () => {
     const kinds = ['failed-fsync', 'power-cut', 'full-disk', 'power-cut'];
     const schedule = kinds.map((kind, i) => ({ kind, target: 'n1', at: `${0.5 + 1.5 * i}s`, for: '500ms' }));
     const { cwd, args } = prepare({ timeLimit: '7s', convergence: '2m', finalReads: '2m', nemesis: { schedule } }, 'posix.mjs');
-    const { stdout, stderr } = await runBuilt(cwd, ...args);
+    const { code, stdout, stderr } = await runBuilt(cwd, ...args);
+    expect(code, stdout + stderr).toBe(0);
     const { results } = JSON.parse(read(cwd, 'verdict.json'));
     expect([results.linearizability.verdict, results.crashes.verdict], stdout + stderr).toEqual(['valid', 'valid']);
   });

@@ -204,9 +204,12 @@ function expectedCode(command: string): number {
 function faster(command: string): string {
   // The first violation suffices, and real processes need not go on for ten seconds.
   if (command.includes(' run --bug ') || command.endsWith(' run faultline/suite.yaml')) return ' --stop-on-violation';
-  if (command.includes(' run --nodes ')) return ' --rate 50';
+  // With a fixed seed, the run has the same faults each time.
+  if (command.includes(' run --nodes ')) return ' --rate 50 --seed 1';
   // The tests of `ci-recipes` run the suite of `init` in full.
   if (command.includes(' run faultline.yaml ')) return ' --time-limit 4s';
+  // The load under which each fault is tried grows with the number of nodes.
+  if (command.includes(' doctor ')) return ' --nodes 2';
   // Twenty seeds are not worth a second worker.
   if (command.includes(' sim --bug ') || command.includes(' bugs run ')) return ' --jobs 1';
   if (command.includes(' sim ')) return ' --jobs 1 --nodes 3 --rate 20';
