@@ -30,7 +30,9 @@ export async function prepareTestGround(): Promise<TestGround> {
   const compile = async (source: string, name: string): Promise<string> => {
     const outfile = join(folder, `${name}.mjs`);
     const stdin = { contents: source, resolveDir: fileURLToPath(new URL('.', import.meta.url)), loader: 'ts' as const };
-    await build({ stdin, bundle: true, platform: 'node', format: 'esm', target: 'node20', packages: 'external', outfile });
+    // `packageUrl` finds the package from the place of its own file.
+    const define = { 'import.meta.url': JSON.stringify(new URL('../../core/package-url.ts', import.meta.url)) };
+    await build({ stdin, bundle: true, platform: 'node', format: 'esm', target: 'node20', packages: 'external', define, outfile });
     return outfile;
   };
   const nodeProgram = join(folder, 'toy-node.mjs');
