@@ -5,8 +5,8 @@ import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { layoutOf, type NodeLaunch, serviceOf } from '../core/index.ts';
 import { builtInSystems } from '../registry/index.ts';
-import { readApplication } from '../suite/index.ts';
 import { resolveApplication } from './index.ts';
+import { readApplication } from './source.ts';
 import { fill, literally, parametersOf, wordsOf } from './templates.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'faultline-application-'));

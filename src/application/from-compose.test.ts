@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
 import { builtInSystems } from '../registry/index.ts';
-import { readApplication } from '../suite/index.ts';
 import { Check } from './check.ts';
 import { serviceNameOf, withCompose } from './from-compose.ts';
+import { readApplication } from './source.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'faultline-from-compose-'));
 afterAll(() => rmSync(folder, { recursive: true }));

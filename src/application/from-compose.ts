@@ -1,11 +1,13 @@
 /** Turns the services of a Compose file into those of a description. What the description says about a service replaces Compose's value. */
+
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type ComposeService, readCompose } from '../compose/index.ts';
 import { defined, type Mount, mapValues } from '../core/index.ts';
-import { type ApplicationSource, readInputFile, reservedNames } from '../suite/index.ts';
+import { readInputFile, reservedNames } from '../suite/index.ts';
 import type { ApplicationDefinition, CallDefinition, InvariantDefinition, ServiceDefinition } from '../system/index.ts';
 import { mountsOf, queriesOf } from './images.ts';
+import { type ApplicationSource } from './source.ts';
 import { literally } from './templates.ts';
 
 type Project = Readonly<Record<string, ComposeService>>;

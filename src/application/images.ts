@@ -1,10 +1,12 @@
 /** Completes the services that have an address of their own, with what their images say about ports and health. */
+
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type ContainerOptions, type DeclaredPorts, defined, FaultlineError, type Mount, type Ms } from '../core/index.ts';
 import { type Image, openImage, referenceFrom, userOf } from '../images/index.ts';
-import type { ApplicationSource, Path } from '../suite/index.ts';
+import type { Path } from '../suite/index.ts';
 import type { ApplicationDefinition, CallDefinition, ServiceDefinition } from '../system/index.ts';
+import { type ApplicationSource } from './source.ts';
 import { literally, namesIn } from './templates.ts';
 
 /** A first start may initialize a database. */

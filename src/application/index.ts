@@ -1,7 +1,8 @@
 /** A system with services, from a YAML file or a module: checks its description, and turns it into the services of a `ResolvedSystem`. */
+
 import { dirname, resolve } from 'node:path';
 import { defined, type NodeLaunch, type ResolvedSystem, type ServicePlan, type System, type Systems } from '../core/index.ts';
-import type { ApplicationSource, Path } from '../suite/index.ts';
+import type { Path } from '../suite/index.ts';
 import {
   type ApplicationDefinition,
   checkDefinition,
@@ -16,9 +17,11 @@ import { withCompose } from './from-compose.ts';
 import { withImages } from './images.ts';
 import { Scope } from './scope.ts';
 import { driverOf, fieldsOf, hasPort, type Place, urlOf, valuesOf } from './services.ts';
+import { type ApplicationSource } from './source.ts';
 import { actionsWorkload, invariantsOf } from './workload.ts';
 
 export { serviceNameOf } from './from-compose.ts';
+export { applicationJsonSchema, exportedApplication, readApplication } from './source.ts';
 
 export interface Application {
   readonly system: ResolvedSystem;

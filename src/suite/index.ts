@@ -4,15 +4,16 @@
  * line and column, the expected and the actual value, and the name that was probably meant.
  */
 
-export { type ApplicationSource, applicationJsonSchema, exportedApplication, readApplication } from './application-schema.ts';
 export { reservedNames } from './check-steps.ts';
 export { isPlanFile, nestingProblem, readInputFile, readInputText } from './input-file.ts';
+export { problemsOf } from './issues.ts';
 export { loadSuite, modulesOfSuite, parseSuite, suiteFaultError, systemsOfSuite } from './load-suite.ts';
 export { parsePlan, planFaultError } from './parse-plan.ts';
 export {
   errorOf,
   type FaultProblem,
   type Path,
+  type PlacedProblem,
   type Problem,
   placeProblems,
   readDocument,
@@ -25,6 +26,8 @@ export { suiteJsonSchema } from './suite-schema.ts';
 export { isLikePath, isModulePath, moduleFrom } from './system-module.ts';
 export {
   countSeeds,
+  durationPattern,
+  expectedDuration,
   maxRepeat,
   maxSeedCount,
   misspeltSettings,

@@ -1,7 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { applicationJsonSchema } from '../application/index.ts';
 import { knownNames } from '../cli/options/subject.ts';
-import { applicationJsonSchema, suiteJsonSchema } from './index.ts';
+import { suiteJsonSchema } from './index.ts';
 
 /**
  * Out of date? `FAULTLINE_WRITE_SCHEMA=1 npx vitest run src/suite/suite-schema.test.ts && npx biome format --write workloads/suites`

@@ -38,7 +38,7 @@ import {
   modelNames,
 } from '../../registry/index.ts';
 import type { RunReader } from '../../store/index.ts';
-import { type ApplicationSource, exportedApplication, readApplication, reservedNames } from '../../suite/index.ts';
+import { reservedNames } from '../../suite/index.ts';
 import { checkDefinition, completeSystem, type SystemDefinition } from '../../system/index.ts';
 import { resolveSystem } from '../../system/resolve.ts';
 import { packedFile } from '../build-id.ts';
@@ -156,7 +156,7 @@ async function loadSystem(from: string): Promise<ResolvedSystem> {
     const where = file === from ? '' : ` (${file}: plans and --system look from the working folder, suites from their own)`;
     throw badInput('system-module-missing', `expected a module that describes a system, but there is no ${from}${where}`);
   }
-  const system = isYamlPath(file) ? await loadApplication(readApplication(from), from) : await loadModule(from, file);
+  const system = isYamlPath(file) ? await loadApplication(from) : await loadModule(from, file);
   const unknownModels = (system.catalog.workloads ?? []).flatMap(({ name, model }) =>
     typeof model !== 'string' || modelNames.includes(model)
       ? []
@@ -197,7 +197,7 @@ async function loadModule(from: string, file: string): Promise<ResolvedSystem> {
     );
   }
   const { services, compose } = Object(exported['default']);
-  if ((services ?? compose) !== undefined) return loadApplication(exportedApplication(exported['default'], from), from);
+  if ((services ?? compose) !== undefined) return loadApplication(from, exported['default']);
   const problems = checkDefinition(exported['default']);
   if (problems.length > 0) throw badInput('system-module-invalid', `${from}: its default export is no system:\n  ${problems.join('\n  ')}`);
   return resolveSystem(completeSystem(exported['default'] as SystemDefinition, pathToFileURL(file).href), from);
@@ -206,8 +206,10 @@ async function loadModule(from: string, file: string): Promise<ResolvedSystem> {
 /** How a simulation gets the services of each application, by its list of services. */
 const applications = new WeakMap<object, Application['define']>();
 
-async function loadApplication(source: ApplicationSource, from: string): Promise<ResolvedSystem> {
-  const { resolveApplication } = await import('../../application/index.ts');
+/** `exported`: the default export of a module. Without it, `from` is a YAML file. */
+async function loadApplication(from: string, exported?: unknown): Promise<ResolvedSystem> {
+  const { exportedApplication, readApplication, resolveApplication } = await import('../../application/index.ts');
+  const source = exported === undefined ? readApplication(from) : exportedApplication(exported, from);
   const { system, define } = await resolveApplication(source, from, builtInSystems);
   applications.set(system.services, define);
   return system;

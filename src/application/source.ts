@@ -1,10 +1,20 @@
 /** The form of a system with services. What its names refer to is checked in `src/application`. */
 import * as z from 'zod';
 import { badInput, messageOf, stopSignals } from '../core/index.ts';
-import { nestingProblem, readInputFile } from './input-file.ts';
-import { problemsOf } from './issues.ts';
-import { errorOf, type Path, type PlacedProblem, type Problem, placeProblems, readDocument, SUITE_DEPTH_MAX } from './problems.ts';
-import { durationPattern, expectedDuration } from './values.ts';
+import {
+  durationPattern,
+  errorOf,
+  expectedDuration,
+  nestingProblem,
+  type Path,
+  type PlacedProblem,
+  type Problem,
+  placeProblems,
+  problemsOf,
+  readDocument,
+  readInputFile,
+  SUITE_DEPTH_MAX,
+} from '../suite/index.ts';
 
 const FILE_MIB_MAX = 1;
 const REPLICAS_MAX = 9;
