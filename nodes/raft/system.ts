@@ -2,6 +2,7 @@ import { fileURLToPath } from 'node:url';
 import {
   badInput,
   type DrawSetting,
+  defaultTiming,
   isJsonObject,
   type Json,
   type JsonObject,
@@ -13,7 +14,6 @@ import {
   roundMs,
   type System,
   type TraceEvent,
-  timingOf,
 } from '../../src/core/index.ts';
 import { clocksOf, createHost, describeStamped, nodeAccess, nodeArguments } from '../../src/runtime/index.ts';
 import { createKeyValueClient, keyValueWorkloads } from '../../src/state-machine/index.ts';
@@ -94,7 +94,7 @@ export const raft: System = {
   config: { ...described.config, heartbeatMs: 100, electionTimeoutMs: [500, 1000] },
   // The harness waits by its own default where a plan names no election timeout, so stored plans repeat their runs.
   timing(settings) {
-    const timing = timingOf({ promises: described }, settings);
+    const timing = described.timing?.(settings) ?? defaultTiming;
     return settings['electionTimeoutMs'] === undefined ? { ...timing, failoverMs: [500, 1000] } : timing;
   },
 };

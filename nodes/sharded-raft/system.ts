@@ -1,5 +1,5 @@
 import { fileURLToPath } from 'node:url';
-import { badInput, type JsonObject, majorityOf, packageUrl, type System, timingOf } from '../../src/core/index.ts';
+import { badInput, defaultTiming, type JsonObject, majorityOf, packageUrl, type System } from '../../src/core/index.ts';
 import { clocksOf, createHost, describeStamped, type Env, nodeAccess, nodeArguments } from '../../src/runtime/index.ts';
 import { defineSystem } from '../../src/system/index.ts';
 import { raft, readConfig } from '../raft/system.ts';
@@ -66,7 +66,7 @@ export const shardedRaft: System = defineSystem({
   timing(settings) {
     // Invalid settings must not wait until a run has begun.
     settingsOf(settings);
-    return timingOf({ promises: raft }, settings);
+    return raft.timing?.(settings) ?? defaultTiming;
   },
   drawSettings(draw, kept) {
     const groupCount = Math.max(Number(kept['groupCount'] ?? draw('groups', [3, 3, 4])), Number(kept['firstGroupCount'] ?? 1));

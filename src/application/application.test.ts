@@ -3,8 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
-import { layoutOf, type NodeLaunch, serviceOf } from '../core/index.ts';
+import { fixedNodesOf, type NodeLaunch, type ProbeFunction, serviceOf } from '../core/index.ts';
 import { builtInSystems } from '../registry/index.ts';
+import { divergedServices } from '../run/phases/statuses.ts';
+import { plannedServices } from '../run/plan/services.ts';
 import { resolveApplication } from './index.ts';
 import { readApplication } from './source.ts';
 import { fill, literally, parametersOf, wordsOf } from './templates.ts';
@@ -35,9 +37,9 @@ async function load(text: string | Buffer) {
 
 describe('a system with services', () => {
   it('has each service after those that it needs, and no node for a job', async () => {
-    const { nodes, services = [] } = layoutOf(await load(shop)) ?? {};
-    expect(nodes).toEqual(['db-1', 'db-2', 'db-3', 'api-1', 'api-2']);
-    expect(services.map(({ name, runs, takesClients, hasLeader }) => [name, runs, takesClients, hasLeader])).toEqual([
+    const system = await load(shop);
+    expect(fixedNodesOf(system)).toEqual(['db-1', 'db-2', 'db-3', 'api-1', 'api-2']);
+    expect(system.services.map(({ name, layout: { runs, takesClients, hasLeader } }) => [name, runs, takesClients, hasLeader])).toEqual([
       ['db', 'server', false, true],
       ['migrate', 'job', false, false],
       ['api', 'server', true, false],
@@ -65,15 +67,24 @@ describe('a system with services', () => {
   });
 
   it('judges convergence for each service', async () => {
-    const { converged, describeApart } = (await load(shop)).probes;
+    const system = await load(shop);
     const bodies = (data: string) => new Map(Object.entries({ 'db-1': { data: 'a' }, 'db-2': { data }, 'api-1': 1, 'api-2': 2 }));
-    expect([converged(bodies('a')), converged(bodies('b'))]).toEqual([true, false]);
-    expect(describeApart?.(bodies('b'))).toMatch(/^in db, /);
+    const diverged = (data: string) => divergedServices(system, bodies(data)).map(([{ name }]) => name);
+    expect([diverged('a'), diverged('b')]).toEqual([[], ['db']]);
+  });
+
+  it('lets the faults of a shipped system find its program, whatever the service is called', async () => {
+    const { faults = {} } = (await load(shop.replace('  db: {', '  cache: { use: redis, replicas: 3 }\n  db: {'))).catalog;
+    const killed: string[] = [];
+    const programs = { cache: { kill: () => killed.push('main') }, sentinel: { kill: () => killed.push('sentinel') } };
+    const begins = ['cache-kill-redis', 'cache-kill-sentinel'].map((kind) => faults[kind]?.begin as ProbeFunction);
+    for (const begin of begins) await begin({ programs } as never);
+    expect(killed).toEqual(['main', 'sentinel']);
   });
 
   it('is the same as Windows saves it', async () => {
     const saved = Buffer.from(`\uFEFF${shop.replaceAll('\n', '\r\n')}`, 'utf16le');
-    expect(layoutOf(await load(saved))).toEqual(layoutOf(await load(shop)));
+    expect(plannedServices(await load(saved))).toEqual(plannedServices(await load(shop)));
   });
 
   it.each([

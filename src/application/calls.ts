@@ -11,10 +11,10 @@ import {
   type NodeId,
   type ProbeCommand,
 } from '../core/index.ts';
-import { createClientConnection } from '../network/index.ts';
+import { type Credentials, createClientConnection } from '../network/index.ts';
 import type { CallDefinition, CallValues, Computed } from '../system/index.ts';
-import { partsOf, programOf } from './services.ts';
-import { fill, fillJson, parametersOf, wordsOf } from './templates.ts';
+import { partsOf } from './addresses.ts';
+import { fill, fillJson, parametersOf, programOf, wordsOf } from './templates.ts';
 
 export const callKinds: readonly Exclude<keyof CallDefinition, 'service' | 'body' | 'headers' | 'isolation'>[] = [
   'request',
@@ -25,7 +25,7 @@ export const callKinds: readonly Exclude<keyof CallDefinition, 'service' | 'body
   'call',
 ];
 /** The placeholders that tell a program where to dial. */
-export const placeNames: readonly string[] = ['url', 'address', 'host', 'port', 'node'];
+export const dialPlaceholders: readonly string[] = ['url', 'address', 'host', 'port', 'node'];
 
 /** Without a pause between its statements, a transaction on loopback rarely overlaps another one. */
 const STATEMENT_PAUSE_MS = 5;
@@ -43,10 +43,18 @@ export class CallFailure extends Error {
   }
 }
 
+/** The code that a thrown value has in this field, if it has one. */
+export function codeIn(error: unknown, field: string): string | number | undefined {
+  const code: unknown = typeof error === 'object' && error !== null ? Reflect.get(error, field) : undefined;
+  return typeof code === 'string' || typeof code === 'number' ? code : undefined;
+}
+
 export interface CallOptions {
   readonly context: ClientContext;
   readonly folder: string;
   readonly driver: Driver | undefined;
+  /** What the service's `access` gives its clients. */
+  readonly credentials: Credentials;
   urlAt(address: string): string;
 }
 
@@ -98,9 +106,7 @@ export class Caller {
       acceptsText: true,
     } as const;
     if (this.#connection?.open !== true)
-      this.#connection = this.#isDirect
-        ? createClientConnection({ address: await this.#address(), refused: () => false })
-        : this.#options.context.connect(this.#node);
+      this.#connection = this.#isDirect ? await this.#connectDirectly() : this.#options.context.connect(this.#node);
     return new Promise((resolve, reject) =>
       this.#connection?.send(request, (reply) => {
         if (!reply.ok) return reject(new CallFailure(reply.error));
@@ -109,6 +115,14 @@ export class Caller {
         else reject(new CallFailure(`http-${status}`, `${method} ${path} was answered with ${status}: ${JSON.stringify(answer)}`, status));
       }),
     );
+  }
+
+  async #connectDirectly(): Promise<Connection> {
+    const { credentials } = this.#options;
+    const { host, port } = await this.#address();
+    // A node's own address differs from run to run, so its certificate names its host.
+    const name = credentials.ca === undefined || host === '127.0.0.1' ? host : this.#node;
+    return createClientConnection({ address: { host: name, port }, refused: () => false }, credentials);
   }
 
   /** A query of one statement needs no transaction. Resolves to the rows of the last statement. */
@@ -137,8 +151,8 @@ export class Caller {
       session.close();
       this.#session = undefined;
       if (error instanceof CallFailure) throw error;
-      const { code, errno, sqlState } = Object(error);
-      throw new CallFailure(session.meaningOf(error) ?? 'internal', messageOf(error), sqlState ?? code ?? errno);
+      const code = codeIn(error, 'sqlState') ?? codeIn(error, 'code') ?? codeIn(error, 'errno');
+      throw new CallFailure(session.meaningOf(error) ?? 'internal', messageOf(error), code);
     }
   }
 

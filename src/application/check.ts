@@ -4,8 +4,9 @@ import { resolve } from 'node:path';
 import { didYouMean, orUndefined, type Systems } from '../core/index.ts';
 import { type Path, type Problem, reservedNames } from '../suite/index.ts';
 import type { ActionDefinition, ApplicationDefinition, CallDefinition, ServiceDefinition, Words } from '../system/index.ts';
-import { callKinds, placeNames } from './calls.ts';
-import { driverOf, hasPort, neededNames, nodeNames } from './services.ts';
+import { hasPort, neededPlaceholders, nodePlaceholders, probePlaceholders } from './addresses.ts';
+import { callKinds, dialPlaceholders } from './calls.ts';
+import { driverOf } from './database.ts';
 import { namesIn, shellSyntaxIn, wordsOf } from './templates.ts';
 
 const SERVICES_MAX = 20;
@@ -24,7 +25,6 @@ const onlyForCommands = [
   'healthCheck',
   'worker',
 ] as const;
-const probeNames = nodeNames.slice(0, 5);
 const onlyForImages = ['entrypoint', 'healthCheck', 'data', 'mounts'] as const;
 
 export class Check {
@@ -76,6 +76,7 @@ export class Check {
     for (const field of ['use', 'speaks'] as const)
       if (service[field] !== undefined) this.#oneOf(service[field], [...this.#shipped.keys()], at(field));
     if (this.problems.length > count) return;
+    this.#nodes(name, service, at);
     if (use !== undefined) this.#use(use, service, at);
     const hasDriver = driverOf(service, this.#shipped) !== undefined;
     this.#expect(speaks === undefined || hasDriver, at('speaks'), `a database with a driver, got "${speaks}"`);
@@ -99,32 +100,47 @@ export class Check {
         at('logPatterns', i),
         'a regular expression that matches no empty line',
       );
-    const dialled = needs.filter((need) => services[need]?.job !== true);
-    const known = [...nodeNames, ...dialled.flatMap((need) => neededNames.map((each) => `${need}.${each}`))];
+    this.#commandsOf(service, at);
+  }
+
+  /** Checks the command lines of a service, and the placeholders in all its texts. */
+  #commandsOf(service: ServiceDefinition, at: (...more: Path) => Path): void {
+    const dialled = (service.needs ?? []).filter((need) => this.#definition.services[need]?.job !== true);
+    const known = [...nodePlaceholders, ...dialled.flatMap((need) => neededPlaceholders.map((each) => `${need}.${each}`))];
     for (const field of ['command', 'setUp'] as const) this.#command(service[field], known, at(field));
     if (service.entrypoint?.length !== 0) this.#command(service.entrypoint, known, at('entrypoint'));
-    this.#command(service.healthCheck || undefined, probeNames, at('healthCheck'));
+    this.#command(service.healthCheck || undefined, probePlaceholders, at('healthCheck'));
     for (const [variable, value] of Object.entries(service.env ?? {})) this.#placeholders(value, known, at('env', variable));
-    for (const field of ['ready', 'status'] as const) {
-      const { command: onHost, exec } = Object(service[field]);
-      this.#command(onHost ?? exec, probeNames, at(field, exec === undefined ? 'command' : 'exec'));
-      this.#expect(exec === undefined || image !== undefined, at(field, 'exec'), '`exec` only for a service with an `image`', 'key');
-    }
+    for (const field of ['ready', 'status'] as const) this.#probe(service[field], service, at(field));
     this.#placeholders(service.url, ['address', 'host', 'port'], at('url'));
   }
 
-  #use(use: string, { config = {}, replicas = 1 }: ServiceDefinition, at: (...more: Path) => Path): void {
-    const { nodes, config: known = {} } = this.#shipped.get(use) ?? {};
-    this.#expect(nodes?.stdio === undefined, at('use'), `a system that has sockets, got "${use}"`);
-    this.#expect(replicas <= (nodes?.maxNodes ?? replicas), at('replicas'), `at most ${nodes?.maxNodes} for ${use}, got ${replicas}`);
-    for (const setting of Object.keys(config)) this.#oneOf(setting, Object.keys(known), at('config', setting), 'key');
+  #use(use: string, { config = {} }: ServiceDefinition, at: (...more: Path) => Path): void {
+    const known = Object.keys(this.#shipped.get(use)?.config ?? {});
+    for (const setting of Object.keys(config)) this.#oneOf(setting, known, at('config', setting), 'key');
+  }
+
+  /** What the service says about its nodes, or else the shipped system that it uses. */
+  #nodes(name: string, service: ServiceDefinition, at: (...more: Path) => Path): void {
+    const { use, replicas = 1 } = service;
+    const { stdio, maxNodes = replicas } = { ...this.#shipped.get(use ?? '')?.services[0].nodes, ...service };
+    this.#expect(stdio === undefined, at(use === undefined ? 'stdio' : 'use'), `a system that has sockets, got "${use ?? name}"`);
+    this.#expect(replicas <= maxNodes, at('replicas'), `at most ${maxNodes} for ${use ?? name}, got ${replicas}`);
+  }
+
+  #probe(probe: ServiceDefinition['ready'], { image }: ServiceDefinition, at: Path): void {
+    if (typeof probe !== 'object' || probe === null) return;
+    if ('command' in probe) this.#command(probe.command, probePlaceholders, [...at, 'command']);
+    if (!('exec' in probe)) return;
+    this.#command(probe.exec, probePlaceholders, [...at, 'exec']);
+    this.#expect(image !== undefined, [...at, 'exec'], '`exec` only for a service with an `image`', 'key');
   }
 
   #action(name: string, action: ActionDefinition): void {
     const at = (...more: Path): Path => ['actions', name, ...more];
     this.#expect(actionName.test(name), at(), `a name of letters, digits and dashes, got "${name}"`, 'key');
     for (const [value, range] of Object.entries(action.with ?? {})) {
-      const isFree = actionName.test(value) && !['id', 'key', ...placeNames].includes(value);
+      const isFree = actionName.test(value) && !['id', 'key', ...dialPlaceholders].includes(value);
       this.#expect(isFree, at('with', value), `a name that is no placeholder yet, got "${value}"`, 'key');
       const [from = 0, to = 0] = typeof range === 'string' ? range.split('..').map(Number) : [];
       this.#expect(from <= to, at('with', value), `the smaller number first, got ${range}`);
@@ -149,8 +165,8 @@ export class Check {
     const sendsId =
       action === undefined || Object.values(action).some((part) => typeof part === 'function') || namesIn(action).includes('id');
     this.#expect(sendsId, at('once'), `an action that sends its {id}, got "${once}"`);
-    for (const [field, { sql } = { sql: '' }] of Object.entries({ always, eventually })) {
-      const last = String([sql].flat().at(-1));
+    for (const [field, call] of Object.entries({ always, eventually })) {
+      const last = String([call?.sql].flat().at(-1));
       const isCount = /^\s*select\s+count\s*\(/i.test(last) && !/\b(?:group\s+by|having)\b/i.test(last);
       this.#expect(!isCount, at(field, 'sql'), 'a query that lists the rows which break the rule, got a count, which is always one row');
     }
@@ -195,7 +211,7 @@ export class Check {
   }
 
   #generatedCommand(command: CallDefinition['command'], generated: readonly string[], at: Path): void {
-    this.#command(command, [...generated, ...placeNames], at);
+    this.#command(command, [...generated, ...dialPlaceholders], at);
     const words = typeof command === 'function' || command === undefined ? [] : wordsOf(command);
     const isInterpreter = /(?:^|\/)(?:\w*sh|python[\d.]*|node|ruby|perl|psql|mysql|mariadb)$/.test(words[0] ?? '');
     const script = isInterpreter ? words.find((_, i) => /^-[a-z]*[ce]$/.test(words[i - 1] ?? '')) : undefined;

@@ -15,12 +15,12 @@ import {
   type QueryAnswer,
 } from '../core/index.ts';
 import { type ActionDefinition, type CallValues, error, ok } from '../system/index.ts';
-import { Caller, CallFailure, type CallOptions } from './calls.ts';
+import { Caller, CallFailure, type CallOptions, codeIn } from './calls.ts';
 import { AGAIN_MS, type Invariant } from './workload.ts';
 
-/** The history keeps so many of the rows that break a rule. */
+/** The history keeps at most this many of the rows that break a rule. */
 const ROWS_MAX = 20;
-/** An id that took effect more often is listed this often. */
+/** An answer lists one id at most this many times, however many effects it had. */
 const EFFECTS_MAX = 1000;
 const MESSAGE_CHARS_MAX = 300;
 
@@ -41,7 +41,7 @@ export function createClient(
 ): Client {
   const { clock, warn } = options.context;
   const callers = new Map<string, Caller>();
-  /** The key of the caller whose attempt is open. */
+  /** The open attempt, with the key of its caller. */
   let current: { readonly key: string } | undefined;
 
   return {
@@ -72,38 +72,37 @@ export function createClient(
     const caller = getOrInsert(callers, key, () => new Caller(options, node, readOnly));
     const invariant = invariants.find((each) => each.f === f);
     try {
-      if (invariant !== undefined) return ok(await ask(caller, invariant, value as FinalQuery | null));
+      if (invariant !== undefined) return ok(await runQuery(caller, invariant, value as FinalQuery | null));
       await caller.call(actions[f] ?? { service: '' }, value as CallValues);
       return ok();
     } catch (cause) {
-      const failure = cause instanceof CallFailure ? cause : new CallFailure('internal', messageOf(cause), Object(cause).code);
+      const failure = cause instanceof CallFailure ? cause : new CallFailure('internal', messageOf(cause), codeIn(cause, 'code'));
       const seen = brief(failure.message, MESSAGE_CHARS_MAX);
       if (invariant !== undefined) return failure.error === 'not-leader' ? error('not-leader') : error<string>('query-failed', { seen });
       if (actions[f]?.refused?.some((code) => String(code) === String(failure.code))) return error<string>('rejected', { seen });
       const isKnown = Object.hasOwn(callErrors, failure.error) || Object.hasOwn(operationErrors, failure.error);
-      if (callers.get(key) === caller && isWorthTelling(failure)) warn?.(`${f}: ${seen}`);
+      if (callers.get(key) === caller && isLikelyMistake(failure)) warn?.(`${f}: ${seen}`);
       return error<string>(isKnown ? failure.error : 'internal');
     }
   }
 
-  async function ask(caller: Caller, { query, kind }: Invariant, final: FinalQuery | null): Promise<QueryAnswer> {
+  async function runQuery(caller: Caller, { query, kind }: Invariant, final: FinalQuery | null): Promise<QueryAnswer> {
     if ((final?.waitedMs ?? 0) > 0) await new Promise<void>((waited) => clock.timer(AGAIN_MS, waited));
     const rows: Json[] = final?.ids === undefined ? rowsOf(await caller.call(query, {})) : [];
     for (const id of final?.ids ?? []) {
       const answer = await caller
         .call(query, { id })
         .catch((cause: unknown) => (cause instanceof CallFailure && cause.error === 'http-404' ? 0 : Promise.reject(cause)));
-      // A request that finds its object needs no body.
-      rows.push(
-        ...Array.from({ length: Math.min(EFFECTS_MAX, countOf(query.request === undefined ? answer : (answer ?? true))) }, () => id),
-      );
+      // A successful request has found its object, even if the response has no body.
+      const effectCount = countOf(query.request === undefined ? answer : (answer ?? true));
+      rows.push(...Array.from({ length: Math.min(EFFECTS_MAX, effectCount) }, () => id));
     }
     return { count: rows.length, rows: kind === 'once' ? rows.map(idOf) : rows.slice(0, ROWS_MAX) };
   }
 }
 
 /** Faults cause errors of the server and of the network all the time. Others are probably mistakes in the description. */
-function isWorthTelling({ error: code, message }: CallFailure): boolean {
+function isLikelyMistake({ error: code, message }: CallFailure): boolean {
   return /^(?:internal|bad-request|exit-\d+|http-[34]\d\d)$/.test(code) && !/connect|ECONN|EPIPE|socket|shut/i.test(message);
 }
 

@@ -7,7 +7,7 @@ import { defined, type Mount, mapValues } from '../core/index.ts';
 import { readInputFile, reservedNames } from '../suite/index.ts';
 import type { ApplicationDefinition, CallDefinition, InvariantDefinition, ServiceDefinition } from '../system/index.ts';
 import { mountsOf, queriesOf } from './images.ts';
-import { type ApplicationSource } from './source.ts';
+import { type ApplicationSource, warnOnce } from './source.ts';
 import { literally } from './templates.ts';
 
 type Project = Readonly<Record<string, ComposeService>>;
@@ -19,7 +19,8 @@ export function withCompose({ value, refuse }: ApplicationSource, folder: string
   const { compose, services: given = {}, actions, invariants, ...others } = value as Partial<ApplicationDefinition>;
   if (compose === undefined) return { services: {}, ...(value as Omit<ApplicationDefinition, 'services'>) };
   const { file, ...options } = typeof compose === 'string' ? { file: compose } : compose;
-  const project = readCompose(resolve(folder, file), options).services;
+  // Which needs are added depends on the order of the services, so that of the file must not count.
+  const project = sortedByName(readCompose(resolve(folder, file), options).services);
   const written = readInputFile(resolve(folder, file));
   const nameOf = (name: string): string => (Object.hasOwn(project, name) ? serviceNameOf(name) : name);
   const names = Object.keys(project);
@@ -28,12 +29,9 @@ export function withCompose({ value, refuse }: ApplicationSource, folder: string
     refuse([{ code: 'bad-value', path: ['compose'], message: `expected services whose names differ more, got ${twins.join(' and ')}` }]);
 
   const own = new Map(Object.entries(given).map(([name, service]) => [nameOf(name), service]));
-  const isNamed =
-    (name: string) =>
-    ({ service }: CallDefinition) =>
-      nameOf(service) === nameOf(name);
-  const queries = queriesOf(invariants);
-  const needs = needsOf(project, (name, other) => Object.values(actions ?? {}).some(isNamed(name)) && queries.some(isNamed(other)));
+  const withActions = Object.values(actions ?? {}).map(({ service }) => nameOf(service));
+  const withQueries = queriesOf(invariants).map(({ service }) => nameOf(service));
+  const needs = needsOf(project, (name, other) => withActions.includes(nameOf(name)) && withQueries.includes(nameOf(other)));
   const variables = variablesTaken(written, project);
   warnOfOverride(resolve(folder, file));
   const services = new Map(own);
@@ -62,6 +60,10 @@ export function withCompose({ value, refuse }: ApplicationSource, folder: string
   };
 }
 
+function sortedByName(project: Project): Project {
+  return Object.fromEntries(Object.entries(project).sort(([a], [b]) => (a < b ? -1 : 1)));
+}
+
 /** The variables of this process that the file uses. A plan stores their names, because without them it would test another system. */
 function variablesTaken(written: string, project: Project): string[] {
   const interpolated = [...written.replaceAll('$$', '').matchAll(/\$\{?([A-Za-z_]\w*)/g)].map(([, name = '']) => name);
@@ -71,12 +73,10 @@ function variablesTaken(written: string, project: Project): string[] {
   return [...new Set([...interpolated, ...passed])].filter((name) => process.env[name] !== undefined).sort();
 }
 
-/** `docker compose up` would read it. A process in namespaces inherits the mark, and so does not warn again. */
+/** `docker compose up` would read the override file, so the user may expect that it counts. */
 function warnOfOverride(file: string): void {
   const override = ['yml', 'yaml'].map((ending) => file.replace(/(?:\.ya?ml)?$/, `.override.${ending}`)).find((path) => existsSync(path));
-  if (override === undefined || process.env['FAULTLINE_WARNED'] === override) return;
-  process.env['FAULTLINE_WARNED'] = override;
-  process.stderr.write(`faultline: ${override} is not read. To include it, name a file with the output of \`docker compose config\`\n`);
+  if (override !== undefined) warnOnce(`${override} is not read. To include it, name a file with the output of \`docker compose config\``);
 }
 
 /** Compose allows names that would be mistaken for a node or a role. They remain host names. */
@@ -89,18 +89,24 @@ export function serviceNameOf(name: string): string {
   return reservedNames.includes(plain) || /^[nc]\d+$/.test(plain) ? `${plain}-service` : plain;
 }
 
+/** The service of this name as a description would give it. `changes`: what the system's file says about it. */
 function describe(name: string, project: Project, changes: ServiceDefinition): ServiceDefinition {
   const { image, buildContext, entrypoint, command, environment, healthCheck, tcpPorts, ...service } = project[name] as ComposeService;
   const { workingDir, user, stopSignal, hostname, aliases, address, restart, replicas } = service;
   const awaited = Object.values(project).flatMap(({ dependsOn }) => dependsOn[name] ?? []);
   const common = defined({
-    ...{ aliases, hostname, address, restart, replicas, exposed: tcpPorts },
+    aliases,
+    hostname,
+    address,
+    restart,
+    replicas,
+    exposed: tcpPorts,
     stopSignal: stopSignal as ServiceDefinition['stopSignal'],
     env: mapValues(environment, literally),
     job: awaited.includes('completed') || undefined,
   });
   if (buildContext !== undefined && changes.image === undefined && changes.command !== undefined) return { ...common, cwd: buildContext };
-  const mounts = service.mounts.map((mount) => placed(mount, project));
+  const mounts = service.mounts.map((mount) => resolveVolume(mount, project));
   return {
     ...common,
     ...defined({
@@ -123,7 +129,7 @@ function describe(name: string, project: Project, changes: ServiceDefinition): S
 }
 
 /** Only a volume that one node has for itself can be on that node's disk. Docker creates the missing source of a bind mount. */
-function placed(mount: Mount, project: Project): Mount {
+function resolveVolume(mount: Mount, project: Project): Mount {
   if (mount.type !== 'volume' && (mount.type !== 'bind' || existsSync(mount.source))) return mount;
   const { target, isReadOnly } = mount;
   return { type: 'volume', target, ...defined({ isReadOnly, name: isShared(mount, project) ? sourceOf(mount) : undefined }) };

@@ -1,31 +1,30 @@
-/** A system with services, from a YAML file or a module: checks its description, and turns it into the services of a `ResolvedSystem`. */
-
+/**
+ * A system that is described as services, in a YAML file or a module. This module checks the description, completes it with a Compose file
+ * and with what images say, and turns it into a `ResolvedSystem`. Its actions and queries become one workload.
+ */
 import { dirname, resolve } from 'node:path';
-import { defined, type NodeLaunch, type ResolvedSystem, type ServicePlan, type System, type Systems } from '../core/index.ts';
+import { defined, type ResolvedSystem, type System, type Systems } from '../core/index.ts';
 import type { Path } from '../suite/index.ts';
-import {
-  type ApplicationDefinition,
-  checkDefinition,
-  completeSystem,
-  type ServiceDefinition,
-  type SystemDefinition,
-} from '../system/index.ts';
-import { resolveServices } from '../system/resolve.ts';
+import type { ApplicationDefinition } from '../system/index.ts';
+import { checkFields, completeFields, resolveRun, resolveService } from '../system/resolve.ts';
 import { Check } from './check.ts';
-import { callErrors, createClient } from './client.ts';
 import { withCompose } from './from-compose.ts';
 import { withImages } from './images.ts';
-import { Scope } from './scope.ts';
-import { driverOf, fieldsOf, hasPort, type Place, urlOf, valuesOf } from './services.ts';
-import { type ApplicationSource } from './source.ts';
+import { runFieldsOf } from './run-fields.ts';
+import { servicesOf } from './services.ts';
+import type { ApplicationSource } from './source.ts';
 import { actionsWorkload, invariantsOf } from './workload.ts';
 
 export { serviceNameOf } from './from-compose.ts';
-export { applicationJsonSchema, exportedApplication, readApplication } from './source.ts';
+export { applicationJsonSchema } from './schema.ts';
+export { exportedApplication, readApplication } from './source.ts';
 
 export interface Application {
   readonly system: ResolvedSystem;
-  /** The fields of each service, made of the module's export as a simulated process has loaded it. Default: of the same description. */
+  /**
+   * The fields of each service, for a simulation. `exported`: the module's default export, as the simulated process has loaded it again.
+   * It is undefined for a YAML file.
+   */
   define(exported: unknown): (service: string) => Partial<System>;
 }
 
@@ -35,88 +34,31 @@ export async function resolveApplication(source: ApplicationSource, from: string
   const described = withCompose(source, place.folder);
   source.refuse(new Check(described, place.folder, shipped).problems);
   const definition = await withImages(described, place.folder, source.refuse);
-  const complete = (fields: object, path: Path): System => {
-    source.refuse(checkDefinition({ client: noClient, ...fields }).map((message) => ({ code: 'bad-value', path, message })));
-    return completeSystem({ client: noClient, ...fields } as unknown as SystemDefinition);
+  const checkAndComplete = (fields: object, path: Path): System => {
+    source.refuse(checkFields(fields).map((message) => ({ code: 'bad-value', path, message })));
+    return completeFields(fields);
   };
-  const services = servicesOf(definition, place, complete);
-  const { services: byName, actions, invariants, ...others } = definition;
-  const { use } = byName[services.find(({ layout }) => layout.takesClients)?.name ?? ''] ?? {};
-  const { workloads, defaultWorkload, otherWorkloads, onlyWorkloads, operations } =
-    (use === undefined ? undefined : shipped.get(use)?.catalog) ?? {};
-  const whole = complete({ description: `${definition.name}, a system with services.`, launch: noClient, ...others }, []);
-  const workload = actions && actionsWorkload(actions, invariantsOf(definition));
-  const catalog =
-    workload === undefined
-      ? { ...defined({ workloads, defaultWorkload, otherWorkloads, onlyWorkloads, operations }), ...whole }
-      : { ...whole, workloads: [workload], onlyWorkloads: [workload.name] };
-  const faults = Object.assign({}, ...services.map((service) => service.faults), whole.faults);
+  const services = servicesOf(definition, place, checkAndComplete);
+  const [first, ...others] = services.map(({ fields, layout }) => resolveService(fields, layout, from));
+  if (first === undefined) throw new Error('expected the check to refuse a system without services');
+  const ofRun = checkAndComplete(runFieldsOf(definition, from, source.refuse), []);
+  const faults = Object.assign({}, ...services.map(({ fields }) => fields.faults), ofRun.faults);
   return {
-    system: resolveServices({ ...catalog, faults }, services, from),
+    system: { ...resolveRun({ ...withWorkloads(ofRun, definition, shipped), faults }, from), services: [first, ...others] },
     define(exported) {
-      const again =
-        exported === undefined
-          ? services
-          : servicesOf(exported as ApplicationDefinition, place, (fields) =>
-              completeSystem({ client: noClient, ...fields } as unknown as SystemDefinition),
-            );
-      return (name) => again.find((service) => service.name === name) ?? {};
+      const simulated = exported === undefined ? services : servicesOf(exported as ApplicationDefinition, place, completeFields);
+      return (name) => simulated.find(({ fields }) => fields.name === name)?.fields ?? {};
     },
   };
 }
 
-function noClient(): never {
-  throw new Error('expected a service that takes clients');
-}
-
-/** Each service comes after those that it needs. */
-function servicesOf(
-  definition: ApplicationDefinition,
-  place: Place,
-  complete: (fields: object, path: Path) => System,
-): (System & { readonly layout: ServicePlan })[] {
-  const { services, actions } = definition;
-  const invariants = invariantsOf(definition);
-  const made = new Map<string, System & { readonly layout: ServicePlan }>();
-  const make = (name: string): ServicePlan => {
-    const service: ServiceDefinition = services[name] ?? {};
-    const { use, config = {}, replicas = 1, needs = [], job, clients = service.client !== undefined } = service;
-    const needed = needs.map((need) => made.get(need)?.layout ?? make(need)).filter(({ runs }) => runs !== 'job');
-    const system = complete({ ...fieldsOf(name, service, place), name }, ['services', name]);
-    const layout: ServicePlan = {
-      name,
-      nodes: Array.from({ length: replicas }, (_, i) => `${name}-${i + 1}`),
-      needs: [...needs],
-      runs: job === true ? 'job' : hasPort(service) ? 'server' : 'worker',
-      takesClients: actions === undefined ? clients : Object.values(actions).some((action) => action.service === name),
-      hasLeader: system.readStatus !== undefined,
-      ...defined({ isDiskless: service.isDiskless, variables: service.variables?.length ? service.variables : undefined }),
-    };
-    const used = use === undefined ? undefined : place.shipped.get(use);
-    const urls = needed.map((need) => [need, (address: string) => urlOf(services[need.name] ?? {}, place.shipped, address)] as const);
-    const scope = new Scope(
-      layout,
-      (ofRun) => ({ ...(used?.config ?? ofRun), ...config }),
-      (launch: NodeLaunch) => valuesOf(launch, layout, urls),
-    );
-    const how = {
-      folder: place.folder,
-      driver: driverOf(service, place.shipped),
-      urlAt: (address: string) => urlOf(service, place.shipped, address),
-    };
-    const calls: Partial<System> =
-      actions === undefined
-        ? {}
-        : {
-            client: (context) => createClient({ ...how, context }, actions, invariants),
-            errors: callErrors,
-            appliesOnce: false,
-            singleAttempt: false,
-            transport: 'stream',
-          };
-    made.set(name, { ...scope.fields(system), ...calls, faults: Object.fromEntries(scope.faults(used?.catalog.faults)), layout });
-    return layout;
-  };
-  for (const name of Object.keys(services)) if (!made.has(name)) make(name);
-  return [...made.values()];
+/** Actions are the only workload of their system. Without them, the shipped system that takes the clients brings its workloads. */
+function withWorkloads(ofRun: System, definition: ApplicationDefinition, shipped: Systems): System {
+  if (definition.actions !== undefined) {
+    const workload = actionsWorkload(definition.actions, invariantsOf(definition));
+    return { ...ofRun, workloads: [workload], onlyWorkloads: [workload.name] };
+  }
+  const use = Object.values(definition.services).find(({ clients, client }) => clients ?? client !== undefined)?.use;
+  const { workloads, defaultWorkload, otherWorkloads, onlyWorkloads, operations } = shipped.get(use ?? '')?.catalog ?? {};
+  return { ...defined({ workloads, defaultWorkload, otherWorkloads, onlyWorkloads, operations }), ...ofRun };
 }

@@ -7,26 +7,33 @@ import {
   type Probe,
   type RunState,
   type ServiceFault,
-  type ServicePlan,
   type System,
 } from '../core/index.ts';
 import type { ServiceLaunch } from '../system/index.ts';
 
-export class Scope {
-  readonly #layout: ServicePlan;
-  readonly #settings: (ofRun: JsonObject) => JsonObject;
-  readonly #valuesOf: (launch: NodeLaunch) => ServiceLaunch['values'];
+interface ScopedService {
+  readonly name: string;
+  readonly nodes: readonly NodeId[];
+  readonly hasLeader: boolean;
+  /** The name by which its functions know the main program of a node. The harness names that after the service. */
+  readonly program: string;
+  /** Its settings, given those of the run. */
+  settingsOf(ofRun: JsonObject): JsonObject;
+  /** The values of its placeholders. */
+  valuesOf(launch: NodeLaunch): ServiceLaunch['values'];
+}
 
-  constructor(layout: ServicePlan, settings: (ofRun: JsonObject) => JsonObject, valuesOf: (launch: NodeLaunch) => ServiceLaunch['values']) {
-    this.#layout = layout;
-    this.#settings = settings;
-    this.#valuesOf = valuesOf;
+export class Scope {
+  readonly #service: ScopedService;
+
+  constructor(service: ScopedService) {
+    this.#service = service;
   }
 
   fields(system: System): System {
     const { launch, setUp, bootstrap, client, status, ready, whoServes, tolerates } = system;
-    const asking = <Answer>(ask: ((settings: JsonObject) => Answer) | undefined) =>
-      ask && ((settings: JsonObject) => ask(this.#settings(settings)));
+    const withOwnSettings = <Answer>(ask: ((settings: JsonObject) => Answer) | undefined) =>
+      ask && ((settings: JsonObject) => ask(this.#service.settingsOf(settings)));
     const scoped: Partial<System> = defined({
       launch: (given: NodeLaunch) => launch(this.#launch(given)),
       setUp: setUp && ((...[given, cluster]: Parameters<typeof setUp>) => setUp(this.#launch(given), this.#view(cluster))),
@@ -34,32 +41,34 @@ export class Scope {
       client: (...[context]: Parameters<typeof client>) => client(this.#view(context)),
       status: this.#probe(status),
       ready: ready && this.#probe(ready),
-      whoServes: whoServes && ((...[view, settings = {}]: Parameters<typeof whoServes>) => whoServes(view, this.#settings(settings))),
-      tolerates: tolerates && ((kind: string, settings: JsonObject) => tolerates(kind, this.#settings(settings))),
-      timing: asking(system.timing),
-      version: asking(system.version),
-      consistency: asking(system.consistency),
-      queue: asking(system.queue),
+      whoServes:
+        whoServes && ((...[view, settings = {}]: Parameters<typeof whoServes>) => whoServes(view, this.#service.settingsOf(settings))),
+      tolerates: tolerates && ((kind: string, settings: JsonObject) => tolerates(kind, this.#service.settingsOf(settings))),
+      timing: withOwnSettings(system.timing),
+      access: withOwnSettings(system.access),
+      version: withOwnSettings(system.version),
+      consistency: withOwnSettings(system.consistency),
+      queue: withOwnSettings(system.queue),
     });
     return { ...system, ...scoped };
   }
 
-  /** The faults of a shipped system that make sense with this many nodes, named after the service: `db-failover`. */
-  faults(faults: System['faults'] = {}): [string, ServiceFault][] {
-    const { name, nodes } = this.#layout;
+  /** The faults of the service that make sense with its number of nodes, named after it: `db-failover`. */
+  faults(faults: NonNullable<System['faults']>): Record<string, ServiceFault> {
+    const { name, nodes, hasLeader } = this.#service;
     const scoped = <Request extends ServiceFault['begin']>(request: Request): Request => {
       if (typeof request === 'function') return this.#probe(request) as Request;
       return 'control' in request ? { ...request, control: (cluster) => request.control(this.#view(cluster)) } : request;
     };
-    return Object.entries(faults)
-      .filter(
-        ([, { begin, liarsMax, minNodes = 2 }]) =>
-          !('restartWith' in begin) && liarsMax === undefined && nodes.length >= Math.max(2, minNodes),
-      )
+    const isPossible = ({ begin, liarsMax, minNodes = 2 }: ServiceFault): boolean =>
+      !('restartWith' in begin) && liarsMax === undefined && nodes.length >= Math.max(2, minNodes);
+    const named = Object.entries(faults)
+      .filter(([, fault]) => isPossible(fault))
       .map(([kind, { begin, end, target = 'one', ...fault }]) => [
         `${name}-${kind}`,
-        { ...fault, begin: scoped(begin), ...(end && { end: scoped(end) }), target: `${name}.${this.#layout.hasLeader ? target : 'one'}` },
+        { ...fault, begin: scoped(begin), ...(end && { end: scoped(end) }), target: `${name}.${hasLeader ? target : 'one'}` },
       ]);
+    return Object.fromEntries(named);
   }
 
   #launch(launch: NodeLaunch): ServiceLaunch {
@@ -68,31 +77,46 @@ export class Scope {
       ...this.#view(launch),
       peers: this.#only(launch.peers),
       sidecars: Object.fromEntries(sidecars),
-      values: this.#valuesOf(launch),
+      values: this.#service.valuesOf(launch),
     };
   }
 
-  #view<
-    View extends { readonly config: JsonObject; readonly state?: RunState; readonly hosts?: Addresses; readonly addresses?: Addresses },
-  >(view: View): View {
+  #view<View extends ViewOfRun>(view: View): View {
     const { config, state, hosts, addresses } = view;
     const scoped = defined({ state: this.#state(state), hosts: hosts && this.#only(hosts), addresses: addresses && this.#only(addresses) });
-    return { ...view, ...scoped, nodes: this.#layout.nodes, config: this.#settings(config) };
+    return { ...view, ...scoped, nodes: this.#service.nodes, config: this.#service.settingsOf(config) };
   }
 
   #probe(probe: Probe): Probe {
-    return typeof probe === 'function' ? (node) => probe({ ...node, ...defined({ state: this.#state(node.state) }) }) : probe;
+    if (typeof probe !== 'function') return probe;
+    const { name, program } = this.#service;
+    return (node) => {
+      const main = node.programs[name];
+      return probe({
+        ...node,
+        programs: { ...node.programs, ...(main && { [program]: main }) },
+        ...defined({ state: this.#state(node.state) }),
+      });
+    };
   }
 
   #state(state: RunState | undefined): RunState | undefined {
     if (state === undefined) return undefined;
-    state[this.#layout.name] ??= {};
-    return state[this.#layout.name] as RunState;
+    state[this.#service.name] ??= {};
+    return state[this.#service.name] as RunState;
   }
 
   #only(byNode: Addresses): Addresses {
-    return Object.fromEntries(Object.entries(byNode).filter(([node]) => this.#layout.nodes.includes(node)));
+    return Object.fromEntries(Object.entries(byNode).filter(([node]) => this.#service.nodes.includes(node)));
   }
 }
 
 type Addresses = Readonly<Record<NodeId, string>>;
+
+/** What a launch, a running cluster and the context of a client have in common. */
+interface ViewOfRun {
+  readonly config: JsonObject;
+  readonly state?: RunState;
+  readonly hosts?: Addresses;
+  readonly addresses?: Addresses;
+}

@@ -1,5 +1,6 @@
 /** Placeholders like `{db.url}`, and the words of a command line. A value is filled in after the words are split, so it is never parsed. */
-import { isJsonObject, type Json } from '../core/index.ts';
+import { resolve } from 'node:path';
+import { isJsonObject, type Json, type ProgramCommand } from '../core/index.ts';
 import type { CallValues, Words } from '../system/index.ts';
 
 /** `{{name}}` stands for the text `{name}`. `${NAME}` is left to a shell. */
@@ -42,6 +43,12 @@ function valueNamed(name: string, values: CallValues): CallValues[string] {
   const value = Object.hasOwn(values, name) ? values[name] : undefined;
   if (value === undefined) throw new Error(`expected one of the placeholders ${Object.keys(values).join(', ')}, got {${name}}`);
   return value;
+}
+
+/** The program and arguments of a command line, with its placeholders filled in. Without `cwd`, the program is in a container. */
+export function programOf(command: Words, values: CallValues, cwd?: string): ProgramCommand {
+  const [file = '', ...args] = wordsOf(command).map((word) => fill(word, values));
+  return cwd === undefined ? { file, args } : { file: file.includes('/') ? resolve(cwd, file) : file, args, cwd };
 }
 
 const quoted = /'([^']*)'|"((?:[^"\\]|\\.)*)"/gs;

@@ -17,7 +17,7 @@ import { namesIn } from './templates.ts';
 
 /** Ids are large, so that no other number in a row is taken for one. They fit a column of 32 bits. */
 const FIRST_ID = 1_000_001;
-/** So many calls in a row get the same `{key}`. */
+/** This many calls in a row get the same `{key}`. */
 const CALLS_PER_KEY = 4;
 /** The share of the load that checks `always` while the faults last. */
 const QUERY_SHARE = 0.02;
@@ -50,7 +50,7 @@ export function invariantsOf({ invariants = {}, actions = {} }: ApplicationDefin
 }
 
 export function actionsWorkload(actions: Readonly<Record<string, ActionDefinition>>, invariants: readonly Invariant[]): Workload {
-  const forRun = () => new Run(actions, invariants).parts();
+  const forRun = () => new ActionsOfRun(actions, invariants).parts();
   const finalReads = (keys: readonly string[]): FinalRead[] =>
     invariants.flatMap(({ f, action, isForEachId, query }) => {
       if (!isForEachId) return [{ f, value: { waitedMs: 0 } }];
@@ -72,8 +72,8 @@ export function actionsWorkload(actions: Readonly<Record<string, ActionDefinitio
   };
 }
 
-/** What the clients of one run share. */
-class Run {
+/** The operations of one run. Its clients share the next id, and the ids that were acknowledged. */
+class ActionsOfRun {
   readonly #actions: Readonly<Record<string, ActionDefinition>>;
   readonly #invariants: readonly Invariant[];
   /** The action of each acknowledged id. */
@@ -94,7 +94,7 @@ class Run {
     return {
       operations: Object.fromEntries([...actions, ...queries]),
       remember: (_memory, { f, value, readOnly }, { type }) => {
-        const id = !readOnly && isJsonObject(value) ? Number(value['id']) : 0;
+        const id = readOnly ? 0 : idIn(value);
         // A script has its own ids, which later actions must not use again.
         this.#nextId = Math.max(this.#nextId, id + 1);
         if (id > 0 && type === 'ok') this.#acknowledged.set(id, f);
@@ -115,11 +115,12 @@ class Run {
         const drawn = Object.entries(ranges).map(([name, range]) => [name, drawFrom(range, draw)]);
         return { id, ...(hasKey && { key: 1 + Math.floor((id - FIRST_ID) / CALLS_PER_KEY) }), ...Object.fromEntries(drawn) };
       },
-      ...(isCounted && { keys: (value) => [`${f} ${Object(value).id}`] }),
+      ...(isCounted && { keys: (value) => [`${f} ${idIn(value)}`] }),
     };
   }
 
   #query({ query, kind, action, withinMs }: Invariant, weight: number): OperationKind {
+    /** The query that follows an answer which still lacks ids or lists rows. The wait begins again whenever their number falls. */
     const again = (value: Json, answer: Json): FinalQuery | undefined => {
       const { ids, waitedMs, left: before = Number.POSITIVE_INFINITY } = value as FinalQuery;
       const { count, rows } = answer as QueryAnswer;
@@ -129,9 +130,14 @@ class Run {
       if (left === 0 || waitedMs >= withinMs) return undefined;
       return { ...(ids && { ids }), left: Math.min(left, before), waitedMs: (left < before ? 0 : waitedMs) + AGAIN_MS };
     };
-    // Each answer counts as a sight of the data: the checker knows whether it shows enough.
+    // Every answer counts as an observed value, even an empty one. The checker decides whether the answers prove anything.
     return { weight, service: query.service, keyless: true, readOnly: true, observed: (_, answer) => [answer], again };
   }
+}
+
+/** The id among the values of a call; 0 if there is none. */
+function idIn(values: Json): number {
+  return isJsonObject(values) ? Number(values['id']) : 0;
 }
 
 function drawFrom(range: string | readonly Json[], draw: Draw): Json {

@@ -136,7 +136,7 @@ export interface SystemPlan {
   /** The system's faults that make a node lie. Given if there is a `from`, and the system has any. */
   readonly lies?: readonly string[];
   readonly nodes: readonly NodeId[];
-  /** Each comes after those that it needs. Absent: all nodes are alike. */
+  /** Each comes after those that it needs. Absent if a suite has chosen the nodes: `servicesOf` then gives their one service. */
   readonly services?: readonly ServicePlan[];
   /** Added to every node's command line. */
   readonly args: readonly string[];
@@ -187,6 +187,8 @@ export interface LoadPlan {
 
 export interface PhasesPlan {
   readonly readyTimeoutMs: Ms;
+  /** The services whose nodes get less time than that, by name. */
+  readonly readyTimeoutMsOf?: Readonly<Record<string, Ms>>;
   readonly safetyMs: Ms;
   /** The time within which the core must elect, commit and answer. 0: no core phase. */
   readonly coreMs: Ms;

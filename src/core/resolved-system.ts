@@ -1,9 +1,12 @@
-/** A system as the harness sees it: services whose fields are complete, and grouped by the part of the harness that reads them. */
+/**
+ * A system as the harness sees it: a list of services. Code that needs a field asks `serviceOf` for the service of a node. A question about
+ * the whole run is a function with a rule, like those below, and no rule may depend on the order of the services.
+ */
 import { faultKindOf } from './faults/kinds.ts';
 import type { JsonObject } from './json.ts';
 import { allTogether, majority, type WhoServes } from './links.ts';
 import type { NodeId } from './operation.ts';
-import type { ServicePlan } from './services.ts';
+import { leadingService, type ServicePlan } from './services.ts';
 import type { Timing } from './system.ts';
 import type {
   ServiceClient,
@@ -15,23 +18,16 @@ import type {
   SystemIdentity,
 } from './system-fields.ts';
 
-/** Its groups describe the nodes of all services together. What differs from node to node is only in the services: see `serviceOf`. */
 export interface ResolvedSystem extends SystemIdentity {
-  /** Each comes after those that it needs. A system whose nodes are all alike has one. */
+  /** Each comes after those that it needs. A flat module is one service. */
   readonly services: readonly [ResolvedService, ...ResolvedService[]];
-  readonly nodes: Omit<ServiceNodes, 'launch' | 'setUp' | 'bootstrap' | 'sidecars' | 'stopSignal'>;
-  readonly clients: ServiceClient;
-  readonly probes: Omit<ServiceProbes, 'status' | 'ready'>;
-  readonly promises: ServicePromises;
-  readonly observation: Omit<ServiceObservation, 'readStatus' | 'readLog' | 'logPatterns'>;
   readonly catalog: SystemCatalog;
 }
 
-/** A group of like nodes. */
+/** A group of like nodes. Its fields are complete, and grouped by the part of the harness that reads them. */
 export interface ResolvedService {
   readonly name: string;
-  /** Absent for a system that is not described as services. */
-  readonly layout?: ServicePlan;
+  readonly layout: ServiceLayout;
   readonly nodes: ServiceNodes;
   readonly clients: ServiceClient;
   readonly probes: ServiceProbes;
@@ -39,21 +35,88 @@ export interface ResolvedService {
   readonly observation: ServiceObservation;
 }
 
-export function serviceOf({ services }: Pick<ResolvedSystem, 'services'>, node: NodeId): ResolvedService {
-  return services.find(({ layout }) => layout?.nodes.includes(node)) ?? services[0];
+/** The place of a service in its system. */
+export interface ServiceLayout extends Omit<ServicePlan, 'name' | 'nodes'> {
+  /** Absent if a suite chooses how many there are. All nodes of the run then belong to this service. */
+  readonly nodes?: readonly NodeId[];
+  /** The ports at which other nodes may dial its nodes. */
+  readonly dialledPorts: readonly ('peer' | 'client' | 'status')[];
+  /** The names by which faults can target its nodes, besides the general roles: `coordinator`, or `db` and `db.leader`. */
+  readonly targets: readonly string[];
 }
 
-/** The nodes and services of every plan for this system. Undefined if a suite chooses the nodes. */
-export function layoutOf({ services }: Pick<ResolvedSystem, 'services'>): { nodes: NodeId[]; services: ServicePlan[] } | undefined {
-  const layouts = services.flatMap(({ layout }) => layout ?? []);
-  return layouts.length === 0
-    ? undefined
-    : { nodes: layouts.flatMap(({ runs, nodes }) => (runs === 'job' ? [] : nodes)), services: layouts };
+type WithServices = Pick<ResolvedSystem, 'services'>;
+
+export function serviceOf({ services }: WithServices, node: NodeId): ResolvedService {
+  return services.find(({ layout }) => layout.nodes?.includes(node)) ?? services[0];
+}
+
+/** The services whose nodes run during the load: all but the jobs. */
+export function lastingServices({ services }: WithServices): ResolvedService[] {
+  return services.filter(({ layout }) => layout.runs !== 'job');
+}
+
+/** The services that get the load. A workload goes to one service; only actions can go to several. */
+export function servicesWithClients({ services }: WithServices): ResolvedService[] {
+  return services.filter(({ layout }) => layout.takesClients);
+}
+
+/** The nodes of every plan for this system. Undefined if a suite chooses them. */
+export function fixedNodesOf(system: WithServices): NodeId[] | undefined {
+  const nodes = lastingServices(system).flatMap(({ layout }) => layout.nodes ?? []);
+  return nodes.length === 0 ? undefined : nodes;
+}
+
+/** The most nodes that a suite may choose. */
+export function maxNodesOf({ services }: WithServices): number {
+  return services.find(({ layout }) => layout.nodes === undefined)?.nodes.maxNodes ?? Number.POSITIVE_INFINITY;
+}
+
+/** The names by which faults can target nodes of this system, besides the general roles. */
+export function targetsOf({ services }: WithServices): string[] {
+  return services.flatMap(({ layout }) => layout.targets);
+}
+
+/** Whether nodes are programs of their own, not classes over `Env`. One such service needs the simulator of programs for all. */
+export function runsPrograms({ services }: WithServices): boolean {
+  return services.some(({ nodes }) => nodes.simulate === undefined);
+}
+
+/** The protocol of nodes that have no sockets. Such a service can reach no other one, so it is the only one of its system. */
+export function stdioOf({ services }: WithServices): ServiceNodes['stdio'] {
+  return services.find(({ nodes }) => nodes.stdio !== undefined)?.nodes.stdio;
+}
+
+/** Whether a power cut works without a separate disk. The nodes of a run share one kind of disk, so all must note what is durable. */
+export function notesDurable(system: WithServices): boolean {
+  return lastingServices(system).every(({ nodes }) => nodes.notesDurable === true);
+}
+
+/** The variables whose values are no secrets. The logs of all nodes are masked alike, so one service's word is enough. */
+export function publicEnvOf({ services }: WithServices): string[] {
+  return services.flatMap(({ nodes }) => nodes.publicEnv ?? []);
+}
+
+/** Whether the run has a trace: some nodes write one. */
+export function isTraced({ services }: WithServices): boolean {
+  return services.some(({ observation }) => observation.traced);
+}
+
+/** The kinds of events of which the run's trace has every occurrence: those that each service with a trace declares. */
+export function traceContainsOf({ services }: WithServices): readonly string[] | undefined {
+  const traced = services.filter(({ observation }) => observation.traced || observation.traceContains !== undefined);
+  const [first, ...others] = traced.map(({ observation }) => observation.traceContains);
+  return first?.filter((kind) => others.every((declared) => declared?.includes(kind)));
 }
 
 /** Whether some nodes report their roles in their status. */
-export function readsStatus({ services }: Pick<ResolvedSystem, 'services'>): boolean {
+export function readsStatus({ services }: WithServices): boolean {
   return services.some(({ observation }) => observation.readStatus !== undefined);
+}
+
+/** The name of the epochs that a run counts: those of the service that a plain `leader` means. */
+export function epochNameOf({ services }: WithServices): string | undefined {
+  return leadingService(services.map(({ layout, observation }) => ({ ...layout, epochName: observation.epochName })))?.epochName;
 }
 
 /** The systems that a command knows: Faultline's own by name, those of the user's modules by the plan's `from`. */
@@ -72,21 +135,48 @@ export function defaultWorkloadOf({ catalog: { defaultWorkload, workloads } }: P
   return defaultWorkload ?? workloads?.[0]?.name;
 }
 
-/** A system, or one of its services. */
-type Promising = Pick<ResolvedService, 'promises'>;
-
-/** Whether the system promises to survive this kind of fault with these settings: see `tolerates`. */
-export function isTolerated({ promises: { tolerates, whoServes } }: Promising, kind: string, settings: JsonObject): boolean {
-  if (faultKindOf(kind)?.isUnnoticeable === true) return false;
-  return tolerates?.(kind, settings) ?? (whoServes !== undefined || faultKindOf(kind)?.damagesDisk !== true);
+/** Whether the system promises to survive this kind of fault with these settings. A fault may strike any service, so each must. */
+export function isTolerated(system: WithServices, kind: string, settings: JsonObject): boolean {
+  const { isUnnoticeable, damagesDisk } = faultKindOf(kind) ?? {};
+  if (isUnnoticeable === true) return false;
+  return lastingServices(system).every(
+    ({ promises }) => promises.tolerates?.(kind, settings) ?? (promises.whoServes !== undefined || damagesDisk !== true),
+  );
 }
 
-/** Which nodes must be able to serve with these settings. `majority` is returned itself, so that messages can name it. */
-export function whoServesWith({ promises: { whoServes = allTogether } }: Promising, settings: JsonObject): WhoServes {
-  return whoServes === majority ? majority : (view) => whoServes(view, settings);
+/** Whether the system promises to serve while nodes are down: each service says which of its nodes it needs. */
+export function declaresWhoServes(system: WithServices): boolean {
+  return lastingServices(system).every(({ promises }) => promises.whoServes !== undefined);
 }
 
-/** How quickly a system reacts with these settings; a system without `timing` is treated as slow. */
-export function timingOf({ promises }: Promising, settings: JsonObject): Timing {
-  return promises.timing?.(settings) ?? { roundMs: 100, failoverMs: [500, 1000] };
+/**
+ * Which nodes must be able to serve with these settings. Several services serve if each of them does, with the first group of each. The
+ * `majority` of a single service is returned itself, so that messages can name it.
+ */
+export function whoServesWith(system: WithServices, settings: JsonObject): WhoServes {
+  const ofService = ({ promises: { whoServes = allTogether } }: ResolvedService): WhoServes =>
+    whoServes === majority ? majority : (view) => whoServes(view, settings);
+  if (system.services.length === 1) return ofService(system.services[0]);
+  return ({ nodes, up, cuts }) => {
+    const groups = lastingServices(system).map((service) => {
+      const has = (node: string): boolean => service.layout.nodes?.includes(node) === true;
+      const view = { nodes: nodes.filter(has), up: up.filter(has), cuts: cuts.filter(({ from, to }) => has(from) || has(to)) };
+      return ofService(service)(view)[0];
+    });
+    return groups.includes(undefined) ? [] : [groups.flatMap((group) => group ?? [])];
+  };
+}
+
+/** A system that does not say how quickly it reacts is treated as slow. */
+export const defaultTiming: Timing = { roundMs: 100, failoverMs: [500, 1000] };
+
+/** How quickly a system reacts with these settings. */
+export function timingOf(system: WithServices | undefined, settings: JsonObject): Timing {
+  return (system && declaredTimingOf(system, settings)) ?? defaultTiming;
+}
+
+/** Bounds must suit every service, so the one with the longest failover decides, and among equals the one with the longest round. */
+export function declaredTimingOf(system: WithServices, settings: JsonObject): Timing | undefined {
+  const declared = lastingServices(system).flatMap(({ promises }) => promises.timing?.(settings) ?? []);
+  return declared.sort((a, b) => b.failoverMs[1] - a.failoverMs[1] || b.roundMs - a.roundMs || b.failoverMs[0] - a.failoverMs[0])[0];
 }

@@ -1,4 +1,4 @@
-/** Systems whose nodes are not all alike: their services, as a plan stores them, and the invariants of an application. */
+/** The services of a system as a plan stores them, and the invariants of an application. */
 import type { Json } from './json.ts';
 import type { NodeId } from './operation.ts';
 import type { Ms } from './time.ts';
@@ -26,24 +26,36 @@ interface WithServices {
   readonly services?: readonly ServicePlan[] | undefined;
 }
 
-export function servicePlanOf({ services }: Omit<WithServices, 'nodes'>, node: NodeId): ServicePlan | undefined {
-  return services?.find(({ nodes }) => nodes.includes(node));
+/** The services of a plan. A plan that lists none has one without a name, to which all its nodes belong. */
+export function servicesOf({ nodes, services }: WithServices): readonly ServicePlan[] {
+  return services ?? [{ name: '', nodes, needs: [], runs: 'server', takesClients: true, hasLeader: true }];
+}
+
+export function servicePlanOf(system: WithServices, node: NodeId): ServicePlan | undefined {
+  return servicesOf(system).find(({ nodes }) => nodes.includes(node));
 }
 
 /** The nodes of the services that this node dials. */
-export function nodesNeededBy({ services = [] }: Omit<WithServices, 'nodes'>, node: NodeId): NodeId[][] {
-  const { needs = [] } = servicePlanOf({ services }, node) ?? {};
-  return services.filter(({ name, runs }) => runs !== 'job' && needs.includes(name)).map(({ nodes }) => [...nodes]);
+export function nodesNeededBy(system: WithServices, node: NodeId): NodeId[][] {
+  const { needs = [] } = servicePlanOf(system, node) ?? {};
+  return servicesOf(system)
+    .filter(({ name, runs }) => runs !== 'job' && needs.includes(name))
+    .map(({ nodes }) => [...nodes]);
 }
 
-/** The nodes to which clients send the operations for this service. Default: the first service that takes clients. */
-export function nodesForClients({ nodes, services }: WithServices, service?: string): readonly NodeId[] {
-  return services?.find(({ name, takesClients }) => (service === undefined ? takesClients : name === service))?.nodes ?? nodes;
+/** The nodes of all services that get the load. */
+export function nodesForClients(system: WithServices): readonly NodeId[] {
+  return servicesOf(system).flatMap(({ nodes, takesClients }) => (takesClients ? nodes : []));
 }
 
 /** The nodes that a cluster runs. */
-export function nodesWithJobs({ nodes, services = [] }: WithServices): NodeId[] {
-  return [...nodes, ...services.flatMap((service) => (service.runs === 'job' ? service.nodes : []))];
+export function nodesWithJobs(system: WithServices): NodeId[] {
+  return [...system.nodes, ...servicesOf(system).flatMap((service) => (service.runs === 'job' ? service.nodes : []))];
+}
+
+/** The variables of the environment that the Compose file of these services has used. */
+export function variablesOf(services: readonly Pick<ServicePlan, 'variables'>[]): string[] {
+  return [...new Set(services.flatMap(({ variables = [] }) => variables))].sort();
 }
 
 /** A rule about the data of an application. The operations `f` of the history are its queries. */
@@ -74,8 +86,13 @@ export function isYamlPath(path: string): boolean {
   return /\.(?:ya?ml|json)$/i.test(path);
 }
 
-/** The service whose leader a plain `leader` means: the one that clients use, or else the last one with a leader. */
-export function leadingService({ services = [] }: Omit<WithServices, 'nodes'>): ServicePlan | undefined {
+/**
+ * The service whose leader a plain `leader` means: one that clients use, or else the last one with a leader. A service comes after those
+ * that it needs, and otherwise in the order of the names.
+ */
+export function leadingService<Service extends Pick<ServicePlan, 'hasLeader' | 'takesClients'>>(
+  services: readonly Service[],
+): Service | undefined {
   const led = services.filter(({ hasLeader }) => hasLeader);
   return led.find(({ takesClients }) => takesClients) ?? led.at(-1);
 }

@@ -43,10 +43,10 @@ export function worldFor(system: WithNodes, wanted: WorldName): WorldName {
   return needsNamespaces(system) && worlds[wanted].realProcesses ? 'namespaces' : wanted;
 }
 
-export function needsNamespaces({ nodes }: WithNodes): boolean {
-  return (nodes.ports ?? nodes.image) !== undefined;
+export function needsNamespaces({ services }: WithNodes): boolean {
+  return services.some(({ nodes }) => (nodes.ports ?? nodes.image) !== undefined);
 }
 
 interface WithNodes {
-  readonly nodes: { readonly ports?: unknown; readonly image?: unknown };
+  readonly services: readonly { readonly nodes: { readonly ports?: unknown; readonly image?: unknown } }[];
 }

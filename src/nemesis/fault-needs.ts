@@ -17,18 +17,23 @@ import {
   isClient,
   isJsonObject,
   isTolerated,
+  isTraced,
   type JsonObject,
   type LinkEnd,
-  layoutOf,
+  lastingServices,
   linkRuleOf,
   logTextOf,
   type Ms,
+  notesDurable,
   type RandomFault,
   type ResolvedSystem,
   randomFaultsWith,
   readsStatus,
+  runsPrograms,
   type ServiceFault,
   type SystemFaults,
+  servicesWithClients,
+  stdioOf,
   type Target,
   timingOf,
   type When,
@@ -82,42 +87,38 @@ export interface FaultSupport {
 /**
  * `capabilities`: those of real processes on this machine. Absent for the simulated world, which sees everything that its nodes do.
  * `settings`: those of the system, which decide what it tolerates, and whether real processes use TLS.
- * `runsPrograms`: whether the nodes are programs of their own, not classes over `Env`.
  */
-export function supportOf(
-  system: ResolvedSystem,
-  capabilities?: Capabilities,
-  settings: JsonObject = {},
-  runsPrograms = false,
-): FaultSupport {
+export function supportOf(system: ResolvedSystem, capabilities?: Capabilities, settings: JsonObject = {}): FaultSupport {
   const { name } = system;
-  const { traced, messageTypes = [], observe, roles = [] } = system.observation;
-  const { framed, notesDurable, access, simulate, stdio } = system.nodes;
+  const services = lastingServices(system);
+  const stdio = stdioOf(system);
+  const isDurable = notesDurable(system);
+  // A fault on single messages may strike any link, so all must carry frames, and none TLS.
+  const isFramed = services.every(({ nodes }) => nodes.framed === true);
   const { faults = {} } = system.catalog;
   const isSimulated = capabilities === undefined;
   // The simulation sees the messages and events of classes over `Env`. Other programs are as opaque as on real processes.
-  const seesAll = isSimulated && !runsPrograms;
-  const isEncrypted = !isSimulated && access?.(settings)?.caFile !== undefined;
+  const seesAll = isSimulated && !runsPrograms(system);
+  const isEncrypted = !isSimulated && services.some(({ nodes }) => nodes.access?.(settings)?.caFile !== undefined);
   return {
     system: name,
     can(kind) {
       if (Object.hasOwn(faults, kind)) return true;
-      const isMonotonic = !isSimulated && simulate !== undefined && faultKindOf(kind)?.acts?.on === 'clocks';
+      const isMonotonic = !isSimulated && !runsPrograms(system) && faultKindOf(kind)?.acts?.on === 'clocks';
       return isMonotonic ? `the nodes of "${name}" use only the monotonic clock, which nobody can set` : (capabilities?.can(kind) ?? true);
     },
-    leader: ((seesAll || traced) && observe !== undefined) || readsStatus(system),
-    trace: seesAll || traced,
+    leader: services.some(({ observation: { traced, observe } }) => (seesAll || traced) && observe !== undefined) || readsStatus(system),
+    trace: seesAll || isTraced(system),
     files: () => capabilities?.watchesFiles?.() ?? 'only real processes in `--world namespaces` have them',
-    messages: seesAll || stdio !== undefined || (!isSimulated && framed === true && !isEncrypted),
+    messages: seesAll || stdio !== undefined || (!isSimulated && isFramed && !isEncrypted),
     packets: capabilities?.dropsPackets === true && stdio === undefined,
-    messageTypes,
+    messageTypes: [...new Set(services.flatMap(({ observation }) => observation.messageTypes ?? []))],
     clientMessages: stdio !== undefined,
-    clientStreams: system.clients.transport === 'stream',
+    clientStreams: servicesWithClients(system).some(({ clients }) => clients.transport === 'stream'),
     isEncrypted,
-    durable: isSimulated || notesDurable === true || (capabilities.separateDisks?.() ?? 'their disks are not known'),
+    durable: isSimulated || isDurable || (capabilities.separateDisks?.() ?? 'their disks are not known'),
     binaries: isSimulated ? 'the simulation runs no binaries' : Object.hasOwn(settings, 'binary') || `"${name}" has no setting \`binary\``,
-    // A service is a target without any report of its nodes, and has roles only if they report them.
-    roles: layoutOf(system) === undefined ? roles : [],
+    roles: services.flatMap(({ observation }) => observation.roles ?? []),
     faults,
     randomFaults: randomFaultsWith(faults),
     isSimulated,
@@ -127,7 +128,7 @@ export function supportOf(
       const { needsTracer, needsCompiler, needsSeparateDisk, acts } = faultKindOf(kind) ?? {};
       const isPowerCut = acts?.on === 'processes' && acts.how === 'power-cut';
       const needsMore = needsTracer === true || needsCompiler === true || needsSeparateDisk === true;
-      return !isSimulated && (needsMore || (isPowerCut && notesDurable !== true));
+      return !isSimulated && (needsMore || (isPowerCut && !isDurable));
     },
   };
 }

@@ -8,6 +8,7 @@ import {
   type NodeObservation,
   type SystemPlan,
   servicePlanOf,
+  servicesOf,
   stateUnder,
 } from '../core/index.ts';
 import type { Proof } from './active-fault.ts';
@@ -37,7 +38,7 @@ export class Leaderships {
     this.#system = system;
   }
 
-  of(service: string | undefined = leadingService(this.#system)?.name): Leadership {
+  of(service: string | undefined = leadingService(servicesOf(this.#system))?.name): Leadership {
     return getOrInsert(this.#byService, service, createLeadership);
   }
 

@@ -15,6 +15,7 @@ import {
   nodesNeededBy,
   type Plan,
   type ServiceFault,
+  servicesOf,
   type TraceEvent,
   type WhoServes,
 } from '../core/index.ts';
@@ -263,7 +264,7 @@ function worldOfSteps(options: NemesisOptions, leaderships: Leaderships, keeper:
 /** A fault that asks the leader means the leader of the service that it targets. */
 function forTargetOf(step: FaultStep, context: StepContext): StepContext {
   const [name] = 'target' in step && typeof step.target === 'string' ? step.target.split('.') : [];
-  const isOfService = context.services?.some((service) => service.name === name) === true;
+  const isOfService = servicesOf(context).some((service) => service.name === name);
   return isOfService ? { ...context, leader: (service = name) => context.leader(service) } : context;
 }
 

@@ -9,8 +9,8 @@ import {
   type LinkEnd,
   linkRuleOf,
   type NodeId,
-  nodesForClients,
   type ServiceFault,
+  servicesOf,
   type Target,
 } from '../core/index.ts';
 import {
@@ -117,11 +117,12 @@ function resolvePartition(step: FaultStep & { kind: 'partition' }, order: number
   return { struck, target: shown, fault: linkFault(step, order, [...links, ...ofClients], context) };
 }
 
-/** The same links for the client threads of each node. The home of thread i is node i mod n. */
+/** The same links for the client threads of each node. In each service, the home of thread i is node i mod n. */
 function linksOfClients(links: readonly Link[], context: TargetContext): Link[] {
   const { threads } = context;
-  const nodes = nodesForClients(context);
-  const threadsOf = (node: Endpoint): Endpoint[] => threads.filter((_, i) => nodes[i % nodes.length] === node);
+  const services = servicesOf(context).filter(({ takesClients }) => takesClients);
+  const threadsOf = (node: Endpoint): Endpoint[] =>
+    threads.filter((_, i) => services.some(({ nodes }) => nodes[i % nodes.length] === node));
   return links.flatMap(({ from, to }) => [
     ...threadsOf(from).map((thread) => ({ from: thread, to })),
     ...threadsOf(to).map((thread) => ({ from, to: thread })),

@@ -13,6 +13,7 @@ import {
   leadingService,
   type NodeId,
   type ServicePlan,
+  servicesOf,
   type Target,
   type ThreadId,
 } from '../core/index.ts';
@@ -51,10 +52,10 @@ export function resolveTarget(target: Target, context: TargetContext, ...key: re
   const reference = readReference(target);
   if (reference !== undefined) return resolveReference(reference, context);
   const [name, role] = target.split(/\.(.*)/);
-  const service = context.services?.find((each) => each.name === name);
+  const service = servicesOf(context).find((each) => each.name === name);
   if (service !== undefined) return resolveTarget(role ?? 'all', within(service, context), ...key);
   if (target === 'leader' || target === 'follower' || target === 'followers')
-    return resolveByLeader(target, { ...context, nodes: leadingService(context)?.nodes ?? context.nodes }, key);
+    return resolveByLeader(target, { ...context, nodes: leadingService(servicesOf(context))?.nodes ?? context.nodes }, key);
   const order = preferredOrder(context.nodes, context, key);
   switch (target) {
     case 'one':

@@ -10,8 +10,10 @@ import {
   type ConnectionError,
   defined,
   FaultlineError,
+  type JsonObject,
   messageOf,
   type Reply,
+  type ResolvedSystem,
 } from '../core/index.ts';
 import {
   type DecodedResponse,
@@ -47,6 +49,13 @@ export function readCredentials({ caFile, tokenFile }: Access): Credentials {
     }
   };
   return defined({ ca: caFile === undefined ? undefined : read(caFile), token: tokenFile === undefined ? undefined : read(tokenFile) });
+}
+
+/** What clients need for the nodes of each service, by its name. */
+export type ServiceCredentials = ReadonlyMap<string, Credentials>;
+
+export function readServiceCredentials({ services }: ResolvedSystem, settings: JsonObject): ServiceCredentials {
+  return new Map(services.map(({ name, nodes }) => [name, readCredentials(nodes.access?.(settings) ?? {})]));
 }
 
 /** The header that a node expects in each request. */

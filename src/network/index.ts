@@ -2,7 +2,15 @@
  * Directed links and their rules, and the proxy that carries the messages of real processes. The link table uses no sockets, so the
  * simulated network uses it too. Client connections are in this module because only a client's proxy knows whether a byte was forwarded.
  */
-export { authorizationOf, type Credentials, connectionBusy, createClientConnection, readCredentials } from './client-connection.ts';
+export {
+  authorizationOf,
+  type Credentials,
+  connectionBusy,
+  createClientConnection,
+  readCredentials,
+  readServiceCredentials,
+  type ServiceCredentials,
+} from './client-connection.ts';
 export { type Framing, http1, lengthPrefixed, stream, UNDESCRIBED } from './framings.ts';
 export {
   cutsLink,

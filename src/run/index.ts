@@ -31,7 +31,7 @@ export {
   subjectsOf,
   systemOf,
 } from './plan/expand.ts';
-export { inNewTask, prepareWorkers, runsPrograms } from './plan/programs.ts';
+export { inNewTask, prepareWorkers } from './plan/programs.ts';
 export {
   builtInSystems,
   checkerNames,

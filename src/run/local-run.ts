@@ -1,13 +1,13 @@
 import { performance } from 'node:perf_hooks';
 import {
-  type Credentials,
   chooseDiskMethod,
   createLocalCluster,
   type KeptCluster,
   type LocalCluster,
   measureCpu,
-  readCredentials,
+  readServiceCredentials,
   readVersion,
+  type ServiceCredentials,
   watchLag,
 } from '../cluster/local/index.ts';
 import { namespaceMachines, trafficOf } from '../cluster/namespaces/index.ts';
@@ -19,15 +19,19 @@ import {
   type Finding,
   type HistoryEvent,
   isJsonObject,
+  isTraced,
   type Link,
   type NodeId,
   nodesWithJobs,
   type Plan,
+  publicEnvOf,
   type ResolvedSystem,
   type RunSummary,
   type RunVerdict,
   roundMs,
   serviceOf,
+  servicesOf,
+  variablesOf,
   type Workload,
   worldNamed,
 } from '../core/index.ts';
@@ -98,7 +102,7 @@ export interface LocalRunOptions {
  */
 export async function runLocally(options: LocalRunOptions): Promise<RunVerdict> {
   const { system, plan } = options;
-  const credentials = readCredentials(system.nodes.access?.(plan.system.config) ?? {});
+  const credentials = readServiceCredentials(system, plan.system.config);
   const writer = createRun({ root: options.root, plan: options.plan, startedAt: new Date(), keepsLatest: options.keepsLatest });
   for (const warning of writer.warnings) process.stderr.write(`faultline: ${warning}\n`);
   try {
@@ -111,7 +115,7 @@ export async function runLocally(options: LocalRunOptions): Promise<RunVerdict> 
 
 class LocalRun {
   readonly #options: LocalRunOptions;
-  readonly #credentials: Credentials;
+  readonly #credentials: ServiceCredentials;
   readonly #writer: RunWriter;
   readonly #record: RunRecord;
   readonly #secrets: Secrets;
@@ -127,21 +131,17 @@ class LocalRun {
   /** A connection between services that passes no proxy. */
   #bypass: Link | undefined;
 
-  constructor(options: LocalRunOptions, credentials: Credentials, writer: RunWriter) {
+  constructor(options: LocalRunOptions, credentials: ServiceCredentials, writer: RunWriter) {
     const { plan, workload, system, checkers } = options;
     this.#options = options;
     this.#credentials = credentials;
     this.#system = new RunSystem(plan, system, workload);
     this.#writer = writer;
     this.#exhaustion = new ExhaustionWatch(plan, writer, (error) => this.#phases?.fail(error));
-    this.#secrets = new Secrets(
-      { ...options.environment, ...defined({ 'client token': credentials.token }) },
-      reservedWords(plan, system),
-      system.nodes.publicEnv,
-    );
+    this.#secrets = new Secrets({ ...options.environment, ...tokensOf(credentials) }, reservedWords(plan, system), publicEnvOf(system));
     this.#record = new RunRecord({
       workload: this.#system.workload,
-      ...{ plan, checkers, writer, traced: system.observation.traced, system: this.#system.system, secrets: this.#secrets },
+      ...{ plan, checkers, writer, traced: isTraced(system), system: this.#system.system, secrets: this.#secrets },
       found: (checker, finding) => this.#found(checker, finding),
       writeFailed: (error) => this.#phases?.fail(error),
     });
@@ -248,9 +248,10 @@ class LocalRun {
     if (isJsonObject(value) && value['name'] === 'safety') this.#measuringCpu = measureCpu();
   }
 
-  /** A service may dial what it needs at an address that it has discovered, while faults are proven on its other connections. */
+  /** If nodes are dialled at several ports, faults may be proven on some connections while others, to a discovered address, escape them. */
   #findBypass(cluster: LocalCluster, { process: by, f }: HistoryEvent): void {
-    if (by === 'nemesis' && f === 'phase' && this.#options.plan.system.services !== undefined) this.#bypass ??= cluster.bypasses()[0];
+    if (by !== 'nemesis' || f !== 'phase') return;
+    if (this.#options.system.services.some(({ layout }) => layout.dialledPorts.length > 1)) this.#bypass ??= cluster.bypasses()[0];
   }
 
   #found(checker: string, finding: Finding): void {
@@ -275,6 +276,7 @@ class LocalRun {
       seed: plan.seed,
       kept: this.#options.kept,
       readyTimeoutMs: plan.phases.readyTimeoutMs,
+      readyTimeoutMsOf: plan.phases.readyTimeoutMsOf,
       stopTimeoutMs: plan.phases.stopMs,
       credentials: this.#credentials,
       forStdio: { config: plan.system.config, workload: plan.workload.name },
@@ -291,9 +293,15 @@ class LocalRun {
   }
 }
 
+/** The tokens, by the names that replace them in what a run stores. */
+function tokensOf(credentials: ServiceCredentials): NodeEnvironment {
+  const nameOf = (service: string): string => (credentials.size === 1 ? 'client token' : `client token of ${service}`);
+  return Object.fromEntries([...credentials].flatMap(([service, { token }]) => (token === undefined ? [] : [[nameOf(service), token]])));
+}
+
 function variablesRemark({ system }: Plan): string[] {
-  const names = system.services?.find(({ variables }) => variables)?.variables;
-  return names === undefined ? [] : [`the Compose file took ${names.join(', ')} from the environment`];
+  const names = variablesOf(servicesOf(system));
+  return names.length === 0 ? [] : [`the Compose file took ${names.join(', ')} from the environment`];
 }
 
 function crashLooped(node: NodeId): CheckerResult {

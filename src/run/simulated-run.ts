@@ -5,12 +5,15 @@ import {
   defined,
   type HistoryEvent,
   isClientEvent,
+  isTraced,
   type Ms,
   type NodeId,
   type NodeObservation,
   type Plan,
+  publicEnvOf,
   type RunSummary,
   type RunVerdict,
+  runsPrograms,
   type TraceItem,
 } from '../core/index.ts';
 import { createRun, type RunWriter } from '../store/index.ts';
@@ -26,7 +29,7 @@ import {
   WARNINGS_MAX,
 } from './phases/run-phases.ts';
 import type { Expansion } from './plan/expand.ts';
-import { programSimulator, providedModules, runsPrograms } from './plan/programs.ts';
+import { programSimulator, providedModules } from './plan/programs.ts';
 import { servicesInSimulation } from './plan/systems.ts';
 import { reservedWords } from './record/reserved-words.ts';
 import { RunRecord } from './record/run-record.ts';
@@ -115,11 +118,11 @@ class Simulation {
       mapServices(system, (service) => this.#module?.bridge(service) ?? {}),
       workload,
     );
-    this.#secrets = this.#module === undefined ? undefined : new Secrets({}, reservedWords(plan, system), system.nodes.publicEnv);
+    this.#secrets = this.#module === undefined ? undefined : new Secrets({}, reservedWords(plan, system), publicEnvOf(system));
     this.#record = new RunRecord({
       ...defined({ secrets: this.#secrets }),
       workload: this.#system.workload,
-      ...{ plan, checkers, writer, traced: system.observation.traced, system: this.#system.system },
+      ...{ plan, checkers, writer, traced: isTraced(system), system: this.#system.system },
       found: () => this.#found(),
       writeFailed: (error) => this.#phases?.fail(error),
     });

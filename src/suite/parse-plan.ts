@@ -256,6 +256,7 @@ const plan = z.strictObject({
   }),
   phases: z.strictObject({
     readyTimeoutMs: ms,
+    readyTimeoutMsOf: z.exactOptional(z.record(z.string(), ms)),
     safetyMs: ms,
     coreMs: ms,
     convergenceMs: ms,

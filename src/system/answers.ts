@@ -123,7 +123,7 @@ export function command(sidecars: readonly string[] = [], hasImage = false): Sch
 }
 
 /** The command of each node. It listens on the ports that the system declares, or else on ports that no other node has. */
-export function nodeCommand({ ports: declared, sidecars, image }: ServiceNodes): (launch: NodeLaunch, made: unknown) => Schema {
+export function nodeCommand({ ports: declared, sidecars, image }: Partial<ServiceNodes>): (launch: NodeLaunch, made: unknown) => Schema {
   const owners = new Map<number, NodeId>();
   const [onHost, inImage] = [command(sidecars), command(sidecars, true)];
   return ({ node, ports }, made) =>

@@ -89,17 +89,11 @@ function hasServices(definition: unknown): definition is WithServices {
   return (Object(definition).services ?? Object(definition).compose) !== undefined;
 }
 
-const definitionSchema = is.checked<SystemDefinition>(
-  is.shape(
-    'a system',
-    { name: is.aName, client: is.aFunction },
-    {
-      ...Object.fromEntries([...fields].flatMap(([name, { schema }]) => (name === 'name' || name === 'client' ? [] : [[name, schema]]))),
-      protocol: is.protocol,
-      leads: is.aFunction,
-    },
-  ),
-  ({ name, sidecars, test, commands, checkers = [], workloads = [] }) => {
+/** A system in which these fields are required. */
+function schemaWith(required: Readonly<Record<string, is.Schema>>): is.Schema {
+  const optional = [...fields].flatMap(([name, { schema }]) => (Object.hasOwn(required, name) ? [] : [[name, schema]]));
+  const shape = is.shape('a system', required, { ...Object.fromEntries(optional), protocol: is.protocol, leads: is.aFunction });
+  return is.checked<SystemDefinition>(shape, ({ name, sidecars, test, commands, checkers = [], workloads = [] }) => {
     // A run stores the results of checkers by name, so two checkers with one name would overwrite each other.
     const defined = new Set([...checkers, ...workloads.flatMap((workload) => workload.checkers)]);
     const names = [...defined].flatMap((checker) => (typeof checker === 'string' ? [] : checker.name));
@@ -109,8 +103,20 @@ const definitionSchema = is.checked<SystemDefinition>(
       sidecars?.includes(name) === true && [['sidecars'], "other names than the system's own", name],
       twice !== undefined && [['checkers'], `one checker of each name, got two that are named ${shown(twice)}`],
     ];
-  },
-);
+  });
+}
+
+const definitionSchema = schemaWith({ name: is.aName, client: is.aFunction });
+
+/** Like `checkDefinition`, for the fields of one service of an application or for those of its run. */
+export function checkFields(value: object): string[] {
+  return is.problemsIn(schemaWith({ name: is.aName }), value);
+}
+
+/** Adds the defaults to fields that `checkFields` accepts. */
+export function completeFields(value: object): System {
+  return completeSystem(value as SystemDefinition);
+}
 
 /** Returns the mistakes in a description, each with the field, the expected value and the actual one. Without any, it can become a `System`. */
 export function checkDefinition(value: unknown): string[] {

@@ -1,12 +1,13 @@
 /**
- * The fields of a system, one row for each. Validation, defaults, guards and the groups of a `ResolvedSystem` come from this table. The
- * comment on a field's type is its documentation, in editors and in docs/module.md.
+ * The fields of a system, one row for each. Validation, defaults, guards, the groups of a service and the schema of YAML systems come from
+ * this table. The comment on a field's type is its documentation, in editors and in docs/module.md.
  */
 import { isIPv4 } from 'node:net';
 import { types } from 'node:util';
 import * as z from 'zod/mini';
 import {
   consistencyLevels,
+  defaultTiming,
   type FieldGroups,
   isAssertionName,
   type JsonObject,
@@ -16,7 +17,6 @@ import {
   type SimulatedLaunch,
   type System,
   stopSignals,
-  timingOf,
 } from '../core/index.ts';
 import * as answers from './answers.ts';
 import { completeContext, completeLaunch } from './deprecated.ts';
@@ -28,15 +28,27 @@ import * as is from './schemas.ts';
 import { aFunction, aName, aString, expectThat, listOf, names, type Schema, that, trueOrFalse } from './schemas.ts';
 import { isJson, isPlainObject, isText, isThenable } from './values.ts';
 
+/** A field applies to the nodes of one service or to the whole run. With `both`, the run and each service have their own value. */
+export type Scope = 'service' | 'run' | 'both';
+
+/** How YAML writes a value: one of a list of words, or a form that src/application/schema.ts defines. */
+export type YamlForm =
+  | readonly string[]
+  | ('sentence' | 'text' | 'texts' | 'duration' | 'command' | 'probe' | 'field names' | 'patterns' | 'ports' | 'quorum');
+
 export interface Field<Value = unknown> {
   readonly schema: Schema;
+  /** Default: that of its group, in `scopeOfGroup`. */
+  readonly scope?: Scope;
+  /** Its form in a YAML system, and one line about it for editors. Absent: only a module can give it. */
+  readonly yaml?: { readonly form: YamlForm; readonly about: string };
   readonly default?: Value;
   /** Turns the short forms that a description may use into the full one. */
   complete?(given: never): Value;
   /** The position of the argument that holds the settings, or a function that completes a first argument which has them as `config`. */
   readonly settings?: number | ((given: never) => { readonly config: JsonObject });
   /** The same value, but a mistake of the module is reported, or thrown if nothing can replace the answer. `system`: the other fields. */
-  guard?(value: Value, guard: Guard, name: string, system: System): Value;
+  guard?(value: Value, guard: Guard, name: string, system: Partial<System>): Value;
   /** Whether the field is also used outside a run. Its mistakes are thrown there. */
   readonly isUsedForPlans?: true;
 }
@@ -70,6 +82,9 @@ function probeOf<T>(probe: string | T): T | Request {
   return typeof probe === 'string' ? { method: 'GET', path: probe } : probe;
 }
 
+const yaml = (form: YamlForm, about: string): Pick<Field, 'yaml'> => ({ yaml: { form, about } });
+const restarts = ['no', 'always', 'on-failure'];
+const fileSystems = ['ext4', 'posix'];
 const flag = { schema: trueOrFalse };
 const nameList = { schema: names };
 const probe = { schema: is.probe, complete: probeOf, guard: answers.guardProbe };
@@ -86,7 +101,7 @@ type Table = {
 export const fieldGroups: Table = {
   identity: {
     name: { schema: aName },
-    description: { schema: aString },
+    description: { schema: aString, ...yaml('sentence', 'One sentence') },
     config: { schema: jsonMap('a map of JSON values'), default: {} },
   },
   nodes: {
@@ -103,30 +118,40 @@ export const fieldGroups: Table = {
           });
       },
     },
-    setUp: { ...hook(), settings: completeLaunch },
+    setUp: { ...hook(), settings: completeLaunch, ...yaml('command', 'Runs on each node before its first start') },
     bootstrap: hook(),
     ports: {
       schema: that(
         'TCP ports by name, from 1 to 65535, at least { client, peer }',
         (value) => isPlainObject(value) && [value['client'], value['peer'], ...Object.values(value)].every(is.isPort),
       ),
+      ...yaml('ports', 'The fixed port of its clients, or { client, peer, ... }'),
     },
-    image: { schema: that('the name of an image', (value) => isText(value) && value !== '') },
+    image: {
+      schema: that('the name of an image', (value) => isText(value) && value !== ''),
+      ...yaml('text', 'The container image that it runs, as skopeo or Docker names it'),
+    },
     aliases: { schema: listOf('a list of host names', isHostName) },
     hostname: { schema: that('a host name', isHostName) },
     address: {
       schema: that('an IPv4 address outside 127.0.0.0/8', (value) => isText(value) && isIPv4(value) && !/^(?:0|127)\./.test(value)),
     },
-    restart: { schema: is.oneOf(['no', 'always', 'on-failure']) },
+    restart: { schema: is.oneOf(restarts), ...yaml(restarts, 'Whether it starts again if it ends by itself; default no') },
     sidecars: { schema: is.withUniqueNames(names) },
     maxNodes: { schema: is.aCount },
-    user: { schema: that('the name of a user', (value) => isText(value) && value !== '') },
-    readyTimeout: { schema: that("a duration like '90s'", (value) => isText(value) || (Number.isFinite(value) && Number(value) > 0)) },
-    stopSignal: { schema: is.oneOf(stopSignals) },
+    user: {
+      schema: that('the name of a user', (value) => isText(value) && value !== ''),
+      ...yaml('text', 'Its user, if Faultline runs as root; or a user of its image'),
+    },
+    readyTimeout: {
+      schema: that("a duration like '90s'", (value) => isText(value) || (Number.isFinite(value) && Number(value) > 0)),
+      ...yaml('duration', 'How long a node may take to start; default 20s'),
+    },
+    stopSignal: { schema: is.oneOf(stopSignals), ...yaml(stopSignals, 'Ends a node in an orderly way; default SIGTERM') },
     publicEnv: nameList,
     version: { ...returning(answers.command()), settings: 0 },
     access: { schema: aFunction, settings: 0 },
-    fileSystem: { schema: is.oneOf(['ext4', 'posix']) },
+    fileSystem: { schema: is.oneOf(fileSystems), ...yaml(fileSystems, 'The rules for what a power cut keeps of its files') },
     notesDurable: flag,
     framed: flag,
     stdio: {
@@ -138,7 +163,7 @@ export const fieldGroups: Table = {
   clients: {
     client: { schema: aFunction, settings: completeContext, guard: (open, guard, _name, { errors }) => guardClients(open, guard, errors) },
     transport: { schema: is.oneOf(['http', 'stream']) },
-    url: { schema: aString },
+    url: { schema: aString, ...yaml('text', 'What others get as {NAME.url}; default http://{address}') },
     driver: {
       schema: is.shape(
         'a driver',
@@ -151,9 +176,13 @@ export const fieldGroups: Table = {
     singleAttempt: flag,
   },
   probes: {
-    status: { ...probe, default: { method: 'GET', path: '/status' } },
-    ready: probe,
-    converged: { ...returning(trueOrFalse, false), default: sameStatus() },
+    status: { ...probe, default: { method: 'GET', path: '/status' }, ...yaml('probe', 'What `converged` compares; default: `ready`') },
+    ready: { ...probe, ...yaml('probe', 'Whether a node can serve; default: its port accepts connections') },
+    converged: {
+      ...returning(trueOrFalse, false),
+      default: sameStatus(),
+      ...yaml('field names', 'The fields of the status that must be equal on all nodes after the faults'),
+    },
     comparesAll: flag,
     describeStatus: returning(aString, ''),
     describeApart: returning(z.optional(aString), undefined),
@@ -163,9 +192,9 @@ export const fieldGroups: Table = {
     ),
   },
   promises: {
-    whoServes: promising(1, answers.groupsOf, []),
+    whoServes: { ...promising(1, answers.groupsOf, []), ...yaml('quorum', 'How many of its nodes it needs to serve; default all') },
     tolerates: promising(1, trueOrFalse, true),
-    timing: promising(0, answers.timing, timingOf({ promises: {} }, {})),
+    timing: promising(0, answers.timing, defaultTiming),
     consistency: promising(0, is.oneOf(consistencyLevels)),
     queue: promising(0, answers.queue),
   },
@@ -183,6 +212,7 @@ export const fieldGroups: Table = {
         'a list of regular expressions like /PANIC:/, none of which matches an empty line',
         (pattern) => types.isRegExp(pattern) && ''.search(pattern) < 0,
       ),
+      ...yaml('patterns', 'Regular expressions for lines of its log that are violations'),
     },
     describeFrame: {
       ...returning(
@@ -208,12 +238,13 @@ export const fieldGroups: Table = {
     noteOn: returning(z.optional(aString), undefined),
     faults: {
       schema: is.byName('kinds of faults by name', is.fault),
+      scope: 'both',
       complete: (faults: Record<string, ServiceFault>) =>
         mapValues(faults, ({ begin, end, ...fault }) => ({ ...fault, begin: probeOf(begin), ...(end && { end: probeOf(end) }) })),
       guard: (faults) => mapValues(faults, answers.checkedFault),
       isUsedForPlans: true,
     },
-    defaultFaults: nameList,
+    defaultFaults: { ...nameList, ...yaml('texts', 'The faults of a run without a suite; default reset, kill, pause, partition-isolate') },
     plans: {
       schema: that(
         'directed plans by name, each with a description and faults',
@@ -235,5 +266,19 @@ export const fieldGroups: Table = {
   },
 };
 
-/** All rows, by the name of the field. */
-export const fields: ReadonlyMap<string, Field> = new Map(Object.values(fieldGroups).flatMap((group) => Object.entries<Field>(group)));
+const scopeOfGroup: Readonly<Record<keyof FieldGroups, Scope>> = {
+  identity: 'both',
+  nodes: 'service',
+  clients: 'service',
+  probes: 'service',
+  promises: 'service',
+  observation: 'service',
+  catalog: 'run',
+};
+
+/** All rows with their scope, by the name of the field. */
+export const fields: ReadonlyMap<string, Field & { readonly scope: Scope }> = new Map(
+  (Object.keys(fieldGroups) as (keyof FieldGroups)[]).flatMap((group) =>
+    Object.entries<Field>(fieldGroups[group]).map(([name, field]) => [name, { scope: scopeOfGroup[group], ...field }] as const),
+  ),
+);

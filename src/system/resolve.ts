@@ -5,39 +5,42 @@ import {
   majority,
   type ResolvedService,
   type ResolvedSystem,
-  type ServicePlan,
+  type ServiceLayout,
   type System,
 } from '../core/index.ts';
-import { combine } from './combine.ts';
 import type { System as PublicSystem } from './deprecated.ts';
 import { fieldGroups, fields } from './fields.ts';
 import { Guard } from './module-failure.ts';
 
+export { checkFields, completeFields } from './define-system.ts';
+export { fields, type YamlForm } from './fields.ts';
+
 type Failed = (error: FaultlineError) => void;
 
-/** `from`: the module of a user's system. Its functions then throw errors that name it, if they fail while a plan is made. */
+/**
+ * A flat description is one service, whose nodes a suite chooses. `from`: the module of a user's system. Its functions then throw errors
+ * that name it, if they fail while a plan is made.
+ */
 export function resolveSystem(system: System, from?: string): ResolvedSystem {
-  const checked = from === undefined ? system : withCheckedAnswers(system, from);
-  return combine(groupOf(checked, 'identity'), [groupsOf(checked)], groupOf(checked, 'catalog'));
+  const { roles: targets = [] } = system;
+  const layout: ServiceLayout = { needs: [], runs: 'server', takesClients: true, hasLeader: true, dialledPorts: ['peer'], targets };
+  return { ...resolveRun(system, from), services: [resolveService(system, layout, from)] };
 }
 
-/** `services`: each as a complete system, with its place among the others. `whole`: the name, the settings and the catalog. */
-export function resolveServices(
-  whole: System,
-  services: readonly (System & { readonly layout: ServicePlan })[],
-  from: string,
-): ResolvedSystem {
-  const resolved = services.map((service) => ({ ...groupsOf(withCheckedAnswers(service, from)), layout: service.layout }));
-  return combine(
-    groupOf(whole, 'identity'),
-    resolved as unknown as ResolvedSystem['services'],
-    groupOf(withCheckedAnswers(whole, from), 'catalog'),
-  );
+/** The fields that apply to the whole run. */
+export function resolveRun(fields: Partial<System>, from?: string): Omit<ResolvedSystem, 'services'> {
+  const checked = from === undefined ? fields : guardFields(fields, new Guard(from), false);
+  return { ...groupOf(checked, 'identity'), catalog: groupOf(checked, 'catalog') };
+}
+
+/** The fields that apply to one service. */
+export function resolveService(fields: Partial<System>, layout: ServiceLayout, from?: string): ResolvedService {
+  return { ...groupsOf(from === undefined ? fields : guardFields(fields, new Guard(from), false)), layout };
 }
 
 /** `guardSystem` for a resolved system. */
 export function guardResolved(system: ResolvedSystem, from: string, failed: Failed): ResolvedSystem {
-  const guarded = (flat: object): System => guardFields(flat as System, new Guard(from, failed), true);
+  const guarded = <Fields extends Partial<System>>(flat: Fields): Fields => guardFields(flat, new Guard(from, failed), true);
   return {
     ...mapServices(system, ({ name, nodes, clients, probes, promises, observation }) =>
       groupsOf(guarded({ name, ...nodes, ...clients, ...probes, ...promises, ...observation })),
@@ -50,7 +53,7 @@ export function guardResolved(system: ResolvedSystem, from: string, failed: Fail
 export function mapServices(system: ResolvedSystem, change: (service: ResolvedService) => Partial<ResolvedService>): ResolvedSystem {
   const [first, ...others] = system.services;
   const changed = (service: ResolvedService): ResolvedService => ({ ...service, ...change(service) });
-  return combine(system, [changed(first), ...others.map(changed)], system.catalog);
+  return { ...system, services: [changed(first), ...others.map(changed)] };
 }
 
 /**
@@ -71,7 +74,7 @@ export function withCheckedAnswers(system: System, from: string): System {
   return guardFields(system, new Guard(from), false);
 }
 
-function guardFields(system: System, guard: Guard, isRun: boolean): System {
+function guardFields<Fields extends Partial<System>>(system: Fields, guard: Guard, isRun: boolean): Fields {
   const guarded = [...fields].flatMap(([name, field]) => {
     const value = fieldOf(system, name);
     const isGuarded = value !== undefined && value !== majority && (isRun || field.isUsedForPlans === true);
@@ -80,9 +83,9 @@ function guardFields(system: System, guard: Guard, isRun: boolean): System {
   return { ...system, ...Object.fromEntries(guarded) };
 }
 
-function groupsOf(system: System): ResolvedService {
+function groupsOf(system: Partial<System>): Omit<ResolvedService, 'layout'> {
   return {
-    name: system.name,
+    name: groupOf(system, 'identity').name,
     nodes: groupOf(system, 'nodes'),
     clients: groupOf(system, 'clients'),
     probes: groupOf(system, 'probes'),
@@ -91,13 +94,13 @@ function groupsOf(system: System): ResolvedService {
   };
 }
 
-function groupOf<Group extends keyof FieldGroups>(system: System, group: Group): FieldGroups[Group] {
+function groupOf<Group extends keyof FieldGroups>(system: Partial<System>, group: Group): FieldGroups[Group] {
   const entries = Object.keys(fieldGroups[group]).map((name) => [name, fieldOf(system, name)]);
   return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
 }
 
 /** A method keeps its `this`. `majority` stays itself, so that messages can name it. */
-function fieldOf(system: System, name: string): unknown {
+function fieldOf(system: Partial<System>, name: string): unknown {
   const value: unknown = system[name as keyof System];
   return typeof value === 'function' && value !== majority ? value.bind(system) : value;
 }

@@ -8,17 +8,19 @@ import {
   BUSY_FACTOR,
   type ClockRule,
   damagedBy,
+  declaresWhoServes,
   defaultSimulation,
   defined,
   drawInteger,
   drawItem,
   type FaultStep,
+  fixedNodesOf,
   isTolerated,
   type JsonObject,
   type LimitsPlan,
   type LoadPlan,
-  layoutOf,
   type Ms,
+  maxNodesOf,
   type NodeId,
   type PhasesPlan,
   type Plan,
@@ -108,8 +110,8 @@ function randomPlan(entry: SuiteEntry, seed: number, kept: Kept, systems: System
 }
 
 function swarmPlan(entry: SuiteEntry, seed: number, strategy: 'swarm' | 'pct', kept: Kept, systems: Systems, world: WorldName): Plan {
-  // Services have their own nodes, and a schedule that suits them.
-  if (layoutOf(subjectsOf(entry, systems).system) !== undefined)
+  // There is no cluster to draw if the system fixes its nodes, and their schedule is that of `planOf`.
+  if (fixedNodesOf(subjectsOf(entry, systems).system) !== undefined)
     return worldNamed(world).virtualTime ? randomPlan(entry, seed, kept, systems) : planOf(entry, seed, systems, world);
   const plan = planOf(swarmEntry(entry, seed, kept, systems, world), seed, systems, world);
   const { nodes, config } = plan.system;
@@ -139,8 +141,7 @@ function swarmPlan(entry: SuiteEntry, seed: number, strategy: 'swarm' | 'pct', k
     limits: {
       ...plan.limits,
       // If a system does not define `whoServes`, no operations are required while some nodes are down.
-      minOkDuringFaults:
-        system.promises.whoServes === undefined ? 0 : okDemanded(servedMs(timed, nodes.length, timing, support.faults), plan.load),
+      minOkDuringFaults: declaresWhoServes(system) ? okDemanded(servedMs(timed, nodes.length, timing, support.faults), plan.load) : 0,
       ...kept.limits,
     },
   };
@@ -166,7 +167,7 @@ function swarmEntry(entry: SuiteEntry, seed: number, kept: Kept, systems: System
     ? entry.system.nodes
     : nodeNames(
         Math.max(
-          Math.min(drawNodeCount(seed), worldNamed(world).randomNodesMax, system.nodes.maxNodes ?? Infinity),
+          Math.min(drawNodeCount(seed), worldNamed(world).randomNodesMax, maxNodesOf(system)),
           leastNodes(kept.faults, faultSupport(system, world)),
         ),
       );

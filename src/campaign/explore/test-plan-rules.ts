@@ -17,7 +17,7 @@ function brokenRules(plan: Plan): string[] {
   checkSchedule(plan.faults, nodes);
   const stopped = plan.core?.stops.map(({ node }) => node) ?? [];
   const damaged = damagedBy(plan.faults);
-  const { roundMs, failoverMs } = timingOf(builtInSystems.get(plan.system.name) ?? { promises: {} }, config);
+  const { roundMs, failoverMs } = timingOf(builtInSystems.get(plan.system.name), config);
   /** A fault that waits for a message begins at the latest when the message is given up. */
   const latestStart = ({ when }: Plan['faults'][number]): number => {
     const after = plan.faults.find(({ id }) => id === when.after);

@@ -323,7 +323,7 @@ function withRightClock(plan: Plan, node: string): Plan {
 
 /** Removes nodes, two at a time first: four nodes need as many for a majority as five do, so a single node can rarely be removed. */
 export async function reduceNodes(search: Search): Promise<void> {
-  // The nodes of services are part of the system's description.
+  // The nodes of a named service are part of the system's description.
   if (search.best.system.services !== undefined) return;
   for (const size of [2, 1]) {
     while (search.best.system.nodes.length > size && (await search.attemptAny(withoutSome(search, size))));

@@ -25,7 +25,7 @@ export function isSound(plan: Plan, original: Plan, failure: FailureClass, syste
     struckCount(of, (kind) => liesIn(system?.catalog.faults).includes(kind)) <= liarsMaxOf(of, system);
   if (isBearable(original) && !isBearable(plan)) return false;
   const survives = ({ system: { config } }: Plan): boolean =>
-    kindsOf(plan).every((kind) => system?.promises.tolerates?.(kind, config) !== false);
+    kindsOf(plan).every((kind) => system?.services.every(({ promises }) => promises.tolerates?.(kind, config) !== false) ?? true);
   if (survives(original) && !survives(plan)) return false;
   if (failure.checker !== 'liveness') return true;
   const isTuned = JSON.stringify(plan.system.config) === JSON.stringify(original.system.config);

@@ -241,7 +241,7 @@ function toProcesses({ simulation: _, ...plan }: Plan, systems: Systems): MovedP
   const { phases, system } = plan;
   const lost = plan.faults.filter((step) => !faults.includes(step));
   // In virtual time, waiting long costs nothing. With real processes, the user waits too.
-  const coreMs = localCoreMs(timingOf(findSystem(systems, system) ?? { promises: {} }, system.config));
+  const coreMs = localCoreMs(timingOf(findSystem(systems, system), system.config));
   return {
     plan: {
       ...plan,

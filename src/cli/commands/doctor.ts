@@ -8,7 +8,8 @@ import {
   defined,
   exitCodes,
   faultKinds,
-  layoutOf,
+  fixedNodesOf,
+  maxNodesOf,
   orUndefined,
   type WorldName,
   worldNamed,
@@ -73,8 +74,8 @@ async function tryNamed(suite: string | undefined, flags: DoctorFlags): Promise<
   };
   const usual = await open(wanted);
   const resolved = systemOf(usual.systems, usual.entry.system);
-  const { maxNodes = DEFAULT_NODES } = resolved.nodes;
-  const nodes = wanted ?? (suite === undefined && layoutOf(resolved) === undefined ? Math.min(DEFAULT_NODES, maxNodes) : undefined);
+  const nodes =
+    wanted ?? (suite === undefined && fixedNodesOf(resolved) === undefined ? Math.min(DEFAULT_NODES, maxNodesOf(resolved)) : undefined);
   const { entry, systems } = nodes === wanted ? usual : await open(nodes);
   const world = worldOf({ entries: [entry], systems }, chosen);
   await enterWorld(world);

@@ -9,6 +9,7 @@ import {
   didYouMean,
   faultKinds,
   type ResolvedSystem,
+  runsPrograms,
   type Systems,
   type Variant,
   type Workload,
@@ -227,7 +228,7 @@ function bugItem({ key, system, bug }: SystemBug): CatalogueItem {
   const { name, description, source, foundBy } = bug;
   const plan = system.catalog.plans[name];
   // Drawn plans find more than the plan of a suite.
-  const command = plan === undefined && system.nodes.simulate !== undefined ? 'sim' : 'run';
+  const command = plan === undefined && !runsPrograms(system) ? 'sim' : 'run';
   return {
     name,
     description: [description, ...(source === '' ? [] : [`(${source.replace(upstreamReport, '$1')})`])].join(' '),

@@ -4,18 +4,21 @@ import { fileURLToPath } from 'node:url';
 import { type ExploreStrategy, type Fixed, possibleRandomFaults } from '../../campaign/index.ts';
 import {
   badInput,
+  declaresWhoServes,
   defaultWorkloadOf,
   defined,
   findSystem,
-  layoutOf,
+  fixedNodesOf,
   liesIn,
   type Ms,
+  maxNodesOf,
   messageOf,
   type Plan,
   packageUrl,
   planNameLengthMax,
   randomFaults,
   type Systems,
+  targetsOf,
   type WorldName,
   worldFor,
   worldNamed,
@@ -78,7 +81,8 @@ export async function subjectOf(suite: string | undefined, flags: SubjectFlags, 
   const { name, entries } = namedEntries(suite, flags, world, system, opened);
   const overrides = overridesOf(flags, system);
   const changed = entries.map((entry) => {
-    const { maxNodes = Number.POSITIVE_INFINITY } = findSystem(systems, system ?? entry.system)?.nodes ?? {};
+    const found = findSystem(systems, system ?? entry.system);
+    const maxNodes = found === undefined ? Number.POSITIVE_INFINITY : maxNodesOf(found);
     const isChosen = suite !== undefined && entry.open?.includes('nodes') !== true;
     const fewer = isChosen || entry.system.nodes.length <= maxNodes ? {} : { nodeCount: maxNodes };
     return overrideEntry(entry, { ...fewer, ...overrides }, systems);
@@ -215,11 +219,11 @@ function namedEntries(
 /** A built-in system may have a suite of its name, with times that fit it. */
 function defaultSuite(system: SystemRef, systems: Systems): string {
   const found = findSystem(systems, system);
-  if (found !== undefined && layoutOf(found) !== undefined) return shippedSuite('services');
+  if (found !== undefined && fixedNodesOf(found) !== undefined) return shippedSuite('services');
   if (system.from !== undefined) return ownSystemSuite;
   if (existsSync(shippedSuite(system.name))) return shippedSuite(system.name);
   // The smoke suite demands service during its faults, which not every built-in system promises.
-  return found?.promises.whoServes === undefined ? ownSystemSuite : smokeSuite;
+  return found !== undefined && declaresWhoServes(found) ? smokeSuite : ownSystemSuite;
 }
 
 function shippedSuite(name: string): string {
@@ -254,13 +258,14 @@ export function knownNames({ systems, failures }: OpenedSystems = noModules, use
   for (const from of systems.keys()) {
     if (builtInSystems.has(from)) continue;
     const system = systemOf(systems, { name: from });
+    const nodes = fixedNodesOf(system);
     modules.set(from, {
       name: system.name,
       bugs: system.catalog.variants.map(({ name }) => name),
-      roles: system.observation.roles ?? [],
+      roles: targetsOf(system),
       workloads: (system.catalog.workloads ?? []).map(({ name }) => name),
       checkers: checkersOf(system).map(({ name }) => name),
-      ...(layoutOf(system) && defined({ nodes: layoutOf(system)?.nodes, defaultWorkload: defaultWorkloadOf(system) })),
+      ...(nodes && defined({ nodes, defaultWorkload: defaultWorkloadOf(system) })),
     });
   }
   for (const [from, { code, message }] of failures) modules.set(from, { code, message });
@@ -277,7 +282,7 @@ export function knownNames({ systems, failures }: OpenedSystems = noModules, use
     systemFaults,
     lies: faults.flatMap(liesIn),
     bugs: (name) => (systems.get(name)?.catalog.variants ?? []).map((variant) => variant.name),
-    roles: (name) => systems.get(name)?.observation.roles ?? [],
+    roles: (name) => systems.get(name)?.services.flatMap(({ layout }) => layout.targets) ?? [],
     modules,
   };
 }

@@ -124,7 +124,7 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
         progress.signal.addEventListener('abort', () => resolve());
         progress.print('the run has finished; its nodes keep running until Ctrl-C:');
         for (const node of cluster.nodes)
-          progress.print(`  ${node}  ${cluster.scheme}://${cluster.hosts?.[node]}:${cluster.ports(node)?.client ?? 'down'}`);
+          progress.print(`  ${node}  ${cluster.schemeOf(node)}://${cluster.hosts?.[node]}:${cluster.ports(node)?.client ?? 'down'}`);
         if (isInNamespaces()) progress.print(`they are in a private network; this opens a shell in it: ${shellInNamespaces()}`);
         if (progress.signal.aborted) resolve();
       }),

@@ -89,10 +89,16 @@ export class DiskServer {
   }
 
   /** Mounts a disk on the folder, which is empty but for `content`. `storage`: a new folder for its backing files. The caller unmounts it and removes both. */
-  async mount(node: NodeId, folder: string, storage: string, content: readonly VolumeCall[] = []): Promise<void> {
+  async mount(
+    node: NodeId,
+    folder: string,
+    storage: string,
+    content: readonly VolumeCall[] = [],
+    fileSystem: DiskSettings['fileSystem'] = this.#settings.fileSystem,
+  ): Promise<void> {
     this.#storages.set(node, storage);
     mkdirSync(folder, { recursive: true });
-    await this.#ask(node, { type: 'mount', folder, storage, settings: this.#settings, content });
+    await this.#ask(node, { type: 'mount', folder, storage, settings: { ...this.#settings, fileSystem }, content });
   }
 
   /** To be called before each start of a node. Pages that a failed sync has dropped are then gone from the kernel's cache too. */

@@ -6,15 +6,17 @@ import {
   defined,
   FaultlineError,
   forAll,
+  isTraced,
   type JsonObject,
   type Ms,
   type NodeId,
   type ResolvedSystem,
   type RunState,
   serviceOf,
+  stdioOf,
   type ThreadId,
 } from '../../core/index.ts';
-import { type Credentials, createLinkTable, type LinkTable } from '../../network/index.ts';
+import { type Credentials, createLinkTable, type LinkTable, type ServiceCredentials } from '../../network/index.ts';
 import type { ClusterObserver } from '../cluster.ts';
 import { AssertionFiles } from './assertion-files.ts';
 import { createLocalClock, type LocalClock } from './clock.ts';
@@ -47,12 +49,14 @@ export interface LocalClusterOptions {
   readonly runFolder: string;
   readonly system: ResolvedSystem;
   /** What clients need to reach the nodes. Default: nothing. */
-  readonly credentials?: Credentials;
+  readonly credentials?: ServiceCredentials;
   readonly nodes: readonly NodeId[];
   readonly seed: number;
   /** What the system's `stdio` learns about the run. */
   readonly forStdio?: { readonly config: JsonObject; readonly workload: string };
   readonly readyTimeoutMs: Ms;
+  /** The services whose nodes get less time than that, by name. */
+  readonly readyTimeoutMsOf?: Readonly<Record<string, Ms>> | undefined;
   readonly stopTimeoutMs?: Ms;
   /** Every node gets these variables. Their values are masked in its log and trace. */
   readonly secrets?: NodeSecrets;
@@ -71,7 +75,7 @@ export interface LocalClusterOptions {
 
 /** The parts that exist only in memory. */
 interface Bookkeeping extends Omit<LocalClusterOptions, 'machines'> {
-  readonly credentials: Credentials;
+  credentialsOf(node: NodeId): Credentials;
   readonly guard: Guard;
   readonly runClock: LocalClock;
   /** For timers of the cluster itself. They continue after the run's clock has stopped. */
@@ -111,7 +115,8 @@ export function openParts(options: LocalClusterOptions, guard: Guard): ClusterPa
   const places = openPlaces(base, options.machines);
   const traceFile = (node: NodeId): string => places.outputs.of(node).traceFile;
   const addresses = new NodeAddresses(nodes, system, places.machines);
-  const follower = followTraces(new Map(system.observation.traced ? nodes.map((node) => [node, traceFile(node)]) : []), clock, (item) => {
+  const traced = nodes.filter((node) => serviceOf(system, node).observation.traced);
+  const follower = followTraces(new Map(traced.map((node) => [node, traceFile(node)])), clock, (item) => {
     for (const observer of [...observers]) observer.trace?.(item);
   });
   return { ...base, ...places, addresses, hosts: addresses.hosts, follower, stdio: openStdio(base, traceFile), disks: openDisks(base) };
@@ -124,7 +129,7 @@ function createBookkeeping({ machines: _, ...options }: LocalClusterOptions, gua
   const clock = createLocalClock(zero);
   return {
     ...options,
-    credentials: options.credentials ?? {},
+    credentialsOf: (node) => options.credentials?.get(serviceOf(options.system, node).name) ?? {},
     stopTimeoutMs: options.stopTimeoutMs ?? STOP_TIMEOUT_MS,
     guard,
     runClock,
@@ -169,7 +174,7 @@ function openPlaces(base: Bookkeeping, createMachines: LocalClusterOptions['mach
         nodes,
       );
     }
-    const expose = system.observation.traced ? machines?.expose : undefined;
+    const expose = isTraced(system) ? machines?.expose : undefined;
     const outputs = openNodeOutputs({
       runFolder,
       nodes,
@@ -187,16 +192,17 @@ function openPlaces(base: Bookkeeping, createMachines: LocalClusterOptions['mach
 
 function openStdio(base: Bookkeeping, traceFile: (node: NodeId) => string): StdioNodes | undefined {
   const { system, nodes, seed, table, clock, forStdio = { config: system.config, workload: '' } } = base;
-  if (system.nodes.stdio === undefined) return undefined;
+  const open = stdioOf(system);
+  if (open === undefined) return undefined;
   return new StdioNodes({
     ...forStdio,
-    open: system.nodes.stdio,
+    open,
     nodes,
     seed,
     table,
     clock,
     state: base.runState,
-    isTraced: system.observation.traced,
+    isTraced: isTraced(system),
     traceZeroMs: base.runClock.monotonicStartMs,
     ...defined({ filter: base.secrets?.filter }),
     traceFile,
@@ -208,10 +214,10 @@ function openStdio(base: Bookkeeping, traceFile: (node: NodeId) => string): Stdi
 }
 
 function openDisks({ diskMethod, runId, runFolder, seed, clock, nodes, localNodes, system }: Bookkeeping): NodeDisks {
-  const { fileSystem } = system.nodes;
+  const fileSystemOf = (node: NodeId) => serviceOf(system, node).nodes.fileSystem;
   const pids = (node: NodeId): number[] => localNodes.get(node)?.pids() ?? [];
-  const folders = createNodeDisks({ runId, runFolder, seed, fileSystem, clock, separateDisks: diskMethod === 'image', pids });
-  return diskMethod === 'fuse' ? withFuseDisks(folders, { runFolder, seed, fileSystem, nodes }) : folders;
+  const folders = createNodeDisks({ runId, runFolder, seed, fileSystemOf, clock, separateDisks: diskMethod === 'image', pids });
+  return diskMethod === 'fuse' ? withFuseDisks(folders, { runFolder, seed, fileSystemOf, nodes }) : folders;
 }
 
 /**

@@ -12,7 +12,9 @@ const STALL_MS: Ms = 25;
 /** A held operation goes on after this time. Its fault, or the controller itself, may be waiting for the disk. */
 const HOLD_MAX_MS: Ms = 2000;
 
-interface FuseDisksOptions extends DiskSettings {
+interface FuseDisksOptions {
+  readonly seed: number;
+  fileSystemOf(node: NodeId): DiskSettings['fileSystem'];
   readonly runFolder: string;
   readonly nodes: readonly NodeId[];
 }
@@ -21,10 +23,10 @@ interface FuseDisksOptions extends DiskSettings {
 type WatchListeners = Map<string, (event: DiskEvent) => void>;
 
 /** `folders`: disks that are plain folders. They keep track of damage and lost nodes. */
-export function withFuseDisks(folders: NodeDisks, { runFolder, nodes, ...settings }: FuseDisksOptions): NodeDisks {
+export function withFuseDisks(folders: NodeDisks, { runFolder, nodes, seed, fileSystemOf }: FuseDisksOptions): NodeDisks {
   const listeners: WatchListeners = new Map();
   const notify = (event: DiskEvent): void => void ('id' in event && listeners.get(event.id)?.(event));
-  const server = new DiskServer({ ...settings, holdMaxMs: HOLD_MAX_MS }, nodes.length, notify);
+  const server = new DiskServer({ seed, holdMaxMs: HOLD_MAX_MS }, nodes.length, notify);
   const holds = new Map<string, HeldOperation>();
   let lastChange = Promise.resolve();
 
@@ -70,7 +72,7 @@ export function withFuseDisks(folders: NodeDisks, { runFolder, nodes, ...setting
   };
 
   async function mount({ node, dataFolder }: DiskOwner): Promise<void> {
-    if (!server.has(node)) await server.mount(node, dataFolder, join(runFolder, 'work', `${node}.disk`));
+    if (!server.has(node)) await server.mount(node, dataFolder, join(runFolder, 'work', `${node}.disk`), [], fileSystemOf(node));
   }
 
   /**

@@ -3,7 +3,13 @@
  * process cleans up everything, even if the controller is killed.
  */
 
-export { authorizationOf, type Credentials, readCredentials } from '../../network/index.ts';
+export {
+  authorizationOf,
+  type Credentials,
+  readCredentials,
+  readServiceCredentials,
+  type ServiceCredentials,
+} from '../../network/index.ts';
 export { callBack } from './drive.ts';
 export { removeInside, startGuard } from './guard.ts';
 export { createLocalCluster, type LocalCluster } from './local-cluster.ts';

@@ -41,8 +41,8 @@ export interface LocalCluster extends Cluster {
   readonly monotonicStartMs: number;
   /** The ports of the node's current process, without proxies. Undefined unless the node is up or paused. */
   ports(node: NodeId): Required<Listening> | undefined;
-  /** How clients must talk to these ports. */
-  readonly scheme: 'http' | 'https';
+  /** How clients must talk to the ports of this node. */
+  schemeOf(node: NodeId): 'http' | 'https';
   /** Connections that nodes have opened to each other without the proxies, so that no network fault strikes them. */
   bypasses(): Link[];
   /** Undefined while the node may run. */
@@ -156,7 +156,9 @@ function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
     ...open,
     service,
     user: open.userOf(node),
-    otherPorts: () => (service.layout === undefined ? undefined : addresses.otherPorts(proxies, node)),
+    credentials: open.credentialsOf(node),
+    readyTimeoutMs: open.readyTimeoutMsOf?.[service.name] ?? open.readyTimeoutMs,
+    otherPorts: () => (service.layout.dialledPorts.includes('client') ? addresses.otherPorts(proxies, node) : undefined),
     output: open.outputs.of(node),
     peers: () => addresses.peers(proxies, node),
     addresses: () => addresses.shared(proxies),
@@ -232,7 +234,7 @@ function clusterOf(open: OpenCluster): LocalCluster {
       return port === undefined ? undefined : { host: open.hosts[node] ?? '', port };
     },
     runState: open.runState,
-    scheme: open.credentials.ca === undefined ? 'http' : 'https',
+    schemeOf: (node) => (open.credentialsOf(node).ca === undefined ? 'http' : 'https'),
     ...defined({ client: machines?.client }),
     ...(stdio && { endMessages: () => stdio.router.finish() }),
     ...systemCalls(open),
@@ -243,7 +245,7 @@ function clusterOf(open: OpenCluster): LocalCluster {
     ports: (node) => localNodes.get(node)?.ports(),
     state: (node) => localNodes.get(node)?.state() ?? 'down',
     boot: (node) => localNodes.get(node)?.boot() ?? 0,
-    bypasses: () => (open.system.nodes.ports === undefined ? nodes : []).flatMap((from) => bypassesOf(open, from)),
+    bypasses: () => nodes.flatMap((from) => bypassesOf(open, from)),
     outageOf: (node) => open.outages.of(node),
     logTimeOf: (node, line) => open.outputs.of(node).lines?.timeOf(line),
     observe(observer) {
@@ -258,15 +260,15 @@ function clusterOf(open: OpenCluster): LocalCluster {
 function systemCalls({ system, nodes, disks, calls, drive, readyTimeoutMs }: OpenCluster): Pick<Cluster, 'bootstrap' | 'control'> {
   return {
     bootstrap(node, config, done) {
-      const { nodes: how, layout } = serviceOf(system, node);
+      const { name, nodes: how, layout } = serviceOf(system, node);
       const { bootstrap } = how;
       if (bootstrap === undefined) return done();
       const act = async (running: RunningCluster): Promise<void> => {
         await bootstrap(running);
-        await Promise.all((layout?.nodes ?? nodes).map(disks.sync));
+        await Promise.all((layout.nodes ?? nodes).map(disks.sync));
       };
       calls.call(
-        { name: layout === undefined ? 'bootstrap' : `the set-up of ${layout.name}`, config, timeoutMs: readyTimeoutMs, act },
+        { name: system.services.length === 1 ? 'bootstrap' : `the set-up of ${name}`, config, timeoutMs: readyTimeoutMs, act },
         drive.bound(done),
       );
     },
@@ -402,7 +404,7 @@ function watchCalls({ disks: { files }, drive, nodes, outputs }: OpenCluster): P
 }
 
 function clientCalls(open: OpenCluster): Pick<Cluster, 'connect' | 'address' | 'ask'> {
-  const { proxies, stdio, drive, probes, runId, credentials, runState, hosts } = open;
+  const { proxies, stdio, drive, probes, runId, runState, hosts } = open;
   return {
     connect(thread, node) {
       if (open.closing !== undefined) throw isClosed();
@@ -426,7 +428,7 @@ function clientCalls(open: OpenCluster): Pick<Cluster, 'connect' | 'address' | '
       const target = {
         node,
         runId,
-        credentials,
+        credentials: open.credentialsOf(node),
         runState,
         host: hosts[node],
         ports,
@@ -446,7 +448,7 @@ function clientCalls(open: OpenCluster): Pick<Cluster, 'connect' | 'address' | '
 function isInCrashLoop({ ends, system, clock }: OpenCluster, node: NodeId): boolean {
   const failures = (ends.get(node) ?? []).filter(({ how }) => how !== 'exit code 0').map(({ atMs }) => atMs);
   const hasLasted = failures.some((atMs, i) => (failures[i + 1] ?? clock.now()) - atMs >= LASTING_MS);
-  return serviceOf(system, node).layout?.runs === 'worker' && failures.length >= CRASH_LOOP_FAILURES_MIN && !hasLasted;
+  return serviceOf(system, node).layout.runs === 'worker' && failures.length >= CRASH_LOOP_FAILURES_MIN && !hasLasted;
 }
 
 function remarksOf({ ends, containers, proxies, system }: OpenCluster): string[] {
@@ -458,13 +460,15 @@ function remarksOf({ ends, containers, proxies, system }: OpenCluster): string[]
   const unneeded = dialled.flatMap(([from, to]) => {
     const isMutual = dialled.some(([other, own]) => other === to && own === from);
     const isKnown =
-      isMutual || from.layout?.runs === 'job' || from.layout?.needs.includes(to.name) !== false || to.layout?.needs.includes(from.name);
+      from === to || isMutual || from.layout.runs === 'job' || from.layout.needs.includes(to.name) || to.layout.needs.includes(from.name);
     return isKnown ? [] : `${from.name} dials ${to.name}: add that to its \`needs\`, or generated plans hardly strike their link`;
   });
   return [...restarts, ...containers.remarks(), ...new Set(unneeded)];
 }
 
-function bypassesOf({ localNodes }: OpenCluster, from: NodeId): Link[] {
+/** Nothing is found if any service has fixed ports: those are meant to be dialled, and the same numbers may occur on several nodes. */
+function bypassesOf({ localNodes, system }: OpenCluster, from: NodeId): Link[] {
+  if (system.services.some(({ nodes }) => nodes.ports !== undefined)) return [];
   const dialled = dialledPorts(localNodes.get(from)?.pids() ?? []);
   const isDialled = ({ node, ports }: LocalNode) => node !== from && Object.values(ports() ?? {}).some((port) => dialled.has(port));
   return [...localNodes.values()].filter(isDialled).map(({ node }) => ({ from, to: node }));

@@ -203,7 +203,7 @@ function startProcess(self: NodeRecord, command: LaunchCommand, { timeoutFactor 
   process.whenExited((exit) => exited(self, process, exit));
   const { listens } = command;
   const { service, clock, sharedMemory, machines, runId, credentials, runState } = context;
-  if (service.layout?.runs === 'job') return awaitJob(self, process, done);
+  if (service.layout.runs === 'job') return awaitJob(self, process, done);
   // A node that prints a ready line need not be asked. With TLS it is asked nevertheless, so that a wrong certificate is reported here.
   const ready = service.probes.ready ?? (listens === undefined && credentials.ca === undefined ? undefined : service.probes.status);
   const refusals = refusalsFrom(node, context.refusals);
@@ -234,7 +234,7 @@ function startProcess(self: NodeRecord, command: LaunchCommand, { timeoutFactor 
   };
   const wait = { node, runId, credentials, runState, process, sidecarPorts, clock, timeoutMs, ready, refusals };
   const place = {
-    hasPorts: service.layout?.runs !== 'worker',
+    hasPorts: service.layout.runs !== 'worker',
     host: context.hosts?.[node],
     listens: machines?.listens.bind(machines, node),
     container: machines?.containerOf(node),
@@ -301,11 +301,11 @@ function spawn(self: NodeRecord, command: LaunchCommand): NodePrograms {
     heading: `${node}, start ${self.boot + 1}`,
     isOnMachine: machines?.runs.bind(machines, node),
     // A job is over when its command exits, whatever it has left running.
-    isStarting: () => self.state === 'starting' && service.layout?.runs !== 'job',
+    isStarting: () => self.state === 'starting' && service.layout.runs !== 'job',
     startsAgain(exit, lastLines) {
       const { restart = 'no' } = service.nodes;
       const hasFailed = exit.how !== 'exit code 0';
-      const starts = restart !== 'no' && (hasFailed || (restart === 'always' && service.layout?.runs !== 'job'));
+      const starts = restart !== 'no' && (hasFailed || (restart === 'always' && service.layout.runs !== 'job'));
       // A container that Faultline could not set up breaks the run.
       if (!starts || lastLines().some((line) => line.startsWith(CONTAINER_FAILED))) return false;
       context.restarted?.(exit);

@@ -105,11 +105,12 @@ export interface ProxyPort {
 }
 
 /**
- * The names of the ports that get proxies besides the peer port: those of sidecars, and the declared ones, each port once. In a system with
- * services, nodes also dial each other's client and status ports.
+ * The names of the ports that get proxies besides the peer port: those of sidecars, and the declared ones, each port once. A node that
+ * declares none gets them for each other port at which it may be dialled.
  */
 export function otherPortNames({ nodes: { ports, sidecars = [] }, layout }: ResolvedService): string[] {
   const seen = new Set([ports?.peer, ...sidecars.map((name) => ports?.[name])]);
   const declared = Object.entries(ports ?? {}).filter(([, port]) => port !== undefined && !seen.has(port) && seen.add(port));
-  return [...sidecars, ...declared.map(([name]) => name), ...(layout !== undefined && ports === undefined ? ['client', 'status'] : [])];
+  const dialled = ports === undefined ? layout.dialledPorts.filter((name) => name !== 'peer') : [];
+  return [...sidecars, ...declared.map(([name]) => name), ...dialled];
 }

@@ -65,6 +65,6 @@ export class NodeContainers {
 export function whyNoCrash({ node, boot, how, lastLines }: NodeDeath, { name, nodes, layout }: ResolvedService): Error | undefined {
   const ours = lastLines.find((line) => line.startsWith(CONTAINER_FAILED));
   if (ours !== undefined) return new FaultlineError('namespaces-failed', `${node}: ${ours}`);
-  if (nodes.aliases === undefined || layout?.runs !== 'worker' || boot > 1 || how !== 'exit code 0') return undefined;
+  if (nodes.aliases === undefined || layout.runs !== 'worker' || boot > 1 || how !== 'exit code 0') return undefined;
   return new FaultlineError('node-finished', `${node} ended with exit code 0. If it is meant to run once, give ${name} \`job: true\`.`);
 }

@@ -73,12 +73,12 @@ interface NodeDisksOptions {
   readonly clock: Clock;
   /** Whether each node gets a disk of its own. */
   readonly separateDisks: boolean;
-  readonly fileSystem?: ServiceNodes['fileSystem'];
+  fileSystemOf?(node: NodeId): ServiceNodes['fileSystem'];
   /** All processes of a node. */
   readonly pids: (node: NodeId) => readonly number[];
 }
 
-export function createNodeDisks({ runId, runFolder, seed, clock, separateDisks, fileSystem, pids }: NodeDisksOptions): NodeDisks {
+export function createNodeDisks({ runId, runFolder, seed, clock, separateDisks, fileSystemOf, pids }: NodeDisksOptions): NodeDisks {
   const images = new Map<NodeId, DiskImage>();
   const damaged: { readonly fault: string; readonly node: NodeId; readonly file: string; readonly offset: number }[] = [];
   const lost = new Map<NodeId, string>();
@@ -97,7 +97,7 @@ export function createNodeDisks({ runId, runFolder, seed, clock, separateDisks, 
       if (reason !== undefined) return void setImmediate(() => done(nodeLost(node, reason)));
       if (![...full.values()].includes(node)) failed.delete(node);
       if (!separateDisks || images.has(node)) return done();
-      const opening = openDiskImage(dataFolder, join(runFolder, 'work', `${node}.disk`), fileSystem);
+      const opening = openDiskImage(dataFolder, join(runFolder, 'work', `${node}.disk`), fileSystemOf?.(node));
       callBack(
         opening.then((image) => void images.set(node, image)),
         done,

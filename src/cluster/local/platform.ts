@@ -8,6 +8,7 @@ import {
   filePatternOf,
   type Ms,
   type NodeLaunch,
+  notesDurable,
   type ResolvedSystem,
   type Timer,
   type World,
@@ -109,13 +110,13 @@ export type DiskMethod = 'folder' | 'image' | 'fuse';
 /** The simplest method that supports these kinds of faults, and the triggers of these steps. */
 export function chooseDiskMethod(
   { privateNamespaces }: World,
-  { nodes: { notesDurable } }: ResolvedSystem,
+  system: ResolvedSystem,
   kinds: readonly string[],
   steps: readonly FaultStep[] = [],
 ): DiskMethod {
   if (privateNamespaces && steps.some(({ when, until }) => filePatternOf(when) ?? filePatternOf(until))) return 'fuse';
   const needsDisk = (kind: string): boolean =>
-    (kind === 'power-cut' && notesDurable !== true) ||
+    (kind === 'power-cut' && !notesDurable(system)) ||
     (privateNamespaces ? needsFuseDisk(kind) : faultKindOf(kind)?.needsSeparateDisk === true);
   if (!kinds.some(needsDisk)) return 'folder';
   return privateNamespaces && !wantsImages() ? 'fuse' : 'image';

@@ -14,6 +14,7 @@ import {
   type ProgramCommand,
   packageUrl,
   type ResolvedSystem,
+  type ServiceNodes,
 } from '../../core/index.ts';
 import { openLogPart, readLastLines } from './log-file.ts';
 import { type LogLines, openLogPipe } from './log-pipe.ts';
@@ -289,11 +290,18 @@ function cannotSpawn(node: NodeId, command: ProgramCommand, got: string): Faultl
 const VERSION_MAX_MS: Ms = 10_000;
 const VERSION_CHARS_MAX = 200;
 
-/** The first line that the system's `version` command prints. Undefined if that fails: the start of the nodes then says what is wrong. */
-export async function readVersion(system: ResolvedSystem, config: JsonObject): Promise<string | undefined> {
-  const command = system.nodes.version?.(config);
+/** The version of the system's program. If several services have one, each is given with the name of its service. */
+export async function readVersion({ services }: ResolvedSystem, config: JsonObject): Promise<string | undefined> {
+  const read = await Promise.all(services.map(async ({ name, nodes }) => ({ name, version: await readVersionOf(nodes, config) })));
+  const known = read.filter(({ version }) => version !== undefined);
+  return known.length <= 1 ? known[0]?.version : known.map(({ name, version }) => `${name}: ${version}`).join('; ');
+}
+
+/** The first line that the `version` command prints. Undefined if that fails: the start of the nodes then says what is wrong. */
+async function readVersionOf({ version, image }: ServiceNodes, config: JsonObject): Promise<string | undefined> {
+  const command = version?.(config);
   // The program on this machine is not that of the image.
-  if (command === undefined || system.nodes.image !== undefined) return undefined;
+  if (command === undefined || image !== undefined) return undefined;
   const { file, args, env = {} } = command;
   const options = { env, reject: false, all: true, stdin: 'ignore', timeout: VERSION_MAX_MS, killSignal: 'SIGKILL' } as const;
   const { exitCode, all } = await loadExeca()(file, args, options);

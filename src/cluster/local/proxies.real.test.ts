@@ -28,7 +28,7 @@ async function openEcho(system: Partial<System>, diallerOf = (): NodeId | undefi
     const options = {
       nodes: ['n1', 'n2'],
       system: resolved({ describeFrame: () => undefined, ...system }),
-      credentials: {},
+      credentialsOf: () => ({}),
       table,
       portPool: createPortPool(),
       heard: () => {},

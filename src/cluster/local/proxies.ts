@@ -61,7 +61,7 @@ export interface Refusals {
 interface ProxiesOptions {
   readonly nodes: readonly NodeId[];
   readonly system: ResolvedSystem;
-  readonly credentials: Credentials;
+  credentialsOf(node: NodeId): Credentials;
   readonly table: LinkTable;
   readonly portPool: PortPool;
   readonly machines?: Machines | undefined;
@@ -82,11 +82,13 @@ interface ProxiesOptions {
 }
 
 export function openProxies(options: ProxiesOptions, done: (error: Error | undefined, proxies: Proxies) => void): void {
-  const { nodes, system, credentials, table } = options;
+  const { nodes, system, credentialsOf, table } = options;
   const listeners = createListeners(options.portPool);
   const clients = createClientProxies(options, listeners);
   /** Nodes dial the proxies of these ports themselves; the others only through a shared listener. */
-  const directPorts: readonly (string | undefined)[] = system.services[0].layout === undefined ? [undefined] : [undefined, 'client'];
+  const directPorts: readonly (string | undefined)[] = system.services.some(({ layout }) => layout.dialledPorts.includes('client'))
+    ? [undefined, 'client']
+    : [undefined];
   const sharedListeners: SharedListener[] = [];
   /** The proxies between nodes, by sidecar, dialler and target. */
   const betweenNodes = new Map<string, LinkProxy>();
@@ -146,14 +148,17 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
     let failure: Error | undefined;
     if (left === 0) return openSharedListeners(undefined);
     for (const { dialler, target, sidecar } of pairs) {
+      const service = serviceOf(system, target);
+      const isOfPeers = sidecar === undefined && service === serviceOf(system, dialler);
       // Other protocols are a stream: if their bytes were read as frames, the proxy could wait forever for the rest of a frame.
-      const framing = system.nodes.framed === true && credentials.ca === undefined && sidecar === undefined ? lengthPrefixed : stream;
+      const framing = isOfPeers && service.nodes.framed === true && credentialsOf(target).ca === undefined ? lengthPrefixed : stream;
+      const { describeFrame: describe } = service.observation;
       const link = { from: dialler, to: target };
       const sent = (payload: Uint8Array): void => {
-        const frame = system.observation.describeFrame(payload);
+        const frame = describe(payload);
         if (frame !== undefined) options.sent(link, frame);
       };
-      const peer = { dialler, target, framing, describe: (payload: Uint8Array) => system.observation.describeFrame(payload), sent };
+      const peer = { dialler, target, framing, describe, sent };
       const targetAddress = () => targetOf(options, dialler, target, { sidecar });
       listeners.open({ ...peer, table, targetAddress, onError: options.failed }, directPorts.includes(sidecar), (error, proxy) => {
         failure ??= error;
@@ -192,13 +197,13 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
 /** A node dials the others of its service, the nodes of the services that it needs, and those that it can know by a host name. */
 function mayDial(system: ResolvedSystem, dialler: NodeId, target: NodeId): boolean {
   const [from, to] = [serviceOf(system, dialler), serviceOf(system, target)];
-  return dialler !== target && (from === to || to.nodes.aliases !== undefined || from.layout?.needs.includes(to.name) === true);
+  return dialler !== target && (from === to || to.nodes.aliases !== undefined || from.layout.needs.includes(to.name));
 }
 
 /** The proxies of client threads. Each opens when it is first needed. */
 function createClientProxies(options: ProxiesOptions, listeners: ReturnType<typeof createListeners>) {
-  const { credentials, table, machines } = options;
-  const isEncrypted = credentials.ca !== undefined;
+  const { credentialsOf, table, machines } = options;
+  const isEncrypted = (node: NodeId): boolean => credentialsOf(node).ca !== undefined;
   const clientProxies = new Map<string, PendingConnection>();
   /** Connections of clients that wait at a shared listener until their proxy is open. */
   const callers = new Set<Socket>();
@@ -206,10 +211,11 @@ function createClientProxies(options: ProxiesOptions, listeners: ReturnType<type
   return { connect: connectTo, address, pass, dropCallers };
 
   function connectTo(thread: ThreadId, node: NodeId): Connection {
+    const credentials = credentialsOf(node);
     const direct = machines?.clientAddress(node, 'connect');
     if (direct === undefined) return connectWhenOpen(clientProxyOf(thread, node, 'connect'), credentials);
     // A node's own address differs from run to run, so its certificate names its host.
-    const host = isEncrypted && direct.host !== LOOPBACK ? node : direct.host;
+    const host = isEncrypted(node) && direct.host !== LOOPBACK ? node : direct.host;
     return createClientConnection({ address: { ...direct, host }, refused: () => false }, credentials);
   }
 
@@ -246,7 +252,7 @@ function createClientProxies(options: ProxiesOptions, listeners: ReturnType<type
     const state: PendingConnection = { proxy: undefined, waiting: [] };
     clientProxies.set(key, state);
     const targetAddress = () => targetOf(options, thread, node, door);
-    const framing = use === 'connect' && !isEncrypted ? http1 : stream;
+    const framing = use === 'connect' && !isEncrypted(node) ? http1 : stream;
     const heard = (): void => {
       // A driver that dials the nodes itself also hears from them in the background.
       if (door === undefined && state.proxy?.statistics.stalls === 0) options.heard(thread, node);

@@ -48,7 +48,7 @@ function createMachines(options: MachinesOptions, traffic: Traffic): Machines {
   const failed = (error: unknown): void => void setImmediate(options.failed, toError(error));
   const addresses = new Addresses(nodes, fixedAddresses(options));
   const network = createNetwork(options, addresses, traffic, failed);
-  const clients = system.nodes.ports === undefined ? undefined : bindClients(addresses, traffic.proxiesClients, options.dialled);
+  const clients = nodes.some(declaredBy) ? bindClients(addresses, traffic.proxiesClients, options.dialled) : undefined;
   const containers = new Containers(options, addresses, (node) => boots.get(node)?.holder.pid);
   const boots = new Map<NodeId, Boot>();
   const ending: Promise<void>[] = [];

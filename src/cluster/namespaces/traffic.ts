@@ -12,6 +12,7 @@ export const allProxied: Traffic = { proxiesPeers: true, proxiesClients: true };
 
 export function trafficOf({ faults, core }: Pick<Plan, 'faults' | 'core'>, system: ResolvedSystem): Traffic {
   if (faults.some(awaitsMessage)) return allProxied;
+  const hasFrames = system.services.some(({ nodes }) => nodes.framed === true);
   // TCP stalls in both directions, so only a proxy lets frames pass in one.
   const cutsOneWay = (core?.cuts.length ?? 0) > 0 || faults.some((step) => step.kind === 'partition' && step.shape === 'one-way');
   const mayReset = ({ kind }: FaultStep): boolean => {
@@ -19,7 +20,7 @@ export function trafficOf({ faults, core }: Pick<Plan, 'faults' | 'core'>, syste
     return typeof begin === 'object' && 'control' in begin;
   };
   return {
-    proxiesPeers: faults.some((step) => strikesPeers(step) || mayReset(step)) || (system.nodes.framed === true && cutsOneWay),
+    proxiesPeers: faults.some((step) => strikesPeers(step) || mayReset(step)) || (hasFrames && cutsOneWay),
     proxiesClients: faults.some(strikesClients),
   };
 }

@@ -7,6 +7,7 @@ import {
   type ResolvedSystem,
   type Response,
   type SimulatedLaunch,
+  serviceOf,
   type Timer,
   type TraceEvent,
   type WorldPorts,
@@ -89,7 +90,7 @@ export class SimulatedNode {
       journal.record(loop.nowUs, 'start', node, boot, variant ?? '');
       const ports = this.#ports(boot);
       const launch: SimulatedLaunch = { node, boot, peers, seed, config, ports, ...(variant === undefined ? {} : { variant }) };
-      const host = system.nodes.simulate?.(launch);
+      const host = serviceOf(system, node).nodes.simulate?.(launch);
       if (host === undefined) throw new FaultlineError('not-simulated', `The system ${system.name} cannot be simulated.`);
       this.#host = host;
       host.start(() => this.#ready(boot));

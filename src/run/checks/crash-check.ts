@@ -34,7 +34,10 @@ const changingFiles: readonly FaultKind[] = [
 ];
 const FAULTS_NAMED_MAX = 3;
 
-/** One finding for each death, in their order. It contains the last lines of the log, which may be gone when somebody reads the result. `logged`: the findings of `LogCheck`, which follow. `namesLinks`: for services, which often crash with their connections. */
+/**
+ * One finding for each death, in their order. It contains the last lines of the log, which may be gone when somebody reads the result.
+ * `logged`: the findings of `LogCheck`, which follow. `namesLinks`: for services that dial others, and often crash with their connections.
+ */
 export function checkCrashes(
   deaths: readonly NodeDeath[],
   faults: readonly FaultReport[],

@@ -45,7 +45,7 @@ interface Message {
 }
 
 interface LoggedRun {
-  readonly hasServices?: boolean;
+  readonly hasSeveralServices?: boolean;
   readonly faults: readonly FaultReport[];
   readonly history: readonly HistoryEvent[];
   /** The nodes whose last lines are reported anyway. */
@@ -98,7 +98,8 @@ export class LogCheck {
       else mentions.push(`${mention(message)}, which is no violation ${excuse}`);
     }
     // Services are stopped all at once, so each loses what it needs.
-    const isExpected = (message: Message): boolean => run.hasServices === true && excuseOf(message, { ...run, faults: [] }) !== undefined;
+    const isExpected = (message: Message): boolean =>
+      run.hasSeveralServices === true && excuseOf(message, { ...run, faults: [] }) !== undefined;
     const others = [...this.#others.values()]
       .filter((message) => isNew(message) && !isExpected(message))
       .sort((a, b) => Number(b.isFatal) - Number(a.isFatal));

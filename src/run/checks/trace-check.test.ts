@@ -145,7 +145,7 @@ function converse(): Conversation {
           ports.trace?.(step);
         },
         send: (to, bytes, described) => {
-          const frame = expansion.system.observation.describeFrame(bytes);
+          const frame = expansion.system.services[0].observation.describeFrame(bytes);
           if (frame !== undefined) messages.push([{ from: node, to }, frame]);
           ports.send(to, bytes, described);
         },

@@ -12,6 +12,7 @@ import {
   type ResolvedSystem,
   type SentFrame,
   sameJson,
+  serviceOf,
   type TraceEvent,
   type TraceItem,
   worldNamed,
@@ -27,7 +28,7 @@ const ownFields: ReadonlySet<string> = new Set(['node', 'boot', 'seq', 'at', 'ev
 
 interface TraceCheckOptions {
   readonly plan: Pick<Plan, 'world' | 'seed'> & { readonly system: Pick<Plan['system'], 'nodes'> };
-  readonly system: Pick<ResolvedSystem, 'observation'>;
+  readonly system: Pick<ResolvedSystem, 'services'>;
   readonly found: (finding: Finding) => void;
 }
 
@@ -108,12 +109,13 @@ export class TraceCheck {
   /** All nodes have ended, and their traces are complete. */
   ended(read: (node: NodeId, file: string) => Uint8Array | undefined): void {
     const { system } = this.#options;
-    if (system.observation.describeFile === undefined) return;
     for (const [name, node] of this.#nodes) {
+      const { describeFile } = serviceOf(system, name).observation;
+      if (describeFile === undefined) continue;
       for (const [file, { records }] of node.files) {
         if (node.hasGap || records.length === 0) continue;
         const bytes = read(name, file);
-        const stored = bytes === undefined ? undefined : system.observation.describeFile(file, bytes);
+        const stored = bytes === undefined ? undefined : describeFile(file, bytes);
         if (stored === undefined) continue;
         this.#counts.records += records.length;
         const missing = lastMissing(records, stored);

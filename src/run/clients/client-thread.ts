@@ -12,7 +12,6 @@ import {
   defined,
   drawOperation,
   drawUnit,
-  type ErrorMeaning,
   finalOperation,
   type Json,
   type LoadPlan,
@@ -26,12 +25,15 @@ import {
   type ResolvedSystem,
   revealed,
   roundMs,
+  servicesOf,
+  servicesWithClients,
   type Timer,
   type Workload,
   type WorkloadPlan,
 } from '../../core/index.ts';
 import { ClientRoutes } from './client-routes.ts';
 import type { Recorder } from './recorder.ts';
+import { type ClientRules, clientRulesOf, openClient } from './service-clients.ts';
 
 interface ThreadsOptions {
   readonly plan: Plan;
@@ -51,7 +53,7 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, w
   const { clock } = cluster;
   const { config } = plan.system;
   const nodes = nodesForClients(plan.system);
-  const errors = { ...operationErrors, ...system.clients.errors };
+  const nodesByService = new Map(servicesOf(plan.system).map((service) => [service.name, service.nodes]));
   const ofRun = { ...workload, ...workload.forRun?.(plan) };
   const routes = new ClientRoutes(cluster);
   return Array.from({ length: plan.load.concurrency }, (_, thread) => {
@@ -72,19 +74,20 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, w
       firstProcess,
       seed: plan.seed,
       nodes,
-      nodesOf: plan.system.services && (({ f }) => nodesForClients(plan.system, ofRun.operations[f]?.service)),
+      nodesOf: ({ f }) => nodesByService.get(ofRun.operations[f]?.service ?? '') ?? nodes,
       clock,
-      client: cluster.client?.(name, context, (own) => system.clients.client(own)) ?? system.clients.client(context),
+      client: cluster.client?.(name, context, (own) => openClient(system, own)) ?? openClient(system, context),
       recorder,
       workload: ofRun,
       workloadPlan: plan.workload,
       load: plan.load,
-      appliesOnce: system.clients.appliesOnce === true,
-      singleAttempt: system.clients.singleAttempt === true,
-      errors,
+      ...clientRulesOf(system),
       note,
       // Actions and queries go to the node that they are given.
-      ...(plan.workload.invariants === undefined && { routes, mayDiscover: system.nodes.ports !== undefined }),
+      ...(plan.workload.invariants === undefined && {
+        routes,
+        mayDiscover: servicesWithClients(system).some(({ nodes }) => nodes.ports !== undefined),
+      }),
     });
   });
 }
@@ -105,7 +108,7 @@ const unknownError = operationErrors.internal;
 /** Number of keys whose last seen value a client remembers. */
 const MAX_REMEMBERED_KEYS = 256;
 
-interface ThreadOptions {
+interface ThreadOptions extends ClientRules {
   /** Zero-based index of the thread. */
   readonly thread: number;
   readonly firstProcess?: number;
@@ -119,11 +122,6 @@ interface ThreadOptions {
   readonly workload: Workload;
   readonly workloadPlan: WorkloadPlan;
   readonly load: LoadPlan;
-  /** Whether the system applies an operation once, so that an attempt that may have had an effect can be repeated. */
-  readonly appliesOnce: boolean;
-  readonly singleAttempt?: boolean;
-  /** The meaning of each error code. */
-  readonly errors: Readonly<Record<string, ErrorMeaning>>;
   /** Writes an attempt that was not answered `ok` to notes.jsonl. */
   readonly note: (note: { readonly [field: string]: Json }) => void;
   /** Absent: every attempt goes to the node that it names, unless its result says otherwise. */

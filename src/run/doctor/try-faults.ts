@@ -14,6 +14,7 @@ import {
   type NodeObservation,
   needsData,
   nodesForClients,
+  notesDurable,
   serviceOf,
   servicePlanOf,
   stateUnder,
@@ -60,7 +61,7 @@ export async function tryFaults(
     const drawn = randomFault.draw(plan.seed, name, nodes, support.leader);
     const { kind } = drawn;
     const { isInstant, needsSeparateDisk } = faultKindOf(kind, system.catalog.faults) ?? {};
-    if (needsSeparateDisk === true && !separateDisks && system.nodes.notesDurable === true) continue;
+    if (needsSeparateDisk === true && !separateDisks && notesDurable(system)) continue;
     const struck = [trial.serving, ...nodes].find((node) => !needsData(kind) || servicePlanOf(plan.system, node)?.isDiskless !== true);
     const target = isFaultlinesKind(kind) ? { target: [struck] } : {};
     const step = { ...drawn, ...target, id: name, when: { atMs: 0 }, forMs: isInstant === true ? 0 : FAULT_MS } as FaultStep;
@@ -105,7 +106,7 @@ class FaultTrial {
     cluster.observe({
       died: ({ node, diskFailed }) => this.#nemesis?.died(node, diskFailed),
       trace: (item) => {
-        if (item.kind === 'event') this.#observe(item.event.node, system.observation.observe?.(item.event));
+        if (item.kind === 'event') this.#observe(item.event.node, serviceOf(system, item.event.node).observation.observe?.(item.event));
       },
     });
   }

@@ -8,13 +8,12 @@ import {
   chooseDiskMethod,
   createLocalCluster,
   type LocalCluster,
-  readCredentials,
+  readServiceCredentials,
   readVersion,
   realCapabilities,
 } from '../../cluster/local/index.ts';
 import { allProxied, namespaceMachines } from '../../cluster/namespaces/index.ts';
 import {
-  type CommonError,
   type Completion,
   type Done,
   defined,
@@ -29,18 +28,23 @@ import {
   nodesNeededBy,
   nodesWithJobs,
   type Operation,
-  operationErrors,
   otherKeys,
   type Plan,
+  publicEnvOf,
+  runsPrograms,
   serviceOf,
+  stdioOf,
   worldNamed,
 } from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';
 import { valueAfter } from '../../system/index.ts';
+import { mapServices } from '../../system/resolve.ts';
 import { type ClientThread, openThreads } from '../clients/client-thread.ts';
 import { Recorder } from '../clients/recorder.ts';
+import { clientRulesOf } from '../clients/service-clients.ts';
 import { RunSystem } from '../phases/run-phases.ts';
 import { startNodes } from '../phases/start-nodes.ts';
+import { divergedServices } from '../phases/statuses.ts';
 import type { Expansion } from '../plan/expand.ts';
 import { reservedWords } from '../record/reserved-words.ts';
 import { Secrets } from '../record/secrets.ts';
@@ -69,7 +73,7 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
   const runSystem = new RunSystem(plan, expansion.system, expansion.workload);
   const runFolder = mkdtempSync(join(tmpdir(), 'faultline-doctor-'));
   const state: { cluster?: LocalCluster; thread?: ClientThread } = {};
-  const secrets = new Secrets({}, new Set([...reservedWords(plan, expansion.system), 'works', 'advice']), expansion.system.nodes.publicEnv);
+  const secrets = new Secrets({}, new Set([...reservedWords(plan, expansion.system), 'works', 'advice']), publicEnvOf(expansion.system));
   let works = true;
   const report = (step: TriedStep): void => {
     works &&= step.works;
@@ -80,7 +84,7 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
   try {
     await runSystem.during(async () => {
       const { system } = runSystem;
-      const credentials = readCredentials(system.nodes.access?.(plan.system.config) ?? {});
+      const credentials = readServiceCredentials(system, plan.system.config);
       const settings = {
         runId: `doctor-${process.pid}-${Date.now()}`,
         runFolder,
@@ -88,9 +92,10 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
         credentials,
         nodes: nodesWithJobs(plan.system),
         seed: plan.seed,
+        readyTimeoutMsOf: plan.phases.readyTimeoutMsOf,
         forStdio: { config: plan.system.config, workload: plan.workload.name },
       };
-      const separateClocks = canSetClocks() === true && system.nodes.simulate === undefined;
+      const separateClocks = canSetClocks() === true && runsPrograms(system);
       const world = worldNamed(plan.world);
       const diskMethod = chooseDiskMethod(world, system, realCapabilities(world).separateDisks?.() === true ? TRIED_DISK_FAULTS : []);
       const version = await readVersion(system, plan.system.config);
@@ -104,8 +109,10 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
       );
       state.cluster = cluster;
       // Errors of the client are reported with the operation that caused them.
-      const { clients } = expansion.system;
-      const trial = new Trial({ ...expansion, system: { ...system, clients }, workload: runSystem.workload }, cluster, report);
+      const unguarded = mapServices(system, ({ name }) =>
+        defined({ clients: expansion.system.services.find((each) => each.name === name)?.clients }),
+      );
+      const trial = new Trial({ ...expansion, system: unguarded, workload: runSystem.workload }, cluster, report);
       await trial.run();
       if (separateClocks) await trial.changeClock();
       if (works) await tryFaults({ ...expansion, system, workload: runSystem.workload }, cluster, diskMethod !== 'folder', report);
@@ -160,6 +167,8 @@ class Trial {
   /** How the attempts of the current operation have failed. */
   readonly #attempts = new Set<string>();
   readonly #nodes: readonly NodeId[];
+  /** Whether nodes can only dial their peers. Otherwise each is expected to dial the services that it needs. */
+  readonly #dialsOnlyPeers: boolean;
   readonly #pairs: readonly Link[];
 
   constructor(expansion: Expansion, cluster: LocalCluster, report: (step: TriedStep) => void) {
@@ -167,9 +176,9 @@ class Trial {
     this.#cluster = cluster;
     this.#report = report;
     this.#nodes = expansion.plan.system.nodes;
+    this.#dialsOnlyPeers = expansion.system.services.every(({ layout }) => layout.dialledPorts.every((port) => port === 'peer'));
     const { system } = expansion.plan;
-    const dialledBy = (node: NodeId): readonly NodeId[] =>
-      system.services === undefined ? this.#nodes : nodesNeededBy(system, node).flat();
+    const dialledBy = (node: NodeId): readonly NodeId[] => (this.#dialsOnlyPeers ? this.#nodes : nodesNeededBy(system, node).flat());
     this.#pairs = this.#nodes.flatMap((from) => dialledBy(from).flatMap((to) => (to === from ? [] : [{ from, to }])));
   }
 
@@ -191,7 +200,7 @@ class Trial {
     const { plan, system } = this.#expansion;
     // The failure of a bootstrap comes when all nodes of its service are up.
     const failed = await this.#call((done) => startNodes(this.#cluster, plan.system, () => this.#options(), done));
-    const hasBootstrap = plan.system.services === undefined && system.services[0].nodes.bootstrap !== undefined;
+    const hasBootstrap = system.services.length === 1 && system.services[0].nodes.bootstrap !== undefined;
     const areUp = this.#nodes.every((node) => this.#cluster.state(node) === 'up');
     const what = this.#nodes.length === 1 ? 'a node starts, listens and answers' : `${this.#nodes.length} nodes start, listen and answer`;
     if (failed !== undefined && !(hasBootstrap && areUp)) this.#stop(what, describeFailure(failed));
@@ -327,8 +336,7 @@ class Trial {
     const { error } = completion;
     // A compare-and-swap that found another value was carried out as well.
     if (error === 'precondition-failed') return { value: null };
-    const { meaning = 'an error of the system' } =
-      { ...operationErrors, ...this.#expansion.system.clients.errors }[error as CommonError] ?? {};
+    const { meaning = 'an error of the system' } = clientRulesOf(this.#expansion.system).errors[error] ?? {};
     const attempts = this.#attempts.size > 1 ? [`Its attempts ended with ${[...this.#attempts].join(', ')}.`] : [];
     const said = completion.type === 'fail' && typeof completion.seen === 'string' ? [completion.seen] : [];
     return [`failed with the error \`${error}\` (${meaning}).`, ...said, ...attempts, ...new Set(this.#warnings)].join(' ');
@@ -350,7 +358,7 @@ class Trial {
 
   async #findPeers(): Promise<void> {
     // Nodes on standard streams have no other way than their links.
-    if (this.#pairs.length === 0 || this.#expansion.system.nodes.stdio !== undefined) return;
+    if (this.#pairs.length === 0 || stdioOf(this.#expansion.system) !== undefined) return;
     const isUsed = (link: Link): boolean => this.#cluster.links.effect(nameOf(link)).seen > 0;
     await this.#until(() => this.#pairs.some(isUsed) || this.#cluster.bypasses().length > 0);
     // In many systems, followers never talk to each other.
@@ -367,10 +375,9 @@ class Trial {
       return this.#report({ what, works: true, advice });
     }
     if (silent.length === this.#pairs.length) {
-      const advice =
-        this.#expansion.plan.system.services === undefined
-          ? 'Nothing passes between the nodes. If they should replicate, `launch` must give them the addresses in `peers` or in `addresses`.'
-          : 'Nothing passes between the services. Give each the address of what it needs, like `{db.url}`, in its `env` or `command`.';
+      const advice = this.#dialsOnlyPeers
+        ? 'Nothing passes between the nodes. If they should replicate, `launch` must give them the addresses in `peers` or in `addresses`.'
+        : 'Nothing passes between the services. Give each the address of what it needs, like `{db.url}`, in its `env` or `command`.';
       return this.#report({ what, works: false, advice });
     }
     const unused = silent.map(nameOf).join(', ');
@@ -380,7 +387,7 @@ class Trial {
       ...(silent.length === 0
         ? {}
         : {
-            advice: `Nothing has passed yet from ${unused}.${this.#expansion.plan.system.services === undefined ? ' This is normal if only a leader talks to the others.' : ''}`,
+            advice: `Nothing has passed yet from ${unused}.${this.#dialsOnlyPeers ? ' This is normal if only a leader talks to the others.' : ''}`,
           }),
     });
   }
@@ -404,7 +411,7 @@ class Trial {
     let found: ReadonlyMap<NodeId, Json> | string = '';
     const works = await this.#until(async () => {
       found = await this.#statuses();
-      return typeof found !== 'string' && this.#expansion.system.probes.converged(found);
+      return typeof found !== 'string' && divergedServices(this.#expansion.system, found).length === 0;
     });
     return { works, found };
   }
@@ -434,8 +441,8 @@ class Trial {
     const isLost = JSON.stringify(value) !== JSON.stringify(written.value);
     if (isLost && !isTolerated(this.#expansion.system, 'kill', this.#options().config))
       return this.#report({ what: 'the data has not survived the kill, as `tolerates` says', works: true });
-    const { nodes, catalog } = this.#expansion.system;
-    if (isLost && nodes.stdio !== undefined && catalog.defaultFaults?.some((name) => name.startsWith('kill')) === false)
+    const { system } = this.#expansion;
+    if (isLost && stdioOf(system) !== undefined && system.catalog.defaultFaults?.some((name) => name.startsWith('kill')) === false)
       return this.#report({ what: 'the data has not survived the kill, so test it only with other faults', works: true });
     const inMemory =
       "If it keeps its data only in memory, add this to the module: tolerates: (kind) => !['kill', 'restart', 'power-cut'].includes(kind)";

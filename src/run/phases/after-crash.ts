@@ -14,6 +14,7 @@ import {
   type NodeId,
   nodesForClients,
   otherKeys,
+  servicesOf,
 } from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';
 import { type ClientThread, openThreads } from '../clients/client-thread.ts';
@@ -120,7 +121,7 @@ class Recovery {
     await this.#write();
     recorder.nemesis('phase', { name: 'heal' });
     // A service stops before those that it needs.
-    for (const { nodes } of (plan.system.services ?? [plan.system]).toReversed())
+    for (const { nodes } of servicesOf(plan.system).toReversed())
       await Promise.all(nodes.map((node) => promised((done) => cluster.stop(node, done))));
     await this.#start(true, 'second');
     await this.#sleep(plan.phases.settleMs ?? 0);

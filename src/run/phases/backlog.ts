@@ -1,8 +1,9 @@
 import type { Json, NodeId, ResolvedSystem } from '../../core/index.ts';
+import { answersIn, byService } from './statuses.ts';
 
 /**
- * Follows a system's `backlog` during one liveness check. The bound begins again whenever the backlog is lower than at its last beginning.
- * A backlog is a natural number, so the check still ends.
+ * Follows the sum of the services' `backlog` during one liveness check. The bound begins again whenever the backlog is lower than at its
+ * last beginning. A backlog is a natural number, so the check still ends.
  */
 export class Backlog {
   readonly #system: ResolvedSystem;
@@ -22,10 +23,11 @@ export class Backlog {
 
   /** Statuses count only if all nodes answered, because a missing one could hide work. */
   note(bodies: ReadonlyMap<NodeId, Json | undefined>): void {
-    if (this.#system.probes.backlog === undefined) return;
-    const known = new Map([...bodies].flatMap(([node, body]) => (body === undefined ? [] : [[node, body] as const])));
+    if (this.#system.services.every(({ probes }) => probes.backlog === undefined)) return;
+    const known = answersIn(bodies);
     if (known.size < bodies.size) return;
-    this.#latest = this.#system.probes.backlog(known);
+    const backlogs = byService(this.#system, known).flatMap(([{ probes }, own]) => probes.backlog?.(own) ?? []);
+    this.#latest = backlogs.length === 0 ? undefined : backlogs.reduce((sum, each) => sum + each);
     if (this.#bounds === 1) this.#toBeat = Math.max(this.#toBeat, this.#latest ?? 0);
   }
 

@@ -27,7 +27,7 @@ import {
 import { formatDuration } from '../../report/index.ts';
 import type { ClientThread } from '../clients/client-thread.ts';
 import { Backlog } from './backlog.ts';
-import { askNodes, type StatusResponses } from './statuses.ts';
+import { askNodes, divergedServices, type StatusResponses } from './statuses.ts';
 
 /** The core is held for this many times the longest failover. */
 const HELD_FAILOVERS = 3;
@@ -353,7 +353,7 @@ function holdTheSame(system: ResolvedSystem, nodes: readonly NodeId[], bodies: S
     if (body === undefined) return false;
     known.set(node, body);
   }
-  return system.probes.converged(known);
+  return divergedServices(system, known).length === 0;
 }
 
 /** Maps each node that can never start again to the reason. */

@@ -6,9 +6,7 @@ import {
   type Finding,
   faultKindOf,
   isJsonObject,
-  type Json,
   type JsonObject,
-  layoutOf,
   type Ms,
   type NodeId,
   nodesNeededBy,
@@ -16,6 +14,7 @@ import {
   type ResolvedSystem,
   type RuleExplanation,
   type StuckEvidence,
+  serviceOf,
   stateUnder,
   whoServesWith,
   worldNamed,
@@ -24,7 +23,16 @@ import { formatDuration } from '../../report/index.ts';
 import { type Convergence, type CoreResult, coreNodes, describeBound, unavailableResult } from './core-phase.ts';
 import { FAILED_READS_MIN, type NodeAnswers } from './final-reads.ts';
 import { recoveryFindings, type Unrecovered } from './recovery.ts';
-import { describeException, describeStatuses, describeValues, quoteFailure, type StatusResponses, silentNodes } from './statuses.ts';
+import {
+  answersIn,
+  describeException,
+  describeStatuses,
+  describeValues,
+  divergedServices,
+  quoteFailure,
+  type StatusResponses,
+  silentNodes,
+} from './statuses.ts';
 
 /** What the phases after safety have shown so far. A field is absent if its phase did not begin or did not finish. */
 export interface LivenessEvidence {
@@ -148,7 +156,7 @@ function coreFindings(evidence: LivenessEvidence, plan: Plan, system: ResolvedSy
   }
   if (core.state !== 'stuck' || (core.waitedFor === 'agreement' && describeException(core.bodies) !== undefined)) return [];
   // If there is no `converged`, or it was false before there was any data, it is unknown which values must be equal.
-  if (core.waitedFor === 'agreement' && plan.system.from !== undefined && (togetherAtStart === false || system.probes.comparesAll === true))
+  if (core.waitedFor === 'agreement' && plan.system.from !== undefined && (togetherAtStart === false || comparesAll(system, core.bodies)))
     return [];
   const within = bound(core.waitedMs, plan.phases.coreMs, plan);
   const what =
@@ -190,7 +198,7 @@ function convergenceFindings(evidence: LivenessEvidence, plan: Plan, system: Res
   if (describeException(bodies) !== undefined && silentNodes(bodies).length === 0) return [];
   const within = bound(waitedMs, plan.phases.convergenceMs, plan);
   const what = `With every fault ended and every node running, the nodes did not converge ${within}`;
-  const difference = describeDifference(system, bodies);
+  const difference = describeDifference(system, plan, bodies);
   return [
     {
       rule: 'no-convergence',
@@ -219,9 +227,9 @@ function neverConverged({ convergence, togetherAtStart }: LivenessEvidence, { sy
  * Whether the statuses differ, every node answers, and the system does not define what must be equal. Checkers find real differences in the
  * final reads.
  */
-function onlyDiffers({ convergence }: LivenessEvidence, { probes: { comparesAll } }: ResolvedSystem): boolean {
-  if (comparesAll !== true || convergence?.state !== 'apart') return false;
-  return [...convergence.bodies.values()].every((body) => body !== undefined);
+function onlyDiffers({ convergence }: LivenessEvidence, system: ResolvedSystem): boolean {
+  if (convergence?.state !== 'apart') return false;
+  return [...convergence.bodies.values()].every((body) => body !== undefined) && comparesAll(system, convergence.bodies);
 }
 
 /** The names of the fields that differ. */
@@ -385,7 +393,7 @@ function describeNodes(sentence: string, system: ResolvedSystem, bodies: StatusR
   const statuses = silentFirst.flatMap(([node, body]) => {
     const failure = bodies.failures?.get(node);
     if (body === undefined) return [failure === undefined ? `${node} does not answer` : `${LAST_PROBE} ${node}: ${quoteFailure(failure)}`];
-    return system.probes.describeStatus === undefined ? [] : [system.probes.describeStatus(body)];
+    return serviceOf(system, node).probes.describeStatus?.(body) ?? [];
   });
   let message = sentence;
   for (const [i, each] of statuses.entries()) {
@@ -397,26 +405,38 @@ function describeNodes(sentence: string, system: ResolvedSystem, bodies: StatusR
   return statuses.length === 0 ? message : `${message}.`;
 }
 
+/** Whether the differences between these statuses prove nothing, because no service that has some says which values must be equal. */
+function comparesAll(system: ResolvedSystem, bodies: StatusResponses): boolean {
+  const withoutRule = system.services.filter(({ probes }) => probes.comparesAll === true);
+  if (withoutRule.length === 0 || withoutRule.length === system.services.length) return withoutRule.length > 0;
+  const diverged = divergedServices(system, answersIn(bodies)).map(([service]) => service);
+  const silent = silentNodes(bodies).map((node) => serviceOf(system, node));
+  const concerned = [...diverged, ...silent];
+  return concerned.length > 0 && concerned.every((service) => withoutRule.includes(service));
+}
+
 /** What differs between the nodes, as the end of a sentence. */
-function describeDifference(system: ResolvedSystem, bodies: StatusResponses): string {
-  const known = new Map<NodeId, Json>();
-  for (const [node, body] of bodies) if (body !== undefined) known.set(node, body);
+function describeDifference(system: ResolvedSystem, plan: Plan, bodies: StatusResponses): string {
   const all = silentNodes(bodies);
   // A node owes no answer while one that it needs gives none.
   const silent = all.filter(
     (node) =>
-      !nodesNeededBy(layoutOf(system) ?? {}, node)
+      !nodesNeededBy(plan.system, node)
         .flat()
         .some((needed) => all.includes(needed)),
   );
   if (silent.length > 0) return `${silent.join(', ')} ${silent.length === 1 ? 'does' : 'do'} not answer`;
-  if (system.probes.converged(known)) return 'they held the same data only after the time was over';
-  return system.probes.describeApart?.(known) ?? describeValues(known) ?? 'their statuses are equal, but `converged` does not accept them';
+  const differences = divergedServices(system, answersIn(bodies)).map(([{ name, probes }, own]) => {
+    const what = probes.describeApart?.(own) ?? describeValues(own) ?? 'their statuses are equal, but `converged` does not accept them';
+    return system.services.length === 1 ? what : `in ${name}, ${what}`;
+  });
+  return differences.join('; ') || 'they held the same data only after the time was over';
 }
 
 /** What differs between the nodes of a core. If links inside it are cut, only the first group of nodes that could serve is compared. */
-function describeCoreDifference(system: ResolvedSystem, { system: { nodes, config }, core }: Plan, bodies: StatusResponses): string {
+function describeCoreDifference(system: ResolvedSystem, plan: Plan, bodies: StatusResponses): string {
+  const { nodes, config } = plan.system;
   const whoServes = whoServesWith(system, config);
-  const [group] = whoServes({ nodes, up: [...bodies.keys()], cuts: core?.cuts ?? [] });
-  return describeDifference(system, group === undefined ? bodies : new Map(group.map((node) => [node, bodies.get(node)])));
+  const [group] = whoServes({ nodes, up: [...bodies.keys()], cuts: plan.core?.cuts ?? [] });
+  return describeDifference(system, plan, group === undefined ? bodies : new Map(group.map((node) => [node, bodies.get(node)])));
 }

@@ -10,6 +10,7 @@ import {
   readsStatus,
   roundMs,
   serviceOf,
+  servicesOf,
 } from '../../core/index.ts';
 import type { Nemesis } from '../../nemesis/index.ts';
 import type { Recorder } from '../clients/recorder.ts';
@@ -64,7 +65,7 @@ export class NodeWatch {
       trace: (item) => {
         if (item.kind !== 'event') return;
         const { event } = item;
-        const observation = system.observation.observe?.(event);
+        const observation = serviceOf(system, event.node).observation.observe?.(event);
         if (observation !== undefined)
           this.#observed(Object.assign({ node: event.node, boot: event.boot, atMs: roundMs(event.at - monotonicStartMs) }, observation));
         this.#nemesis.trace(event);
@@ -129,7 +130,7 @@ export class NodeWatch {
 
   #observed(observation: NodeObservation): void {
     const { leads, node, epoch } = observation;
-    const isCounted = leadingService(this.#options.plan.system)?.nodes.includes(node) !== false;
+    const isCounted = leadingService(servicesOf(this.#options.plan.system))?.nodes.includes(node) !== false;
     if (leads === true && isCounted && (this.#lastLeader?.node !== node || this.#lastLeader.epoch !== epoch)) {
       this.elections += 1;
       this.#lastLeader = observation;

@@ -3,7 +3,9 @@ import {
   type CheckerResult,
   type CorePlan,
   type Done,
+  declaredTimingOf,
   defined,
+  epochNameOf,
   FaultlineError,
   type FaultReport,
   isTolerated,
@@ -148,14 +150,14 @@ class Phases implements RunPhases {
     this.#done = done;
     const whoServes = whoServesWith(system, plan.system.config);
     // After several times this long without its leader, a cluster must have another one: the nemesis then expects a higher epoch.
-    const failoverMaxMs = system.promises.timing?.(plan.system.config).failoverMs[1];
+    const failoverMaxMs = declaredTimingOf(system, plan.system.config)?.failoverMs[1];
     this.#nemesis = createNemesis({
       plan,
       cluster,
       startOptions: (node) => this.#startOptions(node),
       record: (f, value) => recorder.nemesis(f, value),
       failed: (error) => this.#finish(error),
-      ...defined({ failoverMaxMs, epochName: system.observation.epochName, faults: system.catalog.faults }),
+      ...defined({ failoverMaxMs, epochName: epochNameOf(system), faults: system.catalog.faults }),
       whoServes,
     });
     this.#threads = openThreads(options);
@@ -197,7 +199,7 @@ class Phases implements RunPhases {
       leftMs: this.#safetyEndsAt === undefined ? undefined : Math.max(0, this.#safetyEndsAt - cluster.clock.now()),
       faults: this.#nemesis.active(),
       leader: this.#nemesis.leader(),
-      reportsRoles: system.observation.observe !== undefined || readsStatus(system),
+      reportsRoles: system.services.some(({ observation }) => observation.observe !== undefined) || readsStatus(system),
     };
   }
 

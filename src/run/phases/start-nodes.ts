@@ -1,5 +1,5 @@
 import type { Cluster, StartOptions } from '../../cluster/index.ts';
-import type { Done, NodeId, ServicePlan, SystemPlan } from '../../core/index.ts';
+import { type Done, type NodeId, type ServicePlan, type SystemPlan, servicesOf } from '../../core/index.ts';
 
 /**
  * Starts and bootstraps each service as soon as those that it needs are ready, and runs the jobs. Calls `done` once, when all are ready or
@@ -12,9 +12,7 @@ export function startNodes(
   done: Done,
   isOver = () => false,
 ): void {
-  const services: readonly Pick<ServicePlan, 'name' | 'nodes' | 'needs'>[] = system.services ?? [
-    { name: '', nodes: system.nodes, needs: [] },
-  ];
+  const services = servicesOf(system);
   const waiting = new Set(services);
   const ready = new Set<string>();
   let hasFailed = false;
@@ -33,7 +31,7 @@ export function startNodes(
     for (const service of services) if (service.needs.every((name) => ready.has(name)) && waiting.delete(service)) start(service);
   }
 
-  function start({ name, nodes }: { readonly name: string; readonly nodes: readonly NodeId[] }): void {
+  function start({ name, nodes }: ServicePlan): void {
     const bootstrapped = unlessFailed(() => {
       ready.add(name);
       startNext();

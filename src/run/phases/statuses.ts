@@ -1,6 +1,16 @@
 /** Asks nodes for their status, and says in words why some gave none or how the others differ. */
 import type { Cluster, ProbeFailure } from '../../cluster/index.ts';
-import { brief, isJsonObject, type Json, type NodeId, probeThrew, type ResolvedSystem, serviceOf } from '../../core/index.ts';
+import {
+  brief,
+  getOrInsert,
+  isJsonObject,
+  type Json,
+  type NodeId,
+  probeThrew,
+  type ResolvedService,
+  type ResolvedSystem,
+  serviceOf,
+} from '../../core/index.ts';
 
 const REASON_CHARS_MAX = 240;
 const VALUE_CHARS_MAX = 40;
@@ -31,6 +41,25 @@ export function askNodes(
       if (left === 0) done(bodies);
     });
   }
+}
+
+type Statuses = ReadonlyMap<NodeId, Json>;
+
+/** The statuses of the nodes that answered. */
+export function answersIn(bodies: StatusResponses): Statuses {
+  return new Map([...bodies].flatMap(([node, body]) => (body === undefined ? [] : [[node, body] as const])));
+}
+
+/** Each service with the statuses of its nodes. The functions of a service see no others. */
+export function byService(system: ResolvedSystem, statuses: Statuses): [ResolvedService, Statuses][] {
+  const grouped = new Map<ResolvedService, Map<NodeId, Json>>();
+  for (const [node, body] of statuses) getOrInsert(grouped, serviceOf(system, node), () => new Map()).set(node, body);
+  return [...grouped];
+}
+
+/** The services whose nodes do not hold the same data. The system has converged if there is none. */
+export function divergedServices(system: ResolvedSystem, statuses: Statuses): [ResolvedService, Statuses][] {
+  return byService(system, statuses).filter(([{ probes }, own]) => !probes.converged(own));
 }
 
 /** The nodes that gave no answer although the system's `status` worked. */

@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
 import { realCapabilities } from '../../cluster/local/index.ts';
 import {
   badInput,
@@ -8,13 +7,16 @@ import {
   defaultWorkloadOf,
   defined,
   didYouMean,
+  epochNameOf,
   findSystem,
+  fixedNodesOf,
+  isTraced,
   type JsonObject,
   type LimitsPlan,
   type LoadPlan,
-  layoutOf,
   liesIn,
   type Ms,
+  maxNodesOf,
   type NodeId,
   needsNamespaces,
   type PhasesPlan,
@@ -22,9 +24,14 @@ import {
   type Probe,
   planFormat,
   type ResolvedSystem,
+  runsPrograms,
   type ServicePlan,
+  type ServicePromises,
   type SystemPlan,
   type Systems,
+  servicesWithClients,
+  targetsOf,
+  traceContainsOf,
   type Workload,
   type WorkloadPlan,
   type WorldName,
@@ -43,10 +50,11 @@ import {
   unmetNeed,
   withMaintenance,
 } from '../../nemesis/index.ts';
-import { parseDuration, type SuiteEntry } from '../../suite/index.ts';
+import type { SuiteEntry } from '../../suite/index.ts';
 import { buildId } from '../build-id.ts';
 import { withCore } from './draw-core.ts';
-import { runsPrograms, whyNoProgramSimulation } from './programs.ts';
+import { whyNoProgramSimulation } from './programs.ts';
+import { DEFAULT_READY_MS, plannedServices, readyTimeoutsOf, requireSameServices } from './services.ts';
 import {
   builtInSystems,
   checkerNames,
@@ -68,7 +76,7 @@ export interface Expansion {
 const defaultLoad: LoadPlan = { concurrency: 10, ratePerSecond: 200, attemptTimeoutMs: 1000, operationTimeoutMs: 3000 };
 
 export const defaultPhases: PhasesPlan = {
-  readyTimeoutMs: 20_000,
+  readyTimeoutMs: DEFAULT_READY_MS,
   safetyMs: 20_000,
   coreMs: 0,
   convergenceMs: 10_000,
@@ -93,12 +101,7 @@ export function expandEntry(entry: SuiteEntry, seed: number, systems: Systems = 
 
 /** The faults that are possible with this system, with these settings, in this world. */
 export function faultSupport(system: ResolvedSystem, world: WorldName, settings: JsonObject = {}): FaultSupport {
-  return supportOf(
-    system,
-    worldNamed(world).realProcesses ? realCapabilities(worldNamed(world)) : undefined,
-    settings,
-    runsPrograms(system),
-  );
+  return supportOf(system, worldNamed(world).realProcesses ? realCapabilities(worldNamed(world)) : undefined, settings);
 }
 
 /**
@@ -123,13 +126,16 @@ export function impossibleFaults(entry: SuiteEntry, systems: Systems, world: Wor
  */
 export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world: WorldName = 'local'): Plan {
   const { system, workload } = subjectsOf(entry, systems);
-  const phases = { ...defaultPhases, ...defined({ settleMs: workload.settleMs, readyTimeoutMs: readyTimeoutOf(system) }), ...entry.phases };
+  const phases = { ...defaultPhases, ...defined({ settleMs: workload.settleMs }), ...readyTimeoutsOf(system, entry), ...entry.phases };
   const config = { ...system.config, ...entry.system.config };
   const lies = liesIn(system.catalog.faults);
-  if (system.observation.traceContains !== undefined) {
+  for (const { observation } of system.services) {
+    if (observation.traceContains === undefined) continue;
     const declarations = [...checkersFor(system).values()].flatMap(({ traceFormat }) => traceFormat?.declarations ?? []);
-    requireDeclarations(system.observation.traceContains, declarations, `${entry.system.from ?? system.name}: traceContains`);
+    requireDeclarations(observation.traceContains, declarations, `${entry.system.from ?? system.name}: traceContains`);
   }
+  const services = plannedServices(system);
+  const roles = targetsOf(system);
   const checkers = entry.checkers ?? [...new Set(checkerNames([...workload.checkers, ...system.catalog.checkers]))];
   const checksQueues = checkers.some((name) => name === 'total-queue' || name === 'at-least-once-queue');
   const plan: Plan = {
@@ -142,11 +148,9 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
       ...entry.system,
       ...(entry.system.from === undefined
         ? {}
-        : defined({ traced: system.observation.traced, traceContains: system.observation.traceContains })),
-      ...(entry.system.from === undefined || system.observation.epochName === undefined ? {} : { epochName: system.observation.epochName }),
+        : defined({ traced: isTraced(system), traceContains: traceContainsOf(system), epochName: epochNameOf(system) })),
       ...(entry.system.from === undefined || lies.length === 0 ? {} : { lies }),
-      ...defined({ roles: system.observation.roles }),
-      ...layoutOf(system),
+      ...defined({ roles: roles.length === 0 ? undefined : roles, nodes: fixedNodesOf(system), services }),
       config,
     },
     workload: supported(system, workload, {
@@ -154,11 +158,11 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
       ...(isOfSystem(workload, system) ? storedWorkload(workload) : {}),
       ...entry.workload,
       ...defined({ consistency: levelOf(entry, system, config, [...checkerNames(workload.checkers), ...checkers]) }),
-      ...defined({ queue: checksQueues ? system.promises.queue?.(config) : undefined }),
+      ...defined({ queue: checksQueues ? promisesToClients(system).queue?.(config) : undefined }),
     }),
     load: { ...defaultLoad, ...entry.load },
     phases,
-    faults: faultsOf(entry, seed, phases.safetyMs, faultSupport(system, world, config), layoutOf(system)?.services),
+    faults: faultsOf(entry, seed, phases.safetyMs, faultSupport(system, world, config), services),
     ...(entry.nemesis.kind === 'random' ? { faultsDrawn: true as const } : {}),
     checkers,
     limits: { ...defaultLimits, ...entry.limits },
@@ -166,8 +170,9 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
   return withCore(plan, system);
 }
 
-function readyTimeoutOf({ name, nodes: { readyTimeout } }: ResolvedSystem): Ms | undefined {
-  return typeof readyTimeout === 'string' ? parseDuration(readyTimeout, `${name}: readyTimeout`) : readyTimeout;
+/** What the service that gets the workload promises. Only actions go to several services, and no checker of theirs asks for a promise. */
+function promisesToClients(system: ResolvedSystem): ServicePromises {
+  return servicesWithClients(system)[0]?.promises ?? {};
 }
 
 /** The system and the workload that an entry names. */
@@ -186,7 +191,7 @@ function levelOf(
   const { consistency, workload } = entry;
   if (checkers.some((name) => checksTransactions(name, system))) {
     // The system is asked in any case, so that it refuses wrong settings before it starts.
-    const promised = system.promises.consistency?.(settings);
+    const promised = promisesToClients(system).consistency?.(settings);
     return consistency ?? workload.consistency ?? promised ?? defaultConsistency;
   }
   if (consistency === undefined) return undefined;
@@ -238,20 +243,8 @@ export function resolvePlan(plan: Plan, systems: Systems = builtInSystems): Expa
     const known = system.catalog.variants.map(({ name }) => name);
     if (!known.includes(variant)) throw badInput('unknown-bug', `expected a bug of ${system.name} (${known.join(', ')}), got "${variant}"`);
   }
-  const [planned, present] = [plan.system, layoutOf(system)].map(
-    (each) => each?.services?.find(({ variables }) => variables)?.variables?.join(', ') ?? 'none',
-  );
-  if (planned !== present)
-    throw badInput(
-      'services-changed',
-      `expected the variables that the plan's Compose file took from the environment (${planned}), got ${present}`,
-    );
-  if (!isDeepStrictEqual(plan.system.services, layoutOf(system)?.services))
-    throw badInput(
-      'services-changed',
-      `expected ${plan.system.from ?? system.name} to have the services and replicas of the plan, got others`,
-    );
-  const { maxNodes = Number.POSITIVE_INFINITY } = system.nodes;
+  requireSameServices(plan.system, system);
+  const maxNodes = maxNodesOf(system);
   if (plan.system.nodes.length > maxNodes)
     throw badInput('too-many-nodes', `nodes: expected at most ${maxNodes} for ${system.name}, got ${plan.system.nodes.length}`);
   const { realProcesses } = worldNamed(plan.world);
@@ -259,20 +252,21 @@ export function resolvePlan(plan: Plan, systems: Systems = builtInSystems): Expa
   const obstacle = !realProcesses && runsPrograms(system) ? whyNoProgramSimulation(system, plan) : undefined;
   if (obstacle !== undefined)
     throw badInput('world-unavailable', `expected a system that can be simulated, got "${system.name}": ${obstacle}`);
-  const { probes } = system.services[0];
-  const unsupported = (['status', 'ready'] as const).find((name) => probes[name] !== undefined && !isRequest(probes[name]));
+  const unsupported = (['status', 'ready'] as const).find((name) =>
+    system.services.some(({ probes }) => probes[name] !== undefined && !isRequest(probes[name])),
+  );
   if (!realProcesses && !runsPrograms(system) && unsupported !== undefined)
     throw badInput(
       'world-unavailable',
       `expected a path or a request for \`${unsupported}\` of a simulated system, got a function or a command in "${system.name}": a simulated node has no process`,
     );
-  checkSchedule(plan.faults, plan.system.nodes, faultSupport(system, plan.world, plan.system.config), system.observation.roles);
+  checkSchedule(plan.faults, plan.system.nodes, faultSupport(system, plan.world, plan.system.config), targetsOf(system));
   return { plan, system, workload, checkers: chooseCheckers(plan.checkers, system) };
 }
 
-export function needsSeparateAddresses({ name, nodes }: ResolvedSystem, world: WorldName): Error {
-  const why =
-    nodes.image === undefined ? 'all its nodes listen on the same ports, so each needs an address of its own' : 'it runs an image';
+export function needsSeparateAddresses({ name, services }: ResolvedSystem, world: WorldName): Error {
+  const hasImage = services.some(({ nodes }) => nodes.image !== undefined);
+  const why = hasImage ? 'it runs an image' : 'all its nodes listen on the same ports, so each needs an address of its own';
   return badInput('world-unavailable', `expected the world "namespaces" for ${name}, got "${world}": ${why}`);
 }
 
@@ -375,7 +369,7 @@ export function overrideEntry(entry: SuiteEntry, overrides: Overrides, systems: 
   // Settings and bugs belong to one system and mean nothing to another one.
   const own = ref.name === name && ref.from === from ? rest : { ...rest, config: {}, variants: {}, args: [] };
   const system = findSystem(systems, ref);
-  const fixed = system && layoutOf(system)?.nodes;
+  const fixed = system && fixedNodesOf(system);
   if (fixed !== undefined && overrides.nodeCount !== undefined)
     throw badInput('nodes-of-services', `--nodes: ${ref.name} has services, so set \`replicas\` of each in ${ref.from} instead`);
   const nodes = fixed ?? (overrides.nodeCount === undefined ? entry.system.nodes : nodeNames(overrides.nodeCount));

@@ -1,17 +1,12 @@
 /** Connects runs to the simulator of ordinary Node programs. It is large, so it is loaded only with a module that may need it. */
 import { setFlagsFromString } from 'node:v8';
-import { getOrInsert, type Plan, type ResolvedSystem } from '../../core/index.ts';
+import { getOrInsert, type Plan, type ResolvedSystem, runsPrograms, stdioOf } from '../../core/index.ts';
 import * as systemExports from '../../system/index.ts';
 
 type Simulator = typeof import('../../cluster/simulated/programs/index.ts');
 
 let loaded: Simulator | undefined;
 const reasons = new Map<ResolvedSystem, Map<string, string | undefined>>();
-
-/** Whether the nodes of the system are programs of their own, not classes over `Env`. */
-export function runsPrograms(system: ResolvedSystem): boolean {
-  return system.nodes.simulate === undefined;
-}
 
 export async function loadProgramSimulator(): Promise<void> {
   loaded ??= await import('../../cluster/simulated/programs/index.ts');
@@ -33,7 +28,7 @@ export function programSimulator(): Simulator {
 /** Why the programs of this plan cannot be simulated, as far as that is known before they start. */
 export function whyNoProgramSimulation(system: ResolvedSystem, plan: Plan): string | undefined {
   const { from, config } = plan.system;
-  if ((from === undefined && system.nodes.stdio === undefined) || loaded === undefined) return 'it runs as real processes only';
+  if ((from === undefined && stdioOf(system) === undefined) || loaded === undefined) return 'it runs as real processes only';
   const known = getOrInsert(reasons, system, () => new Map());
   const key = JSON.stringify(config);
   if (!known.has(key)) known.set(key, loaded.whyNotSimulated(system, plan));

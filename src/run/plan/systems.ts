@@ -24,8 +24,12 @@ import {
   randomFaults,
   randomFaultsWith,
   roundMs,
+  runsPrograms,
+  type ServiceObservation,
   type SystemCatalog,
   type Systems,
+  stdioOf,
+  targetsOf,
   type Workload,
 } from '../../core/index.ts';
 import { openImage } from '../../images/index.ts';
@@ -44,7 +48,7 @@ import { resolveSystem } from '../../system/resolve.ts';
 import { packedFile } from '../build-id.ts';
 import { builtInChecks } from '../checks/built-in-checks.ts';
 import { noteOpenedModule } from '../uncaught.ts';
-import { loadProgramSimulator, runsPrograms } from './programs.ts';
+import { loadProgramSimulator } from './programs.ts';
 
 export { builtInSystems, defaultSystemName } from '../../registry/index.ts';
 
@@ -75,9 +79,14 @@ export async function openSystems(modules: readonly string[], names: readonly st
       failures.set(from, error instanceof FaultlineError ? withPlace(error) : badInput('system-module-broken', String(error)));
     }
   }
-  if (names.some((name) => builtInSystems.get(name)?.nodes.stdio !== undefined)) await loadProgramSimulator();
+  if (names.flatMap((name) => builtInSystems.get(name) ?? []).some(stdioOf)) await loadProgramSimulator();
   const systems = lazySystems([...builtInSystems.keys(), ...loaded.keys()], (key) => loaded.get(key) ?? builtInSystems.get(key));
   return { systems, failures };
+}
+
+/** Each built-in system is one service. */
+function observationOfBuiltIn(name: string): ServiceObservation | undefined {
+  return builtInSystems.get(name)?.services[0].observation;
 }
 
 /**
@@ -85,12 +94,12 @@ export async function openSystems(modules: readonly string[], names: readonly st
  * module. Undefined for an unknown system.
  */
 export function tracedOf({ system }: Plan): boolean | undefined {
-  return system.from === undefined ? builtInSystems.get(system.name)?.observation.traced : (system.traced ?? false);
+  return system.from === undefined ? observationOfBuiltIn(system.name)?.traced : (system.traced ?? false);
 }
 
 /** What the system of a recorded run declares about its trace. */
 export function traceContainsOf({ system }: Plan): readonly string[] {
-  return (system.from === undefined ? builtInSystems.get(system.name)?.observation.traceContains : system.traceContains) ?? [];
+  return (system.from === undefined ? observationOfBuiltIn(system.name)?.traceContains : system.traceContains) ?? [];
 }
 
 /** Throws bad input for a word of a declaration that is not among the known ones. */
@@ -106,7 +115,7 @@ export function requireDeclarations(
 
 /** The name that the system of a recorded run uses for its epochs. */
 export function epochNameOf({ system }: Plan): string {
-  return (system.from === undefined ? builtInSystems.get(system.name)?.observation.epochName : system.epochName) ?? 'epoch';
+  return (system.from === undefined ? observationOfBuiltIn(system.name)?.epochName : system.epochName) ?? 'epoch';
 }
 
 /** The faults that make a node lie in the system of a recorded run. */
@@ -129,11 +138,11 @@ export function* observationsOf(reader: RunReader): Generator<NodeObservation> {
   const { name, from } = reader.plan.system;
   const stored = reader.observations();
   if (stored !== undefined) return yield* stored;
-  const system = from === undefined ? builtInSystems.get(name) : undefined;
-  if (system?.observation.observe === undefined) return;
+  const observe = from === undefined ? observationOfBuiltIn(name)?.observe : undefined;
+  if (observe === undefined) return;
   const startMs = monotonicStartOf(reader.history());
   for (const item of reader.trace()) {
-    const observation = item.kind === 'event' ? system.observation.observe(item.event) : undefined;
+    const observation = item.kind === 'event' ? observe(item.event) : undefined;
     if (item.kind === 'event' && observation !== undefined)
       yield { node: item.event.node, boot: item.event.boot, atMs: roundMs(item.event.at - startMs), ...observation };
   }
@@ -180,7 +189,7 @@ async function loadSystem(from: string): Promise<ResolvedSystem> {
   const faults = [...randomFaultsWith(system.catalog.faults).keys()];
   const stray = system.catalog.defaultFaults?.find((name) => !faults.includes(name));
   if (stray !== undefined) throw badInput('unknown-fault', `${from}: defaultFaults: expected some of ${faults.join(', ')}, got "${stray}"`);
-  if (system.nodes.image !== undefined) await openImage(system.nodes.image);
+  for (const { nodes } of system.services) if (nodes.image !== undefined) await openImage(nodes.image);
   if (runsPrograms(system)) await loadProgramSimulator();
   opened.set(file, system);
   return system;
@@ -239,7 +248,7 @@ export function checksTransactions(checker: string, system: SystemPlugins): bool
 /** Names in a user's system that Faultline already uses. */
 function takenNames(system: ResolvedSystem): string[] {
   return [
-    ...(system.observation.roles ?? [])
+    ...targetsOf(system)
       .filter((role) => reservedNames.includes(role) || /^[nc]\d+$/.test(role))
       .map((role) => `role "${role}"`),
     ...(system.catalog.workloads ?? []).flatMap(({ name }) =>

@@ -47,7 +47,8 @@ export function reservedWords(plan: Plan, system?: ResolvedSystem): ReadonlySet<
     ...storedWords,
     ...ofCheckers,
     ...Object.keys(exitCodes),
-    ...Object.keys({ ...operationErrors, ...system?.clients.errors }),
+    ...Object.keys(operationErrors),
+    ...(system?.services ?? []).flatMap(({ clients }) => Object.keys(clients.errors ?? {})),
   ]);
   const epochName = epochNameOf(plan);
   for (const word of [epochName, `${epochName}Before`, `${epochName}After`]) words.add(word);

@@ -14,6 +14,7 @@ import {
   type RunSummary,
   type RunVerdict,
   serviceOf,
+  servicesOf,
   type TraceItem,
   toError,
   type Workload,
@@ -90,7 +91,8 @@ export class RunRecord {
     this.#canWrite = options.writer !== undefined;
     this.coverage = new FaultCoverage(readOnlyOperations(plan, workload), workload.operations);
     this.#checkers = openCheckers({ plan, model: workload.model, traced, checkers, found });
-    this.assertions = new AssertionCheck(options.system?.observation.sometimes ?? [], (finding) => found('assertions', finding));
+    const sometimes = options.system?.services.flatMap(({ observation }) => observation.sometimes ?? []) ?? [];
+    this.assertions = new AssertionCheck(sometimes, (finding) => found('assertions', finding));
     this.logs = new LogCheck((node) => options.system && serviceOf(options.system, node).observation.logPatterns);
     if (options.system === undefined || !traced) return;
     this.#traceCheck = new TraceCheck({ plan, system: options.system, found: (finding) => found('trace', finding) });
@@ -139,18 +141,19 @@ export class RunRecord {
   /** The results of all checks. Called once, after the phases. */
   results({ liveness, deaths, faults, broken }: RunPhasesResult): Record<string, CheckerResult> {
     const failed = [...deaths, ...(broken instanceof FaultlineError && broken.failedNode !== undefined ? [broken.failedNode] : [])];
+    const hasSeveralServices = servicesOf(this.#options.plan.system).length > 1;
     const logged = this.logs.conclude({
       faults,
       history: this.history,
       failed,
       dir: this.#options.writer?.dir,
-      hasServices: this.#options.plan.system.services !== undefined,
+      hasSeveralServices,
     });
     this.#logRemarks = logged.remarks;
     return {
       ...this.checkerResults(),
       liveness: withSilentNodes(checkLiveness(liveness, this.history), this.#options.plan, faults, this.history),
-      crashes: checkCrashes(deaths, faults, this.history, logged.findings, this.#options.plan.system.services !== undefined),
+      crashes: checkCrashes(deaths, faults, this.history, logged.findings, hasSeveralServices),
       ...defined({ trace: this.#traceCheck?.result(), assertions: this.assertions.result() }),
       vacuity: checkVacuity(this.#options.plan, faults, this.coverage, isUnavailable(liveness), this.history),
     };

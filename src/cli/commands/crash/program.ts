@@ -6,8 +6,8 @@ import {
   crashKinds,
   didYouMean,
   type FaultStep,
+  fixedNodesOf,
   isTolerated,
-  layoutOf,
   liesIn,
   type Ms,
 } from '../../../core/index.ts';
@@ -59,7 +59,7 @@ async function systemProgram(
   if (base === undefined) throw badInput('nothing-to-crash', `--system: ${flags.system} has no workload`);
   const { system, workload } = subjectsOf(base, systems);
   const world = worldOf(suite, undefined);
-  const nodes = layoutOf(system)?.nodes ?? nodeNames(flags.nodes ?? 1);
+  const nodes = fixedNodesOf(system) ?? nodeNames(flags.nodes ?? 1);
   const config = { ...system.config, ...base.system.config };
   const { faults = {} } = system.catalog;
   const own = Object.keys(faults).filter((name) => !liesIn(faults).includes(name));
@@ -89,6 +89,6 @@ async function systemProgram(
     name,
     program: { plan },
     kinds: kinds ?? (['kill', 'power-cut'] as const).filter((kind) => kind === 'kill' || isTolerated(system, kind, config)),
-    fileSystem: flags.fileSystem === undefined ? system.nodes.fileSystem : fileSystem,
+    fileSystem: flags.fileSystem === undefined ? system.services[0].nodes.fileSystem : fileSystem,
   };
 }

@@ -55,6 +55,6 @@ export function systemAround(file: string, folder: string, name: string, schema:
 /** The shipped database after which the image is named, if there is one. */
 function databaseOf({ image, buildContext }: ComposeService): { speaks: string; url: string; language: string }[] {
   const speaks = /([^/:@]+)(?::[^/@]*)?(?:@.*)?$/.exec(image)?.[1] ?? '';
-  const { driver, url } = builtInSystems.get(speaks)?.clients ?? {};
+  const { driver, url } = builtInSystems.get(speaks)?.services[0].clients ?? {};
   return buildContext !== undefined || driver === undefined || url === undefined ? [] : [{ speaks, url, language: driver.language }];
 }

@@ -104,18 +104,18 @@ const NOWHERE = '/dev/null';
 export function whyNotSimulated({ services }: ResolvedSystem, plan: Plan): string | undefined {
   for (const service of services) {
     const why = whyServiceIsNot(service, plan);
-    if (why !== undefined) return service.layout === undefined ? why : `of the service ${service.name}: ${why}`;
+    if (why !== undefined) return services.length === 1 ? why : `of the service ${service.name}: ${why}`;
   }
   return undefined;
 }
 
 function whyServiceIsNot({ probes, observation, nodes: how, layout }: ResolvedService, plan: Plan): string | undefined {
   const { args, config } = plan.system;
-  const { nodes } = layout ?? plan.system;
+  const { nodes = plan.system.nodes } = layout;
   const command = (['status', 'ready'] as const).find((name) => typeof probes[name] === 'object' && 'file' in probes[name]);
   if (command !== undefined) return `its \`${command}\` is a command`;
   if (observation.traced && how.stdio === undefined) return 'its nodes write a trace to a file';
-  const launch = launchOf(plan, nodes[0] ?? '', { boot: 1, state: {}, args, config }, NOWHERE);
+  const launch = launchOf(plan, layout, nodes[0] ?? '', { boot: 1, state: {}, args, config }, NOWHERE);
   // A file of variables may be written by `setUp`.
   const found = orUndefined(() => nodeCommandOf(how.launch(launch), () => ''));
   return typeof found === 'string' ? found : undefined;

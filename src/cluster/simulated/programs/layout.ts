@@ -1,6 +1,6 @@
 /** The ports and folders of simulated nodes, and what `launch` is told about them. */
 
-import type { NodeId, NodeLaunch, Plan, SimulationPlan } from '../../../core/index.ts';
+import type { NodeId, NodeLaunch, Plan, ServiceLayout, SimulationPlan } from '../../../core/index.ts';
 import { defined, nodesWithJobs } from '../../../core/index.ts';
 import type { StartOptions } from '../../cluster.ts';
 import type { EventLoop } from '../event-loop.ts';
@@ -43,6 +43,7 @@ export function dataFolderOf(node: NodeId, root: string = ROOT_FOLDER): string {
 
 export function launchOf(
   { seed, system }: Plan,
+  { dialledPorts }: ServiceLayout,
   node: NodeId,
   { boot, state, args, config, variant }: StartOptions & Pick<NodeLaunch, 'boot' | 'state'>,
   root: string = ROOT_FOLDER,
@@ -55,7 +56,7 @@ export function launchOf(
     ...{ node, boot, seed, addresses, ports, args, config, state, sidecars: {}, ...defined({ variant }) },
     ...{ host: LOOPBACK, hosts: hostsOf(nodes) },
     ...{ dataFolder: dataFolderOf(node, root), notesFolder: `${root}/${node}/notes`, traceFile: `${root}/${node}/trace.jsonl` },
-    ...(system.services && {
+    ...(dialledPorts.includes('client') && {
       otherPorts: { clientPeers: clientAddresses, clientAddresses, statusAddresses: addressesOf(nodes, 'status') },
     }),
     peers: Object.fromEntries(Object.entries(addresses).filter(([peer]) => peer !== node)),

@@ -44,7 +44,7 @@ export class ModuleProcess {
   readonly state: RunState = {};
   readonly #from: string;
   readonly #provided: Readonly<Record<string, object>>;
-  #credentials: Credentials = {};
+  #credentialsOf: (node: NodeId) => Credentials = () => ({});
   #boot: SimulatedProcess | undefined;
   readonly #define: DefineServices | undefined;
   #definitionOf: (service: string) => Partial<System> = () => ({});
@@ -84,8 +84,8 @@ export class ModuleProcess {
     };
   }
 
-  start(context: ProcessContext, credentials: Credentials, loaded: () => void): void {
-    this.#credentials = credentials;
+  start(context: ProcessContext, credentialsOf: (node: NodeId) => Credentials, loaded: () => void): void {
+    this.#credentialsOf = credentialsOf;
     const from = this.#from;
     const output: string[] = [];
     const boot = new SimulatedProcess({
@@ -112,14 +112,14 @@ export class ModuleProcess {
   }
 
   /** Only for code that runs in this process. */
-  connect(port: number): Connection {
-    return createClientConnection({ address: { host: LOOPBACK, port }, refused: () => false }, this.#credentials);
+  connect(node: NodeId, port: number): Connection {
+    return createClientConnection({ address: { host: LOOPBACK, port }, refused: () => false }, this.#credentialsOf(node));
   }
 
   request(node: NodeId, port: number, request: Request, done: Answered): void {
     const ask = (signal: AbortSignal): Promise<Json> =>
       new Promise((answered, reject) => {
-        const connection = this.connect(port);
+        const connection = this.connect(node, port);
         signal.addEventListener('abort', () => connection.close());
         connection.send(request, (reply) => {
           if (!reply.ok)

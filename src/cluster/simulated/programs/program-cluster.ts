@@ -5,6 +5,7 @@ import {
   drawInteger,
   FaultlineError,
   getOrInsert,
+  isTraced,
   type JsonObject,
   type NodeId,
   type Plan,
@@ -13,10 +14,11 @@ import {
   type RunningCluster,
   type RunState,
   serviceOf,
+  stdioOf,
   type ThreadId,
   toError,
 } from '../../../core/index.ts';
-import { readCredentials, type StdioRouter } from '../../../network/index.ts';
+import { readServiceCredentials, type StdioRouter } from '../../../network/index.ts';
 import type { StartOptions } from '../../cluster.ts';
 import { type SimulatedCluster, VirtualCluster } from '../virtual-cluster.ts';
 import { ProgramClock } from './clocks.ts';
@@ -74,15 +76,16 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
     this.#world = { seed: plan.seed, plan: plan.simulation ?? defaultSimulation, loop, journal };
     this.#network = new Network(this.#world, table, nodes);
     this.#state = module?.state ?? {};
+    const open = stdioOf(system);
     this.#router =
-      system.nodes.stdio &&
+      open &&
       createSimulatedRouter({
-        open: system.nodes.stdio,
+        open,
         plan,
         world: this.#world,
         table,
         state: this.#state,
-        isTraced: system.observation.traced,
+        isTraced: isTraced(system),
         trace(event) {
           for (const observer of observers) observer.trace?.({ kind: 'event', event });
         },
@@ -121,7 +124,7 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
         this.#strike(victims, done, () =>
           done(undefined, Object.fromEntries(victims.map((node) => [node, this.at(node).disk.cutPower()]))),
         ),
-      connect: (thread, node) => router?.connect(thread, node) ?? this.#ownProcess().connect(this.#clientAliasOf(thread, node)),
+      connect: (thread, node) => router?.connect(thread, node) ?? this.#ownProcess().connect(node, this.#clientAliasOf(thread, node)),
       address: (thread, node, done) => process.nextTick(() => done(undefined, addressOf(this.#clientAliasOf(thread, node)))),
       ask: (node, probe, done) => this.#ask(node, probe, done),
       drive: (main, done) => {
@@ -139,21 +142,21 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
   #createNode(node: NodeId): ProgramNode {
     const { plan, system, onLog } = this.#options;
     const world = this.#world;
-    const aliased = plan.system.services === undefined ? (['peer'] as const) : (['peer', 'client', 'status'] as const);
-    for (const port of aliased)
+    const service = serviceOf(system, node);
+    for (const port of service.layout.dialledPorts)
       this.#network.aliases.set(portsOf(this.nodes, node).alias + aliasOffsets[port], { node, target: () => this.at(node).ports?.[port] });
     return new ProgramNode({
       world,
       node,
-      service: serviceOf(system, node),
+      service,
       launched: this.#options.launched,
       network: this.#network,
       router: this.#router,
       firstPid: 1000 * (this.nodes.indexOf(node) + 1),
-      readyTimeoutMs: plan.phases.readyTimeoutMs,
-      disk: new FileSystem(world, node, dataFolderOf(node), system.nodes.fileSystem),
+      readyTimeoutMs: plan.phases.readyTimeoutMsOf?.[service.name] ?? plan.phases.readyTimeoutMs,
+      disk: new FileSystem(world, node, dataFolderOf(node), service.nodes.fileSystem),
       clock: new ProgramClock(this.loop, world.plan.clocks[node]),
-      launchOf: (boot, options) => launchOf(plan, node, { ...options, boot, state: this.#state }),
+      launchOf: (boot, options) => launchOf(plan, service.layout, node, { ...options, boot, state: this.#state }),
       ask: (probe, done) => this.#ask(node, probe, done),
       log: (atMs, line) => outsideSteps(() => onLog?.(node, atMs, line)),
       died: (death) => this.died(death),
@@ -169,7 +172,8 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
     const dataFolder = dataFolderOf('clients');
     const disk = new FileSystem(this.#world, 'clients', dataFolder);
     for (const [node, member] of members) disk.mount(member.disk, dirname(dataFolderOf(node)));
-    const credentials = readCredentials(system.nodes.access?.(plan.system.config) ?? {});
+    const credentials = readServiceCredentials(system, plan.system.config);
+    const credentialsOf = (node: NodeId) => credentials.get(serviceOf(system, node).name) ?? {};
     const place = {
       world: this.#world,
       network: this.#network,
@@ -178,7 +182,7 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
       dataFolder,
       clock: new ProgramClock(loop, undefined),
     };
-    loop.soon(() => (module === undefined ? main(finish) : module.start(place, credentials, () => main(finish))));
+    loop.soon(() => (module === undefined ? main(finish) : module.start(place, credentialsOf, () => main(finish))));
     try {
       runWatched(loop, () => this.outcome !== undefined);
     } finally {
@@ -195,10 +199,11 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
 
   #setUp(node: NodeId, options: StartOptions, done: Done): void {
     const { plan, system } = this.#options;
-    const { setUp } = serviceOf(system, node).nodes;
+    const { nodes, layout } = serviceOf(system, node);
+    const { setUp } = nodes;
     if (setUp === undefined || this.#setUpNodes.has(node)) return void this.loop.soon(() => done());
     this.#setUpNodes.add(node);
-    const launch = launchOf(plan, node, { ...options, boot: 1, state: this.#state });
+    const launch = launchOf(plan, layout, node, { ...options, boot: 1, state: this.#state });
     this.#callModule(`setUp of ${node}`, options.config, (cluster) => setUp(launch, cluster), done);
   }
 

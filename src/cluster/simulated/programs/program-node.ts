@@ -137,7 +137,7 @@ export class ProgramNode {
       this.#options.log(loop.nowUs / 1000, `--- ${node}, boot ${number}`);
       this.#streams = router && this.#attach(router, process);
       process.start();
-      if (listens !== undefined && router === undefined && service.layout?.runs !== 'job')
+      if (listens !== undefined && router === undefined && service.layout.runs !== 'job')
         this.#probe(process, service.probes.ready ?? service.probes.status);
     });
     this.#expectReady(process, this.#options.readyTimeoutMs * (this.#wasReady ? (options.timeoutFactor ?? 1) : 1));
@@ -206,7 +206,7 @@ export class ProgramNode {
     const { network, world, ask } = this.#options;
     const answered = (error: Error | undefined, _answer?: Json): void => {
       if (this.process !== process || !process.alive) return;
-      const hasPorts = probe !== undefined && this.#options.service.layout?.runs !== 'worker';
+      const hasPorts = probe !== undefined && this.#options.service.layout.runs !== 'worker';
       const silent = !hasPorts ? undefined : [this.ports?.client, this.ports?.peer].find((port) => !network.isBound(port ?? 0));
       if (error === undefined && silent === undefined) return this.#ready();
       this.#lastAnswer = error?.message ?? `it answers, but nothing listens on port ${silent}`;
@@ -247,7 +247,7 @@ export class ProgramNode {
     const { disk, node, died } = this.#options;
     const started = this.#started;
     const wasAsked = this.#stopped !== undefined;
-    if (this.#options.service.layout?.runs === 'job' && how === 'exit code 0') {
+    if (this.#options.service.layout.runs === 'job' && how === 'exit code 0') {
       this.kill();
       return started?.(undefined);
     }
