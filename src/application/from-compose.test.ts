@@ -26,7 +26,7 @@ it('lets a service need what it dials, unless they dial each other', () => {
   a: { image: p, command: --peer b:7000 }
   b: { image: p, command: --peer a:7000 }`);
   const needs = Object.entries(services).map(([name, service]) => [name, service.needs]);
-  expect(Object.fromEntries(needs)).toEqual({ db: [], cache: [], migrate: ['db'], api: ['migrate', 'db', 'cache'], a: [], b: [] });
+  expect(Object.fromEntries(needs)).toEqual({ db: [], cache: [], migrate: ['db'], api: ['migrate', 'cache', 'db'], a: [], b: [] });
   expect(services['migrate']?.job).toBe(true);
 });
 
