@@ -66,6 +66,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/serve',
     'src/run',
     'src/suite',
+    'src/system',
     'src/nemesis',
     'src/report',
     'src/findings',

@@ -1,5 +1,6 @@
 /** The pages in docs/ that are generated from descriptions in the code. `npm run docs` writes them, and a test compares them. */
 
+import { fields } from '../system/resolve.ts';
 import { readFileSync } from 'node:fs';
 import { localCapabilities, needsFuseDisk } from '../cluster/local/index.ts';
 import { type About, type Checker, faultKindOf, packageUrl, type ResolvedSystem, type Workload, workloadDefaults } from '../core/index.ts';
@@ -24,16 +25,18 @@ function modulePage(): string {
   const source = readFileSync(packageUrl('src/core/system-fields.ts'), 'utf8');
   const groups = [...source.matchAll(/^\/\*\* (.+) \*\/\nexport interface \w+ \{\n([\s\S]*?)^\}/gm)].flatMap(([, title, body = '']) => {
     const rows = [...body.matchAll(/\/\*\*([\s\S]*?)\*\/\s+(?:readonly )?(\w+)\??(\(.*?\))?/g)].map(
-      ([, comment = '', name, parameters = '']) => [
+      ([, comment = '', name = '', parameters = '']) => [
         code(`${name}${parameters.replace(/\??: (?:\{.*\}|ReadonlyMap<.*>|\w+)/g, '')}`),
+        fields.get(name)?.scope ?? '',
         comment.replace(/\s*\n\s*\*?\s*/g, ' ').trim(),
       ],
     );
-    return [`## ${title}`, table(['field', 'meaning'], rows)];
+    return [`## ${title}`, table(['field', 'applies to', 'meaning'], rows)];
   });
   return page(
     'Fields of a module',
     'What `defineSystem({ ... })` takes. [Test your own system](your-system.md) is the guide. Instead of `launch`, a module may give a [`protocol`](extending.md): a class over `Env` that runs as processes and in simulation.',
+    'Such a module is one service. In an [application](applications.md#in-a-module), a field applies to the `service` that has it, or to the whole `run`. With `both`, the run and each service have their own value.',
     ...groups,
   );
 }

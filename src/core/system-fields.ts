@@ -1,6 +1,6 @@
 /**
  * The fields that describe a system, in groups. docs/module.md is generated from this file, so each comment is written for users. A new field
- * also needs a row in src/system/fields.ts.
+ * also needs a row in src/system/fields.ts, which says whether it applies to a service or to the run.
  */
 import type { Checker, Finding } from './checker.ts';
 import type { ConsistencyLevel } from './consistency.ts';
@@ -133,10 +133,10 @@ export interface ServiceNodes {
   readonly framed?: boolean;
   /**
    * For nodes that have no sockets, and exchange lines on their standard input and output. Called once for each run. `connect` of a client,
-   * `status` and the requests of faults then reach the returned protocol. With `traced`, the harness writes the trace.
+   * `status` and the requests of faults then reach the returned protocol. With `traced`, the harness writes the trace. Not in an application.
    */
   stdio?(network: StdioNetwork): StdioProtocol;
-  /** The same node in the simulated world; a `protocol` provides it. Default: the Node script of `launch` is simulated. */
+  /** The same node in the simulated world; a `protocol` provides it. Default, and always in an application: the Node script of `launch` is simulated. */
   simulate?(launch: SimulatedLaunch): Host;
 }
 
