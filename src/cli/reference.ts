@@ -1,12 +1,12 @@
 /** The pages in docs/ that are generated from descriptions in the code. `npm run docs` writes them, and a test compares them. */
 
-import { fields } from '../system/resolve.ts';
 import { readFileSync } from 'node:fs';
 import { localCapabilities, needsFuseDisk } from '../cluster/local/index.ts';
 import { type About, type Checker, faultKindOf, packageUrl, type ResolvedSystem, type Workload, workloadDefaults } from '../core/index.ts';
 import { checkers, fileModelNames } from '../registry/index.ts';
 import { builtInChecks, builtInSystems, checkerNames, defaultSystemName, expandEntry, workloadsFor } from '../run/index.ts';
 import { parseSuite, suiteJsonSchema } from '../suite/index.ts';
+import { fields } from '../system/resolve.ts';
 import { aboutBug, faultsOf, modelName, sectionsOf, upstreamReport } from './commands/list.ts';
 import { knownNames } from './options/subject.ts';
 

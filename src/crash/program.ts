@@ -77,9 +77,13 @@ export function programOf(spec: ProgramSpec): Program {
 /** A trial of a system waits several times, each time up to the limit, and then stops its nodes. */
 const WAITS_MAX = 8;
 
+/** The path of a node's disk below the data folder. */
+export function diskOf(node: unknown): string {
+  return `${node}/data`;
+}
+
 function systemProgram(plan: Plan): Program {
   const nodes = nodesWithJobs(plan.system);
-  const diskOf = (node: unknown): string => `${node}/data`;
   const isPrivileged = worldNamed(plan.world).privateNamespaces;
   const main = [process.execPath, fileURLToPath(packageUrl('dist/src/crash/system-main.js')), JSON.stringify(plan)].map(quote).join(' ');
   // A cluster in the world `namespaces` uses the sandbox's namespaces and leaves its rules there. The file prevents their reuse.

@@ -50,7 +50,12 @@ export interface Step {
   readonly needsSpace: boolean;
 }
 
-export type Model = System['fileSystem'];
+/** The file system of all disks, or that of each disk by its path. Undefined is the default one. */
+export type Model = System['fileSystem'] | Readonly<Record<string, System['fileSystem']>>;
+
+export function fileSystemOf(model: Model, disk: string): System['fileSystem'] {
+  return typeof model === 'object' ? model[disk] : model;
+}
 
 export class CrashRecord {
   /** Paths begin at the data folder. */
@@ -200,7 +205,9 @@ export class CrashRecord {
 
   #replay(point: number, model?: Model): { readonly disks: Map<string, DiskState>; readonly steps: Map<number, Step> } {
     let nowMs = 0;
-    const disks = new Map([...this.#contents].map(([path, content]) => [path, new DiskState(content, model, () => nowMs)]));
+    const disks = new Map(
+      [...this.#contents].map(([path, content]) => [path, new DiskState(content, fileSystemOf(model, path), () => nowMs)]),
+    );
     const steps = new Map<number, Step>();
     const marks = [...this.#marks];
     const reach = (atMs: Ms, printed: number): void => {

@@ -9,15 +9,15 @@ import {
   type CrashResult,
   getOrInsert,
   type Ms,
+  mapValues,
   messageOf,
   type Shard,
-  type System,
 } from '../core/index.ts';
 import { Causes } from './causes.ts';
 import { runControls } from './controls.ts';
 import { keepFinding } from './kept-finding.ts';
 import { type ProgramSpec, programOf } from './program.ts';
-import type { CrashRecord } from './record.ts';
+import type { CrashRecord, Model } from './record.ts';
 import { seesSyncs } from './sandbox.ts';
 import { type Crash, StateChecker } from './state-checker.ts';
 import { Interrupted, Trials, type WorkloadRun } from './trials.ts';
@@ -32,7 +32,7 @@ const KILLS_AHEAD = 3;
 export interface SearchOptions {
   readonly program: ProgramSpec;
   readonly kinds: readonly CrashKind[];
-  readonly fileSystem: System['fileSystem'];
+  readonly fileSystem: Model;
   /** Counts from the first crash. Failures are explained beyond it until there is one finding. */
   readonly budgetMs: Ms;
   /** The limit of a check. Default: measured. */
@@ -197,9 +197,7 @@ class Search {
     const { point } = task;
     if (!(await this.#tryCrash(task, { point, losses: [] }))) return false;
     if (await this.#checker.fails({ point, losses: [] })) return true;
-    // The model `posix` keeps names in order, but POSIX also allows the losses of the default model.
-    const { fileSystem } = this.#options;
-    for (const model of fileSystem === 'posix' ? [undefined, fileSystem] : [fileSystem])
+    for (const model of modelsFor(this.#options.fileSystem))
       for (const losses of this.#checker.record.cutsAt(point, model, (step) => this.#causes.isKnown(step)))
         if (performance.now() > this.#endMs || !(await this.#tryCrash(task, { point, losses, model }))) return false;
     return true;
@@ -280,4 +278,11 @@ function orderTasks(record: CrashRecord, points: readonly number[], kinds: reado
   ranked.sort((a, b) => a.rank - b.rank);
   const tasks = kinds.flatMap((kind) => ranked.map((task, i) => ({ ...task, kind, turn: kind === 'kill' ? i : KILLS_AHEAD * i })));
   return tasks.sort((a, b) => a.turn - b.turn);
+}
+
+/** The model `posix` keeps names in order, but POSIX also allows the losses of the default model. So a `posix` disk is tried with both. */
+function modelsFor(model: Model): Model[] {
+  if (typeof model !== 'object') return model === 'posix' ? [undefined, model] : [model];
+  const withDefault = mapValues(model, (fileSystem) => (fileSystem === 'posix' ? undefined : fileSystem));
+  return Object.values(model).includes('posix') ? [withDefault, model] : [model];
 }

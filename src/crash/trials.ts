@@ -14,11 +14,11 @@ import {
 } from '../cluster/fuse/index.ts';
 import { removeInside } from '../cluster/local/index.ts';
 import { runTool } from '../cluster/namespaces/index.ts';
-import { badInput, type FaultlineError, type Ms, orUndefined, type System, withoutColors } from '../core/index.ts';
+import { badInput, type FaultlineError, type Ms, orUndefined, withoutColors } from '../core/index.ts';
 import { formatCount, formatDuration } from '../report/index.ts';
 import { contentOf, FOLDER_MODE } from './disk-state.ts';
 import type { Judgement, Program } from './program.ts';
-import { type Contents, CrashRecord, type State } from './record.ts';
+import { type Contents, CrashRecord, fileSystemOf, type Model, type State } from './record.ts';
 import { type Command, type Exit, Sandbox } from './sandbox.ts';
 
 /** Trials use a tmpfs if their files need at most this share of the free memory. */
@@ -69,7 +69,7 @@ export class Trials {
   readonly program: Program;
   readonly bootId: string;
   readonly #work: string;
-  readonly #fileSystem: System['fileSystem'];
+  readonly #fileSystem: Model;
   readonly #sandboxes = new Set<Sandbox>();
   readonly #servers = new Set<DiskServer>();
   readonly #idle: { readonly folder: string; readonly sandbox: Sandbox }[] = [];
@@ -82,7 +82,7 @@ export class Trials {
   #isClosed = false;
 
   /** `work`: a temporary folder, which the caller removes. */
-  constructor(program: Program, work: string, fileSystem: System['fileSystem'], bootId: string = randomUUID()) {
+  constructor(program: Program, work: string, fileSystem: Model, bootId: string = randomUUID()) {
     this.program = program;
     this.bootId = bootId;
     this.#work = work;
@@ -140,7 +140,7 @@ export class Trials {
     let sandbox: Sandbox | undefined;
     let killed: Promise<unknown> | undefined;
     const tellDisks = (change: NodeChange): Promise<unknown> => Promise.all(disks.map((disk) => server.change(disk, change)));
-    const server: DiskServer = new DiskServer({ seed: 0, fileSystem: this.#fileSystem, witnesses }, disks.length, ({ event }) => {
+    const server: DiskServer = new DiskServer({ seed: 0, witnesses }, disks.length, ({ event }) => {
       events.add(event);
       if (event === 'reached' && watch?.effect !== 'hold') return;
       void sandbox?.kill();
@@ -149,7 +149,7 @@ export class Trials {
     this.#servers.add(server);
     try {
       for (const [i, [disk, content]] of [...this.#contents].entries())
-        await server.mount(disk, join(folder, 'data', disk), join(folder, `disk-${i}`), content);
+        await server.mount(disk, join(folder, 'data', disk), join(folder, `disk-${i}`), content, fileSystemOf(this.#fileSystem, disk));
       if (watch !== undefined) {
         await server.setWatch('crash', watch);
         await tellDisks('up');

@@ -74,7 +74,8 @@ describe('in the plan', () => {
   });
 
   itCovers('roles, epochName, traceContains, messageTypes', 'are known to faults and checkers', async () => {
-    const given = "readStatus: () => undefined, roles: ['cashier'], epochName: 'shift', traceContains: ['storage'], messageTypes: ['tally']";
+    const given =
+      "readStatus: () => undefined, roles: ['cashier'], epochName: 'shift', traceContains: ['storage'], messageTypes: ['tally']";
     const { plan, support } = await planned(`traced: true, ${given}`);
     expect(plan.system).toMatchObject({ roles: expect.arrayContaining(['b.cashier']), epochName: 'shift', traceContains: ['storage'] });
     expect(support.messageTypes).toEqual(['tally']);
@@ -143,15 +144,21 @@ describe('in simulation', () => {
     const liveness = async (more: string) => (await apart(more)).verdict.checkers['liveness'];
 
     itCovers('status, converged', 'find that', async () => {
-      expect(await liveness('')).toEqual({ verdict: 'invalid', reason: expect.stringMatching(/did not converge.*in b, .*hasSold is true on b-1/) });
+      expect(await liveness('')).toEqual({
+        verdict: 'invalid',
+        reason: expect.stringMatching(/did not converge.*in b, .*hasSold is true on b-1/),
+      });
     });
 
     itCovers('describeStatus, describeApart', 'word the finding, and see only its nodes', async () => {
-      const { reason } = (await liveness("describeStatus: ({ node }) => 'till ' + node, describeApart: (all) => all.size + ' differ'")) ?? {};
+      const { reason } =
+        (await liveness("describeStatus: ({ node }) => 'till ' + node, describeApart: (all) => all.size + ' differ'")) ?? {};
       expect(reason).toMatch(/in b, 2 differ\. till b-1; till b-2\.$/);
     });
 
-    itCovers('comparesAll', 'makes that no violation', async () => expect(await liveness('comparesAll: true')).toMatchObject({ verdict: 'unknown' }));
+    itCovers('comparesAll', 'makes that no violation', async () =>
+      expect(await liveness('comparesAll: true')).toMatchObject({ verdict: 'unknown' }),
+    );
 
     itCovers('backlog', 'extends the wait while it falls', async () => {
       const waitedMs = async (more: string) => (await apart(more)).verdict.durationMs;
@@ -165,7 +172,12 @@ describe('in simulation', () => {
     /** The most attempts that any operation took. */
     async function attempts(more: string, f: string): Promise<number> {
       const run = await simulate(`${client}, ${more}`, { top: '', suite: { workload: 'register' } });
-      const lines = (file: string) => run.read(file).trimEnd().split('\n').map((line) => JSON.parse(line));
+      const lines = (file: string) =>
+        run
+          .read(file)
+          .trimEnd()
+          .split('\n')
+          .map((line) => JSON.parse(line));
       const history = lines('history.jsonl');
       const notes = lines('notes.jsonl').filter(({ invocation }) => history[invocation]?.f === f);
       expect(new Set(notes.map(({ node, error }) => `${node} ${error}`))).toEqual(new Set(['b-1 jammed']));
@@ -175,7 +187,9 @@ describe('in simulation', () => {
     itCovers('client, errors', 'a read is repeated, and a write is not', async () => {
       expect([(await attempts('', 'read')) > 1, await attempts('', 'write')]).toEqual([true, 1]);
     });
-    itCovers('appliesOnce', 'lets a write be repeated', async () => expect(await attempts('appliesOnce: true', 'write')).toBeGreaterThan(1));
+    itCovers('appliesOnce', 'lets a write be repeated', async () =>
+      expect(await attempts('appliesOnce: true', 'write')).toBeGreaterThan(1),
+    );
     itCovers('singleAttempt', 'lets no read be repeated', async () => expect(await attempts('singleAttempt: true', 'read')).toBe(1));
   });
 });
@@ -235,7 +249,8 @@ describe.skipIf(possible !== true)('in namespaces', () => {
   let run: TillRun;
   beforeAll(async () => {
     const image = await buildImage(join(tills.folder, 'images'), 'till', { layers: [programLayer(['busybox'])] });
-    const script = 'if [ ! -e /ended ]; then : >/ended; exit 1; fi; echo I am $(busybox hostname); busybox cat /etc/hosts; exec busybox httpd -f -p 8080';
+    const script =
+      'if [ ! -e /ended ]; then : >/ended; exit 1; fi; echo I am $(busybox hostname); busybox cat /etc/hosts; exec busybox httpd -f -p 8080';
     const b = `image: '${image}', command: ['busybox', 'sh', '-c', '${script}'], ports: 8080, restart: 'on-failure',
       hostname: 'counter', aliases: ['back-office'], address: '172.30.7.7'`;
     const suite = tills.suite({ a: '', b }, { top: salesAt('a') });
@@ -256,7 +271,17 @@ describe.skipIf(possible !== true)('in namespaces', () => {
       const suite = tills.suite({ a, b }, { suite: { timeLimit: '2s', nemesis: { schedule } } });
       return (await runBuilt(tills.folder, 'run', suite, '--world', 'namespaces', '--seed', '1')).code;
     };
-    expect([await exitCode("fileSystem: 'ext4'", "fileSystem: 'posix'"), await exitCode("fileSystem: 'posix'", "fileSystem: 'ext4'")]).toEqual([1, 0]);
+    expect([
+      await exitCode("fileSystem: 'ext4'", "fileSystem: 'posix'"),
+      await exitCode("fileSystem: 'posix'", "fileSystem: 'ext4'"),
+    ]).toEqual([1, 0]);
+  });
+
+  it('fileSystem: decides which states a search of crash points tries for its disk', async () => {
+    const system = tills.module({ a: "fileSystem: 'ext4'", b: "fileSystem: 'posix'" });
+    const how = ['--nemesis', 'power-cut', '--time-limit', '500ms', '--rate', '6', '--concurrency', '1', '--budget', '1s'];
+    const { code, stdout } = await runBuilt(tills.folder, 'crash', '--system', system, ...how);
+    expect([code, stdout]).toEqual([1, expect.stringContaining('b-1/data/sales')]);
   });
 });
 

@@ -64,7 +64,10 @@ it('takes a field of the run from a service, and refuses two different values', 
     runCli(tills.folder, 'sim', '--seeds', '1', '--system', tills.module({ a, b: "defaultFaults: ['explode']" }, `${salesAt('b')} ${top}`));
   expect((await run("defaultFaults: ['explode']")).stderr).toMatch(/defaultFaults: expected some of .* got "explode"/);
   const conflict = 'services.b.defaultFaults: expected one `defaultFaults` for the whole run, got another';
-  expect(await run("defaultFaults: ['kill']")).toMatchObject({ code: 254, stderr: expect.stringContaining(`${conflict} in the service a`) });
+  expect(await run("defaultFaults: ['kill']")).toMatchObject({
+    code: 254,
+    stderr: expect.stringContaining(`${conflict} in the service a`),
+  });
   expect(await run('', "defaultFaults: ['kill']")).toMatchObject({ code: 254, stderr: expect.stringContaining(`${conflict} at the top`) });
 });
 

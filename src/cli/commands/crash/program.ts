@@ -10,8 +10,10 @@ import {
   isTolerated,
   liesIn,
   type Ms,
+  nodesWithJobs,
+  serviceOf,
 } from '../../../core/index.ts';
-import type { SearchOptions } from '../../../crash/index.ts';
+import { diskOf, type SearchOptions } from '../../../crash/index.ts';
 import { checkerNames, faultSupport, nodeNames, planOf, resolvePlan, subjectsOf } from '../../../run/index.ts';
 import type { CrashFlags } from '../../options/options.ts';
 import { splitList, subjectArguments, subjectOf, worldOf } from '../../options/subject.ts';
@@ -85,10 +87,11 @@ async function systemProgram(
     checkers: checkerNames(workload.checkers).filter((checker) => !measuring.includes(checker)),
   };
   const { plan } = resolvePlan(planOf(entry, seed, systems, world), systems);
+  const ofServices = nodesWithJobs(plan.system).map((node) => [diskOf(node), serviceOf(system, node).nodes.fileSystem]);
   return {
     name,
     program: { plan },
     kinds: kinds ?? (['kill', 'power-cut'] as const).filter((kind) => kind === 'kill' || isTolerated(system, kind, config)),
-    fileSystem: flags.fileSystem === undefined ? system.services[0].nodes.fileSystem : fileSystem,
+    fileSystem: flags.fileSystem === undefined ? Object.fromEntries(ofServices) : fileSystem,
   };
 }
