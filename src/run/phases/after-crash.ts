@@ -15,6 +15,9 @@ import {
   nodesForClients,
   otherKeys,
   servicesOf,
+  type Operation,
+  type Plan,
+  type Workload,
 } from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';
 import { type ClientThread, openThreads } from '../clients/client-thread.ts';
@@ -65,6 +68,19 @@ export function phasesAfterCrash(before: BeforeCrash): typeof drivePhases {
   };
 }
 
+/** Actions go on where those before the crash ended. An id that was sent again would look like a duplicate, or hide a lost write. */
+function continuing(workload: Workload, plan: Plan, events: readonly ClientEvent[]): Workload {
+  const ofRun = workload.invariants === undefined ? undefined : workload.forRun?.(plan);
+  if (ofRun === undefined) return workload;
+  const sent = new Map<number, Operation>();
+  for (const { type, process, f, value } of events) {
+    if (type === 'invoke') sent.set(process, { f, value, readOnly: ofRun.operations[f]?.readOnly === true });
+    const operation = sent.get(process);
+    if (operation !== undefined) ofRun.remember?.(undefined, operation, type === 'ok' ? { type, value } : { type: 'info', error: 'reset' });
+  }
+  return { ...workload, forRun: () => ofRun };
+}
+
 class Failure {
   readonly finding: Finding;
 
@@ -101,7 +117,8 @@ class Recovery {
     for (const event of open.values()) recorder.repeat({ ...event, time: 0, type: 'info', error: 'reset' });
     const { concurrency } = plan.load;
     const lastProcess = before.events.reduce((max, { process }) => Math.max(max, process), 0);
-    this.#threads = openThreads({ ...options, firstProcess: concurrency * (Math.floor(lastProcess / concurrency) + 1) });
+    const firstProcess = concurrency * (Math.floor(lastProcess / concurrency) + 1);
+    this.#threads = openThreads({ ...options, workload: continuing(workload, plan, before.events), firstProcess });
     cluster.observe({
       failed: (error) => this.end(error),
       died: (death) => {
