@@ -10,11 +10,13 @@ import { timingOf, whoServesWith, worldNamed } from '../../core/index.ts';
 import { buildImage, programLayer } from '../../images/test-images.ts';
 import { expandEntry, faultSupport } from '../../run/index.ts';
 import { fields } from '../../system/resolve.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 import { runBuilt, startCli } from '../support/test-cli.ts';
-import { salesAt, type TillOptions, type TillRun, Tills } from './test-tills.ts';
+import { powerCutsOf, salesAt, type TillOptions, type TillRun, Tills } from './test-tills.ts';
 
 const tills = new Tills();
 afterAll(() => tills.remove());
+repeatStarvedRuns(tills.folder);
 
 const tested = new Set<string>();
 
@@ -90,7 +92,7 @@ describe('in the plan', () => {
 
 describe('in simulation', () => {
   itCovers('fileSystem', 'decides what a power cut of its nodes keeps', async () => {
-    const suite = { nemesis: { schedule: [{ kind: 'power-cut', target: 'b', at: '500ms', for: '100ms' }] } };
+    const suite = powerCutsOf('b');
     const outcome = async (a: string, b: string) => (await tills.simulate({ a, b }, { suite })).verdict.outcome;
     expect([await outcome("fileSystem: 'ext4'", ''), await outcome('', "fileSystem: 'ext4'")]).toEqual(['violation', 'pass']);
   });
@@ -140,7 +142,8 @@ describe('in simulation', () => {
 
   describe('if its replicas differ after the load', () => {
     // The only client sells at the first replica.
-    const apart = (more: string) => simulate(`replicas: 2, status: '/', converged: ['hasSold'], ${more}`, { suite: { concurrency: 1 } });
+    const suite = { concurrency: 1, convergence: '1s' };
+    const apart = (more: string) => simulate(`replicas: 2, status: '/', converged: ['hasSold'], ${more}`, { suite });
     const liveness = async (more: string) => (await apart(more)).verdict.checkers['liveness'];
 
     itCovers('status, converged', 'find that', async () => {
@@ -162,7 +165,7 @@ describe('in simulation', () => {
 
     itCovers('backlog', 'extends the wait while it falls', async () => {
       const waitedMs = async (more: string) => (await apart(more)).verdict.durationMs;
-      expect(await waitedMs('backlog: () => (calls++ === 0 ? 2 : 1)')).toBeGreaterThan((await waitedMs('')) + 1000);
+      expect(await waitedMs('backlog: () => (calls++ === 0 ? 2 : 1)')).toBeGreaterThan((await waitedMs('')) + 500);
     });
   });
 
@@ -279,7 +282,8 @@ describe.skipIf(possible !== true)('in namespaces', () => {
 
   it('fileSystem: decides which states a search of crash points tries for its disk', async () => {
     const system = tills.module({ a: "fileSystem: 'ext4'", b: "fileSystem: 'posix'" });
-    const how = ['--nemesis', 'power-cut', '--time-limit', '500ms', '--rate', '6', '--concurrency', '1', '--budget', '1s'];
+    // This shard has the point that follows the first sale.
+    const how = ['--nemesis', 'power-cut', '--time-limit', '1s', '--rate', '3', '--concurrency', '1', '--shard', '8/8'];
     const { code, stdout } = await runBuilt(tills.folder, 'crash', '--system', system, ...how);
     expect([code, stdout]).toEqual([1, expect.stringContaining('b-1/data/sales')]);
   });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
 import { runCli } from '../support/test-cli.ts';
-import { salesAt, Tills } from './test-tills.ts';
+import { powerCutsOf, salesAt, Tills } from './test-tills.ts';
 
 const tills = new Tills();
 afterAll(() => tills.remove());
@@ -24,8 +24,7 @@ it('the order and the names of services change no verdict', async () => {
   const simulate = (names: readonly string[], given: readonly string[], order: readonly number[]) => {
     const [seller = ''] = names;
     const services = Object.fromEntries(order.map((i) => [names[i], given[i]]));
-    const schedule = [{ kind: 'power-cut', target: seller, at: '500ms', for: '100ms' }];
-    return tills.simulate(services, { top: salesAt(seller), suite: { nemesis: { schedule } } });
+    return tills.simulate(services, { top: salesAt(seller), suite: powerCutsOf(seller) });
   };
   const orders = fc.constantFrom([1, 0, 2], [2, 1, 0], [1, 2, 0], [2, 0, 1]);
   await fc.assert(

@@ -24,6 +24,15 @@ export function salesAt(service: string): string {
     invariants: { stored: { once: 'sell', within: '500ms', query: { service: '${service}', request: 'GET /sales' } } },`;
 }
 
+/** The keys of a suite. A single power cut may happen to lose nothing. */
+export function powerCutsOf(target: string): object {
+  return {
+    timeLimit: '3s',
+    rate: 10,
+    nemesis: { schedule: ['500ms', '1500ms', '2500ms'].map((at) => ({ kind: 'power-cut', target, at, for: '100ms' })) },
+  };
+}
+
 export class Tills {
   readonly #project = makeProject();
   readonly folder: string = this.#project.path;
