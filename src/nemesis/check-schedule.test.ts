@@ -7,7 +7,10 @@ import { supportOf } from './fault-needs.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
 const system = { name: 'mine', traced: true, framed: true, notesDurable: true, observe: () => undefined };
-const support = { local: supportOf(resolved(system), localCapabilities('linux')), simulated: supportOf(resolved(system)) };
+const support = {
+  local: supportOf(resolved(system), localCapabilities('linux')),
+  simulated: supportOf(resolved({ ...system, simulate: () => undefined })),
+};
 
 function check(spec: FaultSpec, world?: 'local' | 'simulated'): void {
   checkSchedule([{ ...spec, id: 'f1', when: { atMs: 0 } }], nodes, world === undefined ? undefined : support[world]);

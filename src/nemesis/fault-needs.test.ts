@@ -13,6 +13,11 @@ const plain = { name: 'mine', traced: false };
 const whole = { name: 'raft', traced: true, framed: true, notesDurable: true, observe: () => undefined };
 const when = { atMs: 0 };
 
+/** For nodes that are classes over `Env`. */
+function inSimulation(fields: object, settings = {}): FaultSupport {
+  return supportOf(resolved({ ...fields, simulate: () => undefined }), undefined, settings);
+}
+
 function possible(support: FaultSupport): string[] {
   return [...randomFaults.keys()].filter((name) => unmetByRandomFault(name, support) === undefined);
 }
@@ -20,7 +25,7 @@ function possible(support: FaultSupport): string[] {
 describe('faults drawn for a minimal system', () => {
   it.each([
     ['on real processes', supportOf(resolved(plain), processes)],
-    ['in the simulated world', supportOf(resolved(plain))],
+    ['in the simulated world', inSimulation(plain)],
   ])('never target a role that needs a leader, and have no other unmet need, %s', (_, support) => {
     const drawn = possible(support);
     const shapes = new Set<string>();
@@ -45,8 +50,8 @@ describe('faults drawn for a minimal system', () => {
     // None of these worlds is `namespaces`.
     const all = [...randomFaults.keys()].filter((name) => name !== 'packet-loss');
     const without = (...impossible: string[]): string[] => all.filter((name) => !impossible.includes(name));
-    expect(possible(supportOf(resolved(whole)))).toEqual(without());
-    expect(possible(supportOf(resolved(plain)))).toEqual(without(...ofLeader));
+    expect(possible(inSimulation(whole))).toEqual(without());
+    expect(possible(inSimulation(plain))).toEqual(without(...ofLeader));
     const others = ['clock', 'clock-jump', 'clock-drift', 'skipped-fsync', 'full-disk', 'misdirected-write'];
     expect(possible(supportOf(resolved(whole), processes))).toEqual(without(...others));
     const ofMessages = ['drop', 'duplicate', 'reorder', 'corrupt'];
@@ -130,7 +135,7 @@ describe('a step', () => {
     for (const step of steps) {
       expect(unmetNeed(step, encrypted), JSON.stringify(step)).toMatchObject({ why: expect.stringContaining('uses TLS') });
       expect(unmetNeed(step, supportOf(resolved({ ...whole, access }), processes, {}))).toBeUndefined();
-      expect(unmetNeed(step, supportOf(resolved({ ...whole, access }), undefined, { ca: 'ca.crt' }))).toBeUndefined();
+      expect(unmetNeed(step, inSimulation({ ...whole, access }, { ca: 'ca.crt' }))).toBeUndefined();
     }
     expect(unmetNeed({ kind: 'drop', from: 'clients', to: 'nodes' }, encrypted)).toBeUndefined();
   });
@@ -163,8 +168,8 @@ it('a fault belongs to each system that defines it, even if their kinds are copi
   });
   const systems = [systemWith('/one'), systemWith('/one')];
   const step = { kind: 'slow-index', target: 'one', id: 'f1', when: { atMs: 0 } } as unknown as FaultStep;
-  for (const system of systems) expect(unmetNeed(step, supportOf(resolved(system)))).toBeUndefined();
-  expect(unmetNeed(step, supportOf(resolved(whole)))?.why).toContain('another system defines this fault');
+  for (const system of systems) expect(unmetNeed(step, inSimulation(system))).toBeUndefined();
+  expect(unmetNeed(step, inSimulation(whole))?.why).toContain('another system defines this fault');
 });
 
 describe('file and log triggers', () => {

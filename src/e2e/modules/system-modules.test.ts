@@ -68,8 +68,7 @@ describe('modules of systems', () => {
     for (const { name } of validModules)
       expect(opened.systems[join(folder, name)]).toMatchObject({
         name: 'mine',
-        observation: { traced: false },
-        services: [{ probes: { status: { path: '/status' } } }],
+        services: [{ observation: { traced: false }, probes: { status: { path: '/status' } } }],
       });
   });
 });
