@@ -1,11 +1,11 @@
 #!/usr/bin/env node
-/** npm run size: number of files and lines of each module, without tests, generated files, blank lines and comments. */
+/** npm run size: number of files and lines of each module, without tests, fixtures, generated files, blank lines and comments. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 
 const tracked = execFileSync('git', ['ls-files', 'src', 'nodes', 'workloads', 'checkers'], { encoding: 'utf8' }).trimEnd().split('\n');
 const files = tracked.filter(
-  (file) => /\.(?:tsx?|css|mjs)$/.test(file) && !/(?:\.test\.ts|\/test-[^/]*|\/fuzz\/.*|\/conformance\/.*)$/.test(file),
+  (file) => /\.(?:tsx?|css|mjs)$/.test(file) && !/(?:\.test\.ts|\/test-[^/]*|\/fixtures\/.*|\/fuzz\/.*|\/conformance\/.*)$/.test(file),
 );
 const modules = new Map();
 for (const file of files) {
