@@ -8,14 +8,16 @@
  * The controls are runs without a bug, which are also checked without each kind of event. Exits with 1 if one of them has a finding.
  * Build first (`npm run build`).
  */
+import { tsImport } from 'tsx/esm/api';
 import { fullKinds } from '../dist/checkers/raft-safety/declaration.js';
 import { raftSafety } from '../dist/checkers/raft-safety/index.js';
-import { statuses, storageTrace, withoutKinds } from '../dist/checkers/raft-safety/lower-levels.js';
 import { systems } from '../dist/nodes/index.js';
 import { drawPlan } from '../dist/src/campaign/explore/index.js';
 import { subjectOf } from '../dist/src/cli/options/subject.js';
 import { directedEntry, expandEntry, overrideEntry, resolvePlan } from '../dist/src/run/plan/expand.js';
 import { simulateRun } from '../dist/src/run/simulated-run.js';
+
+const { statuses, storageTrace, withoutKinds } = await tsImport('../checkers/raft-safety/test-lower-levels.ts', import.meta.url);
 
 const POLL_INTERVAL_MS = 200;
 const DIRECTED_SEEDS = 10;

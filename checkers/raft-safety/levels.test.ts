@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { CheckContext, CheckerResult, JsonObject, NodeObservation, TraceItem } from '../../src/core/index.ts';
 import { fullKinds, storageKinds } from './declaration.ts';
 import { raftSafety } from './index.ts';
-import { statuses, storageTrace, withoutKinds } from './lower-levels.ts';
+import { statuses, storageTrace, withoutKinds } from './test-lower-levels.ts';
 import { modelTrace } from './test-model-cluster.ts';
 import { correctRules } from './test-model-rules.ts';
 import { clusterWithLeader, write } from './test-scenario-cluster.ts';
