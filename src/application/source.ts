@@ -1,16 +1,15 @@
 /** Reads the description of an application, and reports its mistakes with their place in the file. */
 import { badInput, isJsonObject, messageOf } from '../core/index.ts';
 import {
-  errorOf,
   nestingProblem,
   type Path,
-  type PlacedProblem,
   type Problem,
   placeProblems,
   problemsOf,
   readDocument,
   readInputFile,
   SUITE_DEPTH_MAX,
+  throwProblems,
 } from '../suite/index.ts';
 import { applicationJsonSchema, applicationSchema } from './schema.ts';
 
@@ -33,12 +32,12 @@ export function readApplication(file: string): ApplicationSource {
     throw badInput('system-unreadable', `Expected a system (a YAML file), got: ${messageOf(error)}`, { file });
   }
   const { value, problems, placeOf } = readDocument(text, file);
-  throwFirst(
+  throwProblems(
     problems
       .slice(0, 1)
       .map((problem) => (/flow-map/.test(problem.message) ? { ...problem, message: `${problem.message}; ${QUOTE}` } : problem)),
   );
-  const refuse = (found: readonly Problem[]): void => throwFirst(placeProblems(found, 'system', placeOf));
+  const refuse = (found: readonly Problem[]): void => throwProblems(placeProblems(found, 'system', placeOf));
   refuse([nestingProblem(value, SUITE_DEPTH_MAX) ?? []].flat());
   if (isComposeFile(file, value)) {
     const message = 'expected a system, got a Compose file; `faultline init --compose` writes a system around it';
@@ -50,7 +49,7 @@ export function readApplication(file: string): ApplicationSource {
 
 /** The same for the export of a module, which may have functions, and all fields of a system. */
 export function exportedApplication(value: unknown, file: string): ApplicationSource {
-  return withForm({ value, refuse: (found) => throwFirst(placeProblems(found, 'system', () => ({ file }))) }, true);
+  return withForm({ value, refuse: (found) => throwProblems(placeProblems(found, 'system', () => ({ file }))) }, true);
 }
 
 /** Prints a warning about a description. The processes that this one starts read it again, so a variable tells them what is printed. */
@@ -84,9 +83,4 @@ function withForm(source: ApplicationSource, isModule: boolean): ApplicationSour
   const { error } = applicationSchema(isModule).safeParse(source.value);
   if (error !== undefined) source.refuse(problemsOf(error.issues, source.value, applicationJsonSchema()));
   return source;
-}
-
-function throwFirst(problems: readonly PlacedProblem[]): void {
-  const error = errorOf(problems);
-  if (error !== undefined) throw error;
 }

@@ -13,12 +13,12 @@ export {
   errorOf,
   type FaultProblem,
   type Path,
-  type PlacedProblem,
   type Problem,
   placeProblems,
   readDocument,
   SUITE_DEPTH_MAX,
   show,
+  throwProblems,
   type YamlDialect,
 } from './problems.ts';
 export type { KnownModule, KnownNames, Suite, SuiteEntry } from './suite.ts';

@@ -12,6 +12,7 @@ import {
   readDocument,
   type SourceDocument,
   SUITE_DEPTH_MAX,
+  throwProblems,
 } from './problems.ts';
 import type { KnownNames, Suite, SuiteFile } from './suite.ts';
 import { suiteJsonSchema, suiteSchema } from './suite-schema.ts';
@@ -59,7 +60,7 @@ export function parseSuite(text: string, file: string, known: KnownNames): Suite
   const { entries, problems } = expandEntries(suite);
   const found: Problem[] = [...problems];
   const built = entries.map((entry) => buildEntry(entry, file, known, found));
-  refuse(placeProblems(found, 'suite', document.placeOf));
+  throwProblems(placeProblems(found, 'suite', document.placeOf));
   const { name, description } = suite;
   const warnings = document.warnings.map(({ place, message }) => `${formatLocation(place)}: ${message}`);
   return { file, name, ...defined({ description }), entries: built, ...(warnings.length === 0 ? {} : { warnings }) };
@@ -96,9 +97,9 @@ function readSuite(file: string): string {
 /** The suite as plain data of bounded depth, in today's spelling. */
 function openSuite(text: string, file: string): SourceDocument & { readonly warnings: readonly PlacedProblem[] } {
   const document = readDocument(text, file);
-  refuse(document.problems);
+  throwProblems(document.problems);
   const nesting = nestingProblem(document.value, SUITE_DEPTH_MAX);
-  if (nesting !== undefined) refuse(placeProblems([nesting], 'suite', document.placeOf));
+  if (nesting !== undefined) throwProblems(placeProblems([nesting], 'suite', document.placeOf));
   return { ...document, warnings: placeProblems(upgradeSuite(document.value), 'suite', document.placeOf) };
 }
 
@@ -114,9 +115,4 @@ function validate(document: SourceDocument, file: string, { systemFaults }: Know
   if (parsed.success) return parsed.data;
   const problems = problemsOf(parsed.error.issues, document.value, suiteJsonSchema(systemFaults));
   throw errorOf(placeProblems(problems, 'suite', document.placeOf)) ?? badInput('suite-invalid', 'Expected a suite.', { file });
-}
-
-function refuse(problems: readonly PlacedProblem[]): void {
-  const error = errorOf(problems);
-  if (error !== undefined) throw error;
 }

@@ -65,6 +65,12 @@ export function errorOf(problems: readonly PlacedProblem[]): FaultlineError | un
   return badInput(first.code, `${first.message}${listed.join('')}${rest}`, first.place);
 }
 
+/** Throws `errorOf` these problems, if there are any. */
+export function throwProblems(problems: readonly PlacedProblem[]): void {
+  const error = errorOf(problems);
+  if (error !== undefined) throw error;
+}
+
 /** Adds the place in the file to each problem, and the path to its message. */
 export function placeProblems(
   problems: readonly Problem[],

@@ -7,11 +7,11 @@ import { type CampaignSummary, exitCodes, type Plan, type RunVerdict, type Syste
 import { jobLimitOf } from '../../run/index.ts';
 import { findRun, openRun } from '../../store/index.ts';
 import { isPlanFile, parsePlan } from '../../suite/index.ts';
-import { watchSignals } from '../ending.ts';
 import { enterWorld } from '../enter-world.ts';
 import { environmentOption, type Jobs, realJobsOption, resultsOption } from '../options/options.ts';
 import { readEnvironment } from '../options/plan-runs.ts';
 import { parsePositiveDuration, readPlan } from '../options/subject.ts';
+import { type Progress, withProgress } from '../output/progress.ts';
 import { emit, emitShown, parseReporters, plainReporterOption } from '../output/reporters.ts';
 
 interface ShrinkFlags {
@@ -57,26 +57,22 @@ async function shrink(run: string, flags: ShrinkFlags): Promise<number> {
   const read = await readRun(run, flags.results);
   await enterWorld(read.plan.world);
   const budgetMs = givenMs ?? (worldNamed(read.plan.world).deterministic ? SIMULATED_BUDGET_MS : REAL_BUDGET_MS);
-  const view = createShrinkView();
-  try {
-    const result = await shrinkRun({
+  const result = await withProgress((progress) =>
+    shrinkRun({
       ...read,
       environment,
       root: flags.results,
       budgetMs,
       jobs: jobLimitOf(flags.jobs),
       now: () => performance.now(),
-      interrupted: view.interrupted,
-      progress: view.progress,
-    });
-    view.close();
-    if ('notReproduced' in result) return reportNotReproduced(result.notReproduced, reporters);
-    const { before, after, dir, digest, fails } = result.shrunk;
-    emitShown(reporters, { json: () => ({ before, after, dir, digest, fails }), text: () => describeShrunk(result.shrunk) });
-    return exitCodes.pass;
-  } finally {
-    view.close();
-  }
+      interrupted: () => progress.signal.aborted,
+      progress: showOn(progress),
+    }),
+  );
+  if ('notReproduced' in result) return reportNotReproduced(result.notReproduced, reporters);
+  const { before, after, dir, digest, fails } = result.shrunk;
+  emitShown(reporters, { json: () => ({ before, after, dir, digest, fails }), text: () => describeShrunk(result.shrunk) });
+  return exitCodes.pass;
 }
 
 /** A run folder contains the verdict of the run; a plan file does not. */
@@ -99,46 +95,16 @@ function reportNotReproduced(message: string, reporters: ReturnType<typeof parse
   return summary.exitCode;
 }
 
-/** Interval for redrawing the progress line on a terminal, and for printing a new line elsewhere. */
-const TERMINAL_PROGRESS_MS = 250;
+/** Outside a terminal, the first trial is printed, and then a line at this interval. */
 const PLAIN_PROGRESS_MS = 5000;
 
-interface ShrinkView {
-  interrupted(): boolean;
-  progress(state: ShrinkProgress): void;
-  /** May be called twice. */
-  close(): void;
-}
-
-/** Shows a search on stderr. The first signal ends it cleanly, another one at least a second later exits immediately. */
-function createShrinkView(): ShrinkView {
-  const isTerminal = process.stderr.isTTY === true;
-  const everyMs = isTerminal ? TERMINAL_PROGRESS_MS : PLAIN_PROGRESS_MS;
-  let shownAtMs = Number.NEGATIVE_INFINITY;
-  let lineShown = false;
-  const signals = watchSignals((signal) => {
-    clearLine();
-    process.stderr.write(`${signal}: ending with the smallest plan so far; once more to exit immediately\n`);
-  });
-
-  function clearLine(): void {
-    if (lineShown) process.stderr.write('\r\x1b[2K');
-    lineShown = false;
-  }
-
-  return {
-    interrupted: signals.interrupted,
-    progress(state) {
-      if (state.elapsedMs - shownAtMs < everyMs) return;
-      shownAtMs = state.elapsedMs;
-      clearLine();
-      process.stderr.write(isTerminal ? progressLine(state) : `${progressLine(state)}\n`);
-      lineShown = isTerminal;
-    },
-    close() {
-      clearLine();
-      signals.close();
-    },
+function showOn(progress: Progress): (state: ShrinkProgress) => void {
+  let printedAtMs = Number.NEGATIVE_INFINITY;
+  return (state) => {
+    if (progress.isTerminal) return progress.show(() => progressLine(state));
+    if (state.elapsedMs - printedAtMs < PLAIN_PROGRESS_MS) return;
+    printedAtMs = state.elapsedMs;
+    progress.print(progressLine(state));
   };
 }
 
