@@ -32,7 +32,7 @@ session.connect();
 await session.post('Profiler.enable');
 await session.post('Profiler.startPreciseCoverage', { callCount: true, detailed: true });
 const { drawPlan } = await import(compiled('src/campaign/explore/index.js'));
-const { subjectOf } = await import(compiled('src/cli/subject.js'));
+const { subjectOf } = await import(compiled('src/cli/options/subject.js'));
 const { simulateRun, summarize } = await import(compiled('src/run/index.js'));
 
 const { entries } = await subjectOf(undefined, { bug: [], nodeArg: [] }, 'simulated');
