@@ -1,8 +1,8 @@
 #!/usr/bin/env zx
 /**
- * npm run bench:merge [-- --shards 1000 --runs 1000]: time and memory of `faultline merge` for the shards of a large campaign, compared with
- * only parsing their files. The runs are those of a real shard, with other seeds and digests; one in a hundred is a violation. Build first
- * (`npm run build`).
+ * npm run bench:merge [-- --shards 1000 --runs 1000 --samples 30]: time and memory of `faultline merge` for the shards of a large campaign,
+ * compared with only parsing their files. The runs are the samples of a real shard, with other seeds and digests; one in a hundred is a
+ * violation. Build first (`npm run build`).
  */
 import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -13,6 +13,7 @@ import { removeAtExit } from './interrupts.mjs';
 const program = fileURLToPath(new URL('../dist/src/cli/main.js', import.meta.url));
 const shardCount = Number(argv.shards ?? 1000);
 const runCount = Number(argv.runs ?? 1000);
+const sampleCount = Number(argv.samples ?? 30);
 const folder = mkdtempSync(path.join(tmpdir(), 'faultline-merge-'));
 removeAtExit(folder);
 
@@ -40,7 +41,7 @@ echo(merge.output.trim());
 /** A shard with runs that passed, and one with a violation. */
 async function sampleRuns() {
   const at = path.join(folder, 'sample');
-  await $`node ${program} sim --seeds 1..60 --keep-going --shard 1/2 --results ${at}`.nothrow().quiet();
+  await $`node ${program} sim --seeds ${`1..${2 * sampleCount}`} --keep-going --shard 1/2 --results ${at}`.nothrow().quiet();
   await $`node ${program} sim --bug stale-read --seeds 1..4 --keep-going --shard 1/2 --results ${at}`.nothrow().quiet();
   const files = readdirSync(at, { recursive: true }).filter((name) => name.endsWith('.campaign.json'));
   const records = files.map((name) => JSON.parse(readFileSync(path.join(at, name), 'utf8')));

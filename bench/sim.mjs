@@ -1,6 +1,6 @@
 #!/usr/bin/env zx
 /**
- * npm run bench:sim [-- --seeds 200 --memory 10000 --against OLD_BUILD --only memory,program]: the speed of the simulation on one core.
+ * npm run bench:sim [-- --seeds 200 --seconds 20 --memory 10000 --against OLD_BUILD --only memory,program]: the speed of the simulation on one core.
  *   events    a toy simulation as the upper limit: the same event heap, JSON messages and a hash of every delivery
  *             the complete simulation: five nodes, all kinds of faults, network, disks, history, digest, all checkers
  *             the same, with plans of the swarm strategy
@@ -33,7 +33,7 @@ const simEntry = {
   },
   workload: { name: 'kv' },
   load: { concurrency: 10, ratePerSecond: 135 },
-  phases: { safetyMs: 20_000 },
+  phases: { safetyMs: 1000 * Number(argv.seconds ?? 20) },
   nemesis: {
     kind: 'random',
     randomFaults: [...randomFaultsWith(systems.get('raft').faults)].flatMap(([name, { isOnRequest }]) => (isOnRequest ? [] : name)),

@@ -17,6 +17,10 @@ interface TinyRun {
 export const runsWithClusters: Readonly<Record<string, TinyRun>> = {
   bench: { args: ['--seconds=1', '--nodes=3', '--concurrency=2', '--starts=1', '--pairs=0'], prints: /\d+ fsync\/s/ },
   'bench:raft': { args: ['--times=1', '--seconds=1', '--megabytes=1'], prints: /\d+ MB\/s.*restart of all nodes/ },
+  'bench:sim': {
+    args: ['--seeds=1', '--seconds=2', '--memory=1', '--plans=1', '--pairs=1', `--against=${root}`],
+    prints: /of the CPU.*times as many.*1 seeds: heap \d+ MiB/s,
+  },
   'bench:disk': {
     args: ['--cuts=1', '--seeds=1', '--only=sqlite,retried-fsync'],
     prints: /sqlite: survived [012] power cuts.*retried-fsync: a violation in [01] of 1 seeds/s,
@@ -42,14 +46,10 @@ export const runsWithClusters: Readonly<Record<string, TinyRun>> = {
 };
 
 export const otherRuns: Readonly<Record<string, TinyRun>> = {
-  'bench:sim': {
-    args: ['--seeds=1', '--memory=1', '--plans=1', '--pairs=1', `--against=${root}`],
-    prints: /of the CPU.*times as many.*1 seeds: heap \d+ MiB/s,
-  },
   'bench:levels': { args: ['--only=stale-read', '--controls=1'], prints: /\| 1 bugs \|.*\n.*1 seeds without a bug/ },
   'bench:coverage': { args: ['--seeds=2'], prints: /snapshots\.ts:\d+ .*2 seeds: \d+ blocks/s },
   'bench:report': { args: ['--operations=1000', '--only-build'], prints: /1,000 operations: [\d.]+ MB/ },
-  'bench:merge': { args: ['--shards=2', '--runs=100'], prints: /[\d.]+ times as long\n.*200/s },
+  'bench:merge': { args: ['--shards=2', '--runs=100', '--samples=2'], prints: /[\d.]+ times as long\n.*200/s },
   'bench:detectors': {
     args: ['--seeds=1', '--minutes=0.25', '--svg={dir}/detectors.svg'],
     prints: /swim .* notices a crash in \d+ ms/,
