@@ -10,10 +10,12 @@ import {
   isClientEvent,
   isJsonObject,
   type NodeId,
+  nodesWithJobs,
   type Plan,
   type ResolvedService,
   type RunState,
   type RunVerdict,
+  serviceOf,
 } from '../core/index.ts';
 import { explainOutcome, failedNodeLines, stepLines } from '../report/index.ts';
 import { NO_SERVICE_RULE, NOT_REPEATABLE_CODE, openSystems, phasesAfterCrash, resolvePlan, runLocally, stepsOf } from '../run/index.ts';
@@ -30,6 +32,8 @@ type Line = Partial<ClientEvent> & {
   readonly launches?: NodeId;
   readonly launched?: NodeId;
   readonly isBootstrapped?: true;
+  /** With `isBootstrapped`: the nodes whose service has a `bootstrap`, which makes their files durable. */
+  readonly synced?: readonly NodeId[];
   /** The module's `state`, whenever it has changed. */
   readonly state?: RunState;
 };
@@ -78,6 +82,7 @@ function record(): Promise<RunVerdict> {
       },
     },
   });
+  const synced = nodesWithJobs(plan.system).filter((node) => serviceOf(expansion.system, node).nodes.bootstrap !== undefined);
   const [first, ...others] = expansion.system.services;
   return runLocally({
     ...common,
@@ -85,7 +90,8 @@ function record(): Promise<RunVerdict> {
     kept: { workFolder: DATA_FOLDER, startMs: 0, state, setUpNodes: [], didSetUp: (setUp) => print({ setUp }) },
     recorded(event) {
       if (isClientEvent(event)) print({ ...event, isChange: expansion.workload.operations[event.f]?.readOnly !== true });
-      else if (event.f === 'phase' && isJsonObject(event.value) && event.value['name'] === 'safety') print({ isBootstrapped: true });
+      else if (event.f === 'phase' && isJsonObject(event.value) && event.value['name'] === 'safety')
+        print({ isBootstrapped: true, synced });
     },
   });
 }
