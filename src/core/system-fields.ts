@@ -90,7 +90,7 @@ export interface ServiceNodes {
   readonly address?: string;
   /**
    * Starts a program again that has ended by itself: `always`, or `on-failure` unless its exit code is 0. The verdict then mentions the end.
-   * Default: `no`, and such an end is a violation. Not in the simulation.
+   * Default: `no`, and such an end is a violation. The simulation cannot go on after an end that needs a restart.
    */
   readonly restart?: 'no' | 'always' | 'on-failure';
   /**
@@ -116,9 +116,9 @@ export interface ServiceNodes {
    */
   access?(settings: JsonObject): Access | undefined;
   /**
-   * On the FUSE disk: which changes of names the fsync of a file makes durable. `posix`: none, so even a new file needs an fsync of its
-   * directory. `ext4`: a power cut keeps all that ext4 keeps, also in a simulated Node program. Default: those up to the file's own, except
-   * renames that have replaced other files.
+   * On the FUSE disk and in a simulated Node program: which changes of names the fsync of a file makes durable. `posix`: none, so even a
+   * new file needs an fsync of its directory. `ext4`: a power cut keeps all that ext4 keeps. Default: those up to the file's own; on the FUSE
+   * disk, except renames that have replaced other files.
    */
   readonly fileSystem?: 'ext4' | 'posix';
   /**

@@ -4,7 +4,7 @@
  *
  * Changes of names (creating, linking, renaming, removing) become durable in order, as in a journal. The fsync of a file or directory makes
  * those durable that concern it, and all earlier ones. The bytes of a file become durable by its own fsync or with age, not by a rename.
- * With `fileSystem: 'ext4'`, the rules of `Ext4Journal` keep more.
+ * With `fileSystem: 'ext4'`, the rules of `Ext4Journal` keep more. With `posix`, only the fsync of a directory makes names durable.
  */
 import { constants, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { posix } from 'node:path';
@@ -133,6 +133,7 @@ export class FileSystem {
   #inodeCount = 0;
   /** A rename changes two entries at once. */
   readonly #names: NameJournal<readonly EntryChange[]>;
+  readonly #isPosix: boolean;
   readonly #ext4: Ext4Journal<readonly EntryChange[]> | undefined;
   readonly #device: Device;
   #writesThrough = false;
@@ -145,6 +146,7 @@ export class FileSystem {
       for (const change of changes) this.#release(change);
     };
     this.#names = new NameJournal(committed, this.disk.now, fileSystem);
+    this.#isPosix = fileSystem === 'posix';
     this.#ext4 = fileSystem === 'ext4' ? new Ext4Journal(this.#names, []) : undefined;
     this.#world = world;
     this.#node = node;
@@ -330,7 +332,7 @@ export class FileSystem {
     const result = this.disk.sync(inode.file, mark.bytes);
     if (result === 'skipped') return;
     if (result !== 'done') fail(result);
-    this.#names.commit(mark.names);
+    if (!this.#isPosix || inode.type === S_IFDIR) this.#names.commit(mark.names);
     this.#ext4?.synced(inode.file, mark.isDataOnly);
   }
 

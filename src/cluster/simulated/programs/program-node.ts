@@ -209,7 +209,7 @@ export class ProgramNode {
       const hasPorts = probe !== undefined && this.#options.service.layout.runs !== 'worker';
       const silent = !hasPorts ? undefined : [this.ports?.client, this.ports?.peer].find((port) => !network.isBound(port ?? 0));
       if (error === undefined && silent === undefined) return this.#ready();
-      this.#lastAnswer = error?.message ?? `it answers, but nothing listens on port ${silent}`;
+      this.#lastAnswer = error?.message ?? `nothing listens on port ${silent}`;
       this.#lastFailure = { reason: this.#lastAnswer, isException: errorCode(error) === probeThrew };
       world.loop.after(ASK_AGAIN_US, () => this.#probe(process, probe));
     };
@@ -257,7 +257,13 @@ export class ProgramNode {
     if (wasAsked) return;
     if (started !== undefined && damage !== undefined) this.lost = `${node} found its disk damaged: ${damage}`;
     // If the first start fails, the set-up is wrong. If a later start fails, the node cannot use its own data, and the system has failed.
-    if (this.lost === undefined && (started === undefined || this.#boot > 1))
+    const hasDied = this.lost === undefined && (started === undefined || this.#boot > 1);
+    const { restart = 'no' } = this.#options.service.nodes;
+    if (hasDied && (restart === 'always' || (restart === 'on-failure' && how !== 'exit code 0'))) {
+      const message = `${node} ${describeExit(how)}, and \`restart\` cannot be simulated. Use \`faultline run\`, or remove \`restart\`.`;
+      return this.#options.failed(new FaultlineError('cannot-simulate', message));
+    }
+    if (hasDied)
       died({
         node,
         boot: this.#boot,
