@@ -89,6 +89,9 @@ describe('a system with services', () => {
 
   it.each([
     ['replicas: 2', 'replica: 2', 5, 'did you mean "replicas"'],
+    ['replicas: 2', 'tolerates: [kill]', 5, 'expected `tolerates` in a module'],
+    ['replicas: 2', 'defaultFaults: [kill]', 5, 'expected `defaultFaults` at the top level'],
+    ['name: shop', 'name: shop\nfileSystem: posix', 2, 'expected `fileSystem` in a service'],
     ['use: postgres', 'use: postgress', 9, 'did you mean "postgres"'],
     ['replicas: 3', 'config: { fsyn: false }', 9, 'did you mean "fsync"'],
     ['[db, migrate]', '[migrate]', 7, 'add db to `needs`'],

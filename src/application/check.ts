@@ -1,4 +1,5 @@
 /** Finds the mistakes that the form of a description does not show: names that refer to nothing, and fields that contradict each other. */
+
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { didYouMean, orUndefined, type Systems } from '../core/index.ts';
@@ -7,6 +8,7 @@ import type { ActionDefinition, ApplicationDefinition, CallDefinition, ServiceDe
 import { hasPort, neededPlaceholders, nodePlaceholders, probePlaceholders } from './addresses.ts';
 import { callKinds, dialPlaceholders } from './calls.ts';
 import { driverOf } from './database.ts';
+import { warnOnce } from './source.ts';
 import { namesIn, shellSyntaxIn, wordsOf } from './templates.ts';
 
 const SERVICES_MAX = 20;
@@ -94,12 +96,7 @@ export class Check {
       at('ready'),
       'a service with a port: give {port} to it in `command` or `env`',
     );
-    for (const [i, pattern] of (Array.isArray(service.logPatterns) ? service.logPatterns : []).entries())
-      this.#expect(
-        orUndefined(() => new RegExp(pattern).test('')) === false,
-        at('logPatterns', i),
-        'a regular expression that matches no empty line',
-      );
+    this.#logPatterns(service.logPatterns, at('logPatterns'));
     this.#commandsOf(service, at);
   }
 
@@ -126,6 +123,18 @@ export class Check {
     const { stdio, maxNodes = replicas } = { ...this.#shipped.get(use ?? '')?.services[0].nodes, ...service };
     this.#expect(stdio === undefined, at(use === undefined ? 'stdio' : 'use'), `a system that has sockets, got "${use ?? name}"`);
     this.#expect(replicas <= maxNodes, at('replicas'), `at most ${maxNodes} for ${use ?? name}, got ${replicas}`);
+  }
+
+  #logPatterns(patterns: ServiceDefinition['logPatterns'], at: Path): void {
+    for (const [i, pattern] of (Array.isArray(patterns) ? patterns : []).entries()) {
+      this.#expect(
+        orUndefined(() => new RegExp(pattern).test('')) === false,
+        [...at, i],
+        'a regular expression that matches no empty line',
+      );
+      if (typeof pattern === 'string' && /^\/.+\/$/.test(pattern))
+        warnOnce(`logPatterns: the slashes of '${pattern}' must be in the line too`);
+    }
   }
 
   #probe(probe: ServiceDefinition['ready'], { image }: ServiceDefinition, at: Path): void {

@@ -6,7 +6,7 @@ import { type ContainerOptions, type DeclaredPorts, defined, FaultlineError, typ
 import { type Image, openImage, referenceFrom, userOf } from '../images/index.ts';
 import type { Path } from '../suite/index.ts';
 import type { ApplicationDefinition, CallDefinition, ServiceDefinition } from '../system/index.ts';
-import { type ApplicationSource } from './source.ts';
+import type { ApplicationSource } from './source.ts';
 import { literally, namesIn } from './templates.ts';
 
 /** A first start may initialize a database. */

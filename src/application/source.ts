@@ -1,4 +1,5 @@
 /** Reads the description of an application, and reports its mistakes with their place in the file. */
+
 import { badInput, isJsonObject, messageOf } from '../core/index.ts';
 import {
   nestingProblem,
@@ -11,6 +12,7 @@ import {
   SUITE_DEPTH_MAX,
   throwProblems,
 } from '../suite/index.ts';
+import { fields } from '../system/resolve.ts';
 import { applicationJsonSchema, applicationSchema } from './schema.ts';
 
 const FILE_MIB_MAX = 1;
@@ -44,6 +46,7 @@ export function readApplication(file: string): ApplicationSource {
     refuse([{ code: 'bad-value', path: [], message }]);
   }
   refuse(unquotedIn(value, []));
+  refuse(misplacedIn(value));
   return withForm({ value, refuse }, false);
 }
 
@@ -64,6 +67,25 @@ export function warnOnce(warning: string): void {
 function isComposeFile(file: string, value: unknown): boolean {
   if (!/compose[^/]*$/.test(file) || !isJsonObject(value) || value['services'] === undefined) return false;
   return (value['actions'] ?? value['compose']) === undefined && !JSON.stringify(value['services']).includes('"clients"');
+}
+
+/** Fields of the table that YAML does not take where they stand. The schema would only call them unknown. */
+function misplacedIn(value: unknown): Problem[] {
+  if (!isJsonObject(value)) return [];
+  const services = Object.entries(isJsonObject(value['services']) ? value['services'] : {});
+  const inServices = services.flatMap(([name, service]) =>
+    Object.keys(isJsonObject(service) ? service : {}).map((key) => ['services', name, key]),
+  );
+  return [...Object.keys(value).map((key) => [key]), ...inServices].flatMap((path): Problem[] => {
+    const [key = '', isInService] = [path.at(-1), path.length > 1];
+    const field = fields.get(key);
+    if (field === undefined || key === (isInService ? 'config' : 'name')) return [];
+    const belongsInService = field.scope === 'service';
+    if (field.yaml !== undefined && belongsInService === isInService) return [];
+    const place =
+      field.yaml === undefined ? 'in a module, because YAML cannot give it' : belongsInService ? 'in a service' : 'at the top level';
+    return [{ code: 'bad-value', path, at: 'key', message: `expected \`${key}\` ${place}` }];
+  });
 }
 
 /** YAML reads an unquoted `{port}` as a map, and the rest of a text after a comma in `{ }` as a key; both have no value. */

@@ -126,7 +126,7 @@ export function awaitReady(
       dial(others, known, probe);
     });
     socket.once('error', () => {
-      again(`it answers, but nothing listens on port ${port}, which is for its ${whose}`, known, probe);
+      again(`nothing listens on port ${port}, which is for its ${whose}`, known, probe);
     });
   }
 

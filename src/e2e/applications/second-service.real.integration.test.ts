@@ -10,8 +10,8 @@ import { timingOf, whoServesWith, worldNamed } from '../../core/index.ts';
 import { buildImage, programLayer } from '../../images/test-images.ts';
 import { expandEntry, faultSupport } from '../../run/index.ts';
 import { fields } from '../../system/resolve.ts';
-import { repeatStarvedRuns } from '../support/test-starvation.ts';
 import { runBuilt, startCli } from '../support/test-cli.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
 import { powerCutsOf, salesAt, type TillOptions, type TillRun, Tills } from './test-tills.ts';
 
 const tills = new Tills();
@@ -95,6 +95,17 @@ describe('in simulation', () => {
     const suite = powerCutsOf('b');
     const outcome = async (a: string, b: string) => (await tills.simulate({ a, b }, { suite })).verdict.outcome;
     expect([await outcome("fileSystem: 'ext4'", ''), await outcome('', "fileSystem: 'ext4'")]).toEqual(['violation', 'pass']);
+  });
+
+  it('fileSystem: posix loses a name that only the sync of its file covers', async () => {
+    const outcome = async (more: string) =>
+      (await simulate(`env: { SYNCS: 'file' }, ${more}`, { suite: powerCutsOf('b') })).verdict.outcome;
+    expect([await outcome("fileSystem: 'posix'"), await outcome('')]).toEqual(['violation', 'pass']);
+  });
+
+  it('restart: ends the simulation without blaming the node', async () => {
+    expect((await simulate("env: { EXIT_MS: 700 }, restart: 'on-failure'")).verdict).toMatchObject({ code: 'cannot-simulate' });
+    expect((await simulate('env: { EXIT_MS: 700 }')).verdict.outcome).toBe('violation');
   });
 
   itCovers('access', 'gives its token to actions, queries and probes', async () => {
@@ -281,9 +292,9 @@ describe.skipIf(possible !== true)('in namespaces', () => {
   });
 
   it('fileSystem: decides which states a search of crash points tries for its disk', async () => {
-    const system = tills.module({ a: "fileSystem: 'ext4'", b: "fileSystem: 'posix'" });
-    // This shard has the point that follows the first sale.
-    const how = ['--nemesis', 'power-cut', '--time-limit', '1s', '--rate', '3', '--concurrency', '1', '--shard', '8/8'];
+    const system = tills.module({ a: "fileSystem: 'ext4'", b: "fileSystem: 'posix', env: { SYNCS: 'file' }" });
+    // The name of the file is from the start of the node. This shard has a point after the first sale.
+    const how = ['--nemesis', 'power-cut', '--time-limit', '1s', '--rate', '3', '--concurrency', '1', '--shard', '4/4'];
     const { code, stdout } = await runBuilt(tills.folder, 'crash', '--system', system, ...how);
     expect([code, stdout]).toEqual([1, expect.stringContaining('b-1/data/sales')]);
   });

@@ -13,10 +13,10 @@ import {
   type Ms,
   type NodeId,
   nodesForClients,
-  otherKeys,
-  servicesOf,
   type Operation,
+  otherKeys,
   type Plan,
+  servicesOf,
   type Workload,
 } from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';

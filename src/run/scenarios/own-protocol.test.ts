@@ -97,6 +97,5 @@ it('a restarted node receives no answers to requests from before it was killed',
   };
   const systems = new Map([...builtInSystems, ['forwarding', resolved(forwarding)]]);
   const runner = new SeedRunner({ entries: [entry], strategy: 'random', fixed: {} }, systems);
-  for (let seed = 1; seed <= 10; seed += 1)
-    expect(runner.run({ seed, entry: 0 }).run).toMatchObject({ seed, outcome: 'pass' });
+  for (let seed = 1; seed <= 10; seed += 1) expect(runner.run({ seed, entry: 0 }).run).toMatchObject({ seed, outcome: 'pass' });
 });
