@@ -118,7 +118,7 @@ function systemProgram(plan: Plan): Program {
           if (fields['setUp'] !== undefined) return [{ disk: diskOf(fields['setUp']), printed, writer: 'set-up' }];
           if (fields['launches'] !== undefined) since = printed;
           if (fields['launched'] !== undefined) return [{ disk: diskOf(fields['launched']), printed, writer: { since } }];
-          return Array.isArray(fields['synced']) ? fields['synced'].map((node) => ({ disk: diskOf(node), printed })) : [];
+          return Array.isArray(fields['durableNodes']) ? fields['durableNodes'].map((node) => ({ disk: diskOf(node), printed })) : [];
         });
     },
     lastLineOf(lines) {

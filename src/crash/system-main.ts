@@ -33,7 +33,7 @@ type Line = Partial<ClientEvent> & {
   readonly launched?: NodeId;
   readonly isBootstrapped?: true;
   /** With `isBootstrapped`: the nodes whose service has a `bootstrap`, which makes their files durable. */
-  readonly synced?: readonly NodeId[];
+  readonly durableNodes?: readonly NodeId[];
   /** The module's `state`, whenever it has changed. */
   readonly state?: RunState;
 };
@@ -82,7 +82,7 @@ function record(): Promise<RunVerdict> {
       },
     },
   });
-  const synced = nodesWithJobs(plan.system).filter((node) => serviceOf(expansion.system, node).nodes.bootstrap !== undefined);
+  const durableNodes = nodesWithJobs(plan.system).filter((node) => serviceOf(expansion.system, node).nodes.bootstrap !== undefined);
   const [first, ...others] = expansion.system.services;
   return runLocally({
     ...common,
@@ -91,7 +91,7 @@ function record(): Promise<RunVerdict> {
     recorded(event) {
       if (isClientEvent(event)) print({ ...event, isChange: expansion.workload.operations[event.f]?.readOnly !== true });
       else if (event.f === 'phase' && isJsonObject(event.value) && event.value['name'] === 'safety')
-        print({ isBootstrapped: true, synced });
+        print({ isBootstrapped: true, durableNodes });
     },
   });
 }

@@ -80,5 +80,6 @@ export {
   searchTerms,
   summarizeCrashSearch,
   summaryLines,
+  titleOfChecker,
   worstRun,
 } from './words/index.ts';

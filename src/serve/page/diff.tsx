@@ -1,7 +1,7 @@
 import type { ComponentChildren, VNode } from 'preact';
 import type { Json } from '../../core/index.ts';
 import { Panel, State } from '../../report/html/page/index.ts';
-import { brief, formatCount, formatDuration, formatMs, groupBy, plural, readableJson } from '../../report/index.ts';
+import { brief, formatCount, formatDuration, formatMs, groupBy, plural, readableJson, titleOfChecker } from '../../report/index.ts';
 import type { Comparison } from '../compare-runs.ts';
 import type { ShownFinding, ShownVerdict } from '../runs/read-run.ts';
 import { type ListedRun, statusOf } from '../runs/run-index.ts';
@@ -129,7 +129,7 @@ function latencyCell({ before, after }: LatencyRow, field: `${(typeof quantiles)
 }
 
 const checkerColumns: readonly Column<Comparison['checkers'][number]>[] = [
-  { kind: 'entry', cell: ({ name }) => name },
+  { kind: 'entry', cell: ({ name }) => titleOfChecker(name) },
   { cell: ({ before }) => verdictOf(before) },
   { cell: ({ after }) => verdictOf(after) },
 ];

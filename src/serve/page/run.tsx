@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { worldNamed } from '../../core/index.ts';
 import { Banner, Chips, Command, nameOf, Panel } from '../../report/html/page/index.ts';
-import { describeOps, describeTarget, formatCount, formatDuration, formatMs, plural } from '../../report/index.ts';
+import { describeOps, describeTarget, formatCount, formatDuration, formatMs, plural, titleOfChecker } from '../../report/index.ts';
 import type { LiveView } from '../live/live-state.ts';
 import type { Latency, ShownFinding, ShownVerdict } from '../runs/read-run.ts';
 import { RUN_FILES_MAX, type RunFiles } from '../runs/run-files.ts';
@@ -83,7 +83,7 @@ function tile(address: string | undefined, title: string, text: string): VNode {
 }
 
 const checkerColumns: readonly Column<ShownVerdict['checkers'][number]>[] = [
-  { kind: 'entry', cell: ({ name }) => name },
+  { kind: 'entry', cell: ({ name }) => titleOfChecker(name) },
   { cell: ({ verdict }) => verdictOf(verdict) },
   { kind: 'reason', cell: ({ reason }) => reason },
 ];
@@ -97,10 +97,10 @@ const latencyColumns: readonly Column<Latency>[] = [
 const faultColours = new Map(Object.entries({ missing: 'invalid', idle: 'unknown', unended: 'unknown' }));
 
 const faultColumns: readonly Column<ShownVerdict['faults'][number]>[] = [
-  { kind: 'entry', cell: ({ id }) => id },
-  { cell: ({ kind }) => kind },
-  { cell: ({ target }) => describeTarget(target) },
-  { cell: ({ state }) => <span class={faultColours.get(state)}>{state}</span> },
+  { title: 'fault', kind: 'entry', cell: ({ id }) => id },
+  { title: 'kind', cell: ({ kind }) => kind },
+  { title: 'target', cell: ({ target }) => describeTarget(target) },
+  { title: 'state', cell: ({ state }) => <span class={faultColours.get(state)}>{state}</span> },
 ];
 
 function results({ findings, checkers, faults, latency }: ShownVerdict): VNode {
