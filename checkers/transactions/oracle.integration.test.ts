@@ -1,4 +1,4 @@
-/** `FAULTLINE_ORACLE_HISTORIES=100000 npx vitest run checkers/transactions/oracle.test.ts` compares more histories of each model. */
+/** `FAULTLINE_ORACLE_HISTORIES=100000 npx vitest run checkers/transactions/oracle.integration.test.ts` compares more histories of each model. */
 import { expect, it } from 'vitest';
 import { consistencyLevels } from '../../src/core/index.ts';
 import { compareWithOracle } from './test-histories.ts';
