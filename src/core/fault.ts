@@ -1,6 +1,7 @@
 import type { FaultKind, FaultSpec } from './faults/kinds.ts';
 import { type FilePattern, fileCalls } from './file-operation.ts';
 import { isJsonObject, type Json, type JsonObject } from './json.ts';
+import type { BrokenLink } from './links.ts';
 import type { Endpoint, NodeId } from './operation.ts';
 import type { Ms } from './time.ts';
 
@@ -111,6 +112,32 @@ export function momentOfStrike(effect: Json | undefined): string | undefined {
   const { struckBefore, struckAfter } = isJsonObject(effect) ? effect : ({} as JsonObject);
   if (typeof struckBefore === 'string') return `before ${struckBefore}`;
   return typeof struckAfter === 'string' ? `after ${struckAfter}` : undefined;
+}
+
+/** The connections that a reset has broken. Empty for other faults, in a world without connections, and for runs of earlier releases. */
+export function brokenLinksOf(effect: Json | undefined): BrokenLink[] {
+  const broken = isJsonObject(effect) ? effect['broken'] : undefined;
+  return Array.isArray(broken) ? broken.filter(isBrokenLink) : [];
+}
+
+function isBrokenLink(value: Json): value is BrokenLink {
+  if (!isJsonObject(value)) return false;
+  const { from, to, connections, requestsOpen, repliesLost } = value;
+  return [from, to].every((end) => typeof end === 'string') && [connections, requestsOpen, repliesLost].every(Number.isInteger);
+}
+
+/** The nodes whose disk held bytes that they had written when a power cut struck it. Undefined if that was not observed. */
+export function nodesWithDataOf(effect: Json | undefined): NodeId[] | undefined {
+  return observedNodes(effect, 'hasData');
+}
+
+/** The nodes that provably run the same program after a `restart` with `binary` as before. Undefined if that was not observed. */
+export function unchangedNodesOf(effect: Json | undefined): NodeId[] | undefined {
+  return observedNodes(effect, 'unchanged');
+}
+
+function observedNodes(effect: Json | undefined, field: string): NodeId[] | undefined {
+  return isJsonObject(effect) && Array.isArray(effect[field]) ? namesIn(effect[field]) : undefined;
 }
 
 function namesIn(value: Json | undefined): NodeId[] {

@@ -62,8 +62,23 @@ export type LinkRule =
   | { readonly kind: 'throttle'; readonly bytesPerSecond: number; readonly match?: FrameMatch }
   /** New connections are refused; open ones stay. */
   | { readonly kind: 'refuse' }
-  /** Open connections are reset once, when the rule begins. */
-  | { readonly kind: 'reset' };
+  | ResetRule;
+
+/**
+ * Breaks connections between the two ends of the link, whichever of them dialled. A request is what the side that dialled sends, and its
+ * reply the first bytes that the other side sends after that.
+ */
+export interface ResetRule {
+  readonly kind: 'reset';
+  /** Both sides read the end of the stream (FIN) instead of an error (RST). */
+  readonly orderly?: boolean;
+  /** Breaks only the connection on which this arrives, and does not deliver it. Absent: all open connections break when the rule begins. */
+  readonly loses?: 'request' | 'reply';
+  /** With `loses`: this many requests or replies pass before each strike. Default 0. */
+  readonly skip?: number;
+  /** With `loses`: the largest number of strikes for each pair of dialler and target. Default 1. */
+  readonly count?: number;
+}
 
 export type LinkRuleKind = LinkRule['kind'];
 
@@ -77,6 +92,32 @@ export interface LinkEffect {
   readonly connectionsReset: number;
   /** Held messages that were lost because the network holds only a limited number. Absent if none. */
   readonly overflowed?: number;
+  /** Absent if no connection was broken. */
+  readonly broken?: readonly BrokenLink[];
+}
+
+/** The connections that one reset has broken, of those that `from` had dialled to `to`. */
+export type BrokenLink = {
+  readonly from: Endpoint;
+  readonly to: Endpoint;
+  readonly connections: number;
+  /** The connections whose dialler was waiting for a reply. */
+  readonly requestsOpen: number;
+  /** The part of `requestsOpen` for which the target had sent its reply. */
+  readonly repliesLost: number;
+};
+
+/** What was seen since the start of the run on the connections that `from` has dialled to `to`. See `ResetRule` for the terms. */
+export interface LinkUse {
+  readonly from: Endpoint;
+  readonly to: Endpoint;
+  readonly requests: number;
+  readonly replies: number;
+  /** Chunks that the target has sent with no request open: a greeting, the rest of a long reply, or the messages of a subscription. */
+  readonly pushes: number;
+  /** On the cluster's clock. 0 if the target has only pushed. */
+  readonly lastRequestAtMs: Ms;
+  readonly lastReplyAtMs?: Ms;
 }
 
 /** The rules of every directed link, including those of client threads. */
@@ -86,6 +127,8 @@ export interface Links {
   /** Ends only this fault's effect; messages that it held are delivered. */
   remove(fault: string): void;
   effect(fault: string): LinkEffect;
+  /** The pairs on whose connections bytes were seen. Empty if the world has no connections; without those that pass no proxy. */
+  used(): readonly LinkUse[];
   /** Calls the listener with each message before its fate is decided, so that rules begun by the listener apply to this message. */
   watch(listener: (frame: Frame) => void): () => void;
 }

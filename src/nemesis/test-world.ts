@@ -181,7 +181,7 @@ function createVirtualClock(): { clock: Clock; runUntil(ms: Ms): void } {
 function createTestLinks(): Links & { send(frame: Frame): boolean } {
   const applied = new Map<
     string,
-    { order: number; rules: Parameters<Links['apply']>[2]; effect: { -readonly [K in keyof LinkEffect]: number } }
+    { order: number; rules: Parameters<Links['apply']>[2]; effect: { -readonly [K in keyof LinkEffect]: LinkEffect[K] } }
   >();
   const watchers = new Set<(frame: Frame) => void>();
   return {
@@ -189,6 +189,7 @@ function createTestLinks(): Links & { send(frame: Frame): boolean } {
       applied.set(fault, { order, rules, effect: { seen: 0, affected: 0, connectionsRefused: 0, connectionsReset: 0 } }),
     remove: (fault) => applied.delete(fault),
     effect: (fault) => ({ ...(applied.get(fault)?.effect ?? { seen: 0, affected: 0, connectionsRefused: 0, connectionsReset: 0 }) }),
+    used: () => [],
     watch(listener) {
       watchers.add(listener);
       return () => watchers.delete(listener);

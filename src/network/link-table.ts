@@ -157,6 +157,10 @@ class RuledLinks implements LinkTable {
     return overflowed === 0 ? effect : { ...effect, overflowed };
   }
 
+  used(): ReturnType<Links['used']> {
+    return [];
+  }
+
   watch(listener: (frame: Frame) => void): () => void {
     const watcher = (frame: Frame): void => listener(frame);
     this.#watchers.add(watcher);

@@ -183,6 +183,7 @@ const fields: FieldSchemas = {
   'signed duration': () => z.number(),
   share: () => share,
   count: () => z.int().min(1),
+  'count or zero': () => z.int().min(0),
   drift: () => driftPpm,
   text: () => z.string().min(1),
 };

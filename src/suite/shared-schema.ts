@@ -114,6 +114,7 @@ export function stepSchema(systemFaults: readonly string[]): z.ZodType<FileStep>
     'signed duration': signedDuration,
     share: (about) => z.number().min(0).max(1).describe(about),
     count: (about) => z.int().min(1).describe(about),
+    'count or zero': (about) => z.int().min(0).describe(about),
     drift: (about) => driftPpm.describe(about),
     text: (about) => z.string().min(1).describe(about),
   };

@@ -179,7 +179,19 @@ export interface FaultAbout extends About {
 
 /** One field of a step. In a suite a field in milliseconds has no `Ms` in its name, and takes `3s`. */
 export interface FaultField {
-  readonly holds: 'target' | 'links' | 'match' | 'duration' | 'signed duration' | 'share' | 'count' | 'drift' | 'flag' | 'choice' | 'text';
+  readonly holds:
+    | 'target'
+    | 'links'
+    | 'match'
+    | 'duration'
+    | 'signed duration'
+    | 'share'
+    | 'count'
+    | 'count or zero'
+    | 'drift'
+    | 'flag'
+    | 'choice'
+    | 'text';
   readonly about?: string;
   readonly optional?: true;
   /** The default value: a suite may omit the field, a plan always has it. */

@@ -148,9 +148,22 @@ export const hold: FaultDescription<LinkFault<'hold'>> = {
 
 export const reset: FaultDescription<LinkFault<'reset'> & { readonly holdMs?: Ms }> = {
   family: messages,
-  does: 'resets the connections, once',
+  does: 'breaks the connections once, or the one that carries the next request or reply',
   fields: {
     ...links,
+    orderly: { holds: 'flag', optional: true, about: 'Both sides get FIN instead of RST, as when a pooler or a load balancer closes' },
+    loses: {
+      holds: 'choice',
+      among: ['request', 'reply'],
+      optional: true,
+      about: 'Waits while the step lasts, and breaks only the connection on which this arrives, without delivering it',
+    },
+    skip: {
+      holds: 'count or zero',
+      optional: true,
+      about: 'With `loses`: this many requests or replies pass before each strike; default 0',
+    },
+    count: { holds: 'count', optional: true, about: 'With `loses`: maximum number of strikes on each link; default 1' },
     holdMs: { holds: 'duration', optional: true, about: 'First holds what `from` sends for this long, so that just its replies are lost' },
   },
   detail: ({ holdMs }) => (holdMs === undefined ? '' : ' losing replies'),
