@@ -32,6 +32,10 @@ export const runsWithClusters: Readonly<Record<string, TinyRun>> = {
     args: ['--system=raft', '--budget=100ms', '--options=--nodes 1 --nemesis none --time-limit 1s'],
     prints: /--jobs auto: \d+ runs an hour.*[\d.]+ times as many/s,
   },
+  'bench:applications': {
+    args: ['--only=write-behind', '--seeds=1', '--variants=twin'],
+    prints: /\| write-behind \| twin \| this \| 0 \| 1 \| 0 \| 0 \| 0 \|/,
+  },
   'bench:gate': {
     args: ['--right=0', '--slow=0', '--wrong=1', '--seeds=1', '--repeat=1'],
     prints: /with a bug: [01] of 1 gates right/,

@@ -9,7 +9,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 it('every script in bench has a tiny run', () => {
   const { scripts }: { scripts: Record<string, string> } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-  const names = Object.entries(scripts).flatMap(([name, command]) => (/ bench\/\S+\.mjs/.test(command) ? [name] : []));
+  const names = Object.entries(scripts).flatMap(([name, command]) => (/ bench\/\S+\.(?:mjs|ts)/.test(command) ? [name] : []));
   expect(Object.keys({ ...runsWithClusters, ...otherRuns }).sort()).toEqual(names.sort());
 });
 

@@ -1,0 +1,6 @@
+name: deaf-worker
+system: ./system.yaml
+timeLimit: 6s
+nemesis:
+  schedule:
+    - { kind: reset, between: [worker, db], at: 3s, for: 200ms }

@@ -1,0 +1,6 @@
+name: fail-open
+system: ./system.yaml
+timeLimit: 6s
+nemesis:
+  schedule:
+    - { kind: partition, between: [api, cache], at: 2s, for: 2s }

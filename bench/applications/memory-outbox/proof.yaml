@@ -1,0 +1,7 @@
+name: memory-outbox
+system: ./system.yaml
+timeLimit: 6s
+nemesis:
+  schedule:
+    - { kind: kill, target: api, at: 1500ms, for: 500ms }
+    - { kind: kill, target: api, at: 4s, for: 500ms }

@@ -1,0 +1,1 @@
+create table payments (key uuid primary key, id bigint not null);
