@@ -43,10 +43,10 @@ describe('a client whose home node has turned a write down', () => {
 });
 
 describe('a final read that changes something', () => {
-  function drain(script: readonly AttemptResult[]) {
+  function drain(script: readonly AttemptResult[], nodes = ['n2']) {
     const system = new ScriptedSystem(script);
     let result: Parameters<Parameters<typeof readEverywhere>[1]>[0] | undefined;
-    readEverywhere({ threads: [system.thread(0)], nodes: ['n2'], operations: [dequeue], clock: system.clock, boundMs: 9000 }, (ended) => {
+    readEverywhere({ threads: [system.thread(0)], nodes, operations: [dequeue], clock: system.clock, boundMs: 9000 }, (ended) => {
       result = ended;
     });
     system.clock.run(20_000);
@@ -65,7 +65,7 @@ describe('a final read that changes something', () => {
   });
 
   it('ends when its node refers it to the leader', () => {
-    expect(drain([error('not-leader', { hint: 'n3' }), ok]).asked).toEqual(['n2']);
+    expect(drain([error('not-leader', { hint: 'n3' }), ok], ['n2', 'n3']).asked).toEqual(['n2', 'n3']);
   });
 
   it('does not count for its node if the result names another', () => {

@@ -22,7 +22,7 @@ import {
 import { formatDuration } from '../../report/index.ts';
 import { type ClientThread, openThreads } from '../clients/client-thread.ts';
 import { awaitConvergence, type Convergence } from './core-phase.ts';
-import { finalRounds, readEverywhere } from './final-reads.ts';
+import { type FinalReadsResult, finalRounds, readEverywhere } from './final-reads.ts';
 import { brokenResult, type drivePhases, type RunPhasesOptions, type RunPhasesResult } from './run-phases.ts';
 import { startNodes } from './start-nodes.ts';
 import { describeStatuses } from './statuses.ts';
@@ -196,14 +196,16 @@ class Recovery {
     const [threads, nodes] = [this.#threads, plan.system.nodes];
     const { rounds, boundMs } = finalRounds(plan, workload, recorder.keys);
     const again = threads[0]?.continuation.bind(threads[0]);
-    for (const operations of rounds.filter(({ length }) => length > 0))
-      await this.#until('reads were not answered', async () => {
-        const reads = { threads, nodes, operations, again, clock: cluster.clock, boundMs };
-        const { undone, answers, bypassed } = await new Promise<ReadResult>((resolve) => readEverywhere(reads, resolve));
-        const error = [...answers.values()].flatMap(({ errors }) => errors).find((each) => each !== 'not-leader');
-        const isAnswered = bypassed.length > 0 || [...answers.values()].some(({ okCount }) => okCount > 0);
-        return error ?? (undone > 0 ? 'timeout' : isAnswered || !operations.some(({ readOnly }) => readOnly) || 'not-leader');
-      });
+    for (const operations of rounds.filter(({ length }) => length > 0)) {
+      const reads = { threads, nodes, operations, again, clock: cluster.clock, boundMs, mayRecover: () => !this.#isOver };
+      const { undone, answers, bypassed } = await new Promise<FinalReadsResult>((resolve) => readEverywhere(reads, resolve));
+      const isAnswered = bypassed.length > 0 || [...answers.values()].some(({ okCount }) => okCount > 0);
+      const error =
+        [...answers.values()].flatMap(({ unanswered }) => unanswered).find((each) => each !== 'not-leader') ??
+        (undone > 0 ? 'timeout' : undefined) ??
+        (isAnswered || !operations.some(({ readOnly }) => readOnly) ? undefined : 'not-leader');
+      if (error !== undefined) throw this.#noService('reads were not answered', ` (${error})`);
+    }
   }
 
   async #write(): Promise<void> {
@@ -243,8 +245,6 @@ class Recovery {
     return new Promise((resolve) => this.#options.cluster.clock.timer(ms, resolve));
   }
 }
-
-type ReadResult = Parameters<Parameters<typeof readEverywhere>[1]>[0];
 
 function promised(act: (done: Done) => void): Promise<void> {
   return new Promise((resolve, reject) => act((error) => (error === undefined ? resolve() : reject(error))));

@@ -67,6 +67,30 @@ function overloadedAtTheEnd(system: System): System {
   };
 }
 
+/** Once the load has ended, the client gets the errors that `errorOf` gives for a node at a time. */
+function failingAtTheEnd(errorOf: (node: NodeId, nowMs: number) => string | undefined): (system: System) => System {
+  return (system) => ({
+    ...system,
+    client(context) {
+      const client = system.client(context);
+      return {
+        attempt(node, operation, identity, done) {
+          const nowMs = context.clock.now();
+          const error = nowMs > simulatedPlan.phases.safetyMs ? errorOf(node, nowMs) : undefined;
+          if (error === undefined) client.attempt(node, operation, identity, done);
+          else context.clock.timer(1, () => done({ type: 'error', error }));
+        },
+        abandon: () => client.abandon(),
+        close: () => client.close(),
+      };
+    },
+  });
+}
+
+function withBound(plan: Plan, finalReadsMs: number): Plan {
+  return { ...plan, phases: { ...plan.phases, finalReadsMs } };
+}
+
 function livenessOfRun(plan: Plan, change: (system: System) => System = (system) => system) {
   const { verdict, history } = runPlan(plan, (expansion) => ({ ...expansion, system: resolved(change(flat(expansion.system))) }));
   const { verdict: liveness, findings } = verdict.results['liveness'] ?? expect.fail();
@@ -86,7 +110,7 @@ describe('a node that answers no client once every fault has ended', () => {
         title: 'n2 ran and answered no client',
         about: { title: 'a running node answered no client' },
         node: 'n2',
-        message: `n2 was up and held the same data as the others after every fault had ended, but none of its ${tried} final reads was answered: timeout (${tried}).`,
+        message: `n2 was up and held the same data as the others after every fault had ended, but none of its ${tried} final reads was answered within 5.0 s: timeout (${tried}). If it needs longer to recover, raise \`finalReads\` in the suite.`,
         evidence: { node: 'n2', reads: tried, errors: ['timeout'] },
       },
     ]);
@@ -107,9 +131,10 @@ describe('a node that answers no client once every fault has ended', () => {
     expect(finalReads.filter(({ type }) => type === 'fail').length).toBeGreaterThan(3);
   });
 
-  it('is no finding after a single failed read', () => {
+  it('is found with a single key, but not after a single failed read', () => {
     const oneKey: Plan = { ...killed('n2'), workload: { ...simulatedPlan.workload, keyCount: 1, operationsPerRotation: 10_000 } };
-    expect(livenessOfRun(oneKey, silentOnceRestarted).findings).toEqual([]);
+    expect(livenessOfRun(oneKey, silentOnceRestarted).findings).toMatchObject([{ rule: 'no-answer', node: 'n2' }]);
+    expect(livenessOfRun(withBound(oneKey, 100), silentOnceRestarted).findings).toEqual([]);
   });
 
   it('leaves liveness unknown without final reads', () => {
@@ -123,5 +148,34 @@ describe('a node that answers no client once every fault has ended', () => {
       const plan: Plan = { ...killed(targets[seed % targets.length] ?? 'n1'), seed };
       expect([seed, livenessOfRun(plan).outcome]).toEqual([seed, 'pass']);
     }
+  });
+});
+
+describe('final reads that fail', () => {
+  const patient = withBound(simulatedPlan, 60_000);
+  const keysReadAt = (node: NodeId, events: ReturnType<typeof livenessOfRun>['finalReads'], type: string): string[] =>
+    events.flatMap((event) => (isClientEvent(event) && event.node === node && event.type === type ? (event.key ?? []) : []));
+
+  it.each(['temporarily-unavailable', 'refused', 'internal', 'rolled-back', 'not-leader'])(
+    'with %s on all nodes are tried again until their bound',
+    (error) => {
+      const slow = failingAtTheEnd((_, nowMs) => (nowMs < 40_000 ? error : undefined));
+      const { outcome, finalReads } = livenessOfRun(patient, slow);
+      expect(outcome).toBe('pass');
+      expect(keysReadAt('n1', finalReads, 'ok').toSorted()).toEqual([...new Set(keysReadAt('n1', finalReads, 'invoke'))].toSorted());
+      expect(livenessOfRun(withBound(simulatedPlan, 30_000), slow).findings[0]?.message).toMatch(/within 30.0 s.*`finalReads`/);
+    },
+  );
+
+  it('are not repeated at a node that refers them to one that answers', () => {
+    const follower = failingAtTheEnd((node) => (node === 'n2' ? 'not-leader' : undefined));
+    const { outcome, finalReads } = livenessOfRun(patient, follower);
+    expect(outcome).toBe('pass');
+    expect(keysReadAt('n2', finalReads, 'invoke').toSorted()).toEqual(keysReadAt('n1', finalReads, 'ok').toSorted());
+  });
+
+  it('are no finding at a node that recovers, and then refers them', () => {
+    const follower = failingAtTheEnd((node, nowMs) => (node !== 'n2' ? undefined : nowMs < 40_000 ? 'refused' : 'not-leader'));
+    expect(livenessOfRun(patient, follower)).toMatchObject({ outcome: 'pass', findings: [] });
   });
 });

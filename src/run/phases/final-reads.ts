@@ -21,6 +21,8 @@ interface FinalReads {
   readonly again?: ((operation: Operation, completion: Completion) => Operation | undefined) | undefined;
   readonly clock: Clock;
   readonly boundMs: Ms;
+  /** Whether the failed reads of this node are still worth another try. Default: true. */
+  readonly mayRecover?: (node: NodeId) => boolean;
 }
 
 /** Results of the reads that were tried at one node. Reads that the bound left out do not count. */
@@ -28,9 +30,11 @@ export interface NodeAnswers {
   readonly okCount: number;
   /** Errors of the reads that were not answered `ok`, in order. */
   readonly errors: readonly OperationError[];
+  /** The last error of each read that was still owed at the end. */
+  readonly unanswered: readonly OperationError[];
 }
 
-interface FinalReadsResult {
+export interface FinalReadsResult {
   /** Number of reads that the bound left out. */
   readonly undone: number;
   /** By node, in the order of `nodes`. */
@@ -44,8 +48,9 @@ interface FinalReadsResult {
  * network that loses messages.
  */
 export const FAILED_READS_MIN = 2;
-/** How many more reads a node gets that answered none of its final reads in time. */
-const READS_AGAIN = 3;
+/** The pause after each node has failed once more. It doubles up to the maximum. */
+const PAUSE_MS: Ms = 20;
+const PAUSE_MAX_MS: Ms = 500;
 
 /**
  * The final reads in the order of their rounds, and the time for each round. Work that ends while a query waits may break another
@@ -63,73 +68,120 @@ export function finalRounds(plan: Plan, workload: Workload, keys: readonly strin
 
 /**
  * Reads every key at every node, because nothing else detects a write that was lost on one node only. A node is read by the threads whose
- * home it is, or by all threads in turn if there are none. So many reads at once may be too much for a slow cluster: a node that answered
- * none of them in time is asked again by one client alone. Reports the results and how many reads the bound left out.
+ * home it is, or by all threads in turn if there are none. Reads that fail are then tried again until the bound, one at a time, because so
+ * many reads at once may be too much for a slow cluster. A read that a node refers to another one is owed only until some node answers it.
  */
 export function readEverywhere(reads: FinalReads, done: (result: FinalReadsResult) => void): void {
-  const { threads, nodes, clock } = reads;
-  const queues = threads.map((thread): { operation: Operation; node: NodeId }[] => {
+  const { threads, nodes, clock, mayRecover = () => true } = reads;
+  const deadline = clock.now() + reads.boundMs;
+  const queues = assignReads(reads);
+  const tallies = new Map(nodes.map((node): [NodeId, Tally] => [node, { okCount: 0, errors: [], failed: [] }]));
+  const bypassed = new Set<NodeId>();
+  const answered = new Set<Operation>();
+  let running = threads.length;
+  for (const queue of queues) readAll(queue);
+
+  function readAll(queue: Read[]): void {
+    const read = clock.now() < deadline ? queue.shift() : undefined;
+    if (read !== undefined) return perform(read, queue, () => readAll(queue));
+    running -= 1;
+    if (running === 0) retryAll(PAUSE_MS);
+  }
+
+  /** `queue` gets the read that continues this one. */
+  function perform(read: Read, queue: Read[], next: (isOk: boolean) => void): void {
+    const { thread, node, operation } = read;
+    thread.performFinal(operation, node, (completion, answerer) => {
+      const tally = tallies.get(node);
+      const counted = answerer === node ? tally : undefined;
+      if (counted === undefined) bypassed.add(node);
+      if (completion.type === 'ok') {
+        answered.add(read.first);
+        if (counted !== undefined) counted.okCount += 1;
+      } else {
+        // A replica that refuses a change, such as a dequeue, refers its client to another node, whichever error it uses for that.
+        const error = isReferral(operation, completion) ? 'not-leader' : completion.error;
+        counted?.errors.push(error);
+        tally?.failed.push({ ...read, error });
+      }
+      const further = reads.again?.(operation, completion);
+      if (further !== undefined) queue.unshift({ ...read, operation: further });
+      next(completion.type === 'ok');
+    });
+  }
+
+  function retryAll(pauseMs: Ms): void {
+    const waiting = nodes.filter(isWaitedFor);
+    if (waiting.length === 0) return finish();
+    retryEach(waiting, () => {
+      if (!nodes.some(isWaitedFor)) return finish();
+      clock.timer(pauseMs, () => retryAll(Math.min(PAUSE_MAX_MS, 2 * pauseMs)));
+    });
+  }
+
+  /** Each node gets its failed reads until one fails again. That read is its last one next time. */
+  function retryEach(waiting: readonly NodeId[], next: () => void): void {
+    const [node, ...others] = waiting;
+    if (node === undefined) return next();
+    const failed = tallies.get(node)?.failed ?? [];
+    const [read] = isWaitedFor(node) ? failed.splice(failed.findIndex(isOwed), 1) : [];
+    if (read === undefined) return retryEach(others, next);
+    perform(read, failed, (isOk) => retryEach(isOk ? waiting : others, next));
+  }
+
+  function isWaitedFor(node: NodeId): boolean {
+    return clock.now() < deadline && tallies.get(node)?.failed.some(isOwed) === true && mayRecover(node);
+  }
+
+  function isOwed({ error, first, isOwn }: Read): boolean {
+    return error !== 'not-leader' || (isOwn ? answered.size === 0 : !answered.has(first));
+  }
+
+  function finish(): void {
+    const answers = [...tallies].map(([node, { okCount, errors, failed }]): [NodeId, NodeAnswers] => [
+      node,
+      { okCount, errors, unanswered: failed.filter(isOwed).flatMap(({ error }) => error ?? []) },
+    ]);
+    done({ undone: queues.flat().length, answers: new Map(answers), bypassed: nodes.filter((node) => bypassed.has(node)) });
+  }
+}
+
+interface Read {
+  readonly thread: ClientThread;
+  readonly node: NodeId;
+  readonly operation: Operation;
+  /** The operation that this one continues, or itself. It is the same object for all nodes. */
+  readonly first: Operation;
+  /** Whether only this thread makes the read, so that no other node gets it. */
+  readonly isOwn: boolean;
+  /** Why it failed last time. */
+  readonly error?: OperationError;
+}
+
+interface Tally {
+  okCount: number;
+  readonly errors: OperationError[];
+  readonly failed: Read[];
+}
+
+/** The reads of each thread, in order. */
+function assignReads({ threads, nodes, operations }: FinalReads): Read[][] {
+  const queues = threads.map((thread) => {
     const operation = nodes.includes(thread.home) ? thread.ownFinalRead() : undefined;
-    return operation === undefined ? [] : [{ operation, node: thread.home }];
+    const queue: Read[] = operation === undefined ? [] : [{ thread, node: thread.home, operation, first: operation, isOwn: true }];
+    return { thread, queue };
   });
-  const isFor = (node: NodeId) => (operation: Operation) => threads[0]?.nodesOf(operation).includes(node) !== false;
   let turn = 0;
   for (const node of nodes) {
-    const atHome = queues.filter((_, thread) => threads[thread]?.home === node);
+    const atHome = queues.filter(({ thread }) => thread.home === node);
     const candidates = atHome.length > 0 ? atHome : queues;
-    for (const operation of reads.operations.filter(isFor(node))) {
-      candidates[turn % candidates.length]?.push({ operation, node });
+    for (const operation of operations.filter((each) => threads[0]?.nodesOf(each).includes(node) !== false)) {
+      const chosen = candidates[turn % candidates.length];
+      chosen?.queue.push({ thread: chosen.thread, node, operation, first: operation, isOwn: false });
       turn += 1;
     }
   }
-  const answers = new Map(nodes.map((node) => [node, { okCount: 0, errors: [] as OperationError[] }]));
-  /** The reads that each node referred to another one. A node of a sharded store does that for some keys only. */
-  const referred = new Map(nodes.map((node) => [node, new Set<Operation>()]));
-  const bypassed = new Set<NodeId>();
-  const count = (node: NodeId, operation: Operation, completion: Completion, answerer: NodeId | undefined) => {
-    if (answerer !== node) return void bypassed.add(node);
-    if (completion.type !== 'ok' && completion.error === 'not-leader') referred.get(node)?.add(operation);
-    const results = answers.get(node);
-    if (results === undefined) return;
-    if (completion.type === 'ok') results.okCount += 1;
-    // A replica that refuses a change, such as a dequeue, refers its client to another node, whichever error it uses for that.
-    else results.errors.push(isReferral(operation, completion) ? 'not-leader' : completion.error);
-  };
-  const deadline = clock.now() + reads.boundMs;
-  let running = threads.length;
-  const next = (thread: number) => {
-    const job = clock.now() < deadline ? queues[thread]?.shift() : undefined;
-    if (job !== undefined) {
-      threads[thread]?.performFinal(job.operation, job.node, (completion, answerer) => {
-        count(job.node, job.operation, completion, answerer);
-        const operation = reads.again?.(job.operation, completion);
-        if (operation !== undefined) queues[thread]?.unshift({ operation, node: job.node });
-        next(thread);
-      });
-      return;
-    }
-    running -= 1;
-    if (running === 0) askAgain(nodes.flatMap((node) => Array.from({ length: READS_AGAIN }, () => node)));
-  };
-  const askAgain = ([node, ...others]: readonly NodeId[]): void => {
-    const { okCount, errors } = (node === undefined ? undefined : answers.get(node)) ?? { okCount: 0, errors: [] };
-    if (node === undefined || clock.now() >= deadline)
-      return done({
-        undone: queues.reduce((sum, queue) => sum + queue.length, 0),
-        answers,
-        bypassed: nodes.filter((each) => bypassed.has(each)),
-      });
-    const operation = reads.operations.filter(isFor(node)).find((each) => referred.get(node)?.has(each) !== true);
-    const failures = errors.filter((error) => error !== 'not-leader');
-    const isOverloaded = okCount === 0 && failures.length >= FAILED_READS_MIN && failures.every((error) => error === 'timeout');
-    if (operation === undefined || !isOverloaded) return askAgain(others);
-    const thread = threads.find(({ home }) => home === node) ?? threads[0];
-    thread?.performFinal(operation, node, (completion, answerer) => {
-      count(node, operation, completion, answerer);
-      askAgain(others);
-    });
-  };
-  for (const thread of threads.keys()) next(thread);
+  return queues.map(({ queue }) => queue);
 }
 
 function isReferral({ readOnly }: Operation, completion: Completion): boolean {

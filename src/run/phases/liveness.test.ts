@@ -33,6 +33,8 @@ const stuck: CoreResult = { state: 'stuck', waitedMs: 1000, waitedFor: 'agreemen
 const apart: LivenessEvidence['convergence'] = { state: 'apart', waitedMs: 2034, bodies };
 const converged: LivenessEvidence['convergence'] = { state: 'converged', afterMs: 12.3 };
 
+const answersOf = (okCount: number, errors: NodeAnswers['errors']): NodeAnswers => ({ okCount, errors, unanswered: errors });
+
 describe('the liveness result', () => {
   it('is unknown if the run ended before convergence', () => {
     expect(livenessOf({}, plan, resolved(raft))).toMatchObject({ verdict: 'unknown', findings: [] });
@@ -41,7 +43,7 @@ describe('the liveness result', () => {
 
   it("is unknown if no operation of a user's system was ever answered ok", () => {
     const mine: Plan = { ...plan, system: { ...plan.system, from: './mine.mjs' } };
-    const silent: NodeAnswers = { okCount: 0, errors: ['timeout', 'timeout'] };
+    const silent = answersOf(0, ['timeout', 'timeout']);
     const answers = new Map([['n1', silent]]);
     expect(livenessOf({ convergence: converged, answers, okCount: 0 }, plan, resolved(raft)).verdict).toBe('invalid');
     expect(livenessOf({ convergence: converged, answers, okCount: 1 }, mine, resolved(raft)).verdict).toBe('invalid');
@@ -75,16 +77,16 @@ describe('the liveness result', () => {
   });
 
   it('is valid if followers refuse reads with `not-leader`, as long as another node answers', () => {
-    const sends: NodeAnswers = { okCount: 0, errors: ['not-leader', 'not-leader'] };
+    const sends = answersOf(0, ['not-leader', 'not-leader']);
     const answered = (okCount: number) =>
-      new Map([['n1', sends] as const, ['n2', { okCount, errors: okCount > 0 ? [] : sends.errors }] as const]);
+      new Map([['n1', sends] as const, ['n2', answersOf(okCount, okCount > 0 ? [] : sends.errors)] as const]);
     expect(livenessOf({ convergence: converged, answers: answered(2), okCount: 9 }, plan, resolved(raft)).verdict).toBe('valid');
     expect(livenessOf({ convergence: converged, answers: answered(0), okCount: 9 }, plan, resolved(raft)).verdict).toBe('invalid');
   });
 
   it('does not count reads that a node refers to another one as failed', () => {
     const verdictWith = (errors: NodeAnswers['errors']) => {
-      const answers = new Map([['n1', { okCount: 0, errors }] as const, ['n2', { okCount: 2, errors: [] }] as const]);
+      const answers = new Map([['n1', answersOf(0, errors)] as const, ['n2', answersOf(2, [])] as const]);
       return livenessOf({ convergence: converged, answers, okCount: 9 }, plan, resolved(raft)).verdict;
     };
     expect(verdictWith(['not-leader', 'timeout', 'not-leader'])).toBe('valid');
@@ -179,18 +181,19 @@ describe('the liveness result', () => {
   });
 
   it('is invalid for a node with the same data that answered none of its final reads', () => {
-    const silent: NodeAnswers = { okCount: 0, errors: ['timeout', 'no-leader', 'timeout'] };
-    const answering: NodeAnswers = { okCount: 1, errors: ['timeout', 'timeout'] };
+    const silent = answersOf(0, ['timeout', 'no-leader', 'timeout']);
+    const answering = answersOf(1, ['timeout', 'timeout']);
     const answers = new Map<string, NodeAnswers>([
       ['n1', answering],
       ['n2', silent],
-      ['n3', { okCount: 0, errors: [] }],
+      ['n3', answersOf(0, [])],
     ]);
     for (const convergence of [converged, { state: 'slow', afterMs: 2500 }] as const) {
-      const { verdict, findings } = livenessOf({ convergence, answers }, plan, resolved(raft));
+      const patient = { ...plan, phases: { ...plan.phases, finalReadsMs: 15_000 } };
+      const { verdict, findings } = livenessOf({ convergence, answers }, patient, resolved(raft));
       expect([verdict, findings.length]).toEqual(['invalid', 1]);
       expect(findings[0]?.message).toContain('n2 was up');
-      expect(findings[0]?.message).toContain('none of its 3 final reads was answered: timeout (2), no-leader (1).');
+      expect(findings[0]?.message).toContain('none of its 3 final reads was answered within 15.0 s: timeout (2), no-leader (1).');
     }
     // Nodes that did not converge are reported for that alone.
     expect(livenessOf({ convergence: apart, answers }, plan, resolved(raft)).findings.map(({ rule }) => rule)).toEqual(['no-convergence']);
@@ -199,7 +202,7 @@ describe('the liveness result', () => {
   it('needs two failed final reads', () => {
     const failed = (...errors: readonly 'timeout'[]): LivenessEvidence => ({
       convergence: converged,
-      answers: new Map([['n1', { okCount: 0, errors }]]),
+      answers: new Map([['n1', answersOf(0, errors)]]),
     });
     expect(livenessOf(failed('timeout'), plan, resolved(raft)).verdict).toBe('valid');
     expect(livenessOf(failed('timeout', 'timeout'), plan, resolved(raft)).verdict).toBe('invalid');

@@ -256,13 +256,15 @@ function answerFindings(evidence: LivenessEvidence, plan: Plan): Finding[] {
     return [];
   if (neverAnswered(evidence, plan) || didNotComeBack(evidence.late)) return [];
   const isServed = [...answers.values()].some(({ okCount }) => okCount > 0);
-  return [...answers].flatMap(([node, { okCount, errors }]): Finding[] => {
-    if (okCount > 0 || errors.length < FAILED_READS_MIN) return [];
-    if (isServed && errors.filter((error) => error !== 'not-leader').length < FAILED_READS_MIN) return [];
+  return [...answers].flatMap(([node, { okCount, errors, unanswered }]): Finding[] => {
+    if (okCount > 0 || errors.length < FAILED_READS_MIN || unanswered.length === 0) return [];
+    const isFailure = (error: string): boolean => error !== 'not-leader';
+    // A node that failed at first may have come to refer its readers.
+    if (isServed && (errors.filter(isFailure).length < FAILED_READS_MIN || !unanswered.some(isFailure))) return [];
     const kinds = [...new Set(errors)];
     const counted = kinds.map((kind) => `${kind} (${errors.filter((error) => error === kind).length})`);
-    const reads = `none of its ${errors.length} final reads was answered`;
-    const message = `${node} was up and held the same data as the others after every fault had ended, but ${reads}: ${counted.join(', ')}.`;
+    const reads = `none of its ${errors.length} final reads was answered within ${formatDuration(plan.phases.finalReadsMs)}`;
+    const message = `${node} was up and held the same data as the others after every fault had ended, but ${reads}: ${counted.join(', ')}. If it needs longer to recover, raise \`finalReads\` in the suite.`;
     return [
       {
         rule: 'no-answer',

@@ -22,7 +22,7 @@ import {
   whoServesWith,
 } from '../../core/index.ts';
 import { createNemesis, type Nemesis } from '../../nemesis/index.ts';
-import { oneLine, readable } from '../../report/index.ts';
+import { formatDuration, oneLine, readable } from '../../report/index.ts';
 import { guardWorkload } from '../../system/index.ts';
 import { guardResolved } from '../../system/resolve.ts';
 import { loadOwedMs, UPGRADE_OVERTIME_MAX_MS } from '../checks/upgrades.ts';
@@ -338,12 +338,15 @@ class Phases implements RunPhases {
     const operations = rounds[round] ?? [];
     const again = this.#threads[0]?.continuation.bind(this.#threads[0]);
     const reads = { threads: this.#threads, nodes: this.#watch.fitNodes(), operations, again, clock: cluster.clock, boundMs };
-    readEverywhere(reads, ({ undone, answers, bypassed }) => {
+    // More time changes nothing if the nodes have not converged, or if the module's client has never been answered.
+    const isOpen = () => this.#evidence.convergence?.state !== 'apart' && (recorder.tally.ok > 0 || plan.system.from === undefined);
+    const mayRecover = (node: NodeId) => !this.#over && isOpen() && cluster.state(node) !== 'down';
+    readEverywhere({ ...reads, mayRecover }, ({ undone, answers, bypassed }) => {
       if (this.#over) return;
       this.#evidence.bypassed = bypassed;
       // A node that ended in the meantime is reported for that instead.
       this.#evidence.answers = new Map([...answers].filter(([node]) => cluster.state(node) === 'up' && cluster.lost(node) === undefined));
-      if (undone > 0) this.#remarks.push(`${undone} final reads were left out when finalReadsMs (${boundMs}) had passed`);
+      if (undone > 0) this.#remarks.push(`${undone} final reads were left out after ${formatDuration(boundMs)} (\`finalReads\`)`);
       if (round + 1 < rounds.length) this.#readEverywhere(round + 1);
       else this.#holdAndFinish();
     });
