@@ -206,9 +206,12 @@ export function createLinkFault(id: string, order: number, links: Links, ruled: 
     proof() {
       if (refusal !== undefined) return { state: 'missing', effect: {}, reason: refusal };
       if (isApplied) effect = links.effect(id);
-      const { seen, affected, connectionsRefused, connectionsReset } = effect;
+      const { seen, affected, connectionsRefused, connectionsReset, broken } = effect;
       const touched = affected + connectionsRefused + connectionsReset > 0;
-      return { state: touched ? 'in-force' : 'idle', effect: { seen, affected, connectionsRefused, connectionsReset } };
+      return {
+        state: touched ? 'in-force' : 'idle',
+        effect: { seen, affected, connectionsRefused, connectionsReset, ...defined({ broken }) },
+      };
     },
   };
 }

@@ -191,3 +191,25 @@ describe('file and log triggers', () => {
     else expect(`${unmet?.expected} ${unmet?.why}`).toContain(problem);
   });
 });
+
+describe('a reset', () => {
+  const reset = { kind: 'reset', from: 'nodes', to: 'nodes' } as const;
+  const real = supportOf(resolved(whole), processes);
+
+  it('loses a request or a reply only where there are connections', () => {
+    expect(unmetNeed({ ...reset, loses: 'reply', skip: 0 }, real)).toBeUndefined();
+    expect(unmetNeed({ ...reset, loses: 'reply' }, inSimulation(whole))).toMatchObject({ path: ['loses'] });
+    expect(unmetNeed({ ...reset, orderly: true }, inSimulation(whole))).toBeUndefined();
+  });
+
+  it.each(['skip', 'count'])('has no use for %s without loses', (field) => {
+    expect(unmetNeed({ ...reset, [field]: 1 }, real)).toMatchObject({ path: [field] });
+  });
+
+  it.each(['reset', 'resets'])('is drawn by %s with both endings, but only for real processes', (name) => {
+    const request = { seed: 1, nodes: ['n1', 'n2'], randomFaults: [name], intervalMs: 500, durationMs: 300, safetyMs: 30_000 };
+    const endings = (support: FaultSupport) => new Set(drawSchedule({ ...request, support }).map((step) => 'orderly' in step));
+    expect(endings(real)).toEqual(new Set([true, false]));
+    expect(endings(inSimulation(whole))).toEqual(new Set([false]));
+  });
+});

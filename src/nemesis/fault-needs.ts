@@ -26,6 +26,7 @@ import {
   type Ms,
   notesDurable,
   type RandomFault,
+  type ResetRule,
   type ResolvedSystem,
   randomFaultsWith,
   readsStatus,
@@ -55,6 +56,8 @@ export interface FaultSupport {
   files(): true | string;
   /** Whether single messages between nodes can be recognized, lost and corrupted. */
   readonly messages: boolean;
+  /** Whether bytes travel on connections, whose requests and replies can be told apart. Otherwise there are only messages. */
+  readonly connections: boolean;
   /** Whether single packets can be dropped. */
   readonly packets: boolean;
   /** The types of these messages, if the system names them. */
@@ -111,6 +114,7 @@ export function supportOf(system: ResolvedSystem, capabilities?: Capabilities, s
     trace: seesAll || isTraced(system),
     files: () => capabilities?.watchesFiles?.() ?? 'only real processes in `--world namespaces` have them',
     messages: seesAll || stdio !== undefined || (!isSimulated && isFramed && !isEncrypted),
+    connections: !seesAll && stdio === undefined,
     packets: capabilities?.dropsPackets === true && stdio === undefined,
     messageTypes: [...new Set(services.flatMap(({ observation }) => observation.messageTypes ?? []))],
     clientMessages: stdio !== undefined,
@@ -120,7 +124,7 @@ export function supportOf(system: ResolvedSystem, capabilities?: Capabilities, s
     binaries: isSimulated ? 'the simulation runs no binaries' : Object.hasOwn(settings, 'binary') || `"${name}" has no setting \`binary\``,
     roles: services.flatMap(({ observation }) => observation.roles ?? []),
     faults,
-    randomFaults: randomFaultsWith(faults),
+    randomFaults: isSimulated ? randomFaultsWith(faults) : onRealProcesses(randomFaultsWith(faults)),
     isSimulated,
     roundMs: () => timingOf(system, settings).roundMs,
     tolerates: (kind) => isTolerated(system, kind, settings),
@@ -131,6 +135,12 @@ export function supportOf(system: ResolvedSystem, capabilities?: Capabilities, s
       return !isSimulated && (needsMore || (isPowerCut && !isDurable));
     },
   };
+}
+
+function onRealProcesses(randomFaults: ReadonlyMap<string, RandomFault>): ReadonlyMap<string, RandomFault> {
+  return new Map(
+    [...randomFaults].map(([name, fault]) => [name, fault.drawReal === undefined ? fault : { ...fault, draw: fault.drawReal }]),
+  );
 }
 
 /** An unmet need, as the parts of a sentence: what was expected, what was found, and why. */
@@ -249,7 +259,8 @@ interface Carrier {
 
 function unmetByMessages(step: FaultSpec, support: FaultSupport): UnmetNeed | undefined {
   const rule = linkRuleOf(step);
-  if (!('from' in step) || rule === undefined || rule.kind === 'reset') return undefined;
+  if (!('from' in step) || rule === undefined) return undefined;
+  if (rule.kind === 'reset') return unmetByReset(rule, support);
   if (rule.kind === 'drop' && rule.packets === true) return unmetByPackets(step, rule.match !== undefined, support);
   if (support.clientMessages && rule.kind !== 'duplicate') return undefined;
   const from = whoseEnd(step.from);
@@ -282,6 +293,17 @@ function unmetByMessages(step: FaultSpec, support: FaultSupport): UnmetNeed | un
     };
   const why = http1.refusals[rule.kind] ?? 'HTTP/1 has only requests and responses, and matches them by their order';
   return { path: ['kind'], expected: wholeLinks, got, why };
+}
+
+function unmetByReset({ loses, skip, count }: ResetRule, { system, connections }: FaultSupport): UnmetNeed | undefined {
+  if (loses === undefined && (skip ?? count) !== undefined) {
+    const field = skip === undefined ? 'count' : 'skip';
+    const why = 'without `loses` a reset breaks all connections at once, and waits for nothing';
+    return { path: [field], expected: '`loses: request` or `loses: reply` beside it', got: `only \`${field}\``, why };
+  }
+  if (loses === undefined || connections) return undefined;
+  const why = `here the nodes of "${system}" exchange messages without connections, so nothing tells a request from a reply`;
+  return { path: ['loses'], expected: 'a reset without `loses`, or `drop` with a `match`', got: `"${loses}"`, why };
 }
 
 function unmetByPackets({ from, to }: { from: LinkEnd; to: LinkEnd }, hasMatch: boolean, { packets }: FaultSupport): UnmetNeed | undefined {

@@ -11,6 +11,7 @@ export {
   readServiceCredentials,
   type ServiceCredentials,
 } from './client-connection.ts';
+export type { Conversation, Strike } from './conversations.ts';
 export { type Framing, http1, lengthPrefixed, stream, UNDESCRIBED } from './framings.ts';
 export {
   cutsLink,

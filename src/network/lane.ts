@@ -29,6 +29,8 @@ interface LaneOptions {
   readonly describe: (payload: Uint8Array) => Pick<Frame, 'type' | 'fields'> | undefined;
   /** Called with the payload of each whole message that arrives, before its fate is decided. */
   readonly arrived?: ((payload: Uint8Array) => void) | undefined;
+  /** Called when bytes are written to the destination. */
+  readonly delivered: () => void;
   /** Sends a duplicate of a request on its own connection. */
   readonly replay: (bytes: Buffer) => void;
   /** Called when bytes arrive during a cut. */
@@ -189,7 +191,7 @@ export class Lane {
     const { table, link, arrived, framing } = this.#options;
     if (message.isComplete) arrived?.(message.bytes.subarray(framing.headerBytes));
     if (this.#queue.isEmpty && !this.#isStalled && destination.writableLength < MAX_WRITTEN_BYTES && table.isClear(link)) {
-      destination.write(message.bytes);
+      this.#write(message.bytes, destination);
       return;
     }
     const frame = this.#frameOf(message);
@@ -270,10 +272,15 @@ export class Lane {
     if (delivery === undefined) return;
     const { framing, replay } = this.#options;
     const sent = delivery.corruptAt === undefined ? bytes : damage(bytes, framing.headerBytes + delivery.corruptAt);
-    destination.write(sent);
+    this.#write(sent, destination);
     if (delivery.copies === 1) return;
     if (framing.losesNothing) replay(sent);
     else destination.write(sent);
+  }
+
+  #write(bytes: Buffer, destination: Socket): void {
+    destination.write(bytes);
+    if (bytes.length > 0) this.#options.delivered();
   }
 
   /** Whether the pending data exceeds this share of its limits. */

@@ -1,4 +1,4 @@
-import { drawUnit, type Frame, type FrameMatch, type LinkRule, type Ms, sameJson } from '../core/index.ts';
+import { type BrokenLink, drawUnit, type Frame, type FrameMatch, type LinkRule, type Ms, sameJson } from '../core/index.ts';
 import { type Framing, UNDESCRIBED } from './framings.ts';
 
 /** The rules of one fault on one link, and what they have counted. */
@@ -23,6 +23,8 @@ export interface FaultRecord {
   connectionsRefused: number;
   connectionsReset: number;
   overflowed: number;
+  /** By `dialler>target`. */
+  readonly broken: Map<string, BrokenLink>;
 }
 
 /** The combined effect of several faults' rules on one message. The effects of rules that begin later are added. */

@@ -8,8 +8,10 @@ import {
   type LinkRule,
   type Links,
   type Ms,
+  type ResetRule,
   roundMs,
 } from '../core/index.ts';
+import { type Conversation, Conversations, type Strike } from './conversations.ts';
 import {
   applyRules,
   cutsLink,
@@ -53,9 +55,14 @@ export interface LinkTable extends Links {
   onChange(listener: (begun: string | undefined) => void): () => void;
   /** Called once for each new connection that `from` dials to `to`; a refusal is counted. */
   refuses(link: Link): boolean;
-  /** The listener is called for each `reset` that begins. It resets the open connections that carry the link and returns their number. */
-  onReset(listener: (link: Link) => number): () => void;
+  /** Called once for each connection that `from` has dialled to `to`, by a carrier whose connections resets with `loses` can strike. */
+  converse(link: Link): Conversation;
+  /** The listener is called for each `reset` without `loses` that begins. */
+  onReset(listener: ResetListener): () => void;
 }
+
+/** Breaks the open connections that carry the link, and returns their number. */
+type ResetListener = (link: Link, strike: Strike) => number;
 
 type PacketCounts = Pick<ReturnType<Links['effect']>, 'seen' | 'affected'>;
 
@@ -106,7 +113,8 @@ class RuledLinks implements LinkTable {
   readonly #faults = new Map<string, FaultEntry>();
   readonly #orders = new Map<FaultRecord, number>();
   readonly #watchers = new Set<(frame: Frame) => void>();
-  readonly #resetListeners = new Set<(link: Link) => number>();
+  readonly #resetListeners = new Set<ResetListener>();
+  readonly #conversations: Conversations;
   readonly #changeListeners = new Set<(begun: string | undefined) => void>();
   #applyCount = 0;
   #countOutside: (fault: string) => PacketCounts = () => ({ seen: 0, affected: 0 });
@@ -115,6 +123,7 @@ class RuledLinks implements LinkTable {
     this.now = now;
     this.#after = after;
     this.#seed = seed;
+    this.#conversations = new Conversations(now);
   }
 
   apply(fault: string, order: number, rules: readonly { readonly link: Link; readonly rule: LinkRule }[]): void {
@@ -132,10 +141,16 @@ class RuledLinks implements LinkTable {
     for (const [state, linkRules] of byLink) this.#insert(state, entry, linkRules);
     entry.links = [...byLink.keys()];
     for (const [state, linkRules] of byLink) {
-      if (!linkRules.some(({ kind }) => kind === 'reset')) continue;
-      for (const listener of [...this.#resetListeners]) entry.record.connectionsReset += listener(state.link);
+      const reset = linkRules.find((rule) => rule.kind === 'reset');
+      if (reset !== undefined) this.#beginReset(state.link, entry.record, reset);
     }
     this.#changed(fault);
+  }
+
+  #beginReset(link: Link, fault: FaultRecord, rule: ResetRule): void {
+    if (rule.loses !== undefined) return this.#conversations.arm(link, fault, rule);
+    const strike = { fault, isOrderly: rule.orderly === true };
+    for (const listener of [...this.#resetListeners]) fault.connectionsReset += listener(link, strike);
   }
 
   remove(fault: string): void {
@@ -144,6 +159,7 @@ class RuledLinks implements LinkTable {
     if (entry === undefined || links === undefined) return;
     entry.links = undefined;
     for (const state of links) state.faults = state.faults.filter((there) => there.fault !== entry.record);
+    this.#conversations.disarm(entry.record);
     // Only after the fault is removed from all links, so that released messages do not meet its rules again.
     for (const state of links) this.#letGo(state, entry.record);
     this.#changed(undefined);
@@ -151,14 +167,18 @@ class RuledLinks implements LinkTable {
 
   effect(fault: string): ReturnType<Links['effect']> {
     const record = this.#faults.get(fault)?.record ?? newRecord(fault);
-    const { seen, affected, connectionsRefused, connectionsReset, overflowed } = record;
+    const { seen, affected, connectionsRefused, connectionsReset, overflowed, broken } = record;
     const packets = this.#countOutside(fault);
     const effect = { seen: seen + packets.seen, affected: affected + packets.affected, connectionsRefused, connectionsReset };
-    return overflowed === 0 ? effect : { ...effect, overflowed };
+    return { ...effect, ...(overflowed === 0 ? {} : { overflowed }), ...(broken.size === 0 ? {} : { broken: [...broken.values()] }) };
   }
 
   used(): ReturnType<Links['used']> {
-    return [];
+    return this.#conversations.used();
+  }
+
+  converse(link: Link): Conversation {
+    return this.#conversations.open(link);
   }
 
   watch(listener: (frame: Frame) => void): () => void {
@@ -167,7 +187,7 @@ class RuledLinks implements LinkTable {
     return () => this.#watchers.delete(watcher);
   }
 
-  onReset(listener: (link: Link) => number): () => void {
+  onReset(listener: ResetListener): () => void {
     this.#resetListeners.add(listener);
     return () => this.#resetListeners.delete(listener);
   }
@@ -332,5 +352,5 @@ function keyOf({ from, to }: Link): string {
 }
 
 function newRecord(id: string): FaultRecord {
-  return { id, seen: 0, affected: 0, connectionsRefused: 0, connectionsReset: 0, overflowed: 0 };
+  return { id, seen: 0, affected: 0, connectionsRefused: 0, connectionsReset: 0, overflowed: 0, broken: new Map() };
 }

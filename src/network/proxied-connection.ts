@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { type Address, type Endpoint, type Frame, type Link, orUndefined } from '../core/index.ts';
+import type { Conversation, Strike } from './conversations.ts';
 import type { Framing } from './framings.ts';
 import { Lane } from './lane.ts';
 import type { LinkTable } from './link-table.ts';
@@ -11,6 +12,8 @@ const DIAL_TIMEOUT_MS = 10_000;
 const UNSENT_POLL_MS = 10;
 /** How long a reset waits until the socket has sent its end. */
 const END_SENT_MS = 100;
+/** How long a socket is still read after an orderly reset has ended it. */
+const LINGER_MS = 100;
 
 export interface ProxiedConnectionOptions {
   /** Bytes from the dialler follow the rules of the link dialler > target, bytes back those of target > dialler. */
@@ -51,10 +54,13 @@ export class ProxiedConnection {
   readonly #broken = new Set<Socket>();
   readonly #forward: Lane;
   readonly #back: Lane;
+  readonly #conversation: Conversation;
   /** The target has accepted the connection. */
   #isOpen = false;
   #isCut = false;
   #isOver = false;
+  /** A reset has broken the connection. */
+  #isStruck = false;
   #callerHasEnded = false;
   #destroyed: (() => void) | undefined;
 
@@ -68,6 +74,7 @@ export class ProxiedConnection {
       { from: target, to: dialler },
     ];
     for (const link of this.#links) table.connected(link);
+    this.#conversation = table.converse(this.#links[0]);
     // While a connection waits to be dialled, only the dial is counted: on a real network the caller could not have sent anything.
     const keptBack = (): void => {
       if (this.#isOpen) table.countKeptBack(this.#links);
@@ -81,6 +88,7 @@ export class ProxiedConnection {
       pauseSource: () => caller.pause(),
       splitter: splitters.forward,
       arrived: sent,
+      delivered: () => this.#conversation.targetReceives(),
       // Responses to requests before the lost message still arrive.
       silenced: () => {},
       finished: () => this.#passEnd(caller, this.#target, this.#back),
@@ -91,13 +99,14 @@ export class ProxiedConnection {
       resumeSource: () => this.#target?.resume(),
       pauseSource: () => this.#target?.pause(),
       splitter: splitters.back,
+      delivered: () => this.#conversation.diallerReceives(),
       silenced: () => this.#forward.silence(),
       finished: () => this.#passEnd(this.#target, caller, this.#forward),
     });
     this.#back.deliverTo(caller);
     this.#sockets.add(caller);
     caller.on('error', () => this.#broken.add(caller));
-    caller.on('data', (chunk: Buffer) => this.#forward.receive(chunk));
+    caller.on('data', (chunk: Buffer) => this.#fromCaller(chunk));
     caller.on('end', () => this.#callerEnded());
     caller.on('close', () => this.#callerClosed());
     this.#isCut = this.#areLinksCut();
@@ -114,7 +123,7 @@ export class ProxiedConnection {
 
   /** Called when rules have ended, or when those of the fault `begun` have begun. The connection stalls while one of its links is cut. */
   linksChanged(begun: string | undefined): void {
-    if (this.#isOver) return;
+    if (this.#isOver || this.#isStruck) return;
     const isCut = this.#areLinksCut();
     const isWaiting = !this.#isOpen || !this.#forward.isEmpty || !this.#back.isEmpty;
     if (isCut && isWaiting && begun !== undefined) this.#options.table.countKeptBack(this.#links, begun);
@@ -141,13 +150,28 @@ export class ProxiedConnection {
     if (this.#target !== undefined && isHeldOpen(this.#target) === false) this.#forward.discard();
   }
 
-  /** Resets both sides, even if data is pending. Returns whether a side was still open. */
-  reset(): boolean {
-    if (this.#caller.destroyed && (this.#target?.destroyed ?? true)) return false;
+  #fromCaller(chunk: Buffer): void {
+    const strike = this.#forward.isDiscarded ? undefined : this.#conversation.diallerSends();
+    if (strike === undefined) this.#forward.receive(chunk);
+    else this.breakOff(strike);
+  }
+
+  #fromTarget(chunk: Buffer): void {
+    const strike = this.#back.isDiscarded ? undefined : this.#conversation.targetSends();
+    if (strike !== undefined) return void this.breakOff(strike);
+    if (!this.#isStruck) this.#options.heard?.();
+    this.#back.receive(chunk);
+  }
+
+  /** Resets or ends both sides, and drops the pending data. Returns whether a side was still open. */
+  breakOff(strike: Strike): boolean {
+    if (this.#isStruck || (this.#caller.destroyed && (this.#target?.destroyed ?? true))) return false;
+    this.#isStruck = true;
+    this.#conversation.noteBroken(strike, this.#caller.destroyed || (this.#callerHasEnded && this.#hasGivenUp()));
     // The connection was still being dialled, so it is certain for the caller that nothing was forwarded.
     if (!this.#isOpen) this.#options.refused('the connection was reset');
-    reset(this.#caller);
-    if (this.#target !== undefined) reset(this.#target);
+    for (const lane of [this.#forward, this.#back]) lane.discard();
+    for (const socket of this.#sockets) (strike.isOrderly ? closeInOrder : reset)(socket);
     return true;
   }
 
@@ -185,10 +209,7 @@ export class ProxiedConnection {
     clearTimeout(this.#dialTimeout);
     if (this.#caller.destroyed) return void target.destroy();
     this.#isOpen = true;
-    target.on('data', (chunk: Buffer) => {
-      this.#options.heard?.();
-      this.#back.receive(chunk);
-    });
+    target.on('data', (chunk: Buffer) => this.#fromTarget(chunk));
     target.on('end', () => this.#back.end());
     this.#forward.deliverTo(target);
     this.#caller.resume();
@@ -197,7 +218,7 @@ export class ProxiedConnection {
   /** During a cut a failed dial is not reported: a real kernel would keep trying, so the target is dialled again after the cut. */
   #notDialled(reason: string): void {
     this.#target = undefined;
-    if (!this.#caller.destroyed && !this.#isCut) this.#refuse(reason);
+    if (!this.#caller.destroyed && !this.#isCut && !this.#isStruck) this.#refuse(reason);
   }
 
   #refuse(reason: string): void {
@@ -252,6 +273,17 @@ export class ProxiedConnection {
     this.#options.closed();
     this.#destroyed?.();
   }
+}
+
+/**
+ * Closes a socket so that the other side reads the end of the stream. Closing with unread data would send a reset instead, so the socket
+ * first sends its end and is read a little longer. Then it is closed, so that a program that only writes gets an error too.
+ */
+function closeInOrder(socket: Socket): void {
+  if (socket.destroyed || socket.connecting) return void socket.destroy();
+  socket.end().resume();
+  const timer = setTimeout(() => socket.destroy(), LINGER_MS);
+  socket.once('close', () => clearTimeout(timer));
 }
 
 /** Resets the socket once all earlier data has arrived: a reset discards the data that the other kernel has not taken. */

@@ -1,5 +1,6 @@
 import { connect, type Socket } from 'node:net';
 import type { Address, Done, Endpoint, Frame, Link } from '../core/index.ts';
+import type { Strike } from './conversations.ts';
 import type { Framing } from './framings.ts';
 import { type Listener, openListener } from './listener.ts';
 import { ProxiedConnection, type ProxiedConnectionOptions } from './proxied-connection.ts';
@@ -120,11 +121,11 @@ export function openProxy(options: ProxyOptions, done: (error: Error | undefined
     if (refusals.size > MAX_REMEMBERED_REFUSALS && oldest !== undefined) refusals.delete(oldest);
   }
 
-  function resetAll(link: Link): number {
+  function resetAll(link: Link, strike: Strike): number {
     const carries = (link.from === dialler && link.to === target) || (link.from === target && link.to === dialler);
     if (!carries) return 0;
     let resetCount = 0;
-    for (const connection of connections) if (connection.reset()) resetCount += 1;
+    for (const connection of connections) if (connection.breakOff(strike)) resetCount += 1;
     return resetCount;
   }
 

@@ -5,6 +5,7 @@ import {
   defined,
   type HistoryEvent,
   isClientEvent,
+  isJsonObject,
   isTraced,
   type Ms,
   type NodeId,
@@ -221,8 +222,16 @@ class Simulation {
 
 /** The full content of an event, for the digest. The text of an operation is shorter than its JSON. */
 function textOf(event: HistoryEvent): string {
-  if (!isClientEvent(event)) return JSON.stringify(event);
+  if (!isClientEvent(event)) return JSON.stringify(withoutBrokenLinks(event));
   const { time, process, type, f, key, value, node, error, seen } = event;
   const more = seen === undefined ? '' : ` seen ${JSON.stringify(seen)}`;
   return `${time} ${process} ${type} ${f} ${key === undefined ? '-' : JSON.stringify(key)} ${JSON.stringify(value)} ${node ?? '-'} ${error ?? '-'}${more}`;
+}
+
+/** The digests of stored runs do not cover the links that a reset broke. These follow from events that the digest does cover. */
+function withoutBrokenLinks(event: HistoryEvent): unknown {
+  const { f, value } = event;
+  if (f !== 'fault-end' || !isJsonObject(value) || !isJsonObject(value['effect']) || !('connectionsReset' in value['effect'])) return event;
+  const { broken: _, ...effect } = value['effect'];
+  return { ...event, value: { ...value, effect } };
 }

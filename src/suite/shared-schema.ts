@@ -73,7 +73,8 @@ export function stepUnion(
   const shapeOf = (fields: Readonly<Record<string, FaultField>>): z.ZodRawShape =>
     Object.fromEntries(
       Object.entries(fields).map(([name, { holds, about = '', among = [], optional, otherwise }]) => {
-        const schema = holds === 'choice' ? z.enum(among) : holds === 'flag' ? z.boolean().describe(about) : schemas[holds](about);
+        const schema =
+          holds === 'choice' ? z.enum(among).describe(about) : holds === 'flag' ? z.boolean().describe(about) : schemas[holds](about);
         const mayMiss =
           optional === true ||
           (where === 'suite' && name === 'shape') ||

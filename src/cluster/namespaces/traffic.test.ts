@@ -33,3 +33,9 @@ it('frames pass the proxies if the core phase cuts a link one way', () => {
   const core = { stops: [], cuts: [{ from: 'n1', to: 'n2' }] };
   expect(trafficOf({ faults: [], core }, resolved({ framed: true })).proxiesPeers).toBe(true);
 });
+
+it('any reset leads all connections between services through the proxies', () => {
+  const faults: FaultStep[] = [{ id: 'f1', kind: 'reset', from: 'clients', to: 'nodes', when }];
+  expect(trafficOf({ faults, system: { services: [] } }, resolved({})).proxiesPeers).toBe(true);
+  expect(trafficOf({ faults, system: {} }, resolved({})).proxiesPeers).toBe(false);
+});

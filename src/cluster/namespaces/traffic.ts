@@ -8,9 +8,12 @@ export interface Traffic {
   readonly proxiesClients: boolean;
 }
 
+type PlannedTraffic = Pick<Plan, 'faults' | 'core'> & { readonly system?: Pick<Plan['system'], 'services'> };
+
 export const allProxied: Traffic = { proxiesPeers: true, proxiesClients: true };
 
-export function trafficOf({ faults, core }: Pick<Plan, 'faults' | 'core'>, system: ResolvedSystem): Traffic {
+export function trafficOf(plan: PlannedTraffic, system: ResolvedSystem): Traffic {
+  const { faults, core } = plan;
   if (faults.some(awaitsMessage)) return allProxied;
   const hasFrames = system.services.some(({ nodes }) => nodes.framed === true);
   // TCP stalls in both directions, so only a proxy lets frames pass in one.
@@ -19,8 +22,10 @@ export function trafficOf({ faults, core }: Pick<Plan, 'faults' | 'core'>, syste
     const begin = system.catalog.faults?.[kind]?.begin;
     return typeof begin === 'object' && 'control' in begin;
   };
+  // A run with services may add resets on each link that it sees in use, and only the proxies see that.
+  const mayAddResets = plan.system?.services !== undefined && faults.some(({ kind }) => kind === 'reset');
   return {
-    proxiesPeers: faults.some((step) => strikesPeers(step) || mayReset(step)) || (hasFrames && cutsOneWay),
+    proxiesPeers: mayAddResets || faults.some((step) => strikesPeers(step) || mayReset(step)) || (hasFrames && cutsOneWay),
     proxiesClients: faults.some(strikesClients),
   };
 }

@@ -225,6 +225,8 @@ export interface RandomFaultOf<Spec> {
    * any node. A fault that is named after the leader is drawn nevertheless, and `unmetNeed` reports that it is impossible.
    */
   draw(seed: number, id: string, nodes: readonly NodeId[], leaderIsKnown: boolean): Spec;
+  /** Replaces `draw` on real processes. The plans of the simulation's seeds stay as they are. */
+  drawReal?(seed: number, id: string, nodes: readonly NodeId[], leaderIsKnown: boolean): Spec;
 }
 
 export function soft<Spec>(description: string, draw: RandomFaultOf<Spec>['draw'], minNodes = 2): RandomFaultOf<Spec> {

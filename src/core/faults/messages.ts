@@ -7,9 +7,10 @@ export const messages: FaultFamily = {
   about: {
     property: 'The system is safe on any network, and serves again once the network works.',
     broken: 'Two leaders, a write applied twice, or a stall after the heal.',
-    proof: 'The links count the messages that they affected. One affected link is enough: other links may have had no messages.',
+    proof:
+      'The links count the messages that they affected. One affected link is enough: other links may have had no messages. A `reset` lists under `broken` who had dialled whom, and on how many connections a request was open or a reply lost.',
     cannotSee:
-      "Errors in the kernel's TCP stack, and a node that its own machine disconnects. Messages are changed only if Faultline knows the framing. HTTP/1 matches responses to requests by their order. So a lost request or response silences the rest of its connection (if the whole link is cut, the connection stalls and loses nothing), a duplicate is sent on a separate connection, and `reorder` and `corrupt` are refused.",
+      "Errors in the kernel's TCP stack, and a node that its own machine disconnects. Messages are changed only if Faultline knows the framing. HTTP/1 matches responses to requests by their order. So a lost request or response silences the rest of its connection (if the whole link is cut, the connection stalls and loses nothing), a duplicate is sent on a separate connection, and `reorder` and `corrupt` are refused. For `loses` of a `reset`, a request is any chunk of bytes from the side that dialled, and its reply the first bytes that come back, whatever they mean. Nodes on standard streams, and simulated nodes over `Env`, have no connections: `loses` is refused, and `orderly` changes nothing.",
     from: "Jepsen's packet faults. There the kernel causes them below TCP, so a program only notices latency, as with `packet-loss`; the other faults lose, duplicate or reorder complete messages of a protocol.",
   },
 };
@@ -146,6 +147,9 @@ export const hold: FaultDescription<LinkFault<'hold'>> = {
   aimAt: (spec, target) => ({ ...spec, from: target }),
 };
 
+const resetOfAll: LinkFault<'reset'> = { kind: 'reset', ...betweenNodes };
+const resetOfOne: LinkFault<'reset'> = { kind: 'reset', from: 'one', to: 'nodes' };
+
 export const reset: FaultDescription<LinkFault<'reset'> & { readonly holdMs?: Ms }> = {
   family: messages,
   does: 'breaks the connections once, or the one that carries the next request or reply',
@@ -166,20 +170,28 @@ export const reset: FaultDescription<LinkFault<'reset'> & { readonly holdMs?: Ms
     count: { holds: 'count', optional: true, about: 'With `loses`: maximum number of strikes on each link; default 1' },
     holdMs: { holds: 'duration', optional: true, about: 'First holds what `from` sends for this long, so that just its replies are lost' },
   },
-  detail: ({ holdMs }) => (holdMs === undefined ? '' : ' losing replies'),
+  detail({ orderly, holdMs, loses }) {
+    const lost = loses !== undefined ? ` losing a ${loses}` : holdMs === undefined ? '' : ' losing replies';
+    return `${orderly === true ? ' with FIN' : ''}${lost}`;
+  },
   isInstant: true,
   drawn: {
-    reset: soft('resets the connections between nodes once', () => ({ kind: 'reset', ...betweenNodes })),
+    reset: {
+      ...soft('breaks the connections between nodes once; on real processes, half of the times with FIN', () => resetOfAll),
+      drawReal: (seed, id) => withEitherEnding(resetOfAll, seed, id),
+    },
     resets: {
-      ...hard('resets the connections of one node after the other, every few heartbeats', 2, () => ({
-        kind: 'reset',
-        from: 'one',
-        to: 'nodes',
-      })),
+      ...hard('breaks the connections of one node after the other, every few heartbeats; with FIN like `reset`', 2, () => resetOfOne),
+      drawReal: (seed, id) => withEitherEnding(resetOfOne, seed, id),
       isBurst: true,
     },
   },
 };
+
+/** Drivers treat the two endings differently: lib/pq repeats a statement after FIN, but not after RST. */
+function withEitherEnding(spec: LinkFault<'reset'>, seed: number, id: string): LinkFault<'reset'> {
+  return drawUnit(seed, 'orderly', id) < 0.5 ? { ...spec, orderly: true } : spec;
+}
 
 function drawShare(from: number, to: number, seed: number, id: string): number {
   return Math.round((from + (to - from) * drawUnit(seed, 'share', id)) * 100) / 100;

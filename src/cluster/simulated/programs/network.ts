@@ -4,12 +4,14 @@
  */
 import { DrawSequence, drawItem, getOrInsert, isClient, type Link, type NodeId } from '../../../core/index.ts';
 import {
+  type Conversation,
   cutsLink,
   type Framing,
   http1,
   type LinkDecision,
   type LinkTable,
   ruleApplies,
+  type Strike,
   stream,
   UNDESCRIBED,
 } from '../../../network/index.ts';
@@ -71,9 +73,9 @@ export class Network {
     this.#latencies = new Latencies(world.seed, world.plan.network, nodes);
     this.#splitShare = drawItem(splitShares, world.seed, 'split share');
     table.onChange((begun) => this.#linksChanged(begun));
-    table.onReset(({ from, to }) => {
+    table.onReset(({ from, to }, strike) => {
       const ends = [...this.ends].filter(({ link }) => link?.from === from && link.to === to);
-      for (const end of ends) end.breakOff();
+      for (const end of ends) end.breakOff(strike);
       return ends.length;
     });
   }
@@ -147,10 +149,14 @@ export class Network {
     const framing = isClient(from) ? http1 : stream;
     const { forward, back } = framing.open();
     const localPort = this.freePort();
-    const own = new StreamEnd(this, { who: `${from}>${listener.node}`, links, framing, splitter: forward, localPort, remotePort: dialled });
+    const conversation = links[0] && this.table.converse(links[0]);
+    const own = new StreamEnd(this, {
+      ...{ who: `${from}>${listener.node}`, links, framing, splitter: forward },
+      ...{ localPort, remotePort: dialled, conversation, isDialler: true },
+    });
     const other = new StreamEnd(this, {
       ...{ who: `${listener.node}>${from}`, links: links.toReversed(), framing, splitter: back },
-      ...{ localPort: target, remotePort: localPort },
+      ...{ localPort: target, remotePort: localPort, conversation, isDialler: false },
     });
     own.peer = other;
     other.peer = own;
@@ -188,6 +194,9 @@ interface EndOptions {
   readonly splitter: ReturnType<Framing['open']>['forward'];
   readonly localPort: number;
   readonly remotePort: number;
+  /** Shared by both ends. Undefined if no fault applies. */
+  readonly conversation: Conversation | undefined;
+  readonly isDialler: boolean;
 }
 
 interface Segment {
@@ -217,6 +226,8 @@ export class StreamEnd {
   #isCarrying = false;
   #isShut = false;
   #isClosed = false;
+  /** An orderly reset has closed the other side. */
+  #isSevered = false;
 
   constructor(network: Network, options: EndOptions) {
     this.#network = network;
@@ -237,7 +248,10 @@ export class StreamEnd {
   /** Takes as many bytes as fit in the window, and returns their number. They leave `aheadUs` from now. */
   write(bytes: Buffer, aheadUs: number): number {
     const taken = bytes.subarray(0, Math.max(0, WINDOW_BYTES - this.#unreadBytes));
-    if (taken.length > 0) this.options.splitter.push(taken, (message) => this.#send(message.bytes, message.isComplete, aheadUs));
+    if (taken.length === 0) return 0;
+    // A kernel takes bytes for a closed socket, whose kernel answers them with a reset.
+    if (this.#isSevered) this.#network.world.loop.after(aheadUs + DIRECT_US, () => this.#reset());
+    else this.#sendUnlessStruck(taken, aheadUs);
     return taken.length;
   }
 
@@ -268,12 +282,30 @@ export class StreamEnd {
     else this.shutdown(aheadUs);
   }
 
-  /** A fault resets both ends. Bytes on their way are lost. */
-  breakOff(): void {
+  /** A fault resets or ends both ends. Bytes on their way are lost. */
+  breakOff(strike: Strike): void {
+    const { conversation, isDialler } = this.options;
+    conversation?.noteBroken(strike, (isDialler ? this : this.peer).#isClosed);
     for (const end of [this, this.peer]) {
       this.#network.ends.delete(end);
-      end.#reset();
+      if (strike.isOrderly) end.#sever();
+      else end.#reset();
     }
+  }
+
+  #sever(): void {
+    this.#outgoing = [];
+    this.#unreadBytes = 0;
+    this.#isSevered = true;
+    this.hasEnded = true;
+    this.changed();
+  }
+
+  #sendUnlessStruck(bytes: Buffer, aheadUs: number): void {
+    const { conversation, isDialler, splitter } = this.options;
+    const strike = isDialler ? conversation?.diallerSends() : conversation?.targetSends();
+    if (strike === undefined) splitter.push(bytes, (message) => this.#send(message.bytes, message.isComplete, aheadUs));
+    else this.breakOff(strike);
   }
 
   #sendReset(aheadUs: number): void {
@@ -330,6 +362,7 @@ export class StreamEnd {
   }
 
   #queue(segment: Segment): void {
+    if (this.#isSevered) return;
     this.#outgoing.push(segment);
     this.#carry();
   }
@@ -372,7 +405,14 @@ export class StreamEnd {
     if (content === 'reset') return this.#reset();
     if (content === 'end') this.hasEnded = true;
     else if (this.#isClosed) this.#sendReset(0);
-    else this.#received.push(content);
+    else this.#take(content);
     this.changed();
+  }
+
+  #take(bytes: Buffer): void {
+    const { conversation, isDialler } = this.options;
+    this.#received.push(bytes);
+    if (isDialler) conversation?.diallerReceives();
+    else conversation?.targetReceives();
   }
 }

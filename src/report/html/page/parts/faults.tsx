@@ -146,7 +146,7 @@ function effectOf(effect: Json): string {
 function scalarOf(value: Json): string {
   if (typeof value === 'number') return formatNumber(value);
   if (typeof value === 'string') return readable(value);
-  if (Array.isArray(value)) return value.map((item: Json) => (isJsonObject(item) ? effectOf(item) : scalarOf(item))).join(' ');
+  if (Array.isArray(value)) return value.map(effectOf).join(value.some(isJsonObject) ? '; ' : ' ');
   return readableJson(value);
 }
 

@@ -1,0 +1,147 @@
+/**
+ * Requests and replies on connections, in any protocol. A request is a chunk of bytes from the side that dialled, and its reply the first
+ * chunk that the other side sends after it has received that. They show which links are in use, and let a reset meet a request. A protocol
+ * that only sends looks like requests that are never answered.
+ */
+import { type BrokenLink, type Endpoint, getOrInsert, type Link, type LinkUse, type Ms, type ResetRule } from '../core/index.ts';
+import type { FaultRecord } from './link-decision.ts';
+
+/** A reset that breaks a connection now. */
+export interface Strike {
+  readonly fault: FaultRecord;
+  readonly isOrderly: boolean;
+}
+
+/** All connections that one endpoint has dialled to another. */
+interface Pair {
+  readonly use: { -readonly [Name in keyof LinkUse]: LinkUse[Name] };
+  waitingResets: readonly WaitingReset[];
+}
+
+/** A reset with `loses`, on one pair. */
+interface WaitingReset extends Strike {
+  readonly rule: ResetRule;
+  /** Requests or replies that have passed since the last strike. */
+  passed: number;
+  strikesLeft: number;
+}
+
+export class Conversations {
+  readonly #now: () => Ms;
+  /** By dialler, then target. */
+  readonly #pairs = new Map<Endpoint, Map<Endpoint, Pair>>();
+
+  constructor(now: () => Ms) {
+    this.#now = now;
+  }
+
+  open(dialled: Link): Conversation {
+    return new Conversation(this.#pair(dialled), this.#now);
+  }
+
+  used(): LinkUse[] {
+    return this.#allPairs().flatMap(({ use }) => (use.requests + use.pushes > 0 ? { ...use } : []));
+  }
+
+  /** Lets the reset wait on the connections between the two ends of the link, whichever of them dialled. */
+  arm({ from, to }: Link, fault: FaultRecord, rule: ResetRule): void {
+    for (const pair of [this.#pair({ from, to }), this.#pair({ from: to, to: from })]) {
+      if (pair.waitingResets.some((reset) => reset.fault === fault)) continue;
+      const reset = { fault, rule, isOrderly: rule.orderly === true, passed: 0, strikesLeft: rule.count ?? 1 };
+      pair.waitingResets = [...pair.waitingResets, reset];
+    }
+  }
+
+  disarm(fault: FaultRecord): void {
+    for (const pair of this.#allPairs()) pair.waitingResets = pair.waitingResets.filter((reset) => reset.fault !== fault);
+  }
+
+  #allPairs(): Pair[] {
+    return [...this.#pairs.values()].flatMap((pairs) => [...pairs.values()]);
+  }
+
+  #pair({ from, to }: Link): Pair {
+    const pairs = getOrInsert(this.#pairs, from, () => new Map<Endpoint, Pair>());
+    return getOrInsert(pairs, to, () => ({ use: { from, to, requests: 0, replies: 0, pushes: 0, lastRequestAtMs: 0 }, waitingResets: [] }));
+  }
+}
+
+/** One connection. Its carrier reports each chunk when it is sent, and when it is delivered. */
+export class Conversation {
+  readonly #pair: Pair;
+  readonly #now: () => Ms;
+  #isRequestOnItsWay = false;
+  #isReplyOwed = false;
+  #isReplyOnItsWay = false;
+
+  constructor(pair: Pair, now: () => Ms) {
+    this.#pair = pair;
+    this.#now = now;
+  }
+
+  /** If this returns a strike, the carrier must break the connection instead of delivering the chunk. */
+  diallerSends(): Strike | undefined {
+    const { use } = this.#pair;
+    use.requests += 1;
+    use.lastRequestAtMs = this.#now();
+    this.#isRequestOnItsWay = true;
+    return this.#meet('request');
+  }
+
+  targetReceives(): void {
+    this.#isRequestOnItsWay = false;
+    this.#isReplyOwed = true;
+  }
+
+  /** Like `diallerSends`. */
+  targetSends(): Strike | undefined {
+    const { use } = this.#pair;
+    if (!this.#isReplyOwed) {
+      use.pushes += 1;
+      return undefined;
+    }
+    use.replies += 1;
+    use.lastReplyAtMs = this.#now();
+    this.#isReplyOwed = false;
+    this.#isReplyOnItsWay = true;
+    return this.#meet('reply');
+  }
+
+  diallerReceives(): void {
+    this.#isReplyOnItsWay = false;
+  }
+
+  /** Adds this connection to the effect of the fault that broke it. A dialler that has closed its socket waits for nothing. */
+  noteBroken({ fault }: Strike, hasDiallerClosed: boolean): void {
+    const { from, to } = this.#pair.use;
+    const isReplyLost = !hasDiallerClosed && this.#isReplyOnItsWay;
+    const isRequestOpen = !hasDiallerClosed && (this.#isRequestOnItsWay || this.#isReplyOwed || this.#isReplyOnItsWay);
+    const key = `${from}>${to}`;
+    const before: BrokenLink = fault.broken.get(key) ?? { from, to, connections: 0, requestsOpen: 0, repliesLost: 0 };
+    fault.broken.set(key, {
+      ...before,
+      connections: before.connections + 1,
+      requestsOpen: before.requestsOpen + Number(isRequestOpen),
+      repliesLost: before.repliesLost + Number(isReplyLost),
+    });
+  }
+
+  /** A chunk is struck by at most one reset. Another one whose turn it is strikes the next chunk. */
+  #meet(what: NonNullable<ResetRule['loses']>): Strike | undefined {
+    let strike: Strike | undefined;
+    for (const reset of this.#pair.waitingResets) {
+      if (reset.rule.loses !== what || reset.strikesLeft === 0) continue;
+      reset.fault.seen += 1;
+      if (strike !== undefined || reset.passed < (reset.rule.skip ?? 0)) {
+        reset.passed += 1;
+        continue;
+      }
+      reset.passed = 0;
+      reset.strikesLeft -= 1;
+      reset.fault.affected += 1;
+      reset.fault.connectionsReset += 1;
+      strike = reset;
+    }
+    return strike;
+  }
+}
