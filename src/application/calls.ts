@@ -79,8 +79,10 @@ export class Caller {
     this.#closing.signal.throwIfAborted();
     if (call.request !== undefined) return this.#request(given(call.request), call, values);
     if (call.sql !== undefined) return this.#transaction([given(call.sql)].flat(), call.isolation, values);
-    const { redis } = call;
-    if (redis !== undefined) return this.#inSession((session) => session.query(wordsOf(given(redis)).map((word) => fill(word, values))));
+    if (call.redis !== undefined) {
+      const words = wordsOf(given(call.redis)).map((word) => fill(word, values));
+      return this.#inSession((session) => session.query(words));
+    }
     const { host, port } = call.exec === undefined ? await this.#address() : this.#ownAddress();
     const place = { node: this.#node, host, port, url: this.#options.urlAt(`${host}:${port}`) };
     const all = { ...values, ...partsOf(`${host}:${port}`), ...place };

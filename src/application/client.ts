@@ -15,6 +15,7 @@ import {
   type QueryAnswer,
 } from '../core/index.ts';
 import { type ActionDefinition, type CallValues, error, ok } from '../system/index.ts';
+import { withThrown } from '../system/resolve.ts';
 import { Caller, CallFailure, type CallOptions, codeIn } from './calls.ts';
 import { AGAIN_MS, type Invariant } from './workload.ts';
 
@@ -78,11 +79,14 @@ export function createClient(
     } catch (cause) {
       const failure = cause instanceof CallFailure ? cause : new CallFailure('internal', messageOf(cause), codeIn(cause, 'code'));
       const seen = brief(failure.message, MESSAGE_CHARS_MAX);
-      if (invariant !== undefined) return failure.error === 'not-leader' ? error('not-leader') : error<string>('query-failed', { seen });
+      if (invariant !== undefined)
+        return failure.error === 'not-leader'
+          ? error('not-leader')
+          : withThrown(error<string>('query-failed', { seen }), `the query of "${invariant.name}"`, cause);
       if (actions[f]?.refused?.some((code) => String(code) === String(failure.code))) return error<string>('rejected', { seen });
       const isKnown = Object.hasOwn(callErrors, failure.error) || Object.hasOwn(operationErrors, failure.error);
       if (callers.get(key) === caller && isLikelyMistake(failure)) warn?.(`${f}: ${seen}`);
-      return error<string>(isKnown ? failure.error : 'internal');
+      return withThrown(error<string>(isKnown ? failure.error : 'internal'), `the action ${f}`, cause);
     }
   }
 

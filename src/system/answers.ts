@@ -169,14 +169,17 @@ export function guardStdio(protocol: StdioProtocol, guard: Guard): StdioProtocol
   };
 }
 
-/** An error that the function throws means that there is no answer. An answer that JSON cannot hold is a mistake of the module. */
-export function guardProbe(probe: Probe, guard: Guard, name: string): Probe {
+/** An error that the function throws means that there is no answer, unless it is a mistake in its code. So is an answer that JSON cannot hold. */
+export function guardProbe(probe: Probe, guard: Guard, name: string, service: { readonly name?: string }): Probe {
   if (typeof probe !== 'function') return probe;
   return async (node) => {
+    const reading = { name, subject: `${name} of ${service.name}`, node: node.node, isProbe: true } as const;
     let answer: unknown;
     try {
       answer = await probe(node);
+      guard.returned(reading, answer !== false);
     } catch (error) {
+      guard.threw(reading, error);
       if (isOfNode(error)) throw error;
       const [place] = /^ +at .*/m.exec(String(Object(error).stack)) ?? [''];
       const what = isText(Object(error).message) ? String(error) : shown(error);
@@ -198,16 +201,46 @@ function isOfNode(error: unknown, depthLeft = 4): boolean {
   return depthLeft > 0 && [cause, errors].flat().some((inner) => inner !== undefined && isOfNode(inner, depthLeft - 1));
 }
 
-export function checkedFault({ begin, end, ...fault }: ServiceFault): ServiceFault {
-  return { ...fault, begin: 'restartWith' in begin ? begin : withCheckedAnswer(begin), ...(end && { end: withCheckedAnswer(end) }) };
+export function checkedFault({ begin, end, ...fault }: ServiceFault, kind: string, guard: Guard): ServiceFault {
+  return {
+    ...fault,
+    begin: 'restartWith' in begin ? begin : withCheckedAnswer(begin, `faults.${kind}.begin`, guard),
+    ...(end && { end: withCheckedAnswer(end, `faults.${kind}.end`, guard) }),
+  };
 }
 
 const jsonOrNothing = z.optional(aJsonValue);
 const requestOrNothing = z.optional(that('a request { method, path }', isRequest));
 
 /** An error that the function throws is recorded as the reason why the node gave no answer; the fault then did not happen. */
-function withCheckedAnswer(probe: FaultRequest | ClusterControl): FaultRequest | ClusterControl {
-  if (typeof probe === 'function') return async (node) => expectThat(await probe(node), jsonOrNothing);
-  if ('control' in probe) return { control: async (cluster) => expectThat((await probe.control(cluster)) ?? undefined, jsonOrNothing) };
-  return 'change' in probe ? { ...probe, change: (...args) => expectThat(probe.change(...args), requestOrNothing) } : probe;
+function withCheckedAnswer(probe: FaultRequest | ClusterControl, name: string, guard: Guard): FaultRequest | ClusterControl {
+  const reading = { name, subject: name, isProbe: true } as const;
+  const noted = (error: unknown): never => {
+    guard.threw(reading, error);
+    throw error;
+  };
+  const returned = <Answer>(answer: Answer, expected: Schema): Answer => {
+    guard.returned(reading, true);
+    return expectThat(answer, expected);
+  };
+  const awaited = async <Answer>(act: () => Answer | Promise<Answer>): Promise<Answer> => {
+    try {
+      return returned(await act(), jsonOrNothing);
+    } catch (error) {
+      return noted(error);
+    }
+  };
+  if (typeof probe === 'function') return (node) => awaited(() => probe(node));
+  if ('control' in probe) return { control: (cluster) => awaited(async () => (await probe.control(cluster)) ?? undefined) };
+  if (!('change' in probe)) return probe;
+  return {
+    ...probe,
+    change(...args) {
+      try {
+        return returned(probe.change(...args), requestOrNothing);
+      } catch (error) {
+        return noted(error);
+      }
+    },
+  };
 }

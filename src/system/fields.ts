@@ -68,6 +68,18 @@ function returning<F extends Callable>(expected: Expected<F>, ...otherwise: [] |
   };
 }
 
+/** Like `returning`, for a function that is given the answers of nodes which a fault may have struck. */
+function reading<F extends Callable>(expected: Schema, otherwise: ReturnType<F>): Field<F> {
+  return {
+    schema: aFunction,
+    guard: (act, guard, name, service) =>
+      ((...args: Parameters<F>) =>
+        guard.read<unknown>({ name, subject: `${name} of ${service.name}` }, otherwise, () =>
+          expectThat(act(...args), expected),
+        )) as unknown as F,
+  };
+}
+
 /** A function that is asked about a plan's settings, which are its argument at this position. */
 function promising<F extends Callable>(settings: number, expected: Expected<F>, ...otherwise: [] | [ReturnType<F>]): Field<F> {
   return { ...returning(expected, ...otherwise), settings, isUsedForPlans: true };
@@ -179,7 +191,7 @@ export const fieldGroups: Table = {
     status: { ...probe, default: { method: 'GET', path: '/status' }, ...yaml('probe', 'What `converged` compares; default: `ready`') },
     ready: { ...probe, ...yaml('probe', 'Whether a node can serve; default: its port accepts connections') },
     converged: {
-      ...returning(trueOrFalse, false),
+      ...reading(trueOrFalse, false),
       default: sameStatus(),
       ...yaml('field names', 'The fields of the status that must be equal on all nodes after the faults'),
     },
@@ -199,7 +211,7 @@ export const fieldGroups: Table = {
     queue: promising(0, answers.queue),
   },
   observation: {
-    readStatus: returning(answers.observation, undefined),
+    readStatus: reading(answers.observation, undefined),
     traced: { ...flag, default: false },
     observe: returning(answers.observation, undefined),
     traceContains: nameList,
@@ -241,7 +253,8 @@ export const fieldGroups: Table = {
       scope: 'both',
       complete: (faults: Record<string, ServiceFault>) =>
         mapValues(faults, ({ begin, end, ...fault }) => ({ ...fault, begin: probeOf(begin), ...(end && { end: probeOf(end) }) })),
-      guard: (faults) => mapValues(faults, answers.checkedFault),
+      guard: (faults, guard) =>
+        Object.fromEntries(Object.entries(faults).map(([kind, fault]) => [kind, answers.checkedFault(fault, kind, guard)])),
       isUsedForPlans: true,
     },
     defaultFaults: { ...nameList, ...yaml('texts', 'The faults of a run without a suite; default reset, kill, pause, partition-isolate') },

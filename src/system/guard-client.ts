@@ -6,6 +6,7 @@ import {
   type Connection,
   defined,
   isOperationError,
+  messageOf,
   type Operation,
   type ServiceClient,
 } from '../core/index.ts';
@@ -15,24 +16,58 @@ import { isJson, isText, isThenable, shown } from './values.ts';
 
 export function guardClients(open: ServiceClient['client'], guard: Guard, errors: ServiceClient['errors']): ServiceClient['client'] {
   return (context) => {
-    const guarded = guardContext(context, (act) => guard.call('client', undefined, act));
+    const current: CurrentAttempt = { excuses: undefined };
+    const guarded = guardContext(context, (act) => {
+      try {
+        act();
+      } catch (error) {
+        if (current.excuses?.(error) !== true) guard.fail('client', error);
+      }
+    });
     const client = guard.call('client', undefined, () => expectFunctions(open(guarded), ['attempt', 'abandon', 'close']));
-    return client === undefined ? { attempt: () => {}, abandon: () => {}, close: () => {} } : guardClient(client, guard, errors, context);
+    return client === undefined
+      ? { attempt: () => {}, abandon: () => {}, close: () => {} }
+      : guardClient(client, guard, errors, context, current);
   };
 }
 
-function guardClient(client: Client, guard: Guard, errors: ServiceClient['errors'], context: ClientContext): Client {
+interface CurrentAttempt {
+  /** Ends the open attempt as indefinite, if the node's answer may have caused this error. Returns whether it did. */
+  excuses: ((error: unknown) => boolean) | undefined;
+}
+
+function guardClient(
+  client: Client,
+  guard: Guard,
+  errors: ServiceClient['errors'],
+  context: ClientContext,
+  current: CurrentAttempt,
+): Client {
   const isSimulated = context.address === undefined;
+  const abandon = (): void => guard.call('client.abandon', undefined, () => client.abandon());
   return {
     attempt(node, operation, identity, done) {
+      const reading = { name: 'client.attempt', subject: `operation ${operation.f}`, node };
       let over = false;
       // Only the first call counts. After a time-out the caller ignores the result.
       const once = (result: AttemptResult): void => {
         if (over) return;
         over = true;
-        const checked = guard.call('client.attempt', undefined, () => withNode(expectResult(result, operation, errors), result, context));
+        const { mistake } = Object(result);
+        if (!(mistake instanceof FunctionFailure)) guard.returned(reading, Object(result).type === 'ok');
+        else if (!guard.excuses(reading, mistake)) return guard.fail(reading.name, mistake);
+        const checked = guard.call(reading.name, undefined, () => withNode(expectResult(result, operation, errors), result, context));
         if (checked !== undefined) done(checked);
       };
+      const excuses = (error: unknown): boolean => {
+        if (over || !guard.excuses(reading, error)) return false;
+        over = true;
+        context.warn?.(`an attempt failed: ${messageOf(error)}`);
+        abandon();
+        done({ type: 'error', error: 'internal' });
+        return true;
+      };
+      current.excuses = excuses;
       const failed = (error: unknown): void =>
         guard.fail(
           'client.attempt',
@@ -43,14 +78,14 @@ function guardClient(client: Client, guard: Guard, errors: ServiceClient['errors
         const returned: unknown = client.attempt(node, operation, identity, once);
         if (!isThenable(returned)) return;
         // An async function reports its error as a rejection, which nothing else would handle.
-        returned.then(undefined, failed);
+        returned.then(undefined, (error) => excuses(error) || failed(error));
         // A simulated run ends before a promise settles.
         if (isSimulated) failed(new Unexpected('expected a callback in the simulated world, where nothing can be awaited, got a promise'));
       } catch (error) {
         failed(error);
       }
     },
-    abandon: () => guard.call('client.abandon', undefined, () => client.abandon()),
+    abandon,
     close: () => guard.call('client.close', undefined, () => client.close()),
   };
 }
@@ -62,8 +97,7 @@ function expectResult(result: AttemptResult, { readOnly, answers }: Operation, e
     if (isJson(unchecked['value'])) return { type: 'ok', value: unchecked['value'] };
     throw new Unexpected(`expected the value of a successful read (null: the key has none), got ${shown(unchecked['value'])}`);
   }
-  const { error, seen, hint, mistake } = unchecked ?? {};
-  if (mistake instanceof FunctionFailure) throw mistake;
+  const { error, seen, hint } = unchecked ?? {};
   if (unchecked?.['type'] !== 'error') throw new Unexpected(`expected ok(value) or error(code), got ${shown(result)}`);
   if (!isOperationError(error) && !(isText(error) && Object.hasOwn(errors, error)))
     throw new Unexpected(`expected a code of operationErrors, or of the system (errors), got ${shown(error)}`);

@@ -18,7 +18,7 @@ import {
   type Response,
 } from '../core/index.ts';
 import { type ClientContext, completeContext } from './deprecated.ts';
-import { FunctionFailure, named, Unexpected } from './module-failure.ts';
+import { named, Unexpected, withThrown } from './module-failure.ts';
 import { aFunction, problemsIn, type Schema } from './schemas.ts';
 import { shown } from './values.ts';
 
@@ -203,6 +203,8 @@ class AsyncClient<Connection, Config> implements Client {
   /** Number of the current attempt: results of earlier attempts are ignored. */
   #number = 0;
   #current: NodeId | undefined;
+  /** What `close` threw, if no state of a connection explains it. The next attempt reports it. */
+  #closeMistake: ReferenceError | undefined;
 
   constructor(options: AsyncClientOptions<Connection, [CallContext<Config>]>, context: CallContext<Config>) {
     this.#options = options;
@@ -235,6 +237,7 @@ class AsyncClient<Connection, Config> implements Client {
 
   /** Never rejects. Undefined if the attempt was abandoned meanwhile. */
   async #carryOut(node: NodeId, operation: Operation, identity: Identity, number: number): Promise<AttemptResult | undefined> {
+    if (this.#closeMistake !== undefined) return withThrown({ type: 'error', error: 'refused' }, 'close', this.#closeMistake);
     const opened = this.#connectionTo(node);
     let connection: Connection;
     try {
@@ -243,7 +246,7 @@ class AsyncClient<Connection, Config> implements Client {
       // The address of a node that is down refuses connections. That needs no explanation.
       if (Object(error).code !== 'ECONNREFUSED') this.#warn(error);
       if (this.#connections.get(node) === opened) this.#connections.delete(node);
-      return { type: 'error', error: 'refused' };
+      return withThrown({ type: 'error', error: 'refused' }, 'open', error);
     }
     if (number !== this.#number) return undefined;
     try {
@@ -254,9 +257,7 @@ class AsyncClient<Connection, Config> implements Client {
       // An abandoned attempt fails because its connection was closed here.
       if (number === this.#number) this.#warn(error);
       if (this.#connections.get(node) === opened) this.#drop(node);
-      const unknown = { type: 'error', error: 'internal' } as const;
-      // The result is the only way to the guard of a module's client, which breaks the run for a `mistake`.
-      return error instanceof FunctionFailure ? Object.assign(unknown, { mistake: error }) : unknown;
+      return withThrown({ type: 'error', error: 'internal' }, 'attempt', error);
     }
   }
 
@@ -284,7 +285,14 @@ class AsyncClient<Connection, Config> implements Client {
   #drop(node: NodeId): void {
     const opened = this.#connections.get(node);
     this.#connections.delete(node);
-    opened?.then((connection) => this.#options.close(connection)).catch(() => {});
+    opened
+      ?.then(
+        (connection) => this.#options.close(connection),
+        () => {},
+      )
+      .catch((error: unknown) => {
+        if (error instanceof ReferenceError) this.#closeMistake ??= error;
+      });
   }
 }
 

@@ -1,10 +1,14 @@
 /** Turns what a function of a user's module throws or wrongly returns into an error that names it, and that is never a violation. */
-import { FaultlineError, messageOf } from '../core/index.ts';
+import { types } from 'node:util';
+import { type AttemptResult, FaultlineError, messageOf } from '../core/index.ts';
+import type { Reading, TypeErrors } from './type-errors.ts';
 import { shown } from './values.ts';
 
 const code = 'system-module-failed';
 /** How many lines of a stack trace a message shows. */
 const STACK_LINES = 4;
+/** The folder of Faultline's built code. */
+const [ownFolder] = /^.*\/dist\//.exec(import.meta.url) ?? [];
 
 /** A value that a function of the module returned and that cannot be used. */
 export class Unexpected extends Error {}
@@ -30,6 +34,33 @@ export function named<T>(name: string, act: () => T): T {
 }
 
 /**
+ * The class of an error that wrong code causes; undefined for any other. The TypeError with which `fetch` reports a network failure has that
+ * failure as its cause. Classes are compared by name, because simulated code has its own.
+ */
+function classOfMistake(error: unknown, depthLeft = 4): 'ReferenceError' | 'TypeError' | undefined {
+  if (error instanceof FunctionFailure) return classOfMistake(error.thrown, depthLeft);
+  if (!types.isNativeError(error) || depthLeft === 0) return undefined;
+  const { name } = error.constructor;
+  if (name !== 'ReferenceError' && name !== 'TypeError') return undefined;
+  return error.cause === undefined ? name : classOfMistake(error.cause, depthLeft - 1);
+}
+
+/**
+ * The result of an attempt in which the module's function `name` threw. If that may be a mistake in its code, the result carries the error,
+ * because it is the only way to the guard of the client.
+ */
+export function withThrown(result: AttemptResult, name: string, error: unknown): AttemptResult {
+  if (error instanceof FunctionFailure) return Object.assign(result, { mistake: error });
+  return classOfMistake(error) === undefined ? result : Object.assign(result, { mistake: new FunctionFailure(name, error) });
+}
+
+/** The error that a result of `withThrown` carries, as a mistake of the module. */
+export function mistakeIn(from: string, result: AttemptResult): FaultlineError | undefined {
+  const { mistake } = Object(result);
+  return mistake instanceof FunctionFailure ? moduleFailure(from, 'client', mistake) : undefined;
+}
+
+/**
  * The error for a mistake in a user's module that shows when one of its functions is called. It names the module and the function, and never
  * counts as a violation of the system. `hint`: a sentence about the probable cause. An error that is already a module failure is returned
  * unchanged.
@@ -42,18 +73,27 @@ export function moduleFailure(from: string, name: string, error: unknown, hint?:
   return new FaultlineError(code, message, { cause: error });
 }
 
-/** The error's message, and where it was thrown. */
-function whereOf(error: unknown): string {
+/** The error's message, and where it was thrown, without the frames of Faultline and Node. */
+export function whereOf(error: unknown): string {
   if (!(error instanceof Error)) return shown(error);
-  return (error.stack ?? error.message).split('\n').slice(0, STACK_LINES).join('\n');
+  const isForeign = (line: string): boolean =>
+    /^ +at /.test(line) && (/[ (]node:|\(<anonymous>\)/.test(line) || (ownFolder !== undefined && line.includes(ownFolder)));
+  const lines = (error.stack ?? error.message).split('\n');
+  return lines
+    .filter((line) => !isForeign(line))
+    .slice(0, STACK_LINES)
+    .join('\n');
 }
 
 /** Calls the functions of the module `from`, and reports their mistakes to `failed`. Without `failed`, each mistake is thrown. */
 export class Guard {
   readonly #from: string;
   readonly #failed: ((error: FaultlineError) => void) | undefined;
+  readonly #typeErrors: TypeErrors | undefined;
 
-  constructor(from: string, failed?: (error: FaultlineError) => void) {
+  /** Without `typeErrors`, only those of probes are excused. */
+  constructor(from: string, failed?: (error: FaultlineError) => void, typeErrors?: TypeErrors) {
+    this.#typeErrors = typeErrors;
     this.#from = from;
     this.#failed = failed;
   }
@@ -65,6 +105,34 @@ export class Guard {
       this.fail(name, error);
       return otherwise;
     }
+  }
+
+  /** Like `call`, for a function that reads a node's answer. */
+  read<T>(reading: Reading, otherwise: T, act: () => T): T {
+    try {
+      const answer = act();
+      this.returned(reading, true);
+      return answer;
+    } catch (error) {
+      if (!this.excuses(reading, error)) this.fail(reading.name, error);
+      return otherwise;
+    }
+  }
+
+  /** Whether this is a TypeError that an unusual answer of the node may have caused. */
+  excuses(reading: Reading, error: unknown): boolean {
+    if (classOfMistake(error) !== 'TypeError') return false;
+    return this.#typeErrors?.excuses(reading, moduleFailure(this.#from, reading.name, error)) ?? reading.isProbe === true;
+  }
+
+  returned(reading: Reading, hasWorked: boolean): void {
+    this.#typeErrors?.returned(reading, hasWorked);
+  }
+
+  /** For a function that may throw to say that its node gave no answer: during a run, reports a mistake in its code. */
+  threw(reading: Reading, error: unknown): void {
+    if (classOfMistake(error) === undefined) this.returned(reading, false);
+    else if (this.#failed !== undefined && !this.excuses(reading, error)) this.fail(reading.name, error);
   }
 
   callOrThrow<T>(name: string, act: () => T, hint?: (error: unknown) => string | undefined): T {

@@ -11,9 +11,12 @@ import {
 import type { System as PublicSystem } from './deprecated.ts';
 import { fieldGroups, fields } from './fields.ts';
 import { Guard } from './module-failure.ts';
+import type { TypeErrors } from './type-errors.ts';
 
 export { checkFields, completeFields } from './define-system.ts';
 export { fields, type YamlForm } from './fields.ts';
+export { mistakeIn, whereOf, withThrown } from './module-failure.ts';
+export { type RunMoment, TypeErrors } from './type-errors.ts';
 
 type Failed = (error: FaultlineError) => void;
 
@@ -39,8 +42,8 @@ export function resolveService(fields: Partial<System>, layout: ServiceLayout, f
 }
 
 /** `guardSystem` for a resolved system. */
-export function guardResolved(system: ResolvedSystem, from: string, failed: Failed): ResolvedSystem {
-  const guarded = <Fields extends Partial<System>>(flat: Fields): Fields => guardFields(flat, new Guard(from, failed), true);
+export function guardResolved(system: ResolvedSystem, from: string, failed: Failed, typeErrors: TypeErrors): ResolvedSystem {
+  const guarded = <Fields extends Partial<System>>(flat: Fields): Fields => guardFields(flat, new Guard(from, failed, typeErrors), true);
   return {
     ...mapServices(system, ({ name, nodes, clients, probes, promises, observation }) =>
       groupsOf(guarded({ name, ...nodes, ...clients, ...probes, ...promises, ...observation })),

@@ -66,9 +66,10 @@ describe("a module's status", () => {
   });
   const refused = "throw new TypeError('fetch failed', { cause: Object.assign(new Error('read ECONNRESET'), { code: 'ECONNRESET' }) })";
   const restart = { readyTimeout: '3s', nemesis: { schedule: [{ kind: 'kill', target: 'n1', at: '500ms', for: '100ms' }] } };
+  const pause = { nemesis: { schedule: [{ kind: 'pause', target: 'n1', at: '500ms', for: '100ms' }] } };
 
   it.each([
-    ['at the end', 'undefined.index', {}, /for n1, status threw TypeError: Cannot read prop.* at .*typo\.mjs:\d+/],
+    ['after a fault', 'undefined.index', pause, /for n1, status threw TypeError: Cannot read prop.* at .*typo\.mjs:\d+/],
     ['with an error of its own', "throw new Error('no such column')", {}, /status threw Error: no such column/],
     ['after a restart', "JSON.parse('<')", { ...restart, checkers: ['statistics'] }, /after a restart of n1, status threw SyntaxError/],
   ])('is shown and is no violation if it throws %s', async (_, fails, suite, shown) => {

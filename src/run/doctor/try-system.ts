@@ -14,6 +14,7 @@ import {
 } from '../../cluster/local/index.ts';
 import { allProxied, namespaceMachines } from '../../cluster/namespaces/index.ts';
 import {
+  type AttemptResult,
   type Completion,
   type Done,
   defined,
@@ -32,13 +33,14 @@ import {
   type Plan,
   publicEnvOf,
   runsPrograms,
+  type ServiceClient,
   serviceOf,
   stdioOf,
   worldNamed,
 } from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';
 import { valueAfter } from '../../system/index.ts';
-import { mapServices } from '../../system/resolve.ts';
+import { mapServices, mistakeIn } from '../../system/resolve.ts';
 import { type ClientThread, openThreads } from '../clients/client-thread.ts';
 import { Recorder } from '../clients/recorder.ts';
 import { clientRulesOf } from '../clients/service-clients.ts';
@@ -72,7 +74,7 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
   const { plan } = expansion;
   const runSystem = new RunSystem(plan, expansion.system, expansion.workload);
   const runFolder = mkdtempSync(join(tmpdir(), 'faultline-doctor-'));
-  const state: { cluster?: LocalCluster; thread?: ClientThread } = {};
+  const state: { cluster?: LocalCluster; mistake?: FaultlineError | undefined } = {};
   const secrets = new Secrets({}, new Set([...reservedWords(plan, expansion.system), 'works', 'advice']), publicEnvOf(expansion.system));
   let works = true;
   const report = (step: TriedStep): void => {
@@ -80,6 +82,9 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
     // The temporary folder is gone when somebody reads this.
     const advice = logFolder === undefined ? step.advice : step.advice?.replaceAll(join(runFolder, 'logs'), logFolder);
     tried(secrets.maskValue({ ...step, ...defined({ advice }) }));
+  };
+  const noteMistake = (result: AttemptResult): void => {
+    if (!runSystem.isDisturbed && plan.system.from !== undefined) state.mistake ??= mistakeIn(plan.system.from, result);
   };
   try {
     await runSystem.during(async () => {
@@ -109,11 +114,15 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
       );
       state.cluster = cluster;
       // Errors of the client are reported with the operation that caused them.
-      const unguarded = mapServices(system, ({ name }) =>
-        defined({ clients: expansion.system.services.find((each) => each.name === name)?.clients }),
-      );
+      const unguarded = mapServices(system, ({ name }) => {
+        const clients = expansion.system.services.find((each) => each.name === name)?.clients;
+        return clients === undefined ? {} : { clients: withResultsSeen(clients, noteMistake) };
+      });
       const trial = new Trial({ ...expansion, system: unguarded, workload: runSystem.workload }, cluster, report);
-      await trial.run();
+      const written = await trial.tryWithoutFaults();
+      if (state.mistake !== undefined) return;
+      runSystem.isDisturbed = true;
+      await trial.comeBack(written);
       if (separateClocks) await trial.changeClock();
       if (works) await tryFaults({ ...expansion, system, workload: runSystem.workload }, cluster, diskMethod !== 'folder', report);
     });
@@ -128,9 +137,27 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
     }
     rmSync(runFolder, { recursive: true, force: true });
   }
-  const { failure } = runSystem;
+  const failure = runSystem.failure ?? state.mistake;
   if (failure !== undefined) report({ what: 'the functions of the module', works: false, advice: failure.message });
   return works;
+}
+
+function withResultsSeen(clients: ServiceClient, see: (result: AttemptResult) => void): ServiceClient {
+  return {
+    ...clients,
+    client(context) {
+      const client = clients.client(context);
+      return {
+        attempt: (node, operation, identity, done) =>
+          client.attempt(node, operation, identity, (result) => {
+            see(result);
+            done(result);
+          }),
+        abandon: () => client.abandon(),
+        close: () => client.close(),
+      };
+    },
+  };
 }
 
 function keepLogs(from: string, to: string): void {
@@ -182,7 +209,7 @@ class Trial {
     this.#pairs = this.#nodes.flatMap((from) => dialledBy(from).flatMap((to) => (to === from ? [] : [{ from, to }])));
   }
 
-  async run(): Promise<void> {
+  async tryWithoutFaults(): Promise<Written | undefined> {
     // A rule that changes nothing noticeable counts what passes over each link.
     for (const link of this.#pairs) this.#cluster.links.apply(nameOf(link), 0, [{ link, rule: { kind: 'delay', latencyMs: 0.001 } }]);
     await this.#start();
@@ -192,7 +219,7 @@ class Trial {
     const written = hasActions ? await this.#useActions() : await this.#useClient();
     await this.#findPeers();
     if (!hasActions) await this.#agree(before);
-    await this.#comeBack(written);
+    return written;
   }
 
   async #start(): Promise<void> {
@@ -427,7 +454,7 @@ class Trial {
     this.#report({ what: 'all nodes have the same data', works, ...defined({ advice }) });
   }
 
-  async #comeBack(written: Written | undefined): Promise<void> {
+  async comeBack(written: Written | undefined): Promise<void> {
     const [node = ''] = this.#nodes;
     const what = `${node} comes back after a kill`;
     const from = performance.now();

@@ -24,7 +24,7 @@ import {
 import { createNemesis, type Nemesis } from '../../nemesis/index.ts';
 import { formatDuration, oneLine, readable } from '../../report/index.ts';
 import { guardWorkload } from '../../system/index.ts';
-import { guardResolved } from '../../system/resolve.ts';
+import { guardResolved, type RunMoment, TypeErrors } from '../../system/resolve.ts';
 import { loadOwedMs, UPGRADE_OVERTIME_MAX_MS } from '../checks/upgrades.ts';
 import { openThreads } from '../clients/client-thread.ts';
 import { catchingUncaught } from '../uncaught.ts';
@@ -76,6 +76,8 @@ export interface RunPhases {
   /** Records that the harness was late. Its nodes share the machine, so they may have stood still too, as in a `pause`. */
   lagged(lag: { readonly fromMs: Ms; readonly toMs: Ms }): void;
   progress(): PhaseProgress;
+  /** Whether no fault has begun so far, and no node has ended. */
+  isUndisturbed(): boolean;
 }
 
 /** An interrupted run waits at most this long for its faults to end. A node that restarts may not be ready for minutes. */
@@ -201,6 +203,11 @@ class Phases implements RunPhases {
       leader: this.#nemesis.leader(),
       reportsRoles: system.services.some(({ observation }) => observation.observe !== undefined) || readsStatus(system),
     };
+  }
+
+  isUndisturbed(): boolean {
+    const hasBegun = this.#nemesis.active().length > 0 || this.#nemesis.reports().some(({ beganAtMs }) => beganAtMs !== undefined);
+    return !hasBegun && this.#watch.deaths.length === 0;
   }
 
   #startOptions(node: NodeId): StartOptions {
@@ -398,7 +405,10 @@ const unknownLiveness: CheckerResult = { verdict: 'unknown', reason: 'the descri
 export class RunSystem {
   readonly system: ResolvedSystem;
   readonly workload: Workload;
+  /** For a caller without phases, which sets this before its first fault. */
+  isDisturbed = false;
   readonly #from: string | undefined;
+  readonly #typeErrors = new TypeErrors(() => this.#moment());
   #failure: FaultlineError | undefined;
   #phases: RunPhases | undefined;
 
@@ -406,7 +416,7 @@ export class RunSystem {
     this.#from = from;
     const isBrought = from !== undefined && system.catalog.workloads?.includes(workload) === true;
     this.workload = isBrought ? guardWorkload(workload, from, (error) => this.#failed(error)) : workload;
-    this.system = from === undefined ? system : guardResolved(system, from, (error) => this.#failed(error));
+    this.system = from === undefined ? system : guardResolved(system, from, (error) => this.#failed(error), this.#typeErrors);
   }
 
   /** The first error in the description of the system. */
@@ -422,12 +432,28 @@ export class RunSystem {
 
   /** Adds a failure of the system's description to the result of the phases. */
   withFailure(result: RunPhasesResult): RunPhasesResult {
-    return this.#failure === undefined ? result : { ...result, broken: this.#failure, liveness: unknownLiveness };
+    const isComplete = result.broken === undefined && result.interrupted === undefined && result.deaths.length === 0;
+    if (isComplete) this.#failure ??= this.#typeErrors.mistake();
+    if (this.#failure !== undefined) return { ...result, broken: this.#failure, liveness: unknownLiveness };
+    const doubt = result.liveness.verdict === 'invalid' ? this.#typeErrors.doubt() : undefined;
+    if (doubt === undefined) return result;
+    const reason = `${doubt.message.split('\n')[0]}. That may be a mistake in the module, so it is not held against the nodes`;
+    return { ...result, liveness: { verdict: 'unknown', reason, findings: [] } };
   }
 
   /** Awaits `run`. If the module throws an error meanwhile that nobody catches, the run ends in good order, as with its other errors. */
   during<T>(run: () => Promise<T>): Promise<T> {
     return catchingUncaught(this.#from === undefined ? [] : [this.#from], (error) => this.#failed(error), run);
+  }
+
+  #moment(): RunMoment {
+    if (this.#phases === undefined) return { faults: this.isDisturbed ? 'in-force' : 'undisturbed', isUnderLoad: false };
+    const { phase, faults } = this.#phases.progress();
+    const isCalm = faults.length === 0 && phase !== 'heal';
+    return {
+      faults: this.#phases.isUndisturbed() ? 'undisturbed' : isCalm ? 'calm' : 'in-force',
+      isUnderLoad: phase === 'safety',
+    };
   }
 
   #failed(error: FaultlineError): void {

@@ -44,7 +44,7 @@ import {
 import type { RunReader } from '../../store/index.ts';
 import { reservedNames } from '../../suite/index.ts';
 import { checkDefinition, completeSystem, type SystemDefinition } from '../../system/index.ts';
-import { resolveSystem } from '../../system/resolve.ts';
+import { resolveSystem, whereOf } from '../../system/resolve.ts';
 import { packedFile } from '../build-id.ts';
 import { builtInChecks } from '../checks/built-in-checks.ts';
 import { noteOpenedModule } from '../uncaught.ts';
@@ -52,8 +52,6 @@ import { loadProgramSimulator } from './programs.ts';
 
 export { builtInSystems, defaultSystemName } from '../../registry/index.ts';
 
-/** Number of lines that are shown of a stack trace. */
-const STACK_LINES = 6;
 const SYNTAX_CHECK_TIMEOUT_MS = 10_000;
 
 /**
@@ -304,8 +302,7 @@ function describeImportError(file: string, error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const syntaxError = error instanceof SyntaxError ? syntaxErrorOf(file) : undefined;
   if (syntaxError !== undefined) return syntaxError;
-  const lines = (error.stack ?? error.message).split('\n').filter((line) => !line.includes('node:internal'));
-  return lines.slice(0, STACK_LINES).join('\n');
+  return whereOf(error);
 }
 
 /**
