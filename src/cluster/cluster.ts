@@ -52,8 +52,13 @@ export interface Cluster {
   /** Calls back once every thread of the node is stopped; `resume` calls back once the node runs again. */
   pause(node: NodeId, done: Done): void;
   resume(node: NodeId, done: Done): void;
-  /** Stops all nodes at one instant and kills them. Their disks keep what was durable, plus a part of the rest that the seed chooses. */
-  powerCut(nodes: readonly NodeId[], done: (error: Error | undefined, loss?: PowerCutLoss) => void): void;
+  /**
+   * Stops all nodes at one instant and kills them. Their disks keep what was durable, plus a part of the rest that the seed chooses.
+   * `hasData`, only for real processes: the nodes whose disk held bytes that they had written.
+   */
+  powerCut(nodes: readonly NodeId[], done: (error: Error | undefined, loss?: PowerCutLoss, hasData?: readonly NodeId[]) => void): void;
+  /** Only for real processes. Equal texts mean that the node runs the same program. Undefined if it is not ready, or cannot be inspected. */
+  readonly identifyProgram?: (node: NodeId, done: (program: string | undefined) => void) => void;
   /** Sets how a node's clock runs from now on, also after restarts. Undefined restores the clock of the plan. */
   skew(node: NodeId, clock: ClockRule | undefined, done: Done): void;
   /** Sets the rule of a fault for a node's disk; undefined removes it. Rules of several faults all apply, also after restarts. */

@@ -20,6 +20,7 @@ import {
   type StopAction,
 } from '../core/index.ts';
 import type { NodeKeeper } from './node-keeper.ts';
+import { ProgramChanges } from './program-changes.ts';
 import type { Strike, Strikes } from './targets.ts';
 import { readReference, resolveReference, type TargetContext } from './targets.ts';
 
@@ -53,6 +54,7 @@ export function createNodeFault(
 ): ActiveFault {
   let strikes: Strikes = new Map();
   let loss: PowerCutLoss = {};
+  let hasData: readonly NodeId[] | undefined;
   const damaged: NodeId[] = [];
   const boots: Record<NodeId, number> = {};
 
@@ -66,9 +68,10 @@ export function createNodeFault(
 
   return {
     begin(done) {
-      const struck = (result: Strikes, lost: PowerCutLoss = {}): void => {
+      const struck = (result: Strikes, lost: PowerCutLoss = {}, withData?: readonly NodeId[]): void => {
         strikes = result;
         loss = lost;
+        hasData = withData;
         const comeBack = how === 'pause' || damage === 'wipe' ? [] : damage === undefined ? inForce(strikes) : damaged;
         for (const node of comeBack) keeper.onceStarted(node, (boot) => (boots[node] = boot));
         done();
@@ -84,7 +87,8 @@ export function createNodeFault(
       const stopped = inForce(strikes);
       if (stopped.length === 0) return proveStrikes(strikes, {});
       if (how === 'pause') return proveStrikes(strikes, { stopped });
-      return proveStrikes(strikes, how === 'kill' ? { exited: stopped, boots: { ...boots } } : { loss: { ...loss }, boots: { ...boots } });
+      if (how === 'kill') return proveStrikes(strikes, { exited: stopped, boots: { ...boots } });
+      return proveStrikes(strikes, { loss: { ...loss }, boots: { ...boots }, ...defined({ hasData }) });
     },
   };
 }
@@ -96,13 +100,14 @@ export function createNodeFault(
 export function createRestartFault(
   id: string,
   groups: readonly (readonly NodeId[])[],
-  { keeper, clock }: { readonly keeper: NodeKeeper; readonly clock: Clock },
+  { keeper, clock, cluster }: { readonly keeper: NodeKeeper; readonly clock: Clock; readonly cluster: Pick<Cluster, 'identifyProgram'> },
   { settings, isLasting = false }: { readonly settings?: JsonObject; readonly isLasting?: boolean } = {},
 ): ActiveFault {
   const strikes = new Map<NodeId, Strike>();
   const boots: Record<NodeId, number> = {};
   const left = [...groups];
   const givenAtMs: Record<NodeId, Ms> = {};
+  const changes = isLasting && cluster.identifyProgram !== undefined ? new ProgramChanges(cluster.identifyProgram) : undefined;
   let completedAtMs: Ms | undefined;
   let isRestarting = false;
   let ended: (() => void) | undefined;
@@ -114,13 +119,19 @@ export function createRestartFault(
       completedAtMs = roundMs(clock.now());
       return ended?.();
     }
+    if (changes === undefined) restartGroup(nodes, restartNext);
+    else changes.lookBefore(nodes, () => restartGroup(nodes, () => changes.whenCompared(restartNext)));
+  }
+
+  function restartGroup(nodes: readonly NodeId[], next: () => void): void {
     for (const node of nodes) keeper.onceStarted(node, (boot) => (boots[node] = boot));
     const restarted = (struck: Strikes): void => {
       for (const [node, strike] of struck) strikes.set(node, strike);
-      restartNext();
+      next();
     };
     keeper.restart(id, nodes, settings ?? {}, restarted, (node, done) => {
       givenAtMs[node] = roundMs(clock.now());
+      if (changes !== undefined) keeper.onceStarted(node, () => changes.compare(node));
       done();
     });
   }
@@ -142,7 +153,7 @@ export function createRestartFault(
       if (!isRestarting) ended();
     },
     proof() {
-      const times = isLasting ? { givenAtMs: { ...givenAtMs }, ...defined({ completedAtMs }) } : {};
+      const times = isLasting ? { givenAtMs: { ...givenAtMs }, ...defined({ completedAtMs, unchanged: changes?.unchanged }) } : {};
       const proof = proveStrikes(strikes, { restarted: inForce(strikes), boots: { ...boots }, ...defined({ settings }), ...times });
       // A node that was already down gets a lasting change at its next start.
       return isLasting && proof.state === 'merged' && strikes.size > 0 ? { ...proof, state: 'in-force' } : proof;

@@ -30,7 +30,7 @@ export interface NodeKeeper {
     whileDown?: (node: NodeId, done: Done) => void,
   ): void;
   pause(fault: string, nodes: readonly NodeId[], done: (strikes: Strikes) => void): void;
-  powerCut(fault: string, nodes: readonly NodeId[], done: (strikes: Strikes, loss: PowerCutLoss) => void): void;
+  powerCut(fault: string, nodes: readonly NodeId[], done: PowerCutDone): void;
   /** Makes disk calls of these nodes fail. They go on until they end by themselves. The fault removes the rule before its `release`. */
   failDisks(fault: string, nodes: readonly NodeId[], rule: LastingDiskRule, done: (strikes: Strikes) => void): void;
   /** Removes the fault's holds. Calls `done` when every node without other holds runs again (or cannot be started). */
@@ -45,6 +45,9 @@ export interface NodeKeeper {
    */
   heal(kept: readonly string[], done: Done): void;
 }
+
+/** See `Cluster.powerCut`. */
+type PowerCutDone = (strikes: Strikes, loss: PowerCutLoss, hasData: readonly NodeId[] | undefined) => void;
 
 export interface NodeKeeperEvents {
   /** The nodes of each service that this node needs. */
@@ -137,15 +140,15 @@ export function createNodeKeeper(
     }
   }
 
-  function powerCut(fault: string, targets: readonly NodeId[], done: (strikes: Strikes, loss: PowerCutLoss) => void): void {
+  function powerCut(fault: string, targets: readonly NodeId[], done: PowerCutDone): void {
     for (const node of targets) stateOf(node).downBy.add(fault);
     turns.take(targets, (finish) => {
       const victims = targets.filter((node) => cluster.state(node) !== 'down');
-      const answer = (error?: Error, loss: PowerCutLoss = {}): void => {
+      const answer = (error?: Error, loss: PowerCutLoss = {}, hasData?: readonly NodeId[]): void => {
         const strikes = targets.map((node): [NodeId, Strike] => {
           return [node, concludeStrike(node, 'downBy', fault, !victims.includes(node), error)];
         });
-        done(new Map(strikes), loss);
+        done(new Map(strikes), loss, hasData);
         finish();
         settle();
       };

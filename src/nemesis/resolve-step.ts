@@ -1,3 +1,4 @@
+import type { Cluster } from '../cluster/index.ts';
 import {
   cutLinks,
   drawOrder,
@@ -30,7 +31,7 @@ import { createServiceFault, type ServiceFaultContext } from './service-fault.ts
 import { readReference, resolveEnd, resolveReference, resolveTarget, type TargetContext } from './targets.ts';
 
 export interface ResolveContext extends TargetContext, ServiceFaultContext, ClusterFaultContext {
-  readonly cluster: ServiceFaultContext['cluster'] & ClusterFaultContext['cluster'];
+  readonly cluster: ServiceFaultContext['cluster'] & ClusterFaultContext['cluster'] & Pick<Cluster, 'identifyProgram'>;
   readonly clocks: ClockSkews;
   readonly disks: Disks;
   /** The kinds of faults that the system defines. */

@@ -28,6 +28,8 @@ const MOUNT_OPTIONS = 'loop,noatime,commit=3600,noinit_itable';
 /** The harness commits the journal as often as ext4 would. */
 const COMMIT_MS: Ms = 5000;
 const PROBE_MAX_MS = 30_000;
+/** The file with which the harness fills a disk. */
+export const FILLER = '.full';
 
 /**
  * A disk of its own for one node: a file system in a file. When the node loses power, the disk keeps only what had reached it, and it can be
@@ -76,7 +78,7 @@ export async function openDiskImage(folder: string, image: string, fileSystem?: 
   let commits: NodeJS.Timeout | undefined;
   let committed = Promise.resolve();
   const frozen = `${image}.frozen`;
-  const filler = join(folder, '.full');
+  const filler = join(folder, FILLER);
   let bytesBefore = 0;
   mkdirSync(folder, { recursive: true });
   writeFileSync(image, '');
@@ -146,7 +148,8 @@ function appendUntilFull(file: string, bytes: Uint8Array): void {
 }
 
 function sizeOf(folder: string): number {
-  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => lstatSync(join(folder, name)));
+  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) => name !== FILLER);
+  const files = names.map((name) => lstatSync(join(folder, name)));
   return files.reduce((sum, stat) => sum + (stat.isFile() ? stat.size : 0), 0);
 }
 

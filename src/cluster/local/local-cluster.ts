@@ -16,6 +16,7 @@ import {
 } from '../../core/index.ts';
 import { type Cluster, isRefusal, refusedNow, unknownNode } from '../cluster.ts';
 import { type ClusterParts, closeParts, type LocalClusterOptions, openParts } from './cluster-parts.ts';
+import { callBack } from './drive.ts';
 import { startGuard } from './guard.ts';
 import { createLocalNode, type LocalNode } from './local-node.ts';
 import { createModuleCalls, type ModuleCalls } from './module-calls.ts';
@@ -28,6 +29,8 @@ import { RUN_VARIABLE } from './process-tree.ts';
 import { dialledPorts, findHolder } from './procfs.ts';
 import { openProxies, type Proxies } from './proxies.ts';
 import { probeNode, statusOf } from './readiness.ts';
+import { identifyProgram } from './running-program.ts';
+import { WrittenData } from './written-data.ts';
 
 /** The function of a fault may have to wait for nodes that other faults hold down, so it gets this multiple of `readyTimeoutMs`. */
 const CONTROL_TIMEOUT_FACTOR = 6;
@@ -64,6 +67,7 @@ interface OpenCluster extends ClusterParts {
   readonly proxies: Proxies;
   readonly calls: ModuleCalls;
   readonly containers: NodeContainers;
+  readonly writtenData: WrittenData;
   /** How and when the programs of each node have ended, if `restart` has started them again. */
   readonly ends: Map<NodeId, { readonly how: string; readonly atMs: Ms }[]>;
   /** Set by the first call of `close`: the callbacks that wait for its end, and then its result. */
@@ -97,6 +101,7 @@ export function createLocalCluster(options: LocalClusterOptions, done: (error: E
         proxies,
         calls: moduleCallsOf(parts, proxies),
         containers: new NodeContainers(parts),
+        writtenData: new WrittenData(),
         ends: new Map(),
       };
       for (const node of open.nodes) open.localNodes.set(node, createLocalNode(node, nodeContextOf(open, node)));
@@ -178,6 +183,7 @@ function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
     },
     spawned() {
       open.outages.end(node);
+      open.writtenData.spawned(node);
       proxies.setRunning(node, true);
     },
     signalled: (change) => disks.changed?.(node, change),
@@ -226,6 +232,10 @@ function clusterOf(open: OpenCluster): LocalCluster {
       const wrapped = localNodes.get(node)?.state() === 'up' ? machines?.containerOf(node)?.exec(own) : undefined;
       return wrapped && { ...wrapped, env: { ...wrapped.env, ...marks } };
     },
+    identifyProgram(node, done) {
+      const answer = drive.bound(done);
+      callBack(programOf(open, node), (_, program) => answer(program));
+    },
     images: () => open.containers.images(),
     remarks: () => remarksOf(open),
     workerInCrashLoop: () => nodes.find((node) => isInCrashLoop(open, node)),
@@ -255,6 +265,15 @@ function clusterOf(open: OpenCluster): LocalCluster {
     drive: drive.run,
     close: (done) => close(open, done),
   };
+}
+
+async function programOf({ localNodes, machines }: OpenCluster, node: NodeId): Promise<string | undefined> {
+  const localNode = localNodes.get(node);
+  const command = localNode?.command();
+  if (localNode === undefined || command === undefined || localNode.state() === 'starting') return undefined;
+  const program = await identifyProgram(localNode.pids(), command);
+  if (program === undefined || localNode.command() !== command) return undefined;
+  return `${machines?.containerOf(node)?.image.digest ?? ''}\n${program}`;
 }
 
 function systemCalls({ system, nodes, disks, calls, drive, readyTimeoutMs }: OpenCluster): Pick<Cluster, 'bootstrap' | 'control'> {
@@ -356,7 +375,8 @@ function diskCalls(
           if (error !== undefined) for (const { node, state } of struck) if (state() === 'up') outages.end(node);
           // A node that started from a disk which is not restored could lose data through no fault of its own.
           if (error instanceof FaultlineError && error.code === notRestoredCode) drive.abandon(error);
-          answer(error, loss);
+          if (loss === undefined) answer(error);
+          else callBack(open.writtenData.struckIn(struck, loss), (_, hasData) => answer(error, loss, hasData));
         });
       withAbility(open, 'power-cut', answer, () =>
         open.containers.requireData(victims, (none) => (none === undefined ? cut() : answer(none))),
@@ -376,6 +396,7 @@ function diskCalls(
         disks.erase(localNode);
         localNode.forgetSetUp();
         open.containers.forget(node);
+        open.writtenData.forget(node);
         setImmediate(answer);
       }),
     diskFailure: disks.failure,

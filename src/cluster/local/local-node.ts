@@ -45,6 +45,8 @@ export interface LocalNode {
   /** The processes of each of its programs that run. */
   trees(): readonly ProcessTree[];
   pids(): number[];
+  /** The command of its current boot. */
+  command(): LaunchCommand | undefined;
   /** For faults that strike a single program of the node. */
   programs(): NodePrograms['controls'];
   /** Like `ports`, but if the launch command names them, they are known before the node is ready. */
@@ -109,6 +111,7 @@ export function createLocalNode(node: NodeId, context: NodeContext): LocalNode {
     ports: () => self.ports,
     trees: () => self.current?.trees().map(({ tree }) => tree) ?? [],
     pids: () => self.current?.trees().flatMap(({ tree }) => tree.pids()) ?? [],
+    command: () => self.current?.command,
     programs: () => self.current?.controls ?? {},
     listening: () => self.ports ?? (self.current?.listens && { status: self.current.listens.client, ...self.current.listens }),
     start: (options, done) => start(self, options, done),

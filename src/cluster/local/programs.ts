@@ -12,6 +12,7 @@ const STARTS_MAX = 15;
 
 /** The programs of one boot of a node: its own and its sidecars. To the cluster they are one process, which ends when the first of them does. */
 export interface NodePrograms extends Omit<NodeProcess, 'startTime' | 'tree'> {
+  readonly command: LaunchCommand;
   /** The ports that the launch command announces. */
   readonly listens: LaunchCommand['listens'];
   /** The processes of each program that runs now. */
@@ -56,6 +57,7 @@ export function spawnPrograms({ command, name, guard, startsAgain, ...options }:
     pid: own.pid,
     logFile: own.logFile,
     shownLogFile: own.shownLogFile,
+    command,
     listens: command.listens,
     logOffset: own.logOffset,
     flushLog: own.flushLog,

@@ -111,7 +111,7 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a container', () => {
   it('keeps what it has synced and what its first start wrote, and loses the rest in a power cut', async () => {
     const first = "command: [sh, -c, 'cat /data/first || echo made | tee /data/first > /srv/copy; httpd -f'], ports: 80";
     const [kept] = await project.run(cuts(system(`image: oci:images:store, ${first}`)[1] ?? ''));
-    expect(kept).toMatchObject({ outcome: 'pass', faults: [{ state: 'in-force' }] });
+    expect(kept).toMatchObject({ outcome: 'pass', faults: [{ state: 'in-force', effect: { hasData: ['box-1'] } }] });
     expect(kept?.note).toContain('no power cut has struck what box-1 wrote to /srv,');
     expect(kept?.log('box-1').split('start 2')[1]).toContain('\nmade\n');
     const [lost] = await project.run(cuts(system('image: oci:images:bare, data: [/data]', notes('box', '/data', ''))[1] ?? ''));
