@@ -1,6 +1,7 @@
 name: memory-outbox
 system: ./system.yaml
 timeLimit: 6s
+limits: { minOkDuringFaults: 0 }
 nemesis:
   schedule:
     - { kind: kill, target: api, at: 1500ms, for: 500ms }

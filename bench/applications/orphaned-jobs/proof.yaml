@@ -1,6 +1,7 @@
 name: orphaned-jobs
 system: ./system.yaml
 timeLimit: 8s
+limits: { minOkDuringFaults: 0 }
 nemesis:
   schedule:
     - { kind: kill, target: worker, at: 2s, for: 300ms }

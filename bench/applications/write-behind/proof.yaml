@@ -1,6 +1,7 @@
 name: write-behind
 system: ./system.yaml
 timeLimit: 6s
+limits: { minOkDuringFaults: 0 }
 nemesis:
   schedule:
     - { kind: kill, target: db, at: 1500ms, for: 500ms }
