@@ -117,7 +117,7 @@ describe('parsePlan', () => {
     expect(refusal(seeds)).toContain('\n  plan.json:1:1: seed: expected a number, got nothing');
     const count = change('"count": 2', '"cuont": 2');
     expect(refusal(count)).toBe(`plan-unknown-key 254 ${at(count, '"cuont"')} faults[6]: expected no key "cuont"; did you mean "count"?`);
-    const target = change('"kind": "hold"', '"kind": "reset"');
+    const target = change('"kind": "hold"', '"kind": "drop"');
     expect(refusal(target)).toContain(`plan-unknown-key 254 ${at(target, '"count"')}`);
   });
 
