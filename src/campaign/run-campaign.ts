@@ -17,7 +17,9 @@ import type { Expansion } from '../run/index.ts';
 import {
   buildVerdict,
   catchingUncaught,
+  describeOthers,
   inNewTask,
+  isBusy,
   type JobLimit,
   type LocalRunOptions,
   type NodeEnvironment,
@@ -269,7 +271,8 @@ class RunCampaign extends Campaign {
   }
 
   #ended(slot: Slot, verdict: RunVerdict): void {
-    const { starvation, position } = slot;
+    const { position } = slot;
+    const starvation = slot.starvation ?? this.#slowedBy(slot, verdict);
     const { outcome, reason, dir } = verdict;
     // A starved run has no liveness findings, so a violation is one of safety. An interrupted run has a `reason`.
     const isOpen = outcome === 'inconclusive' || (outcome === 'pass' && this.gate.dependsOnSpeed(verdict));
@@ -277,6 +280,13 @@ class RunCampaign extends Campaign {
     slot.remark = `repeated alone, because its first run (${basename(dir ?? '')}) was starved: ${starvation}`;
     this.repeatAlone(position.number - 1);
     this.#options.observer.starved(position, verdict, starvation);
+  }
+
+  /** On a busy machine a missed limit is only inconclusive. With jobs, the campaign's other runs may be what keeps it busy. */
+  #slowedBy({ remark }: Slot, verdict: RunVerdict): string | undefined {
+    const cpu = verdict.figures?.cpu;
+    const wasShared = this.#options.jobs !== undefined && remark === undefined;
+    return wasShared && isBusy(cpu) && this.gate.isMissedBy(verdict) ? describeOthers(cpu) : undefined;
   }
 
   #count(slot: Slot, verdict: RunVerdict): void {

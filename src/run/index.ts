@@ -47,7 +47,7 @@ export {
   workloadsFor,
 } from './plan/systems.ts';
 export { rebuildReport, recheckRun, watchRun } from './recheck-run.ts';
-export { describeCpu, describeStarvation, formatShare, formatTime, isPartOf, isStarved, whyPartial } from './record/figures.ts';
+export { describeCpu, describeOthers, formatShare, formatTime, isBusy, isPartOf, whyPartial } from './record/figures.ts';
 export { environmentNamePattern, MASKED_CHARS_MIN, type NodeEnvironment, requireEnvironment, Secrets } from './record/secrets.ts';
 export { buildVerdict, summarize, summarizeAll } from './record/verdict.ts';
 export { exportRun, scriptOf, stepsOf } from './record/write-report.ts';

@@ -32,7 +32,7 @@ import {
   type WorldName,
 } from '../../core/index.ts';
 import { plural } from '../../report/index.ts';
-import { describeCpu, describeStarvation, formatShare, formatTime, isPartOf, isStarved, whyPartial } from '../../run/index.ts';
+import { describeCpu, formatShare, formatTime, isBusy, isPartOf, whyPartial } from '../../run/index.ts';
 import { readInputFile } from '../../suite/index.ts';
 
 /** Keyed by the name of the suite's entry. */
@@ -249,7 +249,7 @@ export class BaselineComparison {
     if (isPartOf(this.#entry)) return result('deferred', whyPartial(this.#entry));
     if (measured === undefined) return result('unmeasured', 'no run measured it');
     if (atLeast ? measured >= allowedValue : measured <= allowedValue) return result('met');
-    if (isStarved(cpu, cpuBefore)) return result('unmeasured', describeStarvation(cpu));
+    if (isBusy(cpu)) return result('unmeasured', describeCpu(cpu));
     return result('failed', ...(cpu === undefined ? [] : [describeCpu(cpu)]));
   }
 }

@@ -112,22 +112,26 @@ describe('the limits of a gate', () => {
     expect(limit(result, 'min-ok')?.note).toBe('seed 1');
   });
 
-  it('have a note on the load of the machine if they fail, and are unmeasured on a starved machine', () => {
-    const slow = (others: number) => withFigures(1, { p99Ms: 900, cpu: { others, waiting: 0.31 } });
-    const busy = limited({ p99Ms: 500 }, [slow(0.5)]);
-    expect(busy.violated).toBe('limit');
-    expect(limit(busy, 'p99')?.note).toBe('seed 1; the machine was busy: other programs used 50 % of the CPU (pressure 31 %)');
-    const starved = limited({ p99Ms: 500 }, [slow(0.8)]);
-    expect(starved).toMatchObject({ outcome: 'inconclusive', exitCode: 2 });
-    expect(limit(starved, 'p99')).toMatchObject({
-      state: 'unmeasured',
-      note: expect.stringContaining('other programs used 80 % of the CPU'),
-    });
-    // The pressure shows bursts that use all processors.
-    const bursts = limited({ p99Ms: 500 }, [withFigures(1, { p99Ms: 900, cpu: { others: 0.5, waiting: 0.6 } })]);
-    expect(bursts.outcome).toBe('inconclusive');
-    // A limit that holds on a starved machine is met.
-    expect(limited({ p99Ms: 1000 }, [slow(0.8)]).outcome).toBe('pass');
+  it.each([
+    ['p99', { p99Ms: 500 }],
+    ['min-ok', { minOk: 5000 }],
+    ['figure', { figures: { delivered: { min: 10 } } }],
+  ] as const)('are unmeasured if %s is missed on a busy machine, and fail on any other', (name, limits) => {
+    const slow = (seed: number, others: number, by = 1) =>
+      withFigures(seed, { p99Ms: 900 * by, okCount: 100 / by, ofCheckers: { delivered: 4 / by }, cpu: { others, waiting: 0.31 } });
+    const idle = limited(limits, [slow(1, 0.1)]);
+    expect(idle.violated).toBe('limit');
+    expect(limit(idle, name)?.note).toBe('seed 1; the machine was not busy: other programs used 10 % of the CPU (pressure 31 %)');
+    const busy = limited(limits, [slow(1, 0.2)]);
+    expect(busy).toMatchObject({ outcome: 'inconclusive', exitCode: 2 });
+    expect(limit(busy, name)?.note).toBe('seed 1; the machine was busy: other programs used 20 % of the CPU (pressure 31 %)');
+    // A worse run on a busy machine does not excuse the other one.
+    const both = limited(limits, [slow(1, 0.8, 2), slow(2, 0.1)]);
+    expect(limit(both, name)).toMatchObject({ state: 'failed', note: expect.stringContaining('seed 2') });
+  });
+
+  it('are met on a busy machine if they hold', () => {
+    expect(limited({ p99Ms: 1000 }, [withFigures(1, { p99Ms: 900, cpu: { others: 0.8, waiting: 0.31 } })]).outcome).toBe('pass');
   });
 
   it('do not hide a violation, and fail even if a run is inconclusive', () => {
@@ -317,7 +321,7 @@ describe('a baseline', () => {
   it('allows more time if other programs used more CPU than during the baseline', () => {
     const stateAt = (latencyMs: number, others: number) =>
       limit(compare({ latencyMs, cpu: { others, waiting: null } }), 'baseline-latency')?.state;
-    expect([stateAt(20, 0), stateAt(20, 0.5), stateAt(27, 0.5)]).toEqual(['failed', 'met', 'failed']);
+    expect([stateAt(20, 0), stateAt(20, 0.5), stateAt(27, 0.5)]).toEqual(['failed', 'met', 'unmeasured']);
   });
 
   it('applies the ratio twice if it has too few runs to show how they vary', () => {
@@ -326,15 +330,13 @@ describe('a baseline', () => {
     expect([stateOf(22), stateOf(23)]).toEqual(['met', 'failed']);
   });
 
-  it('is unmeasured on a starved machine, unless it was measured on one', () => {
+  it('is unmeasured on a busy machine, even if it was measured on one', () => {
     const cpu = { others: 0.75, waiting: null };
     const starved = compare({ latencyMs: 50, cpu });
     expect(starved.outcome).toBe('inconclusive');
-    expect(limit(starved, 'baseline-latency')?.note).toContain(
-      'the machine was starved: other programs used 75 % of the CPU, which left too little',
-    );
+    expect(limit(starved, 'baseline-latency')?.note).toContain('the machine was busy: other programs used 75 % of the CPU');
     const before = baselineOf([withFigures(1, { cpu: { others: 0.7, waiting: null } })], 'local');
-    expect(compareWith(before, [withFigures(1, { latencyMs: 50, cpu })]).violated).toBe('limit');
+    expect(compareWith(before, [withFigures(1, { latencyMs: 50, cpu })]).outcome).toBe('inconclusive');
   });
 
   it('is unmeasured if it or the runs lack a figure', () => {

@@ -76,6 +76,11 @@ export class Gate {
     return this.#entries.get(run.plan ?? '')?.limits?.dependsOnSpeed(run) === true;
   }
 
+  /** Whether this run misses a limit by itself. */
+  isMissedBy(run: RunSummary): boolean {
+    return this.#entries.get(run.plan ?? '')?.limits?.isMissedBy(run) === true;
+  }
+
   add(run: RunSummary): CheckedRun {
     const { expected, limits } = this.#entries.get(run.plan ?? '') ?? {};
     const outcome = this.countedOutcome(run);

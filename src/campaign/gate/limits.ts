@@ -11,7 +11,7 @@ import {
   SometimesCounts,
 } from '../../core/index.ts';
 import { formatDuration, formatFigure, nameAssertions, plural } from '../../report/index.ts';
-import { describeCpu, describeStarvation, formatShare, formatTime, isPartOf, isStarved, whyPartial } from '../../run/index.ts';
+import { describeCpu, formatShare, formatTime, isBusy, isPartOf, whyPartial } from '../../run/index.ts';
 import { BaselineComparison } from './baseline.ts';
 
 /** The limits of one entry, updated run by run. Aborted and broken runs have no figures: only their outcome counts. */
@@ -41,8 +41,12 @@ export class EntryLimits {
   }
 
   /** Whether the run, had it been faster, might change the result: a baseline is compared with it, or it breaks a limit by itself. */
-  dependsOnSpeed({ figures }: RunSummary): boolean {
-    return figures !== undefined && (this.#baseline !== undefined || this.#eachRun.some((limit) => limit.isBrokenBy(figures)));
+  dependsOnSpeed(run: RunSummary): boolean {
+    return (run.figures !== undefined && this.#baseline !== undefined) || this.isMissedBy(run);
+  }
+
+  isMissedBy({ figures }: RunSummary): boolean {
+    return figures !== undefined && this.#eachRun.some((limit) => limit.isBrokenBy(figures));
   }
 
   results(): GateResult[] {
@@ -151,7 +155,7 @@ interface WorstRunOptions {
   readonly allowed: number;
   /** Whether `allowed` is a minimum. Otherwise it is a maximum. */
   readonly atLeast: boolean;
-  /** Whether a late harness or a starved machine can be the reason for a broken limit. Default: true. */
+  /** Whether the figure leaves out the times in which the harness was late. Default: true. */
   readonly isTimed?: boolean;
   readonly format: (value: number) => string;
   /** The reason why a run has nothing to measure. */
@@ -160,10 +164,18 @@ interface WorstRunOptions {
   readonly measure: (figures: RunFigures) => number | null;
 }
 
-/** A limit that each run must keep. The result reports the worst run. */
+interface Measured {
+  readonly value: number;
+  readonly seed: number;
+  readonly cpu: CpuUse | undefined;
+}
+
+/** A limit that each run must keep. The result reports the worst run. Only a run whose machine was not busy can fail it. */
 class WorstRun {
   readonly #options: WorstRunOptions;
-  #worst: { readonly value: number; readonly seed: number; readonly cpu: CpuUse | undefined } | undefined;
+  #worst: Measured | undefined;
+  /** The worst of the runs whose machine was not busy. */
+  #worstIdle: Measured | undefined;
   #measured = 0;
   #runs = 0;
 
@@ -190,8 +202,11 @@ class WorstRun {
     this.#runs += 1;
     if (value === null) return;
     this.#measured += 1;
-    const isWorse = this.#worst === undefined || (this.#options.atLeast ? value < this.#worst.value : value > this.#worst.value);
-    if (isWorse) this.#worst = { value, seed, cpu: figures.cpu };
+    const isWorse = (than: Measured | undefined): boolean =>
+      than === undefined || (this.#options.atLeast ? value < than.value : value > than.value);
+    const measured = { value, seed, cpu: figures.cpu };
+    if (isWorse(this.#worst)) this.#worst = measured;
+    if (isWorse(this.#worstIdle) && !isBusy(figures.cpu)) this.#worstIdle = measured;
   }
 
   result(entry: GatedEntry): GateResult {
@@ -206,17 +221,19 @@ class WorstRun {
     if (entry.planned.here === 0) return { ...base, state: 'deferred', measured: 'nothing', note: whyPartial(entry) };
     if (this.#worst === undefined)
       return { ...base, state: 'unmeasured', measured: 'nothing', note: this.#runs === 0 ? 'no run finished' : whyUnmeasured };
-    const { value, seed, cpu } = this.#worst;
+    const failed = this.#worstIdle !== undefined && !this.#holds(this.#worstIdle.value) ? this.#worstIdle : undefined;
+    const { value, seed, cpu } = failed ?? this.#worst;
     const unmeasured = this.#runs - this.#measured;
     const partly = unmeasured === 0 ? '' : `, ${unmeasured} of ${this.#runs} runs had nothing to measure: ${whyUnmeasured}`;
     const stateIfMet: GateState = unmeasured > this.#runs * UNMEASURED_SHARE_MAX ? 'unmeasured' : 'met';
     const note = `${this.#measured > 1 ? 'worst: ' : ''}seed ${seed}${partly}`;
     const result = { ...base, measured: format(value), measuredValue: value };
     if (this.#holds(value)) return { ...result, state: stateIfMet, note };
-    if (!this.isTimed) return { ...result, state: 'failed', note };
-    return isStarved(cpu)
-      ? { ...result, state: 'unmeasured', note: `${note}; ${describeStarvation(cpu)}` }
-      : { ...result, state: 'failed', note: cpu === undefined ? note : `${note}; ${describeCpu(cpu)}` };
+    return {
+      ...result,
+      state: failed === undefined ? 'unmeasured' : 'failed',
+      note: cpu === undefined ? note : `${note}; ${describeCpu(cpu)}`,
+    };
   }
 }
 

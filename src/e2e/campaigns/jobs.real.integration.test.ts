@@ -4,6 +4,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { reportMissing } from '../../../nodes/test-programs.ts';
 import { canUseNamespaces } from '../../cluster/namespaces/index.ts';
 import { type CampaignSummary, orUndefined, type RunVerdict } from '../../core/index.ts';
+import { isBusy } from '../../run/index.ts';
 import { latestRun, makeFolder, processesOf, runCli, startCli, until } from '../support/test-cli.ts';
 import { guardOf, stateOf } from '../support/test-leftovers.ts';
 import { writeSmallSystem } from '../support/test-small-system.ts';
@@ -140,8 +141,11 @@ describe('a starved run', () => {
 
   it('is repeated alone before a limit counts', async () => {
     const cwd = project({ gate: { minOk: 100_000 } }, { inWorker: stall });
-    const { runs, violated } = await start(cwd, '--jobs 2').summary();
-    expect([violated, ...runs.map(({ note }) => note?.startsWith('repeated alone'))]).toEqual(['limit', true, true]);
+    const { runs, gate } = await start(cwd, '--jobs 2').summary();
+    expect(runs.map(({ note }) => note?.startsWith('repeated alone'))).toEqual([true, true]);
+    // Other test files may keep the machine busy during the repeats too.
+    const state = runs.every(({ figures }) => isBusy(figures?.cpu)) ? 'unmeasured' : 'failed';
+    expect(gate?.find(({ limit }) => limit === 'min-ok')?.state).toBe(state);
   });
 
   it('counts with a wrong answer, ends the campaign with --bail, and is repeated by --last-failed', async () => {

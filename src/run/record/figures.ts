@@ -234,11 +234,9 @@ function openSpans(): OpenSpans {
 
 /** If other programs used a larger share of the CPU than this, the machine was starved. One busy core of two is less. */
 const OTHERS_MAX = 0.6;
-/** If the machine was starved when the baseline was measured, other programs must use this much more than they did then. */
-const OTHERS_MORE = 0.1;
 /** Other programs that use less than this slow nothing measurably. */
 const OTHERS_NOTICED = 0.15;
-/** The share of time for which the load itself makes processes wait for a CPU, if no baseline gives it. */
+/** The share of time for which the load itself makes processes wait for a CPU. */
 const WAITING_USUAL = 0.2;
 /** Bursts that use all processors at once raise the waiting time by more than this. One busy core of two hardly raises it. */
 const WAITING_MORE = 0.35;
@@ -263,23 +261,24 @@ export function whyPartial({ planned }: GatedEntry): string {
   return `this shard has ${planned.here} of its ${planned.all} runs: \`faultline merge\` checks it`;
 }
 
-/** Whether other programs left so little CPU that slow answers say nothing about the system. `before`: the CPU use during the baseline. */
-export function isStarved(cpu: CpuUse | undefined, before?: CpuUse): cpu is CpuUse {
+/** Whether other programs left so little CPU that slow answers say nothing about the system. */
+export function isStarved(cpu: CpuUse | undefined): cpu is CpuUse {
   if (cpu === undefined) return false;
   const { others, waiting } = cpu;
-  if (others > Math.max(OTHERS_MAX, (before?.others ?? 0) + OTHERS_MORE)) return true;
+  if (others > OTHERS_MAX) return true;
   // Processes of the load also wait for each other, so waiting counts only if other programs were active.
-  return others > OTHERS_NOTICED && (waiting ?? 0) > (before?.waiting ?? WAITING_USUAL) + WAITING_MORE;
+  return others > OTHERS_NOTICED && (waiting ?? 0) > WAITING_USUAL + WAITING_MORE;
+}
+
+/** Whether other programs used enough of the CPU to slow the system. A limit that is missed then proves nothing against it. */
+export function isBusy(cpu: CpuUse | undefined): cpu is CpuUse {
+  return cpu !== undefined && cpu.others > OTHERS_NOTICED;
 }
 
 /** `the machine was busy: other programs used 52 % of the CPU (pressure 31 %)`. */
 export function describeCpu(cpu: CpuUse): string {
-  return `the machine was ${cpu.others > OTHERS_NOTICED ? 'busy' : 'not busy'}: ${describeOthers(cpu)}`;
-}
-
-/** Why the times of a run on a starved machine prove nothing. */
-export function describeStarvation(cpu: CpuUse): string {
-  return `the machine was starved: ${describeOthers(cpu)}, which left too little to measure how fast the system is`;
+  const others = describeOthers(cpu);
+  return `the machine was ${isBusy(cpu) ? 'busy' : 'not busy'}: ${others}`;
 }
 
 /** `other programs used 52 % of the CPU (pressure 31 %)`. */
