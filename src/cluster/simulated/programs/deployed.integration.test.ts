@@ -122,6 +122,16 @@ describe('harmless probes', () => {
     );
   });
 
+  it('blame an addon for a later crash only if the crash quotes its error', async () => {
+    const failing = (how: string) =>
+      inSimulation({
+        'main.cjs': `try { require('./addon.node'); } catch (error) { setTimeout(() => { ${how} }, 500); }`,
+        'addon.node': '',
+      });
+    expect(await failing('process.exit(1)')).toEqual(['exit code 1']);
+    await expect(failing('throw error')).rejects.toThrow(/addon\.node cannot be simulated/);
+  });
+
   it('do not excuse a crash for another reason', async () => {
     const script = `(await import('net')).connect(4318).on('error', () => { throw new Error('own mistake'); })`;
     expect(await inSimulation(script)).toEqual(['exit code 1']);

@@ -28,6 +28,7 @@ import { parseReadyLine } from '../../index.ts';
 import type { ProgramClock } from './clocks.ts';
 import { nodeCommandOf } from './command.ts';
 import type { FileSystem } from './file-system.ts';
+import type { Lacks } from './lacks.ts';
 import type { ProgramWorld } from './layout.ts';
 import type { Answered } from './module-process.ts';
 import type { Network } from './network.ts';
@@ -76,6 +77,8 @@ export class ProgramNode {
   readonly #options: ProgramNodeOptions;
   #boot = 0;
   #wasReady = false;
+  /** What the last process that became ready has done without. */
+  #lackedWhenReady: Lacks | undefined;
   #started: Started | undefined;
   #stopped: (() => void) | undefined;
   #lastLines: string[] = [];
@@ -125,6 +128,7 @@ export class ProgramNode {
         loop.soon(() => this.process === process && this.#exited(how));
       },
     });
+    if (this.#lackedWhenReady !== undefined) process.lacked.inherit(this.#lackedWhenReady);
     const { listens } = launched;
     Object.assign(this, { state: 'starting', process, ports: listens && { status: listens.client, ...listens } });
     this.#started = done;
@@ -222,6 +226,8 @@ export class ProgramNode {
     this.#started = undefined;
     this.state = 'up';
     this.#wasReady = true;
+    this.#lackedWhenReady = this.process?.lacked;
+    this.#lackedWhenReady?.ready();
     started?.(undefined, { boot: this.#boot });
   }
 

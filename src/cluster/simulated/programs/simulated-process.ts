@@ -215,8 +215,9 @@ export class SimulatedProcess implements RunningProcess {
 
   /** The error of a machine that lacks something optional, for the program to catch. See `Lacks`. */
   lacks(api: string, code: string): Error {
-    this.main.lacked.add(refusal(this.title, api, undefined));
-    return nodeError(Error, code, `${api} cannot be simulated`);
+    const message = `${api} cannot be simulated`;
+    this.main.lacked.add(message, refusal(this.title, api, undefined), this.world.loop.nowUs);
+    return nodeError(Error, code, message);
   }
 
   fail(error: FaultlineError): void {
@@ -236,7 +237,7 @@ export class SimulatedProcess implements RunningProcess {
 
   print(descriptor: 1 | 2, text: string): void {
     if (!this.alive) return;
-    this.main.lacked.printed(text);
+    this.main.lacked.printed(text, this.world.loop.nowUs);
     this.options.print(descriptor, text);
   }
 
@@ -397,7 +398,7 @@ export class SimulatedProcess implements RunningProcess {
 
   #endBy(how: string): void {
     if (!this.alive) return;
-    const lack = /^exit code [1-9]/.test(how) ? this.lacked.causeOfExit() : undefined;
+    const lack = /^exit code [1-9]/.test(how) ? this.lacked.causeOfExit(this.world.loop.nowUs) : undefined;
     if (lack !== undefined) return this.fail(lack);
     this.end();
     this.options.exited(how);
