@@ -80,22 +80,29 @@ async function tryNamed(suite: string | undefined, flags: DoctorFlags): Promise<
   const world = worldOf({ entries: [entry], systems }, chosen);
   await enterWorld(world);
   const logFolder = join(flags.results, 'doctor', 'logs');
-  const works = await trySystem(expandEntry(entry, 1, systems, world), printStep, logFolder);
+  let hasFinding = false;
+  const tried = (step: TriedStep): void => {
+    hasFinding ||= step.isFinding === true;
+    printStep(step);
+  };
+  const works = await trySystem(expandEntry(entry, 1, systems, world), tried, logFolder);
   const simulated = sameArguments(suite, { bug: [], ...defined({ system, workload }) }, []);
   if (works && entry.system.from !== undefined) printSimulation(simulated, await trySimulation(entry, systems, world));
   const next = `npx faultline run ${sameArguments(suite, subjectFlags(nodes), [['--world', chosen]])}`;
   const lines = [
     ...(existsSync(logFolder) ? [`The logs of the nodes are in ${logFolder}.`] : []),
     ...(works && readyTimeoutMs !== undefined ? [`For runs, put readyTimeout: '${flags.readyTimeout}' into the module or the suite.`] : []),
-    works ? `Faultline can test it: ${next}` : 'Change this first; nothing was tested yet.',
+    works
+      ? `Faultline can test it${hasFinding ? ', and has already found a failure of the program' : ''}: ${next}`
+      : 'Change this first; nothing was tested yet.',
   ];
   standardOutput.write(`\n${lines.join('\n')}\n`);
-  return exitCodes[works ? 'pass' : 'broken'];
+  return exitCodes[!works ? 'broken' : hasFinding ? 'violation' : 'pass'];
 }
 
-function printStep({ what, works, advice }: TriedStep): void {
+function printStep({ what, works, advice, isFinding }: TriedStep): void {
   const lines = advice === undefined ? [] : advice.split('\n').map((line) => `      ${line}`);
-  standardOutput.write(escapeForLog(`${[`${works ? 'ok' : 'no'}    ${what}`, ...lines].join('\n')}\n`));
+  standardOutput.write(escapeForLog(`${[`${isFinding === true ? 'found' : works ? 'ok   ' : 'no   '} ${what}`, ...lines].join('\n')}\n`));
 }
 
 /** A system that cannot be simulated can still be tested, so this is no failed step. */

@@ -2,6 +2,8 @@
 import type { LocalCluster } from '../../cluster/local/index.ts';
 import {
   type Done,
+  describeExit,
+  FaultlineError,
   type FaultReport,
   type FaultStep,
   faultKindOf,
@@ -20,6 +22,7 @@ import {
   stateUnder,
 } from '../../core/index.ts';
 import { createNemesis, type Nemesis, unmetNeed } from '../../nemesis/index.ts';
+import { formatDuration } from '../../report/index.ts';
 import { FaultCheck } from '../checks/fault-check.ts';
 import { openThreads } from '../clients/client-thread.ts';
 import { Recorder } from '../clients/recorder.ts';
@@ -42,6 +45,20 @@ export interface TriedStep {
   readonly what: string;
   readonly works: boolean;
   readonly advice?: string;
+  /** The step has shown a failure of the program, which a run would report as a violation. */
+  readonly isFinding?: true;
+}
+
+/** The node's own last words. */
+export function describeFailure(error: Error): string {
+  const failed = error instanceof FaultlineError ? error.failedNode : undefined;
+  if (failed === undefined) return error.message;
+  const { node, what, lastLines, expected } = failed;
+  return [withLastLines(`${node} ${what}`, lastLines), ...(expected === undefined ? [] : [expected])].join('\n');
+}
+
+function withLastLines(sentence: string, lastLines: readonly string[]): string {
+  return [`${sentence}${lastLines.length === 0 ? '' : '. Its log ends:'}`, ...lastLines.map((line) => `  ${line}`)].join('\n');
 }
 
 /** `separateDisks`: whether the cluster was opened with them. It stops after the first fault that fails. */
@@ -89,6 +106,8 @@ class FaultTrial {
   readonly #faultCheck: FaultCheck;
   readonly #observations = new Map<NodeId, NodeObservation>();
   #nemesis: Nemesis | undefined;
+  /** How a node has last failed to start during the current fault. */
+  #failedStart: string | undefined;
 
   constructor(expansion: Expansion, cluster: LocalCluster) {
     const { plan, system, workload } = expansion;
@@ -104,7 +123,14 @@ class FaultTrial {
     };
     this.#recorder = new Recorder(cluster.clock, [(event) => this.#faultCheck.event(event), noteServing]);
     cluster.observe({
-      died: ({ node, diskFailed }) => this.#nemesis?.died(node, diskFailed),
+      died: ({ node, diskFailed, isStarting, how, lastLines }) => {
+        if (isStarting === true) this.#failedStart = withLastLines(`${node} ${describeExit(how)} while it started again`, lastLines);
+        this.#nemesis?.died(node, diskFailed);
+      },
+      late: ({ node, isReady, waitedMs, lastLines, lastFailure }) => {
+        if (isReady || lastFailure?.isException === true) return;
+        this.#failedStart = withLastLines(`${node} was started again, and was not ready within ${formatDuration(waitedMs)}`, lastLines);
+      },
       trace: (item) => {
         if (item.kind === 'event') this.#observe(item.event.node, serviceOf(system, item.event.node).observation.observe?.(item.event));
       },
@@ -114,6 +140,7 @@ class FaultTrial {
   async strike(step: FaultStep): Promise<TriedStep> {
     const { kind } = step;
     let fault: FaultReport;
+    this.#failedStart = undefined;
     try {
       await this.#settle();
       fault = await this.#underLoad(step);
@@ -122,12 +149,15 @@ class FaultTrial {
       const { failure } = this.#faultCheck;
       // A system may be unable to restart after its disk has failed. That is for a run to judge.
       if (failure === undefined && endsNodes(kind)) return { what: `${kind} strikes the nodes`, works: true, advice: messageOf(error) };
-      return { what: `${kind} strikes the nodes, and they recover`, works: false, advice: messageOf(failure ?? error) };
+      const failed = { what: `${kind} strikes the nodes, and they recover`, works: false, advice: messageOf(failure ?? error) };
+      return (failure === undefined ? this.#notBack(kind) : undefined) ?? failed;
     }
     const { state, reason } = fault;
     const { failure } = this.#faultCheck;
     const what = `${kind} strikes the nodes${stateUnder(kind) === undefined ? '' : ': none answers meanwhile'}`;
     if (failure !== undefined) return { what, works: false, advice: failure.message };
+    const notBack = endsNodes(kind) ? undefined : this.#notBack(kind);
+    if (notBack !== undefined) return notBack;
     if (state === 'in-force') return { what, works: true };
     if (state === 'missing') return { what, works: false, advice: reason ?? 'Its effect was not seen.' };
     return {
@@ -135,6 +165,15 @@ class FaultTrial {
       works: true,
       advice: `It had no effect this time${reason === undefined ? '' : `: ${reason}`}.`,
     };
+  }
+
+  /** The same command has brought the node back after a kill, so the module is not the reason. */
+  #notBack(kind: string): TriedStep | undefined {
+    if (this.#failedStart === undefined) return undefined;
+    this.isOver = true;
+    const cause = kind === 'power-cut' ? ' It may need a file, or a name in a folder, that it has not synced (fsync).' : '';
+    const advice = `${this.#failedStart}\nThis is a finding about the program, and no mistake in its module.${cause}`;
+    return { what: `a node does not come back after ${kind}`, works: true, isFinding: true, advice };
   }
 
   /** Waits until the nodes agree, and finds out which one leads. */

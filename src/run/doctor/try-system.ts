@@ -18,7 +18,7 @@ import {
   type Completion,
   type Done,
   defined,
-  FaultlineError,
+  type FaultlineError,
   finalOperations,
   isTolerated,
   type Json,
@@ -26,6 +26,7 @@ import {
   type Ms,
   messageOf,
   type NodeId,
+  nodesForClients,
   nodesNeededBy,
   nodesWithJobs,
   type Operation,
@@ -50,8 +51,7 @@ import { divergedServices } from '../phases/statuses.ts';
 import type { Expansion } from '../plan/expand.ts';
 import { reservedWords } from '../record/reserved-words.ts';
 import { Secrets } from '../record/secrets.ts';
-import type { TriedStep } from './try-faults.ts';
-import { tryFaults } from './try-faults.ts';
+import { describeFailure, type TriedStep, tryFaults } from './try-faults.ts';
 
 /** The trial's disks are chosen for these faults. */
 const TRIED_DISK_FAULTS = ['power-cut', 'slow-disk'];
@@ -75,7 +75,11 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
   const runSystem = new RunSystem(plan, expansion.system, expansion.workload);
   const runFolder = mkdtempSync(join(tmpdir(), 'faultline-doctor-'));
   const state: { cluster?: LocalCluster; mistake?: FaultlineError | undefined } = {};
-  const secrets = new Secrets({}, new Set([...reservedWords(plan, expansion.system), 'works', 'advice']), publicEnvOf(expansion.system));
+  const secrets = new Secrets(
+    {},
+    new Set([...reservedWords(plan, expansion.system), 'works', 'advice', 'isFinding']),
+    publicEnvOf(expansion.system),
+  );
   let works = true;
   const report = (step: TriedStep): void => {
     works &&= step.works;
@@ -123,7 +127,7 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
       if (state.mistake !== undefined) return;
       runSystem.isDisturbed = true;
       await trial.comeBack(written);
-      if (separateClocks) await trial.changeClock();
+      if (separateClocks) await trial.changeClock(written);
       if (works) await tryFaults({ ...expansion, system, workload: runSystem.workload }, cluster, diskMethod !== 'folder', report);
     });
   } catch (error) {
@@ -171,18 +175,6 @@ interface Written {
   readonly value: Json;
 }
 
-/** The node's own last words. */
-function describeFailure(error: Error): string {
-  const failed = error instanceof FaultlineError ? error.failedNode : undefined;
-  if (failed === undefined) return error.message;
-  const { node, what, lastLines, expected } = failed;
-  return [
-    `${node} ${what}${lastLines.length === 0 ? '' : '. Its log ends:'}`,
-    ...lastLines.map((line) => `  ${line}`),
-    ...(expected === undefined ? [] : [expected]),
-  ].join('\n');
-}
-
 /** The steps that follow need the one that has failed. */
 class Stopped extends Error {}
 
@@ -217,9 +209,10 @@ class Trial {
     const before = (await this.#awaitAgreement()).found;
     const hasActions = this.#expansion.plan.workload.invariants !== undefined;
     const written = hasActions ? await this.#useActions() : await this.#useClient();
+    const latest = await this.#useOtherNodes(written);
     await this.#findPeers();
     if (!hasActions) await this.#agree(before);
-    return written;
+    return latest;
   }
 
   async #start(): Promise<void> {
@@ -349,12 +342,12 @@ class Trial {
   }
 
   /** Retries and redirects as in a run. Returns the answer, or why there is none. */
-  async #perform(thread: ClientThread, operation: Operation): Promise<{ readonly value: Json } | string> {
+  async #perform(thread: ClientThread, operation: Operation, node?: NodeId): Promise<{ readonly value: Json } | string> {
     this.#warnings.length = 0;
     this.#attempts.clear();
     let completion: Completion;
     try {
-      completion = await new Promise<Completion>((resolve) => thread.perform(operation, undefined, resolve));
+      completion = await new Promise<Completion>((resolve) => thread.perform(operation, node, resolve));
     } catch (error) {
       const { cause } = error as Error;
       return `made the client throw an error: ${messageOf(cause ?? error)}`;
@@ -367,6 +360,23 @@ class Trial {
     const attempts = this.#attempts.size > 1 ? [`Its attempts ended with ${[...this.#attempts].join(', ')}.`] : [];
     const said = completion.type === 'fail' && typeof completion.seen === 'string' ? [completion.seen] : [];
     return [`failed with the error \`${error}\` (${meaning}).`, ...said, ...attempts, ...new Set(this.#warnings)].join(' ');
+  }
+
+  /** Nodes that only forward requests use their links only when a client asks them. Returns what is left of `written` afterwards. */
+  async #useOtherNodes(written: Written | undefined): Promise<Written | undefined> {
+    if (this.#pairs.length === 0 || this.#pairs.some((link) => this.#isUsed(link))) return written;
+    const { plan } = this.#expansion;
+    const thread = this.#openThread(plan.workload.mix);
+    for (const [i, node] of nodesForClients(plan.system).slice(1).entries())
+      for (const operation of [written?.read, thread.probeWrite(ACTION_DRAWS_MAX + i, written?.read.key)])
+        if (operation !== undefined) await this.#perform(thread, operation, node);
+    const answer = written && (await this.#perform(thread, written.read));
+    thread.close();
+    return written && typeof answer === 'object' ? { ...written, value: answer.value } : written;
+  }
+
+  #isUsed(link: Link): boolean {
+    return this.#cluster.links.effect(nameOf(link)).seen > 0;
   }
 
   /** Whether a partition stops any packet. Only the kernel sees what passes no proxy. */
@@ -386,7 +396,7 @@ class Trial {
   async #findPeers(): Promise<void> {
     // Nodes on standard streams have no other way than their links.
     if (this.#pairs.length === 0 || stdioOf(this.#expansion.system) !== undefined) return;
-    const isUsed = (link: Link): boolean => this.#cluster.links.effect(nameOf(link)).seen > 0;
+    const isUsed = (link: Link): boolean => this.#isUsed(link);
     await this.#until(() => this.#pairs.some(isUsed) || this.#cluster.bypasses().length > 0);
     // In many systems, followers never talk to each other.
     await this.#until(() => this.#pairs.every(isUsed), OTHER_LINKS_MS);
@@ -478,9 +488,22 @@ class Trial {
   }
 
   /** Clock faults are rarely needed, so it is no failure if they do not strike the nodes. */
-  async changeClock(): Promise<void> {
+  async changeClock(written: Written | undefined): Promise<void> {
     const [node = ''] = this.#nodes;
-    const failed = await this.#call((done) => this.#cluster.skew(node, { offsetMs: 0, driftPpm: 0 }, done));
+    let isDecided = false;
+    const changing = this.#call((done) => this.#cluster.skew(node, { offsetMs: 0, driftPpm: 0 }, done)).finally(() => {
+      isDecided = true;
+    });
+    // An idle server may never read its clock. In a run it has load.
+    const thread = this.#openThread(this.#expansion.plan.workload.mix);
+    let attempt = 0;
+    await this.#until(async () => {
+      const operation = isDecided ? undefined : (written?.read ?? thread.probeWrite(attempt++, undefined));
+      if (operation !== undefined) await this.#perform(thread, operation, node);
+      return isDecided;
+    });
+    thread.close();
+    const failed = await changing;
     const what = failed === undefined ? 'clock faults strike the nodes' : 'clock faults are left out';
     this.#report({ what, works: true, ...(failed === undefined ? {} : { advice: failed.message }) });
   }
