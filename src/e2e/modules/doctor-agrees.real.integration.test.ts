@@ -29,27 +29,38 @@ it('accepts followers that only forward', async () => {
   expect(code, output).toBe(0);
 });
 
-it.skipIf(!hasProgram('go', ['version']) || canSetClocks() !== true || process.arch !== 'x64')(
-  "changes an idle Go server's clock",
-  async () => {
-    const source = `package main
-    import ("net/http"; "os")
+const hasGoClocks = hasProgram('go', ['version']) && canSetClocks() === true && process.arch === 'x64';
+
+it.skipIf(!hasGoClocks)("changes an idle Go server's clock", async () => {
+  // The server reads its clock only for an order.
+  const source = `package main
+    import ("net"; "os"; "strings"; "time")
     func main() {
-      http.ListenAndServe("127.0.0.1:" + os.Args[3], http.HandlerFunc(func(response http.ResponseWriter, _ *http.Request) {
-        response.Header().Set("content-type", "application/json")
-        response.Write([]byte("{\\"value\\":null}"))
-      }))
+      listener, _ := net.Listen("tcp", "127.0.0.1:" + os.Args[1])
+      for {
+        connection, _ := listener.Accept()
+        go func() {
+          defer connection.Close()
+          for request := make([]byte, 4096); ; {
+            if _, err := connection.Read(request); err != nil { return }
+            if strings.HasPrefix(string(request), "POST") { println(time.Now().Unix()) }
+            connection.Write([]byte("HTTP/1.1 200 OK\\r\\ncontent-length: 2\\r\\n\\r\\n[]"))
+          }
+        }()
+      }
     }`;
-    writeFileSync(join(folder.path, 'main.go'), source);
-    execFileSync('go', ['build', '-o', 'server', 'main.go'], { cwd: folder.path, env: { ...process.env, CGO_ENABLED: '0' } });
-    const suite = { workload: { name: 'counter', mix: { read: 1, add: 1 } } };
-    const { output } = await doctor(
-      { starts: `exec '${join(folder.path, 'server')}' "$@"`, fields: 'tolerates: (kind) => kind.startsWith("clock")' },
-      suite,
-    );
-    expect(output).toContain('ok    clock faults strike the nodes');
-  },
-);
+  writeFileSync(join(folder.path, 'main.go'), source);
+  execFileSync('go', ['build', '-o', 'server', 'main.go'], { cwd: folder.path, env: { ...process.env, CGO_ENABLED: '0' } });
+  const application = {
+    name: 'shop',
+    services: { api: { command: './server {port}' } },
+    actions: { order: { service: 'api', request: 'POST /orders' } },
+    invariants: { 'nothing is late': { always: { service: 'api', request: 'GET /late' } } },
+  };
+  writeFileSync(join(folder.path, 'shop.yaml'), JSON.stringify(application));
+  const { stdout, stderr } = await runBuilt(folder.path, 'doctor', '--system', './shop.yaml');
+  expect(stdout + stderr).toContain('ok    clock faults strike the nodes');
+});
 
 const hasDisks = canUseNamespaces() === true && realCapabilities({ privateNamespaces: true }).separateDisks?.() === true;
 
