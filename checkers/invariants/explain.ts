@@ -44,7 +44,10 @@ export class Explainer {
       if (process !== 'nemesis' || !isJsonObject(value)) continue;
       const id = String(value['id']);
       const step = plan.faults.find((each) => each.id === id);
-      const name = `${value['kind']}${step !== undefined && 'holdMs' in step ? ' that lost replies' : ''}`;
+      // The few milliseconds that a run adds to its links from beginning to end explain nothing.
+      if (step?.kind === 'delay' && step.forMs === undefined && plan.aims !== undefined) continue;
+      const losesReplies = step?.kind === 'reset' && (step.holdMs !== undefined || step.loses === 'reply');
+      const name = `${value['kind']}${step?.kind === 'reset' && step.orderly === true ? ' with FIN' : ''}${losesReplies ? ' that lost replies' : ''}`;
       const begun = this.#faults.get(id);
       if (f === 'fault-begin')
         this.#faults.set(id, { id, name, target: [value['target'] ?? []].flat().map(String), from: time, to: Number.POSITIVE_INFINITY });

@@ -1,4 +1,12 @@
-import { faultKindOf, isFaultlinesKind, type NodeId, type NodeLog, type Observation, type Plan } from '../../src/core/index.ts';
+import {
+  faultKindOf,
+  isFaultlinesKind,
+  type NodeId,
+  type NodeLog,
+  type Observation,
+  type Plan,
+  possibleFaults,
+} from '../../src/core/index.ts';
 import { describe, Facts, type Source } from './facts.ts';
 import type { RuleContext } from './rule.ts';
 import type { RuleName } from './rule-names.ts';
@@ -23,8 +31,9 @@ export interface Restarts {
   readonly isSingleNode: boolean;
 }
 
-export function restartsOf({ faults, system }: Plan): Restarts {
-  const kinds = faults.map(({ kind }) => kind);
+export function restartsOf(plan: Plan): Restarts {
+  const { system } = plan;
+  const kinds = possibleFaults(plan).map(({ kind }) => kind);
   const areCounted = kinds.every(isFaultlinesKind);
   const areDisksSound = !kinds.some((kind) => faultKindOf(kind)?.damagesDisk === true || faultKindOf(kind)?.isUnnoticeable === true);
   const delaysWrites = (kind: string): boolean => ['power-cut', 'slow-disk', 'failed-fsync', 'full-disk'].includes(kind);

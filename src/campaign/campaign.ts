@@ -4,7 +4,7 @@
  */
 import { type CampaignSummary, defined, type GatedEntry, type Outcome, type RunName, type RunSummary } from '../core/index.ts';
 import { plural, type RunsBeyond } from '../report/index.ts';
-import { type CheckedRun, checkCampaign, Gate } from './gate/index.ts';
+import { type CheckedRun, checkCampaign, describeOpenGoals, Gate } from './gate/index.ts';
 import { schedule, type Task } from './schedule.ts';
 
 export interface CampaignOptions {
@@ -129,11 +129,12 @@ export abstract class Campaign {
     if (leftCount > 0) all.push('inconclusive');
     if (failure !== undefined) all.push('broken');
     const error = this.#error ?? (failure && { code: failure.code, message: failure.message });
+    const checked = checkCampaign(this.gate, all);
     return {
-      summary: { ...checkCampaign(this.gate, all), runs, ...defined({ error }) },
+      summary: { ...checked, runs, ...defined({ error }) },
       left: () => this.left(),
       ...defined({ leftBecause: this.#stopReason }),
-      reasons: leftCount > 0 ? [describeLeftRuns(leftCount, this.#stopReason)] : [],
+      reasons: [...(leftCount > 0 ? [describeLeftRuns(leftCount, this.#stopReason)] : []), ...describeOpenGoals(checked)],
     };
   }
 }

@@ -24,7 +24,7 @@ import { describeLimit, groupBy, plural, quote, RunList, type RunsBeyond } from 
 import { summarize } from '../run/index.ts';
 import { runFiles, type StoredCampaign } from '../store/index.ts';
 import { type ChosenCampaigns, keyOf, nameShards, rangesOf } from './choose-campaigns.ts';
-import { type CheckedRun, checkCampaign, Gate, type GatedOutcome } from './gate/index.ts';
+import { type CheckedRun, checkCampaign, describeOpenGoals, Gate, type GatedOutcome } from './gate/index.ts';
 import { CampaignTally } from './sim/index.ts';
 
 export interface MergedCampaign {
@@ -83,7 +83,7 @@ export function mergeCampaigns({ lineages, missing, missingShards }: ChosenCampa
     suite: [...new Set(campaigns.map(({ record }) => record.suite))].join(', '),
     startedAt: new Date(campaigns.reduce((first, { record }) => (record.startedAt < first ? record.startedAt : first), '9999')),
     summary: { ...result, runs: runs.runs, ...partsOf(campaigns), ...defined({ error }) },
-    reasons: [...reasons, ...ofSeeds.reasons],
+    reasons: [...reasons, ...ofSeeds.reasons, ...describeOpenGoals(result)],
     entries,
     beyond: runs.beyond,
     rerun: commandsFor(open),

@@ -18,11 +18,13 @@ export * from './failed-node.ts';
 export * from './fault.ts';
 export {
   type FaultField,
+  type FaultGoal,
   type FaultRequest,
   isClient,
   type LastingDiskRule,
   type LeaderRequest,
   type LinkEnd,
+  type LinkGoal,
   onNodes,
   type ServiceFault,
   type StopAction,
@@ -34,6 +36,7 @@ export * from './faults/kinds.ts';
 export * from './file-operation.ts';
 export * from './formats.ts';
 export * from './gate.ts';
+export * from './goal.ts';
 export * from './host.ts';
 export * from './integers.ts';
 export * from './json.ts';

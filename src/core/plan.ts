@@ -1,5 +1,6 @@
 import type { ConsistencyLevel } from './consistency.ts';
 import type { FaultStep } from './fault.ts';
+import { type FaultSpec, randomFaults } from './faults/kinds.ts';
 import type { JsonObject } from './json.ts';
 import type { Link } from './links.ts';
 import type { NodeId, Operation } from './operation.ts';
@@ -33,6 +34,10 @@ export interface Plan {
    * another node. Absent: such a fault is `missing`, because the run would differ from the schedule that the user wrote.
    */
   readonly faultsDrawn?: true;
+  /** The run adds faults until its goals are met. Absent: it has only `faults`. */
+  readonly aims?: AimsPlan;
+  /** The load waits for the workers, and each kind of write must succeed again after the faults. Absent in plans of earlier releases. */
+  readonly hasGoals?: true;
   /** By name. `vacuity` is always checked in addition. */
   readonly checkers: readonly string[];
   readonly limits: LimitsPlan;
@@ -40,6 +45,36 @@ export interface Plan {
   readonly core?: CorePlan;
   /** How the simulated world's network, disks and clocks behave without faults. Absent: `defaultSimulation`. */
   readonly simulation?: SimulationPlan;
+}
+
+export interface AimsPlan {
+  /** The names of the random faults that may be added. */
+  readonly randomFaults: readonly string[];
+  /** How long such a fault lasts, unless it must outlast a failover. */
+  readonly durationMs: Ms;
+  /** For how long faults may be added after `safetyMs`. 0 if the user's time limit is short: goals are then not required. */
+  readonly overtimeMs: Ms;
+  /**
+   * The ids of the plan's faults that a run has added. Their times only record when they began: a run of this plan begins them in the same
+   * order, each as soon as the system works again.
+   */
+  readonly added: readonly string[];
+}
+
+/** The faults of the plan, and an example of each of Faultline's own that a run may add. */
+export function possibleFaults({ faults, aims, seed, system }: Pick<Plan, 'faults' | 'aims' | 'seed' | 'system'>): FaultStep[] {
+  const examples = (aims?.randomFaults ?? []).flatMap((name): FaultSpec[] => {
+    const fault = randomFaults.get(name);
+    return fault === undefined ? [] : [fault.draw(seed, name, system.nodes, false)];
+  });
+  return [...faults, ...examples.map((spec): FaultStep => ({ ...spec, id: spec.kind, when: { atMs: 0 } }))];
+}
+
+/** The plan with all its faults at the times at which they began, and without further ones. */
+export function withoutAims({ aims, ...plan }: Plan): Plan {
+  const added = plan.faults.filter(({ id }) => aims?.added.includes(id));
+  const endsMs = added.map(({ when, forMs = 0 }) => ('atMs' in when ? when.atMs : 0) + forMs + (aims?.durationMs ?? 0));
+  return { ...plan, phases: { ...plan.phases, safetyMs: Math.ceil(Math.max(plan.phases.safetyMs, ...endsMs)) } };
 }
 
 /**

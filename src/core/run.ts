@@ -4,6 +4,7 @@ import type { CrashResult } from './crash-search.ts';
 import type { FailedNode } from './failed-node.ts';
 import type { FaultReport } from './fault.ts';
 import type { GatedEntry, GateResult, RunFigures } from './gate.ts';
+import type { Goal } from './goal.ts';
 import type { Ms } from './time.ts';
 import type { WorldName } from './worlds.ts';
 
@@ -20,6 +21,8 @@ export interface RunSummary {
   readonly checkers: Readonly<Record<string, { readonly verdict: Verdict; readonly reason?: string }>>;
   readonly ops: { readonly ok: number; readonly fail: number; readonly info: number };
   readonly faults: readonly FaultReport[];
+  /** What the run had to show, with the evidence. Absent in runs of earlier releases. `sim` keeps only those that seeds meet for each other. */
+  readonly goals?: readonly Goal[];
   /** The command that repeats the run. */
   readonly reproduce: string;
   /** For people; may have several lines. */
@@ -97,6 +100,8 @@ export interface CampaignSummary {
   readonly gate?: readonly GateResult[];
   /** The `sometimes` assertions, the rarest first. Entries that expect a violation do not count. Absent if there are none. */
   readonly sometimes?: readonly SometimesCount[];
+  /** For several runs: the goals of their services and links. Each has the evidence of the first run that met it. */
+  readonly goals?: readonly Goal[];
   /** The shard that these runs belong to: `2/5`. */
   readonly shard?: string;
   /** If the options select a part of the suite or change it, these options: `--grep kv`. */

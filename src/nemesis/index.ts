@@ -15,7 +15,6 @@ export {
 } from './fault-needs.ts';
 export { isAddedTask, withMaintenance } from './maintenance.ts';
 export { createNemesis, type Nemesis } from './nemesis.ts';
-export { drawSchedule } from './schedule.ts';
-export { drawServiceSchedule } from './service-schedule.ts';
+export { drawSchedule, instantMs, requireDrawable } from './schedule.ts';
 export { type Reference, readReference, referencesIn } from './targets.ts';
 export { drawUpgrade } from './upgrade.ts';

@@ -1,6 +1,7 @@
 import type { Cluster, StartOptions } from '../cluster/index.ts';
 import {
   addTo,
+  type CorePlan,
   coreSteps,
   type Done,
   damagedBy,
@@ -56,6 +57,10 @@ export interface NemesisOptions {
 export interface Nemesis {
   /** Starts the schedule at time zero, the beginning of the safety phase. */
   begin(): void;
+  /** Begins one more step now, and calls `done` when it is over. Only between `begin` and the next phase. */
+  add(step: FaultStep, done: () => void): Pick<Step, 'report' | 'end'>;
+  /** The nodes that lead their services now. */
+  leaders(): NodeId[];
   /** Must be called for every trace event of the run, including those before `begin`: some events start faults. */
   trace(event: TraceEvent): void;
   /** Must be called for every observation of a node, including those before `begin`. */
@@ -69,8 +74,9 @@ export interface Nemesis {
   /**
    * Begins the core phase: ends every fault, gives up the steps that have not begun, begins the plan's core stops and cuts, and starts
    * every other node that is not lost. If a node does not come up, the error names it. Called at most once, before `endAll`.
+   * `core` replaces the plan's, if the run has aimed it.
    */
-  beginCore(done: Done): void;
+  beginCore(done: Done, core?: CorePlan): void;
   /**
    * Ends every fault and the core stops, gives up the steps that have not begun, and starts every node that is not lost. If a node does not
    * come up, the error names it. Called once.
@@ -87,15 +93,20 @@ export interface Nemesis {
   leader(): { readonly node: NodeId; readonly epoch: number | undefined } | undefined;
 }
 
+/** An added step waits this long for a leader, and then strikes another node. */
+const ADDED_WAIT_MS: Ms = 5000;
+
 /** Throws `FaultlineError` if the schedule refers to steps or nodes that do not exist. */
 export function createNemesis(options: NemesisOptions): Nemesis {
   const { plan, cluster, faults = {} } = options;
   const { nodes } = plan.system;
-  const ofCore = plan.core === undefined ? [] : coreSteps(plan.core);
+  let ofCore = plan.core === undefined ? [] : coreSteps(plan.core);
   checkSchedule([...plan.faults, ...ofCore], nodes, undefined, plan.system.roles);
   const leaderships = new Leaderships(plan.system);
   const steps: Step[] = [];
   const waiting = new Waiters();
+  const schedule = [...plan.faults];
+  const whenDone = new Map<Step, () => void>();
   let phaseAtMs: Ms = 0;
   /** The heal in progress: the one that begins the core phase, or the last one. */
   let healing: Healing | undefined;
@@ -132,6 +143,7 @@ export function createNemesis(options: NemesisOptions): Nemesis {
       if (step.beganAtMs === undefined) for (const waiter of waiting.take(step)) waiter.never(neverBegan(step));
       options.onStepDone?.(step.report());
       reportHealed();
+      whenDone.get(step)?.();
     },
   };
   for (const [order, step] of plan.faults.entries()) steps.push(new Step(step, order, forTargetOf(step, context)));
@@ -141,6 +153,16 @@ export function createNemesis(options: NemesisOptions): Nemesis {
       phaseAtMs = cluster.clock.now();
       for (const step of steps) step.arm();
     },
+    add(added, done) {
+      const endMs = cluster.clock.now() + (added.forMs ?? 0) + ADDED_WAIT_MS;
+      const step = new Step(added, steps.length, forTargetOf(added, { ...context, endOfDrawn: () => endMs }));
+      schedule.push(added);
+      steps.push(step);
+      whenDone.set(step, done);
+      step.strike();
+      return step;
+    },
+    leaders: () => servicesOf(plan.system).flatMap(({ name }) => leaderships.of(name).leader() ?? []),
     observe(observation) {
       const leadership = leaderships.ofNode(observation.node);
       const before = leadership.leader();
@@ -153,25 +175,22 @@ export function createNemesis(options: NemesisOptions): Nemesis {
       keeper.died(node, diskFailed);
     },
     halted: keeper.halted,
-    beginCore(done) {
-      if (steps.every((step, i) => isDone(step) || !needsAllNodes(faults[plan.faults[i]?.kind ?? '']))) strikeCore(done);
+    beginCore(done, core) {
+      if (core !== undefined) ofCore = coreSteps(core);
+      if (steps.every((step, i) => isDone(step) || !needsAllNodes(faults[schedule[i]?.kind ?? '']))) strikeCore(done);
       else endAll((error) => (error === undefined ? strikeCore(done) : done(error)));
     },
     endAll,
     reports: () => steps.map((step) => step.report()),
     active: () => steps.filter(isAtWork).map((step) => step.title),
-    leader() {
-      const leadership = leaderships.of();
-      const node = leadership.leader();
-      return node === undefined ? undefined : { node, epoch: leadership.highestEpoch() };
-    },
+    leader: () => leaderWithEpoch(leaderships),
   };
 
   function strikeCore(done: Done): void {
     const ended = [...steps];
     // Whether the core elects a leader is checked for the whole core phase, not for the stop that struck the leader.
     const coreContext: StepContext = { ...context, failoverMaxMs: Number.POSITIVE_INFINITY, correctProof: checkCoreProof, ofCore: true };
-    const stops = ofCore.map((step, i) => new Step(step, plan.faults.length + i, coreContext));
+    const stops = ofCore.map((step, i) => new Step(step, schedule.length + i, coreContext));
     steps.push(...stops);
     // The core stops begin before the other faults end, so that a node that must stay down is not started in between.
     for (const step of ended) step.giveUp();
@@ -216,6 +235,12 @@ export function createNemesis(options: NemesisOptions): Nemesis {
     healing = undefined;
     finished(healed.error);
   }
+}
+
+function leaderWithEpoch(leaderships: Leaderships): ReturnType<Nemesis['leader']> {
+  const leadership = leaderships.of();
+  const node = leadership.leader();
+  return node === undefined ? undefined : { node, epoch: leadership.highestEpoch() };
 }
 
 /**

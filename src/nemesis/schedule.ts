@@ -58,6 +58,11 @@ export function drawSchedule(request: ScheduleRequest): FaultStep[] {
   }
 }
 
+/** Throws like `drawSchedule`, for faults that are drawn while a run goes on. */
+export function requireDrawable(request: ScheduleRequest): void {
+  for (const name of request.randomFaults) choose(name, request);
+}
+
 /** In heartbeats. The longest strikes just outlast the usual election timeout. */
 const strikeRounds = [2, 16] as const;
 const gapRounds = [1, 4] as const;

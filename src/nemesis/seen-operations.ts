@@ -3,7 +3,7 @@
  * operation of a class that their nodes have made before. The plan is the same with and without such disks.
  */
 import type { FileWatches } from '../cluster/index.ts';
-import { drawUnit, type Ms, type NodeId, type OperationClass, type Plan } from '../core/index.ts';
+import { drawUnit, type FaultStep, type Ms, type NodeId, type OperationClass, type Plan } from '../core/index.ts';
 import { referredSteps } from './targets.ts';
 import { type Cause, causeOf } from './trigger.ts';
 
@@ -13,7 +13,7 @@ const WAIT_MAX_MS: Ms = 1000;
 export interface SeenOperations {
   /** After this time, a step strikes without its operation. */
   readonly waitMaxMs: Ms;
-  isAwaitedBy(step: string): boolean;
+  isAwaitedBy(step: FaultStep): boolean;
   /** Chooses a class, and calls `fire` at its next operation, or without a cause if there is no class. The returned function disarms it. */
   arm(step: string, nodes: readonly NodeId[], fire: (cause?: Cause) => void): () => void;
 }
@@ -22,12 +22,12 @@ export function createSeenOperations({ seed, faults, faultsDrawn }: Plan, files:
   if (faultsDrawn !== true || files === undefined) return undefined;
   // A step that others refer to begins on time, or they could come too late for the phase.
   const referred = referredSteps(faults);
-  const waiting = faults
-    .filter(({ kind, when, forMs }) => (kind === 'kill' || kind === 'power-cut') && 'atMs' in when && forMs !== undefined)
-    .filter(({ id }) => !referred.has(id) && drawUnit(seed, 'awaits-operation', id) < WAIT_PROBABILITY);
   return {
     waitMaxMs: WAIT_MAX_MS,
-    isAwaitedBy: (step) => waiting.some(({ id }) => id === step),
+    isAwaitedBy({ id, kind, when, forMs }) {
+      const canWait = (kind === 'kill' || kind === 'power-cut') && 'atMs' in when && forMs !== undefined && !referred.has(id);
+      return canWait && drawUnit(seed, 'awaits-operation', id) < WAIT_PROBABILITY;
+    },
     arm(step, nodes, fire) {
       let isArmed = true;
       let unwatch: (() => void) | undefined;

@@ -189,7 +189,7 @@ export class Step {
     const resolution = resolveStep(requested, this.#order, { ...this.#context, setOffBy: this.#setOffBy, mayFail });
     if ('waitsFor' in resolution) this.#waitsFor = resolution.waitsFor;
     else if ('impossible' in resolution) this.#miss(resolution.impossible);
-    else if (this.#context.seenOperations?.isAwaitedBy(this.id) === true) this.#awaitOperation(resolution, this.#context.seenOperations);
+    else if (this.#context.seenOperations?.isAwaitedBy(this.#step) === true) this.#awaitOperation(resolution, this.#context.seenOperations);
     else this.#begin(resolution);
   }
 

@@ -13,7 +13,6 @@ import {
 import { namespaceMachines, trafficOf } from '../cluster/namespaces/index.ts';
 import {
   type Checker,
-  type CheckerResult,
   type CpuUse,
   defined,
   type Finding,
@@ -24,6 +23,7 @@ import {
   type NodeId,
   nodesWithJobs,
   type Plan,
+  possibleFaults,
   publicEnvOf,
   type ResolvedSystem,
   type RunSummary,
@@ -35,12 +35,12 @@ import {
   type Workload,
   worldNamed,
 } from '../core/index.ts';
-import { provesNothing } from '../report/index.ts';
 import { createRun, type RunWriter } from '../store/index.ts';
 import { ExhaustionWatch } from './checks/exhaustion.ts';
 import { FaultCheck } from './checks/fault-check.ts';
-import { describeUpgrades } from './checks/upgrades.ts';
 import { Recorder } from './clients/recorder.ts';
+import { processGoals } from './goals/cluster-goals.ts';
+import { describeUpgrades } from './goals/upgrades.ts';
 import {
   brokenResult,
   drivePhases,
@@ -107,7 +107,8 @@ export async function runLocally(options: LocalRunOptions): Promise<RunVerdict> 
   for (const warning of writer.warnings) process.stderr.write(`faultline: ${warning}\n`);
   try {
     await options.started?.(writer.dir);
-    return await new LocalRun(options, credentials, writer).run();
+    // The run adds its aimed faults to the plan, so it needs a copy.
+    return await new LocalRun({ ...options, plan: { ...plan } }, credentials, writer).run();
   } finally {
     writer.close();
   }
@@ -160,11 +161,11 @@ class LocalRun {
       result = brokenResult(error, 'the cluster never ran');
     }
     this.#exhaustion.inspectNodes();
-    const looping = cluster?.workerInCrashLoop();
+    const ofProcesses = cluster === undefined ? [] : processGoals(cluster, this.#bypass);
     const closeError = cluster === undefined ? undefined : await closed(cluster);
     this.#record.assertions.logs(this.#writer.dir, nodesWithJobs(this.#options.plan.system));
     this.#record.logs.read(this.#writer.dir, this.#options.plan.system.nodes, (node, line) => cluster?.logTimeOf(node, line));
-    const outcome = this.#system.withFailure(result);
+    const outcome = this.#system.withFailure({ ...result, goals: [...(result.goals ?? []), ...ofProcesses] });
     const { history } = this.#record;
     const { starved, remark } = this.#options;
     const starvation = starved === undefined ? undefined : starvationOf(this.#cpu, history);
@@ -178,11 +179,7 @@ class LocalRun {
         remarks: [remark ?? [], upgrades, outcome.remarks, cluster?.remarks() ?? [], variablesRemark(this.#options.plan)].flat(),
         ...defined({ broken: outcome.broken ?? closeError }),
       },
-      results: {
-        ...(starvation === undefined ? results : withoutLivenessFindings(results)),
-        ...(looping !== undefined && { vacuity: crashLooped(looping) }),
-        ...(this.#bypass && { vacuity: bypassed(this.#bypass) }),
-      },
+      results: starvation === undefined ? results : withoutLivenessFindings(results),
     };
     return this.#record.conclude({
       ...this.#exhaustion.judge(this.#faultCheck?.judge(checked, history) ?? checked, history),
@@ -267,7 +264,8 @@ class LocalRun {
     const { plan } = this.#options;
     const system = this.#system.system;
     const world = worldNamed(plan.world);
-    const kinds = plan.faults.map(({ kind }) => kind);
+    const faults = possibleFaults(plan);
+    const kinds = faults.map(({ kind }) => kind);
     const settings = {
       runId: this.#writer.runId,
       runFolder: this.#writer.dir,
@@ -280,7 +278,7 @@ class LocalRun {
       stopTimeoutMs: plan.phases.stopMs,
       credentials: this.#credentials,
       forStdio: { config: plan.system.config, workload: plan.workload.name },
-      machines: world.privateNamespaces ? namespaceMachines(trafficOf(plan, system)) : undefined,
+      machines: world.privateNamespaces ? namespaceMachines(trafficOf({ ...plan, faults }, system)) : undefined,
       separateClocks: kinds.includes('clock'),
       diskMethod: chooseDiskMethod(world, system, kinds, plan.faults),
       secrets: this.#secrets.forNodes(this.#options.environment ?? {}),
@@ -302,20 +300,6 @@ function tokensOf(credentials: ServiceCredentials): NodeEnvironment {
 function variablesRemark({ system }: Plan): string[] {
   const names = variablesOf(servicesOf(system));
   return names.length === 0 ? [] : [`the Compose file took ${names.join(', ')} from the environment`];
-}
-
-function crashLooped(node: NodeId): CheckerResult {
-  const reason = `${provesNothing}${node} failed again and again, and \`restart\` never kept it running. See logs/${node}.log`;
-  return { verdict: 'unknown', reason, findings: [] };
-}
-
-function bypassed({ from, to }: Link): CheckerResult {
-  const advice = 'Give it addresses from placeholders like {NAME.url}, and let nodes announce {address}, not {host}:{port}';
-  return {
-    verdict: 'unknown',
-    reason: `${provesNothing}${from} has dialled ${to} directly, so network faults miss that connection. ${advice}`,
-    findings: [],
-  };
 }
 
 function closed(cluster: LocalCluster): Promise<Error | undefined> {

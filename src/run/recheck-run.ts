@@ -26,9 +26,10 @@ import { quote } from '../report/index.ts';
 import { openRun, parseRunName, type RunReader, runFiles, writeAtomically } from '../store/index.ts';
 import { parsePlan } from '../suite/index.ts';
 import { guardWorkload } from '../system/index.ts';
-import { checkVacuity } from './checks/built-in-checks.ts';
 import { doubts } from './checks/discount.ts';
 import { openCheckers, withRules } from './checks/open-checkers.ts';
+import { judgeGoals } from './goals/goal.ts';
+import { runGoals } from './goals/run-goals.ts';
 import { isUnavailable } from './phases/core-phase.ts';
 import {
   builtInSystems,
@@ -86,9 +87,11 @@ export function recheckRun(dir: string, options: RecheckOptions = {}): RunVerdic
   const brokenOff = earlier === undefined ? readBrokenOff(reader.dir, plan, record.history) : undefined;
   const faults: readonly FaultReport[] = earlier?.faults ?? brokenOff?.faults ?? [];
   const unavailable = isUnavailable(earlier?.results['liveness']);
+  // Only the run itself saw the links. A run of an earlier release has just the goals that follow from its history.
+  const goals = earlier?.goals ?? runGoals(plan, faults, record.counts, unavailable, record.history);
   // Only the module knows which answers of its workload carry values, so without the module the recorded result is kept.
   const recorded = plan.workload.readOnly === undefined || system !== undefined ? undefined : earlier?.results['vacuity'];
-  const vacuity = brokenOff?.vacuity ?? recorded ?? checkVacuity(plan, faults, record.coverage, unavailable, record.history);
+  const vacuity = brokenOff?.vacuity ?? recorded ?? judgeGoals(goals, faults, record.counts.okDuringFaults);
   // Only the run itself knew what its system declares, and which findings a failed fault discounts.
   if (earlier === undefined) record.assertions.logs(reader.dir, nodesWithJobs(plan.system));
   const assertions = earlier === undefined ? record.assertions.result() : earlier.results['assertions'];
@@ -101,6 +104,7 @@ export function recheckRun(dir: string, options: RecheckOptions = {}): RunVerdic
     results: { ...results, ...kept('liveness'), ...kept('crashes'), ...defined({ trace: earlier?.results['trace'], assertions }), vacuity },
     history: record.history,
     faults,
+    goals: earlier?.goals,
     reproduce: earlier?.reproduce ?? `npx faultline run ${quote(fromHere(join(reader.dir, 'plan.json')))}`,
     remarks: [...(earlier?.note === undefined ? [] : [earlier.note]), ...reader.warnings],
     ...(earlier === undefined ? { interrupted: notEnded } : {}),
@@ -238,17 +242,17 @@ export function readBrokenOff(dir: string, plan: Plan, history: readonly History
   };
 }
 
-/** The faults of the schedule, in its order, followed by those that the core phase had begun. */
+/** The faults of the schedule, in its order, followed by those that the run had added, and those of the core phase. */
 function faultsSoFar(plan: Plan, history: readonly HistoryEvent[]): FaultReport[] {
   const begins = eventsById(history, 'fault-begin');
   const ends = eventsById(history, 'fault-end');
   const scheduled = plan.faults.map(({ id, kind }) => reportOf(id, kind, begins.get(id), ends.get(id)));
-  const ofCore = [...begins].filter(([id]) => !plan.faults.some((fault) => fault.id === id));
+  const others = [...begins].filter(([id]) => !plan.faults.some((fault) => fault.id === id));
   return [
     ...scheduled,
-    ...ofCore.map(([id, begin]) => ({
+    ...others.map(([id, begin]) => ({
       ...reportOf(id, begin.value['kind'] as FaultKind, begin, ends.get(id)),
-      ofCore: true as const,
+      ...(id.startsWith('core-') && { ofCore: true as const }),
     })),
   ];
 }

@@ -63,6 +63,8 @@ export interface SimulatedRunOptions {
 export interface SimulatedRun {
   /** Contains `digest`. Its outcome is `broken` if the harness failed. */
   readonly verdict: RunVerdict;
+  /** With the faults that the run has added. */
+  readonly plan: Plan;
   readonly history: readonly HistoryEvent[];
   /** Events of the simulated world: deliveries, timers, disk calls. */
   readonly eventCount: number;
@@ -105,7 +107,9 @@ class Simulation {
   readonly #warnings = new Set<string>();
 
   constructor(options: SimulatedRunOptions, writer: RunWriter | undefined) {
-    const { plan, workload, system, checkers } = options.expansion;
+    const { workload, system, checkers } = options.expansion;
+    // The run adds its aimed faults to the plan, so it needs a copy.
+    const plan = { ...options.expansion.plan };
     this.#options = options;
     this.#writer = writer;
     this.#plan = plan;
@@ -163,7 +167,13 @@ class Simulation {
       reproduce: reproduce(writer?.dir),
       isExpected,
     });
-    return { verdict, history: this.#record.history, eventCount: cluster.eventCount(), virtualMs: cluster.nowUs() / 1000 };
+    return {
+      verdict,
+      plan: this.#plan,
+      history: this.#record.history,
+      eventCount: cluster.eventCount(),
+      virtualMs: cluster.nowUs() / 1000,
+    };
   }
 
   #phasesIn(cluster: SimulatedCluster): RunPhasesResult {

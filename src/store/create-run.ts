@@ -149,6 +149,8 @@ export interface RunWriter {
   event(line: string): void;
   /** Buffers a line of a simulated node's log, like `trace`. */
   log(node: NodeId, line: string): void;
+  /** Replaces the plan with one that has the faults which the run has added. */
+  plan(plan: Plan): void;
   /** The file is complete or does not exist. */
   verdict(verdict: RunVerdict): void;
   report(html: string): void;
@@ -182,6 +184,7 @@ function openRunWriter(dir: string, runId: string): RunWriter {
     },
     event: (line) => events.add(line),
     log: (node, line) => getOrInsert(logs, node, () => new GatheredFile(join(dir, runFiles.logs, `${node}.log`))).add(line),
+    plan: (plan) => write(dir, runFiles.plan, plan),
     verdict(verdict) {
       for (const file of [events, observations, ...traces.values(), ...logs.values()]) file.flush();
       replace(join(dir, runFiles.verdict), `${JSON.stringify(verdict)}\n`);

@@ -267,6 +267,8 @@ const plan = z.strictObject({
   }),
   faults: z.array(step),
   faultsDrawn: z.exactOptional(z.literal(true)),
+  aims: z.exactOptional(z.strictObject({ randomFaults: z.array(name), durationMs: ms, overtimeMs: ms, added: z.array(name) })),
+  hasGoals: z.exactOptional(z.literal(true)),
   checkers: z.array(name),
   limits: z.strictObject({
     minOkDuringFaults: z.int().min(0),

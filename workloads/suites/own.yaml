@@ -4,7 +4,7 @@
 # promise to serve without all of their nodes are also tested with it. All of its faults are possible for every program, and none needs to
 # know which node leads.
 name: own
-description: Three nodes of a system of your own, cut off from each other, killed and paused; about 15 seconds.
+description: Three nodes of a system of your own, cut off from each other, killed, paused and reset; about 15 seconds.
 
 system: raft
 nodes: 3
@@ -18,7 +18,7 @@ operationTimeout: 3s
 
 timeLimit: 10s
 nemesis:
-  faults: [partition-halves, partition-isolate, kill, pause]
+  faults: [partition-halves, partition-isolate, kill, pause, reset]
   interval: 2s
   duration: 1s
 

@@ -2,7 +2,7 @@
 #
 # The suite that `faultline run --system ./shop.yaml` uses for a system with services, with that system instead of raft.
 name: services
-description: Frequent resets between the services, then kills, pauses and partitions; about 25 seconds.
+description: Frequent resets between the services, then partitions, pauses and kills of each; about 30 seconds.
 
 system: raft
 workload: register

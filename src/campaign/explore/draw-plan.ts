@@ -113,7 +113,8 @@ function swarmPlan(entry: SuiteEntry, seed: number, strategy: 'swarm' | 'pct', k
   // There is no cluster to draw if the system fixes its nodes, and their schedule is that of `planOf`.
   if (fixedNodesOf(subjectsOf(entry, systems).system) !== undefined)
     return worldNamed(world).virtualTime ? randomPlan(entry, seed, kept, systems) : planOf(entry, seed, systems, world);
-  const plan = planOf(swarmEntry(entry, seed, kept, systems, world), seed, systems, world);
+  // Each seed of a swarm leaves kinds of faults out on purpose, so none pursues all goals.
+  const { aims: _, ...plan } = planOf(swarmEntry(entry, seed, kept, systems, world), seed, systems, world);
   const { nodes, config } = plan.system;
   const { system } = subjectsOf(entry, systems);
   const timing = timingOf(system, config);

@@ -7,7 +7,9 @@ import {
   exitCodes,
   type GatedEntry,
   type GateResult,
+  type Goal,
   type Outcome,
+  openGoals,
   orUndefined,
   type RunSummary,
   SometimesCounts,
@@ -19,6 +21,7 @@ import { describeGate, plural } from '../../report/index.ts';
 import { isPartOf, whyPartial } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { type BaselineEntries, baselineOf, readBaseline, writeBaseline } from './baseline.ts';
+import { GoalTally, lacksOnlySharedGoals } from './goal-tally.ts';
 import { EntryLimits } from './limits.ts';
 
 /** At most this many violations are named. */
@@ -40,6 +43,7 @@ export class Gate {
   readonly #entries: ReadonlyMap<string, { readonly expected?: ExpectedViolation; readonly limits?: EntryLimits }>;
   readonly #violations: string[] = [];
   readonly #sometimes = new SometimesCounts();
+  readonly #goals = new GoalTally();
   #runCount = 0;
   #violationCount = 0;
 
@@ -61,9 +65,9 @@ export class Gate {
     return [...this.#entries.values()].some(({ expected, limits }) => expected !== undefined || limits !== undefined);
   }
 
-  /** The outcome that a run has for the campaign. Does not add the run. */
+  /** The outcome that a run has for the campaign. Does not add the run. Its open goals count in `goals` instead. */
   countedOutcome(run: RunSummary): Outcome {
-    return this.#entries.get(run.plan ?? '')?.expected?.countedOutcome(run) ?? run.outcome;
+    return this.#entries.get(run.plan ?? '')?.expected?.countedOutcome(run) ?? (lacksOnlySharedGoals(run) ? 'pass' : run.outcome);
   }
 
   /** Whether the run is a violation that the suite expects. */
@@ -89,6 +93,7 @@ export class Gate {
     expected?.add(run);
     // What only a planted bug reaches is not tested.
     if (expected === undefined) this.#sometimes.add(run);
+    if (expected === undefined) this.#goals.add(run);
     if (outcome === 'violation') {
       this.#violationCount += 1;
       if (this.#violations.length < NAMED_MAX) this.#violations.push(`${run.plan ?? 'the plan'} seed ${run.seed}`);
@@ -112,6 +117,17 @@ export class Gate {
     return counts.length === 0 ? undefined : counts;
   }
 
+  /** Undefined unless there are several runs: a single one has its own. */
+  goals(): CampaignSummary['goals'] {
+    const goals = this.#goals.list();
+    return goals.length === 0 || this.#runCount < 2 ? undefined : goals;
+  }
+
+  /** The required goals that no run has met. */
+  openGoals(): Goal[] {
+    return openGoals(this.#goals.list());
+  }
+
   #noViolation(): GateResult {
     const more = this.#violationCount - this.#violations.length;
     const named = [...this.#violations, ...(more > 0 ? [`${more} more`] : [])].join(', ');
@@ -128,17 +144,23 @@ export class Gate {
 }
 
 /** `gate` is absent if the suite requires nothing besides "no violation". */
-export type GatedOutcome = Pick<CampaignSummary, 'outcome' | 'exitCode' | 'violated' | 'reason' | 'gate' | 'sometimes'>;
+export type GatedOutcome = Pick<CampaignSummary, 'outcome' | 'exitCode' | 'violated' | 'reason' | 'gate' | 'sometimes' | 'goals'>;
 
 /** The outcome of a campaign with its gate: a limit that does not hold fails it, one that could not be measured makes it inconclusive. */
-export function checkCampaign(gate: Gate, outcomes: Iterable<Outcome>): GatedOutcome {
-  const reached = defined({ sometimes: gate.sometimes() });
+export function checkCampaign(gate: Gate, ofRuns: Iterable<Outcome>): GatedOutcome {
+  const outcomes: Outcome[] = [...ofRuns, ...(gate.openGoals().length > 0 ? (['inconclusive'] as const) : [])];
+  const reached = defined({ sometimes: gate.sometimes(), goals: gate.goals() });
   if (!gate.hasRequirements) return { ...withExitCode(withGate(worstOutcome(outcomes), false)), ...reached };
   const results = gate.results();
   const states = new Set(results.filter(({ limit }) => limit !== 'no-violation').map(({ state }) => state));
   const worst = worstOutcome([...outcomes, ...(states.has('unmeasured') ? (['inconclusive'] as const) : [])]);
   const result = withExitCode(withGate(worst, states.has('failed')));
   return { ...result, ...(result.violated === 'limit' ? { reason: describeGate(results) } : {}), gate: results, ...reached };
+}
+
+/** A sentence for each required goal that none of several runs has met. */
+export function describeOpenGoals({ goals }: Pick<CampaignSummary, 'goals'>): string[] {
+  return openGoals(goals).map(({ what }) => `no run has shown that ${what}`);
 }
 
 function withExitCode(result: ReturnType<typeof withGate>): GatedOutcome {

@@ -7,6 +7,7 @@ export {
   baselineFileOf,
   type CheckedRun,
   checkCampaign,
+  describeOpenGoals,
   Gate,
   type GatedOutcome,
   gatedEntries,

@@ -10,10 +10,12 @@ import {
   pairOperations,
   type RunVerdict,
   timingOf,
+  withoutAims,
 } from '../../core/index.ts';
 import { quote } from '../../report/index.ts';
 import { buildId, builtInSystems, type Expansion, requireEnvironment, resolvePlan } from '../../run/index.ts';
 import { openRun, pointLatest, removeRuns } from '../../store/index.ts';
+import { parsePlan } from '../../suite/index.ts';
 import { runCampaign } from '../run-campaign.ts';
 import { classOfRun, describeClass, type FailureClass, findingsOf } from './failure-class.ts';
 import { type Candidate, type FailedRun, RepeatedSearch } from './repeated-search.ts';
@@ -38,11 +40,14 @@ export async function shrinkRealRun(options: ShrinkRunOptions): Promise<ShrinkRe
 }
 
 async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promise<ShrinkResult> {
-  const { plan, recorded, root, now, interrupted, progress, systems = builtInSystems, environment = {} } = options;
-  requireEnvironment(plan, environment);
-  const original = resolvePlan(plan, systems);
+  const { recorded, root, now, interrupted, progress, systems = builtInSystems, environment = {} } = options;
+  requireEnvironment(options.plan, environment);
+  const original = resolvePlan(options.plan, systems);
   const first = recorded === undefined ? await trials.untilViolation(original) : { verdict: recorded, runs: 1 };
-  if (first === undefined) return { notReproduced: `the search ended before ${plan.name} had failed once` };
+  if (first === undefined) return { notReproduced: `the search ended before ${options.plan.name} had failed once` };
+  // A run would put back each fault that the search removes. Its stored plan has those that it has added.
+  const { dir: firstDir } = first.verdict;
+  const plan = withoutAims(recorded !== undefined || firstDir === undefined ? options.plan : openRun(firstDir, parsePlan).plan);
   const failure = classOfRun(first.verdict);
   const run = failure === undefined ? undefined : storedFailure(failure, first.verdict, plan);
   if (failure === undefined || run === undefined) throw noViolation(plan, first.verdict);

@@ -6,6 +6,7 @@ import {
   type Plan,
   type RunVerdict,
   type Systems,
+  withoutAims,
   worldNamed,
 } from '../../core/index.ts';
 import { leadingFinding } from '../../findings/index.ts';
@@ -73,10 +74,13 @@ const TRIAL_CHECKER_BUDGET_MS = 5000;
  * and for a simulated run that is not deterministic.
  */
 export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult> {
-  const { plan, recorded, budgetMs, now, interrupted, progress, systems = builtInSystems } = options;
-  if (recorded !== undefined && recorded.outcome !== 'violation') throw noViolation(plan, recorded);
-  if (!worldNamed(plan.world).deterministic) return shrinkRealRun(options);
-  const first = await simulate(resolvePlan(plan, systems));
+  const { recorded, budgetMs, now, interrupted, progress, systems = builtInSystems } = options;
+  if (recorded !== undefined && recorded.outcome !== 'violation') throw noViolation(options.plan, recorded);
+  if (!worldNamed(options.plan.world).deterministic) return shrinkRealRun(options);
+  const aimed = await simulate(resolvePlan(options.plan, systems));
+  // A run would put back each fault that the search removes.
+  const plan = withoutAims(aimed.plan);
+  const first = aimed.plan.aims === undefined ? aimed : await simulate(resolvePlan(plan, systems));
   const failure = recorded === undefined ? classOfRun(first.verdict) : classOfRun(recorded);
   if (failure === undefined) throw noViolation(plan, first.verdict);
   const found = findingOf(failure, first.verdict.results);

@@ -11,7 +11,7 @@ import {
 } from '../../core/index.ts';
 import { leadingFinding } from '../../findings/index.ts';
 import { explainFailure } from '../../report/index.ts';
-import type { Expansion } from '../../run/index.ts';
+import type { Expansion, SimulatedRun } from '../../run/index.ts';
 import { builtInSystems, openCheckers, simulateRun, summarize } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { drawPlan, type ExploreStrategy, type Fixed } from '../explore/index.ts';
@@ -117,21 +117,22 @@ export interface SeedFinding {
 }
 
 /**
- * The result of a run that has a verdict. Figures are kept only if a gate needs them (`measured`), and a headline only if the run did not
- * pass: a campaign may have a million runs.
+ * The result of a run that has a verdict. Figures are kept only if a gate needs them (`measured`), goals only if the run has aimed
+ * at them, and a headline only if it did not pass: a campaign may have a million runs.
  */
 function seedResult(
   verdict: RunVerdict,
-  { eventCount, virtualMs }: { readonly eventCount: number; readonly virtualMs: number },
+  { plan, eventCount, virtualMs }: Pick<SimulatedRun, 'plan' | 'eventCount' | 'virtualMs'>,
   measured = false,
 ): SeedResult {
-  const { dir: _, figures, headline, explanation, ...summary } = summarize(verdict);
+  const { dir: _, figures, headline, explanation, goals = [], ...summary } = summarize(verdict);
   const { outcome, faults, vacuous } = summary;
   const finding = firstFinding(verdict);
   return {
     run: {
       ...summary,
       faults: faults.map(bare),
+      ...(plan.aims === undefined ? {} : { goals }),
       reproduce: '',
       ...(outcome === 'pass' ? {} : defined({ headline })),
       ...(explanation === undefined ? {} : { explanation: cut(explanation) }),

@@ -122,6 +122,9 @@ function withSuitableFaults(entry: SuiteEntry, systems: Systems, world: WorldNam
   const { defaultFaults } = system.catalog;
   const possible = possibleRandomFaults(defaultFaults, support).filter(([, { minNodes }]) => minNodes <= entry.system.nodes.length);
   const suitable = new Set(possible.map(([name]) => name));
+  // In namespaces, a reset would send all connections of a cluster through proxies.
+  if (defaultFaults === undefined && worldNamed(worldFor(system, world)).privateNamespaces && fixedNodesOf(system) === undefined)
+    suitable.delete('reset');
   return {
     ...entry,
     nemesis: { ...entry.nemesis, randomFaults: (defaultFaults ?? entry.nemesis.randomFaults).filter((name) => suitable.has(name)) },

@@ -56,6 +56,8 @@ export interface LocalCluster extends Cluster {
   images(): UsedImage[] | undefined;
   /** Sentences about what the verdict does not show: programs that were started again, and what faults have missed. */
   remarks(): string[];
+  /** By node: the folders in which it wrote, and which its last power cut did not reach. */
+  unstruckFolders(): ReadonlyMap<NodeId, readonly string[]>;
   /** A worker that has failed again and again up to now. No probe shows that, because a worker is ready at once. */
   workerInCrashLoop(): NodeId | undefined;
   /** Set if the nodes' disks have stopped working although no fault asked for that. */
@@ -238,6 +240,7 @@ function clusterOf(open: OpenCluster): LocalCluster {
     },
     images: () => open.containers.images(),
     remarks: () => remarksOf(open),
+    unstruckFolders: () => open.containers.unstruckFolders(),
     workerInCrashLoop: () => nodes.find((node) => isInCrashLoop(open, node)),
     directAddress(node) {
       const port = localNodes.get(node)?.ports()?.client;
@@ -472,19 +475,11 @@ function isInCrashLoop({ ends, system, clock }: OpenCluster, node: NodeId): bool
   return serviceOf(system, node).layout.runs === 'worker' && failures.length >= CRASH_LOOP_FAILURES_MIN && !hasLasted;
 }
 
-function remarksOf({ ends, containers, proxies, system }: OpenCluster): string[] {
-  const restarts = [...ends].map(
+function remarksOf({ ends }: OpenCluster): string[] {
+  return [...ends].map(
     ([node, all]) =>
       `${node} ended by itself ${all.length === 1 ? 'once' : `${all.length} times`} (${[...new Set(all.map(({ how }) => how))].join(', ')}), and \`restart\` started it again`,
   );
-  const dialled = proxies.used().map(({ from, to }) => [serviceOf(system, from), serviceOf(system, to)] as const);
-  const unneeded = dialled.flatMap(([from, to]) => {
-    const isMutual = dialled.some(([other, own]) => other === to && own === from);
-    const isKnown =
-      from === to || isMutual || from.layout.runs === 'job' || from.layout.needs.includes(to.name) || to.layout.needs.includes(from.name);
-    return isKnown ? [] : `${from.name} dials ${to.name}: add that to its \`needs\`, or generated plans hardly strike their link`;
-  });
-  return [...restarts, ...containers.remarks(), ...new Set(unneeded)];
 }
 
 /** Nothing is found if any service has fixed ports: those are meant to be dialled, and the same numbers may occur on several nodes. */

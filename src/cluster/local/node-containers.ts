@@ -43,12 +43,8 @@ export class NodeContainers {
     );
   }
 
-  remarks(): string[] {
-    return [...this.#unstruck]
-      .filter(([, folders]) => folders.length > 0)
-      .map(
-        ([node, folders]) => `no power cut has struck what ${node} wrote to ${folders.join(', ')}, which is not on its disk (see \`data\`)`,
-      );
+  unstruckFolders(): ReadonlyMap<NodeId, readonly string[]> {
+    return new Map([...this.#unstruck].filter(([, folders]) => folders.length > 0));
   }
 
   images(): UsedImage[] | undefined {

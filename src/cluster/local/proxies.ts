@@ -42,8 +42,6 @@ export interface Proxies {
   address(thread: ThreadId, node: NodeId, done: (address: Address) => void): void;
   /** For each pair of this node and a peer: the number of refused connections so far, and the reason of the last one. */
   refusals(node: NodeId): readonly Refusals[];
-  /** The pairs of nodes of which the first has dialled the second through a proxy. */
-  used(): Link[];
   /** While a node has no process, the addresses at which programs dial it refuse connections. At first no node has one. */
   setRunning(node: NodeId, isRunning: boolean): void;
   /** Called when a node loses power. Its messages that have not arrived yet never arrive. */
@@ -115,10 +113,6 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
         .map(({ dialler, target, statistics }) => {
           return { dialler, target, count: statistics.refusedConnections, reason: statistics.lastRefusal };
         }),
-    used: () =>
-      [...betweenNodes.values()].flatMap(({ dialler, target, statistics }) =>
-        statistics.acceptedConnections > 0 ? { from: dialler, to: target } : [],
-      ),
     setRunning: listeners.setRunning,
     losePower(node) {
       for (const proxy of listeners.proxies) proxy.losePower(node);

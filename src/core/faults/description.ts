@@ -1,6 +1,6 @@
 import type { About } from '../about.ts';
 import type { Json, JsonObject } from '../json.ts';
-import type { LinkRule, LinkRuleKind } from '../links.ts';
+import type { BrokenLink, LinkRule, LinkRuleKind, ResetRule } from '../links.ts';
 import type { NodeId } from '../operation.ts';
 import type { ClusterControl } from '../running-cluster.ts';
 import type { Probe, Request } from '../system.ts';
@@ -50,6 +50,8 @@ export interface FaultDescription<Spec extends { readonly kind: string }> {
   /** What the fault does, as the docs show it after the name. */
   readonly does: string;
   readonly fields: FaultFields<Spec>;
+  /** What a run with this kind of fault must show to earn a pass. */
+  readonly goals: readonly FaultGoal[];
   /** A suite must give at least one of these fields. */
   readonly either?: readonly string[];
   /** What the fault does to its target nodes. Absent: it applies a rule to links, see `linkRuleOf`. */
@@ -82,6 +84,33 @@ export interface FaultDescription<Spec extends { readonly kind: string }> {
   detail?(spec: Spec): string;
   /** What happened to one affected node, and to several, as the end of a sentence. */
   readonly befell?: { readonly one: string; readonly several: string };
+}
+
+/** `test` is a short noun, like `kills`. `event` follows the name of a service or link in a sentence: `is killed`. */
+export type FaultGoal =
+  /** Each service is struck under load. `mayBeIdle`: a correct service may give the fault nothing to affect. */
+  | { readonly of: 'service'; readonly test: string; readonly event: string; readonly mayBeIdle?: true }
+  /** The same, and the disk held data that the node had written. */
+  | { readonly of: 'disk'; readonly test: string; readonly event: string }
+  /** A node is away for longer than the failover of its service takes. */
+  | { readonly of: 'failover'; readonly test: string; readonly event: string }
+  /** A struck node shows that it works again, before a restart can repair it. */
+  | { readonly of: 'recovery' }
+  | LinkGoal;
+
+/** Each link that is in use is broken in one way. */
+export interface LinkGoal {
+  readonly of: 'link';
+  readonly test: string;
+  readonly event: string;
+  /** The reset that aims at the goal. */
+  readonly rule: ResetRule;
+  isMetBy(rule: ResetRule, broken: BrokenLink): boolean;
+}
+
+/** The goal of a fault that may find nothing to affect. */
+export function strikesService(test: string, event: string): FaultGoal {
+  return { of: 'service', test, event, mayBeIdle: true };
 }
 
 /** What a fault does to nodes. The nemesis begins, ends and proves all faults with the same action in the same way. */

@@ -50,6 +50,7 @@ const slownessMs: readonly (readonly [Ms, Ms])[] = [
 export const slowDisk: FaultDescription<SlowDisk> = {
   family: workingDisks,
   does: 'makes every disk call slower, by up to the given latency',
+  goals: [{ of: 'disk', test: 'slow disks', event: 'has a slow disk' }],
   fields: { ...onNodes, latencyMs: { holds: 'duration', about: 'Each disk call takes up to this much longer' } },
   acts: { on: 'disks', rule: ({ latencyMs }) => ({ kind: 'slow', latencyMs }) },
   needsTracer: true,
@@ -70,6 +71,7 @@ export const slowDisk: FaultDescription<SlowDisk> = {
 export const failedFsync: FaultDescription<NodeFault<'failed-fsync'>> = {
   family: workingDisks,
   does: 'lets the next fsync fail, after which unsynced data may be lost; a node that ends itself restarts when the fault ends',
+  goals: [{ of: 'disk', test: 'failed fsyncs', event: 'has a failed fsync' }],
   fields: onNodes,
   acts: { on: 'disks', rule: () => ({ kind: 'fail', error: 'EIO' }) },
   needsTracer: true,
@@ -83,6 +85,7 @@ export const failedFsync: FaultDescription<NodeFault<'failed-fsync'>> = {
 export const skippedFsync: FaultDescription<NodeFault<'skipped-fsync'>> = {
   family: workingDisks,
   does: 'confirms each fsync without doing it, so a power cut takes away what was synced meanwhile',
+  goals: [{ of: 'disk', test: 'skipped fsyncs', event: 'has a skipped fsync' }],
   fields: onNodes,
   acts: { on: 'disks', rule: () => ({ kind: 'skip' }) },
   needsTracer: true,
@@ -96,6 +99,7 @@ export const skippedFsync: FaultDescription<NodeFault<'skipped-fsync'>> = {
 export const fullDisk: FaultDescription<NodeFault<'full-disk'>> = {
   family: workingDisks,
   does: 'lets every write that needs space fail until the fault ends; a node that ends itself restarts then',
+  goals: [{ of: 'disk', test: 'full disks', event: 'has a full disk' }],
   fields: onNodes,
   acts: { on: 'disks', rule: () => ({ kind: 'fail', error: 'ENOSPC' }) },
   needsSeparateDisk: true,
@@ -109,6 +113,7 @@ export const fullDisk: FaultDescription<NodeFault<'full-disk'>> = {
 export const misdirectedWrite: FaultDescription<NodeFault<'misdirected-write'>> = {
   family: workingDisks,
   does: 'puts the next write on older bytes of the same file instead of its correct position',
+  goals: [{ of: 'disk', test: 'misdirected writes', event: 'has a misdirected write' }],
   fields: onNodes,
   acts: { on: 'disks', rule: () => ({ kind: 'misdirect' }) },
   simulatedOnly: 'only the simulated world can send a write to the wrong place of a disk',
@@ -124,6 +129,7 @@ export const misdirectedWrite: FaultDescription<NodeFault<'misdirected-write'>> 
 export const bitRot: FaultDescription<NodeFault<'bit-rot'>> = {
   family: damagedDisks,
   does: 'kills the node and flips one bit of its durable data; the node restarts when the fault ends, if it can',
+  goals: [{ of: 'disk', test: 'bit rot', event: 'has a flipped bit' }],
   fields: onNodes,
   acts: { on: 'processes', how: 'kill', damage: 'rot' },
   damagesDisk: true,
@@ -139,6 +145,7 @@ export const bitRot: FaultDescription<NodeFault<'bit-rot'>> = {
 export const truncatedFile: FaultDescription<NodeFault<'truncated-file'>> = {
   family: damagedDisks,
   does: 'kills the node and cuts off the end of one of its files; the node restarts when the fault ends, if it can',
+  goals: [{ of: 'disk', test: 'truncated files', event: 'has a truncated file' }],
   fields: onNodes,
   acts: { on: 'processes', how: 'kill', damage: 'truncate' },
   damagesDisk: true,
@@ -155,6 +162,7 @@ export const truncatedFile: FaultDescription<NodeFault<'truncated-file'>> = {
 export const diskLoss: FaultDescription<NodeFault<'disk-loss'>> = {
   family: damagedDisks,
   does: 'kills the node and deletes all of its data; the node never restarts',
+  goals: [{ of: 'disk', test: 'disk losses', event: 'loses its disk' }],
   fields: onNodes,
   acts: { on: 'processes', how: 'kill', damage: 'wipe' },
   damagesDisk: true,

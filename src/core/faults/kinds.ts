@@ -3,7 +3,16 @@ import type { LinkRule } from '../links.ts';
 import type { NodeId } from '../operation.ts';
 import { drawItem, drawOrder } from '../random.ts';
 import { clock } from './clock.ts';
-import { type FaultDescription, type FaultField, hard, onNodes, type RandomFaultOf, type ServiceFault, soft } from './description.ts';
+import {
+  type FaultDescription,
+  type FaultField,
+  hard,
+  onNodes,
+  type RandomFaultOf,
+  type ServiceFault,
+  soft,
+  strikesService,
+} from './description.ts';
 import { bitRot, diskLoss, failedFsync, fullDisk, misdirectedWrite, skippedFsync, slowDisk, truncatedFile } from './disks.ts';
 import { corrupt, delay, drop, duplicate, hold, links, reorder, reset } from './messages.ts';
 import { cutLinks, partition } from './partition.ts';
@@ -106,6 +115,7 @@ function describeServiceFault(name: string, fault: ServiceFault): AnyFault {
   return {
     family: { title: name, about: { property, broken, proof, cannotSee, from } },
     does: description,
+    goals: [strikesService(name, `has the fault ${name}`)],
     fields: onNodes,
     acts: { on: 'services' },
     ...(isolates === true ? { isolates } : {}),
@@ -123,6 +133,12 @@ export function isFaultlinesKind(name: string): name is FaultKind {
 export function faultKindOf(name: string, faults: SystemFaults = {}): AnyFault | undefined {
   if (isFaultlinesKind(name)) return faultKinds[name];
   return Object.hasOwn(faults, name) ? describedOf(faults).kinds.get(name) : undefined;
+}
+
+/** Whether the nodes of this fault start again, which repairs whatever was stuck in their memory. */
+export function restartsNodes(kind: string): boolean {
+  const acts = faultKindOf(kind)?.acts;
+  return acts?.on === 'processes' && acts.how !== 'pause';
 }
 
 /** The state of all its nodes during a fault of this kind; undefined if they run, or most of them do. */

@@ -1,6 +1,6 @@
 import { drawInteger, drawUnit } from '../random.ts';
 import type { Ms } from '../time.ts';
-import { type FaultDescription, type FaultFamily, hard, type LinkFault, soft } from './description.ts';
+import { type FaultDescription, type FaultFamily, hard, type LinkFault, soft, strikesService } from './description.ts';
 
 export const messages: FaultFamily = {
   title: 'Messages and connections',
@@ -28,6 +28,7 @@ const betweenNodes = { from: 'nodes', to: 'nodes' } as const;
 export const delay: FaultDescription<LinkFault<'delay'>> = {
   family: messages,
   does: 'delays each message by a latency, plus up to a jitter',
+  goals: [strikesService('delays', 'has delayed messages')],
   fields: {
     ...links,
     match,
@@ -55,6 +56,7 @@ export const delay: FaultDescription<LinkFault<'delay'>> = {
 export const drop: FaultDescription<LinkFault<'drop'>> = {
   family: messages,
   does: 'drops all messages, or a share of them',
+  goals: [strikesService('lost messages', 'loses messages')],
   fields: {
     ...links,
     match,
@@ -90,6 +92,7 @@ export const drop: FaultDescription<LinkFault<'drop'>> = {
 export const duplicate: FaultDescription<LinkFault<'duplicate'>> = {
   family: messages,
   does: 'delivers messages twice',
+  goals: [strikesService('duplicates', 'has duplicate messages')],
   fields: { ...links, match, probability },
   drawn: {
     duplicate: soft('delivers a share of the messages between nodes twice', (seed, id) => ({
@@ -103,6 +106,7 @@ export const duplicate: FaultDescription<LinkFault<'duplicate'>> = {
 export const reorder: FaultDescription<LinkFault<'reorder'>> = {
   family: messages,
   does: 'delivers messages after others that were sent up to the given time later',
+  goals: [strikesService('reordering', 'has reordered messages')],
   fields: {
     ...links,
     match,
@@ -122,6 +126,7 @@ export const reorder: FaultDescription<LinkFault<'reorder'>> = {
 export const corrupt: FaultDescription<LinkFault<'corrupt'>> = {
   family: messages,
   does: "changes a byte in messages; messages of Faultline's nodes have a checksum, so the receiver drops the changed ones",
+  goals: [strikesService('corrupt messages', 'has corrupt messages')],
   fields: { ...links, match, probability },
   drawn: {
     corrupt: soft('changes a byte in a share of the messages between nodes', (seed, id) => ({
@@ -135,6 +140,7 @@ export const corrupt: FaultDescription<LinkFault<'corrupt'>> = {
 export const hold: FaultDescription<LinkFault<'hold'>> = {
   family: messages,
   does: 'holds messages, and delivers them when the fault ends',
+  goals: [strikesService('held messages', 'has held messages')],
   fields: { ...links, match, count: { holds: 'count', optional: true, about: 'Maximum number of held messages' } },
   isolates: true,
   drawn: {
@@ -153,6 +159,30 @@ const resetOfOne: LinkFault<'reset'> = { kind: 'reset', from: 'one', to: 'nodes'
 export const reset: FaultDescription<LinkFault<'reset'> & { readonly holdMs?: Ms }> = {
   family: messages,
   does: 'breaks the connections once, or the one that carries the next request or reply',
+  goals: [
+    {
+      of: 'link',
+      test: 'resets (RST)',
+      event: 'is broken with RST while a request is open',
+      rule: { kind: 'reset', loses: 'request' },
+      isMetBy: ({ orderly }, { requestsOpen }) => orderly !== true && requestsOpen > 0,
+    },
+    {
+      of: 'link',
+      test: 'closes (FIN)',
+      event: 'is closed with FIN while a request is open',
+      rule: { kind: 'reset', loses: 'request', orderly: true },
+      isMetBy: ({ orderly }, { requestsOpen }) => orderly === true && requestsOpen > 0,
+    },
+    {
+      of: 'link',
+      test: 'lost replies',
+      event: 'is broken so that only the reply is lost',
+      rule: { kind: 'reset', loses: 'reply' },
+      isMetBy: (_, { repliesLost }) => repliesLost > 0,
+    },
+    { of: 'recovery' },
+  ],
   fields: {
     ...links,
     orderly: { holds: 'flag', optional: true, about: 'Both sides get FIN instead of RST, as when a pooler or a load balancer closes' },

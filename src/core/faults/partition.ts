@@ -71,6 +71,11 @@ const anyShape: RandomFaultOf<Partition> = hard('a randomly chosen partition', 2
 export const partition: FaultDescription<Partition> = {
   family: partitions,
   does: 'drops every message on the links that its shape cuts',
+  goals: [
+    { of: 'service', test: 'partitions', event: 'is partitioned' },
+    { of: 'failover', test: 'long partitions', event: 'is partitioned' },
+    { of: 'recovery' },
+  ],
   fields: {
     shape: { holds: 'choice', among: ['halves', 'isolate', 'bridge', 'ring', 'one-way'] satisfies PartitionShape[] },
     target: { holds: 'target', optional: true },

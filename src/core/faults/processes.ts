@@ -14,9 +14,12 @@ const processes: FaultFamily = {
   },
 };
 
+const longOutage = { of: 'failover', test: 'long outages', event: 'is down or paused' } as const;
+
 export const kill: FaultDescription<NodeFault<'kill'>> = {
   family: processes,
   does: 'kills the process, which restarts from its disk when the fault ends',
+  goals: [{ of: 'service', test: 'kills', event: 'is killed' }, longOutage],
   fields: onNodes,
   acts: { on: 'processes', how: 'kill' },
   drawn: {
@@ -30,6 +33,7 @@ export const kill: FaultDescription<NodeFault<'kill'>> = {
 export const pause: FaultDescription<NodeFault<'pause'>> = {
   family: processes,
   does: 'stops the process, which later continues as if no time had passed, for example as a leader that was replaced meanwhile',
+  goals: [{ of: 'service', test: 'pauses', event: 'is paused' }, longOutage, { of: 'recovery' }],
   fields: onNodes,
   acts: { on: 'processes', how: 'pause' },
   needsProc: true,
@@ -50,6 +54,7 @@ export const pause: FaultDescription<NodeFault<'pause'>> = {
 export const powerCut: FaultDescription<NodeFault<'power-cut'>> = {
   family: processes,
   does: 'kills the process and removes unsynced data: a random part of it survives, and its last record may be torn',
+  goals: [{ of: 'disk', test: 'power cuts', event: 'loses power' }],
   fields: onNodes,
   acts: { on: 'processes', how: 'power-cut' },
   needsProc: true,
@@ -64,6 +69,7 @@ export const powerCut: FaultDescription<NodeFault<'power-cut'>> = {
 export const restart: FaultDescription<NodeFault<'restart'> & { readonly binary?: string; readonly allAtOnce?: boolean }> = {
   family: processes,
   does: 'stops one node after the other gracefully (SIGTERM), and starts each again before the next',
+  goals: [{ of: 'service', test: 'restarts', event: 'is restarted' }],
   fields: {
     ...onNodes,
     binary: { holds: 'text', optional: true, about: 'The setting `binary` that these nodes have from then on: an upgrade or a downgrade' },

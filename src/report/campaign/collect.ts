@@ -71,7 +71,7 @@ export function collectCampaign(document: CampaignDocument, { linkOf }: CollectO
     grids: gridsOf(document.entries ?? [], entries),
     groups: groups.slice(0, GROUPS_MAX).map((group) => groupDataOf(group, rowOf)),
     coverage: document.beyond?.coverage ?? coverageOf(runs),
-    ...defined({ sometimes: summary.sometimes }),
+    ...defined({ sometimes: summary.sometimes, goals: summary.goals }),
     rows: listed.map(rowOf),
     unlisted: runCount - listed.length,
   };

@@ -1,4 +1,4 @@
-import type { GateResult, GateState, Outcome, SometimesCount } from '../../core/index.ts';
+import type { GateResult, GateState, Goal, Outcome, SometimesCount } from '../../core/index.ts';
 import type { CampaignCoverage, RunState, StateCounts } from '../words/index.ts';
 
 /**
@@ -35,6 +35,7 @@ export interface CampaignPage {
   readonly coverage: CampaignCoverage;
   /** The rarest first. */
   readonly sometimes?: readonly SometimesCount[];
+  readonly goals?: readonly Goal[];
   /** The worst first. */
   readonly rows: readonly RunRow[];
   /** Number of runs left out because of the page's limit. */

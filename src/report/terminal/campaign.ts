@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { GateResult, GateState, RunSummary, SometimesCount } from '../../core/index.ts';
+import { describeUntested, type GateResult, type GateState, type RunSummary, type SometimesCount } from '../../core/index.ts';
 import { groupRuns, type RunGroup, textAfterTitle } from '../campaign/index.ts';
 import {
   brief,
@@ -64,6 +64,7 @@ export function formatRuns(document: CampaignDocument, options: TerminalOptions 
   const states = runStates.flatMap((state) => (counts[state] === 0 ? [] : [countTexts[state](counts[state])]));
   const { word, sentence } = outcomeOf(document);
   const limits = limitLines(gate, colors, document);
+  const untested = outcome === 'pass' ? describeUntested(summary.goals) : undefined;
   const lines = [
     `${paintOutcome(outcome, colors, word)}  ${brief(readable(oneLine(sentence)), charsShown(SENTENCE_CHARS_MAX, options))}`,
     ...reasons
@@ -74,6 +75,7 @@ export function formatRuns(document: CampaignDocument, options: TerminalOptions 
     ...(limits.length === 0 ? [] : ['', ...limits]),
     '',
     `  runs        ${formatCount(sumOfCounts(counts))}${states.length === 0 ? '' : `: ${states.join(', ')}`}${shard === undefined ? '' : ` (shard ${shard})`}`,
+    ...(untested === undefined ? [] : [`  not tested  ${brief(readable(untested), charsShown(SENTENCE_CHARS_MAX, options))}`]),
     ...sometimesLine(summary.sometimes, options),
     ...commandForLimit(document, colors),
     ...(document.rerun ?? []).map((command) => `  run missing ${colors.bold(readable(command))}`),

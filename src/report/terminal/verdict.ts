@@ -1,5 +1,13 @@
 import { join } from 'node:path';
-import type { CheckerResult, FaultReport, Finding, RunVerdict, Verdict } from '../../core/index.ts';
+import {
+  type CheckerResult,
+  describeUntested,
+  type FaultReport,
+  type Finding,
+  openGoals,
+  type RunVerdict,
+  type Verdict,
+} from '../../core/index.ts';
 import { describeFinding, describeLoss, findingsInOrder, oneOfEachKind } from '../../findings/index.ts';
 import {
   brief,
@@ -85,6 +93,7 @@ export function formatRunDetails(verdict: RunVerdict, options: VerdictOptions = 
     ...checkerLines(verdict, verbose, colors),
     `  operations  ${describeOps(ops)} in ${describeDuration(verdict)}`,
     `  faults      ${faultsLine(verdict.faults)}`,
+    ...goalLines(verdict),
     ...(verbose && reached.length > 0 ? [`  sometimes   ${reached.filter(Boolean).length} of ${reached.length} reached`] : []),
     ...labeled('figures', describeFigures(results, verbose)),
     ...labeled('levels', Object.values(results).flatMap(levelLines)),
@@ -98,11 +107,28 @@ export function formatRunDetails(verdict: RunVerdict, options: VerdictOptions = 
   return `${lines.join('\n')}\n`;
 }
 
+/** What a pass leaves open, or what would let an inconclusive run meet its goals. */
+function goalLines({ outcome, goals }: RunVerdict): string[] {
+  const untested = outcome === 'pass' ? describeUntested(goals) : undefined;
+  const advice =
+    outcome === 'inconclusive' ? openGoals(goals).flatMap(({ lack = '', advice }) => (lack.includes(advice) ? [] : advice)) : [];
+  return [
+    ...labeled('not tested', untested === undefined ? [] : [readable(untested)]),
+    ...labeled(
+      'try',
+      [...new Set(advice)].map((line) => readable(line)),
+    ),
+  ];
+}
+
 /** A line for each checker that has something to say, and one line for all others. */
 function checkerLines(verdict: RunVerdict, verbose: boolean, colors: Colors): string[] {
   // After a mistake of the module, the checkers only say that the run ended early.
   if (!verbose && verdict.outcome === 'broken' && causeOfFailure(verdict.code) === 'module') return [];
-  const all = Object.entries(verdict.results).filter(([name, result]) => !onlyMeasures(name, result));
+  // A run stops aiming at its goals once it has found a violation.
+  const open = openGoals(verdict.goals);
+  const isMoot = !verbose && verdict.outcome === 'violation' && open.length > 0 && open.every(({ place }) => place !== undefined);
+  const all = Object.entries(verdict.results).filter(([name, result]) => !onlyMeasures(name, result) && !(isMoot && name === 'vacuity'));
   const told = all.filter(([, each]) => verbose || each.verdict !== 'valid' || each.reason !== undefined || summaryLines(each).length > 0);
   const width = Math.max(0, ...told.map(([name]) => titleOfChecker(name).length));
   const quiet = all.filter((entry) => !told.includes(entry)).map(([name, result]) => `${titleOfChecker(name)}${ruleShare(result)}`);

@@ -20,7 +20,7 @@ import {
 } from '../../core/index.ts';
 import { describeFailedNode } from '../../findings/index.ts';
 import { describeRemovedFrom, formatSeconds } from '../../report/index.ts';
-import { upgradesIn } from './upgrades.ts';
+import { upgradesIn } from '../goals/upgrades.ts';
 
 /** The faults that may leave files which a node cannot read. */
 const changingFiles: readonly FaultKind[] = [

@@ -26,6 +26,7 @@ import {
   messageOf,
   orUndefined,
   type Plan,
+  possibleFaults,
 } from '../../core/index.ts';
 import { type RunWriter, runFiles } from '../../store/index.ts';
 import { type CheckedRun, discount, doubts } from './discount.ts';
@@ -55,7 +56,7 @@ export class ExhaustionWatch {
     this.#run = run;
     this.#work = join(run.dir, runFiles.work);
     this.#fail = fail;
-    this.#fillsDisks = plan.faults.some(({ kind }) => kind === 'full-disk');
+    this.#fillsDisks = possibleFaults(plan).some(({ kind }) => kind === 'full-disk');
   }
 
   get isExhausted(): boolean {

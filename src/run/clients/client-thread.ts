@@ -154,7 +154,8 @@ export class ClientThread {
   #namesNodes = false;
   #generating = false;
   #busy = false;
-  #whenIdle: (() => void) | undefined;
+  readonly #whenIdle: (() => void)[] = [];
+  #stopCount = 0;
 
   constructor(options: ThreadOptions) {
     this.#options = options;
@@ -171,10 +172,18 @@ export class ClientThread {
     this.#waitForNext();
   }
 
+  /** Goes on with the load after `stop`. */
+  resume(): void {
+    this.#generating = true;
+    this.#source.ended(this.#options.clock.now());
+    this.#waitForNext();
+  }
+
   /** Calls `idle` once the open operation, if any, has ended. */
   stop(idle: () => void): void {
     this.#generating = false;
-    if (this.#busy) this.#whenIdle = idle;
+    this.#stopCount += 1;
+    if (this.#busy) this.#whenIdle.push(idle);
     else idle();
   }
 
@@ -191,10 +200,11 @@ export class ClientThread {
     this.#run(operation, node, true, done);
   }
 
-  /** A write for `perform` that no other operation of the run repeats; undefined if the workload has none. */
-  probeWrite(attempt: number, key: string | undefined): Operation | undefined {
-    const { workload, workloadPlan, seed, thread } = this.#options;
-    return probeWrite({ workload, workloadPlan, seed, client: thread, attempt, key, lastSeen: (seen) => this.#lastSeen.get(seen) });
+  /** A write for `perform` that no other operation of the run repeats; undefined if the workload has none, or none of the kind `f`. */
+  probeWrite(attempt: number, key: string | undefined, f?: string): Operation | undefined {
+    const { workload, seed, thread } = this.#options;
+    const workloadPlan = { ...this.#options.workloadPlan, ...(f !== undefined && { mix: { [f]: 1 } }) };
+    return probeWrite({ workload, workloadPlan, seed, client: thread, attempt, key, f, lastSeen: (seen) => this.#lastSeen.get(seen) });
   }
 
   /** The nodes that can answer this operation. */
@@ -223,11 +233,13 @@ export class ClientThread {
     const { clock } = this.#options;
     const nextAtMs = this.#source.nextAtMs();
     if (nextAtMs === undefined) return;
+    const stopCount = this.#stopCount;
+    const isCurrent = (): boolean => this.#generating && stopCount === this.#stopCount;
     clock.timer(roundMs(Math.max(0, nextAtMs - clock.now())), () => {
-      if (!this.#generating) return;
+      if (!isCurrent()) return;
       this.#run(this.#source.take(), undefined, false, () => {
         this.#source.ended(clock.now());
-        if (this.#generating) this.#waitForNext();
+        if (isCurrent()) this.#waitForNext();
       });
     });
   }
@@ -252,8 +264,7 @@ export class ClientThread {
       this.#memory = this.#options.workload.remember?.(this.#memory, operation, completion);
       if (completion.type === 'info') this.#takeNewProcess();
       this.#busy = false;
-      this.#whenIdle?.();
-      this.#whenIdle = undefined;
+      for (const idle of this.#whenIdle.splice(0)) idle();
       done(completion, node);
     });
   }
@@ -526,6 +537,8 @@ interface ProbeOptions {
   readonly attempt: number;
   /** The key to write to. Undefined: the workload draws the key. */
   readonly key: string | undefined;
+  /** The kind of write. Undefined: any. */
+  readonly f: string | undefined;
   readonly lastSeen: (key: string) => Json | undefined;
 }
 
@@ -539,7 +552,7 @@ function probeWrite(options: ProbeOptions): Operation | undefined {
     // If a workload has no reads, as with a lock, another client may hold the key for good. The probe then uses the key that the workload
     // draws for it.
     const operation = drawOperation(workload, context, isRead ? key : undefined);
-    if (!operation.readOnly) return operation;
+    if (!operation.readOnly && (options.f ?? operation.f) === operation.f) return operation;
   }
   return undefined;
 }

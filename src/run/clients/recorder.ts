@@ -8,7 +8,7 @@ type NewEvent = { -readonly [Field in keyof ClientEvent]: ClientEvent[Field] };
 /** Turns what happens into history events, with an index and a time that never goes back. */
 export class Recorder {
   readonly #clock: Clock;
-  readonly #sinks: readonly EventSink[];
+  readonly #sinks: EventSink[];
   readonly #keys = new Set<string>();
   readonly #otherKeys = new Set<string>();
   readonly #tally = { ok: 0, fail: 0, info: 0 };
@@ -19,7 +19,12 @@ export class Recorder {
 
   constructor(clock: Clock, sinks: readonly EventSink[]) {
     this.#clock = clock;
-    this.#sinks = sinks;
+    this.#sinks = [...sinks];
+  }
+
+  /** Adds a sink after the others. */
+  listen(sink: EventSink): void {
+    this.#sinks.push(sink);
   }
 
   /** Every key that an operation has touched: their own keys in order of first use, then the others. */

@@ -22,7 +22,7 @@ import {
 import { formatDuration } from '../../report/index.ts';
 import { type Convergence, type CoreResult, coreNodes, describeBound, unavailableResult } from './core-phase.ts';
 import { FAILED_READS_MIN, type NodeAnswers } from './final-reads.ts';
-import { recoveryFindings, type Unrecovered } from './recovery.ts';
+import { type Probed, recoveryFindings } from './recovery.ts';
 import {
   answersIn,
   describeException,
@@ -40,8 +40,8 @@ export interface LivenessEvidence {
   convergence?: Convergence | { readonly state: 'unavailable'; readonly why: string };
   /** Results of the final reads, for nodes that are up. */
   answers?: ReadonlyMap<NodeId, NodeAnswers>;
-  /** Replicas of an application that carried out no action after the faults. */
-  unrecovered?: readonly Unrecovered[];
+  /** The writes after the faults. */
+  writes?: readonly Probed[];
   /** The nodes whose final reads a driver has sent where it liked. */
   bypassed?: readonly NodeId[];
   /** Whether all nodes held the same data before there was any load or fault. */
@@ -77,7 +77,7 @@ const noConvergence: RuleExplanation = {
 export function livenessOf(evidence: LivenessEvidence, plan: Plan, system: ResolvedSystem): CheckerResult {
   const { core, convergence } = evidence;
   const isExcused = neverAnswered(evidence, plan) || didNotComeBack(evidence.late) || evidence.hasActed === false;
-  const recovery = recoveryFindings(isExcused ? [] : (evidence.unrecovered ?? []), plan);
+  const recovery = recoveryFindings(isExcused ? [] : (evidence.writes ?? []), plan);
   const findings = [
     ...recovery.findings,
     ...coreFindings(evidence, plan, system),

@@ -1,102 +1,191 @@
-/** After the faults, each replica of an application must carry out an action again. A health check may well pass while every action hangs. */
+/**
+ * After the faults, each kind of write must succeed again wherever it did before. A health check may well pass, and reads too, while every
+ * write hangs.
+ */
 import {
   type Clock,
+  type Completion,
+  type ErrorMeaning,
   type Finding,
   forAll,
+  type Goal,
   type Ms,
   type NodeId,
   nodesNeededBy,
-  type Operation,
   type Plan,
   servicePlanOf,
 } from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';
 import type { ClientThread } from '../clients/client-thread.ts';
+import { type Activity, isAnswer } from '../goals/activity.ts';
+import { goal } from '../goals/goal.ts';
+import { lastingServicesOf, nameOf } from '../goals/places.ts';
 
 const RETRY_MS: Ms = 200;
-/** How many actions are drawn to find one for a node's service. */
-const DRAWS_MAX = 200;
+/** A write that the node turns down for a reason of its own is drawn anew this many times. Any other is tried at least as often. */
+const ATTEMPTS = 3;
+/** The probes of the core phase have lower numbers. */
+const FIRST_PROBE = 5000;
 
-export interface Unrecovered {
+/** One kind of write at one node. */
+interface Owed {
+  readonly f: string;
   readonly node: NodeId;
+  /** False if the nodes leave writes to one of them, so that any node may take it. */
+  readonly mustStay: boolean;
+}
+
+export interface Probed extends Owed {
+  /** `declined`: the node answered, but said no each time. */
+  readonly state: 'acknowledged' | 'declined' | 'failed';
   readonly waitedMs: Ms;
-  /** The error of each action that it got. */
+  /** The error of each attempt. */
   readonly errors: readonly string[];
 }
 
-interface RecoveryOptions {
-  /** All of them idle. */
+interface ProbesOptions {
+  readonly plan: Plan;
   readonly threads: readonly ClientThread[];
-  readonly nodes: readonly NodeId[];
+  readonly activity: Activity;
   readonly clock: Clock;
-  readonly boundMs: Ms;
+  readonly errors: Readonly<Record<string, ErrorMeaning>>;
+  isOver(): boolean;
 }
 
-/** Calls back with the nodes that answered no action within the bound. */
-export function awaitRecovery({ threads, nodes, clock, boundMs }: RecoveryOptions, done: (left: readonly Unrecovered[]) => void): void {
-  const waiting = [...nodes];
-  const left: Unrecovered[] = [];
-  let drawCount = 0;
-  forAll(threads, next, () => done(left));
+export class WriteProbes {
+  /** The number of writes that were sent. */
+  sentCount = 0;
+  readonly #options: ProbesOptions;
 
-  function next(thread: ClientThread, idle: () => void): void {
-    const node = waiting.shift();
-    if (node === undefined) return idle();
+  constructor(options: ProbesOptions) {
+    this.#options = options;
+  }
+
+  /** All threads must be idle. A write that the load has made since the last fault ended is not repeated. */
+  probe(nodes: readonly NodeId[], boundMs: Ms, done: (probed: readonly Probed[]) => void): void {
+    const { threads, activity, clock } = this.#options;
+    const waiting = this.#owed(nodes);
+    const probed: Probed[] = [];
     const fromMs = clock.now();
-    const errors: string[] = [];
-    const ask = (): void => {
-      const action = actionFor(thread, node);
-      if (action === undefined) return next(thread, idle);
-      thread.performFinal(action, node, (completion) => {
-        if (completion.type === 'ok' || isAnswer(completion.error)) return next(thread, idle);
-        errors.push(completion.error);
-        const waitedMs = clock.now() - fromMs;
-        if (waitedMs < boundMs) return void clock.timer(RETRY_MS, ask);
-        left.push({ node, waitedMs, errors });
+    const next = (thread: ClientThread, idle: () => void): void => {
+      const owed = waiting.shift();
+      if (owed === undefined) return idle();
+      const goOn = (result?: Probed): void => {
+        if (result !== undefined) probed.push(result);
         next(thread, idle);
-      });
+      };
+      const times = [...(activity.writes.get(owed.f) ?? [])].flatMap(([node, atMs]) => (node === owed.node || !owed.mustStay ? atMs : []));
+      if (Math.max(0, ...times) > activity.lastFaultEndMs) goOn({ ...owed, state: 'acknowledged', waitedMs: 0, errors: [] });
+      else this.#write(thread, owed, { fromMs, boundMs, errors: [] }, goOn);
     };
-    ask();
+    forAll(threads, next, () => done(probed));
   }
 
-  function actionFor(thread: ClientThread, node: NodeId): Operation | undefined {
-    for (let draw = 0; draw < DRAWS_MAX; draw += 1) {
-      const action = thread.probeWrite(drawCount++, undefined);
-      if (action !== undefined && thread.nodesOf(action).includes(node)) return action;
-    }
-    return undefined;
+  #owed(nodes: readonly NodeId[]): Owed[] {
+    const { plan, activity } = this.#options;
+    return [...activity.writes].flatMap(([f, writers]): Owed[] => {
+      const services = new Set([...writers.keys()].map((node) => servicePlanOf(plan.system, node)));
+      // Each replica of an application gets actions, and one that does not lead says so.
+      if (plan.workload.invariants !== undefined)
+        return nodes.filter((node) => services.has(servicePlanOf(plan.system, node))).map((node) => ({ f, node, mustStay: true }));
+      const own = nodes.filter((node) => writers.has(node));
+      if (activity.hasSeveralWriters && !writers.has('')) return own.map((node) => ({ f, node, mustStay: true }));
+      const node = own[0] ?? nodes.find((each) => servicePlanOf(plan.system, each)?.takesClients);
+      return node === undefined ? [] : [{ f, node, mustStay: false }];
+    });
   }
-}
 
-/** A node that turns an action down for a reason of the application serves. */
-function isAnswer(error: string): boolean {
-  return ['rejected', 'rolled-back', 'not-leader'].includes(error) || /^http-[34]/.test(error);
+  /** Calls back without a result if the workload cannot draw this write by itself, like the release of a lock. */
+  #write(thread: ClientThread, owed: Owed, tries: { fromMs: Ms; boundMs: Ms; errors: string[] }, done: (result?: Probed) => void): void {
+    const { clock } = this.#options;
+    const { fromMs, boundMs, errors } = tries;
+    if (this.#options.isOver()) return;
+    const operation = thread.probeWrite(FIRST_PROBE + this.sentCount, undefined, owed.f);
+    if (operation === undefined) return done();
+    this.sentCount += 1;
+    const completed = (completion: Completion): void => {
+      const waitedMs = clock.now() - fromMs;
+      if (completion.type === 'ok') return done({ ...owed, state: 'acknowledged', waitedMs, errors });
+      errors.push(completion.error);
+      const isDeclined = (error: string): boolean => isAnswer(error, this.#options.errors) && (owed.mustStay || error !== 'not-leader');
+      if (errors.filter(isDeclined).length >= ATTEMPTS) return done({ ...owed, state: 'declined', waitedMs, errors });
+      if (isDeclined(completion.error)) return this.#write(thread, owed, tries, done);
+      if (waitedMs < boundMs || errors.length < ATTEMPTS) return void clock.timer(RETRY_MS, () => this.#write(thread, owed, tries, done));
+      done({ ...owed, state: errors.some(isDeclined) ? 'declined' : 'failed', waitedMs, errors });
+    };
+    if (owed.mustStay) thread.performFinal(operation, owed.node, completed);
+    else thread.perform(operation, owed.node, completed);
+  }
 }
 
 /** Errors that the harness itself sees. Any other one is an answer, which may be the application's way to say no. */
 const unanswered: readonly string[] = ['timeout', 'reset', 'refused'];
 
 /** A node is not blamed while one that it needs does not serve either. `doubt`: why it is unknown whether another node has recovered. */
-export function recoveryFindings(left: readonly Unrecovered[], { system }: Plan): { findings: Finding[]; doubt: string | undefined } {
-  const isLeft = (node: NodeId): boolean => left.some((each) => each.node === node);
-  const blamed = left.filter(({ node }) => !nodesNeededBy(system, node).flat().some(isLeft));
-  const describe = ({ node, waitedMs, errors }: Unrecovered): string =>
-    `${node} carried out none of ${errors.length} actions in ${formatDuration(waitedMs)} (${[...new Set(errors)].join(', ')})`;
-  const isCertain = ({ errors }: Unrecovered): boolean => errors.every((error) => unanswered.includes(error) || /^http-5/.test(error));
+export function recoveryFindings(probed: readonly Probed[], plan: Plan): { findings: Finding[]; doubt: string | undefined } {
+  const { system } = plan;
+  const isApplication = plan.workload.invariants !== undefined;
+  const failed = probed.filter(({ state }) => state === 'failed');
+  const isLeft = (node: NodeId): boolean => failed.some((each) => each.node === node);
+  const blamed = failed.filter(({ node }) => !nodesNeededBy(system, node).flat().some(isLeft));
+  const isCertain = ({ errors }: Probed): boolean =>
+    !isApplication || errors.every((error) => unanswered.includes(error) || /^http-5/.test(error));
   const unasked = (node: NodeId): string => {
     const needed = nodesNeededBy(system, node)
       .flat()
       .filter((other) => servicePlanOf(system, other)?.takesClients !== true);
-    return needed.length === 0 ? '' : ` The cause may also be in ${needed.join(', ')}, to which no action is sent.`;
+    return needed.length === 0 || !isApplication ? '' : ` The cause may also be in ${needed.join(', ')}, to which no action is sent.`;
   };
-  const findings = blamed.filter(isCertain).map((each) => ({
-    rule: 'no-recovery',
-    node: each.node,
-    title: `${each.node} did not serve again after the faults`,
-    message: `With every fault ended and every service that it needs ready, ${describe(each)}.${unasked(each.node)}`,
-    about: { title: 'a replica did not serve again after the faults' },
-    evidence: { node: each.node, errors: [...each.errors] },
-  }));
+  const certain = blamed.filter(isCertain);
+  const findings = certain
+    .filter(({ node }, i) => certain.findIndex((other) => other.node === node) === i)
+    .map((each): Finding => {
+      const { node, f, mustStay, errors } = each;
+      const isAnyNode = !mustStay && system.nodes.length > 1;
+      const about = isApplication ? 'a replica did not serve again after the faults' : 'writes did not succeed again after the faults';
+      const ofWrite = `${isAnyNode ? 'no node took a' : `${node} took no`} ${f} after the faults`;
+      const state = isApplication ? 'every service that it needs ready' : 'every node ready';
+      return {
+        rule: 'no-recovery',
+        ...(!isAnyNode && { node }),
+        title: isApplication ? `${node} did not serve again after the faults` : ofWrite,
+        message: `With every fault ended and ${state}, ${describe(each, plan)}. The suite's \`convergence\` sets this bound.${unasked(node)}`,
+        about: { title: about },
+        evidence: { node, operation: f, errors: [...errors] },
+      };
+    });
   const unsure = blamed.find((each) => !isCertain(each));
-  return { findings, doubt: unsure && `after the faults, ${describe(unsure)}. If the application means that, list it under \`refused\`` };
+  return {
+    findings,
+    doubt: unsure && `after the faults, ${describe(unsure, plan)}. If the application means that, list it under \`refused\``,
+  };
+}
+
+function describe({ node, f, mustStay, waitedMs, errors }: Probed, { system, workload }: Plan): string {
+  const who = mustStay || system.nodes.length === 1 ? node : 'the nodes';
+  const what = workload.invariants === undefined ? `operations ${f}` : `actions ${f}`;
+  return `${who} carried out none of ${errors.length} ${what} in ${formatDuration(waitedMs)} (${[...new Set(errors)].join(', ')})`;
+}
+
+/**
+ * A correct application may turn every action down in the end, as when it is sold out, and a compare-and-swap may find another value each
+ * time. But a store that takes no write at all has not shown that it works.
+ */
+export function writeGoals(probed: readonly Probed[], plan: Plan): Goal[] {
+  return lastingServicesOf(plan).flatMap((service) => {
+    const own = probed.filter(({ node }) => service.nodes.includes(node));
+    const kinds = [...new Set(own.map(({ f }) => f))];
+    const isTaken = (kind: string): boolean => own.some(({ f, state }) => f === kind && state === 'acknowledged');
+    const isApplication = plan.workload.invariants !== undefined;
+    const left = own.find(({ f, state }) => state === 'failed' || (isApplication ? !isTaken(f) : !kinds.some(isTaken)));
+    const text = {
+      what: `${nameOf(service)} takes writes again after the faults`,
+      test: 'writes after the faults',
+      place: nameOf(service),
+      lack: left === undefined ? '' : `after the faults, ${describe(left, plan)}`,
+      required: !isApplication,
+      advice: 'Let the workload or the actions stay possible until the end of the run',
+    };
+    return own.length === 0 ? [] : [goal(text, left === undefined && kinds.filter(isTaken).join(', '))];
+  });
 }

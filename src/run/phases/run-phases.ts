@@ -8,6 +8,8 @@ import {
   epochNameOf,
   FaultlineError,
   type FaultReport,
+  forAll,
+  type Goal,
   isTolerated,
   type Json,
   type JsonObject,
@@ -22,17 +24,21 @@ import {
   whoServesWith,
 } from '../../core/index.ts';
 import { createNemesis, type Nemesis } from '../../nemesis/index.ts';
-import { formatDuration, oneLine, readable } from '../../report/index.ts';
+import { oneLine, readable } from '../../report/index.ts';
 import { guardWorkload } from '../../system/index.ts';
 import { guardResolved, type RunMoment, TypeErrors } from '../../system/resolve.ts';
-import { loadOwedMs, UPGRADE_OVERTIME_MAX_MS } from '../checks/upgrades.ts';
 import { openThreads } from '../clients/client-thread.ts';
+import { clientRulesOf } from '../clients/service-clients.ts';
+import { Activity } from '../goals/activity.ts';
+import { Aimer } from '../goals/aimer.ts';
+import { coreGoals } from '../goals/cluster-goals.ts';
+import { readOnlyOperations } from '../plan/systems.ts';
 import { catchingUncaught } from '../uncaught.ts';
 import { awaitConvergence, checkCoreAvailability, coreNodes, lostNodes, timeoutFactorOf, whyNoRecovery } from './core-phase.ts';
-import { finalRounds, readEverywhere } from './final-reads.ts';
+import { FinalChecks } from './final-checks.ts';
 import { type LivenessEvidence, livenessOf, livenessRemarks } from './liveness.ts';
 import { NodeWatch, type NodeWatchOptions } from './node-watch.ts';
-import { awaitRecovery } from './recovery.ts';
+import { writeGoals } from './recovery.ts';
 import { startNodes } from './start-nodes.ts';
 
 export interface RunPhasesOptions extends NodeWatchOptions {
@@ -48,6 +54,8 @@ export interface RunPhasesOptions extends NodeWatchOptions {
 export interface RunPhasesResult {
   readonly faults: readonly FaultReport[];
   readonly liveness: CheckerResult;
+  /** Without those that follow from the history. */
+  readonly goals?: readonly Goal[];
   /** Without nodes that ended because their disk was damaged: a node must do that. */
   readonly deaths: readonly NodeDeath[];
   /** The harness failed. */
@@ -136,7 +144,10 @@ class Phases implements RunPhases {
   readonly #threads: ReturnType<typeof openThreads>;
   readonly #watch: NodeWatch;
   readonly #evidence: LivenessEvidence = {};
-  readonly #remarks: string[] = [];
+  readonly #aimer: Aimer;
+  readonly #checks: FinalChecks;
+  /** Whether the final checks were made in the middle of the run, and have found a service that does not recover. */
+  #isJudged = false;
   #phase: PhaseProgress['phase'] = 'set-up';
   /** Set during the safety phase. */
   #safetyEndsAt: Ms | undefined;
@@ -154,7 +165,7 @@ class Phases implements RunPhases {
     // After several times this long without its leader, a cluster must have another one: the nemesis then expects a higher epoch.
     const failoverMaxMs = declaredTimingOf(system, plan.system.config)?.failoverMs[1];
     this.#nemesis = createNemesis({
-      plan,
+      plan: { ...plan, faults: plan.faults.filter(({ id }) => plan.aims?.added.includes(id) !== true) },
       cluster,
       startOptions: (node) => this.#startOptions(node),
       record: (f, value) => recorder.nemesis(f, value),
@@ -162,8 +173,26 @@ class Phases implements RunPhases {
       ...defined({ failoverMaxMs, epochName: epochNameOf(system), faults: system.catalog.faults }),
       whoServes,
     });
-    this.#threads = openThreads(options);
+    const activity = this.#watchActivity();
+    this.#threads = openThreads({
+      ...options,
+      note(note) {
+        activity.attempt(String(note['node']), String(note['error']));
+        options.note(note);
+      },
+    });
     this.#watch = new NodeWatch(options, this.#nemesis, this.#evidence);
+    this.#checks = new FinalChecks({
+      ...{ ...options, activity, threads: this.#threads, evidence: this.#evidence },
+      fitNodes: () => this.#watch.fitNodes(),
+      timeoutFactor: () => this.#timeoutFactor(),
+      isOver: () => this.#over || this.#interrupted !== undefined,
+    });
+    this.#aimer = new Aimer({
+      ...{ plan, system, activity, clock: cluster.clock, nemesis: this.#nemesis },
+      isDecided: () => options.violationFound() || this.#watch.deaths.length > 0,
+      judgeRecovery: (judged) => this.#judgeRecovery(judged),
+    });
     cluster.observe({ ...this.#watch.observer(), failed: (error) => this.#finish(error) });
     startNodes(
       cluster,
@@ -172,6 +201,18 @@ class Phases implements RunPhases {
       (error) => this.#bootstrapped(error),
       () => this.#over,
     );
+  }
+
+  #watchActivity(): Activity {
+    const { plan, cluster, system, workload, recorder } = this.#options;
+    const isReadOnly = readOnlyOperations(plan, workload);
+    const activity = new Activity({
+      ...{ plan, clock: cluster.clock, links: cluster.links, errors: clientRulesOf(system).errors },
+      leaders: () => this.#nemesis.leaders(),
+      isReadOnly: ({ f, value }) => isReadOnly(f, value),
+    });
+    recorder.listen((event) => activity.event(event));
+    return activity;
   }
 
   interrupt(why: string): void {
@@ -227,7 +268,7 @@ class Phases implements RunPhases {
     this.#watch.pollStatuses();
     this.#awaitConvergence(1, ({ state }) => {
       this.#evidence.togetherAtStart = state !== 'apart';
-      if (!this.#over) this.#safety();
+      if (!this.#over) this.#checks.awaitWorkers(() => this.#safety());
     });
   }
 
@@ -243,24 +284,34 @@ class Phases implements RunPhases {
     this.#safetyEndsAt = cluster.clock.now() + plan.phases.safetyMs;
     this.#nemesis.begin();
     for (const thread of this.#threads) thread.start();
-    cluster.clock.timer(plan.phases.safetyMs, () => this.#endLoad());
+    this.#aimer.begin(() => this.#endSafety());
   }
 
-  #endLoad(overtimeMs: Ms = 0): void {
-    const { plan, cluster } = this.#options;
-    const nowMs = cluster.clock.now();
-    const owedMs = Math.min(loadOwedMs(plan, this.#nemesis.reports, nowMs), UPGRADE_OVERTIME_MAX_MS - overtimeMs);
-    if (owedMs <= 0 || this.#over) return this.#endSafety();
-    cluster.clock.timer(owedMs, () => this.#endLoad(overtimeMs + owedMs));
+  /** If a service has not recovered, the load stays stopped, and these checks are the final ones. */
+  #judgeRecovery(done: (hasRecovered: boolean) => void): void {
+    if (this.#options.plan.phases.finalReadsMs === 0) return done(true);
+    const judge = (): void => {
+      if (this.#phase !== 'safety') return;
+      this.#checks.judgeRecovery((hasRecovered) => {
+        this.#isJudged = !hasRecovered;
+        if (hasRecovered) for (const thread of this.#threads) thread.resume();
+        done(hasRecovered);
+      });
+    };
+    forAll(this.#threads, (thread, idle) => thread.stop(idle), judge);
   }
 
   #endSafety(): void {
     const { core, phases } = this.#options.plan;
     if (this.#safetyEndsAt === undefined) return;
     this.#safetyEndsAt = undefined;
-    if (core === undefined || phases.coreMs === 0 || this.#interrupted !== undefined) return this.#heal();
+    this.#aimer.stop();
+    if (core === undefined || phases.coreMs === 0 || this.#interrupted !== undefined || this.#aimer.isStuck) return this.#heal();
     this.#enter('core');
-    this.#whenIdleAnd(this.#nemesis.beginCore, () => this.#checkCore(core));
+    this.#whenIdleAnd(
+      (done) => this.#nemesis.beginCore(done, core),
+      () => this.#checkCore(core),
+    );
   }
 
   #checkCore(core: CorePlan): void {
@@ -302,7 +353,6 @@ class Phases implements RunPhases {
   }
 
   #converge(): void {
-    const { plan, cluster } = this.#options;
     if (this.#interrupted !== undefined) return this.#finish();
     if (this.#foundUnavailable() || this.#watch.fitNodes().length === 0) return this.#holdAndFinish();
     this.#enter('convergence');
@@ -310,10 +360,9 @@ class Phases implements RunPhases {
       if (this.#over) return;
       if (result.state === 'apart' && this.#foundUnavailable()) return this.#holdAndFinish();
       this.#evidence.convergence = result;
-      const { settleMs = 0, finalReadsMs } = plan.phases;
-      if (finalReadsMs === 0) this.#holdAndFinish();
-      else if (settleMs === 0) this.#finalReads();
-      else cluster.clock.timer(settleMs, () => this.#finalReads());
+      const { finalReadsMs } = this.#options.plan.phases;
+      if (finalReadsMs === 0 || this.#isJudged) this.#holdAndFinish();
+      else this.#checks.awaitWorkers(() => this.#finalChecks());
     });
   }
 
@@ -326,36 +375,35 @@ class Phases implements RunPhases {
     return why !== undefined;
   }
 
-  #finalReads(): void {
-    if (this.#over) return;
-    const { plan, cluster } = this.#options;
-    this.#enter('final-reads');
-    if (plan.workload.invariants === undefined || this.#evidence.convergence?.state === 'apart') return this.#readEverywhere();
-    const boundMs = plan.phases.convergenceMs * this.#timeoutFactor();
-    awaitRecovery({ threads: this.#threads, nodes: this.#watch.fitNodes(), clock: cluster.clock, boundMs }, (left) => {
-      this.#evidence.unrecovered = left;
-      this.#readEverywhere();
-    });
+  /** A write to a register could replace a lost one, so it follows the reads. Any other write comes first, so that the reads show it. */
+  #finalChecks(): void {
+    const { plan, cluster, workload } = this.#options;
+    const { settleMs = 0 } = plan.phases;
+    const isWriteLast = workload.model !== undefined;
+    const read = (): void => {
+      if (this.#over) return;
+      if (this.#phase !== 'final-reads') this.#enter('final-reads');
+      this.#checks.read(() => (isWriteLast ? this.#probeWrites(() => this.#holdAndFinish()) : this.#holdAndFinish()));
+    };
+    const settle = (): void => (settleMs === 0 ? read() : void cluster.clock.timer(settleMs, read));
+    if (isWriteLast) settle();
+    else this.#probeWrites(settle);
   }
 
-  #readEverywhere(round = 0): void {
-    if (this.#over) return;
-    const { plan, cluster, workload, recorder } = this.#options;
-    const { rounds, boundMs } = finalRounds(plan, workload, recorder.keys);
-    const operations = rounds[round] ?? [];
-    const again = this.#threads[0]?.continuation.bind(this.#threads[0]);
-    const reads = { threads: this.#threads, nodes: this.#watch.fitNodes(), operations, again, clock: cluster.clock, boundMs };
-    // More time changes nothing if the nodes have not converged, or if the module's client has never been answered.
-    const isOpen = () => this.#evidence.convergence?.state !== 'apart' && (recorder.tally.ok > 0 || plan.system.from === undefined);
-    const mayRecover = (node: NodeId) => !this.#over && isOpen() && cluster.state(node) !== 'down';
-    readEverywhere({ ...reads, mayRecover }, ({ undone, answers, bypassed }) => {
-      if (this.#over) return;
-      this.#evidence.bypassed = bypassed;
-      // A node that ended in the meantime is reported for that instead.
-      this.#evidence.answers = new Map([...answers].filter(([node]) => cluster.state(node) === 'up' && cluster.lost(node) === undefined));
-      if (undone > 0) this.#remarks.push(`${undone} final reads were left out after ${formatDuration(boundMs)} (\`finalReads\`)`);
-      if (round + 1 < rounds.length) this.#readEverywhere(round + 1);
-      else this.#holdAndFinish();
+  /** Nodes that have already failed a check are not asked. After the writes, the nodes must converge again. */
+  #probeWrites(next: () => void): void {
+    const { plan } = this.#options;
+    const { convergence, answers = new Map() } = this.#evidence;
+    const isOwed = plan.workload.invariants !== undefined || (plan.hasGoals === true && plan.load.script === undefined);
+    const isSilent = [...answers.values()].some(({ okCount, unanswered }) => okCount === 0 && unanswered.length > 0);
+    if (!isOwed || convergence?.state === 'apart' || (isSilent && this.#phase === 'final-reads')) return next();
+    this.#checks.probeWrites((hasSent) => {
+      if (!hasSent || plan.workload.invariants !== undefined) return next();
+      this.#awaitConvergence(this.#timeoutFactor(), (result) => {
+        if (this.#over) return;
+        if (result.state === 'apart') this.#evidence.convergence = result;
+        next();
+      });
     });
   }
 
@@ -366,10 +414,11 @@ class Phases implements RunPhases {
   #finish(broken?: Error): void {
     if (this.#over) return;
     this.#over = true;
+    this.#aimer.stop();
     this.#watch.stopPolling();
     const { plan, cluster, system, recorder } = this.#options;
     const { counts, remarks: ofMessages = [] } = cluster.endMessages?.() ?? {};
-    const remarks = [...this.#remarks, ...ofMessages, ...this.#watch.remarks()];
+    const remarks = [...this.#aimer.remarks(), ...this.#checks.remarks, ...ofMessages, ...this.#watch.remarks()];
     this.#enter('stop', defined({ counts }));
     for (const thread of this.#threads) thread.close();
     const evidence = { ...this.#evidence, okCount: recorder.tally.ok, hasActed: recorder.hasChanged, late: this.#watch.late.all };
@@ -386,6 +435,7 @@ class Phases implements RunPhases {
     this.#done({
       faults,
       liveness: livenessOf(evidence, plan, system),
+      goals: [...this.#aimer.goals(faults), ...coreGoals(plan, system, evidence.core), ...writeGoals(evidence.writes ?? [], plan)],
       deaths: this.#watch.deaths,
       remarks: [...livenessRemarks(evidence), ...remarks],
       ...defined({ broken, interrupted: this.#interrupted }),

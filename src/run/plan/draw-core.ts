@@ -3,6 +3,7 @@ import {
   type CorePlan,
   type CoreStop,
   damagedBy,
+  declaresWhoServes,
   drawInteger,
   drawItem,
   drawOrder,
@@ -15,9 +16,11 @@ import {
   minorityOf,
   type NodeId,
   type Plan,
+  possibleFaults,
   type ResolvedSystem,
   type SystemPlan,
   type Timing,
+  timingOf,
   whoServesWith,
 } from '../../core/index.ts';
 
@@ -31,6 +34,19 @@ const cutsShare = [true, false];
  */
 export function localCoreMs({ failoverMs }: Timing): Ms {
   return 2000 + 4 * failoverMs[1];
+}
+
+/** Whether the system promises to serve without one of its nodes. */
+export function canSpareNode({ system: { nodes, config } }: Plan, system: ResolvedSystem): boolean {
+  const whoServes = whoServesWith(system, config);
+  return nodes.some((node) => whoServes({ nodes, up: nodes.filter((other) => other !== node), cuts: [] }).length > 0);
+}
+
+/** A run that pursues its goals has a core phase if its system promises to serve without some nodes, and its faults can take them away. */
+export function withDefaultCore(plan: Plan, system: ResolvedSystem): Plan {
+  const canTakeAway = possibleFaults(plan).some(({ kind }) => kind === 'kill' || kind === 'partition');
+  if ((plan.aims?.overtimeMs ?? 0) === 0 || !canTakeAway || !declaresWhoServes(system) || !canSpareNode(plan, system)) return plan;
+  return { ...plan, phases: { ...plan.phases, coreMs: localCoreMs(timingOf(system, plan.system.config)) } };
 }
 
 /** Draws the core phase of a plan. A suite can switch it off; `coreMs` is 0 then. */

@@ -25,7 +25,6 @@ import {
   planFormat,
   type ResolvedSystem,
   runsPrograms,
-  type ServicePlan,
   type ServicePromises,
   type SystemPlan,
   type Systems,
@@ -39,20 +38,11 @@ import {
   worldFor,
   worldNamed,
 } from '../../core/index.ts';
-import {
-  checkSchedule,
-  drawSchedule,
-  drawServiceSchedule,
-  type FaultSupport,
-  supportOf,
-  type UnmetNeed,
-  unmetByRandomFault,
-  unmetNeed,
-  withMaintenance,
-} from '../../nemesis/index.ts';
+import { checkSchedule, type FaultSupport, supportOf, type UnmetNeed, unmetByRandomFault, unmetNeed } from '../../nemesis/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { buildId } from '../build-id.ts';
-import { withCore } from './draw-core.ts';
+import { withCore, withDefaultCore } from './draw-core.ts';
+import { faultsOf } from './faults.ts';
 import { whyNoProgramSimulation } from './programs.ts';
 import { DEFAULT_READY_MS, plannedServices, readyTimeoutsOf, requireSameServices } from './services.ts';
 import {
@@ -162,12 +152,12 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
     }),
     load: { ...defaultLoad, ...entry.load },
     phases,
-    faults: faultsOf(entry, seed, phases.safetyMs, faultSupport(system, world, config), services),
-    ...(entry.nemesis.kind === 'random' ? { faultsDrawn: true as const } : {}),
+    ...faultsOf(entry, { seed, system, config, services, safetyMs: phases.safetyMs, support: faultSupport(system, world, config) }),
+    hasGoals: true,
     checkers,
     limits: { ...defaultLimits, ...entry.limits },
   };
-  return withCore(plan, system);
+  return withCore(entry.phases.coreMs === undefined ? withDefaultCore(plan, system) : plan, system);
 }
 
 /** What the service that gets the workload promises. Only actions go to several services, and no checker of theirs asks for a promise. */
@@ -302,34 +292,6 @@ export function directedEntry(ref: string | SystemRef, planName: string, entryNa
 
 export function nodeNames(count: number): string[] {
   return Array.from({ length: count }, (_, i) => `n${i + 1}`);
-}
-
-function faultsOf(
-  entry: SuiteEntry,
-  seed: number,
-  safetyMs: number,
-  support: FaultSupport,
-  services?: readonly ServicePlan[],
-): Plan['faults'] {
-  const { nemesis } = entry;
-  switch (nemesis.kind) {
-    case 'none':
-      return [];
-    case 'schedule':
-      return nemesis.steps;
-    case 'random': {
-      const request = {
-        seed,
-        nodes: entry.system.nodes,
-        randomFaults: [...nemesis.randomFaults],
-        intervalMs: nemesis.intervalMs,
-        durationMs: nemesis.durationMs,
-        safetyMs,
-        support,
-      };
-      return services === undefined ? withMaintenance(drawSchedule(request), request) : drawServiceSchedule(request, services);
-    }
-  }
 }
 
 /** Throws bad input for an unknown system. */

@@ -6,6 +6,7 @@ import {
   defined,
   FaultlineError,
   type Finding,
+  type Goal,
   type HistoryEvent,
   type Ms,
   type NodeObservation,
@@ -21,12 +22,15 @@ import {
 } from '../../core/index.ts';
 import { openRun, type RunWriter } from '../../store/index.ts';
 import { AssertionCheck } from '../checks/assertion-check.ts';
-import { checkLiveness, checkVacuity, FaultCoverage } from '../checks/built-in-checks.ts';
+import { checkLiveness } from '../checks/built-in-checks.ts';
 import { checkCrashes } from '../checks/crash-check.ts';
 import { LogCheck } from '../checks/log-check.ts';
 import { openCheckers, type RunCheckers } from '../checks/open-checkers.ts';
 import { withSilentNodes } from '../checks/silent-nodes.ts';
 import { TraceCheck } from '../checks/trace-check.ts';
+import { judgeGoals } from '../goals/goal.ts';
+import { LoadCounter } from '../goals/load-counts.ts';
+import { runGoals } from '../goals/run-goals.ts';
 import { isUnavailable } from '../phases/core-phase.ts';
 import type { RunPhasesResult } from '../phases/run-phases.ts';
 import { readOnlyOperations } from '../plan/systems.ts';
@@ -74,7 +78,7 @@ interface EndedRun {
  */
 export class RunRecord {
   readonly history: HistoryEvent[] = [];
-  readonly coverage: FaultCoverage;
+  readonly counts: LoadCounter;
   readonly assertions: AssertionCheck;
   readonly logs: LogCheck;
   readonly #options: RunRecordOptions;
@@ -84,12 +88,13 @@ export class RunRecord {
   #canWrite: boolean;
   /** Errors in the logs that are no findings. */
   #logRemarks: readonly string[] = [];
+  #goals: readonly Goal[] = [];
 
   constructor(options: RunRecordOptions) {
     const { plan, workload, traced, checkers, found = () => undefined } = options;
     this.#options = options;
     this.#canWrite = options.writer !== undefined;
-    this.coverage = new FaultCoverage(readOnlyOperations(plan, workload), workload.operations);
+    this.counts = new LoadCounter(readOnlyOperations(plan, workload), workload.operations);
     this.#checkers = openCheckers({ plan, model: workload.model, traced, checkers, found });
     const sometimes = options.system?.services.flatMap(({ observation }) => observation.sometimes ?? []) ?? [];
     this.assertions = new AssertionCheck(sometimes, (finding) => found('assertions', finding));
@@ -101,7 +106,7 @@ export class RunRecord {
   event(event: HistoryEvent): void {
     this.#write((writer) => writer.history(this.#masked(event)));
     this.history.push(event);
-    this.coverage.history(event);
+    this.counts.history(event);
     this.#checkers.history(event);
   }
 
@@ -139,7 +144,7 @@ export class RunRecord {
   }
 
   /** The results of all checks. Called once, after the phases. */
-  results({ liveness, deaths, faults, broken }: RunPhasesResult): Record<string, CheckerResult> {
+  results({ liveness, deaths, faults, broken, goals = [] }: RunPhasesResult): Record<string, CheckerResult> {
     const failed = [...deaths, ...(broken instanceof FaultlineError && broken.failedNode !== undefined ? [broken.failedNode] : [])];
     const hasSeveralServices = servicesOf(this.#options.plan.system).length > 1;
     const logged = this.logs.conclude({
@@ -150,12 +155,13 @@ export class RunRecord {
       hasSeveralServices,
     });
     this.#logRemarks = logged.remarks;
+    this.#goals = [...runGoals(this.#options.plan, faults, this.counts, isUnavailable(liveness), this.history), ...goals];
     return {
       ...this.checkerResults(),
       liveness: withSilentNodes(checkLiveness(liveness, this.history), this.#options.plan, faults, this.history),
       crashes: checkCrashes(deaths, faults, this.history, logged.findings, hasSeveralServices),
       ...defined({ trace: this.#traceCheck?.result(), assertions: this.assertions.result() }),
-      vacuity: checkVacuity(this.#options.plan, faults, this.coverage, isUnavailable(liveness), this.history),
+      vacuity: judgeGoals(this.#goals, faults, this.counts.okDuringFaults),
     };
   }
 
@@ -169,7 +175,7 @@ export class RunRecord {
     const remarks = [...outcome.remarks, ...this.#logRemarks];
     const verdictWith = (broken: Error | undefined): RunVerdict => {
       const verdict = buildVerdict({
-        ...{ plan, startedAt: this.#startedAt, history: this.history, faults, remarks, ...ended },
+        ...{ plan, startedAt: this.#startedAt, history: this.history, faults, goals: this.#goals, remarks, ...ended },
         ...defined({ dir: writer?.dir, broken, interrupted, sometimes: this.assertions.sometimes() }),
       });
       return this.#maskedVerdict(withExpectation(verdict, isExpected));
@@ -177,6 +183,7 @@ export class RunRecord {
     const verdict = verdictWith(outcome.broken);
     if (writer === undefined) return verdict;
     try {
+      if (plan.aims !== undefined) writer.plan(plan);
       writer.verdict(verdict);
       const reader = openRun(writer.dir, () => plan);
       const history = secrets === undefined || secrets.isEmpty ? this.history : reader.history();

@@ -1,9 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import type { CheckerResult, ClientEvent, FaultReport, HistoryEvent, Json, NemesisEvent } from '../../core/index.ts';
-import { checkLiveness, checkVacuity, FaultCoverage } from '../checks/built-in-checks.ts';
+import { checkLiveness } from '../checks/built-in-checks.ts';
+import { judgeGoals } from '../goals/goal.ts';
+import { LoadCounter } from '../goals/load-counts.ts';
+import { runGoals } from '../goals/run-goals.ts';
 import { directedEntry } from '../plan/expand.ts';
 import { raftSmokePlan } from '../plan/test-plan.ts';
 import { buildVerdict } from './verdict.ts';
+
+const checkVacuity = (...of: Parameters<typeof runGoals>) => judgeGoals(runGoals(...of), of[1], of[2].okDuringFaults);
 
 const valid: CheckerResult = { verdict: 'valid', findings: [] };
 const invalid: CheckerResult = { verdict: 'invalid', findings: [{ rule: 'x', message: 'wrong' }] };
@@ -150,7 +155,7 @@ describe('a vacuous run', () => {
     ['a swap that fails, for it finds another value', [['cas', 'fail', ['a', 'b'], 'c']], [0, 1]],
     ['a swap that fails, for it finds none', [['cas', 'fail', ['a', 'b'], null]], [0, 0]],
   ] as const)('counts what is changed and seen: %s', (_, events, expected) => {
-    const coverage = new FaultCoverage(isRead);
+    const coverage = new LoadCounter(isRead);
     for (const [f, type, value, seen] of events as readonly (readonly [string, ClientEvent['type'], Json, Json?])[]) {
       const event = { index: 0, time: 0, process: 0, f, key: 'k' };
       coverage.history({ ...event, type: 'invoke', value: null });
@@ -160,7 +165,7 @@ describe('a vacuous run', () => {
   });
 
   it('does not count what succeeded in the core phase', () => {
-    const coverage = new FaultCoverage(isRead);
+    const coverage = new LoadCounter(isRead);
     const base = { index: 0, time: 0 };
     coverage.history({ ...base, process: 'nemesis', type: 'info', f: 'phase', value: { name: 'core' } });
     coverage.history({ ...base, process: 'nemesis', type: 'info', f: 'fault-begin', value: { id: 'core-n3' } });
@@ -169,7 +174,7 @@ describe('a vacuous run', () => {
   });
 
   it('does not count final reads, but what the safety phase began and ended late', () => {
-    const coverage = new FaultCoverage(isRead);
+    const coverage = new LoadCounter(isRead);
     const base = { index: 0, time: 0 };
     const phase = (name: string): void => coverage.history({ ...base, process: 'nemesis', type: 'info', f: 'phase', value: { name } });
     const client = (process: number, type: ClientEvent['type']): void =>
@@ -185,7 +190,7 @@ describe('a vacuous run', () => {
   });
 
   it('counts what began while a fault was in force', () => {
-    const coverage = new FaultCoverage(isRead);
+    const coverage = new LoadCounter(isRead);
     const client = (process: number, type: ClientEvent['type']): HistoryEvent => ({
       index: 0,
       time: 0,

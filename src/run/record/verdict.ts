@@ -46,6 +46,7 @@ interface VerdictInput {
   readonly results: Readonly<Record<string, CheckerResult>>;
   readonly history: readonly HistoryEvent[];
   readonly faults: readonly FaultReport[];
+  readonly goals?: RunSummary['goals'] | undefined;
   readonly reproduce: string;
   readonly remarks: readonly string[];
   /** Only for real processes, if the machine reports it. */
@@ -88,6 +89,7 @@ export function buildVerdict(input: VerdictInput): RunVerdict {
     ),
     ops: countOperations(input.history),
     faults: input.faults,
+    ...defined({ goals: input.goals }),
     reproduce: input.reproduce,
     results,
     ...defined({ reason }),
@@ -136,6 +138,7 @@ export function summarize(verdict: RunVerdict): RunSummary {
     checkers,
     ops,
     faults,
+    ...defined({ goals: verdict.goals }),
     reproduce,
     ...defined({ note }),
     plan,

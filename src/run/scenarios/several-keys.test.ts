@@ -14,7 +14,7 @@ import {
 import { checkDefinition } from '../../system/index.ts';
 import { resolveSystem } from '../../system/resolve.ts';
 import { flat } from '../../system/test-resolve.ts';
-import { FaultCoverage } from '../checks/built-in-checks.ts';
+import { LoadCounter } from '../goals/load-counts.ts';
 import type { SimulatedRun } from '../simulated-run.ts';
 import { clientEventsIn, runPlan, simulatedPlan } from '../test-simulated.ts';
 
@@ -129,7 +129,7 @@ describe('vacuity', () => {
     ['the initial balances', transfers, { f: 'read', type: 'ok', value: [100, 100, 100, 100] }, 0],
     ['the balances after a transfer', transfers, { f: 'read', type: 'ok', value: [95, 105, 100, 100] }, 1],
   ])('counts the written values that were seen: %s', (_, { operations }, event, sights) => {
-    const coverage = new FaultCoverage((f) => f === 'read', operations);
+    const coverage = new LoadCounter((f) => f === 'read', operations);
     coverage.history({ index: 0, time: 0, process: 0, ...event });
     expect(coverage.sights).toBe(sights);
   });

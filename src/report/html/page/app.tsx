@@ -8,6 +8,7 @@ import { filterOf } from './filter.ts';
 import { Findings } from './finding/findings.tsx';
 import { Help, pageKeys, useKeys } from './keys.tsx';
 import { Coverage, Faults } from './parts/faults.tsx';
+import { Goals } from './parts/goals.tsx';
 import { Lanes } from './parts/lanes.tsx';
 import { Checkers, Header, LogTails, Outcome, Performance, WhatWasRun } from './parts/sections.tsx';
 import { initialState, useSharedState } from './shared-state.ts';
@@ -64,6 +65,7 @@ export function App({ run }: { readonly run: Run }): VNode {
     () => (
       <>
         <Findings run={run} from={1} to={run.findings.length} current={current} show={show} />
+        <Goals goals={run.data.verdict.goals} />
         <Faults run={run} setView={setView} timeline={timeline} />
         <Coverage run={run} />
         <div class="two">

@@ -2,6 +2,7 @@ import type { VNode } from 'preact';
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks';
 import type { CampaignPage } from '../../../campaign/page-data.ts';
 import { plural, readable } from '../../../words/index.ts';
+import { Goals } from '../parts/goals.tsx';
 import { Runs } from './runs.tsx';
 import { Controls, Coverage, Gate, Grids, Groups, Outcome } from './sections.tsx';
 import { type RunSelection, readSelection, writeSelection } from './selection.ts';
@@ -62,6 +63,7 @@ export function App({ page }: { readonly page: CampaignPage }): VNode {
         <Controls controls={page.controls} />
         <Grids grids={page.grids} selectRuns={selectRuns} />
         <Runs page={page} selection={selection} setSelection={setSelection} element={table} search={search} />
+        <Goals goals={page.goals} />
         <Coverage page={page} />
       </main>
     </>

@@ -2,6 +2,7 @@
 import {
   addTo,
   type FaultReport,
+  type Goal,
   type HistoryEvent,
   isClientEvent,
   type Ms,
@@ -12,23 +13,27 @@ import {
   worldNamed,
 } from '../../core/index.ts';
 import { AWAY_MS } from '../clients/client-thread.ts';
+import { goal } from './goal.ts';
 
-/**
- * Why too many nodes were untested; undefined if they were not. A node is untested if no client reached it during most of the faults that
- * left it running.
- */
-export function whyNodesUntested(plan: Plan, faults: readonly FaultReport[], history: readonly HistoryEvent[]): string | undefined {
+/** A node is untested if no client reached it during most of the faults that left it running. */
+export function reachGoals(plan: Plan, faults: readonly FaultReport[], history: readonly HistoryEvent[]): Goal[] {
   const { load, limits, system } = plan;
   // A script is written for its nodes. The simulation draws the number of clients, and reaches all nodes with other seeds.
   const isVaried = worldNamed(plan.world).virtualTime && load.concurrency < system.nodes.length;
-  if (limits.minOkDuringFaults === 0 || load.script !== undefined || isVaried) return undefined;
+  if (limits.minOkDuringFaults === 0 || load.script !== undefined || isVaried || history.length === 0) return [];
   const reached = timesReached(history);
-  if (reached === undefined) return undefined;
+  if (reached === undefined) return [];
   const inForce = faults.filter(({ state, ofCore }) => state === 'in-force' && ofCore !== true);
   const untested = nodesForClients(system).filter((node) => isUntested(plan, node, reached.get(node) ?? [], inForce));
-  if (untested.length <= (limits.maxUnreachedNodes ?? 0)) return undefined;
   const more = load.concurrency < system.nodes.length ? `use at least ${system.nodes.length} clients (concurrency), or ` : '';
-  return `no client reached ${untested.join(', ')} during most of the faults: ${more}allow that with limits.maxUnreachedNodes`;
+  const text = {
+    what: 'clients reach each replica during the faults',
+    test: 'requests to each replica',
+    lack: `no client reached ${untested.join(', ')} during most of the faults: ${more}allow that with limits.maxUnreachedNodes`,
+    required: untested.length === 0 || untested.length > (limits.maxUnreachedNodes ?? 0),
+    advice: 'Use at least one client for each node',
+  };
+  return [goal(text, untested.length === 0 && nodesForClients(system).join(', '))];
 }
 
 /** When operations began or ended at each node, in order. Undefined if an answer names no node, since it may have come from any. */

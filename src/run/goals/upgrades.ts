@@ -1,6 +1,7 @@
 /** What a run must do and say about steps that move nodes to another binary. */
-import type { FaultReport, Ms, NodeId, Plan } from '../../core/index.ts';
+import { type FaultReport, type Goal, type Ms, type NodeId, type Plan, unchangedNodesOf } from '../../core/index.ts';
 import { formatSeconds } from '../../report/index.ts';
+import { goal } from './goal.ts';
 
 /** The `effect` of such a step, as `createRestartFault` proves it. */
 export interface Upgrade {
@@ -32,9 +33,28 @@ export function loadOwedMs({ phases, faults }: Plan, reports: () => readonly Fau
 }
 
 /** `lastChangeMs`: when the last acknowledged change began. */
-export function whyUpgradeUntested(faults: readonly FaultReport[], lastChangeMs: Ms): string | undefined {
-  const late = upgradesIn(faults).find(({ completedAtMs = Number.POSITIVE_INFINITY }) => completedAtMs > lastChangeMs);
-  return late && `no operation that changes something succeeded after the nodes had moved to ${late.binary}`;
+export function upgradeGoals(faults: readonly FaultReport[], lastChangeMs: Ms): Goal[] {
+  const upgrades = upgradesIn(faults);
+  if (upgrades.length === 0) return [];
+  const late = upgrades.find(({ completedAtMs = Number.POSITIVE_INFINITY }) => completedAtMs > lastChangeMs);
+  const ofLoad = {
+    what: 'a write succeeds after each upgrade',
+    test: 'writes after an upgrade',
+    lack: `no operation that changes something succeeded after the nodes had moved to ${late?.binary}`,
+    advice: 'Raise the time limit',
+  };
+  const observed = faults.filter(({ effect }) => unchangedNodesOf(effect) !== undefined);
+  const unchanged = [...new Set(observed.flatMap(({ effect }) => unchangedNodesOf(effect) ?? []))];
+  const ofProgram = {
+    what: 'each upgraded node runs another program',
+    test: 'another program',
+    lack: `${unchanged.join(', ')} ran the same program after the upgrade as before`,
+    advice: 'Let `launch` start `config.binary`, and give two different programs',
+  };
+  return [
+    goal(ofLoad, late === undefined && `at ${formatSeconds(lastChangeMs)}`),
+    ...(observed.length === 0 ? [] : [goal(ofProgram, unchanged.length === 0 && observed.map(({ id }) => id).join(', '))]),
+  ];
 }
 
 /** Sentences for the verdict's note, from which a reader can tell the version of each node at any time. */

@@ -3,13 +3,15 @@ import { describe, expect, it } from 'vitest';
 import type { ClusterObserver } from '../../cluster/index.ts';
 import type { AttemptResult, CheckerResult, FaultReport, HistoryEvent, Operation, Plan } from '../../core/index.ts';
 import { findingsInOrder } from '../../findings/index.ts';
+import { withSilentNodes } from '../checks/silent-nodes.ts';
 import { ClientRoutes } from '../clients/client-routes.ts';
 import { ScriptedSystem } from '../clients/test-script.ts';
 import { readEverywhere } from '../phases/final-reads.ts';
 import { describeValues } from '../phases/statuses.ts';
 import { simulatedPlan } from '../test-simulated.ts';
-import { whyNodesUntested } from './node-reach.ts';
-import { withSilentNodes } from './silent-nodes.ts';
+import { reachGoals } from './reach.ts';
+
+const whyNodesUntested = (...of: Parameters<typeof reachGoals>) => reachGoals(...of).find(({ required }) => required)?.lack;
 
 const write: Operation = { f: 'put', key: 'k', value: 'v', readOnly: false };
 const dequeue: Operation = { f: 'dequeue', key: 'k', value: null, readOnly: false, answers: true };

@@ -1,0 +1,52 @@
+import { describe, expect, it } from 'vitest';
+import type { Goal, RunSummary } from '../../core/index.ts';
+import { checkCampaign, describeOpenGoals, Gate } from './gate.ts';
+
+const kill = (place: string, evidence?: string): Goal => ({
+  ...{ what: `${place} is killed under load`, test: 'kills', place, required: true, advice: 'Raise the rate' },
+  ...(evidence !== undefined && { evidence }),
+});
+const noLoad: Goal = { what: 'operations of the load succeed', test: 'load', required: true, advice: 'Try the client' };
+
+function campaign(...runs: (readonly [plan: string, ...goals: Goal[]])[]) {
+  const gate = new Gate([]);
+  const outcomes = runs.map(([plan, ...goals], i) => {
+    const isOpen = goals.some(({ evidence }) => evidence === undefined);
+    const outcome = isOpen ? ({ outcome: 'inconclusive', vacuous: true } as const) : ({ outcome: 'pass' } as const);
+    const run: RunSummary = {
+      ...outcome,
+      plan,
+      seed: i + 1,
+      goals,
+      checkers: {},
+      ops: { ok: 1, fail: 0, info: 0 },
+      faults: [],
+      reproduce: '',
+    };
+    return gate.add(run).outcome;
+  });
+  return checkCampaign(gate, outcomes);
+}
+
+describe('the goals of a campaign', () => {
+  it('are met by any run of their entry', () => {
+    const { outcome, goals } = campaign(['a', kill('api', 'f1'), kill('db')], ['a', kill('api'), kill('db', 'f2')]);
+    expect(outcome).toBe('pass');
+    expect(goals?.map(({ evidence }) => evidence)).toEqual(['seed 1: f1', 'seed 2: f2']);
+  });
+
+  it('stay open if no run meets them', () => {
+    const result = campaign(['a', kill('api', 'f1'), kill('db')], ['a', kill('db')]);
+    expect(result.outcome).toBe('inconclusive');
+    expect(describeOpenGoals(result)).toEqual(['no run has shown that db is killed under load']);
+    expect(campaign(['a', kill('db')]).outcome).toBe('inconclusive');
+  });
+
+  it('are not met by the runs of another entry', () => {
+    expect(campaign(['a', kill('db')], ['b', kill('db', 'f1')]).outcome).toBe('inconclusive');
+  });
+
+  it('do not make up for a run that proves nothing', () => {
+    expect(campaign(['a', kill('db'), noLoad], ['a', kill('db', 'f1'), { ...noLoad, evidence: '5' }]).outcome).toBe('inconclusive');
+  });
+});

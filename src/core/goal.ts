@@ -1,0 +1,57 @@
+/** What a run must show to earn a pass. A run is inconclusive if one of its required goals has no evidence. */
+import { addTo } from './collections.ts';
+
+export interface Goal {
+  /** A sentence, which is the same in all runs of one entry: `api is killed under load`. */
+  readonly what: string;
+  /** False if the user's options have ruled it out, or if a correct system may give no chance to meet it. */
+  readonly required: boolean;
+  /** `f7 at 12.3 s, after 412 acknowledged operations`. Absent: the goal is not met. */
+  readonly evidence?: string;
+  /** What happened instead, if the goal is not met. */
+  readonly lack?: string;
+  /** What the user can change to meet it. */
+  readonly advice: string;
+  /** What is tested, as a short noun: `kills`. With a `place`, it is a column in the table of goals. */
+  readonly test: string;
+  /** A service, or a link between two: `api > db`. The runs of a campaign can meet such a goal for each other. Absent: it concerns the run. */
+  readonly place?: string;
+}
+
+export function isMet({ evidence }: Goal): boolean {
+  return evidence !== undefined;
+}
+
+/** The goals that keep a run from passing. */
+export function openGoals(goals: readonly Goal[] = []): Goal[] {
+  return goals.filter((goal) => goal.required && !isMet(goal));
+}
+
+export function placeOfLink(from: string, to: string): string {
+  return `${from} > ${to}`;
+}
+
+export function isLinkPlace(place: string): boolean {
+  return place.includes(' > ');
+}
+
+/** `kills, pauses of api, db; the link web > db`. Undefined if every goal is met. */
+export function describeUntested(goals: readonly Goal[] = []): string | undefined {
+  const unmet = goals.filter((goal) => !isMet(goal));
+  const isUnstruckLink = (place: string): boolean => isLinkPlace(place) && !goals.some((goal) => goal.place === place && isMet(goal));
+  const links = new Set<string>();
+  const placesOfTest = new Map<string, string[]>();
+  for (const { test, place } of unmet) {
+    if (place === undefined) continue;
+    if (isUnstruckLink(place)) links.add(place);
+    else addTo(placesOfTest, test, place);
+  }
+  const testsAtPlaces = new Map<string, string[]>();
+  for (const [test, places] of placesOfTest) addTo(testsAtPlaces, [...new Set(places)].join(', '), test);
+  const parts = [
+    ...[...testsAtPlaces].map(([places, tests]) => `${tests.join(', ')} of ${places}`),
+    ...(links.size === 0 ? [] : [`the ${links.size === 1 ? 'link' : 'links'} ${[...links].join(', ')}`]),
+    ...new Set(unmet.flatMap(({ test, place }) => (place === undefined ? [test] : []))),
+  ];
+  return parts.length === 0 ? undefined : parts.join('; ');
+}

@@ -1,0 +1,64 @@
+import { afterAll, describe, expect, it } from 'vitest';
+import { runCli } from '../support/test-cli.ts';
+import { GoalSystems } from './test-systems.ts';
+
+const systems = new GoalSystems();
+afterAll(() => systems.remove());
+
+describe('the default run of an application', () => {
+  it('passes a correct one with every goal met, and its plan repeats it', async () => {
+    const run = await systems.simulate(systems.shop());
+    expect(run.verdict.outcome).toBe('pass');
+    expect(run.stdout).not.toContain('not tested');
+    const testsAt = (place: string) => run.verdict.goals?.filter((goal) => goal.place === place && goal.evidence).map(({ test }) => test);
+    for (const service of ['store', 'api', 'worker'])
+      expect(testsAt(service)).toEqual(expect.arrayContaining(['kills', 'pauses', 'partitions', 'recovery']));
+    for (const link of ['api > store', 'worker > store']) expect(testsAt(link)).toEqual(['resets (RST)', 'closes (FIN)', 'lost replies']);
+    expect(run.plan.faults.map(({ id }) => id)).toEqual(run.verdict.faults.map(({ id }) => id));
+
+    const again = await systems.run('results/latest/plan.json');
+    expect(again.verdict.digest).toBe(run.verdict.digest);
+    expect(again.plan.faults).toEqual(run.plan.faults);
+    expect(await runCli(systems.folder, 'check', 'results/latest')).toMatchObject({ code: 0 });
+  });
+
+  it.each([
+    ['from-memory', 'effect-missing'],
+    ['repeats', 'effect-repeated'],
+    ['read-only', 'no-recovery'],
+  ])('finds the bug %s', async (bug, rule) => {
+    const { verdict } = await systems.simulate(systems.shop({ BUG: bug }));
+    expect(verdict.outcome).toBe('violation');
+    expect(Object.values(verdict.results).flatMap(({ findings }) => findings.map((finding) => finding.rule))).toContain(rule);
+  });
+
+  it('judges a stuck worker before a kill can repair it, and shrinks that run', async () => {
+    const { verdict } = await systems.simulate(systems.shop({ BUG: 'stuck' }));
+    expect(verdict.results['invariants']?.findings.map(({ rule }) => rule)).toEqual(['rows-left']);
+    expect(verdict.faults.filter(({ kind }) => kind === 'kill')).toEqual([]);
+    expect(verdict.note).toContain('worker-1 had stopped working');
+    expect(await runCli(systems.folder, 'shrink', 'results/latest', '--budget', '3s')).toMatchObject({ code: 0 });
+  });
+
+  it('waits for a worker that starts slowly, also after its kill', async () => {
+    const { verdict, goal } = await systems.simulate(systems.shop({ START_MS: '9000' }));
+    expect(verdict.outcome).toBe('pass');
+    expect(verdict.faults[0]?.beganAtMs).toBeGreaterThan(9000);
+    expect(goal('worker is killed under load')?.evidence).toBeDefined();
+  });
+});
+
+describe('what the options rule out', () => {
+  it('is not required, but the pass lists it', async () => {
+    const { code, stdout } = await systems.simulate(systems.shop(), '--nemesis', 'kill');
+    expect(code).toBe(0);
+    expect(stdout).toContain('not tested  pauses, partitions of store, api, worker; the links api > store, worker > store');
+  });
+
+  it('includes what does not fit into a short time limit', async () => {
+    const { code, stdout, verdict } = await systems.simulate(systems.shop(), '--time-limit', '2s');
+    expect(code).toBe(0);
+    expect(stdout).toMatch(/not tested .*kills/);
+    expect(verdict.durationMs).toBeLessThan(8000);
+  });
+});

@@ -1,0 +1,38 @@
+import { afterAll, describe, expect, it } from 'vitest';
+import { GoalSystems } from './test-systems.ts';
+
+const systems = new GoalSystems();
+afterAll(() => systems.remove());
+const timing = 'timing: () => ({ roundMs: 200, failoverMs: [4000, 5000] }),';
+
+describe('the default run of a cluster', () => {
+  it('passes a correct one with every goal met', async () => {
+    const { code, stdout, goal } = await systems.simulate(systems.replicas('none', timing));
+    expect(code).toBe(0);
+    expect(stdout).not.toContain('not tested');
+    expect(goal('node > node is broken so that only the reply is lost')?.evidence).toBeDefined();
+    expect(goal('the cluster has a node that is partitioned for longer than a failover')?.evidence).toMatch(/each node/);
+  });
+
+  it('has faults that outlast the declared failover', async () => {
+    expect((await systems.simulate(systems.replicas('split-brain'))).code).toBe(0);
+    const { verdict } = await systems.simulate(systems.replicas('split-brain', timing));
+    expect(verdict.results['linearizability']?.verdict).toBe('invalid');
+  });
+
+  it.each(['1', '2', '3'])('leaves out the node that a false `whoServes` needs, with seed %s', async (seed) => {
+    const { verdict, plan } = await systems.simulate(systems.replicas('none', 'whoServes: majority,'), '--seed', seed);
+    expect(plan.core?.stops).toEqual([{ node: 'n1', how: 'dead' }]);
+    expect(verdict.results['liveness']?.findings.map(({ rule }) => rule)).toEqual(['core-stuck']);
+  });
+
+  it.each(['1', '2', '3'])('does not let a kill hide a node that a partition has left stuck, with seed %s', async (seed) => {
+    const { verdict } = await systems.simulate(systems.replicas('stuck'), '--seed', seed);
+    expect(verdict.results['liveness']?.findings.map(({ rule }) => rule)).toContain('no-answer');
+  });
+
+  it('finds a store that only reads after its restart', async () => {
+    const { verdict } = await systems.simulate(systems.replicas('read-only'), '--nodes', '1', '--nemesis', 'kill');
+    expect(verdict.results['liveness']?.findings.map(({ title }) => title)).toContain('n1 took no write after the faults');
+  });
+});

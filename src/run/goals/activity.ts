@@ -1,0 +1,202 @@
+/** Follows what the nodes do during a run, as clients and links show it. The goals take their evidence from here. */
+import {
+  type ClientEvent,
+  type Clock,
+  type ErrorMeaning,
+  faultKindOf,
+  getOrInsert,
+  type HistoryEvent,
+  isJsonObject,
+  type JsonObject,
+  type Links,
+  type LinkUse,
+  type Ms,
+  type NodeId,
+  nodesForClients,
+  type Plan,
+  parseLink,
+  restartsNodes,
+  servicePlanOf,
+  stateUnder,
+} from '../../core/index.ts';
+
+/** Requests may still come from a process for this long after a fault has begun to stop it. */
+const DYING_MS: Ms = 80;
+
+interface ActivityOptions {
+  readonly plan: Plan;
+  readonly clock: Clock;
+  readonly links: Pick<Links, 'used'>;
+  readonly errors: Readonly<Record<string, ErrorMeaning>>;
+  leaders(): readonly NodeId[];
+  isReadOnly(invocation: ClientEvent): boolean;
+}
+
+/** The state of the run when a fault began. */
+export interface Moment {
+  readonly kind: string;
+  readonly struck: readonly NodeId[];
+  /** The struck nodes that had worked since their last start. */
+  readonly working: readonly NodeId[];
+  readonly leaders: readonly NodeId[];
+  readonly okCount: number;
+}
+
+/** The nodes that a fault's target names, by themselves or as ends of links. */
+export function nodesIn(target: readonly string[]): string[] {
+  return [...new Set(target.flatMap((text) => Object.values(parseLink(text) ?? { text })))];
+}
+
+/** Whether a node that ends an operation with this error has understood it, and has said no for a reason of its own. */
+export function isAnswer(error: string, errors: Readonly<Record<string, ErrorMeaning>>): boolean {
+  return (errors[error]?.definite === true && !errors[error].retry) || error === 'not-leader' || /^http-[34]/.test(error);
+}
+
+export class Activity {
+  /** By the fault's id. */
+  readonly moments: Map<string, Moment> = new Map();
+  /** For each node that has worked again after a broken link, without a restart in between: the fault that broke it. */
+  readonly recovered: Map<NodeId, string> = new Map();
+  /** For each node that was restarted before it had worked again: the fault that broke its link, and the one that restarted it. */
+  readonly hidden: Map<NodeId, { readonly broken: string; readonly restarted: string }> = new Map();
+  /** The nodes that have not worked since a fault broke a link of theirs, with that fault. */
+  readonly owing: Map<NodeId, string> = new Map();
+  /** The nodes without which a write has succeeded. */
+  readonly spared: Set<NodeId> = new Set();
+  /** For each kind of write: when the last one began that each node has acknowledged. A driver may not name the node: that is `''`. */
+  readonly writes: Map<string, Map<NodeId, Ms>> = new Map();
+  lastFaultEndMs: Ms = 0;
+  readonly #options: ActivityOptions;
+  readonly #open = new Map<number, ClientEvent>();
+  readonly #answeredAtMs = new Map<NodeId, Ms>();
+  readonly #startedAtMs = new Map<NodeId, Ms>();
+  /** The nodes that a fault holds down, and since when. */
+  readonly #downSinceMs = new Map<NodeId, Ms>();
+  readonly #writersBeforeFaults = new Set<NodeId>();
+  readonly #stoppedAtMs = new Map<NodeId, Ms>();
+  #linksBeforeLoad: readonly LinkUse[] = [];
+  #hasReferred = false;
+  #okCount = 0;
+  #loadFromMs: Ms = 0;
+
+  constructor(options: ActivityOptions) {
+    this.#options = options;
+  }
+
+  /** Whether several nodes take writes side by side. Otherwise a node may leave them to another one after a failover. */
+  get hasSeveralWriters(): boolean {
+    return this.#writersBeforeFaults.size > 1 && !this.#hasReferred;
+  }
+
+  get loadFromMs(): Ms {
+    return this.#loadFromMs;
+  }
+
+  event(event: HistoryEvent): void {
+    const atMs = event.time / 1e6;
+    if (event.process !== 'nemesis') return this.#clientEvent(event);
+    if (!isJsonObject(event.value)) return;
+    if (event.f === 'phase' && event.value['name'] === 'safety') {
+      this.#loadFromMs = atMs;
+      this.#linksBeforeLoad = this.links().map((use) => ({ ...use }));
+    }
+    if (event.f === 'fault-begin') this.#faultBegan(event.value, atMs);
+    if (event.f === 'fault-end') this.#faultEnded(String(event.value['id']), event.value['state'] === 'in-force', atMs);
+  }
+
+  /** Must be called for each attempt that was not answered `ok`. The history names only the last node of an operation. */
+  attempt(node: NodeId, error: string): void {
+    this.#hasReferred ||= error === 'not-leader';
+    if (isAnswer(error, this.#options.errors)) this.#answered(node);
+  }
+
+  /** To be called when probes and queries have shown that every node works. */
+  allRecovered(): void {
+    for (const [node, fault] of this.owing) this.recovered.set(node, fault);
+    this.owing.clear();
+  }
+
+  hasAnswered(node: NodeId): boolean {
+    return this.#answeredAtMs.has(node);
+  }
+
+  /** The links between nodes on which bytes were seen. */
+  links(): LinkUse[] {
+    const { nodes } = this.#options.plan.system;
+    return this.#options.links.used().filter(({ from, to }) => nodes.includes(from) && nodes.includes(to));
+  }
+
+  requestsBeforeLoad({ from, to }: LinkUse): number {
+    return this.#linksBeforeLoad.find((use) => use.from === from && use.to === to)?.requests ?? 0;
+  }
+
+  hasDialledSinceStart(node: NodeId): boolean {
+    const stoppedAtMs = this.#stoppedAtMs.get(node);
+    return this.links().some(
+      ({ from, lastRequestAtMs }) => from === node && (stoppedAtMs === undefined || lastRequestAtMs > stoppedAtMs + DYING_MS),
+    );
+  }
+
+  /**
+   * When the node was last seen at work: its service answered a client, or, without clients, a request passed one of its links. A node
+   * that has shown neither during the load cannot be observed, so it counts as working whenever clients get answers.
+   */
+  workedAtMs(node: NodeId, links: readonly LinkUse[] = this.links()): Ms {
+    const { system } = this.#options.plan;
+    const service = servicePlanOf(system, node);
+    const lastAnswerOf = (nodes: readonly NodeId[]): Ms => Math.max(0, ...nodes.map((each) => this.#answeredAtMs.get(each) ?? 0));
+    if (service?.takesClients === true) return lastAnswerOf(service.nodes);
+    const requestsMs = links.flatMap(({ from, to, lastRequestAtMs }) => (from === node || to === node ? lastRequestAtMs : []));
+    const lastRequestMs = Math.max(0, ...requestsMs);
+    return lastRequestMs > this.#loadFromMs ? lastRequestMs : lastAnswerOf(nodesForClients(system));
+  }
+
+  #clientEvent(event: ClientEvent): void {
+    if (event.type === 'invoke') return void this.#open.set(event.process, event);
+    const invocation = this.#open.get(event.process);
+    this.#open.delete(event.process);
+    if (event.type !== 'ok' || invocation === undefined) return;
+    this.#okCount += 1;
+    for (const node of event.node === undefined ? nodesForClients(this.#options.plan.system) : [event.node]) this.#answered(node);
+    if (this.#options.isReadOnly(invocation)) return;
+    const beganAtMs = invocation.time / 1e6;
+    getOrInsert(this.writes, event.f, () => new Map()).set(event.node ?? '', beganAtMs);
+    if (this.moments.size === 0 && event.node !== undefined) this.#writersBeforeFaults.add(event.node);
+    for (const [node, sinceMs] of this.#downSinceMs) if (beganAtMs > sinceMs && node !== event.node) this.spared.add(node);
+  }
+
+  #answered(node: NodeId): void {
+    this.#answeredAtMs.set(node, this.#options.clock.now());
+    // A node that answers is no longer down, though its fault ends only when it is ready.
+    if (this.#downSinceMs.has(node)) this.#downSinceMs.set(node, Number.POSITIVE_INFINITY);
+    const fault = this.owing.get(node);
+    if (fault !== undefined && this.owing.delete(node)) this.recovered.set(node, fault);
+  }
+
+  #faultBegan({ id, kind, target }: JsonObject, atMs: Ms): void {
+    const { plan, leaders } = this.#options;
+    const struck = nodesIn([target ?? []].flat().map(String)).filter((node) => plan.system.nodes.includes(node));
+    const links = this.links();
+    const working = struck.filter((node) => this.workedAtMs(node, links) > (this.#startedAtMs.get(node) ?? this.#loadFromMs));
+    this.moments.set(String(id), { kind: String(kind), struck, working, leaders: leaders(), okCount: this.#okCount });
+    for (const node of stateUnder(String(kind)) === undefined ? [] : struck) this.#downSinceMs.set(node, atMs);
+    for (const node of restartsNodes(String(kind)) ? struck : []) {
+      this.#stoppedAtMs.set(node, atMs);
+      const broken = this.owing.get(node);
+      if (broken !== undefined && this.owing.delete(node)) this.hidden.set(node, { broken, restarted: String(id) });
+    }
+  }
+
+  #faultEnded(id: string, hadEffect: boolean, atMs: Ms): void {
+    const moment = this.moments.get(id);
+    if (moment === undefined) return;
+    const { kind, struck } = moment;
+    this.lastFaultEndMs = atMs;
+    const needsRecovery = hadEffect && faultKindOf(kind)?.goals.some(({ of }) => of === 'recovery') === true;
+    for (const node of struck) {
+      if (stateUnder(kind) !== undefined) this.#downSinceMs.delete(node);
+      if (restartsNodes(kind)) this.#startedAtMs.set(node, atMs);
+      if (needsRecovery) this.owing.set(node, id);
+    }
+  }
+}

@@ -1,0 +1,194 @@
+/**
+ * Decides how long the load goes on, and which faults it gets besides those of the plan: the rounds of a system with services, and then a
+ * fault for each goal that is still open, until none is or the overtime is used up.
+ */
+import {
+  type CorePlan,
+  drawItem,
+  type FaultReport,
+  type FaultSpec,
+  faultKindOf,
+  type Goal,
+  isMet,
+  type Ms,
+  type NodeId,
+  type ResolvedSystem,
+  whoServesWith,
+} from '../../core/index.ts';
+import { nodesIn } from './activity.ts';
+import { DrawnFaults } from './drawn-faults.ts';
+import { type Aim, type AimedGoal, faultGoals } from './fault-goals.ts';
+import { Rounds } from './rounds.ts';
+import { type Course, Striker, type StrikerOptions } from './striker.ts';
+import { loadOwedMs, UPGRADE_OVERTIME_MAX_MS } from './upgrades.ts';
+
+/** The load before the first fault. */
+const CALM_MS: Ms = 500;
+/** A required goal gets this many faults, any other one a single fault. */
+const ATTEMPTS_MAX = 3;
+
+export interface AimerOptions extends StrikerOptions {
+  readonly system: ResolvedSystem;
+  /** Whether the outcome is certain, so that open goals no longer matter. */
+  isDecided(): boolean;
+}
+
+export class Aimer {
+  readonly #options: AimerOptions;
+  readonly #striker: Striker;
+  readonly #drawn: DrawnFaults;
+  #isStopped = false;
+  /** When the load ended. */
+  #endedAtMs: Ms | undefined;
+
+  constructor(options: AimerOptions) {
+    this.#options = options;
+    this.#striker = new Striker(options);
+    this.#drawn = new DrawnFaults(options.plan, options.system);
+  }
+
+  /** Whether a node has not recovered from a fault, so that the final checks must see it as it is. */
+  get isStuck(): boolean {
+    return this.#striker.isStuck;
+  }
+
+  remarks(): string[] {
+    const { isStuck, idleNodes } = this.#striker;
+    const last = this.#options.plan.faults.at(-1);
+    if (!isStuck || last === undefined) return [];
+    const idle = idleNodes.length === 0 ? '' : ` (${idleNodes.join(', ')} had stopped working)`;
+    return [
+      `the faults ended after ${last.id} (${last.kind}), because the system had not recovered${idle}, and a restart could have hidden that`,
+    ];
+  }
+
+  /** To be called when the load begins. Calls `done` when it may end, unless `stop` was called. */
+  begin(done: () => void): void {
+    const course = this.#course();
+    const proceed = (): void => {
+      if (this.#isStopped) return;
+      const next = course.next();
+      if (next.done === true) done();
+      else next.value(proceed);
+    };
+    proceed();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#endedAtMs ??= this.#options.clock.now();
+  }
+
+  goals(faults: readonly FaultReport[]): Goal[] {
+    return this.#aimedGoals(faults).map(({ goal }) => goal);
+  }
+
+  #aimedGoals(faults: readonly FaultReport[] = this.#options.nemesis.reports()): AimedGoal[] {
+    const { plan, system, activity, clock } = this.#options;
+    const aimedKinds = this.#drawn.names.map((name) => this.#drawn.kindOf(name));
+    return faultGoals({ plan, system, activity, faults, aimedKinds, nowMs: this.#endedAtMs ?? clock.now() });
+  }
+
+  *#course(): Course {
+    const { plan } = this.#options;
+    const striker = this.#striker;
+    if (plan.aims === undefined) yield* striker.sleep(plan.phases.safetyMs);
+    else {
+      if (plan.system.services !== undefined) yield* this.#rounds();
+      if (!striker.isStuck) yield* striker.sleep(plan.phases.safetyMs - striker.elapsedMs);
+      yield* this.#aimAtOpenGoals(plan.phases.safetyMs + plan.aims.overtimeMs);
+      yield* striker.strikeStored();
+      if (plan.aims.added.length > 0 && plan.aims.overtimeMs > 0) yield* striker.awaitWork();
+      yield* this.#prepareCore();
+    }
+    yield* this.#loadUpgradedNodes();
+  }
+
+  *#rounds(): Course {
+    yield* this.#striker.sleep(Math.min(CALM_MS, this.#options.plan.phases.safetyMs / 10));
+    yield* new Rounds(this.#striker, this.#drawn).run();
+    yield* this.#striker.awaitResets();
+  }
+
+  /** The recovery of a node comes last, because the faults for other goals may restart it. */
+  *#aimAtOpenGoals(endMs: Ms): Course {
+    const striker = this.#striker;
+    const attempts = new Map<string, number>();
+    const keyOf = ({ goal }: AimedGoal): string => `${goal.what} ${goal.test === 'recovery' ? '' : goal.lack}`;
+    const isOpen = (each: AimedGoal): boolean =>
+      each.aim !== undefined && !isMet(each.goal) && (attempts.get(keyOf(each)) ?? 0) < (each.goal.required ? ATTEMPTS_MAX : 1);
+    while (striker.canStrike && striker.elapsedMs < endMs && !this.#options.isDecided()) {
+      const open = this.#aimedGoals().find(isOpen);
+      const fault = open?.aim && this.#faultFor(open.aim);
+      if (open === undefined) return;
+      attempts.set(keyOf(open), (attempts.get(keyOf(open)) ?? 0) + 1);
+      if (fault === undefined) continue;
+      // A reset does not wait for the nodes by itself.
+      if (fault.spec.kind === 'reset') yield* striker.awaitWork();
+      yield* striker.strike(fault.spec, fault.forMs);
+      yield* striker.awaitResets();
+    }
+  }
+
+  #faultFor(aim: Aim): { spec: FaultSpec; forMs: Ms } | undefined {
+    const { plan } = this.#options;
+    const durationMs = plan.aims?.durationMs ?? 0;
+    if ('link' in aim) return this.#drawn.resetOf(aim.link, aim.rule);
+    if ('kind' in aim) {
+      const spec = this.#drawn.drawKind(aim.kind, aim.service, aim.target);
+      return spec && { spec, forMs: aim.forMs ?? durationMs };
+    }
+    const step = plan.faults.find(({ id }) => id === aim.repeats.id);
+    if (step === undefined) return undefined;
+    const { id: _id, when: _when, until: _until, forMs = durationMs, ...spec } = step;
+    return { spec: 'from' in spec || spec.target === undefined ? spec : { ...spec, target: nodesIn(aim.repeats.target) }, forMs };
+  }
+
+  /** The core phase leaves out a node that matters. It kills none that may be stuck: the final checks judge that node instead. */
+  *#prepareCore(): Course {
+    const { plan, activity } = this.#options;
+    if (plan.core === undefined || plan.phases.coreMs === 0 || plan.aims?.overtimeMs === 0) return;
+    const core = this.#aimedCore(plan.core);
+    this.#striker.amend({ core });
+    const killed = core.stops.flatMap(({ node, how }) => (how === 'dead' && activity.hasAnswered(node) ? node : []));
+    const haveRecovered = (): boolean => killed.every((node) => !activity.owing.has(node));
+    if (!(yield* this.#striker.until(haveRecovered, plan.phases.convergenceMs + plan.phases.coreMs))) this.#striker.isStuck = true;
+  }
+
+  /** A node without which no write has succeeded comes first, then the drawn ones, then the leader. */
+  #aimedCore(drawn: CorePlan): CorePlan {
+    const { plan, system, activity, nemesis } = this.#options;
+    const { nodes, config } = plan.system;
+    const isSpare = (node: NodeId): boolean =>
+      whoServesWith(system, config)({ nodes, up: nodes.filter((other) => other !== node), cuts: [] }).length > 0;
+    const wasAway = (node: NodeId): boolean => [...activity.moments.values()].some(({ struck }) => struck.includes(node));
+    const leaders = nemesis.leaders();
+    const needed = leaders.length > 0 ? undefined : nodes.find((node) => wasAway(node) && !activity.spared.has(node) && isSpare(node));
+    const kinds = this.#drawn.names.map((name) => this.#drawn.kindOf(name));
+    const hows = [...(kinds.includes('kill') ? ['dead'] : []), ...(kinds.includes('partition') ? ['cut-off'] : [])];
+    const [how] = hows;
+    const isOwnChoice = drawn.stops.some((stop) => stop.how !== 'dead' && stop.how !== 'cut-off') || nemesis.reports().some(tookDisk);
+    if (how === undefined || isOwnChoice) return drawn;
+    if (needed === undefined && drawn.stops.length > 0)
+      return { ...drawn, stops: drawn.stops.map((stop) => (hows.includes(stop.how) ? stop : { ...stop, how })) };
+    const spare = (leaders.length > 0 ? leaders : nodes).filter(isSpare);
+    const node = needed ?? (spare.length > 0 ? drawItem(spare, plan.seed, 'core', 'aimed') : undefined);
+    return node === undefined ? drawn : { stops: [{ node, how }], cuts: [] };
+  }
+
+  /** Orderly stops and other faults can make an upgrade outlast the phase. */
+  *#loadUpgradedNodes(): Course {
+    const { plan, nemesis, clock } = this.#options;
+    for (let waitedMs = 0; waitedMs < UPGRADE_OVERTIME_MAX_MS; ) {
+      const owedMs = Math.min(loadOwedMs(plan, nemesis.reports, clock.now()), UPGRADE_OVERTIME_MAX_MS - waitedMs);
+      if (owedMs <= 0) return;
+      yield* this.#striker.sleep(owedMs);
+      waitedMs += owedMs;
+    }
+  }
+}
+
+/** The drawn core already does without the nodes whose disks are damaged. */
+function tookDisk({ kind }: FaultReport): boolean {
+  return faultKindOf(kind)?.damagesDisk === true;
+}

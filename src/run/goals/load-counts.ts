@@ -1,0 +1,120 @@
+/** Counts the operations of a history that the goals of its run ask for. */
+import {
+  type ClientEvent,
+  type HistoryEvent,
+  isClientEvent,
+  isJsonObject,
+  type Json,
+  type Ms,
+  sameJson,
+  type Workload,
+} from '../../core/index.ts';
+
+/** Counts of a run's operations that show whether anything was tested. */
+export interface LoadCounts {
+  readonly okDuringFaults: number;
+  readonly okInSafety: number;
+  /** Operations that may change something and succeeded, in all phases. */
+  readonly okChanges: number;
+  /** When the last of these began. */
+  readonly lastChangeMs?: Ms;
+  /** Operations, in all phases, that showed their client a value which some client had written. */
+  readonly sights: number;
+  /**
+   * Whether any operation of the workload returns a value. A lock has none: its refused acquires and releases show whether it is held.
+   * Default: true.
+   */
+  readonly canSee?: boolean;
+}
+
+/**
+ * Counts operations that began in the safety phase and succeeded, and those of them that began while at least one fault was in force. Also
+ * counts changes, and values that clients saw, over the whole run.
+ */
+export class LoadCounter implements LoadCounts {
+  readonly #isReadOnly: (f: string, value: Json) => boolean;
+  readonly #inForce = new Set<string>();
+  readonly #ofSafety = new Set<number>();
+  readonly #duringFault = new Set<number>();
+  /** The invocation of each open operation, by process. A completion may have the answer in place of the argument. */
+  readonly #invocations = new Map<number, ClientEvent>();
+  #safetyOver = false;
+  readonly #operations: Workload['operations'] | undefined;
+  readonly canSee: boolean;
+  okDuringFaults = 0;
+  okInSafety = 0;
+  okChanges = 0;
+  lastChangeMs = 0;
+  sights = 0;
+
+  /** `operations`: those of the workload. Absent: only read-only operations return a value. */
+  constructor(isReadOnly: (f: string, value: Json) => boolean, operations?: Workload['operations']) {
+    this.#isReadOnly = isReadOnly;
+    this.#operations = operations;
+    this.canSee =
+      operations === undefined || Object.values(operations).some(({ readOnly, answers }) => readOnly === true || answers === true);
+  }
+
+  history(event: HistoryEvent): void {
+    if (!isClientEvent(event)) {
+      const { id = '', name } = isJsonObject(event.value) ? event.value : {};
+      if (event.f === 'phase') this.#safetyOver = name !== 'set-up' && name !== 'safety';
+      if (event.f === 'fault-begin') this.#inForce.add(String(id));
+      if (event.f === 'fault-end') this.#inForce.delete(String(id));
+      return;
+    }
+    if (event.type === 'invoke') {
+      this.#invocations.set(event.process, event);
+      if (this.#safetyOver) this.#ofSafety.delete(event.process);
+      else this.#ofSafety.add(event.process);
+      if (this.#inForce.size > 0 && !this.#safetyOver) this.#duringFault.add(event.process);
+      else this.#duringFault.delete(event.process);
+      return;
+    }
+    const { value: argument = null, time = 0 } = this.#invocations.get(event.process) ?? {};
+    this.#invocations.delete(event.process);
+    if (this.#shows(event, argument)) this.sights += 1;
+    // If no operation returns a value, a refusal that names what was in the way counts as an answer.
+    if (event.type !== 'ok' && (this.canSee || event.seen === undefined)) return;
+    if (!this.#isReadOnly(event.f, argument)) {
+      this.okChanges += 1;
+      this.lastChangeMs = Math.max(this.lastChangeMs, time / 1e6);
+    }
+    if (this.#ofSafety.has(event.process)) this.okInSafety += 1;
+    if (this.#duringFault.has(event.process)) this.okDuringFaults += 1;
+  }
+
+  /**
+   * Whether the client saw a written value. Keys begin with nothing. A successful compare-and-swap found the value that it expected; other
+   * changes may return what they removed.
+   */
+  #shows({ type, f, value, seen = null }: ClientEvent, argument: Json): boolean {
+    if (type === 'fail') return isTransaction(seen) ? hasWrittenValue(seen) : seen !== null;
+    if (type !== 'ok') return false;
+    const kind = this.#operations?.[f];
+    if (kind?.observed !== undefined) return kind.observed(argument, value).length > 0;
+    if (this.#isReadOnly(f, argument)) return hasWrittenValue(value);
+    if (f === 'cas') return Array.isArray(value) && value[0] !== null;
+    return kind?.answers === true && hasWrittenValue(value);
+  }
+}
+
+/** The answer of a transaction repeats its writes, and its reads may return them. Neither shows that the system keeps anything. */
+function hasWrittenValue(answer: Json): boolean {
+  if (!isTransaction(answer)) return !isNothing(answer);
+  const isOwn = (key: Json, value: Json): boolean => answer.some((own) => own[0] !== 'r' && own[1] === key && sameJson(own[2], value));
+  return answer.some(
+    ([kind, key, read]) => kind === 'r' && !isOwn(key, read) && [read].flat().some((value) => !isNothing(value) && !isOwn(key, value)),
+  );
+}
+
+/** A transaction in Jepsen's notation. */
+function isTransaction(value: Json): value is readonly (readonly [kind: string, key: Json, value: Json])[] {
+  const isAccess = (access: Json): boolean => Array.isArray(access) && access.length === 3 && ['r', 'w', 'append'].includes(access[0]);
+  return Array.isArray(value) && value.length > 0 && value.every(isAccess);
+}
+
+/** Whether this is the initial value of a counter, a set or a key. */
+function isNothing(value: Json): boolean {
+  return value === null || value === 0 || (Array.isArray(value) && value.length === 0);
+}

@@ -1,0 +1,169 @@
+/**
+ * The generated faults of a system with services. Applications fail in the short time between two statements, which rare faults miss. So a
+ * round begins with several resets a second, on links that are a little slow. Partitions, pauses and other faults of each service follow.
+ * Restarts come last, and a service's before those of the services that it dials: no restart then repairs what an earlier fault has broken.
+ */
+import {
+  drawInteger,
+  drawItem,
+  type FaultSpec,
+  faultKindOf,
+  type Ms,
+  needsData,
+  type ResetRule,
+  restartsNodes,
+  type ServicePlan,
+} from '../../core/index.ts';
+import { instantMs } from '../../nemesis/index.ts';
+import type { DrawnFaults } from './drawn-faults.ts';
+import { diallersFirst, type ServiceLink } from './places.ts';
+import type { Course, Striker } from './striker.ts';
+
+const ROUND_MS: Ms = 20_000;
+/** A longer run has longer rests, so that its faults stay within the maximum of a plan. */
+const ROUNDS_MAX = 8;
+/** The shares of a round, if it has all three parts. */
+const shares = { resets: 0.35, others: 0.35, restarts: 0.3 } as const;
+const RESET_GAP_MS = [60, 180] as const;
+/** On loopback, a statement is on its way for such a short time that no kill would meet it. */
+const LATENCY = { latencyMs: 3, jitterMs: 4 } as const;
+/** A kill must often fall between two statements, so a service that starts quickly gets several. */
+const REPEATS_MAX = 5;
+const SHORT_MS: Ms = 100;
+/** A transaction has several round trips, and each must lose its reply now and then. */
+const SKIP_MAX = 4;
+const STRIKES_PER_RESET = 3;
+
+/** Each link goes through these in turn. The first also reaches connections that only wait, like a subscription. */
+const endings: readonly ResetRule[] = [
+  { kind: 'reset' },
+  { kind: 'reset', loses: 'reply', orderly: true },
+  { kind: 'reset', loses: 'reply' },
+  { kind: 'reset', loses: 'request' },
+  { kind: 'reset', orderly: true },
+  { kind: 'reset', loses: 'reply' },
+  { kind: 'reset', loses: 'reply', orderly: true },
+  { kind: 'reset', loses: 'request', orderly: true },
+];
+
+export class Rounds {
+  readonly #striker: Striker;
+  readonly #drawn: DrawnFaults;
+  /** By the place of a link: how often it was reset, and its use when the last reset ended. */
+  readonly #resets = new Map<string, { count: number; useCount: number }>();
+  readonly #slowed = new Set<string>();
+  #pace = 1;
+
+  constructor(striker: Striker, drawn: DrawnFaults) {
+    this.#striker = striker;
+    this.#drawn = drawn;
+  }
+
+  /** Unless the time limit is short, the first round is always completed. */
+  *run(): Course {
+    const { plan, names } = this.#drawn;
+    const { safetyMs } = plan.phases;
+    const kindOf = (name: string): string => this.#drawn.kindOf(name);
+    const restarts = names.filter((name) => restartsNodes(kindOf(name)));
+    // A service that was cut off has work waiting, so the pause that follows finds it busy.
+    const others = names
+      .filter((name) => kindOf(name) !== 'reset' && !restarts.includes(name))
+      .sort((a, b) => Number(kindOf(b) === 'partition') - Number(kindOf(a) === 'partition'));
+    const hasResets = names.some((name) => kindOf(name) === 'reset');
+    const sum = (hasResets ? shares.resets : 0) + (others.length > 0 ? shares.others : 0) + (restarts.length > 0 ? shares.restarts : 0);
+    const unitMs = Math.min(safetyMs, ROUND_MS) / sum;
+    this.#pace = Math.max(1, safetyMs / (ROUNDS_MAX * ROUND_MS));
+    let isWhole = (plan.aims?.overtimeMs ?? 0) > 0;
+    do {
+      const fromMs = this.#striker.elapsedMs;
+      if (hasResets) yield* this.#breakLinks(unitMs * shares.resets);
+      yield* this.#strikeServices(others, unitMs * shares.others, isWhole);
+      yield* this.#strikeServices(restarts, unitMs * shares.restarts, isWhole);
+      yield* this.#striker.sleep(fromMs + SHORT_MS - this.#striker.elapsedMs);
+      isWhole = false;
+    } while (this.#striker.canStrike && this.#striker.elapsedMs + Math.min(safetyMs, ROUND_MS) / 4 < safetyMs);
+  }
+
+  *#breakLinks(lengthMs: Ms): Course {
+    const striker = this.#striker;
+    const { seed, phases } = this.#drawn.plan;
+    const endMs = Math.min(phases.safetyMs, striker.elapsedMs + lengthMs * this.#pace);
+    const pending = new Set<string>();
+    for (let turn = 0; striker.elapsedMs < endMs && striker.canStrike; turn += 1) {
+      const all = striker.links();
+      // The links within a service get only the few resets that their goals need, unless there are no others.
+      const between = all.some(({ from, to }) => from !== to) ? all.filter(({ from, to }) => from !== to) : all;
+      const stateOf = ({ place }: ServiceLink) => this.#resets.get(place) ?? { count: 0, useCount: 0 };
+      const inUseAgain = between.filter((link) => !pending.has(link.place) && link.useCount > stateOf(link).useCount);
+      const [link] = inUseAgain.sort((a, b) => stateOf(a).count - stateOf(b).count);
+      if (link !== undefined) {
+        const { count } = stateOf(link);
+        yield* this.#slowDown(link);
+        pending.add(link.place);
+        yield* this.#reset(link, count, () => {
+          pending.delete(link.place);
+          const useCount = striker.links().find(({ place }) => place === link.place)?.useCount ?? 0;
+          this.#resets.set(link.place, { count: count + 1, useCount });
+        });
+      }
+      yield* striker.sleep(drawInteger(...RESET_GAP_MS, seed, 'gap', turn) * this.#pace);
+    }
+  }
+
+  *#slowDown({ from, to, place }: ServiceLink): Course {
+    if (this.#slowed.has(place)) return;
+    this.#slowed.add(place);
+    yield* this.#striker.strike({ kind: 'delay', from: to.name, to: from.name, bothWays: true, ...LATENCY }, undefined);
+  }
+
+  *#reset(link: ServiceLink, count: number, ended: () => void): Course {
+    const { seed } = this.#drawn.plan;
+    const ending = endings[count % endings.length] ?? { kind: 'reset' };
+    const loses = ending.loses === 'reply' && !link.hasReplies ? 'request' : ending.loses;
+    const skip = drawInteger(0, SKIP_MAX, seed, 'skip', link.place, count);
+    const rule: ResetRule = loses === undefined ? ending : { ...ending, loses, skip, count: link.gapMs < SHORT_MS ? STRIKES_PER_RESET : 1 };
+    const { spec, forMs } = this.#drawn.resetOf(link, rule);
+    yield* this.#striker.strike(spec, forMs, ended);
+  }
+
+  /** Each service gets each of these faults. Without `isWhole`, the faults are shortened to fit, and those that do not fit are left out. */
+  *#strikeServices(names: readonly string[], lengthMs: Ms, isWhole: boolean): Course {
+    const striker = this.#striker;
+    const { plan } = this.#drawn;
+    const services = diallersFirst(plan, striker.links());
+    const turns = services.flatMap((service) => names.filter((name) => this.#suits(name, service)).map((name) => ({ name, service })));
+    const endMs = striker.elapsedMs + lengthMs * this.#pace;
+    const sliceMs = lengthMs / turns.length;
+    for (const [i, { name, service }] of turns.entries()) {
+      if (!isWhole && i > 0 && striker.elapsedMs >= endMs) return;
+      const fromMs = striker.elapsedMs;
+      const lastingMs = this.#drawn.durationOf(name, service);
+      const spec = this.#drawn.draw(name, service);
+      yield* striker.strike(spec, isWhole ? lastingMs : Math.round(Math.min(lastingMs, Math.max(SHORT_MS, sliceMs / 2))));
+      if (this.#isRepeated(name, spec)) yield* this.#repeat(name, service, striker.elapsedMs + sliceMs / 2);
+      yield* striker.sleep((striker.elapsedMs - fromMs) * (this.#pace - 1));
+    }
+  }
+
+  *#repeat(name: string, service: ServicePlan, endMs: Ms): Course {
+    const striker = this.#striker;
+    for (let count = 1; count < REPEATS_MAX && striker.elapsedMs < endMs && striker.canStrike; count += 1) {
+      const forMs = drawItem([instantMs, 2 * instantMs], this.#drawn.plan.seed, 'repeat', service.name, count);
+      yield* striker.strike(this.#drawn.draw(name, service), forMs);
+    }
+  }
+
+  #isRepeated(name: string, { kind }: FaultSpec): boolean {
+    return kind === 'kill' || kind === 'power-cut' || this.#drawn.isBurst(name);
+  }
+
+  #suits(name: string, service: ServicePlan): boolean {
+    const kind = this.#drawn.kindOf(name);
+    const links = this.#striker.links();
+    const hasNoLink = links.length > 0 && !links.some(({ from, to }) => from === service || to === service);
+    if (kind === 'partition' && hasNoLink) return false;
+    if (needsData(kind) && service.isDiskless === true) return this.#drawn.services.every(({ isDiskless }) => isDiskless === true);
+    // A seed has drawn the nodes whose disks may be damaged, so such a fault comes once in a round.
+    return faultKindOf(kind)?.damagesDisk !== true || service === this.#drawn.services[0];
+  }
+}

@@ -1,0 +1,105 @@
+/**
+ * The goals that concern a run as a whole. They follow from its history and its faults, so they also apply to runs of earlier releases.
+ * Operations after the safety phase (probes, final reads) say nothing about the load, and the stops of the core phase need no traffic.
+ */
+import { type FaultReport, type FaultStep, faultKindOf, type Goal, type HistoryEvent, type Plan } from '../../core/index.ts';
+import { isAddedTask } from '../../nemesis/index.ts';
+import { plural } from '../../report/index.ts';
+import { goal } from './goal.ts';
+import type { LoadCounts } from './load-counts.ts';
+import { reachGoals } from './reach.ts';
+import { upgradeGoals } from './upgrades.ts';
+
+/** `unavailable`: service was impossible in theory, so the operations that this prevented are not required. */
+export function runGoals(
+  plan: Plan,
+  faults: readonly FaultReport[],
+  counts: LoadCounts,
+  unavailable = false,
+  history: readonly HistoryEvent[] = [],
+): Goal[] {
+  const counted = countedFaults(plan, faults);
+  const isServed = counts.okInSafety > 0 && !unavailable;
+  return [
+    ...inForceGoals(faults),
+    ...effectGoals(plan, counted),
+    loadGoal(counts),
+    ...(isServed && counted.length > 0 ? [serviceGoal(plan, counts)] : []),
+    ...(isServed ? [...dataGoals(counts), ...reachGoals(plan, faults, history)] : []),
+    ...upgradeGoals(faults, counts.lastChangeMs ?? 0),
+  ];
+}
+
+/** The faults of the load, without the idle ones that were drawn on the chance of an effect, unless no fault had one. */
+function countedFaults({ faults: steps, faultsDrawn, aims }: Plan, faults: readonly FaultReport[]): FaultReport[] {
+  // A drawn fault may strike a type of message that is never sent meanwhile, or a disk that is damaged already. Maintenance may fail under
+  // the fault beside it. A fault that the run has added is repeated until its own goal is met.
+  const mayMiss = (step: FaultStep): boolean =>
+    'match' in step || faultKindOf(step.kind)?.damagesDisk === true || isAddedTask(step) || aims?.added.includes(step.id) === true;
+  const mayBeIdle = new Set(faultsDrawn === true ? steps.filter(mayMiss).map(({ id }) => id) : []);
+  const ofLoad = faults.filter(({ ofCore }) => ofCore !== true);
+  const isStruck = ofLoad.some(({ state }) => state !== 'idle');
+  return isStruck ? ofLoad.filter(({ id, state }) => state !== 'idle' || !mayBeIdle.has(id)) : ofLoad;
+}
+
+function inForceGoals(faults: readonly FaultReport[]): Goal[] {
+  if (faults.length === 0) return [];
+  const lacks = faults
+    .filter(({ state }) => state === 'missing')
+    .map(({ id, kind, reason = 'its effect was not seen' }) => `fault ${id} (${kind}) never came into force: ${reason}`);
+  const text = { what: 'every fault comes into force', test: 'planned faults', lack: lacks.join('; ') };
+  return [goal({ ...text, advice: 'Remove the cause, or the fault' }, lacks.length === 0 && plural(faults.length, 'fault'))];
+}
+
+function effectGoals({ limits: { maxIdleFaults = 0.5 } }: Plan, counted: readonly FaultReport[]): Goal[] {
+  if (counted.length === 0) return [];
+  const idleCount = counted.filter(({ state }) => state === 'idle').length;
+  const text = {
+    what: 'enough faults have an effect',
+    test: 'effects of faults',
+    lack: `${idleCount} of ${counted.length} faults had no effect`,
+    advice: 'Strike links and disks that are in use, or raise limits.maxIdleFaults',
+  };
+  return [goal(text, idleCount <= counted.length * maxIdleFaults && `${counted.length - idleCount} of ${counted.length}`)];
+}
+
+function loadGoal({ okInSafety }: LoadCounts): Goal {
+  const text = {
+    what: 'operations of the load succeed',
+    test: 'load',
+    lack: 'not one operation succeeded in the safety phase',
+    advice: 'Let `faultline doctor` try the client',
+  };
+  return goal(text, okInSafety > 0 && plural(okInSafety, 'operation'));
+}
+
+function serviceGoal({ limits: { minOkDuringFaults } }: Plan, { okDuringFaults }: LoadCounts): Goal {
+  const succeeded = `${okDuringFaults} ${okDuringFaults === 1 ? 'operation' : 'operations'}`;
+  const text = {
+    what: 'enough operations succeed while faults are in force',
+    test: 'load during faults',
+    lack: `only ${succeeded} succeeded while faults were in force, and ${minOkDuringFaults} are asked for`,
+    advice: 'Raise the rate or the time limit, or lower limits.minOkDuringFaults',
+  };
+  return goal(text, okDuringFaults >= minOkDuringFaults && succeeded);
+}
+
+/** If each read finds nothing, nearly every order explains it. */
+function dataGoals({ okChanges, sights, canSee = true }: LoadCounts): Goal[] {
+  const changes = {
+    what: 'an operation that changes something succeeds',
+    test: 'changes',
+    lack: 'not one operation that changes something succeeded',
+    advice: 'Give the workload writes that the client supports',
+  };
+  const reads = {
+    what: 'a client sees a value that was written',
+    test: 'reads of written values',
+    lack: 'no read ever found anything but the initial value',
+    advice: 'Let the client return the value that it has read',
+  };
+  return [
+    goal(changes, okChanges > 0 && plural(okChanges, 'operation')),
+    ...(canSee ? [goal(reads, sights > 0 && plural(sights, 'operation'))] : []),
+  ];
+}

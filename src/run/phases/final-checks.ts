@@ -1,0 +1,133 @@
+/** The writes and reads with which a run finds out what the faults have left behind: at its end, and before a restart could hide it. */
+import type { Cluster } from '../../cluster/index.ts';
+import {
+  type Completion,
+  type FinalQuery,
+  forAll,
+  type Ms,
+  type NodeId,
+  nodesNeededBy,
+  type Operation,
+  type Plan,
+  possibleFaults,
+  type ResolvedSystem,
+  servicePlanOf,
+  type Workload,
+  worldNamed,
+} from '../../core/index.ts';
+import { formatDuration } from '../../report/index.ts';
+import type { ClientThread } from '../clients/client-thread.ts';
+import type { Recorder } from '../clients/recorder.ts';
+import { clientRulesOf } from '../clients/service-clients.ts';
+import type { Activity } from '../goals/activity.ts';
+import { finalRounds, readEverywhere } from './final-reads.ts';
+import type { LivenessEvidence } from './liveness.ts';
+import { WriteProbes } from './recovery.ts';
+
+const POLL_MS: Ms = 50;
+
+interface FinalChecksOptions {
+  readonly plan: Plan;
+  readonly cluster: Cluster;
+  readonly system: ResolvedSystem;
+  readonly workload: Workload;
+  readonly recorder: Recorder;
+  readonly threads: readonly ClientThread[];
+  readonly activity: Activity;
+  /** Receives the results. */
+  readonly evidence: LivenessEvidence;
+  fitNodes(): NodeId[];
+  timeoutFactor(): number;
+  /** Whether the run has ended. No callback is called then. */
+  isOver(): boolean;
+}
+
+export class FinalChecks {
+  readonly remarks: Set<string> = new Set();
+  readonly #options: FinalChecksOptions;
+  readonly #probes: WriteProbes;
+  /** The workers that are not waited for again. */
+  readonly #silent = new Set<NodeId>();
+  /** Whether a query has waited in vain for rows to come or to go. */
+  #isLeft = false;
+
+  constructor(options: FinalChecksOptions) {
+    this.#options = options;
+    this.#probes = new WriteProbes({ ...options, clock: options.cluster.clock, errors: clientRulesOf(options.system).errors });
+  }
+
+  /**
+   * A worker has no port that shows when it has started. So this waits until each one has sent a request to another node since its last
+   * start, for at most the time that a start may take.
+   */
+  awaitWorkers(done: () => void): void {
+    const { plan, cluster, activity, isOver } = this.#options;
+    const { system, phases } = plan;
+    const seesLinks = !worldNamed(plan.world).privateNamespaces || possibleFaults(plan).some(({ kind }) => kind === 'reset');
+    const isWorker = (node: NodeId): boolean => servicePlanOf(system, node)?.runs === 'worker' && nodesNeededBy(system, node).length > 0;
+    const workers = plan.hasGoals === true && seesLinks ? system.nodes.filter(isWorker) : [];
+    const fromMs = cluster.clock.now();
+    const awaitOne = (node: NodeId, begun: () => void): void => {
+      if (isOver()) return;
+      if (this.#silent.has(node) || cluster.state(node) === 'down' || activity.hasDialledSinceStart(node)) return begun();
+      const boundMs = phases.readyTimeoutMsOf?.[servicePlanOf(system, node)?.name ?? ''] ?? phases.readyTimeoutMs;
+      if (cluster.clock.now() - fromMs < boundMs) return void cluster.clock.timer(POLL_MS, () => awaitOne(node, begun));
+      this.#silent.add(node);
+      this.remarks.add(
+        `${node} dialled none of the services that it needs within ${formatDuration(boundMs)} of its start (\`readyTimeout\`)`,
+      );
+      begun();
+    };
+    forAll(workers, awaitOne, done);
+  }
+
+  /** Makes the checks of the end in the middle of a run, whose clients must be idle. Without invariants, only writes are probed. */
+  judgeRecovery(done: (hasRecovered: boolean) => void): void {
+    const { plan, evidence } = this.#options;
+    const conclude = (): void => done(!this.#isLeft && evidence.writes?.some(({ state }) => state === 'failed') !== true);
+    this.awaitWorkers(() => this.probeWrites(() => (plan.workload.invariants === undefined ? conclude() : this.read(conclude))));
+  }
+
+  /** Calls back with whether anything was sent. */
+  probeWrites(done: (hasSent: boolean) => void): void {
+    const { plan, evidence, fitNodes, timeoutFactor, isOver } = this.#options;
+    const sentBefore = this.#probes.sentCount;
+    this.#probes.probe(fitNodes(), plan.phases.convergenceMs * timeoutFactor(), (probed) => {
+      if (isOver()) return;
+      evidence.writes = probed;
+      done(this.#probes.sentCount > sentBefore);
+    });
+  }
+
+  /** Reads every key at every node, or makes every query. */
+  read(done: () => void, round = 0): void {
+    const { plan, cluster, workload, recorder, threads, evidence, fitNodes, isOver } = this.#options;
+    if (isOver()) return;
+    const { rounds, boundMs } = finalRounds(plan, workload, recorder.keys);
+    const again = (operation: Operation, completion: Completion): Operation | undefined => this.#continue(operation, completion);
+    const reads = { threads, nodes: fitNodes(), operations: rounds[round] ?? [], again, clock: cluster.clock, boundMs };
+    // More time changes nothing if the nodes have not converged, or if the module's client has never been answered.
+    const isOpen = () => evidence.convergence?.state !== 'apart' && (recorder.tally.ok > 0 || plan.system.from === undefined);
+    const mayRecover = (node: NodeId) => !isOver() && isOpen() && cluster.state(node) !== 'down';
+    readEverywhere({ ...reads, mayRecover }, ({ undone, answers, bypassed }) => {
+      if (isOver()) return;
+      evidence.bypassed = bypassed;
+      // A node that ended in the meantime is reported for that instead.
+      evidence.answers = new Map([...answers].filter(([node]) => cluster.state(node) === 'up' && cluster.lost(node) === undefined));
+      if (undone > 0) this.remarks.add(`${undone} final reads were left out after ${formatDuration(boundMs)} (\`finalReads\`)`);
+      if (round + 1 < rounds.length) this.read(done, round + 1);
+      else done();
+    });
+  }
+
+  #continue(operation: Operation, completion: Completion): Operation | undefined {
+    const { plan, threads } = this.#options;
+    const next = threads[0]?.continuation(operation, completion);
+    const invariant = plan.workload.invariants?.find(({ f }) => f === operation.f);
+    if (next !== undefined || invariant === undefined || invariant.kind === 'always') return next;
+    // A query ends when nothing is left, or when its time is over. With the time set back, only the first reason remains.
+    const { ids } = operation.value as FinalQuery;
+    this.#isLeft ||= threads[0]?.continuation({ ...operation, value: { ...(ids && { ids }), waitedMs: -1 } }, completion) !== undefined;
+    return undefined;
+  }
+}

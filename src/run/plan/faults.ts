@@ -1,0 +1,42 @@
+/** The faults of a plan: those that are known before the run, and the bounds for those that it adds to meet its goals. */
+import { declaredTimingOf, type JsonObject, type Ms, type Plan, type ResolvedSystem, type ServicePlan } from '../../core/index.ts';
+import { drawSchedule, type FaultSupport, requireDrawable, withMaintenance } from '../../nemesis/index.ts';
+import type { SuiteEntry } from '../../suite/index.ts';
+
+/** The time limits of the default suites. A shorter one is taken for the wish to have a quick run. */
+const FULL_RUN_MS = { ofServices: 20_000, ofCluster: 10_000 } as const;
+const OVERTIME_MS_PER_SERVICE: Ms = 30_000;
+/** Time for a long partition and a long outage of each of five nodes, and for their recovery. */
+const OVERTIME_FAILOVERS = 20;
+
+interface FaultsRequest {
+  readonly seed: number;
+  readonly system: ResolvedSystem;
+  readonly config: JsonObject;
+  /** Undefined if the suite chooses the nodes. */
+  readonly services: readonly ServicePlan[] | undefined;
+  readonly safetyMs: Ms;
+  readonly support: FaultSupport;
+}
+
+/** All faults of a system with services are added during its run, because they depend on the links that it uses. */
+export function faultsOf(
+  { nemesis, system: { nodes } }: SuiteEntry,
+  request: FaultsRequest,
+): Pick<Plan, 'faults' | 'faultsDrawn' | 'aims'> {
+  if (nemesis.kind !== 'random') return { faults: nemesis.kind === 'none' ? [] : nemesis.steps };
+  const { randomFaults, intervalMs, durationMs } = nemesis;
+  const schedule = { ...request, nodes, randomFaults, intervalMs, durationMs };
+  requireDrawable(schedule);
+  return {
+    faults: request.services === undefined ? withMaintenance(drawSchedule(schedule), schedule) : [],
+    faultsDrawn: true,
+    ...(randomFaults.length > 0 && { aims: { randomFaults: [...randomFaults], durationMs, overtimeMs: overtimeMsOf(request), added: [] } }),
+  };
+}
+
+function overtimeMsOf({ system, config, services, safetyMs }: FaultsRequest): Ms {
+  if (safetyMs < (services === undefined ? FULL_RUN_MS.ofCluster : FULL_RUN_MS.ofServices)) return 0;
+  const failoverMs = declaredTimingOf(system, config)?.failoverMs[1] ?? 0;
+  return OVERTIME_MS_PER_SERVICE * (services?.length ?? 1) + OVERTIME_FAILOVERS * failoverMs;
+}
