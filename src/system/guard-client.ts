@@ -64,7 +64,8 @@ function guardClient(
         over = true;
         context.warn?.(`an attempt failed: ${messageOf(error)}`);
         abandon();
-        done({ type: 'error', error: 'internal' });
+        // In a simulation this is still a step of the module's process.
+        context.clock.timer(0, () => done({ type: 'error', error: 'internal' }));
         return true;
       };
       current.excuses = excuses;

@@ -18,7 +18,7 @@ import {
   type Response,
 } from '../core/index.ts';
 import { type ClientContext, completeContext } from './deprecated.ts';
-import { named, Unexpected, withThrown } from './module-failure.ts';
+import { classOfMistake, named, Unexpected, withThrown } from './module-failure.ts';
 import { aFunction, problemsIn, type Schema } from './schemas.ts';
 import { shown } from './values.ts';
 
@@ -204,7 +204,7 @@ class AsyncClient<Connection, Config> implements Client {
   #number = 0;
   #current: NodeId | undefined;
   /** What `close` threw, if no state of a connection explains it. The next attempt reports it. */
-  #closeMistake: ReferenceError | undefined;
+  #closeMistake: unknown;
 
   constructor(options: AsyncClientOptions<Connection, [CallContext<Config>]>, context: CallContext<Config>) {
     this.#options = options;
@@ -291,7 +291,7 @@ class AsyncClient<Connection, Config> implements Client {
         () => {},
       )
       .catch((error: unknown) => {
-        if (error instanceof ReferenceError) this.#closeMistake ??= error;
+        if (classOfMistake(error) === 'ReferenceError') this.#closeMistake ??= error;
       });
   }
 }

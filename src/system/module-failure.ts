@@ -1,4 +1,5 @@
 /** Turns what a function of a user's module throws or wrongly returns into an error that names it, and that is never a violation. */
+import { fileURLToPath } from 'node:url';
 import { types } from 'node:util';
 import { type AttemptResult, FaultlineError, messageOf } from '../core/index.ts';
 import type { Reading, TypeErrors } from './type-errors.ts';
@@ -7,14 +8,20 @@ import { shown } from './values.ts';
 const code = 'system-module-failed';
 /** How many lines of a stack trace a message shows. */
 const STACK_LINES = 4;
-/** The folder of Faultline's built code. */
-const [ownFolder] = /^.*\/dist\//.exec(import.meta.url) ?? [];
+/** The folder of Faultline's built code, as a URL and as a path. */
+const ownFolder = [import.meta.url, fileURLToPath(import.meta.url)].flatMap((file) => /^.*\/dist\//.exec(file) ?? []);
 
 /** A value that a function of the module returned and that cannot be used. */
 export class Unexpected extends Error {}
 
 /** An error of a function that runs inside another one, like `request` inside `client.attempt`. It is reported with the inner name. */
 export class FunctionFailure extends Error {
+  /** A module may import another copy of this class than the harness has, so instances are known by their name. */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    return types.isNativeError(value) && value.name === 'FunctionFailure';
+  }
+
+  override readonly name = 'FunctionFailure';
   readonly function: string;
   readonly thrown: unknown;
 
@@ -37,7 +44,7 @@ export function named<T>(name: string, act: () => T): T {
  * The class of an error that wrong code causes; undefined for any other. The TypeError with which `fetch` reports a network failure has that
  * failure as its cause. Classes are compared by name, because simulated code has its own.
  */
-function classOfMistake(error: unknown, depthLeft = 4): 'ReferenceError' | 'TypeError' | undefined {
+export function classOfMistake(error: unknown, depthLeft = 4): 'ReferenceError' | 'TypeError' | undefined {
   if (error instanceof FunctionFailure) return classOfMistake(error.thrown, depthLeft);
   if (!types.isNativeError(error) || depthLeft === 0) return undefined;
   const { name } = error.constructor;
@@ -75,9 +82,9 @@ export function moduleFailure(from: string, name: string, error: unknown, hint?:
 
 /** The error's message, and where it was thrown, without the frames of Faultline and Node. */
 export function whereOf(error: unknown): string {
-  if (!(error instanceof Error)) return shown(error);
+  if (!(error instanceof Error || types.isNativeError(error))) return shown(error);
   const isForeign = (line: string): boolean =>
-    /^ +at /.test(line) && (/[ (]node:|\(<anonymous>\)/.test(line) || (ownFolder !== undefined && line.includes(ownFolder)));
+    /^ +at /.test(line) && (/[ (]node:|\(<anonymous>\)/.test(line) || ownFolder.some((folder) => line.includes(folder)));
   const lines = (error.stack ?? error.message).split('\n');
   return lines
     .filter((line) => !isForeign(line))

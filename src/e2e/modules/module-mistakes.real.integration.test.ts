@@ -25,12 +25,18 @@ function fetching(returns: string, opens = "'http://' + host + ':' + port"): str
   })`;
 }
 
-async function run(system: Parameters<typeof writeSmallSystem>[2], suite: object = {}, command = 'run') {
+async function run(system: Parameters<typeof writeSmallSystem>[2], suite: object = {}, command = 'run', ...args: string[]) {
   writeSmallSystem(folder.path, 'mine', system, { timeLimit: '1s', ...suite });
-  const { code, stdout, stderr } = await runBuilt(folder.path, command, 'mine.yaml');
+  const { code, stdout, stderr } = await runBuilt(folder.path, command, 'mine.yaml', ...args);
   return { code, output: stdout + stderr };
 }
 
+const simulated = ['run', '--world', 'simulated'] as const;
+/** Starts the server without a shell, which cannot be simulated. */
+const direct = `launch: (start) => {
+  const { args: [, , , file, ...args], ...command } = small.launch(start);
+  return { ...command, file, args };
+}`;
 const pausedAtOnce = { nemesis: { schedule: [{ kind: 'pause', target: 'n1', at: '0ms', for: '300ms' }] }, finalReads: '1s' };
 const onceUsed = (fails: string) => ({
   atOperation: "fs.writeFileSync(dataFolder + '/used', '')",
@@ -84,6 +90,15 @@ describe('a mistake breaks the run, without a frame of Faultline', () => {
     expect(code).toBe(255);
   });
 
+  it.each([
+    ['bdy.value', /attempt threw: ReferenceError/],
+    ['body.dta.value', /attempt threw: TypeError/],
+  ])('in a simulation: %s', async (value, shown) => {
+    const { code, output } = await run({ fields: `${direct}, ${ofReads(value).fields}` }, pausedAtOnce, ...simulated);
+    expect(output).toMatch(shown);
+    expect(code, output).toBe(255);
+  });
+
   it('and fails doctor', async () => {
     const { code, output } = await run({ fields: fetching("operation.f === 'write' ? ok(bdy.value) : ok(body.value)") }, {}, 'doctor');
     expect(output).toMatch(/no +the functions of the module\n.*attempt threw: ReferenceError/);
@@ -111,6 +126,12 @@ describe('a node that answers with null after a restart', () => {
     ['fetch', fetching('ok(body.value)')],
   ])('passes with %s if it recovers', async (_, fields) => {
     const { code, output } = await run({ ...oddFor(5), fields }, killed);
+    expect(output).toMatch(/an attempt failed: /);
+    expect(code, output).toBe(0);
+  });
+
+  it('passes in a simulation if it recovers', async () => {
+    const { code, output } = await run({ ...oddFor(5), fields: direct }, killed, ...simulated);
     expect(output).toMatch(/an attempt failed: /);
     expect(code, output).toBe(0);
   });

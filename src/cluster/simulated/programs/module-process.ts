@@ -218,7 +218,9 @@ export class ModuleProcess {
         const number = attemptCount;
         return enter(() =>
           client.attempt(node, operation, identity, (result) => {
-            const copy = copied(result);
+            // A copy of the error that a result may carry would lose its class, by which the guard knows it.
+            const { mistake } = Object(result);
+            const copy = mistake === undefined ? copied(result) : result;
             boot.world.loop.soon(() => number === attemptCount && done(copy));
           }),
         );
