@@ -14,7 +14,7 @@ import {
 import { type Credentials, createClientConnection } from '../network/index.ts';
 import type { CallDefinition, CallValues, Computed } from '../system/index.ts';
 import { partsOf } from './addresses.ts';
-import { fill, fillJson, parametersOf, programOf, wordsOf } from './templates.ts';
+import { fill, fillJson, namesIn, parametersOf, programOf, wordsOf } from './templates.ts';
 
 export const callKinds: readonly Exclude<keyof CallDefinition, 'service' | 'body' | 'headers' | 'isolation'>[] = [
   'request',
@@ -41,6 +41,11 @@ export class CallFailure extends Error {
     this.error = error;
     this.code = code;
   }
+}
+
+function severalResultSets(count: number): CallFailure {
+  const advice = 'join them with `union all`, or give each its own invariant';
+  return new CallFailure('bad-request', `expected one result set, got ${count}, and only the last would be checked; ${advice}`);
 }
 
 /** The code that a thrown value has in this field, if it has one. */
@@ -127,19 +132,21 @@ export class Caller {
     return createClientConnection({ address: { host: name, port }, refused: () => false }, credentials);
   }
 
-  /** A query of one statement needs no transaction. Resolves to the rows of the last statement. */
-  #transaction(statements: readonly string[], isolation: string | undefined, values: CallValues): Promise<unknown> {
+  /** A query of one statement needs no transaction. Resolves to the rows of the last result set, or to undefined if there is none. */
+  #transaction(texts: readonly string[], isolation: string | undefined, values: CallValues): Promise<unknown> {
+    const statements = texts.flatMap((text) => (namesIn(text).length > 0 && this.#options.driver?.split?.(text)) || text);
     const isBare = this.#isDirect && statements.length === 1 && isolation === undefined;
     return this.#inSession(async (session) => {
       for (const statement of isBare ? [] : (session.begin?.(isolation?.replace('-', ' ')) ?? [])) await session.query([statement]);
-      let rows: unknown;
+      const sets: unknown[] = [];
       for (const statement of statements) {
         const { words, values: parameters } = parametersOf(statement, values);
-        rows = await session.query(words, parameters);
+        sets.push(...((await session.resultSets?.(words, parameters)) ?? [await session.query(words, parameters)]));
         if (!this.#isDirect) await delay(STATEMENT_PAUSE_MS);
       }
+      if (this.#isDirect && session.resultSets !== undefined && sets.length > 1) throw severalResultSets(sets.length);
       if (!isBare) await session.query(['COMMIT']);
-      return rows;
+      return sets.at(-1);
     });
   }
 

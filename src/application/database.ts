@@ -1,5 +1,4 @@
 /** A service that has a driver: how its nodes are asked who leads, and how its database and schema are created. */
-import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import {
@@ -13,11 +12,17 @@ import {
   type System,
   type Systems,
 } from '../core/index.ts';
+import { readInputFile } from '../suite/index.ts';
 import type { ServiceDefinition } from '../system/index.ts';
 import { type Place, partsOf, urlOf } from './addresses.ts';
 import { fill, wordsOf } from './templates.ts';
 
 const RETRY_MS = 100;
+/** In the state of the run: the service's database exists. */
+const PREPARED = 'faultline.prepared';
+
+/** The second URL is tried if the first cannot be opened. */
+type Urls = readonly [string, string?];
 
 export function driverOf({ use, speaks = use, driver }: ServiceDefinition, shipped: Systems): Driver | undefined {
   return driver ?? shipped.get(speaks ?? '')?.services[0].clients.driver;
@@ -33,7 +38,7 @@ export class Database {
     this.#service = service;
     this.#driver = driver;
     this.#shipped = shipped;
-    this.#schema = service.schema === undefined ? undefined : readFileSync(resolve(folder, service.schema), 'utf8').replace(/^\uFEFF/, '');
+    this.#schema = service.schema === undefined ? undefined : readInputFile(resolve(folder, service.schema));
   }
 
   /** For a program that `speaks` a shipped database: its status says whether a node is the primary, and one of them must be. */
@@ -41,9 +46,9 @@ export class Database {
     const leads = (body: Json): boolean => isJsonObject(body) && body['primary'] === true;
     const { replicas = 1 } = this.#service;
     return {
-      status: async ({ host, ports, signal }) => {
+      status: async ({ host, ports, signal, state }) => {
         try {
-          return { primary: await this.#isPrimary(`${host}:${ports.client}`, signal) };
+          return { primary: await this.#isPrimary(`${host}:${ports.client}`, signal, state?.[PREPARED] === true) };
         } catch (error) {
           // An error with a `status` counts as the node's answer, and not as a mistake of this function.
           throw Object.assign(new Error(messageOf(error)), { status: 500 });
@@ -59,12 +64,12 @@ export class Database {
   async prepare(cluster: RunningCluster): Promise<void> {
     const { signal } = cluster;
     const { node, address } = await this.#findPrimary(cluster);
-    const creation = this.#creation();
-    if (creation !== undefined) await this.#inSession(this.#firstUrl(address), signal, (session) => session.query([creation.statement]));
+    await this.#create(address, signal);
+    cluster.state[PREPARED] = true;
     if (this.#schema === undefined) return;
     const commands = commandsIn(this.#schema, this.#driver);
     try {
-      await this.#inSession(urlOf(this.#service, this.#shipped, address), signal, async (session) => {
+      await this.#inSession([this.#urlAt(address)], signal, async (session) => {
         for (const words of commands) await session.query(words);
       });
     } catch (error) {
@@ -78,13 +83,29 @@ export class Database {
     for (;;)
       for (const node of nodes) {
         const address = `${hosts[node]}:${ports(node).client}`;
-        if (await this.#isPrimary(address, signal)) return { node, address };
+        if (await this.#isPrimary(address, signal, false)) return { node, address };
         await delay(RETRY_MS, undefined, { signal });
       }
   }
 
-  #isPrimary(address: string, signal: AbortSignal): Promise<boolean> {
-    return this.#inSession(this.#firstUrl(address), signal, (session) => session.isPrimary());
+  /** Before `prepare`, the service's own database may be missing. A pooler may know no other one. */
+  #isPrimary(address: string, signal: AbortSignal, isPrepared: boolean): Promise<boolean> {
+    const creation = this.#creation();
+    const [own, other] = [this.#urlAt(address), creation && fill(creation.url, partsOf(address))];
+    const urls: Urls = other === undefined ? [own] : isPrepared ? [own, other] : [other, own];
+    return this.#inSession(urls, signal, (session) => session.isPrimary());
+  }
+
+  /** The database exists already behind a pooler, or if the program has created it. */
+  async #create(address: string, signal: AbortSignal): Promise<void> {
+    const creation = this.#creation();
+    if (creation === undefined) return;
+    const { url, statement, unless } = creation;
+    await this.#inSession([fill(url, partsOf(address)), this.#urlAt(address)], signal, async (session, opened) => {
+      if (opened === this.#urlAt(address)) return;
+      const found = unless === undefined ? [] : await session.query([unless]);
+      if (!Array.isArray(found) || found.length === 0) await session.query([statement]);
+    });
   }
 
   /** How the driver creates the database. A service with its own `url` names one that exists. */
@@ -92,18 +113,25 @@ export class Database {
     return this.#service.url === undefined ? this.#driver.create : undefined;
   }
 
-  /** The URL of a database that exists before `prepare`. */
-  #firstUrl(address: string): string {
-    const creation = this.#creation();
-    return creation === undefined ? urlOf(this.#service, this.#shipped, address) : fill(creation.url, partsOf(address));
+  #urlAt(address: string): string {
+    return urlOf(this.#service, this.#shipped, address);
   }
 
-  async #inSession<Result>(url: string, signal: AbortSignal, act: (session: DriverSession) => Promise<Result>): Promise<Result> {
-    const session = await this.#driver.open(url);
+  async #inSession<Result>(
+    [url, other]: Urls,
+    signal: AbortSignal,
+    act: (session: DriverSession, url: string) => Promise<Result>,
+  ): Promise<Result> {
+    let opened = url;
+    const session = await this.#driver.open(url).catch((error: unknown) => {
+      if (other === undefined || signal.aborted) throw error;
+      opened = other;
+      return this.#driver.open(other);
+    });
     signal.addEventListener('abort', session.close);
     try {
       signal.throwIfAborted();
-      return await act(session);
+      return await act(session, opened);
     } finally {
       signal.removeEventListener('abort', session.close);
       session.close();
@@ -111,9 +139,9 @@ export class Database {
   }
 }
 
-/** A SQL server takes a whole file at once. Any other schema has one command on each line. */
+/** A SQL server takes a whole file at once. Any other schema has one command on each line, or a comment. */
 function commandsIn(schema: string, { language }: Driver): string[][] {
   if (language === 'sql') return [[schema]];
   const lines = schema.split('\n').map(wordsOf);
-  return lines.filter((words) => words.length > 0);
+  return lines.filter((words) => words[0]?.startsWith('#') === false);
 }

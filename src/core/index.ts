@@ -53,6 +53,7 @@ export * from './running-cluster.ts';
 export * from './services.ts';
 export * from './sometimes.ts';
 export * from './spans.ts';
+export * from './sql-results.ts';
 export * from './stdio.ts';
 export * from './system.ts';
 export * from './system-fields.ts';

@@ -217,17 +217,26 @@ export interface Driver {
   /** The key under which they give its statements: `sql`. */
   readonly language: string;
   /** If the database of the system's `url` must first be created: the URL of one that exists, and the statement. */
-  readonly create?: { readonly url: string; readonly statement: string };
+  readonly create?: {
+    readonly url: string;
+    readonly statement: string;
+    /** A query that lists a row if the database exists already. */
+    readonly unless?: string;
+  };
+  /** The statements in a text. A server takes parameters only for a single one. */
+  split?(text: string): readonly string[];
   open(url: string): Promise<DriverSession>;
 }
 
 /** One connection. It must neither reconnect nor repeat a statement by itself. */
 export interface DriverSession {
   /**
-   * Resolves to the rows or the reply. In SQL, each of `values` stands between two `words`, and is sent as a parameter. Otherwise the words are
-   * those of a command, and there are no values.
+   * In SQL, each of `values` stands between two `words`, and is sent as a parameter; it resolves to the rows of the last result set, or to
+   * undefined if there is none. Otherwise the words are those of a command, there are no values, and it resolves to the reply.
    */
   query(words: readonly string[], values?: readonly Json[]): Promise<unknown>;
+  /** Like `query`, but resolves to every result set: none for an insert, and maybe several for a procedure or for several statements. */
+  resultSets?(words: readonly string[], values?: readonly Json[]): Promise<readonly (readonly JsonObject[])[]>;
   /** The statements that begin a transaction at this level, like `repeatable read`. Absent: it has no transactions. */
   begin?(isolation: string | undefined): readonly string[];
   /** False on a replica, whose data may be old. */

@@ -180,7 +180,7 @@ export const fieldGroups: Table = {
       schema: is.shape(
         'a driver',
         { language: aName, open: aFunction },
-        { create: is.shape('a database to create', { url: aString, statement: aString }) },
+        { create: is.shape('a database to create', { url: aString, statement: aString }, { unless: aString }), split: aFunction },
       ),
     },
     errors: { schema: is.errors },

@@ -1,26 +1,89 @@
 /** For the actions and queries of an application. */
-import type { System } from '../../../src/core/index.ts';
+import { isUtf8 } from 'node:buffer';
+import type { FieldPacket } from 'mysql2/promise';
+import { exactNumber, type Json, type JsonObject, namedRows, type System, splitStatements } from '../../../src/core/index.ts';
+
+const quoted = /'(?:[^'\\]|\\[\s\S])*'|"(?:[^"\\]|\\[\s\S])*"|`[^`]*`|\/\*M?![\s\S]*?\*\//;
+const comment = /(?:--(?!\S)|#).*|\/\*[\s\S]*?\*\//;
+/** The semicolons in a compound statement do not end it. */
+const compound = /^\s*(?:\w+:\s*)?(?:begin\s+not\s+atomic|if|case|loop|while|repeat|for)\b/i;
 
 export const asService: Required<Pick<System, 'url' | 'driver'>> = {
   url: 'mysql://root@{address}/faultline',
   driver: {
     language: 'sql',
+    split(text) {
+      const statements = splitStatements(text, quoted, comment);
+      const first = statements.findIndex((statement) => compound.test(statement));
+      return first === -1 ? statements : [...statements.slice(0, first), statements.slice(first).join(';')];
+    },
     async open(uri) {
       const { default: library } = await import('mysql2/promise');
       // A schema has several statements. Values never become part of their text.
-      const connection = await library.createConnection({ uri, multipleStatements: true, supportBigNumbers: true });
+      const connection = await library.createConnection({ uri, multipleStatements: true, supportBigNumbers: true, dateStrings: true });
       // Each statement reports its own error.
       connection.on('error', () => {});
+
+      async function resultSets(words: readonly string[], values: readonly Json[] = []): Promise<JsonObject[][]> {
+        const [rows, fields] = await (values.length === 0
+          ? connection.query({ sql: withoutDelimiters(words.join('')), rowsAsArray: true })
+          : connection.execute({ sql: words.join('?'), rowsAsArray: true }, values as never));
+        return resultSetsOf(rows, fields);
+      }
+
       return {
-        query: async (words, values = []) =>
-          (await (values.length === 0 ? connection.query(words.join('')) : connection.execute(words.join('?'), values as never)))[0],
+        resultSets,
+        query: async (words, values) => (await resultSets(words, values)).at(-1),
         begin: (isolation) => [...(isolation === undefined ? [] : [`set transaction isolation level ${isolation}`]), 'start transaction'],
-        isPrimary: async () => Object((await connection.query('select @@read_only as replica'))[0])[0].replica === 0,
-        // A read-only server, a deadlock, or a violated constraint.
-        meaningOf: (error) =>
-          Object(error).errno === 1290 ? 'not-leader' : /^(?:40001|23000)$/.test(Object(error).sqlState) ? 'rolled-back' : undefined,
+        // The setting is a number before MariaDB 12, and a name since.
+        isPrimary: async () => [0, 'OFF'].includes(Object((await connection.query('select @@read_only as setting'))[0])[0].setting),
+        meaningOf(error) {
+          const { errno, sqlState } = Object(error);
+          // A read-only server; a row that has changed since the snapshot, a deadlock, or a violated constraint.
+          if (errno === 1290) return 'not-leader';
+          return errno === 1020 || sqlState === '40001' || sqlState === '23000' ? 'rolled-back' : undefined;
+        },
         close: () => connection.destroy(),
       };
     },
   },
 };
+
+/** Files with procedures have `DELIMITER`, which is a command of the program `mariadb`. The server finds the end of a procedure itself. */
+function withoutDelimiters(text: string): string {
+  const [first = '', ...parts] = text.split(/^[ \t]*delimiter[ \t]+([^\w\s]\S*)[ \t]*$/im);
+  let plain = first;
+  for (let i = 0; i < parts.length; i += 2) {
+    const delimiter = (parts[i] ?? '').replace(/\W/g, '\\$&');
+    const tokens = new RegExp(`${quoted.source}|${comment.source}|(?<end>(?:;\\s*)?${delimiter})`, 'g');
+    plain += (parts[i + 1] ?? '').replace(tokens, (token, end?: string) => (end === undefined ? token : ';'));
+  }
+  return plain;
+}
+
+/** The library gives one result as it is, and those of several statements or of a procedure as two lists. Only a result set has fields. */
+function resultSetsOf(results: unknown, fields: readonly (FieldPacket | FieldPacket[] | undefined)[] | undefined): JsonObject[][] {
+  if (fields === undefined) return [];
+  const [first] = fields;
+  if (first !== undefined && !Array.isArray(first)) return resultSetsOf([results], [fields as FieldPacket[]]);
+  return (results as unknown[][][]).flatMap((rows, i) => {
+    const columns = fields[i];
+    if (!Array.isArray(columns)) return [];
+    const names = columns.map(({ name }) => name);
+    const cells = rows.map((row) => row.map((cell, column) => cellOf(cell, columns[column]?.columnType)));
+    return [namedRows(names, cells)];
+  });
+}
+
+/** The types of columns in the protocol. */
+const [DECIMAL, FLOAT, BIGINT, BIT] = [246, 4, 8, 16];
+/** The server prints this many digits of a FLOAT, but sends all its bits for a statement with parameters. */
+const FLOAT_DIGITS = 6;
+
+function cellOf(cell: unknown, type: number | undefined): Json {
+  if (typeof cell === 'string' && (type === DECIMAL || type === BIGINT)) return exactNumber(cell);
+  if (typeof cell === 'number' && type === FLOAT) return Number(cell.toPrecision(FLOAT_DIGITS));
+  if (!Buffer.isBuffer(cell)) return cell as Json;
+  if (type === BIT) return exactNumber(`${BigInt(`0x0${cell.toString('hex')}`)}`);
+  return isUtf8(cell) ? cell.toString() : `\\x${cell.toString('hex')}`;
+}

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import type { Connection } from 'mysql2/promise';
 import { type DirectedPlan, FaultlineError, type NodeLaunch, type RunningCluster, type System } from '../../../src/core/index.ts';
@@ -92,13 +92,24 @@ export const mariadb: System = defineSystem({
   plans,
 });
 
-/** Without accounts, the server needs none of the tables that `mariadb-install-db` takes seconds to create. */
+/** `mariadb-install-db` takes seconds. Our own workloads need none of its tables, and an application only those of the database `mysql`. */
 export async function setUp(launch: Configured<NodeLaunch, MariadbConfig>, cluster: RunningCluster): Promise<void> {
-  const { node, dataFolder, config } = launch;
+  // Only a service of an application has `otherPorts`.
+  const { node, dataFolder, config, otherPorts } = launch;
   // A database is a folder.
   await cluster.run(node, { file: 'mkdir', args: ['-p', join(dataFolder, 'mariadb', 'faultline')] });
   // InnoDB can recover its files only after it has once closed them in order.
-  await cluster.run(node, { file: programOf(config), args: [...argumentsOf(launch), '--bootstrap'] });
+  const [file, args] = [programOf(config), [...argumentsOf(launch), '--bootstrap']];
+  const tables = otherPorts === undefined ? undefined : systemTablesOf(file);
+  const withTables = `{ echo 'create database if not exists mysql;'; echo 'use mysql;'; cat "$0"; } | "$@"`;
+  await cluster.run(node, tables === undefined ? { file, args } : { file: 'sh', args: ['-c', withTables, tables, file, ...args] });
+}
+
+/** The statements that create the system tables, in the installation of this program. MariaDB 11 has renamed the file and its folder. */
+function systemTablesOf(program: string): string | undefined {
+  const share = join(realpathSync(program), '..', '..', 'share');
+  const files = ['mariadb_system_tables.sql', 'mysql_system_tables.sql'];
+  return ['mariadb', 'mysql', '.'].flatMap((folder) => files.map((file) => join(share, folder, file))).find(existsSync);
 }
 
 export function argumentsOf({ ports, dataFolder, config, args }: Configured<NodeLaunch, MariadbConfig>): string[] {

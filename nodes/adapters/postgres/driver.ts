@@ -1,23 +1,48 @@
 /** For the actions and queries of an application. */
-import type { Driver } from '../../../src/core/index.ts';
+import { type Driver, exactNumber, type Json, type JsonObject, namedRows, splitStatements } from '../../../src/core/index.ts';
 
 export const url = 'postgres://postgres@{address}/app';
+
+const quoted = /[eE]'(?:[^'\\]|\\[\s\S]|'')*'|'[^']*'|"[^"]*"|(?<tag>\$(?:[A-Za-z_]\w*)?\$)[\s\S]*?\k<tag>/;
+const comment = /--.*|\/\*[\s\S]*?\*\//;
 
 export const driver: Driver = {
   language: 'sql',
   // The tables of Faultline's own workloads are in another database.
-  create: { url: 'postgres://postgres@{address}/postgres', statement: 'create database app' },
+  create: {
+    url: 'postgres://postgres@{address}/postgres',
+    statement: 'create database app',
+    unless: "select 1 from pg_database where datname = 'app'",
+  },
+  split: (text) => splitStatements(text, quoted, comment),
   async open(connectionString) {
     const { default: library } = await import('pg');
-    const client = new library.Client({ connectionString, ssl: false });
+    const parseArray: ParseArray = library.types.getTypeParser(TEXT_ARRAY as number);
+    const types = { getTypeParser: (type: number) => parserOf(type, parseArray) };
+    const client = new library.Client({ connectionString, ssl: false, types });
     // Each statement reports its own error.
     client.on('error', () => {});
+    // A result without columns looks the same for `select from t` and `create table t as`. Only the first is described.
+    const described = new WeakSet<object>();
+    client.connection.on('rowDescription', ({ fields }) => described.add(fields));
     await client.connect();
+
+    async function resultSets(words: readonly string[], values: readonly Json[] = []): Promise<JsonObject[][]> {
+      const text = words.map((word, i) => (i === 0 ? word : `$${i}${word}`)).join('');
+      const results = [await client.query({ text, values: [...values], rowMode: 'array' })].flat();
+      return results
+        .filter(({ fields }) => described.has(fields))
+        .map(({ fields, rows }) =>
+          namedRows(
+            fields.map(({ name }) => name),
+            rows,
+          ),
+        );
+    }
+
     return {
-      async query(words, values = []) {
-        const result = await client.query(words.map((word, i) => (i === 0 ? word : `$${i}${word}`)).join(''), [...values]);
-        return [result].flat().at(-1)?.rows;
-      },
+      resultSets,
+      query: async (words, values) => (await resultSets(words, values)).at(-1),
       begin: (isolation) => [isolation === undefined ? 'begin' : `begin isolation level ${isolation}`],
       isPrimary: async () => (await client.query('select pg_is_in_recovery() as standby')).rows[0].standby === false,
       // A standby, a serialization failure, a deadlock, or a violated constraint.
@@ -27,3 +52,35 @@ export const driver: Driver = {
     };
   },
 };
+
+type Parse = (text: string) => Json;
+type Elements = readonly (string | null | Elements)[];
+type ParseArray = (text: string) => Elements;
+
+const TEXT_ARRAY = 1009;
+const float: Parse = (text) => (Number.isFinite(Number(text)) ? Number(text) : text);
+
+/** By the ids of a type and of its array in `pg_type`. Other types, like times and bytes, stay the text that the server sends. */
+const parsers: Readonly<Record<string, readonly [type: number, array: number, parse: Parse]>> = {
+  bool: [16, 1000, (text) => text === 't'],
+  int2: [21, 1005, exactNumber],
+  int4: [23, 1007, exactNumber],
+  int8: [20, 1016, exactNumber],
+  oid: [26, 1028, exactNumber],
+  numeric: [1700, 1231, exactNumber],
+  float4: [700, 1021, float],
+  float8: [701, 1022, float],
+  json: [114, 199, JSON.parse],
+  jsonb: [3802, 3807, JSON.parse],
+  text: [25, TEXT_ARRAY, String],
+  bpchar: [1042, 1014, String],
+  varchar: [1043, 1015, String],
+  uuid: [2950, 2951, String],
+};
+
+function parserOf(wanted: number, parseArray: ParseArray): Parse {
+  const [, array, parse = String] = Object.values(parsers).find(([type, itsArray]) => wanted === type || wanted === itsArray) ?? [];
+  const typed = (elements: Elements): Json =>
+    elements.map((each) => (each === null ? null : typeof each === 'string' ? parse(each) : typed(each)));
+  return wanted === array ? (text) => typed(parseArray(text)) : parse;
+}

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Redis, RedisOptions } from 'ioredis';
+import type { Redis } from 'ioredis';
 import {
   type Address,
   isJsonObject,
@@ -23,6 +23,7 @@ import {
   sameStatus,
 } from '../../../src/system/index.ts';
 import { carryOutOnList } from './commands.ts';
+import { connect, driver } from './driver.ts';
 
 interface RedisConfig {
   /** The program: a path, or a name that is searched in PATH. */
@@ -93,21 +94,7 @@ export const redis: System = defineSystem({
     },
   },
   url: 'redis://{address}',
-  driver: {
-    language: 'redis',
-    async open(url) {
-      const { hostname, port, username, password, pathname } = new URL(url);
-      const login = password === '' ? {} : { username: decodeURIComponent(username), password: decodeURIComponent(password) };
-      // With protocol 3, the library takes the refusal of a server in protected mode for a harmless warning.
-      const connection = await connect({ host: hostname, port: Number(port) }, { ...login, db: Number(pathname.slice(1)), protocol: 2 });
-      return {
-        query: ([name = '', ...args]) => connection.call(name, ...args),
-        isPrimary: async () => (await connection.role())[0] === 'master',
-        meaningOf: (cause) => (String(cause).includes('READONLY') ? 'not-leader' : undefined),
-        close: () => connection.disconnect(),
-      };
-    },
-  },
+  driver,
   client: asyncClient({
     open: (address) => connect(address),
     attempt: (connection, operation, _, { config }) => attempt(connection, operation, config),
@@ -174,24 +161,6 @@ const group = 'tested';
 function hostAndPort(address = ''): [host: string, port: string] {
   const [host = '', port = ''] = address.split(':');
   return [host, port];
-}
-
-async function connect(
-  { host, port }: Address,
-  options: Pick<RedisOptions, 'username' | 'password' | 'db' | 'protocol'> = {},
-): Promise<Redis> {
-  // Loaded here, because no other system needs it.
-  const library = await import('ioredis');
-  const connection = new library.Redis({
-    ...options,
-    ...{ host, port, lazyConnect: true, disableClientInfo: true, enableReadyCheck: false },
-    // Nothing is repeated: a repeated write would have a second effect.
-    ...{ retryStrategy: () => null, maxRetriesPerRequest: 0, autoResendUnfulfilledCommands: false, enableOfflineQueue: false },
-  });
-  // Each command reports its own error.
-  connection.on('error', () => {});
-  await connection.connect();
-  return connection;
 }
 
 async function attempt(connection: Redis, operation: Operation, config: RedisConfig): Promise<AttemptResult> {

@@ -1,0 +1,188 @@
+import { chownSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { mariadb, defaultConfig as mariadbConfig, programOf as mariadbProgram } from '../../nodes/adapters/mariadb/system.ts';
+import { defaultConfig as postgresConfig, programOf as postgresProgram } from '../../nodes/adapters/postgres/server.ts';
+import { postgres } from '../../nodes/adapters/postgres/system.ts';
+import { redis } from '../../nodes/adapters/redis/system.ts';
+import { hasProgram } from '../../nodes/test-programs.ts';
+import { type ClientContext, type NodeLaunch, orUndefined, type ProgramCommand, type RunningCluster, type System } from '../core/index.ts';
+import { openListener } from '../network/index.ts';
+import type { CallDefinition } from '../system/index.ts';
+import { until } from '../test-wait.ts';
+import { Caller } from './calls.ts';
+
+const NOBODY = 65_534;
+const START_MS = 120_000;
+
+function freePort(): Promise<number> {
+  return new Promise((resolve, reject) =>
+    openListener({ port: 0, accept: () => {}, onError: reject }, (error, listener) => {
+      if (listener === undefined) return reject(error);
+      const { port } = listener.address;
+      listener.close(() => resolve(port));
+    }),
+  );
+}
+
+/** Starts one server of a shipped system for the tests around it. Returns how to make a query, or an action, with 7 as its {id}. */
+function useServer(system: System, url: string) {
+  const cleanUp: (() => unknown)[] = [];
+  let port = 0;
+
+  async function call(definition: Omit<CallDefinition, 'service'>, isQuery = true): Promise<unknown> {
+    const context = { directAddress: () => ({ host: '127.0.0.1', port }) } as unknown as ClientContext;
+    const urlAt = (address: string): string => url.replace('{address}', address);
+    const caller = new Caller({ context, folder: '.', driver: system.driver, credentials: {}, urlAt }, 'n1', isQuery);
+    return caller.call({ service: 'db', ...definition }, { id: 7 }).finally(() => caller.close());
+  }
+
+  beforeAll(async () => {
+    port = await freePort();
+    const dataFolder = mkdtempSync(join(tmpdir(), 'faultline-drivers-'));
+    cleanUp.push(() => rmSync(dataFolder, { recursive: true }));
+    const user = process.getuid?.() === 0 ? { uid: NOBODY, gid: NOBODY } : {};
+    if (user.uid !== undefined) chownSync(dataFolder, NOBODY, NOBODY);
+    const run = ({ file, args, env = {} }: ProgramCommand) => execa(file, args, { env, cwd: dataFolder, ...user });
+    const place = { node: 'n1', ports: { client: port }, peers: {}, addresses: { n1: `127.0.0.1:${port}` }, sidecars: {}, otherPorts: {} };
+    const launch = { ...place, dataFolder, config: system.config, args: [] } as unknown as NodeLaunch;
+    const cluster = { nodes: ['n1'], state: {}, run: (_node: string, command: ProgramCommand) => run(command) };
+    await system.setUp?.(launch, cluster as unknown as RunningCluster);
+    const server = run(system.launch(launch));
+    const ended = server.catch(() => {});
+    cleanUp.unshift(() => server.kill() && ended);
+    const probe = system.driver?.language === 'sql' ? { sql: 'select 1' } : { redis: 'PING' };
+    await until('the server answers', () => call(probe).then(Boolean, () => false));
+  }, START_MS);
+  afterAll(async () => {
+    for (const step of cleanUp) await step();
+  });
+  return call;
+}
+
+const ofEverySql: readonly (readonly [sql: string | string[], rows: unknown])[] = [
+  ['select id from orders', [{ id: 7 }]],
+  ['SELECT id FROM orders WHERE id < 0;', []],
+  ['select count(*) as n, sum(id) as total, max(null) as nothing from orders where id = {id}', [{ n: 1, total: 7, nothing: null }]],
+  ['select 9007199254740991 as exact, 9007199254740993 as large', [{ exact: 9007199254740991, large: '9007199254740993' }]],
+  ['select 1.50 as price, 2.00 as whole', [{ price: '1.50', whole: 2 }]],
+  ...['', ' where id = {id}'].map(
+    (where) =>
+      [`select day, ratio, details from orders${where}`, [{ day: '2020-01-02', ratio: 0.1, details: { paid: [true, null] } }]] as const,
+  ),
+  ['select id, id + 1 as id from orders', [{ id: 7, _id: 8 }]],
+  ['update orders set id = 1 where id < 0', undefined],
+  ['delete from orders where id < 0; delete from orders where id < 0', undefined],
+  ['delete from orders where id < 0; select id from orders', [{ id: 7 }]],
+  ['select id from orders; delete from orders where id < 0', [{ id: 7 }]],
+  [['select id from orders', 'delete from orders where id < 0'], [{ id: 7 }]],
+  ["delete from orders where id > {id}; select ';' as text /* ; */ from orders where id = {id}; -- it's the last;", [{ text: ';' }]],
+  ['create temporary table found as select id from orders where id < 0; select id from found', []],
+];
+const orders = `create table orders (id bigint, day date, ratio float4, details json);
+  insert into orders values (7, '2020-01-02', 0.1, '{"paid": [true, null]}');`;
+
+function testSql(call: ReturnType<typeof useServer>, schema: string, own: typeof ofEverySql): void {
+  beforeAll(() => call({ sql: `${orders}\n${schema}` }));
+
+  it.each([...ofEverySql, ...own])('%s', async (sql, rows) => {
+    expect(await call({ sql })).toEqual(rows);
+  });
+
+  it('keeps the first column first', async () => {
+    expect(JSON.stringify(await call({ sql: 'select id, 1 as "1" from orders' }))).toBe('[{"id":7,"_1":1}]');
+  });
+
+  it.each([['select 1 as a; select 2 as b'], [['select 1 as a', 'select 2 as b']], ['select 1 as a where 0 > {id}; select 2 as b']])(
+    'refuses the query %s, and takes it as an action',
+    async (sql) => {
+      await expect(call({ sql })).rejects.toThrow('expected one result set, got 2');
+      expect(await call({ sql }, false)).toEqual([{ b: 2 }]);
+    },
+  );
+}
+
+describe.skipIf(!hasProgram(orUndefined(() => postgresProgram(postgresConfig, 'postgres')) ?? 'postgres'))('PostgreSQL', () => {
+  const call = useServer(postgres, 'postgres://postgres@{address}/postgres');
+  testSql(call, 'create procedure total(inout n bigint) language sql as $$ select count(*) from orders $$', [
+    ['select exists (select from orders where id = {id})', [{ exists: true }]],
+    ['select from orders', [{}]],
+    ['select from orders where id < 0', []],
+    ['call total(null)', [{ n: 1 }]],
+    [
+      "select array[id, null] as ids, 'NaN'::float8 as ratio, '\\x00ff'::bytea as bytes from orders",
+      [{ ids: [7, null], ratio: 'NaN', bytes: '\\x00ff' }],
+    ],
+    ["set local jit = off; select $a$;'$a$ || E'\\';' as text where 7 = {id}", [{ text: ";'';" }]],
+  ]);
+});
+
+describe.skipIf(!hasProgram(orUndefined(() => mariadbProgram(mariadbConfig)) ?? 'mariadbd'))('MariaDB', () => {
+  const call = useServer(mariadb, mariadb.url ?? '');
+  const procedures = `create procedure above(least int) select id from orders where id > least;
+DELIMITER //
+create procedure twice() begin select '//'; select 2; end //
+create function next_of(n int) returns int deterministic begin return n + 1; end;//
+DELIMITER ;
+create view ids as select id from orders;`;
+  testSql(call, procedures, [
+    ['call above(0)', [{ id: 7 }]],
+    ['call above({id})', []],
+    ['select next_of(id) as id from ids', [{ id: 8 }]],
+    ['set @least = {id}; select id from orders where id >= @least', [{ id: 7 }]],
+    ['begin not atomic declare n int default {id}; select n; end', [{ n: 7 }]],
+    ["select exists (select 1) as found, x'00ff' as bytes, binary 'a' as text", [{ found: 1, bytes: '\\x00ff', text: 'a' }]],
+    ['create temporary table flags (paid bit); insert into flags values (1); select paid from flags', [{ paid: 1 }]],
+  ]);
+
+  it('refuses a procedure with two result sets as a query', async () => {
+    await expect(call({ sql: 'call twice()' })).rejects.toThrow('expected one result set, got 2');
+  });
+
+  // This test comes last, because the server stays read-only.
+  it('does not query a read-only server', async () => {
+    await call({ sql: 'set global read_only = on' });
+    await expect(call({ sql: 'select 1' })).rejects.toMatchObject({ error: 'not-leader' });
+  });
+});
+
+describe.skipIf(!hasProgram('redis-server'))('Redis', () => {
+  const call = useServer(redis, redis.url ?? '');
+  const members = Array.from({ length: 600 }, (_, i) => `m${i}`);
+  beforeAll(async () => {
+    for (const command of ['SET n 5', 'HSET h a 1 b 2', 'ZADD z 1 a 2 b', 'RPUSH l a a', `SADD s ${members.join(' ')}`])
+      await call({ redis: command });
+  });
+
+  it.each([
+    ['hgetall', 'h', { a: '1', b: '2' }],
+    ['hgetall', 'none', {}],
+    ['hscan', 'h 0', { a: '1', b: '2' }],
+    ['config', 'get appendonly', { appendonly: 'yes' }],
+    ['get', 'n', '5'],
+    ['get', 'none', null],
+    ['exists', 'none', 0],
+    ['llen', 'l', 2],
+    ['lrange', 'l 0 -1', ['a', 'a']],
+    ['mget', 'none n', [null, '5']],
+    ['hmget', 'h a none', ['1', null]],
+    ['zrange', 'z 0 -1', ['a', 'b']],
+    ['zrange', 'z 0 0 withscores', [['a', '1']]],
+    ['zscan', 'z 0 match b', [['b', '2']]],
+    ['scan', '0 match n count 1', ['n']],
+  ])('%s %s', async (name, rest, reply) => {
+    for (const spelling of [name, name.toUpperCase()]) expect(await call({ redis: `${spelling} ${rest}` })).toEqual(reply);
+  });
+
+  it('follows a cursor to its end', async () => {
+    expect(((await call({ redis: 'SSCAN s 0' })) as string[]).sort()).toEqual(members.toSorted());
+  });
+
+  it('gives an error the code that `refused` can name', async () => {
+    await expect(call({ redis: 'INCR h' })).rejects.toMatchObject({ error: 'internal', code: 'WRONGTYPE' });
+    await expect(call({ redis: 'GET READONLY x' })).rejects.toMatchObject({ error: 'internal', code: 'ERR' });
+    await expect(call({ redis: ['EVAL', "return redis.error_reply('READONLY no')", 0] })).rejects.toMatchObject({ error: 'not-leader' });
+  });
+});
