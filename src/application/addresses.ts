@@ -24,10 +24,10 @@ export interface NeededService {
 }
 
 /** Whether the nodes of this service listen for clients. */
-export function hasPort({ use, launch, ports, command, env = {}, image, exposed, worker }: ServiceDefinition): boolean {
+export function hasPort({ use, launch, ports, command, env = {}, files, image, exposed, worker }: ServiceDefinition): boolean {
   if (worker !== undefined) return !worker;
   const isComputed = [command, ...Object.values(env)].some((part) => typeof part === 'function');
-  return (use ?? launch ?? ports ?? image ?? exposed) !== undefined || isComputed || namesIn([command, env]).includes('port');
+  return (use ?? launch ?? ports ?? image ?? exposed) !== undefined || isComputed || namesIn([command, env, files]).includes('port');
 }
 
 /** The URL of a service's node at this address. */

@@ -50,6 +50,7 @@ describe('a system with services', () => {
     const otherPorts = { clientPeers: { 'db-1': '127.0.0.1:9' }, clientAddresses: {}, statusAddresses: {} };
     const launch = {
       node: 'api-2',
+      dataFolder: '/data',
       ports: { client: 1, peer: 2, status: 3 },
       peers: {},
       addresses: {},

@@ -3,12 +3,13 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { didYouMean, orUndefined, type Systems } from '../core/index.ts';
-import { type Path, type Problem, reservedNames } from '../suite/index.ts';
+import { type Path, reservedNames, show } from '../suite/index.ts';
 import type { ActionDefinition, ApplicationDefinition, CallDefinition, ServiceDefinition, Words } from '../system/index.ts';
 import { hasPort, neededPlaceholders, nodePlaceholders, probePlaceholders } from './addresses.ts';
 import { callKinds, dialPlaceholders } from './calls.ts';
 import { driverOf } from './database.ts';
-import { warnOnce } from './source.ts';
+import { type ApplicationProblem, warnOnce } from './source.ts';
+import { settingsLike } from './spellings.ts';
 import { namesIn, shellSyntaxIn, wordsOf } from './templates.ts';
 
 const SERVICES_MAX = 20;
@@ -18,6 +19,7 @@ const onlyForCommands = [
   'command',
   'launch',
   'env',
+  'files',
   'cwd',
   'setUp',
   'job',
@@ -30,7 +32,7 @@ const onlyForCommands = [
 const onlyForImages = ['entrypoint', 'healthCheck', 'data', 'mounts'] as const;
 
 export class Check {
-  readonly problems: Problem[] = [];
+  readonly problems: ApplicationProblem[] = [];
   readonly #definition: ApplicationDefinition;
   readonly #folder: string;
   readonly #shipped: Systems;
@@ -103,7 +105,13 @@ export class Check {
   /** Checks the command lines of a service, and the placeholders in all its texts. */
   #commandsOf(service: ServiceDefinition, at: (...more: Path) => Path): void {
     const dialled = (service.needs ?? []).filter((need) => this.#definition.services[need]?.job !== true);
-    const known = [...nodePlaceholders, ...dialled.flatMap((need) => neededPlaceholders.map((each) => `${need}.${each}`))];
+    const ofNeeded = dialled.flatMap((need) => neededPlaceholders.map((each) => `${need}.${each}`));
+    const known = [...nodePlaceholders, ...Object.keys(service.files ?? {}).map((name) => `files.${name}`), ...ofNeeded];
+    this.#expect(service.files === undefined || service.launch === undefined, at('files'), 'either `launch` or `files`, got both', 'key');
+    for (const [name, text] of Object.entries(service.files ?? {})) {
+      this.#expect(/^[\w.-]*\w$/.test(name), at('files', name), `a name like nginx.conf, without a folder, got "${name}"`, 'key');
+      this.#placeholders(text, known, at('files', name));
+    }
     for (const field of ['command', 'setUp'] as const) this.#command(service[field], known, at(field));
     if (service.entrypoint?.length !== 0) this.#command(service.entrypoint, known, at('entrypoint'));
     this.#command(service.healthCheck || undefined, probePlaceholders, at('healthCheck'));
@@ -113,8 +121,16 @@ export class Check {
   }
 
   #use(use: string, { config = {} }: ServiceDefinition, at: (...more: Path) => Path): void {
-    const known = Object.keys(this.#shipped.get(use)?.config ?? {});
-    for (const setting of Object.keys(config)) this.#oneOf(setting, known, at('config', setting), 'key');
+    const defaults = this.#shipped.get(use)?.config ?? {};
+    for (const [setting, value] of Object.entries(settingsLike(defaults, config))) {
+      const type = this.#oneOf(setting, Object.keys(defaults), at('config', setting), 'key') && typeof defaults[setting];
+      if (type === 'boolean' || type === 'number')
+        this.#expect(
+          typeof value === type,
+          at('config', setting),
+          `${type === 'number' ? 'a number' : 'true or false'}, got ${show(value)}`,
+        );
+    }
   }
 
   /** What the service says about its nodes, or else the shipped system that it uses. */
@@ -242,11 +258,8 @@ export class Check {
       const [service = ''] = name.split('.');
       const isUnneeded = name.includes('.') && Object.hasOwn(this.#definition.services, service) && !known.includes(`${service}.url`);
       const hint = isUnneeded ? `; add ${service} to \`needs\`` : didYouMean(name, known) || `; {{${name}}} is the text itself`;
-      this.#expect(
-        false,
-        at,
-        `${known.length === 0 ? 'no placeholder' : `one of the placeholders ${known.join(', ')}`}, got {${name}}${hint}`,
-      );
+      const expected = known.length === 0 ? 'no placeholder' : `one of the placeholders ${known.join(', ')}`;
+      this.problems.push({ code: 'bad-value', path: at, message: `expected ${expected}, got {${name}}${hint}`, text: `{${name}}` });
     }
   }
 

@@ -87,7 +87,7 @@ function ofImage(service: ServiceDefinition, image: Image): ServiceDefinition {
   if (use !== undefined) return { image: image.reference };
   const health = healthCheck === false || healthCheck === undefined || job === true ? undefined : { exec: healthCheck };
   const hasVolume = Array.isArray(mounts) && mounts.some((mount: Mount) => mount.type === 'volume' && mount.name === undefined);
-  const hasDisk = hasVolume || image.volumes.length + data.length > 0 || namesIn([command, env]).includes('data');
+  const hasDisk = hasVolume || image.volumes.length + data.length > 0 || namesIn([command, env, service.files]).includes('data');
   return defined({
     image: image.reference,
     readyTimeout: service.readyTimeout ?? `${Math.max(READY_MS, healthyWithinMs)}ms`,
@@ -101,7 +101,7 @@ function ofImage(service: ServiceDefinition, image: Image): ServiceDefinition {
 /** An image often exposes a port although the command of a worker does not listen on it. */
 function portsOf(service: ServiceDefinition, image: Image | undefined, isDialled: boolean): { ports: DeclaredPorts; worker: boolean } {
   const { ports: given, exposed = [], command, entrypoint, env, ready, speaks } = service;
-  const used = namesIn([command, entrypoint, env]);
+  const used = namesIn([command, entrypoint, env, service.files]);
   const known = [...new Set([...exposed, ...(image?.tcpPorts ?? [])])].slice(0, PORTS_MAX);
   const client = typeof given === 'object' ? given.client : (given ?? known[0] ?? FREE_PORT);
   const peer = used.includes('peerPort') ? (known.find((port) => port !== client) ?? FREE_PORT + 1) : client;

@@ -8,6 +8,7 @@ import type { Path } from '../suite/index.ts';
 import type { ApplicationDefinition } from '../system/index.ts';
 import { checkFields, completeFields, resolveRun, resolveService } from '../system/resolve.ts';
 import { Check } from './check.ts';
+import { refusingInTemplates, withFiles } from './files.ts';
 import { withCompose } from './from-compose.ts';
 import { withImages } from './images.ts';
 import { runFieldsOf } from './run-fields.ts';
@@ -31,8 +32,9 @@ export interface Application {
 /** Throws bad input for a mistake in the description. `shipped`: the systems that it may `use`. */
 export async function resolveApplication(source: ApplicationSource, from: string, shipped: Systems): Promise<Application> {
   const place = { folder: dirname(resolve(from)), shipped };
-  const described = withCompose(source, place.folder);
-  source.refuse(new Check(described, place.folder, shipped).problems);
+  const given = withCompose(source, place.folder);
+  const described = withFiles(given, place.folder, source.refuse);
+  refusingInTemplates(given, place.folder, source.refuse)(new Check(described, place.folder, shipped).problems);
   const definition = await withImages(described, place.folder, source.refuse);
   const checkAndComplete = (fields: object, path: Path): System => {
     source.refuse(checkFields(fields).map((message) => ({ code: 'bad-value', path, message })));
@@ -46,7 +48,8 @@ export async function resolveApplication(source: ApplicationSource, from: string
   return {
     system: { ...resolveRun({ ...withWorkloads(ofRun, definition, shipped), faults }, from), services: [first, ...others] },
     define(exported) {
-      const simulated = exported === undefined ? services : servicesOf(exported as ApplicationDefinition, place, completeFields);
+      const again = exported === undefined ? undefined : withFiles(exported as ApplicationDefinition, place.folder, source.refuse);
+      const simulated = again === undefined ? services : servicesOf(again, place, completeFields);
       return (name) => simulated.find(({ fields }) => fields.name === name)?.fields ?? {};
     },
   };

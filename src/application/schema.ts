@@ -94,6 +94,10 @@ function serviceKeys(isModule: boolean): Keys {
     schema: [text, 'A file with the statements that prepare the database'],
     command: [computed(words, 'a command line', isModule), 'Starts a node; no shell reads it'],
     env: [z.record(z.string(), computed(z.json(), 'a value', isModule)), 'Its variables; a map or a list becomes JSON'],
+    files: [
+      z.record(z.string(), z.union([z.string(), z.strictObject({ template: text })], 'expected a text, or { template: PATH }')),
+      'Configuration files with placeholders, by name; {files.NAME} is the path of one',
+    ],
     cwd: [text, 'Its working folder; default: that of this file'],
     entrypoint: [words, 'Replaces that of the image'],
     healthCheck: [z.union([words, z.literal(false)], 'expected a command, or false'), 'Replaces that of the image'],

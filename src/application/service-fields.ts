@@ -16,6 +16,7 @@ import { parseDuration } from '../suite/index.ts';
 import { type ServiceDefinition, type ServiceLaunch, sameStatus } from '../system/index.ts';
 import type { Place } from './addresses.ts';
 import { Database, driverOf } from './database.ts';
+import { withFilled } from './files.ts';
 import { containerOf } from './images.ts';
 import { isOnlyOfServices } from './schema.ts';
 import { fillJson, namesIn, programOf, wordsOf } from './templates.ts';
@@ -92,8 +93,8 @@ function unknownSystem(name: string): never {
 
 /** The defaults of a service that runs its own program. */
 function commandFields(service: ServiceDefinition, database: Database | undefined, place: Place): Partial<System> {
-  const { command, env = {}, speaks, image } = service;
-  const used = namesIn([command, env]);
+  const { command, env = {}, files, speaks, image } = service;
+  const used = namesIn([command, env, files]);
   const launch = (given: NodeLaunch): LaunchCommand => {
     const { client, peer, status } = given.ports;
     const listens = { client, peer: used.includes('peerPort') ? peer : client, status: used.includes('statusPort') ? status : client };
@@ -133,7 +134,7 @@ function commandOf(
     image === undefined
       ? programOf(words, launch.values, resolve(folder, cwd ?? '.'))
       : { ...programOf([...wordsOf(entrypoint ?? ['']), ...words], launch.values), ...containerOf(service, folder), ...defined({ cwd }) };
-  return { ...program, env: Object.fromEntries(variables) };
+  return withFilled({ ...program, env: Object.fromEntries(variables) }, service, launch);
 }
 
 function probeOf(probe: ServiceDefinition['ready'], folder: string): Probe | undefined {

@@ -6,8 +6,10 @@ import type { ApplicationDefinition, ServiceDefinition } from '../system/index.t
 import { hasPort, type NeededService, type Place, urlOf, valuesOf } from './addresses.ts';
 import { callErrors, createClient } from './client.ts';
 import { driverOf } from './database.ts';
+import { filePathsOf } from './files.ts';
 import { Scope } from './scope.ts';
 import { fieldsOf } from './service-fields.ts';
+import { settingsLike } from './spellings.ts';
 import { invariantsOf } from './workload.ts';
 
 export interface Service {
@@ -30,8 +32,8 @@ export function servicesOf(definition: ApplicationDefinition, place: Place, comp
       nodes,
       hasLeader: layout.hasLeader,
       program: service.use ?? name,
-      settingsOf: (ofRun) => ({ ...(used?.config ?? ofRun), ...service.config }),
-      valuesOf: (launch) => valuesOf(launch, nodes, needed),
+      settingsOf: (ofRun) => ({ ...(used?.config ?? ofRun), ...settingsLike(used?.config ?? {}, service.config ?? {}) }),
+      valuesOf: (launch) => ({ ...valuesOf(launch, nodes, needed), ...filePathsOf(service, launch.dataFolder) }),
     });
     const scoped = scope.fields(own);
     // A shipped system has the faults for its sidecars already.

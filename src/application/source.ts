@@ -1,6 +1,6 @@
 /** Reads the description of an application, and reports its mistakes with their place in the file. */
 
-import { badInput, isJsonObject, messageOf } from '../core/index.ts';
+import { badInput, formatLocation, isJsonObject, messageOf, type SourceLocation } from '../core/index.ts';
 import {
   nestingProblem,
   type Path,
@@ -12,17 +12,24 @@ import {
   SUITE_DEPTH_MAX,
   throwProblems,
 } from '../suite/index.ts';
+import type { ApplicationDefinition } from '../system/index.ts';
 import { fields } from '../system/resolve.ts';
 import { applicationJsonSchema, applicationSchema } from './schema.ts';
+import { respell } from './spellings.ts';
 
 const FILE_MIB_MAX = 1;
 const QUOTE = 'put a text with braces or commas in quotes';
+
+export interface ApplicationProblem extends Problem {
+  /** The wrong part of the value at `path`, which may have many lines. */
+  readonly text?: string;
+}
 
 /** A description, and how to report the mistakes in it. */
 export interface ApplicationSource {
   readonly value: unknown;
   /** Throws bad input that lists these problems, if there are any. */
-  refuse(problems: readonly Problem[]): void;
+  refuse(problems: readonly ApplicationProblem[]): void;
 }
 
 /** Reads a YAML file, within the limits of suites. Throws bad input, with line and column, unless it has the right form. */
@@ -33,13 +40,15 @@ export function readApplication(file: string): ApplicationSource {
   } catch (error) {
     throw badInput('system-unreadable', `Expected a system (a YAML file), got: ${messageOf(error)}`, { file });
   }
-  const { value, problems, placeOf } = readDocument(text, file);
+  const { value, problems, placeOf } = readDocument(text, file, { merge: true });
   throwProblems(
     problems
       .slice(0, 1)
       .map((problem) => (/flow-map/.test(problem.message) ? { ...problem, message: `${problem.message}; ${QUOTE}` } : problem)),
   );
-  const refuse = (found: readonly Problem[]): void => throwProblems(placeProblems(found, 'system', placeOf));
+  const placed = (problem: ApplicationProblem) =>
+    placeProblems([problem], 'system', (path, at) => placeOfText(problem.text ?? '', text, placeOf(path, at)));
+  const refuse = (found: readonly ApplicationProblem[]): void => throwProblems(found.flatMap(placed));
   refuse([nestingProblem(value, SUITE_DEPTH_MAX) ?? []].flat());
   if (isComposeFile(file, value)) {
     const message = 'expected a system, got a Compose file; `faultline init --compose` writes a system around it';
@@ -47,7 +56,37 @@ export function readApplication(file: string): ApplicationSource {
   }
   refuse(unquotedIn(value, []));
   refuse(misplacedIn(value));
-  return withForm({ value, refuse }, false);
+  const written = readDocument(text, file, { merge: true, schema: 'failsafe' }).value;
+  const source = withForm({ value: respell(value, written, applicationJsonSchema()), refuse }, false);
+  warnOfMilliseconds(source.value as Partial<ApplicationDefinition>, placeOf);
+  return source;
+}
+
+/** Whoever writes `within: 30` hardly means 30 ms, and would get violations of a correct system. */
+function warnOfMilliseconds(
+  { services = {}, invariants = {} }: Partial<ApplicationDefinition>,
+  placeOf: (path: Path) => SourceLocation,
+): void {
+  const durations: [Path, unknown][] = [
+    ...Object.entries(services).map(([name, { readyTimeout }]): [Path, unknown] => [['services', name, 'readyTimeout'], readyTimeout]),
+    ...Object.entries(invariants).map(([name, { within }]): [Path, unknown] => [['invariants', name, 'within'], within]),
+  ];
+  for (const [path, duration] of durations)
+    if (Number(duration) > 0 && Number(duration) < 1000)
+      warnOnce(`${formatLocation(placeOf(path))}: ${duration} without a unit means milliseconds. For seconds, write ${duration}s`);
+}
+
+/** The first place of `part` in the text of a file, from `start` on. If there is none, `start`. */
+export function placeOfText(part: string, text: string, start: SourceLocation): SourceLocation {
+  const { file, line = 1, column = 1 } = start;
+  for (const [i, each] of text
+    .split('\n')
+    .slice(line - 1)
+    .entries()) {
+    const index = each.indexOf(part, i === 0 ? column - 1 : 0);
+    if (index !== -1) return { file, line: line + i, column: index + 1 };
+  }
+  return start;
 }
 
 /** The same for the export of a module, which may have functions, and all fields of a system. */
@@ -88,17 +127,18 @@ function misplacedIn(value: unknown): Problem[] {
   });
 }
 
-/** YAML reads an unquoted `{port}` as a map, and the rest of a text after a comma in `{ }` as a key; both have no value. */
+/** YAML reads an unquoted `{port}` as a map, and the rest of a text after a comma in `{ }` as a key, like `a:1`; none has a value. */
 function unquotedIn(value: unknown, path: Path): Problem[] {
   if (typeof value !== 'object' || value === null) return [];
   const entries = Object.entries(value);
   const isPart = (key: string): boolean =>
     key.includes(' ') || (entries.length === 1 && /^(?:\w*[pP]ort|\w*[aA]ddress|host|node|data|peers|id|key|[\w-]+\.\w+)$/.test(key));
-  return entries.flatMap(([key, item]): Problem[] =>
-    item === null && isPart(key)
-      ? [{ code: 'bad-value', path: [...path, key], at: 'key', message: `expected a text, got a map with the key "${key}"; ${QUOTE}` }]
-      : unquotedIn(item, [...path, key]),
-  );
+  return entries.flatMap(([key, item]): Problem[] => {
+    const problem = (message: string): Problem[] => [{ code: 'bad-value', path: [...path, key], at: 'key', message }];
+    if (item !== null) return unquotedIn(item, [...path, key]);
+    if (isPart(key)) return problem(`expected a text, got a map with the key "${key}"; ${QUOTE}`);
+    return /[:=]/.test(key) ? problem(`expected a colon and a space between a key and its value, got "${key}"`) : [];
+  });
 }
 
 function withForm(source: ApplicationSource, isModule: boolean): ApplicationSource {

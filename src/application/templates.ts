@@ -21,7 +21,12 @@ export function fill(text: string, values: CallValues, encode: (value: string) =
 
 /** The template whose value is this text. */
 export function literally(text: string): string {
-  return text.replace(/(?<!\$)\{[A-Za-z][\w.-]*\}/g, '{$&}');
+  return withPlaceholders(text, () => false);
+}
+
+/** The template of a text in which only some names in braces are placeholders. */
+export function withPlaceholders(text: string, isPlaceholder: (name: string) => boolean): string {
+  return text.replace(/(?<!\$)\{([A-Za-z][\w.-]*)\}/g, (all, name: string) => (isPlaceholder(name) ? all : `{${all}}`));
 }
 
 /** A text that is only a placeholder becomes the value itself, so that a number stays one. */

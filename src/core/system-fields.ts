@@ -82,7 +82,7 @@ export interface ServiceNodes {
   readonly ports?: DeclaredPorts;
   /** The [image](images.md) in which the commands of `launch` and `setUp` run, unless they name their own. The run then uses the world `namespaces`. */
   readonly image?: string;
-  /** Further host names of its nodes, which then need `ports`. Every node may dial them. */
+  /** Further host names of its nodes, which then need `ports`. Every node knows them. */
   readonly aliases?: readonly string[];
   /** The host name that its nodes have for themselves. Default: the name of the node. */
   readonly hostname?: string;

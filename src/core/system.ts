@@ -159,7 +159,10 @@ export interface ProgramCommand {
   readonly cwd?: string;
 }
 
-export interface NodeCommand extends ProgramCommand, ContainerOptions {}
+export interface NodeCommand extends ProgramCommand, ContainerOptions {
+  /** Texts by absolute path, which are written before the command starts. */
+  readonly files?: Readonly<Record<string, string>>;
+}
 
 export interface LaunchCommand extends NodeCommand {
   /** The command of each sidecar, by its name. */

@@ -118,7 +118,14 @@ export function command(sidecars: readonly string[] = [], hasImage = false): Sch
   return shape(
     'a command',
     { ...program, ...(hasImage && { file: aString }), ...(sidecars.length > 0 && further) },
-    { env: z.unknown(), cwd: aString, listens, ...(hasImage && container), ...(sidecars.length === 0 && further) },
+    {
+      env: z.unknown(),
+      cwd: aString,
+      files: z.record(z.string(), aString, 'texts by their paths'),
+      listens,
+      ...(hasImage && container),
+      ...(sidecars.length === 0 && further),
+    },
   );
 }
 

@@ -54,6 +54,8 @@ export interface ServiceDefinition extends Omit<FieldsOfSystems, Shortened>, Der
   readonly schema?: string;
   readonly command?: Computed<Words, ServiceLaunch>;
   readonly env?: Readonly<Record<string, Computed<Json, ServiceLaunch>>>;
+  /** The text of each configuration file, or the path of a file with that text. */
+  readonly files?: Readonly<Record<string, string | { readonly template: string }>>;
   readonly cwd?: string;
   readonly entrypoint?: Words;
   readonly healthCheck?: Words | false;

@@ -21,7 +21,7 @@ import { startGuard } from './guard.ts';
 import { createLocalNode, type LocalNode } from './local-node.ts';
 import { createModuleCalls, type ModuleCalls } from './module-calls.ts';
 import { NodeContainers, whyNoCrash } from './node-containers.ts';
-import { type NodeContext, spawnOptionsOf, withImage } from './node-context.ts';
+import { type NodeContext, prepareCommand, spawnOptionsOf } from './node-context.ts';
 import { notRestoredCode } from './node-disks.ts';
 import type { Outage } from './outages.ts';
 import { realCapabilities, requirePlatform } from './platform.ts';
@@ -148,7 +148,7 @@ function moduleCallsOf(parts: ClusterParts, proxies: Proxies): ModuleCalls {
     ports: (node) => localNodes.get(node)?.ports() ?? addresses.ports(node),
     addresses: () => addresses.shared(proxies),
     isUp: (node) => localNodes.get(node)?.state() === 'up',
-    complete: (node, command) => withImage(command, serviceOf(parts.system, node)),
+    complete: (node, command) => prepareCommand(command, serviceOf(parts.system, node)),
     spawnOptions(node, { env = {} }) {
       parts.secrets?.learn?.(env);
       return spawnOptionsOf(node, { ...parts, user: parts.userOf(node), output: parts.outputs.of(node) });

@@ -48,7 +48,7 @@ interface ModuleCallsOptions extends Pick<RunningCluster, 'nodes' | 'state' | 'h
   /** Receives each command while it runs, with its node. */
   readonly commands: Map<NodeProcess, NodeId>;
   addresses(): RunningCluster['addresses'];
-  /** The command, with the image of the node if it has one. */
+  /** Writes the files of the command. Returns it with the image of the node if it has one. */
   complete(node: NodeId, command: NodeCommand): NodeCommand;
   spawnOptions(node: NodeId, command: NodeCommand): Omit<SpawnOptions, 'command' | 'heading'>;
 }

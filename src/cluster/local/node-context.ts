@@ -141,12 +141,18 @@ export function prepareLaunch(node: NodeId, boot: number, options: StartOptions,
 
 /** The command of one boot. A service that declares its ports need not repeat them in it. */
 export function commandOf(launch: NodeLaunch, { service, secrets }: NodeContext): LaunchCommand {
-  const command = withImage(service.nodes.launch(onThisPlatform(launch, service.name)), service);
+  const command = prepareCommand(service.nodes.launch(onThisPlatform(launch, service.name)), service);
   secrets?.launched?.(launch, command);
   return service.nodes.ports === undefined ? command : { ...command, listens: launch.ports };
 }
 
-export function withImage<Command extends NodeCommand>(command: Command, { nodes: { image } }: ResolvedService): Command {
+/** Writes the command's files, which the node's user must be able to read, and adds the image of its service. */
+export function prepareCommand<Command extends NodeCommand>(command: Command, { nodes: { image } }: ResolvedService): Command {
+  for (const [path, text] of Object.entries(command.files ?? {})) {
+    if (mkdirSync(dirname(path), { recursive: true }) !== undefined) chmodSync(dirname(path), 0o755);
+    writeFileSync(path, text);
+    chmodSync(path, 0o644);
+  }
   return image === undefined ? command : { ...command, image: command.image ?? image };
 }
 

@@ -5,6 +5,7 @@ import {
   type Endpoint,
   FaultlineError,
   forAll,
+  getOrInsert,
   type Link,
   type Listening,
   type NodeId,
@@ -29,7 +30,7 @@ import type { ProxyPort } from './machines.ts';
 import { type Machines, otherPortNames } from './machines.ts';
 import type { PortPool } from './ports.ts';
 
-/** One proxy for each pair that communicates. Proxies between nodes open at the start, those of a client thread at its first connection. */
+/** One proxy for each pair that communicates. Those whose addresses nodes get open at the start, the others at their first connection. */
 export interface Proxies {
   /** The addresses at which this node must dial every other node, or its client port. They never change while the cluster is open. */
   peers(dialler: NodeId, port?: 'client'): Readonly<Record<NodeId, string>>;
@@ -90,6 +91,8 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
   const sharedListeners: SharedListener[] = [];
   /** The proxies between nodes, by sidecar, dialler and target. */
   const betweenNodes = new Map<string, LinkProxy>();
+  /** The connections that wait for one of those to open. */
+  const waitingCallers = new Map<string, Socket[]>();
 
   const proxies: Proxies = {
     peers: (dialler, port) => Object.fromEntries(pairsOf(dialler, port).map(([node, { address }]) => [node, textOf(address)])),
@@ -119,6 +122,7 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
     },
     close(closed) {
       clients.dropCallers();
+      for (const caller of [...waitingCallers.values()].flat()) caller.destroy();
       listeners.close(closed);
     },
   };
@@ -130,37 +134,56 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
   function pairsOf(dialler: NodeId, port: string | undefined): [NodeId, LinkProxy][] {
     return nodes.flatMap((node) => {
       const proxy = betweenNodes.get(pairKey(port, dialler, node));
-      return proxy === undefined ? [] : [[node, proxy]];
+      return proxy === undefined || !isToldOf(system, dialler, node) ? [] : [[node, proxy]];
     });
   }
 
   function openPeers(): void {
     const pairs = doors.flatMap(({ node: target, sidecar }) =>
-      nodes.filter((dialler) => mayDial(system, dialler, target)).map((dialler) => ({ dialler, target, sidecar })),
+      nodes.filter((dialler) => isToldOf(system, dialler, target)).map((dialler) => ({ dialler, target, sidecar })),
     );
     let left = pairs.length;
     let failure: Error | undefined;
     if (left === 0) return openSharedListeners(undefined);
-    for (const { dialler, target, sidecar } of pairs) {
-      const service = serviceOf(system, target);
-      const isOfPeers = sidecar === undefined && service === serviceOf(system, dialler);
-      // Other protocols are a stream: if their bytes were read as frames, the proxy could wait forever for the rest of a frame.
-      const framing = isOfPeers && service.nodes.framed === true && credentialsOf(target).ca === undefined ? lengthPrefixed : stream;
-      const { describeFrame: describe } = service.observation;
-      const link = { from: dialler, to: target };
-      const sent = (payload: Uint8Array): void => {
-        const frame = describe(payload);
-        if (frame !== undefined) options.sent(link, frame);
-      };
-      const peer = { dialler, target, framing, describe, sent };
-      const targetAddress = () => targetOf(options, dialler, target, { sidecar });
-      listeners.open({ ...peer, table, targetAddress, onError: options.failed }, directPorts.includes(sidecar), (error, proxy) => {
+    for (const pair of pairs)
+      openPair(pair, directPorts.includes(pair.sidecar), (error) => {
         failure ??= error;
-        if (proxy !== undefined) betweenNodes.set(pairKey(sidecar, dialler, target), proxy);
         left -= 1;
         if (left === 0) openSharedListeners(failure);
       });
-    }
+  }
+
+  function openPair({ dialler, target, sidecar }: Pair, isGate: boolean, opened: Opened<LinkProxy>): void {
+    const service = serviceOf(system, target);
+    const isOfPeers = sidecar === undefined && service === serviceOf(system, dialler);
+    // Other protocols are a stream: if their bytes were read as frames, the proxy could wait forever for the rest of a frame.
+    const framing = isOfPeers && service.nodes.framed === true && credentialsOf(target).ca === undefined ? lengthPrefixed : stream;
+    const { describeFrame: describe } = service.observation;
+    const link = { from: dialler, to: target };
+    const sent = (payload: Uint8Array): void => {
+      const frame = describe(payload);
+      if (frame !== undefined) options.sent(link, frame);
+    };
+    const peer = { dialler, target, framing, describe, sent };
+    const targetAddress = () => targetOf(options, dialler, target, { sidecar });
+    listeners.open({ ...peer, table, targetAddress, onError: options.failed }, isGate, (error, proxy) => {
+      if (proxy !== undefined) betweenNodes.set(pairKey(sidecar, dialler, target), proxy);
+      opened(error, proxy);
+    });
+  }
+
+  /** A node may learn the address of a service that it does not need, such as that of a webhook. Its proxy opens when it first dials. */
+  function passToPair(caller: Socket, pair: Pair): void {
+    const key = pairKey(pair.sidecar, pair.dialler, pair.target);
+    const known = betweenNodes.get(key);
+    if (known !== undefined) return known.take(caller);
+    caller.on('error', () => {});
+    if (getOrInsert(waitingCallers, key, () => []).push(caller) > 1) return;
+    openPair(pair, false, (error, proxy) => {
+      if (error !== undefined) return options.failed(error);
+      for (const each of waitingCallers.get(key) ?? []) if (!each.destroyed) proxy?.take(each);
+      waitingCallers.delete(key);
+    });
   }
 
   function openSharedListeners(failure: Error | undefined): void {
@@ -172,10 +195,9 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
         const dialler = options.diallerOf(caller);
         if (dialler === target) return passDirectly(caller, targetOf(options, dialler, target, { sidecar }));
         if (dialler !== undefined && !nodes.includes(dialler)) return clients.pass(caller, dialler, { node: target, sidecar });
-        const proxy = dialler === undefined ? undefined : betweenNodes.get(pairKey(sidecar, dialler, target));
         // A connection of a process that is not a node would avoid the faults.
-        if (proxy === undefined) caller.resetAndDestroy();
-        else proxy.take(caller);
+        if (dialler === undefined) caller.resetAndDestroy();
+        else passToPair(caller, { dialler, target, sidecar });
       };
       const openOn: OpenOn<Listener> = (port, opened) => openListener({ port, accept: pass, onError: options.failed }, opened);
       listeners.openGate(target, openOn, (error, listener) => {
@@ -188,8 +210,8 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
   }
 }
 
-/** A node dials the others of its service, the nodes of the services that it needs, and those that it can know by a host name. */
-function mayDial(system: ResolvedSystem, dialler: NodeId, target: NodeId): boolean {
+/** A node gets addresses of its own for the others of its service, the nodes of the services that it needs, and those that it can know by a host name. */
+function isToldOf(system: ResolvedSystem, dialler: NodeId, target: NodeId): boolean {
   const [from, to] = [serviceOf(system, dialler), serviceOf(system, target)];
   return dialler !== target && (from === to || to.nodes.aliases !== undefined || from.layout.needs.includes(to.name));
 }
@@ -335,6 +357,11 @@ type Gate = Pick<Listener, 'setRefusing' | 'close'>;
 interface Door {
   readonly node: NodeId;
   readonly sidecar: string | undefined;
+}
+
+interface Pair extends Pick<Door, 'sidecar'> {
+  readonly dialler: NodeId;
+  readonly target: NodeId;
 }
 
 function pairKey(sidecar: string | undefined, dialler: NodeId, target: NodeId): string {

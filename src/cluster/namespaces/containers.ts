@@ -63,7 +63,10 @@ export class Containers {
     const dataFolder = dataFolderOf(node);
     const owner = { name: node, image, dataFolder };
     const etc = { hosts: LOCALHOST + hostLines(system, this.#addresses), hostname: `${hostnameOf(system, node)}\n`, 'resolv.conf': '' };
-    const usesData = [command.cwd, ...command.args, ...Object.values(command.env ?? {})].some((text) => `${text}`.includes(dataFolder));
+    const texts = (command.mounts ?? []).flatMap((mount) => (mount.type === 'text' ? mount.text : []));
+    const usesData = [command.cwd, ...command.args, ...Object.values(command.env ?? {}), ...texts].some((text) =>
+      `${text}`.includes(dataFolder),
+    );
     const mounts = [
       ...this.#files.mountsOf(owner, command),
       ...(usesData ? [{ source: realpathSync(dataFolder), target: dataFolder, isOnDisk: true } as const] : []),

@@ -73,6 +73,13 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a container', () => {
     expect(run?.log('box-1')).toContain('stopped by USR1');
   });
 
+  it('gets the files of its service, and the data folder that one of them names', async () => {
+    const own = "image: oci:images:store, command: 'sh {files.start}', files: { start: 'touch {data}/x && echo I am {node}; sleep 99' }";
+    const [run] = await project.run(...system(own), ...calm);
+    expect(run?.log('box-1')).toContain('args: sh /etc/faultline/start');
+    expect(run?.log('box-1')).toContain('I am box-1');
+  });
+
   it('runs in several workers at one time', async () => {
     const runs = await project.run(...system('image: oci:images:store'), ...calm, '--seeds', '1..2', '--jobs', '2');
     expect(runs.map((run) => run.log('box-1').includes('in the volume: seed\n'))).toEqual([true, true]);

@@ -211,6 +211,17 @@ export class FileSystem {
     }
   }
 
+  /** Puts a file of the harness at this absolute path, and creates its folders. That is no change of the disk, so no fault undoes it. */
+  provide(path: string, text: string): void {
+    let directory = this.#root;
+    for (const name of posix.dirname(path).split('/').filter(Boolean)) {
+      const inner = this.#entry(directory, name) ?? this.#inode(S_IFDIR | 0o755, name);
+      if (directory.entries.get(name) !== inner) setEntry(directory, name, inner);
+      directory = inner;
+    }
+    setEntry(directory, posix.basename(path), this.#ofMachine(path, text));
+  }
+
   /** Shows a folder of another file system at the same path. What is changed through this one is durable at once, without disk faults. */
   mount(other: FileSystem, folder: string): void {
     const { directory, name } = this.find(folder, false);

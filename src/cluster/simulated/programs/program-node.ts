@@ -108,6 +108,7 @@ export class ProgramNode {
     const launch = this.#options.launchOf(number, options);
     const launched = service.nodes.launch(launch);
     this.#options.launched?.(launch, launched);
+    for (const [path, text] of Object.entries(launched.files ?? {})) disk.provide(path, text);
     const command = nodeCommandOf(launched, (path) => disk.readText(path));
     if (typeof command === 'string')
       return failed(new FaultlineError('cannot-simulate', `${service.name} cannot be simulated: ${command}.`));
