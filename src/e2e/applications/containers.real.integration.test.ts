@@ -74,7 +74,7 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a container', () => {
   });
 
   it('gets the files of its service, and the data folder that one of them names', async () => {
-    const own = "image: oci:images:store, command: 'sh {files.start}', files: { start: 'touch "{data}/x" && echo I am {node}; sleep 99' }";
+    const own = `image: oci:images:store, command: 'sh {files.start}', files: { start: 'touch "{data}/x" && echo I am {node}; sleep 99' }`;
     const [run] = await project.run(...system(own), ...calm);
     expect(run?.log('box-1')).toContain('args: sh /etc/faultline/start');
     expect(run?.log('box-1')).toContain('I am box-1');
