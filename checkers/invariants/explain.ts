@@ -55,6 +55,38 @@ export class Explainer {
     }
   }
 
+  /** When the first fault began; infinite without any. */
+  get firstFaultAt(): number {
+    return Math.min(...[...this.#faults.values()].map(({ from }) => from));
+  }
+
+  /** When the last fault ended; minus infinity without any. */
+  get lastFaultAt(): number {
+    return Math.max(...[...this.#faults.values()].map(({ to }) => to));
+  }
+
+  answers(action: string, calls: readonly Call[]): Finding {
+    const cited = calls.slice(0, CITED_MAX);
+    const { violation, assertion } = cited[0]?.completion?.detail ?? {};
+    const conclusion =
+      violation === undefined ? `An assertion failed before any fault had begun: ${assertion}` : `In the first: ${violation}`;
+    const operations = cited.map((call) => citation(call, this.#describe(call)));
+    const evidence = {
+      type: 'operations',
+      kind: `answer ${action}`,
+      count: calls.length,
+      operations,
+      conclusion,
+    } satisfies OperationsEvidence;
+    return {
+      rule: 'wrong-answer',
+      title: `${calls.length} ${calls.length === 1 ? 'call' : 'calls'} of ${action} got a wrong answer`,
+      message: [...cited.map((call) => `${action} ${this.#describe(call)}.`), conclusion].join(' '),
+      events: cited.map(({ invocation }) => invocation.index),
+      evidence,
+    };
+  }
+
   rows({ name, kind, withinMs }: InvariantPlan, { count, rows }: QueryAnswer, query: ClientEvent): Finding {
     const shown = rows.slice(0, CITED_MAX).map((row) => brief(JSON.stringify(row), ROW_CHARS_MAX));
     const listed = `${count} ${count === 1 ? 'row' : 'rows'}: ${shown.join(', ')}${count > shown.length ? ', ...' : ''}`;
@@ -117,10 +149,8 @@ export class Explainer {
 
   #describe({ invocation, completion }: Call): string {
     const node = completion?.node ?? invocation.node ?? '';
-    const outcome =
-      completion?.type === 'ok'
-        ? 'was acknowledged'
-        : `${completion?.type === 'fail' ? 'was refused' : 'had an unknown outcome'} (${completion?.error ?? 'no answer'})`;
+    const steps = completion?.detail?.steps;
+    const outcome = `${outcomeOf(completion)}${steps === undefined ? '' : ` (${steps.join('; ')})`}`;
     const faults = [...this.#faults.values()].filter(
       ({ from, to }) => from <= (completion?.time ?? Number.POSITIVE_INFINITY) && to >= invocation.time,
     );
@@ -163,4 +193,10 @@ function citation({ invocation, completion }: Call, text: string): OperationsEvi
     isWrong: true,
     ...(node && { node }),
   };
+}
+
+function outcomeOf(completion: ClientEvent | undefined): string {
+  if (completion?.type === 'ok') return 'was acknowledged';
+  if ((completion?.detail?.violation ?? completion?.detail?.assertion) !== undefined) return 'got a wrong answer';
+  return `${completion?.type === 'fail' ? 'was refused' : 'had an unknown outcome'} (${completion?.error ?? 'no answer'})`;
 }

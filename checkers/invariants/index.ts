@@ -1,6 +1,7 @@
 /** Judges the queries of an application's invariants by what its actions were told. The history has both, and the plan says which is which. */
 import {
   type About,
+  areNewest,
   type Checker,
   type CheckerResult,
   type ClientEvent,
@@ -52,6 +53,12 @@ export const invariants: Checker = {
       why: 'The client was told that it had failed.',
       rank: 3,
     },
+    'wrong-answer': {
+      holds: 'No action gets an answer that it knows to be wrong.',
+      anomaly: 'wrong answer',
+      title: 'an action got a wrong answer',
+      rank: 0,
+    },
     'rows-found': { holds: 'No query of `always` lists a row.', anomaly: 'broken invariant', title: 'a query listed rows', rank: 0 },
     'rows-left': {
       holds: 'After the faults, no query of `eventually` lists a row.',
@@ -80,6 +87,7 @@ function judge(plan: Plan, history: readonly HistoryEvent[]): CheckerResult {
   const actions = calls.filter(({ invocation }) => !all.some(({ f }) => f === invocation.f));
   const explainer = new Explainer(plan, history, actions);
   const counts = { 'effect-missing': 0, 'effect-repeated': 0, 'effect-refused': 0, 'rows-found': 0, 'rows-left': 0 };
+  const answers = judgeAnswers(actions, explainer);
   const results = all.map((invariant) => {
     const own = calls.filter(({ invocation }) => invocation.f === invariant.f);
     const queries = own.flatMap(({ invocation, completion }): Query[] =>
@@ -97,10 +105,11 @@ function judge(plan: Plan, history: readonly HistoryEvent[]): CheckerResult {
       invariant.kind === 'once' ? judgeOnce(invariant, queries, actions, explainer) : judgeRows(invariant, queries, explainer);
     const failure = own.findLast(({ completion }) => completion?.type !== 'ok')?.completion;
     const unasked = `was not evaluated after the faults${failure === undefined ? '' : `: ${failure.seen ?? failure.error}`}`;
-    const why = queries.some(({ final }) => final !== null) ? doubt : unasked;
+    const unclear = queries.findLast(({ answer }) => answer.doubt !== undefined)?.answer.doubt;
+    const why = queries.some(({ final }) => final !== null) ? (unclear === undefined ? doubt : `has a query that ${unclear}`) : unasked;
     return { findings, doubt: why && `"${invariant.name}" ${why}` };
   });
-  const found = results.flatMap((result) => result.findings);
+  const found = [...answers.findings, ...results.flatMap((result) => result.findings)];
   // While work is still pending, a missing effect may yet come.
   const isPending = results.some(
     (result, i) => all[i]?.kind === 'eventually' && (result.findings.length > 0 || result.doubt !== undefined),
@@ -110,7 +119,32 @@ function judge(plan: Plan, history: readonly HistoryEvent[]): CheckerResult {
     return { verdict: 'invalid', reason: [...new Set(findings.map(({ title }) => title))].join('; '), findings, counts };
   const doubts = [...results.flatMap(({ doubt }) => doubt ?? []), ...neverAcknowledged(actions)];
   if (doubts.length > 0) return { verdict: 'unknown', reason: doubts.join('; '), findings, counts };
-  return { verdict: 'valid', findings, data: { summary: all.map(({ name }) => `"${name}" holds.`) } };
+  return { verdict: 'valid', findings, data: { summary: [...all.map(({ name }) => `"${name}" holds.`), ...answers.remarks] } };
+}
+
+/**
+ * An assertion may be about something that a fault is allowed to break, like a status, and a broken connection may show long after its
+ * fault. So a failed assertion is a violation only before the first fault.
+ */
+function judgeAnswers(actions: readonly Call[], explainer: Explainer): { findings: Finding[]; remarks: string[] } {
+  const failed = actions.filter(({ completion }) => completion?.detail?.assertion !== undefined);
+  const explained = new Set(failed.filter(({ completion }) => explainer.firstFaultAt <= (completion?.time ?? 0)));
+  const wrong = [
+    ...actions.filter(({ completion }) => completion?.detail?.violation !== undefined),
+    ...failed.filter((call) => !explained.has(call)),
+  ];
+  const names = new Set(wrong.map(({ invocation }) => invocation.f));
+  const [first] = explained;
+  const remark = `${explained.size} ${explained.size === 1 ? 'assertion' : 'assertions'} failed once the faults had begun, which counts as an unknown outcome`;
+  return {
+    findings: [...names].map((f) =>
+      explainer.answers(
+        f,
+        wrong.filter(({ invocation }) => invocation.f === f),
+      ),
+    ),
+    remarks: first === undefined ? [] : [`${remark}: ${first.completion?.detail?.assertion?.split('\n')[0]}`],
+  };
 }
 
 interface Judged {
@@ -123,7 +157,10 @@ function judgeRows(invariant: InvariantPlan, queries: readonly Query[], explaine
   const withRows = (invariant.kind === 'always' ? queries : lastQueries(queries)).filter(({ answer }) => answer.count > 0);
   const proof = withRows.find((query) => invariant.kind === 'always' || isExhausted(invariant, query));
   if (proof !== undefined) return { findings: [explainer.rows(invariant, proof.answer, proof.completion)], doubt: undefined };
-  return { findings: [], doubt: withRows[0] && `still had ${withRows[0].answer.count} rows when the time for final reads was over` };
+  return {
+    findings: [],
+    doubt: withRows[0] && `still had ${withRows[0].answer.count} rows when the time for final reads was over: raise \`within\``,
+  };
 }
 
 function judgeOnce(invariant: InvariantPlan, queries: readonly Query[], actions: readonly Call[], explainer: Explainer): Judged {
@@ -137,7 +174,7 @@ function judgeOnce(invariant: InvariantPlan, queries: readonly Query[], actions:
   const last = new Set(lastQueries(queries));
   const undecided = new Set(own.keys());
   const awaited = new Set<string>();
-  let isSeen = false;
+  const seen = new Set<string>();
   for (const query of queries.filter(({ final }) => final !== null)) {
     const effects = new Map<Json, number>();
     for (const id of query.answer.rows) effects.set(id, (effects.get(id) ?? 0) + 1);
@@ -146,7 +183,7 @@ function judgeOnce(invariant: InvariantPlan, queries: readonly Query[], actions:
       const found = { count: effects.get(id) ?? 0, query: query.completion };
       if (call === undefined) continue;
       undecided.delete(id);
-      isSeen ||= found.count > 0;
+      if (found.count > 0) seen.add(id);
       if (found.count > 1) wrong['effect-repeated'].set(call, found);
       else if (found.count > 0 && call.completion?.type === 'fail') wrong['effect-refused'].set(call, found);
       if (found.count > 0 || call.completion?.type !== 'ok' || !last.has(query)) continue;
@@ -154,14 +191,25 @@ function judgeOnce(invariant: InvariantPlan, queries: readonly Query[], actions:
       else awaited.add(id);
     }
   }
-  if (!isSeen)
+  if (seen.size === 0)
     return {
       findings: [],
       doubt: `has a query that shows no id of ${invariant.action}: either it asks the wrong question, or nothing was stored`,
     };
+  // No fault came after these effects were due, so more time might have brought them.
+  const missing = [...wrong['effect-missing'].keys()];
+  const missingIds = missing.map(({ invocation }) => Number(Object(invocation.value).id));
+  const mayBeLate =
+    missing.length > 0 && missing.every(({ invocation }) => invocation.time > explainer.lastFaultAt) && areNewest(missingIds, seen);
+  if (mayBeLate) wrong['effect-missing'].clear();
   const findings = Object.entries(wrong).flatMap(([rule, calls]) => (calls.size === 0 ? [] : [explainer.effects(invariant, rule, calls)]));
   const left = undecided.size + awaited.size;
-  return { findings, doubt: left === 0 ? undefined : `was not decided for ${left} ids when the time for final reads was over` };
+  if (mayBeLate)
+    return { findings, doubt: `lacks the effects of the last ${missing.length} calls, which may only be late: raise \`within\`` };
+  return {
+    findings,
+    doubt: left === 0 ? undefined : `was not decided for ${left} ids when the time for final reads was over: raise \`within\``,
+  };
 }
 
 /** After the faults, a query is repeated on its node until nothing is left, or nothing has changed for long. */

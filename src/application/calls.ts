@@ -2,44 +2,96 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import {
   type Address,
+  brief,
   type ClientContext,
   type Connection,
   type Driver,
   type DriverSession,
+  descriptionMistake,
+  type ErrorMeaning,
+  FaultlineError,
+  isOperationError,
+  type Json,
   jsonOrText,
   messageOf,
   type NodeId,
+  operationErrors,
+  orUndefined,
   type ProbeCommand,
+  type RawResponse,
+  type Request,
 } from '../core/index.ts';
 import { type Credentials, createClientConnection } from '../network/index.ts';
 import type { CallDefinition, CallValues, Computed } from '../system/index.ts';
 import { partsOf } from './addresses.ts';
-import { fill, fillJson, namesIn, parametersOf, programOf, wordsOf } from './templates.ts';
+import { type RequestContext, requestOf } from './requests.ts';
+import { fill, namesIn, parametersOf, programOf, wordsOf } from './templates.ts';
 
-export const callKinds: readonly Exclude<keyof CallDefinition, 'service' | 'body' | 'headers' | 'isolation'>[] = [
-  'request',
-  'sql',
-  'redis',
-  'command',
-  'exec',
-  'call',
-];
+export const callKinds = ['request', 'sql', 'redis', 'command', 'exec', 'call'] as const;
 /** The placeholders that tell a program where to dial. */
 export const dialPlaceholders: readonly string[] = ['url', 'address', 'host', 'port', 'node'];
 
 /** Without a pause between its statements, a transaction on loopback rarely overlaps another one. */
 const STATEMENT_PAUSE_MS = 5;
+const BODY_CHARS_MAX = 200;
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
+
+const unknownOutcome = (meaning: string): ErrorMeaning => ({ definite: false, retry: false, meaning });
+const numbered = (name: string, from: number, to: number, meaning: string): [string, ErrorMeaning][] =>
+  Array.from({ length: to - from + 1 }, (_, i) => [`${name}-${from + i}`, unknownOutcome(meaning)]);
+
+export const callErrors: Readonly<Record<string, ErrorMeaning>> = {
+  rejected: { definite: true, retry: false, meaning: 'the action lists this answer under `refused`' },
+  'query-failed': { definite: true, retry: true, meaning: 'the query gave no list of rows' },
+  'login-failed': { definite: true, retry: true, meaning: 'the client could not log in, so it did not send the call' },
+  'rejected-midway': unknownOutcome('a step was refused after another one may have had an effect'),
+  interrupted: unknownOutcome('a step could not be sent after another one may have had an effect'),
+  unmatched: unknownOutcome('a path of `capture` or `expect` found nothing in the answer'),
+  unexpected: unknownOutcome('the answer was not what the action expects, which is a violation'),
+  assertion: unknownOutcome('an assertion of the action failed'),
+  ...Object.fromEntries([...numbered('http', 300, 599, 'the status of the response'), ...numbered('exit', 1, 255, 'the exit code')]),
+};
+
+/** Whether a call that has ended with this error has certainly had no effect. */
+export function isDefinite(error: string): boolean {
+  return (callErrors[error] ?? (isOperationError(error) ? operationErrors[error] : undefined))?.definite === true;
+}
+
+export function isMistake(error: unknown): boolean {
+  return error instanceof FaultlineError && error.code === descriptionMistake;
+}
+
+export interface Answer {
+  /** The body, the rows, the reply, the lines of the output, or the result. Undefined if there is none. */
+  readonly value: Json | undefined;
+  /** What paths select from: the same, except that the output of a command is JSON if it can be read so. */
+  readonly json: Json;
+  /** Whether a response has no body, or a command no output. */
+  readonly isEmpty?: boolean;
+  readonly status?: number;
+  readonly headers?: RawResponse['headers'] | undefined;
+  /** Whether a command has written nothing to its standard error. */
+  readonly isQuiet?: boolean;
+}
 
 /** A call that did not succeed. `error` is the code for the history, `code` what `refused` of an action may name. */
 export class CallFailure extends Error {
   readonly error: string;
   readonly code: string | number | undefined;
+  /** The response or the output, if there was one. */
+  readonly answer: Answer | undefined;
+  /** What a function of the module has thrown. */
+  thrown: unknown;
 
-  constructor(error: string, message: string = error, code?: string | number) {
+  constructor(error: string, message: string = error, code?: string | number, answer?: Answer) {
     super(message);
     this.error = error;
     this.code = code;
+    this.answer = answer;
+  }
+
+  static of(error: string, thrown: unknown): CallFailure {
+    return Object.assign(new CallFailure(error, messageOf(thrown), codeIn(thrown, 'code')), { thrown });
   }
 }
 
@@ -69,31 +121,40 @@ export class Caller {
   readonly #node: NodeId;
   readonly #isDirect: boolean;
   readonly #closing = new AbortController();
+  readonly #hide: (cookie: string) => void;
   #connection: Connection | undefined;
   #session: DriverSession | undefined;
 
-  constructor(options: CallOptions, node: NodeId, isDirect: boolean) {
+  /** `hide` gets the value of each cookie. */
+  constructor(options: CallOptions, node: NodeId, isDirect: boolean, hide: (cookie: string) => void) {
+    this.#hide = hide;
     this.#options = options;
     this.#node = node;
     this.#isDirect = isDirect;
   }
 
-  /** Resolves to the body, the rows, the reply, the output or the result. Rejects with a `CallFailure`, unless a function throws. */
-  async call(call: CallDefinition, values: CallValues): Promise<unknown> {
+  /** Rejects with a `CallFailure`, unless a function throws. */
+  async call(call: Omit<CallDefinition, 'service'>, values: CallValues, context: RequestContext): Promise<Answer> {
     const given = <Value>(part: Computed<Value, CallValues>): Value => (part instanceof Function ? part(values) : part);
-    this.#closing.signal.throwIfAborted();
-    if (call.request !== undefined) return this.#request(given(call.request), call, values);
-    if (call.sql !== undefined) return this.#transaction([given(call.sql)].flat(), call.isolation, values);
+    if (this.#closing.signal.aborted) throw new CallFailure('timeout');
+    if (call.request !== undefined) {
+      const line = given(call.request);
+      return this.#request(line, requestOf(line, call, values, context), context);
+    }
+    if (call.sql !== undefined) return answerOf(await this.#transaction([given(call.sql)].flat(), call.isolation, values));
     if (call.redis !== undefined) {
       const words = wordsOf(given(call.redis)).map((word) => fill(word, values));
-      return this.#inSession((session) => session.query(words));
+      return answerOf(await this.#inSession((session) => session.query(words)));
     }
     const { host, port } = call.exec === undefined ? await this.#address() : this.#ownAddress();
     const place = { node: this.#node, host, port, url: this.#options.urlAt(`${host}:${port}`) };
     const all = { ...values, ...partsOf(`${host}:${port}`), ...place };
     if (call.exec !== undefined) return this.#run({ ...programOf(given(call.exec), all), inContainer: true });
-    if (call.command === undefined) return call.call?.(values, { ...place, signal: this.#closing.signal });
-    return this.#run(programOf(given(call.command), all, this.#options.folder));
+    if (call.command !== undefined) return this.#run(programOf(given(call.command), all, this.#options.folder));
+    const violation = (message: string): never => {
+      throw new CallFailure('unexpected', String(message));
+    };
+    return answerOf(await call.call?.(values, { ...place, signal: this.#closing.signal, violation }));
   }
 
   /** Also ends a call that is open. */
@@ -103,23 +164,26 @@ export class Caller {
     this.#session?.close();
   }
 
-  async #request(line: string, { body, headers = {} }: CallDefinition, values: CallValues): Promise<unknown> {
-    const [method = '', path = ''] = line.split(' ');
-    const request = {
-      method,
-      path: fill(path, values, encodeURIComponent),
-      headers: Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, fill(value, values)])),
-      ...(body !== undefined && { body: fillJson(body, values) }),
-      acceptsText: true,
-    } as const;
+  /** `line` names the request in messages. It has placeholders, and so no captured value. */
+  async #request(line: string, request: Request, { cookies }: RequestContext): Promise<Answer> {
     if (this.#connection?.open !== true)
       this.#connection = this.#isDirect ? await this.#connectDirectly() : this.#options.context.connect(this.#node);
     return new Promise((resolve, reject) =>
       this.#connection?.send(request, (reply) => {
         if (!reply.ok) return reject(new CallFailure(reply.error));
-        const { status, body: answer } = reply.response;
+        const { status, body, raw } = reply.response;
+        for (const value of cookies.keep(raw?.headers['set-cookie'] ?? [], request.path)) this.#hide(value);
+        const answer = { value: body, json: body, status, headers: raw?.headers, isEmpty: raw?.isEmpty === true };
         if (status >= 200 && status < 300) resolve(answer);
-        else reject(new CallFailure(`http-${status}`, `${method} ${path} was answered with ${status}: ${JSON.stringify(answer)}`, status));
+        else
+          reject(
+            new CallFailure(
+              `http-${status}`,
+              `${line} was answered with ${status}: ${brief(JSON.stringify(body), BODY_CHARS_MAX)}`,
+              status,
+              answer,
+            ),
+          );
       }),
     );
   }
@@ -179,7 +243,7 @@ export class Caller {
     return session;
   }
 
-  async #run(program: ProbeCommand): Promise<unknown> {
+  async #run(program: ProbeCommand): Promise<Answer> {
     const { commandFor } = this.#options.context;
     if (commandFor === undefined) throw new CallFailure('bad-request', 'a command cannot be simulated');
     const { execa } = await import('execa');
@@ -196,19 +260,13 @@ export class Caller {
     if (program.inContainer === true && signal !== undefined && !isMaxBuffer) throw new CallFailure('reset');
     if (exitCode === undefined || isMaxBuffer)
       throw new CallFailure('internal', isMaxBuffer ? `${program.file} wrote more than ${OUTPUT_BYTES_MAX} bytes` : shortMessage);
-    if (exitCode !== 0)
-      throw new CallFailure(
-        `exit-${exitCode}`,
-        `${program.file} exited with ${exitCode}: ${/^.*\berror\b.*/im.exec(stderr)?.[0] ?? stderr.trim().split('\n').at(-1)}`,
-        exitCode,
-      );
     const output = jsonOrText(stdout);
-    return Array.isArray(output)
-      ? output
-      : stdout
-          .split('\n')
-          .map((each) => each.trim())
-          .filter((each) => each !== '');
+    const lines = stdout.split('\n').flatMap((line) => line.trim() || []);
+    const json = typeof output === 'object' && output !== null ? output : lines;
+    const answer = { value: Array.isArray(json) ? json : lines, json, isEmpty: lines.length === 0, isQuiet: stderr.trim() === '' };
+    if (exitCode === 0) return answer;
+    const why = /^.*\berror\b.*/im.exec(stderr)?.[0] ?? stderr.trim().split('\n').at(-1);
+    throw new CallFailure(`exit-${exitCode}`, `${program.file} exited with ${exitCode}: ${why}`, exitCode, answer);
   }
 
   /** Where a program in the node's container finds the node. */
@@ -226,4 +284,11 @@ export class Caller {
       else context.address(this.#node, (_error, address) => found(address));
     });
   }
+}
+
+/** What a driver or a function has returned, as plain JSON. The result of an action's function may be anything, and is not read. */
+function answerOf(result: unknown): Answer {
+  const text = orUndefined(() => JSON.stringify(result, (_name, value) => (typeof value === 'bigint' ? String(value) : value)));
+  const value: Json | undefined = text === undefined ? undefined : JSON.parse(text);
+  return { value, json: value ?? null };
 }

@@ -4,9 +4,9 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { didYouMean, orUndefined, type Systems } from '../core/index.ts';
 import { type Path, reservedNames, show } from '../suite/index.ts';
-import type { ActionDefinition, ApplicationDefinition, CallDefinition, ServiceDefinition, Words } from '../system/index.ts';
+import type { ApplicationDefinition, ServiceDefinition, Words } from '../system/index.ts';
 import { hasPort, neededPlaceholders, nodePlaceholders, probePlaceholders } from './addresses.ts';
-import { callKinds, dialPlaceholders } from './calls.ts';
+import { CallCheck } from './check-calls.ts';
 import { driverOf } from './database.ts';
 import { type ApplicationProblem, warnOnce } from './source.ts';
 import { settingsLike } from './spellings.ts';
@@ -14,7 +14,6 @@ import { namesIn, shellSyntaxIn, wordsOf } from './templates.ts';
 
 const SERVICES_MAX = 20;
 const serviceName = /^[A-Za-z][A-Za-z0-9-]{0,27}$/;
-const actionName = /^[A-Za-z][\w-]{0,39}$/;
 const onlyForCommands = [
   'command',
   'launch',
@@ -46,8 +45,12 @@ export class Check {
     this.#expect(count > 0 && count <= SERVICES_MAX, ['services'], `1 to ${SERVICES_MAX} services, got ${count}`);
     if (this.problems.length === 0) for (const [name, service] of Object.entries(services)) this.#service(name, service);
     if (this.problems.length > 0) return;
-    for (const [name, action] of Object.entries(actions)) this.#action(name, action);
-    for (const name of Object.keys(invariants)) this.#invariant(name);
+    new CallCheck(definition, shipped, {
+      expect: this.#expect.bind(this),
+      oneOf: this.#oneOf.bind(this),
+      placeholders: this.#placeholders.bind(this),
+      command: this.#command.bind(this),
+    }).all();
     const withClients = Object.values(services).filter(({ clients, client }) => clients ?? client !== undefined);
     if (Object.keys(actions).length > 0)
       this.#expect(Object.keys(invariants).length > 0, ['actions'], '`invariants` that check the actions, got none');
@@ -159,90 +162,6 @@ export class Check {
     if (!('exec' in probe)) return;
     this.#command(probe.exec, probePlaceholders, [...at, 'exec']);
     this.#expect(image !== undefined, [...at, 'exec'], '`exec` only for a service with an `image`', 'key');
-  }
-
-  #action(name: string, action: ActionDefinition): void {
-    const at = (...more: Path): Path => ['actions', name, ...more];
-    this.#expect(actionName.test(name), at(), `a name of letters, digits and dashes, got "${name}"`, 'key');
-    for (const [value, range] of Object.entries(action.with ?? {})) {
-      const isFree = actionName.test(value) && !['id', 'key', ...dialPlaceholders].includes(value);
-      this.#expect(isFree, at('with', value), `a name that is no placeholder yet, got "${value}"`, 'key');
-      const [from = 0, to = 0] = typeof range === 'string' ? range.split('..').map(Number) : [];
-      this.#expect(from <= to, at('with', value), `the smaller number first, got ${range}`);
-    }
-    this.#call(action, ['id', 'key', ...Object.keys(action.with ?? {})], at);
-  }
-
-  #invariant(name: string): void {
-    const { actions = {}, invariants = {} } = this.#definition;
-    const { once, query, always, eventually, within } = invariants[name] ?? {};
-    const at = (...more: Path): Path => ['invariants', name, ...more];
-    this.#expect(name.trim() !== '', at(), 'a name', 'key');
-    this.#expect(
-      [once, always, eventually].filter((kind) => kind !== undefined).length === 1,
-      at(),
-      'one of `once`, `always` and `eventually`',
-    );
-    this.#expect((once === undefined) === (query === undefined), at(), '`once` and `query` together');
-    this.#expect(always === undefined || within === undefined, at('within'), 'no `within` for `always`');
-    if (once !== undefined) this.#oneOf(once, Object.keys(actions), at('once'));
-    const action = once !== undefined && Object.hasOwn(actions, once) ? actions[once] : undefined;
-    const sendsId =
-      action === undefined || Object.values(action).some((part) => typeof part === 'function') || namesIn(action).includes('id');
-    this.#expect(sendsId, at('once'), `an action that sends its {id}, got "${once}"`);
-    for (const [field, call] of Object.entries({ always, eventually })) {
-      const last = String([call?.sql].flat().at(-1));
-      const isCount = /^\s*select\s+count\s*\(/i.test(last) && !/\b(?:group\s+by|having)\b/i.test(last);
-      this.#expect(!isCount, at(field, 'sql'), 'a query that lists the rows which break the rule, got a count, which is always one row');
-    }
-    for (const [field, call] of Object.entries({ query, always, eventually }))
-      if (call !== undefined) this.#call(call, field === 'query' ? ['id'] : [], (...more) => at(field, ...more));
-  }
-
-  /** `generated`: the values that the call gets. */
-  #call(call: CallDefinition, generated: readonly string[], at: (...more: Path) => Path): void {
-    const { services } = this.#definition;
-    const [kind, other] = callKinds.filter((each) => call[each] !== undefined);
-    this.#expect(kind !== undefined && other === undefined, at(), `one of ${callKinds.join(', ')}`);
-    for (const [field, owner] of [
-      ['body', 'request'],
-      ['headers', 'request'],
-      ['isolation', 'sql'],
-    ] as const)
-      this.#expect(call[field] === undefined || kind === owner, at(field), `\`${field}\` only beside \`${owner}\``, 'key');
-    const lasting = Object.keys(services).filter((name) => services[name]?.job !== true);
-    const service = this.#oneOf(call.service, lasting, at('service')) ? services[call.service] : undefined;
-    if (service === undefined || kind === undefined || kind === 'call') return;
-    this.#expect(
-      kind !== 'exec' || service.image !== undefined,
-      at(kind),
-      '`exec` only for a service with an `image`; use `command`',
-      'key',
-    );
-    if (kind === 'command' || kind === 'exec') return this.#generatedCommand(call[kind], generated, at(kind));
-    const language = driverOf(service, this.#shipped)?.language;
-    if (kind === 'request') this.#expect(hasPort(service), at('service'), 'a service with a port: give {port} to it in `command` or `env`');
-    else
-      this.#expect(language === kind, at('service'), `a service that understands ${kind}, by \`use\` or \`speaks\`, got "${call.service}"`);
-    for (const field of [kind, 'body', 'headers'] as const) this.#placeholders(call[field], generated, at(field));
-    const [inText] =
-      kind === 'sql' ? [call.sql].flat().flatMap((text) => namesIn(typeof text === 'string' ? text.match(/'[^']*'/g) : [])) : [];
-    this.#expect(
-      inText === undefined,
-      at(kind),
-      `{${inText}} outside quotes, because it is sent as a parameter; {{${inText}}} is the text itself`,
-    );
-    this.#expect(typeof call.redis !== 'string' || shellSyntaxIn(call.redis, /['"]/) === undefined, at(kind), 'each quote to be closed');
-  }
-
-  #generatedCommand(command: CallDefinition['command'], generated: readonly string[], at: Path): void {
-    this.#command(command, [...generated, ...dialPlaceholders], at);
-    const words = typeof command === 'function' || command === undefined ? [] : wordsOf(command);
-    const isInterpreter = /(?:^|\/)(?:\w*sh|python[\d.]*|node|ruby|perl|psql|mysql|mariadb)$/.test(words[0] ?? '');
-    const script = isInterpreter ? words.find((_, i) => /^-[a-z]*[ce]$/.test(words[i - 1] ?? '')) : undefined;
-    // {id} and {key} are integers, which mean nothing else in any language.
-    const parsed = namesIn(script).find((name) => generated.includes(name) && name !== 'id' && name !== 'key');
-    this.#expect(parsed === undefined, at, `{${parsed}} as an argument, not in a script, as in [sh, -c, 'work "$1"', sh, '{${parsed}}']`);
   }
 
   #command(command: unknown, known: readonly string[], at: Path): void {

@@ -2,54 +2,58 @@
 import {
   type AttemptResult,
   brief,
+  type CallDetail,
   type Client,
-  type ErrorMeaning,
+  type ClientContext,
   type FinalQuery,
   getOrInsert,
-  isJsonObject,
-  type Json,
   messageOf,
   type NodeId,
   type Operation,
   operationErrors,
-  type QueryAnswer,
 } from '../core/index.ts';
 import { type ActionDefinition, type CallValues, error, ok } from '../system/index.ts';
-import { withThrown } from '../system/resolve.ts';
-import { Caller, CallFailure, type CallOptions, codeIn } from './calls.ts';
+import { FunctionFailure, withThrown } from '../system/resolve.ts';
+import { CallFailure, callErrors, isMistake } from './calls.ts';
+import { type MistakeAt, Mistakes } from './mistakes.ts';
+import { Query } from './queries.ts';
+import { Session, type Target } from './sessions.ts';
+import { ActionCall } from './steps.ts';
 import { AGAIN_MS, type Invariant } from './workload.ts';
 
-/** The history keeps at most this many of the rows that break a rule. */
-const ROWS_MAX = 20;
-/** An answer lists one id at most this many times, however many effects it had. */
-const EFFECTS_MAX = 1000;
-const MESSAGE_CHARS_MAX = 300;
+const MESSAGE_CHARS_MAX = 400;
 
-const unknownOutcome = (meaning: string): ErrorMeaning => ({ definite: false, retry: false, meaning });
-const numbered = (name: string, from: number, to: number, meaning: string): [string, ErrorMeaning][] =>
-  Array.from({ length: to - from + 1 }, (_, i) => [`${name}-${from + i}`, unknownOutcome(meaning)]);
+/** What the clients of an application need of its description. */
+export interface Calls {
+  readonly actions: Readonly<Record<string, ActionDefinition>>;
+  readonly invariants: readonly Invariant[];
+  readonly targets: ReadonlyMap<string, Target>;
+  readonly mistakeAt: MistakeAt;
+}
 
-export const callErrors: Readonly<Record<string, ErrorMeaning>> = {
-  rejected: { definite: true, retry: false, meaning: 'the action lists this answer under `refused`' },
-  'query-failed': { definite: true, retry: true, meaning: 'the query gave no list of rows' },
-  ...Object.fromEntries([...numbered('http', 300, 599, 'the status of the response'), ...numbered('exit', 1, 255, 'the exit code')]),
-};
+/** What all clients of one run share. */
+interface Shared {
+  readonly mistakes: Mistakes;
+  readonly queries: Map<Invariant['f'], Query>;
+}
 
-export function createClient(
-  options: CallOptions,
-  actions: Readonly<Record<string, ActionDefinition>>,
-  invariants: readonly Invariant[],
-): Client {
-  const { clock, warn } = options.context;
-  const callers = new Map<string, Caller>();
-  /** The open attempt, with the key of its caller. */
-  let current: { readonly key: string } | undefined;
+/** By the `state` of a run. */
+const sharedOfRun = new WeakMap<object, Shared>();
+
+export function createClient({ actions, invariants, targets, mistakeAt }: Calls, context: ClientContext): Client {
+  const { clock, warn } = context;
+  const { mistakes, queries } = getOrInsert(sharedOfRun, context.state ?? context, () => ({
+    mistakes: new Mistakes(mistakeAt),
+    queries: new Map(),
+  }));
+  const sessions = new Map<string, Session>();
+  let current: AbortController | undefined;
 
   return {
     attempt(node, operation, _identity, done) {
-      const attempt = { key: `${node} ${operation.readOnly}` };
+      const attempt = new AbortController();
       current = attempt;
-      void carryOut(attempt.key, node, operation).then((result) =>
+      void carryOut(node, operation, attempt.signal).then((result) =>
         // A timer leaves the promise, so that an error in the callback does not become a rejection that nobody handles.
         clock.timer(0, () => {
           if (current !== attempt) return;
@@ -59,72 +63,75 @@ export function createClient(
       );
     },
     abandon() {
-      callers.get(current?.key ?? '')?.close();
-      callers.delete(current?.key ?? '');
-      current = undefined;
+      giveUp();
+      for (const session of sessions.values()) session.abandon();
     },
     close() {
-      current = undefined;
-      for (const caller of callers.values()) caller.close();
+      giveUp();
+      for (const session of sessions.values()) session.close();
+      mistakes.conclude();
     },
   };
 
-  async function carryOut(key: string, node: NodeId, { f, value, readOnly }: Operation): Promise<AttemptResult> {
-    const caller = getOrInsert(callers, key, () => new Caller(options, node, readOnly));
+  function giveUp(): void {
+    current?.abort('given up');
+    current = undefined;
+  }
+
+  function sessionOf(service: string): Session {
+    const target = targets.get(service);
+    if (target === undefined) throw new Error(`expected a service of the system, got ${service}`);
+    return getOrInsert(sessions, service, () => new Session(service, target, context, mistakes));
+  }
+
+  function carryOut(node: NodeId, { f, value }: Operation, signal: AbortSignal): Promise<AttemptResult> {
     const invariant = invariants.find((each) => each.f === f);
+    return invariant === undefined ? act(f, node, value as CallValues, signal) : ask(invariant, node, value as FinalQuery | null, signal);
+  }
+
+  async function act(f: string, node: NodeId, values: CallValues, signal: AbortSignal): Promise<AttemptResult> {
+    const action = actions[f] ?? { service: '' };
+    const call = new ActionCall(f, action, node, values, { clock, mistakes, signal, sessionOf });
+    const detailOf = (more: CallDetail = {}): { detail?: CallDetail } => {
+      const detail = { ...((action.steps !== undefined || call.log.length > 1) && { steps: [...call.log] }), ...more };
+      return Object.keys(detail).length === 0 ? {} : { detail };
+    };
     try {
-      if (invariant !== undefined) return ok(await runQuery(caller, invariant, value as FinalQuery | null));
-      await caller.call(actions[f] ?? { service: '' }, value as CallValues);
-      return ok();
+      await call.run();
+      return { ...ok(), ...detailOf() };
     } catch (cause) {
-      const failure = cause instanceof CallFailure ? cause : new CallFailure('internal', messageOf(cause), codeIn(cause, 'code'));
-      const seen = brief(failure.message, MESSAGE_CHARS_MAX);
-      if (invariant !== undefined)
-        return failure.error === 'not-leader'
-          ? error('not-leader')
-          : withThrown(error<string>('query-failed', { seen }), `the query of "${invariant.name}"`, cause);
-      if (actions[f]?.refused?.some((code) => String(code) === String(failure.code))) return error<string>('rejected', { seen });
-      const isKnown = Object.hasOwn(callErrors, failure.error) || Object.hasOwn(operationErrors, failure.error);
-      if (callers.get(key) === caller && isLikelyMistake(failure)) warn?.(`${f}: ${seen}`);
-      return withThrown(error<string>(isKnown ? failure.error : 'internal'), `the action ${f}`, cause);
+      if (!(cause instanceof CallFailure)) return failedByMistake(`the action ${f}`, cause);
+      const seen = brief(cause.message, MESSAGE_CHARS_MAX);
+      if (cause.error === 'unexpected') return { ...error<string>(cause.error), ...detailOf({ violation: seen }) };
+      if (cause.error === 'assertion') return { ...error<string>(cause.error), ...detailOf({ assertion: seen }) };
+      if (cause.error === 'rejected' || cause.error === 'login-failed') return { ...error<string>(cause.error, { seen }), ...detailOf() };
+      const isKnown = Object.hasOwn(callErrors, cause.error) || Object.hasOwn(operationErrors, cause.error);
+      if (!signal.aborted && isLikelyMistake(cause)) warn?.(`${f}: ${seen}`);
+      return withThrown({ ...error<string>(isKnown ? cause.error : 'internal'), ...detailOf() }, `the action ${f}`, cause.thrown);
     }
   }
 
-  async function runQuery(caller: Caller, { query, kind }: Invariant, final: FinalQuery | null): Promise<QueryAnswer> {
-    if ((final?.waitedMs ?? 0) > 0) await new Promise<void>((waited) => clock.timer(AGAIN_MS, waited));
-    const rows: Json[] = final?.ids === undefined ? rowsOf(await caller.call(query, {})) : [];
-    for (const id of final?.ids ?? []) {
-      const answer = await caller
-        .call(query, { id })
-        .catch((cause: unknown) => (cause instanceof CallFailure && cause.error === 'http-404' ? 0 : Promise.reject(cause)));
-      // A successful request has found its object, even if the response has no body.
-      const effectCount = countOf(query.request === undefined ? answer : (answer ?? true));
-      rows.push(...Array.from({ length: Math.min(EFFECTS_MAX, effectCount) }, () => id));
+  async function ask(invariant: Invariant, node: NodeId, final: FinalQuery | null, signal: AbortSignal): Promise<AttemptResult> {
+    const { f, name, query } = invariant;
+    try {
+      if ((final?.waitedMs ?? 0) > 0) await new Promise<void>((waited) => clock.timer(AGAIN_MS, waited));
+      const send = (values: CallValues) => sessionOf(query.service).call(query, values, { node, isDirect: true, signal });
+      return ok(await getOrInsert(queries, f, () => new Query(invariant, mistakeAt)).run(send, final));
+    } catch (cause) {
+      if (isMistake(cause)) return failedByMistake(`the query of "${name}"`, cause);
+      if (cause instanceof CallFailure && cause.error === 'not-leader') return error('not-leader');
+      const seen = brief(messageOf(cause), MESSAGE_CHARS_MAX);
+      return withThrown(error<string>('query-failed', { seen }), `the query of "${name}"`, cause);
     }
-    return { count: rows.length, rows: kind === 'once' ? rows.map(idOf) : rows.slice(0, ROWS_MAX) };
   }
+}
+
+/** The guard of the client ends the run with the error that the result carries. */
+function failedByMistake(name: string, mistake: unknown): AttemptResult {
+  return withThrown(error('bad-request', { seen: messageOf(mistake) }), name, new FunctionFailure(name, mistake));
 }
 
 /** Faults cause errors of the server and of the network all the time. Others are probably mistakes in the description. */
 function isLikelyMistake({ error: code, message }: CallFailure): boolean {
-  return /^(?:internal|bad-request|exit-\d+|http-[34]\d\d)$/.test(code) && !/connect|ECONN|EPIPE|socket|shut/i.test(message);
-}
-
-/** Anything but a list is refused: taken for no rows, it would look like a pass. */
-function rowsOf(answer: unknown): Json[] {
-  if (!Array.isArray(answer)) throw new Error(`expected the query to give a list of rows, got ${JSON.stringify(answer) ?? 'nothing'}`);
-  return JSON.parse(JSON.stringify(answer, (_name, value) => (typeof value === 'bigint' ? String(value) : value)));
-}
-
-/** The effects of one id: a number, the rows of a list, none for nothing, and one for anything else. */
-function countOf(answer: unknown): number {
-  if (Array.isArray(answer)) return answer.length;
-  if (answer === null || answer === undefined || answer === false) return 0;
-  return /^\d+$/.test(String(answer)) ? Number(answer) : 1;
-}
-
-/** The field `id` of a row, or else its first column. */
-function idOf(row: Json): string {
-  const [first = row] = Array.isArray(row) || isJsonObject(row) ? Object.values(row) : [];
-  return String(isJsonObject(row) ? (row['id'] ?? first) : first);
+  return /^(?:internal|bad-request|unmatched|exit-\d+|http-[34]\d\d)$/.test(code) && !/connect|ECONN|EPIPE|socket|shut/i.test(message);
 }

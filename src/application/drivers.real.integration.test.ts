@@ -13,6 +13,7 @@ import { openListener } from '../network/index.ts';
 import type { CallDefinition } from '../system/index.ts';
 import { until } from '../test-wait.ts';
 import { Caller } from './calls.ts';
+import { Cookies } from './requests.ts';
 
 const NOBODY = 65_534;
 const START_MS = 120_000;
@@ -35,8 +36,9 @@ function useServer(system: System, url: string) {
   async function call(definition: Omit<CallDefinition, 'service'>, isQuery = true): Promise<unknown> {
     const context = { directAddress: () => ({ host: '127.0.0.1', port }) } as unknown as ClientContext;
     const urlAt = (address: string): string => url.replace('{address}', address);
-    const caller = new Caller({ context, folder: '.', driver: system.driver, credentials: {}, urlAt }, 'n1', isQuery);
-    return caller.call({ service: 'db', ...definition }, { id: 7 }).finally(() => caller.close());
+    const caller = new Caller({ context, folder: '.', driver: system.driver, credentials: {}, urlAt }, 'n1', isQuery, () => {});
+    const answer = await caller.call(definition, { id: 7 }, { headers: {}, cookies: new Cookies() }).finally(() => caller.close());
+    return answer.value;
   }
 
   beforeAll(async () => {

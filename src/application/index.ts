@@ -11,6 +11,7 @@ import { Check } from './check.ts';
 import { refusingInTemplates, withFiles } from './files.ts';
 import { withCompose } from './from-compose.ts';
 import { withImages } from './images.ts';
+import { mistakesOf } from './mistakes.ts';
 import { runFieldsOf } from './run-fields.ts';
 import { servicesOf } from './services.ts';
 import type { ApplicationSource } from './source.ts';
@@ -40,7 +41,7 @@ export async function resolveApplication(source: ApplicationSource, from: string
     source.refuse(checkFields(fields).map((message) => ({ code: 'bad-value', path, message })));
     return completeFields(fields);
   };
-  const services = servicesOf(definition, place, checkAndComplete);
+  const services = servicesOf(definition, place, checkAndComplete, mistakesOf(source));
   const [first, ...others] = services.map(({ fields, layout }) => resolveService(fields, layout, from));
   if (first === undefined) throw new Error('expected the check to refuse a system without services');
   const ofRun = checkAndComplete(runFieldsOf(definition, from, source.refuse), []);
@@ -49,7 +50,7 @@ export async function resolveApplication(source: ApplicationSource, from: string
     system: { ...resolveRun({ ...withWorkloads(ofRun, definition, shipped), faults }, from), services: [first, ...others] },
     define(exported) {
       const again = exported === undefined ? undefined : withFiles(exported as ApplicationDefinition, place.folder, source.refuse);
-      const simulated = again === undefined ? services : servicesOf(again, place, completeFields);
+      const simulated = again === undefined ? services : servicesOf(again, place, completeFields, mistakesOf(source));
       return (name) => simulated.find(({ fields }) => fields.name === name)?.fields ?? {};
     },
   };

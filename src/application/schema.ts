@@ -8,6 +8,7 @@ import { durationPattern, expectedDuration } from '../suite/index.ts';
 import { fields, type YamlForm } from '../system/resolve.ts';
 
 const REPLICAS_MAX = 9;
+const RETRIES_MAX = 10;
 
 /** The schema of each optional key, and one line about it for editors. */
 type Keys = Readonly<Record<string, readonly [schema: z.ZodType, about: string]>>;
@@ -16,6 +17,7 @@ const aFunction = z.custom((value) => typeof value === 'function', 'expected a f
 const text = z.string().min(1);
 const texts = z.array(text);
 const line = z.string().regex(/^[^\r\n]*$/, 'expected one line');
+const headers = z.record(z.string().regex(/^[\w-]+$/), z.union([line, z.number(), z.boolean()], 'expected one line'));
 const words = z.union([text, z.array(z.union([z.string(), z.number()])).min(1)], 'expected a command line, or a list of its words');
 const port = z.int().min(1).max(65_535);
 const inImage = z.string().regex(/^\/[^/]/, 'expected an absolute path in the container, like /data');
@@ -88,6 +90,7 @@ function schemaOf(form: YamlForm, isModule: boolean): z.ZodType {
 }
 
 function serviceKeys(isModule: boolean): Keys {
+  const { login } = callSchemas(isModule);
   return {
     use: [text, 'A system that Faultline ships: postgres, redis, mariadb, etcd...'],
     config: [z.record(z.string(), z.json()), 'Settings of that system'],
@@ -108,20 +111,26 @@ function serviceKeys(isModule: boolean): Keys {
     needs: [texts, 'The services that it dials; they start first'],
     job: [z.boolean(), 'It runs once, before the services that need it'],
     speaks: [text, 'The shipped database whose protocol its port speaks'],
+    login: [
+      z.union([login, z.array(login).min(1)], 'expected a step, or a list of steps'),
+      'What each client does first, and again after a 401',
+    ],
+    headers: [headers, 'Headers of its requests; they may have the values that `login` captures'],
     clients: [z.boolean(), 'Without actions: the workload goes to this service'],
   };
 }
 
-function callSchemas(isModule: boolean): { readonly action: z.ZodType; readonly invariant: z.ZodType } {
+function callSchemas(isModule: boolean): Readonly<Record<'action' | 'invariant' | 'login', z.ZodType>> {
+  const service = text.describe('The service to which it is sent');
   const call = {
-    service: text.describe('The service to which it is sent'),
     ...optional({
       request: [
         computed(z.string().regex(/^[A-Z]+ \/[!-~]*$/, 'expected a method and a path, like POST /orders/{id}'), 'a request', isModule),
         'A method and a path',
       ],
-      body: [z.json(), 'The JSON body of the request'],
-      headers: [z.record(z.string().regex(/^[\w-]+$/), line), 'Headers of the request'],
+      body: [z.json(), 'The body of the request: JSON, unless `headers` have another Content-Type'],
+      form: [z.record(z.string(), z.json()), 'The fields of a form, in place of a body'],
+      headers: [headers, 'Headers of the request'],
       sql: [
         computed(z.union([text, z.array(text).min(1)], 'expected a statement, or a list of them'), 'statements', isModule),
         'The statements of one transaction',
@@ -142,9 +151,23 @@ function callSchemas(isModule: boolean): { readonly action: z.ZodType; readonly 
     }),
   };
   const range = z.string().regex(/^-?\d{1,15}\.\.-?\d{1,15}$/, 'expected a range like 1..9, or a list');
-  const action = z.strictObject({
+  const ofLogin = optional({
+    capture: [z.record(z.string(), text), 'Values for later steps: a JSONPath like $.id, `header NAME` or `cookie NAME`'],
+    expect: [z.record(z.string(), z.json()), 'What the answer must have at each JSONPath; `status` names the status that acknowledges it'],
+  });
+  const ofStep = {
     ...call,
+    ...ofLogin,
     ...optional({
+      retry: [z.int().min(0).max(RETRIES_MAX), 'How often it is sent again, to any replica, if its outcome is unknown'],
+      refused: [z.array(z.union([text, z.int()])), 'Statuses, exit codes or codes of errors that mean: it had no effect'],
+    }),
+  };
+  const action = z.strictObject({
+    service,
+    ...ofStep,
+    ...optional({
+      steps: [z.array(z.strictObject({ service: service.optional(), ...ofStep })).min(1), 'Several calls, one after the other'],
       weight: [z.number().gt(0), 'How often it is drawn; default 1'],
       with: [
         z.record(
@@ -153,10 +176,13 @@ function callSchemas(isModule: boolean): { readonly action: z.ZodType; readonly 
         ),
         'Values that are drawn for each call',
       ],
-      refused: [z.array(z.union([text, z.int()])), 'Statuses, exit codes or codes of errors that mean: it had no effect'],
     }),
   });
-  const query = z.strictObject(call);
+  const query = z.strictObject({
+    service,
+    ...call,
+    ...optional({ select: [text, 'A JSONPath that picks the list or the count from the answer'] }),
+  });
   const invariant = z.strictObject(
     optional({
       once: [text, 'The action that must take effect exactly once if it is acknowledged'],
@@ -166,7 +192,7 @@ function callSchemas(isModule: boolean): { readonly action: z.ZodType; readonly 
       within: [duration, 'How long rows may be left or missing without progress; default 15s, for `once` 5s'],
     }),
   );
-  return { action, invariant };
+  return { action, invariant, login: z.strictObject({ ...call, ...ofLogin }) };
 }
 
 function optional(keys: Keys): z.ZodRawShape {

@@ -4,11 +4,14 @@ import { readCredentials } from '../network/index.ts';
 import type { Path } from '../suite/index.ts';
 import type { ApplicationDefinition, ServiceDefinition } from '../system/index.ts';
 import { hasPort, type NeededService, type Place, urlOf, valuesOf } from './addresses.ts';
-import { callErrors, createClient } from './client.ts';
+import { callErrors } from './calls.ts';
+import { type Calls, createClient } from './client.ts';
 import { driverOf } from './database.ts';
 import { filePathsOf } from './files.ts';
+import type { MistakeAt } from './mistakes.ts';
 import { Scope } from './scope.ts';
 import { fieldsOf } from './service-fields.ts';
+import type { Target } from './sessions.ts';
 import { settingsLike } from './spellings.ts';
 import { invariantsOf } from './workload.ts';
 
@@ -20,7 +23,10 @@ export interface Service {
 /** Adds the defaults to the fields of a service. `path`: where the description has them, for a message about a mistake. */
 type Complete = (fields: object, path: Path) => System;
 
-export function servicesOf(definition: ApplicationDefinition, place: Place, complete: Complete): Service[] {
+export function servicesOf(definition: ApplicationDefinition, place: Place, complete: Complete, mistakeAt: MistakeAt): Service[] {
+  const { actions } = definition;
+  const targets = new Map<string, Target>();
+  const calls = actions && { actions, invariants: invariantsOf(definition), targets, mistakeAt };
   return inOrderOfNeeds(definition.services).map(([name, service]) => {
     const own = complete({ ...fieldsOf(name, service, place), name }, ['services', name]);
     const nodes = nodesOf(name, service);
@@ -38,7 +44,8 @@ export function servicesOf(definition: ApplicationDefinition, place: Place, comp
     const scoped = scope.fields(own);
     // A shipped system has the faults for its sidecars already.
     const faults = scope.faults({ ...used?.catalog.faults, ...((used === undefined || 'faults' in service) && own.faults) });
-    return { fields: { ...scoped, ...callingFields(service, scoped, definition, place), faults }, layout };
+    targets.set(name, targetOf(service, scoped, nodes, place));
+    return { fields: { ...scoped, ...(calls && callingFields(calls)), faults }, layout };
   });
 }
 
@@ -88,21 +95,19 @@ function neededBy({ needs = [] }: ServiceDefinition, { services }: ApplicationDe
   });
 }
 
-/** If the system has actions, the client of each service carries out those and the queries, in place of any client of its own. */
-function callingFields(service: ServiceDefinition, fields: System, definition: ApplicationDefinition, place: Place): Partial<System> {
-  const { actions } = definition;
-  if (actions === undefined) return {};
-  const invariants = invariantsOf(definition);
-  const target = {
-    folder: place.folder,
-    driver: driverOf(service, place.shipped),
-    urlAt: (address: string) => urlOf(service, place.shipped, address),
-  };
+function targetOf(service: ServiceDefinition, fields: System, nodes: readonly string[], { folder, shipped }: Place): Target {
   return {
-    client(context) {
-      const credentials = readCredentials(fields.access?.(context.config) ?? {});
-      return createClient({ ...target, credentials, context }, actions, invariants);
-    },
+    ...{ folder, nodes, login: service.login, headers: service.headers ?? {} },
+    driver: driverOf(service, shipped),
+    urlAt: (address) => urlOf(service, shipped, address),
+    credentialsFor: ({ config }) => readCredentials(fields.access?.(config) ?? {}),
+  };
+}
+
+/** If the system has actions, the client of each service carries out those and the queries, in place of any client of its own. */
+function callingFields(calls: Calls): Partial<System> {
+  return {
+    client: (context) => createClient(calls, context),
     errors: callErrors,
     appliesOnce: false,
     singleAttempt: false,

@@ -1,5 +1,6 @@
 /** The actions and the queries of an application, as the operations of one workload. */
 import {
+  areNewest,
   type Draw,
   type FinalQuery,
   type FinalRead,
@@ -11,22 +12,26 @@ import {
   type QueryAnswer,
   type Workload,
 } from '../core/index.ts';
-import { parseDuration } from '../suite/index.ts';
-import type { ActionDefinition, ApplicationDefinition, CallDefinition } from '../system/index.ts';
+import { type Path, parseDuration } from '../suite/index.ts';
+import type { ActionDefinition, ApplicationDefinition, QueryDefinition } from '../system/index.ts';
 import { namesIn } from './templates.ts';
 
 /** Ids are large, so that no other number in a row is taken for one. They fit a column of 32 bits. */
-const FIRST_ID = 1_000_001;
+export const FIRST_ID = 1_000_001;
 /** This many calls in a row get the same `{key}`. */
 const CALLS_PER_KEY = 4;
 /** The share of the load that checks `always` while the faults last. */
 const QUERY_SHARE = 0.02;
 /** The time between two queries that wait for rows to come or to go. */
 export const AGAIN_MS: Ms = 500;
+/** The newest ids may only be late, so a query waits this many times as long for them. */
+const LATE_FACTOR = 3;
 const IDS_PER_QUERY = { command: 5, other: 50 } as const;
 
 export interface Invariant extends InvariantPlan {
-  readonly query: CallDefinition;
+  readonly query: QueryDefinition;
+  /** Where the description has the query. */
+  readonly at: Path;
   /** Whether the query is made for each id. */
   readonly isForEachId: boolean;
 }
@@ -43,9 +48,10 @@ export function invariantsOf({ invariants = {}, actions = {} }: ApplicationDefin
     taken.add(f);
     const kind = once !== undefined ? 'once' : always !== undefined ? 'always' : 'eventually';
     const withinMs = within === undefined ? { once: 5000, always: 0, eventually: 15_000 }[kind] : parseDuration(within);
+    const at = ['invariants', name, kind === 'once' ? 'query' : kind];
     return query === undefined
       ? []
-      : [{ name, f, kind, ...(once && { action: once }), withinMs, query, isForEachId: namesIn(query).includes('id') }];
+      : [{ name, f, kind, at, ...(once && { action: once }), withinMs, query, isForEachId: namesIn(query).includes('id') }];
   });
 }
 
@@ -65,7 +71,7 @@ export function actionsWorkload(actions: Readonly<Record<string, ActionDefinitio
     name: 'actions',
     description: 'The actions of the application keep its invariants.',
     checkers: ['invariants'],
-    invariants: invariants.map(({ query, isForEachId, ...stored }) => stored),
+    invariants: invariants.map(({ query, at, isForEachId, ...stored }) => stored),
     operations: forRun().operations,
     forRun,
     finalReads,
@@ -79,6 +85,8 @@ class ActionsOfRun {
   /** The action of each acknowledged id. */
   readonly #acknowledged = new Map<number, string>();
   #nextId = FIRST_ID;
+  /** How often a query has seen fewer missing ids or rows than before. */
+  #progress = 0;
 
   constructor(actions: Readonly<Record<string, ActionDefinition>>, invariants: readonly Invariant[]) {
     this.#actions = actions;
@@ -105,7 +113,7 @@ class ActionsOfRun {
 
   #action(f: string, { service, weight = 1, with: ranges = {}, ...call }: ActionDefinition): OperationKind {
     const isCounted = this.#invariants.some(({ action, isForEachId }) => action === f && isForEachId);
-    const hasKey = namesIn(call).includes('key') || Object.values(call).some((part) => typeof part === 'function');
+    const hasKey = namesIn(call).includes('key') || hasFunction(call);
     return {
       weight,
       service,
@@ -120,19 +128,29 @@ class ActionsOfRun {
   }
 
   #query({ query, kind, action, withinMs }: Invariant, weight: number): OperationKind {
-    /** The query that follows an answer which still lacks ids or lists rows. The wait begins again whenever their number falls. */
+    /** The query that follows an answer which still lacks ids or lists rows. The wait begins again whenever any query sees progress. */
     const again = (value: Json, answer: Json): FinalQuery | undefined => {
-      const { ids, waitedMs, left: before = Number.POSITIVE_INFINITY } = value as FinalQuery;
+      const { ids, waitedMs, left: before, progress } = value as FinalQuery;
       const { count, rows } = answer as QueryAnswer;
       const found = new Set(rows);
       const isMissing = (id: number): boolean => this.#acknowledged.get(id) === action && !found.has(String(id));
-      const left = kind === 'once' ? (ids ?? [...this.#acknowledged.keys()]).filter(isMissing).length : count;
-      if (left === 0 || waitedMs >= withinMs) return undefined;
-      return { ...(ids && { ids }), left: Math.min(left, before), waitedMs: (left < before ? 0 : waitedMs) + AGAIN_MS };
+      const missing = kind === 'once' ? (ids ?? [...this.#acknowledged.keys()]).filter(isMissing) : [];
+      const left = kind === 'once' ? missing.length : count;
+      if (before !== undefined && left < before) this.#progress += 1;
+      const sinceMs = progress === this.#progress ? waitedMs : 0;
+      const boundMs =
+        kind === 'once' && found.size + (ids?.length ?? 0) > 0 && areNewest(missing, found) ? withinMs * LATE_FACTOR : withinMs;
+      if (left === 0 || sinceMs >= boundMs) return undefined;
+      return { ...(ids && { ids }), left: Math.min(left, before ?? left), waitedMs: sinceMs + AGAIN_MS, progress: this.#progress };
     };
     // Every answer counts as an observed value, even an empty one. The checker decides whether the answers prove anything.
     return { weight, service: query.service, keyless: true, readOnly: true, observed: (_, answer) => [answer], again };
   }
+}
+
+/** A function gets all values, so it may use any. */
+export function hasFunction(value: unknown): boolean {
+  return typeof value === 'function' || (typeof value === 'object' && value !== null && Object.values(value).some(hasFunction));
 }
 
 /** The id among the values of a call; 0 if there is none. */

@@ -2,7 +2,16 @@
  * What all campaigns have in common: their runs begin in order while there is room, each result passes the gate, and one outcome is decided
  * at the end. `run-campaign.ts` carries out plans in any world, and `sim/sim-campaign.ts` simulates seeds in worker threads.
  */
-import { type CampaignSummary, defined, type GatedEntry, type Outcome, type RunName, type RunSummary } from '../core/index.ts';
+import {
+  badUsageExitCode,
+  type CampaignSummary,
+  defined,
+  descriptionMistake,
+  type GatedEntry,
+  type Outcome,
+  type RunName,
+  type RunSummary,
+} from '../core/index.ts';
 import { plural, type RunsBeyond } from '../report/index.ts';
 import { type CheckedRun, checkCampaign, describeOpenGoals, Gate } from './gate/index.ts';
 import { schedule, type Task } from './schedule.ts';
@@ -130,8 +139,9 @@ export abstract class Campaign {
     if (failure !== undefined) all.push('broken');
     const error = this.#error ?? (failure && { code: failure.code, message: failure.message });
     const checked = checkCampaign(this.gate, all);
+    const exitCode = checked.outcome === 'broken' && error?.code === descriptionMistake ? badUsageExitCode : checked.exitCode;
     return {
-      summary: { ...checked, runs, ...defined({ error }) },
+      summary: { ...checked, exitCode, runs, ...defined({ error }) },
       left: () => this.left(),
       ...defined({ leftBecause: this.#stopReason }),
       reasons: [...(leftCount > 0 ? [describeLeftRuns(leftCount, this.#stopReason)] : []), ...describeOpenGoals(checked)],

@@ -33,6 +33,9 @@ export class FaultlineError extends Error {
 /** The code of an exception in a module's `status` or `ready`. It says nothing about the node. */
 export const probeThrew = 'probe-threw';
 
+/** The code of a mistake in the description of an application that shows only when it runs. The run is broken, and exits with 254. */
+export const descriptionMistake = 'description-mistake';
+
 /** The user gave something that cannot be used: exit 254. */
 export function badInput(code: string, message: string, place?: SourceLocation): FaultlineError {
   return new FaultlineError(code, message, place === undefined ? { exitCode: 254 } : { exitCode: 254, place });

@@ -29,9 +29,20 @@ export type Completion =
  * How one attempt ended, as the system reports it. `hint` is the node that the system names as leader. `node` is the node that answered, for
  * a driver that chooses nodes itself.
  */
-export type AttemptResult =
+export type AttemptResult = (
   | { readonly type: 'ok'; readonly value: Json; readonly node?: NodeId }
-  | { readonly type: 'error'; readonly error: OperationError; readonly seen?: Json; readonly hint?: NodeId; readonly node?: NodeId };
+  | { readonly type: 'error'; readonly error: OperationError; readonly seen?: Json; readonly hint?: NodeId; readonly node?: NodeId }
+) & { readonly detail?: CallDetail };
+
+/** What the history keeps about an action of an application, besides its outcome. */
+export type CallDetail = {
+  /** `POST /orders at api-1: 201`, for each attempt of each step. */
+  readonly steps?: readonly string[];
+  /** Why an answer was wrong. */
+  readonly violation?: string;
+  /** The message of an assertion that has failed. */
+  readonly assertion?: string;
+};
 
 /**
  * All client errors. `definite`: the attempt certainly had no effect. `retry`: another attempt of the same operation makes sense. An
@@ -111,6 +122,7 @@ export interface ClientEvent {
   readonly error?: string;
   /** The value that a failed compare-and-swap found. */
   readonly seen?: Json;
+  readonly detail?: CallDetail;
 }
 
 /** An action of the nemesis, or the start of a phase. It is never an invocation, and checkers of operations ignore it. */

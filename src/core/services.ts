@@ -76,10 +76,29 @@ export type FinalQuery = {
   /** For how long earlier queries have shown no progress, and how many ids or rows were left then. */
   readonly waitedMs: Ms;
   readonly left?: number;
+  /** How often any query of the run had seen progress by then. */
+  readonly progress?: number;
 };
 
 /** `rows`: the first few of `count`, or for `once` all ids as text. */
-export type QueryAnswer = { readonly count: number; readonly rows: readonly Json[] };
+export type QueryAnswer = {
+  readonly count: number;
+  readonly rows: readonly Json[];
+  /** For a query that is made for each id: what it gave for an id that was never sent. */
+  readonly control?: string;
+  /** The answer has two readings with different verdicts. This is the end of a sentence about the query, which says how to settle it. */
+  readonly doubt?: string;
+};
+
+/**
+ * Whether the missing ids are the newest ones, as with effects that are still on their way. Calls overlap, so a few found ids may be newer.
+ */
+export function areNewest(missing: readonly number[], found: Iterable<Json>): boolean {
+  const oldest = missing.reduce((least, id) => Math.min(least, id), Number.POSITIVE_INFINITY);
+  return [...found].filter((id) => Number(id) > oldest).length <= missing.length * OVERTAKING_SHARE;
+}
+
+const OVERTAKING_SHARE = 0.2;
 
 /** Whether a system is described by a YAML file, and not by a module. */
 export function isYamlPath(path: string): boolean {

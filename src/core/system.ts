@@ -14,11 +14,22 @@ export interface Request {
   readonly body?: Json;
   /** Accepts a response whose body is not JSON, and returns that body as text. */
   readonly acceptsText?: true;
+  /** A body that is sent as it is, in place of `body`. */
+  readonly text?: string;
+  /** Asks for `raw` in the response. */
+  readonly wantsRaw?: true;
+}
+
+export interface RawResponse {
+  /** The values of each header, by its name in lower case. */
+  readonly headers: Readonly<Record<string, readonly string[]>>;
+  readonly isEmpty: boolean;
 }
 
 export interface Response {
   readonly status: number;
   readonly body: Json;
+  readonly raw?: RawResponse;
 }
 
 /** `refused`: certainly nothing was sent. `reset`: the connection broke. `malformed`: the received data was not a response. */
@@ -61,6 +72,8 @@ export interface ClientContext {
   commandFor?(node: NodeId, command: ProbeCommand): ProgramCommand | undefined;
   /** Shows a warning to the user, for information that no result can carry. Absent if no user is watching. */
   warn?(message: string): void;
+  /** Masks this text from now on in everything that the run stores or shows. */
+  hide?(secret: string): void;
 }
 
 /** The address of a listener. */

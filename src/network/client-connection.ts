@@ -85,6 +85,7 @@ class HttpConnection implements Connection {
   #pieces: Buffer[] = [];
   #piecesBytes = 0;
   #acceptsText = false;
+  #wantsRaw = false;
   #isOpen = true;
   #isClosed = false;
 
@@ -107,6 +108,7 @@ class HttpConnection implements Connection {
     }
     this.#waiting = done;
     this.#acceptsText = request.acceptsText === true;
+    this.#wantsRaw = request.wantsRaw === true;
     const bytes = encodeRequest({ ...request, headers: { ...authorizationOf(this.#credentials), ...request.headers } });
     this.#splitters.forward.push(bytes, () => {});
     if (this.#socket === undefined) this.#socket = this.#dial(bytes);
@@ -132,7 +134,7 @@ class HttpConnection implements Connection {
     socket.on('data', (chunk) => this.#splitters.back.push(chunk, (message) => this.#receive(message)));
     socket.on('end', () => {
       this.#isOpen = false;
-      if (this.#pieces.length > 0) this.#take(decodeEndedResponse(Buffer.concat(this.#pieces), this.#acceptsText));
+      if (this.#pieces.length > 0) this.#take(decodeEndedResponse(Buffer.concat(this.#pieces), this.#acceptsText, this.#wantsRaw));
     });
     // The 'close' event, which always follows, reports the error.
     socket.on('error', () => {});
@@ -142,7 +144,7 @@ class HttpConnection implements Connection {
 
   #receive({ bytes, isComplete }: Message): void {
     if (this.#waiting === undefined) return this.#fail('malformed');
-    if (isComplete) return this.#take(decodeResponse(bytes, this.#acceptsText));
+    if (isComplete) return this.#take(decodeResponse(bytes, this.#acceptsText, this.#wantsRaw));
     this.#pieces.push(bytes);
     this.#piecesBytes += bytes.length;
     if (this.#piecesBytes > MAX_HTTP_MESSAGE_BYTES || !startsAsHttp(this.#pieces[0])) this.#fail('malformed');

@@ -185,7 +185,9 @@ function parseHead(bytes: Buffer): Head | 'more' | undefined {
   if (start === undefined || headers === undefined) return undefined;
   // No spread: V8 would give each head a hidden class of its own.
   const { kind, method, path, status } = start;
-  const { contentLength, chunked, closes } = headers;
+  const { contentLength, chunked } = headers;
+  // HTTP/1.0 keeps a connection only if it says so.
+  const closes = headers.closes ?? (kind === 'request' ? startLine.endsWith('1.0') : startLine.startsWith('HTTP/1.0'));
   return { kind, method, path, status, contentLength, chunked, closes, headBytes: end + 4 };
 }
 
@@ -204,10 +206,10 @@ function parseStartLine(line: string): Pick<Head, 'kind' | 'method' | 'path' | '
   return request === null ? undefined : { kind: 'request', method: request[1] ?? '', path: request[2] ?? '', status: 0 };
 }
 
-function parseHeaders(lines: readonly string[]): Pick<Head, 'contentLength' | 'chunked' | 'closes'> | undefined {
+function parseHeaders(lines: readonly string[]): (Pick<Head, 'contentLength' | 'chunked'> & { closes: boolean | undefined }) | undefined {
   let contentLength: number | undefined;
   let chunked = false;
-  let closes = false;
+  let closes: boolean | undefined;
   for (const line of lines) {
     const colon = line.indexOf(':');
     if (colon <= 0) return undefined;
@@ -223,7 +225,8 @@ function parseHeaders(lines: readonly string[]): Pick<Head, 'contentLength' | 'c
         chunked = /(^|,)\s*chunked$/i.test(value);
         break;
       case 'connection':
-        closes = /(^|,)\s*close\s*(,|$)/i.test(value);
+        if (/(^|,)\s*close\s*(,|$)/i.test(value)) closes = true;
+        else if (/(^|,)\s*keep-alive\s*(,|$)/i.test(value)) closes ??= false;
         break;
       default:
     }
@@ -231,14 +234,16 @@ function parseHeaders(lines: readonly string[]): Pick<Head, 'contentLength' | 'c
   return { contentLength, chunked, closes };
 }
 
-/** Encodes a client's request to a node; a body is sent as JSON. */
-export function encodeRequest({ method, path, headers, body }: Request): Buffer {
-  const payload = body === undefined ? undefined : Buffer.from(JSON.stringify(body));
-  const lines = [`${method} ${path} HTTP/1.1`, 'host: 127.0.0.1'];
-  if (payload !== undefined) lines.push('content-type: application/json');
+/** Encodes a client's request to a node; a `body` is sent as JSON. Its own `Host` and `Content-Type` replace the defaults. */
+export function encodeRequest({ method, path, headers = {}, body, text }: Request): Buffer {
+  const payload = text === undefined && body === undefined ? undefined : Buffer.from(text ?? JSON.stringify(body));
+  const all = new Map([['host', 'host: 127.0.0.1']]);
+  if (payload !== undefined) all.set('content-type', 'content-type: application/json');
   // Without a body the length 0 is still sent, unless the method is GET, so that no server waits for a body.
-  if (payload !== undefined || method !== 'GET') lines.push(`content-length: ${payload?.length ?? 0}`);
-  for (const [name, value] of Object.entries(headers ?? {})) lines.push(`${name}: ${value}`);
+  if (payload !== undefined || method !== 'GET') all.set('content-length', `content-length: ${payload?.length ?? 0}`);
+  for (const [name, value] of Object.entries(headers))
+    if (name.toLowerCase() !== 'content-length') all.set(name.toLowerCase(), `${name}: ${value}`);
+  const lines = [`${method} ${path} HTTP/1.1`, ...all.values()];
   const head = Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1');
   return payload === undefined ? head : Buffer.concat([head, payload]);
 }
@@ -250,23 +255,40 @@ export interface DecodedResponse {
 }
 
 /** Reads one whole response. An empty body is null. Undefined if the bytes are not a response or the body is not JSON, unless `acceptsText`. */
-export function decodeResponse(bytes: Buffer, acceptsText = false): DecodedResponse | undefined {
+export function decodeResponse(bytes: Buffer, acceptsText = false, wantsRaw = false): DecodedResponse | undefined {
   const head = parseHead(bytes);
   if (head === undefined || head === 'more' || head.kind !== 'response') return undefined;
   const raw = bytes.subarray(head.headBytes);
   const whole = head.chunked ? joinChunks(raw) : raw;
-  const body = acceptsText ? (parseBody(whole) ?? whole.toString()) : parseBody(whole);
-  return body === undefined ? undefined : { response: { status: head.status, body }, keepAlive: !head.closes };
+  const parsed = parseBody(whole);
+  const body = parsed === undefined && acceptsText ? whole.toString() : parsed;
+  if (body === undefined) return undefined;
+  const response = { status: head.status, body };
+  const withRaw = wantsRaw ? { ...response, raw: { headers: headersOf(bytes, head), isEmpty: whole.length === 0 } } : response;
+  return { response: withRaw, keepAlive: !head.closes };
+}
+
+function headersOf(bytes: Buffer, { headBytes }: Head): Record<string, string[]> {
+  const headers: Record<string, string[]> = Object.create(null);
+  for (const line of bytes
+    .toString('latin1', 0, headBytes - 4)
+    .split('\r\n')
+    .slice(1)) {
+    const colon = line.indexOf(':');
+    const name = line.slice(0, colon).toLowerCase();
+    headers[name] = [...(headers[name] ?? []), line.slice(colon + 1).trim()];
+  }
+  return headers;
 }
 
 /**
  * Reads a response that ends with its connection. A killed node ends a connection in the same way, so the body is accepted only if it is
  * certainly complete: no longer JSON text begins with it. Undefined if it may be incomplete, or is not a response of this kind.
  */
-export function decodeEndedResponse(bytes: Buffer, acceptsText = false): DecodedResponse | undefined {
+export function decodeEndedResponse(bytes: Buffer, acceptsText = false, wantsRaw = false): DecodedResponse | undefined {
   const head = parseHead(bytes);
   if (head === undefined || head === 'more' || head.chunked || head.contentLength !== undefined) return undefined;
-  if (acceptsText) return decodeResponse(bytes, true);
+  if (acceptsText) return decodeResponse(bytes, true, wantsRaw);
   const text = bytes.toString('utf8', head.headBytes);
   // A number may continue with more digits, unless something follows it.
   return text === '' || /\d$/.test(text) ? undefined : decodeResponse(bytes);

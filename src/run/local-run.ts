@@ -163,6 +163,7 @@ class LocalRun {
     this.#exhaustion.inspectNodes();
     const ofProcesses = cluster === undefined ? [] : processGoals(cluster, this.#bypass);
     const closeError = cluster === undefined ? undefined : await closed(cluster);
+    this.#secrets.maskLogs(this.#writer.dir);
     this.#record.assertions.logs(this.#writer.dir, nodesWithJobs(this.#options.plan.system));
     this.#record.logs.read(this.#writer.dir, this.#options.plan.system.nodes, (node, line) => cluster?.logTimeOf(node, line));
     const outcome = this.#system.withFailure({ ...result, goals: [...(result.goals ?? []), ...ofProcesses] });
@@ -211,6 +212,7 @@ class LocalRun {
       observed: (observation) => record.observation(observation),
       note: (note) => record.note(note),
       warn: (message) => printWarning(this.#secrets.mask(message)),
+      hide: (secret) => this.#secrets.hide(secret),
       violationFound: () => this.#findings > 0,
       hold: (release) => {
         if (keepRunning === undefined) release();

@@ -67,6 +67,10 @@ export interface ServiceDefinition extends Omit<FieldsOfSystems, Shortened>, Der
   readonly needs?: readonly string[];
   readonly job?: boolean;
   readonly clients?: boolean;
+  /** Each client does this before its first call, and again after a 401. */
+  readonly login?: StepDefinition | readonly StepDefinition[];
+  /** For all its requests except those of `login`, whose captured values they may have as placeholders. */
+  readonly headers?: Readonly<Record<string, string>>;
   readonly setUp?: Words | ServiceNodes['setUp'];
   readonly ports?: number | ServiceNodes['ports'];
   readonly ready?: ShortProbe | ServiceProbes['ready'];
@@ -90,6 +94,7 @@ export interface CallDefinition {
   readonly service: string;
   readonly request?: Computed<string, CallValues>;
   readonly body?: Json;
+  readonly form?: JsonObject;
   readonly headers?: Readonly<Record<string, string>>;
   readonly sql?: Computed<string | readonly string[], CallValues>;
   readonly isolation?: string;
@@ -106,20 +111,40 @@ export interface CallPlace {
   readonly port: number;
   readonly url: string;
   readonly signal: AbortSignal;
+  /** Ends an action, and reports that the answer of the system was wrong, whichever faults were in force. */
+  violation(message: string): never;
 }
 
-export interface ActionDefinition extends CallDefinition {
+export interface StepDefinition extends Omit<CallDefinition, 'service'> {
+  /** Default: that of the action. */
+  readonly service?: string;
+  /** Values for later steps, by name: a JSONPath, `header NAME` or `cookie NAME`. */
+  readonly capture?: Readonly<Record<string, string>>;
+  /** What the answer must have at each JSONPath. `status` names the status that acknowledges a request. */
+  readonly expect?: JsonObject;
+  /** How often the call is sent again, to any replica, if its outcome is unknown. */
+  readonly retry?: number;
+  /** The statuses, exit codes or codes of errors that say that it had no effect. */
+  readonly refused?: readonly (string | number)[];
+}
+
+/** A single call, or `steps`. */
+export interface ActionDefinition extends CallDefinition, Omit<StepDefinition, 'service'> {
+  readonly steps?: readonly StepDefinition[];
   readonly weight?: number;
   /** A range like `1..9`, or a list to choose from. */
   readonly with?: Readonly<Record<string, string | readonly CallValues[string][]>>;
-  /** The statuses, exit codes or codes of errors that say that the action had no effect. */
-  readonly refused?: readonly (string | number)[];
+}
+
+export interface QueryDefinition extends CallDefinition {
+  /** A JSONPath that picks the list or the count from the answer. */
+  readonly select?: string;
 }
 
 export interface InvariantDefinition {
   readonly once?: string;
-  readonly query?: CallDefinition;
-  readonly always?: CallDefinition;
-  readonly eventually?: CallDefinition;
+  readonly query?: QueryDefinition;
+  readonly always?: QueryDefinition;
+  readonly eventually?: QueryDefinition;
   readonly within?: string | number;
 }

@@ -57,7 +57,7 @@ function guardClient(
         if (!(mistake instanceof FunctionFailure)) guard.returned(reading, Object(result).type === 'ok');
         else if (!guard.excuses(reading, mistake)) return guard.fail(reading.name, mistake);
         const checked = guard.call(reading.name, undefined, () => withNode(expectResult(result, operation, errors), result, context));
-        if (checked !== undefined) done(checked);
+        if (checked !== undefined) done(withDetail(checked, result));
       };
       const excuses = (error: unknown): boolean => {
         if (over || !guard.excuses(reading, error)) return false;
@@ -104,6 +104,10 @@ function expectResult(result: AttemptResult, { readOnly, answers }: Operation, e
     throw new Unexpected(`expected a code of operationErrors, or of the system (errors), got ${shown(error)}`);
   if (seen !== undefined && !isJson(seen)) throw new Unexpected(`seen: expected a JSON value, got ${shown(seen)}`);
   return { type: 'error', error, ...defined({ seen }), ...(isText(hint) ? { hint } : {}) };
+}
+
+function withDetail(checked: AttemptResult, { detail }: AttemptResult): AttemptResult {
+  return detail !== undefined && isJson(detail) ? { ...checked, detail } : checked;
 }
 
 /** Drivers know a server by its address, so `n2`, `n2:5000` and its IP address with or without a port all stand for n2. */

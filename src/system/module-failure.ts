@@ -1,7 +1,7 @@
 /** Turns what a function of a user's module throws or wrongly returns into an error that names it, and that is never a violation. */
 import { fileURLToPath } from 'node:url';
 import { types } from 'node:util';
-import { type AttemptResult, FaultlineError, messageOf } from '../core/index.ts';
+import { type AttemptResult, descriptionMistake, FaultlineError, messageOf } from '../core/index.ts';
 import type { Reading, TypeErrors } from './type-errors.ts';
 import { shown } from './values.ts';
 
@@ -74,7 +74,7 @@ export function mistakeIn(from: string, result: AttemptResult): FaultlineError |
  */
 export function moduleFailure(from: string, name: string, error: unknown, hint?: string): FaultlineError {
   if (error instanceof FunctionFailure) return moduleFailure(from, error.function, error.thrown, hint);
-  if (error instanceof FaultlineError && (error.code === code || error.code === 'platform-unsupported')) return error;
+  if (error instanceof FaultlineError && [code, descriptionMistake, 'platform-unsupported'].includes(error.code)) return error;
   const what = error instanceof Unexpected ? `${name} returned an invalid value: ${error.message}` : `${name} threw: ${whereOf(error)}`;
   const message = `${from}: ${what}\nThis is a mistake in the description of the system, so the run proves nothing against the system.${hint === undefined ? '' : ` ${hint}`}`;
   return new FaultlineError(code, message, { cause: error });

@@ -124,7 +124,7 @@ function goalLines({ outcome, goals }: RunVerdict): string[] {
 /** A line for each checker that has something to say, and one line for all others. */
 function checkerLines(verdict: RunVerdict, verbose: boolean, colors: Colors): string[] {
   // After a mistake of the module, the checkers only say that the run ended early.
-  if (!verbose && verdict.outcome === 'broken' && causeOfFailure(verdict.code) === 'module') return [];
+  if (!verbose && verdict.outcome === 'broken' && ['module', 'description'].includes(causeOfFailure(verdict.code))) return [];
   // A run stops aiming at its goals once it has found a violation.
   const open = openGoals(verdict.goals);
   const isMoot = !verbose && verdict.outcome === 'violation' && open.length > 0 && open.every(({ place }) => place !== undefined);

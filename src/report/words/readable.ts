@@ -33,7 +33,7 @@ const lineEnds = /\s*[\r\n\u2028\u2029]\s*/g;
 const HEADLINE_CHARS_MAX = 400;
 
 /** Which part caused a run to end without a result. */
-export type FailureCause = 'service' | 'node' | 'module' | 'simulation' | 'harness';
+export type FailureCause = 'service' | 'node' | 'module' | 'description' | 'simulation' | 'harness';
 
 /** The cause by error code. Every other code is a failure of Faultline or of the machine that it runs on. */
 const causes: Readonly<Record<string, FailureCause>> = {
@@ -54,6 +54,7 @@ const causes: Readonly<Record<string, FailureCause>> = {
   'real-world-touched': 'module',
   'fault-not-ended': 'module',
   uncaught: 'module',
+  'description-mistake': 'description',
   'cannot-simulate': 'simulation',
   'endless-loop': 'simulation',
 };
@@ -62,6 +63,7 @@ const openings: Readonly<Record<FailureCause, string>> = {
   service: 'Your service did not start',
   node: 'Your node ended the run',
   module: "Your system's module made a mistake",
+  description: 'The description of your system has a mistake',
   simulation: 'The simulation stopped',
   harness: 'The harness itself failed',
 };

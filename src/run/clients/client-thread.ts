@@ -2,6 +2,7 @@ import type { Cluster } from '../../cluster/index.ts';
 import {
   type AttemptResult,
   BUSY_FACTOR,
+  type CallDetail,
   type Client,
   type ClientContext,
   type Clock,
@@ -44,12 +45,15 @@ interface ThreadsOptions {
   readonly note: (note: { readonly [field: string]: Json }) => void;
   /** Receives warnings from the system's client to the user. */
   readonly warn?: (message: string) => void;
+  /** Receives the secrets that clients learn, like the token of a login. */
+  readonly hide?: (secret: string) => void;
   /** The process number of the first thread, a multiple of the concurrency. Default: 0. */
   readonly firstProcess?: number;
 }
 
 /** Opens the client threads of a run. Each has its own client of the system and its own connections. */
-export function openThreads({ plan, cluster, system, workload, recorder, note, warn, firstProcess = 0 }: ThreadsOptions): ClientThread[] {
+export function openThreads({ plan, cluster, system, workload, recorder, note, ...more }: ThreadsOptions): ClientThread[] {
+  const { warn, hide, firstProcess = 0 } = more;
   const { clock } = cluster;
   const { config } = plan.system;
   const nodes = nodesForClients(plan.system);
@@ -67,7 +71,7 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, w
       ...(cluster.hosts === undefined ? {} : { hosts: cluster.hosts }),
       connect: (node) => cluster.connect(name, node),
       ...(cluster.address === undefined ? {} : { address: (node, done) => cluster.address?.(name, node, done) }),
-      ...defined({ warn, directAddress: cluster.directAddress, processEnv: cluster.processEnv, commandFor: cluster.commandFor }),
+      ...defined({ warn, hide, directAddress: cluster.directAddress, processEnv: cluster.processEnv, commandFor: cluster.commandFor }),
     };
     return new ClientThread({
       thread,
@@ -131,7 +135,7 @@ interface ThreadOptions extends ClientRules {
 }
 
 /** `node`: where the operation ended; undefined if that is not known. */
-type Completed = (completion: Completion, node: NodeId | undefined) => void;
+type Completed = (completion: Completion, node: NodeId | undefined, detail?: CallDetail) => void;
 
 /** One client thread. It has one operation open at a time, which may take several attempts. */
 export class ClientThread {
@@ -258,14 +262,14 @@ export class ClientThread {
     const isNamed = this.#router === 'thread' || (stays && (this.#router === undefined || this.#namesNodes));
     const invocation = recorder.invoke(process, operation, isNamed ? first : undefined, otherKeys(this.#options.workload, operation));
     const deadline = clock.now() + load.operationTimeoutMs;
-    this.#attempts({ operation, process, invocation, stays, deadline, nodes, home }, first, (completion, node) => {
-      recorder.complete(process, operation, completion, node);
+    this.#attempts({ operation, process, invocation, stays, deadline, nodes, home }, first, (completion, node, detail) => {
+      recorder.complete(process, operation, completion, node, detail);
       this.#rememberValue(operation, completion);
       this.#memory = this.#options.workload.remember?.(this.#memory, operation, completion);
       if (completion.type === 'info') this.#takeNewProcess();
       this.#busy = false;
       for (const idle of this.#whenIdle.splice(0)) idle();
-      done(completion, node);
+      done(completion, node, detail);
     });
   }
 
@@ -282,7 +286,7 @@ export class ClientThread {
       const left = call.deadline - clock.now();
       this.#attempt(call.operation, node, Math.min(load.attemptTimeoutMs, left), (result) => {
         const answerer = this.#answererOf(node, result);
-        if (result.type === 'ok') return done({ type: 'ok', value: result.value }, answerer);
+        if (result.type === 'ok') return done({ type: 'ok', value: result.value }, answerer, result.detail);
         if (node === call.home && !call.operation.readOnly) this.#awayUntilMs = clock.now() + AWAY_MS;
         const { error, hint } = result;
         const { invocation, process } = call;
@@ -304,8 +308,8 @@ export class ClientThread {
         }
         const seen = result.seen === undefined ? {} : { seen: result.seen };
         // A read has no effect, however it ended. Any other operation that may have had an effect stays unknown for good.
-        if (indefinite && !call.operation.readOnly) done({ type: 'info', error }, answerer);
-        else done({ type: 'fail', error, ...seen }, answerer);
+        if (indefinite && !call.operation.readOnly) done({ type: 'info', error }, answerer, result.detail);
+        else done({ type: 'fail', error, ...seen }, answerer, result.detail);
       });
     };
     next(first);

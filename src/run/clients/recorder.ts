@@ -1,4 +1,14 @@
-import type { ClientEvent, Clock, Completion, HistoryEvent, Json, NemesisEventName, NodeId, Operation } from '../../core/index.ts';
+import type {
+  CallDetail,
+  ClientEvent,
+  Clock,
+  Completion,
+  HistoryEvent,
+  Json,
+  NemesisEventName,
+  NodeId,
+  Operation,
+} from '../../core/index.ts';
 
 /** Receives each event when it happens: the file first, then the checkers. */
 type EventSink = (event: HistoryEvent) => void;
@@ -52,13 +62,14 @@ export class Recorder {
   }
 
   /** Must be called when the client knows the completion. */
-  complete(process: number, operation: Operation, completion: Completion, node: NodeId | undefined): void {
+  complete(process: number, operation: Operation, completion: Completion, node: NodeId | undefined, detail?: CallDetail): void {
     this.#tally[completion.type] += 1;
     this.hasChanged ||= completion.type === 'ok' && !operation.readOnly;
     const value = completion.type === 'ok' && (operation.readOnly || operation.answers === true) ? completion.value : operation.value;
     const event = this.#client(process, completion.type, operation, value, node);
     if (completion.type !== 'ok') event.error = completion.error;
     if (completion.type === 'fail' && completion.seen !== undefined) event.seen = completion.seen;
+    if (detail !== undefined) event.detail = detail;
     this.#emit(event);
   }
 

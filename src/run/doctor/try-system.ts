@@ -297,7 +297,11 @@ class Trial {
     }
     for (const query of finalOperations(workload, ids))
       await report(thread, query, `the query of "${workload.invariants?.find(({ f }) => f === query.f)?.name}" is answered`);
-    thread.close();
+    try {
+      thread.close();
+    } catch (error) {
+      this.#report({ what: 'the description has no mistake', works: false, advice: messageOf(error) });
+    }
   }
 
   /** The value of a key; undefined if it cannot be read. */

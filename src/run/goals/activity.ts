@@ -47,9 +47,11 @@ export function nodesIn(target: readonly string[]): string[] {
   return [...new Set(target.flatMap((text) => Object.values(parseLink(text) ?? { text })))];
 }
 
+const answeringErrors: readonly string[] = ['not-leader', 'rejected-midway', 'unexpected'];
+
 /** Whether a node that ends an operation with this error has understood it, and has said no for a reason of its own. */
 export function isAnswer(error: string, errors: Readonly<Record<string, ErrorMeaning>>): boolean {
-  return (errors[error]?.definite === true && !errors[error].retry) || error === 'not-leader' || /^http-[34]/.test(error);
+  return (errors[error]?.definite === true && !errors[error].retry) || answeringErrors.includes(error) || /^http-[34]/.test(error);
 }
 
 export class Activity {

@@ -119,7 +119,7 @@ export class WriteProbes {
 }
 
 /** Errors that the harness itself sees. Any other one is an answer, which may be the application's way to say no. */
-const unanswered: readonly string[] = ['timeout', 'reset', 'refused'];
+const unanswered: readonly string[] = ['timeout', 'reset', 'refused', 'interrupted'];
 
 /** A node is not blamed while one that it needs does not serve either. `doubt`: why it is unknown whether another node has recovered. */
 export function recoveryFindings(probed: readonly Probed[], plan: Plan): { findings: Finding[]; doubt: string | undefined } {

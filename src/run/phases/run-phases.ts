@@ -44,6 +44,7 @@ import { startNodes } from './start-nodes.ts';
 export interface RunPhasesOptions extends NodeWatchOptions {
   /** Receives messages from clients to the person who configured them. */
   readonly warn?: (message: string) => void;
+  readonly hide?: (secret: string) => void;
   readonly workload: Workload;
   readonly note: (note: { readonly [field: string]: Json }) => void;
   readonly violationFound: () => boolean;

@@ -1,4 +1,5 @@
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { unescape as percentDecoded } from 'node:querystring';
 import type { NodeSecrets } from '../../cluster/local/index.ts';
 import {
@@ -13,6 +14,7 @@ import {
 } from '../../core/index.ts';
 
 const MASK = '***';
+const HIDDEN_MAX = 200;
 
 /** A value with this many digits rarely occurs in a number by chance. */
 const RARE_DIGITS = 8;
@@ -37,6 +39,7 @@ export class Secrets {
   /** The names, addresses and folders of the nodes. */
   readonly #places = new Set<string>();
   readonly #publicNames: readonly string[];
+  readonly #hidden = new Set<string>();
 
   /** `reservedWords`: a string or field name in JSON that equals one of these words is not masked. `publicNames`: see `publicEnv`. */
   constructor(environment: NodeEnvironment, reservedWords: ReadonlySet<string> = new Set(), publicNames: readonly string[] = []) {
@@ -67,6 +70,23 @@ export class Secrets {
     const isPlain = (value: string): boolean => this.#reservedWords.has(value) || isMadeOf(value, this.#places);
     const variables = Object.entries(environment).filter(([name]) => !this.#publicNames.includes(name));
     this.#add(variables.flatMap(([name, value]) => secretsInVariable(name, String(value ?? ''), isPlain)));
+  }
+
+  /** Adds a secret that a client has got from a node. A service may give out new ones all the time, so only the first are kept. */
+  hide(secret: string): void {
+    if (this.#hidden.has(secret) || this.#hidden.size >= HIDDEN_MAX) return;
+    this.#hidden.add(secret);
+    this.#add([secret]);
+  }
+
+  /** A node may have logged such a secret before it was known. To be called when the nodes have stopped. */
+  maskLogs(runFolder: string): void {
+    const folder = join(runFolder, 'logs');
+    for (const name of this.#hidden.size === 0 ? [] : readdirSync(folder).filter((each) => each.endsWith('.log'))) {
+      // Latin-1 keeps every byte as it is.
+      const text = readFileSync(join(folder, name), 'latin1');
+      if (this.#forms.some((form) => text.includes(form))) writeFileSync(join(folder, name), this.mask(text), 'latin1');
+    }
   }
 
   #add(values: readonly string[]): void {

@@ -1,0 +1,209 @@
+/** Finds the mistakes in the actions, logins and invariants of a description that its form does not show. */
+import type { Systems } from '../core/index.ts';
+import type { Path } from '../suite/index.ts';
+import type { ActionDefinition, ApplicationDefinition, CallDefinition, StepDefinition } from '../system/index.ts';
+import { hasPort } from './addresses.ts';
+import { callKinds, dialPlaceholders } from './calls.ts';
+import { driverOf } from './database.ts';
+import { whyNoPath } from './paths.ts';
+import { stepsOf } from './steps.ts';
+import { fill, namesIn, shellSyntaxIn, wordsOf } from './templates.ts';
+import { hasFunction } from './workload.ts';
+
+const valueName = /^[A-Za-z][\w-]{0,39}$/;
+const interpreter = /(?:^|\/)(?:\w*sh|python[\d.]*|node|ruby|perl|psql|mysql|mariadb|su)$/;
+/** The options after which an interpreter takes a script. */
+const scriptOption = /^(?:-[a-z]*[ce]|--(?:command|eval|execute))$/;
+
+/** The ways to note a problem. `expect` and `oneOf` return whether there is none. */
+export interface Expectations {
+  expect(holds: boolean, path: Path, expected: string, at?: 'key'): boolean;
+  oneOf(name: string, known: readonly string[], at: Path): boolean;
+  placeholders(value: unknown, known: readonly string[], at: Path): void;
+  command(command: unknown, known: readonly string[], at: Path): void;
+}
+
+type At = (...more: Path) => Path;
+
+function under(...path: Path): At {
+  return (...more) => [...path, ...more];
+}
+
+export class CallCheck {
+  readonly #definition: ApplicationDefinition;
+  readonly #shipped: Systems;
+  readonly #is: Expectations;
+
+  constructor(definition: ApplicationDefinition, shipped: Systems, expectations: Expectations) {
+    [this.#definition, this.#shipped, this.#is] = [definition, shipped, expectations];
+  }
+
+  all(): void {
+    const { services, actions = {}, invariants = {} } = this.#definition;
+    for (const name of Object.keys(services)) this.#login(name);
+    for (const [name, action] of Object.entries(actions)) this.#action(name, action);
+    for (const name of Object.keys(invariants)) this.#invariant(name);
+  }
+
+  #login(service: string): void {
+    const { login, headers } = this.#definition.services[service] ?? {};
+    const known: string[] = [];
+    for (const [i, step] of [login ?? []].flat().entries()) {
+      const at = under('services', service, 'login', ...(Array.isArray(login) ? [i] : []));
+      this.#call({ ...step, service }, known, at, false);
+      for (const path of Object.keys(step.expect ?? {}))
+        this.#is.expect(
+          path === 'status',
+          at('expect', path),
+          'only `status` in the `expect` of a login; `capture` demands a value',
+          'key',
+        );
+      known.push(...this.#answer(step, known, at));
+    }
+    this.#is.placeholders(headers, known, ['services', service, 'headers']);
+    for (const [field, value] of Object.entries({ login, headers }))
+      this.#is.expect(
+        value === undefined || this.#definition.actions !== undefined,
+        ['services', service, field],
+        `\`${field}\` only with \`actions\``,
+        'key',
+      );
+  }
+
+  /** The names that the login of a service captures. */
+  #capturedBy(service: string): string[] {
+    const { services } = this.#definition;
+    const login = Object.hasOwn(services, service) ? services[service]?.login : undefined;
+    return [login ?? []].flat().flatMap(({ capture = {} }) => Object.keys(capture));
+  }
+
+  #action(name: string, action: ActionDefinition): void {
+    const { expect } = this.#is;
+    const at = under('actions', name);
+    expect(valueName.test(name), at(), `a name of letters, digits and dashes, got "${name}"`, 'key');
+    for (const [value, range] of Object.entries(action.with ?? {})) {
+      this.#newName(value, at('with', value));
+      const [from = 0, to = 0] = typeof range === 'string' ? range.split('..').map(Number) : [];
+      expect(from <= to, at('with', value), `the smaller number first, got ${range}`);
+    }
+    if (action.steps !== undefined) {
+      for (const field of [...callKinds, 'body', 'form', 'headers', 'isolation', 'capture', 'expect', 'retry'] as const)
+        expect(action[field] === undefined, at(field), `\`${field}\` in one of the \`steps\`, not beside them`, 'key');
+      if (!this.#is.oneOf(action.service, this.#lasting(), at('service'))) return;
+    }
+    const known = ['id', 'key', ...Object.keys(action.with ?? {})];
+    for (const [i, step] of stepsOf(action).entries()) {
+      const ofStep = action.steps === undefined ? at : under(...at('steps', i));
+      this.#call({ ...step, service: step.service ?? action.service }, known, ofStep);
+      known.push(...this.#answer(step, known, ofStep));
+    }
+  }
+
+  /** Checks what a step does with its answer, and returns the names that it captures. */
+  #answer({ capture = {}, expect = {}, request }: StepDefinition, known: readonly string[], at: At): string[] {
+    for (const [name, source] of Object.entries(capture)) {
+      this.#newName(name, at('capture', name));
+      if (!/^(?:header|cookie) +\S+$/.test(source)) this.#path(source, [], at('capture', name), ', `header NAME` or `cookie NAME`');
+      else this.#is.expect(request !== undefined, at('capture', name), 'a JSONPath, because only a request has headers and cookies');
+    }
+    for (const [path, value] of Object.entries(expect)) {
+      if (path !== 'status') this.#path(path, known, at('expect', path), ', or `status`');
+      else this.#is.expect(request !== undefined && Number.isInteger(value), at('expect', path), 'the status of a request, like 201');
+      this.#is.placeholders(value, known, at('expect', path));
+    }
+    return Object.keys(capture);
+  }
+
+  #newName(name: string, at: Path): void {
+    const isFree = valueName.test(name) && !['id', 'key', ...dialPlaceholders].includes(name);
+    this.#is.expect(isFree, at, `a name that is no placeholder yet, got "${name}"`, 'key');
+  }
+
+  #path(path: string, known: readonly string[], at: Path, others = ''): void {
+    this.#is.placeholders(path, known, at);
+    const example = fill(path, Object.fromEntries(namesIn(path).map((name) => [name, 1])));
+    this.#is.expect(whyNoPath(example) === undefined, at, `a JSONPath like $.items[0].id${others}, got "${path}"`);
+  }
+
+  #invariant(name: string): void {
+    const { expect } = this.#is;
+    const { actions = {}, invariants = {} } = this.#definition;
+    const { once, query, always, eventually, within } = invariants[name] ?? {};
+    const at = under('invariants', name);
+    expect(name.trim() !== '', at(), 'a name', 'key');
+    expect([once, always, eventually].filter((kind) => kind !== undefined).length === 1, at(), 'one of `once`, `always` and `eventually`');
+    expect((once === undefined) === (query === undefined), at(), '`once` and `query` together');
+    expect(always === undefined || within === undefined, at('within'), 'no `within` for `always`');
+    if (once !== undefined) this.#is.oneOf(once, Object.keys(actions), at('once'));
+    const action = once !== undefined && Object.hasOwn(actions, once) ? actions[once] : undefined;
+    const sendsId = action === undefined || hasFunction(action) || namesIn(action).includes('id');
+    expect(sendsId, at('once'), `an action that sends its {id}, got "${once}"`);
+    for (const [field, call] of Object.entries({ always, eventually })) {
+      const last = String([call?.sql].flat().at(-1));
+      const isCount = /^\s*select\s+count\s*\(/i.test(last) && !/\b(?:group\s+by|having)\b/i.test(last);
+      expect(!isCount, at(field, 'sql'), 'a query that lists the rows which break the rule, got a count, which is always one row');
+    }
+    for (const [field, call] of Object.entries({ query, always, eventually })) {
+      const known = field === 'query' ? ['id'] : [];
+      if (call !== undefined) this.#call(call, known, under(...at(field)));
+      if (call?.select !== undefined) this.#path(call.select, known, at(field, 'select'));
+    }
+  }
+
+  #lasting(): string[] {
+    const { services } = this.#definition;
+    return Object.keys(services).filter((name) => services[name]?.job !== true);
+  }
+
+  /** `given`: the values that the call gets, besides those of its service's login. */
+  #call(call: CallDefinition, given: readonly string[], at: At, isLoggedIn = true): void {
+    const { expect } = this.#is;
+    const known = [...given, ...(isLoggedIn ? this.#capturedBy(call.service) : [])];
+    const [kind, other] = callKinds.filter((each) => call[each] !== undefined);
+    expect(kind !== undefined && other === undefined, at(), `one of ${callKinds.join(', ')}`);
+    for (const [field, owner] of [
+      ['body', 'request'],
+      ['form', 'request'],
+      ['headers', 'request'],
+      ['isolation', 'sql'],
+    ] as const)
+      expect(call[field] === undefined || kind === owner, at(field), `\`${field}\` only beside \`${owner}\``, 'key');
+    expect(call.body === undefined || call.form === undefined, at('form'), 'either `body` or `form`, got both', 'key');
+    const service = this.#is.oneOf(call.service, this.#lasting(), at('service')) ? this.#definition.services[call.service] : undefined;
+    if (service === undefined || kind === undefined || kind === 'call') return;
+    expect(kind !== 'exec' || service.image !== undefined, at(kind), '`exec` only for a service with an `image`; use `command`', 'key');
+    if (kind === 'command' || kind === 'exec') return this.#command(call[kind], known, at(kind));
+    const language = driverOf(service, this.#shipped)?.language;
+    if (kind === 'request') expect(hasPort(service), at('service'), 'a service with a port: give {port} to it in `command` or `env`');
+    else expect(language === kind, at('service'), `a service that understands ${kind}, by \`use\` or \`speaks\`, got "${call.service}"`);
+    for (const field of [kind, 'body', 'form', 'headers'] as const) this.#is.placeholders(call[field], known, at(field));
+    const [inText] =
+      kind === 'sql' ? [call.sql].flat().flatMap((text) => namesIn(typeof text === 'string' ? text.match(/'[^']*'/g) : [])) : [];
+    expect(
+      inText === undefined,
+      at(kind),
+      `{${inText}} outside quotes, because it is sent as a parameter; {{${inText}}} is the text itself`,
+    );
+    expect(typeof call.redis !== 'string' || shellSyntaxIn(call.redis, /['"]/) === undefined, at(kind), 'each quote to be closed');
+  }
+
+  /** The interpreter may stand anywhere, as in `timeout 5 sh -c`. */
+  #command(command: CallDefinition['command'], known: readonly string[], at: Path): void {
+    this.#is.command(command, [...known, ...dialPlaceholders], at);
+    const words = typeof command === 'function' || command === undefined ? [] : wordsOf(command);
+    const scripts = words.flatMap((word, from) => {
+      if (!interpreter.test(word)) return [];
+      const rest = words.slice(from + 1);
+      const option = rest.findIndex((each) => scriptOption.test(each));
+      const script = option < 0 ? [] : rest.slice(option + 1).filter((each) => !each.startsWith('-'));
+      return [...script.slice(0, 1), ...rest.filter((each) => /^--(?:command|eval|execute)=/.test(each))];
+    });
+    // {id} and {key} are integers, which mean nothing else in any language.
+    const parsed = namesIn(scripts).find((name) => known.includes(name) && name !== 'id' && name !== 'key');
+    this.#is.expect(
+      parsed === undefined,
+      at,
+      `{${parsed}} as an argument, not in a script, as in [sh, -c, 'work "$1"', sh, '{${parsed}}']`,
+    );
+  }
+}

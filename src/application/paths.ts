@@ -1,0 +1,28 @@
+/** JSONPath (RFC 9535), as `capture`, `expect` and `select` use it. */
+import { query } from 'jsonpath-rfc9535';
+import parse from 'jsonpath-rfc9535/parser';
+import { type Json, messageOf } from '../core/index.ts';
+
+/** The segments at the beginning of a path that select one name or one index each. */
+const singularPart = /^\$(?:\.[^.[*\s]+|\[\s*(?:-?\d+|'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")\s*\])*/;
+
+/** Undefined if it is a path. */
+export function whyNoPath(path: string): string | undefined {
+  try {
+    parse(path);
+    return undefined;
+  } catch (error) {
+    return messageOf(error);
+  }
+}
+
+/**
+ * The value at a path like `$.order.id`, or the list of matches of a path like `$.orders[*].id`. Undefined if there is no such value, or no
+ * `$.orders`: an empty list would hide a misspelt name.
+ */
+export function pick(value: Json, path: string): Json | undefined {
+  const [parent = '$'] = singularPart.exec(path) ?? [];
+  const select = (expression: string): Json[] => query(value as Parameters<typeof query>[0], expression);
+  const [found] = select(parent);
+  return found === undefined || parent === path.trim() ? found : select(path);
+}

@@ -1,0 +1,177 @@
+/**
+ * Reads the answers of queries. A query with `{id}` is first made for an id that was never sent. That control shows that the check can
+ * fail, and how the other answers are to be read: as numbers, or as rows.
+ */
+import { type FinalQuery, isJsonObject, type Json, type QueryAnswer } from '../core/index.ts';
+import type { CallValues } from '../system/index.ts';
+import { type Answer, CallFailure } from './calls.ts';
+import type { MistakeAt } from './mistakes.ts';
+import { pick } from './paths.ts';
+import { showAnswer } from './sessions.ts';
+import { fill } from './templates.ts';
+import { FIRST_ID, type Invariant } from './workload.ts';
+
+const CONTROL_ID = FIRST_ID - 18;
+/** The history keeps at most this many of the rows that break a rule. */
+const ROWS_MAX = 20;
+/** An answer lists one id at most this many times, however many effects it had. */
+const EFFECTS_MAX = 1000;
+const truthValues: Readonly<Record<string, number>> = { false: 0, f: 0, true: 1, t: 1 };
+
+export type Ask = (values: CallValues) => Promise<Answer>;
+
+/** What a query has answered for the id that was never sent. */
+interface Control {
+  readonly reading: 'number' | 'rows';
+  /** The status or exit code, if the answer was one. */
+  readonly error: string | undefined;
+  readonly shown: string;
+}
+
+/** One query during one run. All clients share it. */
+export class Query {
+  readonly #invariant: Invariant;
+  readonly #mistakeAt: MistakeAt;
+  #control: Control | undefined;
+  /** By id: the integer that was the only cell of its only row. */
+  readonly #cells = new Map<number, number>();
+
+  constructor(invariant: Invariant, mistakeAt: MistakeAt) {
+    this.#invariant = invariant;
+    this.#mistakeAt = mistakeAt;
+  }
+
+  /** Rejects if the query has failed, or with a mistake of the description. */
+  async run(ask: Ask, final: FinalQuery | null): Promise<QueryAnswer> {
+    if (final?.ids === undefined) return this.#list(await ask({}));
+    this.#control ??= await this.#askControl(ask);
+    const control = this.#control;
+    const rows: Json[] = [];
+    for (const id of final.ids) {
+      const isAbsent = (error: unknown): boolean => error instanceof CallFailure && ['http-404', control.error].includes(error.error);
+      const answer = await ask({ id }).catch((error: unknown) => (isAbsent(error) ? undefined : Promise.reject(error)));
+      const count = answer === undefined ? 0 : this.#countOf(answer, id, control);
+      rows.push(...Array.from({ length: Math.min(EFFECTS_MAX, count) }, () => String(id)));
+    }
+    const doubt = this.#doubtAboutCells();
+    return { count: rows.length, rows, control: `${CONTROL_ID} was never sent, and gave ${control.shown}`, ...(doubt && { doubt }) };
+  }
+
+  /** Anything but a list is refused: taken for no rows, it would look like a pass. */
+  #list(answer: Answer): QueryAnswer {
+    const { kind, query } = this.#invariant;
+    const value = query.select === undefined ? answer.value : this.#select(answer, {});
+    const hash = query.redis !== undefined && isJsonObject(value) ? Object.entries(value) : undefined;
+    const rows: readonly Json[] | undefined = hash ?? (Array.isArray(value) ? value : undefined);
+    if (rows === undefined) {
+      const advice = isJsonObject(answer.json) ? `; \`select\` picks a part of it, like ${suggestedPath(answer.json, 'list')}` : '';
+      throw new Error(`expected the query to give a list of rows, got ${showAnswer(value ?? answer.json)}${advice}`);
+    }
+    if (kind !== 'once') {
+      const isZero = rows.length === 1 && integerIn(rows) === 0;
+      const doubt = `gave only ${showAnswer(rows[0])}, which may be a row or a count of none: let it list the rows that break the rule`;
+      return isZero ? { count: 0, rows: [], doubt } : { count: rows.length, rows: rows.slice(0, ROWS_MAX) };
+    }
+    const mayCount = hash?.some(([field, each]) => (integerIn(each) ?? 0) > 1 && String(each) !== field) === true;
+    const doubt = 'gave a hash whose values may count the effects: use HKEYS if they do not, and HGET with {id} if they do';
+    return { count: rows.length, rows: rows.map(idOf), ...(mayCount && { doubt }) };
+  }
+
+  async #askControl(ask: Ask): Promise<Control> {
+    let answer: Answer;
+    try {
+      answer = await ask({ id: CONTROL_ID });
+    } catch (error) {
+      if (!(error instanceof CallFailure) || error.answer === undefined) throw error;
+      // `grep` and `test` say by their exit code that they have found nothing.
+      const { value, isQuiet } = error.answer;
+      const isNotFound = error.error === 'http-404' || (isQuiet === true && (isNothing(value) || integerIn(value) === 0));
+      if (!isNotFound) throw /^http-4/.test(error.error) && error.error !== 'http-429' ? this.#wrongControl(error.message, value) : error;
+      return { reading: integerIn(value) === 0 && isQuiet === true ? 'number' : 'rows', error: error.error, shown: error.error };
+    }
+    const value = this.#select(answer, { id: CONTROL_ID });
+    if (value === undefined && !isNothing(answer.json)) {
+      const expected = `a path that matches in ${showAnswer(answer.json)}`;
+      throw this.#mistakeAt([...this.#invariant.at, 'select'], expected);
+    }
+    if (integerIn(value) === 0) return { reading: 'number', error: undefined, shown: showAnswer(value) };
+    if (isNothing(value)) return { reading: 'rows', error: undefined, shown: showAnswer(value) };
+    throw this.#wrongControl(showAnswer(value), answer.json);
+  }
+
+  #wrongControl(got: string, json: Json | undefined): Error {
+    const part = json !== undefined && typeof json === 'object' && json !== null ? suggestedPath(json, 'count') : '$.count';
+    const expected = `0, false, nothing or 404 for the id ${CONTROL_ID}, which was never sent, got ${got}`;
+    return this.#mistakeAt(this.#invariant.at, `${expected}. A lost effect would not show. \`select: ${part}\` picks a part of the answer`);
+  }
+
+  #countOf(answer: Answer, id: number, { reading, error }: Control): number {
+    const value = this.#select(answer, { id });
+    const integer = integerIn(value);
+    if (integer === id) return 1;
+    if (value === undefined && this.#invariant.query.select !== undefined && !isNothing(answer.json))
+      throw new Error(`expected \`select\` to match in ${showAnswer(answer.json)}`);
+    // If an id without effects gives an error, a success has found something, even without a body.
+    if (error !== undefined && (answer.isEmpty === true || (isJsonObject(value) && isNothing(value)))) return 1;
+    if (isNothing(value)) return 0;
+    if (reading === 'number') {
+      if (integer === undefined) throw new Error(`expected a count for ${id}, as for other ids, got ${showAnswer(value)}`);
+      return integer;
+    }
+    if (!Array.isArray(value)) return integer ?? 1;
+    const [row] = value;
+    if (integer !== undefined && isJsonObject(row) && /^count\b/i.test(Object.keys(row)[0] ?? '')) return integer;
+    if (integer !== undefined) this.#cells.set(id, integer);
+    return value.length;
+  }
+
+  /** One row with one integer may be an effect with its amount, or a counter. Counts are mostly 1, or all the same. */
+  #doubtAboutCells(): string | undefined {
+    const cells = [...this.#cells.values()];
+    const other = cells.find((cell) => cell !== 1);
+    const looksCounted = cells.filter((cell) => cell === 1).length * 2 > cells.length || cells.every((cell) => cell === other);
+    if (other === undefined || cells.length < 5 || !looksCounted) return undefined;
+    return `gave one row with the number ${other}, which may be one effect or their count: let it give the id instead, or \`select\` the count, as in $[0].n`;
+  }
+
+  #select(answer: Answer, values: CallValues): Json | undefined {
+    const { select } = this.#invariant.query;
+    return select === undefined ? answer.value : pick(answer.json, fill(select, values));
+  }
+}
+
+/** The answer, or its only cell or line. */
+function onlyPartOf(value: Json | undefined): Json | undefined {
+  const [row] = Array.isArray(value) && value.length === 1 ? value : [];
+  if (row === undefined) return value;
+  const cells: readonly Json[] = typeof row === 'object' && row !== null ? Object.values(row) : [row];
+  return cells.length === 1 ? cells[0] : value;
+}
+
+function integerIn(value: Json | undefined): number | undefined {
+  const part = onlyPartOf(value);
+  if (part === undefined || typeof part === 'object') return undefined;
+  const text = String(part).trim().toLowerCase();
+  return /^\d{1,15}$/.test(text) ? Number(text) : Object.hasOwn(truthValues, text) ? truthValues[text] : undefined;
+}
+
+function isNothing(value: Json | undefined): boolean {
+  const part = onlyPartOf(value);
+  if (part === undefined || part === null) return true;
+  return typeof part === 'object' ? Object.keys(part).length === 0 : String(part).trim() === '';
+}
+
+/** A path to a part of this answer that may be what the user means. */
+function suggestedPath(json: object, wanted: 'count' | 'list'): string {
+  const [prefix, fields] = Array.isArray(json) ? ['$[0]', Object(json[0])] : ['$', json];
+  const entries = Object.entries(fields);
+  const list = entries.find(([, value]) => Array.isArray(value))?.[0];
+  const count = entries.find(([, value]) => value === 0 || value === false || value === null)?.[0];
+  return `${prefix}.${wanted === 'list' ? (list ?? 'rows') : (count ?? list ?? 'count')}`;
+}
+
+/** The field `id` of a row, or else its first column. */
+function idOf(row: Json): string {
+  const [first = row] = Array.isArray(row) || isJsonObject(row) ? Object.values(row) : [];
+  return String(isJsonObject(row) ? (row['id'] ?? first) : first);
+}

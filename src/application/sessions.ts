@@ -1,0 +1,154 @@
+/** What one client keeps for each service: its connections, its cookies, and what its login has captured. */
+import { brief, type ClientContext, getOrInsert, type Json, type NodeId } from '../core/index.ts';
+import type { Path } from '../suite/index.ts';
+import type { CallDefinition, CallValues, StepDefinition } from '../system/index.ts';
+import { type Answer, Caller, CallFailure, type CallOptions } from './calls.ts';
+import type { Mistakes } from './mistakes.ts';
+import { pick } from './paths.ts';
+import { Cookies } from './requests.ts';
+
+const ANSWER_CHARS_MAX = 200;
+/** Shorter texts and numbers, like the id of a user, would be masked wherever they occur by chance. */
+const token = /^(?!\d+$).{8,}$/;
+
+/** A service as its clients see it. */
+export interface Target extends Omit<CallOptions, 'context' | 'credentials'> {
+  readonly nodes: readonly NodeId[];
+  readonly login: StepDefinition | readonly StepDefinition[] | undefined;
+  readonly headers: Readonly<Record<string, string>>;
+  credentialsFor(context: ClientContext): CallOptions['credentials'];
+}
+
+/** `isDirect`: faults do not affect the connection. `signal` is aborted when the attempt has been given up. */
+export interface Route {
+  readonly node: NodeId;
+  readonly isDirect: boolean;
+  readonly signal: AbortSignal;
+}
+
+export function showAnswer(value: unknown): string {
+  return brief(JSON.stringify(value) ?? 'nothing', ANSWER_CHARS_MAX);
+}
+
+export class Session {
+  readonly target: Target;
+  readonly #name: string;
+  readonly #options: CallOptions;
+  readonly #mistakes: Mistakes;
+  readonly #cookies = new Cookies();
+  readonly #idle = new Map<string, Caller[]>();
+  readonly #busy = new Set<Caller>();
+  #login: Promise<CallValues> | undefined;
+  #isLoggingIn = false;
+
+  constructor(name: string, target: Target, context: ClientContext, mistakes: Mistakes) {
+    this.target = target;
+    this.#name = name;
+    this.#options = { ...target, context, credentials: target.credentialsFor(context) };
+    this.#mistakes = mistakes;
+  }
+
+  /** Logs in first if that is due. A 401 says that the call had no effect, so it is sent again after a new login. */
+  async call(call: StepDefinition, values: CallValues, route: Route, mayLogInAgain = true): Promise<Answer> {
+    const { login, headers } = this.target;
+    if (login === undefined) return this.#send(call, values, route, headers);
+    this.#login ??= this.#logIn(login, route);
+    const used = this.#login;
+    const forget = (): void => {
+      if (this.#login === used) this.#login = undefined;
+    };
+    const captured = await used.catch((error: unknown) => {
+      forget();
+      throw error;
+    });
+    try {
+      return await this.#send(call, { ...captured, ...values }, route, headers);
+    } catch (error) {
+      if (!(error instanceof CallFailure) || error.error !== 'http-401') throw error;
+      forget();
+      if (!mayLogInAgain) throw error;
+      return this.call(call, values, route, false);
+    }
+  }
+
+  /** The values that a step captures from its answer. `at`: where the description has the step. */
+  capture({ capture = {} }: StepDefinition, answer: Answer, at: Path): CallValues {
+    const entries = Object.entries(capture).map(([name, source]) => {
+      const value = this.#find(source, answer);
+      const path = [...at, 'capture', name];
+      if (value === undefined || typeof value === 'object') {
+        const message = `a text or a number at ${source} of some answer, got ${showAnswer(value)} in ${showAnswer(answer.json)}`;
+        this.#mistakes.failed(path, message);
+        throw new CallFailure('unmatched', `expected ${message}`);
+      }
+      this.#mistakes.worked(path);
+      return [name, value];
+    });
+    return Object.fromEntries(entries);
+  }
+
+  /** Ends the calls that are open. */
+  abandon(): void {
+    for (const caller of this.#busy) caller.close();
+    this.#busy.clear();
+    // A login that was open never ends now.
+    if (this.#isLoggingIn) this.#login = undefined;
+    this.#isLoggingIn = false;
+  }
+
+  close(): void {
+    this.abandon();
+    for (const caller of [...this.#idle.values()].flat()) caller.close();
+  }
+
+  #find(source: string, { json, headers }: Answer): Json | undefined {
+    const [kind, name = ''] = source.split(/ +/);
+    if (kind === 'header') return headers?.[name.toLowerCase()]?.[0];
+    return kind === 'cookie' ? this.#cookies.valueOf(name) : pick(json, source);
+  }
+
+  /** A form that has accepted the password usually redirects, so a login also takes 3xx for success. */
+  async #logIn(login: NonNullable<Target['login']>, route: Route): Promise<CallValues> {
+    const values: Record<string, CallValues[string]> = {};
+    this.#isLoggingIn = true;
+    for (const [i, step] of [login].flat().entries()) {
+      const at = ['services', this.#name, 'login', ...(Array.isArray(login) ? [i] : [])];
+      try {
+        const answer = await this.#send(step, values, route, {}).catch((error: unknown) => {
+          if (error instanceof CallFailure && error.answer !== undefined && /^http-3/.test(error.error)) return error.answer;
+          throw error;
+        });
+        const status = step.expect?.['status'] ?? answer.status;
+        if (status !== answer.status)
+          throw new CallFailure(`http-${answer.status}`, `the status was ${answer.status}, not ${status}`, 0, answer);
+        this.#mistakes.worked(at);
+        Object.assign(values, this.capture(step, answer, at));
+        for (const value of Object.values(values)) this.#hide(String(value));
+      } catch (error) {
+        if (!(error instanceof CallFailure)) throw error;
+        if (error.answer !== undefined)
+          this.#mistakes.failed(at, `a login that succeeds, but ${error.message}`, /^http-5/.test(error.error));
+        throw new CallFailure('login-failed', `the login failed: ${error.message}`);
+      }
+    }
+    this.#isLoggingIn = false;
+    return values;
+  }
+
+  async #send(call: Omit<CallDefinition, 'service'>, values: CallValues, route: Route, headers: Target['headers']): Promise<Answer> {
+    const { node, isDirect, signal } = route;
+    if (signal.aborted) throw new CallFailure('timeout');
+    const idle = getOrInsert(this.#idle, `${node} ${isDirect}`, () => []);
+    const caller = idle.pop() ?? new Caller(this.#options, node, isDirect, (secret) => this.#hide(secret));
+    this.#busy.add(caller);
+    try {
+      return await caller.call(call, values, { headers, cookies: this.#cookies });
+    } finally {
+      if (this.#busy.delete(caller)) idle.push(caller);
+    }
+  }
+
+  #hide(value: string): void {
+    if (token.test(value)) this.#options.context.hide?.(value);
+  }
+}

@@ -1,0 +1,171 @@
+/**
+ * Carries out the steps of one action. The action is acknowledged when its last step is, and refused only if no step can have had an effect.
+ * An answer that fails its `expect` is a violation. A step that gets no answer leaves the outcome unknown.
+ */
+import { type Clock, drawInteger, drawItem, drawUnit, type Json, type Ms, type NodeId, sameJson } from '../core/index.ts';
+import type { Path } from '../suite/index.ts';
+import type { ActionDefinition, CallValues, StepDefinition } from '../system/index.ts';
+import { type Answer, CallFailure, codeIn, isDefinite, isMistake } from './calls.ts';
+import type { Mistakes } from './mistakes.ts';
+import { pick } from './paths.ts';
+import { type Session, showAnswer } from './sessions.ts';
+import { fill, fillJson } from './templates.ts';
+
+/** The share of the steps with `retry` whose second attempt does not wait for the first, like a double click. */
+const OVERLAP_SHARE = 0.25;
+const OVERLAP_MS = [0, 8] as const;
+const RETRY_PAUSE_MS: Ms = 20;
+/** An attempt that has no answer after this long gets the next one beside it. */
+const UNANSWERED_MS: Ms = 500;
+
+export interface ActionContext {
+  readonly clock: Clock;
+  readonly mistakes: Mistakes;
+  readonly signal: AbortSignal;
+  sessionOf(service: string): Session;
+}
+
+/** An action without `steps` is its own only step. */
+export function stepsOf(action: ActionDefinition): readonly StepDefinition[] {
+  return action.steps ?? [action];
+}
+
+export class ActionCall {
+  /** What happened, for the history: `POST /orders at api-1: 201`. */
+  readonly log: string[] = [];
+  readonly #name: string;
+  readonly #action: ActionDefinition;
+  readonly #node: NodeId;
+  readonly #values: Record<string, CallValues[string]>;
+  readonly #context: ActionContext;
+  #mayHaveEffect = false;
+
+  constructor(name: string, action: ActionDefinition, node: NodeId, values: CallValues, context: ActionContext) {
+    [this.#name, this.#action, this.#node, this.#values, this.#context] = [name, action, node, { ...values }, context];
+  }
+
+  /** Rejects with a `CallFailure`, or with a mistake of the description. */
+  async run(): Promise<void> {
+    const action = this.#action;
+    for (const [i, step] of stepsOf(action).entries()) {
+      const at = ['actions', this.#name, ...(action.steps === undefined ? [] : ['steps', i])];
+      const session = this.#context.sessionOf(step.service ?? action.service);
+      const answer = await this.#attempts(step, i, session).catch((error: unknown) => Promise.reject(this.#ofAction(error)));
+      this.#mayHaveEffect ||= !isSafe(step);
+      this.#expect(step, answer, at);
+      Object.assign(this.#values, session.capture(step, answer, at));
+    }
+  }
+
+  /** A step that is refused does not undo the steps before it. */
+  #ofAction(error: unknown): unknown {
+    if (!(error instanceof CallFailure) || !this.#mayHaveEffect || !isDefinite(error.error)) return error;
+    return new CallFailure(['rejected', 'rolled-back'].includes(error.error) ? 'rejected-midway' : 'interrupted', error.message);
+  }
+
+  /** Resolves to the first answer that acknowledges the step. Attempts that are still open then go on by themselves. */
+  #attempts(step: StepDefinition, index: number, session: Session): Promise<Answer> {
+    const { retry = 0 } = step;
+    if (retry === 0) return this.#attempt(step, session, this.#nodeFor(session, index, 0));
+    const { clock, signal } = this.#context;
+    const id = Number(this.#values['id']);
+    return new Promise((resolve, reject) => {
+      let [sentCount, openCount, isOver] = [0, 0, false];
+      const send = (number: number): void => {
+        if (isOver || signal.aborted || number !== sentCount || number > retry) return;
+        [sentCount, openCount] = [sentCount + 1, openCount + 1];
+        const acknowledged = (answer: Answer): void => {
+          isOver = true;
+          resolve(answer);
+        };
+        const failed = (error: unknown): void => {
+          openCount -= 1;
+          const isFinal = !(error instanceof CallFailure) || ['rejected', 'rolled-back', 'unexpected', 'assertion'].includes(error.error);
+          if (!isFinal && sentCount <= retry) clock.timer(RETRY_PAUSE_MS * sentCount, send.bind(undefined, sentCount));
+          else if (openCount === 0 && !isOver) {
+            isOver = true;
+            reject(error);
+          }
+        };
+        this.#attempt(step, session, this.#nodeFor(session, index, number)).then(acknowledged, failed);
+        const overlaps = number === 0 && drawUnit(id, 'overlap', index) < OVERLAP_SHARE;
+        clock.timer(overlaps ? drawInteger(...OVERLAP_MS, id, 'gap', index) : UNANSWERED_MS, () => send(number + 1));
+      };
+      send(0);
+    });
+  }
+
+  /** The first attempt goes to the action's node if the step is for its service. Any other goes to any replica. */
+  #nodeFor({ target: { nodes } }: Session, index: number, number: number): NodeId {
+    if (number === 0 && nodes.includes(this.#node)) return this.#node;
+    return drawItem(nodes, Number(this.#values['id']), 'replica', index, number);
+  }
+
+  async #attempt(step: StepDefinition, session: Session, node: NodeId): Promise<Answer> {
+    const note = (result: string | number): void => void this.log.push(`${titleOf(step)} at ${node}: ${result}`);
+    try {
+      const answer = await session.call(step, this.#values, { node, isDirect: false, signal: this.#context.signal });
+      note(answer.status ?? 'ok');
+      return answer;
+    } catch (cause) {
+      const failure = this.#failureOf(cause, step);
+      const { answer, error } = failure;
+      note(answer?.status ?? error);
+      if (answer?.status !== undefined && answer.status === step.expect?.['status']) return answer;
+      this.#mayHaveEffect ||= !isSafe(step) && !isDefinite(error);
+      // A step for another service has not chosen its node, so it looks for the one that leads.
+      const next = session.target.nodes[session.target.nodes.indexOf(node) + 1];
+      if (error === 'not-leader' && next !== undefined && !session.target.nodes.includes(this.#node))
+        return this.#attempt(step, session, next);
+      throw failure;
+    }
+  }
+
+  #failureOf(cause: unknown, step: StepDefinition): CallFailure {
+    if (isMistake(cause)) throw cause;
+    const error = isAssertion(cause) ? 'assertion' : 'internal';
+    const failure = cause instanceof CallFailure ? cause : CallFailure.of(error, cause);
+    const refused = [...(this.#action.refused ?? []), ...(step.refused ?? [])];
+    return refused.some((code) => String(code) === String(failure.code)) ? new CallFailure('rejected', failure.message) : failure;
+  }
+
+  /** A path that has never matched may be misspelt, so its absence is no violation yet. */
+  #expect(step: StepDefinition, answer: Answer, at: Path): void {
+    const { mistakes } = this.#context;
+    for (const [source, template] of Object.entries(step.expect ?? {})) {
+      const path = [...at, 'expect', source];
+      const found = source === 'status' ? answer.status : pick(answer.json, fill(source, this.#values));
+      if (found !== undefined) mistakes.worked(path);
+      else if (!mistakes.hasWorked(path)) {
+        const message = `some answer to have ${source}, got ${showAnswer(answer.json)}`;
+        mistakes.failed(path, message);
+        throw new CallFailure('unmatched', `expected ${message}`);
+      }
+      const expected = fillJson(template, this.#values);
+      if (found === undefined || !isExpected(found, expected))
+        throw new CallFailure('unexpected', `${titleOf(step)} answered ${showAnswer(found)} for ${source}, not ${showAnswer(expected)}`);
+    }
+  }
+}
+
+function titleOf({ request, sql, redis, command, exec }: StepDefinition): string {
+  const [first] = [request ?? sql ?? redis ?? command ?? exec ?? 'call'].flat();
+  return typeof first === 'string' ? first.slice(0, 60) : 'call';
+}
+
+function isSafe({ request }: StepDefinition): boolean {
+  return typeof request === 'string' && /^(?:GET|HEAD|OPTIONS) /.test(request);
+}
+
+/** The errors of `node:assert`, Chai and Vitest have this name, and those of Jest's matchers that field. */
+function isAssertion(error: unknown): boolean {
+  return codeIn(error, 'name') === 'AssertionError' || (typeof error === 'object' && error !== null && 'matcherResult' in error);
+}
+
+/** Databases and APIs often give a large integer as a text, so a number equals its digits. */
+function isExpected(found: Json, expected: Json): boolean {
+  if (Array.isArray(found) && Array.isArray(expected))
+    return found.length === expected.length && found.every((item, i) => isExpected(item, expected[i] ?? null));
+  const areScalars = [found, expected].every((value) => typeof value === 'number' || typeof value === 'string');
+  return areScalars ? String(found) === String(expected) : sameJson(found, expected);
+}

@@ -1,0 +1,176 @@
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { runCli } from '../support/test-cli.ts';
+import { makeProject } from '../support/test-own-project.ts';
+
+const project = makeProject();
+cpSync(new URL('./fixtures', import.meta.url), project.path, { recursive: true });
+afterAll(() => project.remove());
+
+const bank = `name: bank
+services:
+  api:
+    command: node bank.mjs
+    env: { PORT: '{port}', DATA: '{data}', NODE: '{node}', MODE: good }
+    login:
+      - { request: GET /login, capture: { csrf: cookie csrf } }
+      - { request: POST /login, form: { password: 'a&b=c', csrf: '{csrf}' }, capture: { token: header X-Token } }
+    headers: { Authorization: 'Bearer {token}' }
+actions:
+  buy:
+    service: api
+    steps:
+      - { request: POST /orders, body: { ref: '{id}' }, capture: { order: $.id } }
+      - { request: 'POST /orders/{order}', retry: 3 }
+      - { request: 'GET /orders/{order}', expect: { $.paid: true, $.ref: '{id}' } }
+invariants:
+  charged once: { once: buy, within: 500ms, query: { service: api, request: GET /charges, select: '$.results[*].ref' } }
+`;
+let count = 0;
+
+/** Replaces each first text of `changes` by the second. */
+function describedWith(changes: readonly (readonly [string, string])[], text = bank, extension = 'yaml'): string {
+  for (const [from] of changes) expect(text).toContain(from);
+  count += 1;
+  writeFileSync(
+    join(project.path, `bank-${count}.${extension}`),
+    changes.reduce((changed, [from, to]) => changed.replace(from, () => to), text),
+  );
+  return `./bank-${count}.${extension}`;
+}
+
+const calm = ['--nemesis', 'none', '--time-limit', '2s'];
+const simulate = (system: string, ...options: string[]) =>
+  runCli(project.path, 'run', '--system', system, '--world', 'simulated', '--seed', '1', '--rate', '30', ...options);
+const latest = (file: string): string => readFileSync(join(project.path, 'results/latest', file), 'utf8');
+const events = () =>
+  latest('history.jsonl')
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line));
+
+describe('an action with steps', () => {
+  it('logs in again after each kill, and passes with the same digest each time', async () => {
+    const system = describedWith([]);
+    const result = await simulate(system);
+    expect(result.code, result.stdout + result.stderr).toBe(0);
+    const { digest, faults } = JSON.parse(latest('verdict.json'));
+    expect(faults.filter(({ kind }: { kind: string }) => kind === 'kill').length).toBeGreaterThan(0);
+    expect(events().findLast(({ f, type }) => f === 'buy' && type === 'ok').detail.steps[0]).toBe('POST /orders at api-1: 201');
+    await simulate(system);
+    expect(JSON.parse(latest('verdict.json')).digest).toBe(digest);
+  });
+
+  it('finds a payment that overlapping retries charge twice', async () => {
+    const { code, stdout } = await simulate(describedWith([['MODE: good', 'MODE: check-then-act']]), ...calm);
+    expect(code).toBe(1);
+    expect(stdout).toMatch(/Duplicate write.*more than once/);
+  });
+
+  it('takes an answer that fails its `expect` for a violation', async () => {
+    const { code, stdout } = await simulate(describedWith([['MODE: good', 'MODE: stale']]), ...calm);
+    expect(code).toBe(1);
+    expect(stdout).toContain('GET /orders/{order} answered false for $.paid, not true');
+  });
+
+  it('is refused only if no step can have had an effect', async () => {
+    const more = `actions:
+  early: { service: api, refused: [409], steps: [{ request: GET /echo }, { request: POST /sold-out }] }
+  midway: { service: api, refused: [409], steps: [{ request: POST /echo }, { request: POST /sold-out }] }`;
+    await simulate(describedWith([['actions:', more]]), ...calm);
+    const outcomesOf = (action: string) =>
+      new Set(events().flatMap(({ f, type, error }) => (f === action && type !== 'invoke' ? `${type} ${error}` : [])));
+    expect([outcomesOf('early'), outcomesOf('midway')]).toEqual([new Set(['fail rejected']), new Set(['info rejected-midway'])]);
+  });
+
+  it('sends its own Host and Content-Type, and a text as it is', async () => {
+    const more = `actions:
+  echo:
+    { service: api, request: POST /echo, headers: { Host: shop.test, Content-Type: text/csv }, body: 'a,{id}',
+      expect: { $.host: shop.test, $.type: text/csv, $.text: 'a,{id}' } }`;
+    expect(await simulate(describedWith([['actions:', more]]), ...calm)).toMatchObject({ code: 0 });
+  });
+
+  it('does not call effects lost that may only be late', async () => {
+    const { code, stdout } = await simulate(describedWith([['MODE: good', 'MODE: late']]), ...calm);
+    expect(code).toBe(2);
+    expect(stdout).toContain('may only be late: raise `within`');
+  });
+
+  it('keeps its tokens out of the results of real processes', async () => {
+    const { stdout, stderr } = await runCli(project.path, 'run', '--system', describedWith([]), ...calm, '--rate', '10');
+    expect(latest('logs/api-1.log')).toContain('gave out ***');
+    const files = readdirSync(join(project.path, 'results/latest/')).filter((name) => /\.(jsonl?|html)$/.test(name));
+    expect([stdout, stderr, latest('logs/api-1.log'), ...files.map(latest)].join()).not.toContain('secret-token');
+  });
+});
+
+describe('a mistake in the description', () => {
+  const perId = ["request: GET /charges, select: '$.results[*].ref'", "request: 'GET /charges/{id}'"] as const;
+
+  it.each<[string, readonly [string, string], RegExp]>([
+    ['a name that nothing captures', ['{ order: $.id }', '{ ordre: $.id }'], /:15:\d+: .*got \{order\}/],
+    ['a text that is no path', ['$.id', 'id'], /:14:\d+: .*expected a JSONPath/],
+    ['a capture that never matches', ['$.id', '$.uuid'], /:14:\d+: .*\$\.uuid of some answer/],
+    ['an expectation that never matches', ['$.paid', '$.payed'], /:16:\d+: .*to have \$\.payed/],
+    ['a login that fails', ['a&b=c', 'guess'], /:8:\d+: .*a login that succeeds.*403/],
+    ['a query that answers every id', perId, /:18:\d+: .*never sent, got \{"count":0\}.*`select: \$\.count`/],
+    [
+      'a value in a script',
+      ['actions:', "actions:\n  run: { service: api, with: { a: [x] }, command: [timeout, 5, sh, -c, 'echo {a}'] }"],
+      /:11:\d+: .*as an argument/,
+    ],
+  ])('is refused with its line: %s', async (_, change, message) => {
+    const { code, stdout, stderr } = await simulate(describedWith([change]), ...calm);
+    expect(stdout + stderr).toMatch(message);
+    expect(code).toBe(254);
+  });
+
+  it('is named by doctor', async () => {
+    const { code, stdout } = await runCli(project.path, 'doctor', '--system', describedWith([perId]));
+    expect(stdout).toContain('`select: $.count`');
+    expect(code).not.toBe(0);
+  });
+});
+
+describe('a function as an action', () => {
+  const module = `import assert from 'node:assert';
+    let calls = 0;
+    export default {
+      name: 'bank',
+      services: { api: { command: 'node till.mjs', env: { PORT: '{port}', DATA: '{data}', NODE: '{node}' } } },
+      actions: {
+        sell: {
+          service: 'api',
+          async call({ id }, { url, violation }) {
+            const sold = await fetch(url + '/sell/' + id, { method: 'POST' }).then(({ ok }) => ok, () => false);
+            calls += 1;
+            CHECK;
+            if (!sold) throw new Error('not sold');
+          },
+        },
+      },
+      invariants: { stored: { once: 'sell', query: { service: 'api', request: 'GET /sales' } } },
+    };`;
+  const run = (check: string, ...options: string[]) => simulate(describedWith([['CHECK', check]], module, 'mjs'), ...options);
+  const kills = ['--nemesis', 'kill,pause', '--time-limit', '4s'];
+
+  it('is a violation if its assertion fails without a fault', async () => {
+    const { code, stdout } = await run("assert.notEqual(calls, 3, 'the third call')", ...calm);
+    expect(code).toBe(1);
+    expect(stdout).toContain('An assertion failed before any fault had begun: the third call');
+  });
+
+  it('only counts the assertions that a fault can explain', async () => {
+    const { code, stdout } = await run("assert.ok(sold, 'it is sold')", ...kills);
+    expect(code).toBe(0);
+    expect(stdout).toMatch(/\d+ assertions failed once the faults had begun.*it is sold/);
+  });
+
+  it('can report a violation during faults', async () => {
+    const { code, stdout } = await run("if (!sold) violation('it must always sell')", ...kills);
+    expect(code).toBe(1);
+    expect(stdout).toContain('it must always sell');
+  });
+});
