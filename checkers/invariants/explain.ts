@@ -5,19 +5,22 @@ import {
   type Finding,
   type HistoryEvent,
   type InvariantPlan,
+  isClient,
   isJsonObject,
   type Json,
   type NodeId,
-  nodesNeededBy,
   type OperationsEvidence,
   type Plan,
   parseLink,
   type QueryAnswer,
+  restartsNodes,
 } from '../../src/core/index.ts';
+import { nodesOnPath } from './path.ts';
 
 /** A finding cites at most so many actions, and so many rows. */
 const CITED_MAX = 3;
 const ROW_CHARS_MAX = 120;
+const FOLLOWING_NS = 1e9;
 
 export interface Call {
   readonly invocation: ClientEvent;
@@ -30,6 +33,7 @@ interface Fault {
   readonly target: readonly string[];
   readonly from: number;
   to: number;
+  isIdle?: boolean;
 }
 
 export class Explainer {
@@ -51,7 +55,7 @@ export class Explainer {
       const begun = this.#faults.get(id);
       if (f === 'fault-begin')
         this.#faults.set(id, { id, name, target: [value['target'] ?? []].flat().map(String), from: time, to: Number.POSITIVE_INFINITY });
-      else if (f === 'fault-end' && begun !== undefined) begun.to = time;
+      else if (f === 'fault-end' && begun !== undefined) Object.assign(begun, { to: time, isIdle: value['state'] === 'idle' });
     }
   }
 
@@ -151,21 +155,21 @@ export class Explainer {
     const node = completion?.node ?? invocation.node ?? '';
     const steps = completion?.detail?.steps;
     const outcome = `${outcomeOf(completion)}${steps === undefined ? '' : ` (${steps.join('; ')})`}`;
-    const faults = [...this.#faults.values()].filter(
-      ({ from, to }) => from <= (completion?.time ?? Number.POSITIVE_INFINITY) && to >= invocation.time,
-    );
+    const asked = (steps ?? []).flatMap((step) => / at (\S+): [^:]*$/.exec(step)?.[1] ?? []);
+    const path = nodesOnPath(this.#plan, [node, ...asked]);
+    const endedAt = completion?.time ?? Number.POSITIVE_INFINITY;
+    const onPath = [...this.#faults.values()].flatMap((fault) => {
+      const text = fault.isIdle ? undefined : describeOnPath(fault, path);
+      return text === undefined ? [] : { ...fault, text };
+    });
+    const meanwhile = onPath.filter(({ from, to }) => from <= endedAt && to >= invocation.time);
     // A delay lasts long and explains little, so it is named only if nothing else was in force.
-    const sharp = faults.filter(({ name }) => name !== 'delay');
-    const during = (sharp.length > 0 ? sharp : faults).flatMap((fault) => this.#onConnection(fault, node) ?? []).slice(0, CITED_MAX);
-    return `${JSON.stringify(invocation.value)} ${outcome}${during.length === 0 ? '' : `, during ${during.join(' and ')}`}`;
-  }
-
-  /** Describes the fault if it struck the node, one that the node needs, or a link of the node. */
-  #onConnection({ id, name, target }: Fault, node: NodeId): string | undefined {
-    const link = target.flatMap((text) => parseLink(text) ?? []).find(({ from, to }) => from === node || to === node);
-    if (link !== undefined) return `a ${name} between ${node} and ${link.from === node ? link.to : link.from} (${id})`;
-    const struck = target.filter((each) => each === node || nodesNeededBy(this.#plan.system, node).flat().includes(each));
-    return struck.length === 0 ? undefined : `a ${name} of ${struck.join(', ')} (${id})`;
+    const sharp = meanwhile.filter(({ name }) => name !== 'delay');
+    const during = (sharp.length > 0 ? sharp : meanwhile).slice(0, CITED_MAX).map(({ text }) => text);
+    // Work may go on in the memory of a process after its call has been answered.
+    const next = onPath.find(({ name, from }) => restartsNodes(name) && from > endedAt && from - endedAt <= FOLLOWING_NS);
+    const before = next === undefined ? '' : `, ${Math.round((next.from - endedAt) / 1e6)} ms before ${next.text}`;
+    return `${JSON.stringify(invocation.value)} ${outcome}${during.length === 0 ? '' : `, during ${during.join(' and ')}`}${before}`;
   }
 }
 
@@ -178,6 +182,18 @@ function makersOf(row: Json, actions: readonly Call[]): Call[] {
     const shared = Object.entries(Object(invocation.value)).filter(([name]) => Object.hasOwn(row, name));
     return completion?.type !== 'fail' && shared.length > 0 && shared.every(([name, value]) => String(row[name]) === String(value));
   });
+}
+
+/** Describes the fault if it struck one of these nodes, or a link between two of them. */
+function describeOnPath({ id, name, target }: Fault, path: ReadonlySet<NodeId>): string | undefined {
+  const isOnPath = (end: string): boolean => path.has(end) || isClient(end);
+  const link = target.flatMap((text) => parseLink(text) ?? []).find(({ from, to }) => isOnPath(from) && isOnPath(to));
+  if (link !== undefined) {
+    const [first] = [...path].filter((node) => node === link.from || node === link.to);
+    return `a ${name} between ${first} and ${first === link.from ? link.to : link.from} (${id})`;
+  }
+  const struck = target.filter((each) => path.has(each));
+  return struck.length === 0 ? undefined : `a ${name} of ${struck.join(', ')} (${id})`;
 }
 
 function citation({ invocation, completion }: Call, text: string): OperationsEvidence['operations'][number] {

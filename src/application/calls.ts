@@ -9,6 +9,7 @@ import {
   type DriverSession,
   descriptionMistake,
   type ErrorMeaning,
+  explainLog,
   FaultlineError,
   isOperationError,
   type Json,
@@ -265,7 +266,7 @@ export class Caller {
     const json = typeof output === 'object' && output !== null ? output : lines;
     const answer = { value: Array.isArray(json) ? json : lines, json, isEmpty: lines.length === 0, isQuiet: stderr.trim() === '' };
     if (exitCode === 0) return answer;
-    const why = /^.*\berror\b.*/im.exec(stderr)?.[0] ?? stderr.trim().split('\n').at(-1);
+    const why = explainLog(stderr.split('\n')).why ?? /^.*\berror\b.*/im.exec(stderr)?.[0] ?? stderr.trim().split('\n').at(-1);
     throw new CallFailure(`exit-${exitCode}`, `${program.file} exited with ${exitCode}: ${why}`, exitCode, answer);
   }
 

@@ -41,7 +41,8 @@ export function explainLog(log: readonly string[]): Pick<FailedNode, 'why' | 'la
   if (error === undefined) return { lastLines: lines.slice(-USEFUL_LINES_MAX) };
   const line = lines[error.at] ?? '';
   // Rust writes the message on the line after the location.
-  const why = line.startsWith('thread ') && line.endsWith(':') ? `${line} ${lines[error.at + 1] ?? ''}`.trimEnd() : line;
+  const isLocation = line.startsWith('thread ') && line.endsWith(':');
+  const why = `${line} ${(isLocation ? lines[error.at + 1] : lines.slice(error.at).findLast(isCause)) ?? ''}`.trimEnd();
   return { why, lastLines: error.from < error.at ? endOfTraceback(lines, error) : beginningOfStack(lines.slice(error.at)) };
 }
 
@@ -82,7 +83,15 @@ function beginningOfStack(lines: readonly string[]): string[] {
     frames = frame.test(line) ? frames + 1 : 0;
     return frames <= FRAMES_MAX;
   });
-  return kept.slice(0, USEFUL_LINES_MAX);
+  return withRootCause(kept, USEFUL_LINES_MAX);
+}
+
+const isCause = (line: string): boolean => line.startsWith('Caused by: ');
+
+/** The first lines of a stack trace. Java names the real error in its last cause, so that line is always among them. */
+export function withRootCause(lines: readonly string[], countMax: number): string[] {
+  const cause = lines.findLastIndex(isCause);
+  return cause < countMax ? lines.slice(0, countMax) : [...lines.slice(0, countMax - 1), ...lines.slice(cause, cause + 1)];
 }
 
 /** Python writes the error last: the frames directly before it show the location. */

@@ -16,6 +16,9 @@ const FAILOVERS_PER_FAULT = 1.5;
 
 /** Returns when nothing more can be removed, or the search has stopped. */
 export async function reduceRealPlan(search: Search, timing: Timing): Promise<void> {
+  await endAfterFinding(search);
+  if (search.best.faults.length > 0)
+    await search.attempt(withoutIdleTime(withCore(withFaults(search.best, []), undefined), timelineOf(search.trial.history)));
   for (let before: Plan | undefined; before !== search.best && !search.stopped; ) {
     before = search.best;
     await search.attempt(withCore(search.best, undefined));
@@ -29,10 +32,16 @@ export async function reduceRealPlan(search: Search, timing: Timing): Promise<vo
   }
 }
 
-/** When the last event of the finding happened, since the start of the safety phase. Infinite if the finding names none. */
-function findingAtMs({ trial: { finding, history } }: Search): Ms {
-  const last = history.findLast(({ index }) => finding.events?.includes(index) === true);
-  return last === undefined ? Number.POSITIVE_INFINITY : timelineOf(history).since(last);
+/**
+ * When the last event of the finding happened, since the start of the safety phase. Infinite if the finding names none. A query only shows
+ * what actions have left behind, so there the time is a little after the last action, whose work a fault may still have struck.
+ */
+function findingAtMs({ best, trial: { finding, history } }: Search): Ms {
+  const cited = history.filter(({ index }) => finding.events?.includes(index) === true);
+  const { invariants } = best.workload;
+  const action = invariants && cited.findLast(({ f }) => invariants.every((invariant) => invariant.f !== f));
+  const last = action ?? cited.at(-1);
+  return last === undefined ? Number.POSITIVE_INFINITY : timelineOf(history).since(last) + (action === undefined ? 0 : CALM_MS);
 }
 
 /**

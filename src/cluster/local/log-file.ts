@@ -11,6 +11,7 @@ import {
   type TraceItem,
   TraceLines,
   toError,
+  withRootCause,
 } from '../../core/index.ts';
 import { LogLines } from './log-pipe.ts';
 import type { Machines } from './machines.ts';
@@ -57,9 +58,11 @@ export function readLastLines(file: string, offset: number, filter: (line: strin
     if (from > offset) lines.splice(0, 1, ...(lines.length === 1 ? [LONG_LINE_NOTICE] : []));
     const shown = lines.map((line) => filter(line));
     // A stack trace of many threads, as in Go, is longer than what is kept. Its beginning shows why the node ended.
-    const { from: errorAt = lines.length } = findError(shown) ?? {};
-    const first = Math.max(0, Math.min(errorAt, lines.length - LAST_LINE_COUNT_MAX));
-    return shown.slice(first, first + LAST_LINE_COUNT_MAX).map(cut);
+    const { from: errorFrom = lines.length, at = errorFrom } = findError(shown) ?? {};
+    const kept = shown.slice(Math.max(0, Math.min(errorFrom, lines.length - LAST_LINE_COUNT_MAX)));
+    // Python writes its error after the frames.
+    if (at > errorFrom && kept.length > LAST_LINE_COUNT_MAX) return [...kept.slice(0, 1), ...kept.slice(1 - LAST_LINE_COUNT_MAX)].map(cut);
+    return withRootCause(kept, LAST_LINE_COUNT_MAX).map(cut);
   } finally {
     closeSync(fd);
   }

@@ -1,3 +1,5 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { runCli } from '../support/test-cli.ts';
 import { GoalSystems } from './test-systems.ts';
@@ -45,6 +47,28 @@ describe('the default run of an application', () => {
     expect(verdict.outcome).toBe('pass');
     expect(verdict.faults[0]?.beganAtMs).toBeGreaterThan(9000);
     expect(goal('worker is killed under load')?.evidence).toBeDefined();
+  });
+});
+
+describe('a worker that exits because its store is down', () => {
+  function simulate(env: Record<string, string>, storeKilledAt: string) {
+    const schedule = [
+      { kind: 'kill', target: 'worker', at: '1s', for: '500ms' },
+      { kind: 'kill', target: 'store', at: storeKilledAt, for: '2s' },
+    ];
+    const suite = { name: 'start', system: systems.shop({ START_MS: '1500', ...env }), timeLimit: '8s', rate: 20, nemesis: { schedule } };
+    writeFileSync(join(systems.folder, 'suite.yaml'), JSON.stringify(suite));
+    return systems.run('suite.yaml', '--world', 'simulated', '--seed', '1');
+  }
+
+  it('is excused while it starts', async () => {
+    const { verdict } = await simulate({ BUG: 'exits' }, '2s');
+    expect(verdict.outcome).toBe('pass');
+    expect(verdict.note).toContain('worker-1 exited while it started');
+  });
+
+  it('has crashed once it has worked', async () => {
+    expect((await simulate({ BUG: 'exits' }, '5s')).verdict.results['crashes']?.verdict).toBe('invalid');
   });
 });
 

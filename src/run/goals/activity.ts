@@ -15,9 +15,11 @@ import {
   nodesForClients,
   type Plan,
   parseLink,
+  possibleFaults,
   restartsNodes,
   servicePlanOf,
   stateUnder,
+  worldNamed,
 } from '../../core/index.ts';
 
 /** Requests may still come from a process for this long after a fault has begun to stop it. */
@@ -40,6 +42,11 @@ export interface Moment {
   readonly working: readonly NodeId[];
   readonly leaders: readonly NodeId[];
   readonly okCount: number;
+}
+
+/** Whether the connections between nodes pass the proxies, which count their requests. */
+export function seesLinks(plan: Plan): boolean {
+  return !worldNamed(plan.world).privateNamespaces || possibleFaults(plan).some(({ kind }) => kind === 'reset');
 }
 
 /** The nodes that a fault's target names, by themselves or as ends of links. */
@@ -137,6 +144,13 @@ export class Activity {
     return this.links().some(
       ({ from, lastRequestAtMs }) => from === node && (stoppedAtMs === undefined || lastRequestAtMs > stoppedAtMs + DYING_MS),
     );
+  }
+
+  /** When a fault has restarted the node, if no other node has answered it since. */
+  unansweredSinceMs(node: NodeId): Ms | undefined {
+    const stoppedAtMs = this.#stoppedAtMs.get(node) ?? Number.POSITIVE_INFINITY;
+    const isAnswered = this.links().some(({ from, lastReplyAtMs = 0 }) => from === node && lastReplyAtMs > stoppedAtMs + DYING_MS);
+    return isAnswered ? undefined : this.#startedAtMs.get(node);
   }
 
   /**

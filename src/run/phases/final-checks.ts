@@ -9,17 +9,15 @@ import {
   nodesNeededBy,
   type Operation,
   type Plan,
-  possibleFaults,
   type ResolvedSystem,
   servicePlanOf,
   type Workload,
-  worldNamed,
 } from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';
 import type { ClientThread } from '../clients/client-thread.ts';
 import type { Recorder } from '../clients/recorder.ts';
 import { clientRulesOf } from '../clients/service-clients.ts';
-import type { Activity } from '../goals/activity.ts';
+import { type Activity, seesLinks } from '../goals/activity.ts';
 import { finalRounds, readEverywhere } from './final-reads.ts';
 import type { LivenessEvidence } from './liveness.ts';
 import { WriteProbes } from './recovery.ts';
@@ -63,9 +61,8 @@ export class FinalChecks {
   awaitWorkers(done: () => void): void {
     const { plan, cluster, activity, isOver } = this.#options;
     const { system, phases } = plan;
-    const seesLinks = !worldNamed(plan.world).privateNamespaces || possibleFaults(plan).some(({ kind }) => kind === 'reset');
     const isWorker = (node: NodeId): boolean => servicePlanOf(system, node)?.runs === 'worker' && nodesNeededBy(system, node).length > 0;
-    const workers = plan.hasGoals === true && seesLinks ? system.nodes.filter(isWorker) : [];
+    const workers = plan.hasGoals === true && seesLinks(plan) ? system.nodes.filter(isWorker) : [];
     const fromMs = cluster.clock.now();
     const awaitOne = (node: NodeId, begun: () => void): void => {
       if (isOver()) return;

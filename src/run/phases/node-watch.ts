@@ -10,15 +10,19 @@ import {
   readsStatus,
   roundMs,
   serviceOf,
+  servicePlanOf,
   servicesOf,
 } from '../../core/index.ts';
 import type { Nemesis } from '../../nemesis/index.ts';
 import type { Recorder } from '../clients/recorder.ts';
+import { type Activity, seesLinks } from '../goals/activity.ts';
 import { LateStarts, type LivenessEvidence } from './liveness.ts';
 import { askNodes, describeException } from './statuses.ts';
 
 /** Time between two status requests. */
 const STATUS_INTERVAL_MS = 200;
+/** How long the start of a worker is taken to last if its links pass no proxy. */
+const UNSEEN_START_MS: Ms = 5000;
 
 export interface NodeWatchOptions {
   readonly plan: Plan;
@@ -40,6 +44,7 @@ export class NodeWatch {
   elections = 0;
   readonly #options: NodeWatchOptions;
   readonly #nemesis: Nemesis;
+  readonly #activity: Activity;
   readonly #evidence: LivenessEvidence;
   readonly #excused: NodeId[] = [];
   readonly #halted = new Set<NodeId>();
@@ -47,7 +52,8 @@ export class NodeWatch {
   #lastLeader: NodeObservation | undefined;
   #isOver = false;
 
-  constructor(options: NodeWatchOptions, nemesis: Nemesis, evidence: LivenessEvidence) {
+  constructor(options: NodeWatchOptions, nemesis: Nemesis, evidence: LivenessEvidence, activity: Activity) {
+    this.#activity = activity;
     this.#options = options;
     this.#nemesis = nemesis;
     this.#evidence = evidence;
@@ -72,7 +78,8 @@ export class NodeWatch {
       },
       died: (death) => {
         // Many programs exit if they cannot connect at their start. The node must start once the faults have ended.
-        const lackedNeed = death.isStarting === true && nodesNeededBy(plan.system, death.node).length > 0 && !this.late.isHealed;
+        const isStarting = death.isStarting === true || this.#isWorkerStarting(death.node);
+        const lackedNeed = isStarting && nodesNeededBy(plan.system, death.node).length > 0 && !this.late.isHealed;
         if (lackedNeed) this.#unstarted.add(death.node);
         else if (cluster.lost(death.node) === undefined && death.diskFailed !== true) this.deaths.push(death);
         else this.#excused.push(death.node);
@@ -126,6 +133,14 @@ export class NodeWatch {
     if (excused.length === 0) return others;
     const often = excused.length === 1 ? 'once' : `${excused.length} times`;
     return [...others, `${[...new Set(excused)].join(', ')} exited ${often} after a fault had made the disk fail, which is no violation`];
+  }
+
+  /** A worker has no port that shows when it has started. After a restart, its start lasts until another node has answered it. */
+  #isWorkerStarting(node: NodeId): boolean {
+    const { plan, cluster } = this.#options;
+    const restartedAtMs = this.#activity.unansweredSinceMs(node);
+    if (restartedAtMs === undefined || servicePlanOf(plan.system, node)?.runs !== 'worker') return false;
+    return cluster.clock.now() - restartedAtMs < (seesLinks(plan) ? plan.phases.readyTimeoutMs : UNSEEN_START_MS);
   }
 
   #observed(observation: NodeObservation): void {

@@ -182,7 +182,7 @@ class Phases implements RunPhases {
         options.note(note);
       },
     });
-    this.#watch = new NodeWatch(options, this.#nemesis, this.#evidence);
+    this.#watch = new NodeWatch(options, this.#nemesis, this.#evidence, activity);
     this.#checks = new FinalChecks({
       ...{ ...options, activity, threads: this.#threads, evidence: this.#evidence },
       fitNodes: () => this.#watch.fitNodes(),
