@@ -88,11 +88,14 @@ function judge(plan: Plan, history: readonly HistoryEvent[]): CheckerResult {
   const explainer = new Explainer(plan, history, actions);
   const counts = { 'effect-missing': 0, 'effect-repeated': 0, 'effect-refused': 0, 'rows-found': 0, 'rows-left': 0 };
   const answers = judgeAnswers(actions, explainer);
+  // A run that aims its faults also makes its final queries before a restart. They say nothing about the faults that follow.
+  const { lastFaultAt } = explainer;
+  const isEarly = ({ time }: ClientEvent): boolean => plan.aims !== undefined && time < lastFaultAt;
   const results = all.map((invariant) => {
     const own = calls.filter(({ invocation }) => invocation.f === invariant.f);
     const queries = own.flatMap(({ invocation, completion }): Query[] =>
       completion?.type === 'ok' && isAnswer(completion.value)
-        ? [{ final: invocation.value as FinalQuery | null, answer: completion.value, completion }]
+        ? [{ final: isEarly(completion) ? null : (invocation.value as FinalQuery | null), answer: completion.value, completion }]
         : [],
     );
     const rules = {
@@ -102,7 +105,7 @@ function judge(plan: Plan, history: readonly HistoryEvent[]): CheckerResult {
     } as const;
     for (const rule of rules[invariant.kind]) counts[rule] += queries.length;
     const { findings, doubt } =
-      invariant.kind === 'once' ? judgeOnce(invariant, queries, actions, explainer) : judgeRows(invariant, queries, explainer);
+      invariant.kind === 'once' ? judgeOnce(invariant, queries, actions, explainer, plan) : judgeRows(invariant, queries, explainer);
     const failure = own.findLast(({ completion }) => completion?.type !== 'ok')?.completion;
     const unasked = `was not evaluated after the faults${failure === undefined ? '' : `: ${failure.seen ?? failure.error}`}`;
     const unclear = queries.findLast(({ answer }) => answer.doubt !== undefined)?.answer.doubt;
@@ -163,7 +166,13 @@ function judgeRows(invariant: InvariantPlan, queries: readonly Query[], explaine
   };
 }
 
-function judgeOnce(invariant: InvariantPlan, queries: readonly Query[], actions: readonly Call[], explainer: Explainer): Judged {
+function judgeOnce(
+  invariant: InvariantPlan,
+  queries: readonly Query[],
+  actions: readonly Call[],
+  explainer: Explainer,
+  plan: Plan,
+): Judged {
   const own = new Map(
     actions.filter(({ invocation }) => invocation.f === invariant.action).map((call) => [String(Object(call.invocation.value).id), call]),
   );
@@ -196,11 +205,14 @@ function judgeOnce(invariant: InvariantPlan, queries: readonly Query[], actions:
       findings: [],
       doubt: `has a query that shows no id of ${invariant.action}: either it asks the wrong question, or nothing was stored`,
     };
-  // No fault came after these effects were due, so more time might have brought them.
+  // No fault came after these effects were due, so more time might have brought them. Runs of earlier releases keep their verdict.
   const missing = [...wrong['effect-missing'].keys()];
   const missingIds = missing.map(({ invocation }) => Number(Object(invocation.value).id));
   const mayBeLate =
-    missing.length > 0 && missing.every(({ invocation }) => invocation.time > explainer.lastFaultAt) && areNewest(missingIds, seen);
+    plan.hasGoals === true &&
+    missing.length > 0 &&
+    missing.every(({ invocation }) => invocation.time > explainer.lastFaultAt) &&
+    areNewest(missingIds, seen);
   if (mayBeLate) wrong['effect-missing'].clear();
   const findings = Object.entries(wrong).flatMap(([rule, calls]) => (calls.size === 0 ? [] : [explainer.effects(invariant, rule, calls)]));
   const left = undecided.size + awaited.size;

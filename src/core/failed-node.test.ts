@@ -65,7 +65,7 @@ shop.errors.NoQuorum: 1 of 3 nodes`,
   ],
   [
     'Java',
-    'Exception in thread "main" java.lang.IllegalStateException: cannot start',
+    'Exception in thread "main" java.lang.IllegalStateException: cannot start Caused by: java.net.BindException: Address already in use',
     `12:00:01 INFO  Server - starting
 Exception in thread "main" java.lang.IllegalStateException: cannot start
 ${Array.from({ length: 30 }, (_, i) => `\tat com.shop.Server.run${i}(Server.java:${i})`).join('\n')}

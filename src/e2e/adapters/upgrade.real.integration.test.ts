@@ -1,4 +1,5 @@
-import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { chmodSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { hasProgram } from '../../../nodes/test-programs.ts';
@@ -18,7 +19,9 @@ function binary(name: string, script: string): string {
 
 describe.skipIf(!hasProgram('etcd'))('--upgrade-to', () => {
   it('leaves every node on the other binary, whether they move one by one, all at once, or in two parts', async () => {
-    const newer = binary('newer', 'echo "this is the newer one"; exec etcd "$@"');
+    const copy = join(folder.path, 'etcd-copy');
+    copyFileSync(execFileSync('sh', ['-c', 'command -v etcd'], { encoding: 'utf8' }).trim(), copy);
+    const newer = binary('newer', `echo "this is the newer one"; exec '${copy}' "$@"`);
     // Nothing can succeed while all nodes move at once.
     writeFileSync(join(folder.path, 'moves.yaml'), 'name: moves\nsystem: etcd\nworkload: kv\nlimits: { minOkDuringFaults: 0 }\n');
     const { stdout } = await runBuilt(folder.path, 'run', 'moves.yaml', ...load, '--upgrade-to', newer, '--seeds', '1..3');
@@ -39,6 +42,13 @@ describe.skipIf(!hasProgram('etcd'))('--upgrade-to', () => {
         expect([first, [...new Set(later)]]).toEqual([false, [true]]);
       }
     }
+  });
+
+  it('is no pass if the nodes run the same program afterwards', async () => {
+    const same = binary('same', 'exec etcd "$@"');
+    const { code, stdout } = await runBuilt(folder.path, 'run', ...load, '--nodes', '1', '--upgrade-to', same, '--seed', '1');
+    expect(JSON.parse(stdout).runs[0].explanation).toContain('n1 ran the same program after the upgrade as before');
+    expect(code).toBe(2);
   });
 
   it('says so if the other binary cannot read the files', async () => {

@@ -4,7 +4,7 @@ import { execaSync } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hasProgram } from '../../../nodes/test-programs.ts';
 import { readProcesses, readStartTime, readThreadStates } from '../../cluster/local/procfs.ts';
-import { packageUrl } from '../../core/index.ts';
+import { describeUntested, packageUrl } from '../../core/index.ts';
 import { buildImage, programLayer } from '../../images/test-images.ts';
 import { until } from '../support/test-cli.ts';
 import { Project } from '../support/test-containers.ts';
@@ -119,7 +119,7 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a container', () => {
     const first = "command: [sh, -c, 'cat /data/first || echo made | tee /data/first > /srv/copy; httpd -f'], ports: 80";
     const [kept] = await project.run(cuts(system(`image: oci:images:store, ${first}`)[1] ?? ''));
     expect(kept).toMatchObject({ outcome: 'pass', faults: [{ state: 'in-force', effect: { hasData: ['box-1'] } }] });
-    expect(kept?.note).toContain('no power cut has struck what box-1 wrote to /srv,');
+    expect(describeUntested(kept?.goals)).toContain('power cuts of what box-1 wrote to /srv');
     expect(kept?.log('box-1').split('start 2')[1]).toContain('\nmade\n');
     const [lost] = await project.run(cuts(system('image: oci:images:bare, data: [/data]', notes('box', '/data', ''))[1] ?? ''));
     expect(lost?.headline).toMatch(/^Lost write/);
@@ -215,7 +215,7 @@ networks: { inner: { ipam: { config: [{ subnet: 172.30.1.0/24 }] } } }
       expect(run?.note).toContain('caller-1 ended by itself once (exit code 3), and `restart` started it again');
     });
 
-    it('names a link that is not in `needs`, an override file, and variables that a plan cannot do without', async () => {
+    it('strikes a link that is not in `needs`, and names an override file, and variables that a plan cannot do without', async () => {
       const hidden = compose
         .replace('web_1:8080 front:8080', 'web_1 front')
         .replace('172.30.1.9:8080', '172.30.1.9')
@@ -234,8 +234,9 @@ networks: { inner: { ipam: { config: [{ subnet: 172.30.1.0/24 }] } } }
       );
       project.env = {};
       rmSync(join(project.folder, 'app/compose.override.yaml'));
-      const [{ note, dir }] = JSON.parse(stdout).runs;
-      expect(note).toMatch(/caller dials web1: add that to its `needs`.*took SECRET from the environment/);
+      const [{ note, dir, goals }] = JSON.parse(stdout).runs;
+      expect(goals).toContainEqual(expect.objectContaining({ place: 'caller > web1', evidence: expect.any(String) }));
+      expect(note).toContain('took SECRET from the environment');
       expect(all.match(/compose\.override\.yaml is not read/g)).toHaveLength(1);
       expect(await project.faultline('run', `${dir}/plan.json`)).toMatchObject({
         exitCode: 254,

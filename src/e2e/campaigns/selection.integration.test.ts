@@ -303,15 +303,15 @@ describe('a baseline', () => {
     }
     const starved = await runCli(folder.path, 'merge', 'busy', '--reporter', 'text');
     expect([starved.code, starved.stdout]).toEqual([2, expect.stringContaining('latency against the baseline of base-kv  9,999 ms')]);
-    expect(starved.stdout).toMatch(/other programs used 80 % of the CPU \(pressure 90 %\), which left too little/);
+    expect(starved.stdout).toMatch(/the machine was busy: other programs used 80 % of the CPU \(pressure 90 %\)/);
     for (const shard of ['1', '2']) {
       const file = join(merged, shard, 'base', readdirSync(join(merged, shard, 'base')).find((each) => each.endsWith('.json')) ?? '');
-      writeFileSync(file, readFileSync(file, 'utf8').replaceAll('"others":0.8,"waiting":0.9', '"others":0.5,"waiting":0.3'));
+      writeFileSync(file, readFileSync(file, 'utf8').replaceAll('"others":0.8,"waiting":0.9', '"others":0.1,"waiting":0.05'));
     }
-    // If other programs used only half of the CPU, the limit does not hold.
+    // If the machine was not busy, the limit does not hold.
     expect(await runCli(folder.path, 'merge', 'busy')).toMatchObject({
       code: 1,
-      stdout: expect.stringContaining('other programs used 50 %'),
+      stdout: expect.stringContaining('other programs used 10 %'),
     });
   });
 

@@ -42,6 +42,12 @@ describe('the default run of an application', () => {
     expect(await runCli(systems.folder, 'shrink', 'results/latest', '--budget', '3s')).toMatchObject({ code: 0 });
   });
 
+  it('does not take the queries before the kills for those after them', async () => {
+    const { code, stdout } = await systems.simulate(systems.shop({ BUG: 'unreadable' }));
+    expect(code).toBe(2);
+    expect(stdout).toContain('"ordered once" was not evaluated after the faults');
+  });
+
   it('waits for a worker that starts slowly, also after its kill', async () => {
     const { verdict, goal } = await systems.simulate(systems.shop({ START_MS: '9000' }));
     expect(verdict.outcome).toBe('pass');
@@ -57,7 +63,7 @@ describe('a worker that exits because its store is down', () => {
       { kind: 'kill', target: 'store', at: storeKilledAt, for: '2s' },
     ];
     const suite = { name: 'start', system: systems.shop({ START_MS: '1500', ...env }), timeLimit: '8s', rate: 20, nemesis: { schedule } };
-    writeFileSync(join(systems.folder, 'suite.yaml'), JSON.stringify(suite));
+    writeFileSync(join(systems.folder, 'suite.yaml'), JSON.stringify({ ...suite, limits: { minOkDuringFaults: 5 } }));
     return systems.run('suite.yaml', '--world', 'simulated', '--seed', '1');
   }
 

@@ -154,6 +154,7 @@ function evidenceOf({ report, okCount }: Strike): string {
 /** A service may keep no data. But if no struck disk had any, the data is probably where no disk fault reaches it. */
 function diskGoals({ test, event }: Declared<'disk'>, { kind, strikes, plan, isPursued, advice }: KindInRun): AimedGoal[] {
   const withData = ({ report, struck }: Strike): readonly NodeId[] => nodesWithDataOf(report.effect) ?? struck;
+  const isStruck = (node: NodeId): boolean => strikes.some(({ struck }) => struck.includes(node));
   const elsewhere = 'Let the node keep its data in its data folder';
   const ofServices = lastingServicesOf(plan)
     .filter(({ isDiskless }) => isDiskless !== true || !needsData(kind))
@@ -161,17 +162,21 @@ function diskGoals({ test, event }: Declared<'disk'>, { kind, strikes, plan, isP
       const name = nameOf(service);
       const isOwn = (node: NodeId): boolean => service.nodes.includes(node);
       const strike = strikes.find((each) => withData(each).some(isOwn));
-      const wasEmpty = strikes.some(({ working }) => working.some(isOwn));
-      const lack = wasEmpty ? `${name} had written nothing to its disk` : `no ${kind} had an effect on ${name}`;
+      const unstruck = service.nodes.filter((node) => !isStruck(node));
+      const wasEmpty = unstruck.length === 0;
+      const lack = wasEmpty ? `${name} had written nothing to its disk` : `no ${kind} had an effect on ${unstruck.join(', ')}`;
       const text = { what: `${name} ${event} while its disk holds data`, test, place: name, lack, required: false };
-      const aim = isPursued && !wasEmpty ? { kind, service } : undefined;
+      const target = kind === 'power-cut' ? { target: unstruck.slice(0, 1) } : {};
+      const aim = isPursued && !wasEmpty ? { kind, service, ...target } : undefined;
       return { goal: goal({ ...text, advice: wasEmpty ? elsewhere : advice }, strike && evidenceOf(strike)), aim };
     });
   if (!isPursued && strikes.length === 0) return ofServices;
   const strike = strikes.find((each) => withData(each).length > 0);
   const lack = `no ${kind} struck a disk to which its node had written`;
   const text = { what: `a ${kind} strikes data that a node has written`, test: `${test} of data`, lack, advice: elsewhere };
-  return [...ofServices, { goal: goal(text, strike && nameFault(strike.report)) }];
+  // A node that was not struck may have the data.
+  const required = isPursued || plan.system.nodes.every(isStruck);
+  return [...ofServices, { goal: goal({ ...text, required }, strike && nameFault(strike.report)) }];
 }
 
 /**

@@ -16,7 +16,7 @@ export interface LoadCounts {
   readonly okInSafety: number;
   /** Operations that may change something and succeeded, in all phases. */
   readonly okChanges: number;
-  /** When the last of these began. */
+  /** When the last of these began, not counting the probes at the end of the run. */
   readonly lastChangeMs?: Ms;
   /** Operations, in all phases, that showed their client a value which some client had written. */
   readonly sights: number;
@@ -39,6 +39,7 @@ export class LoadCounter implements LoadCounts {
   /** The invocation of each open operation, by process. A completion may have the answer in place of the argument. */
   readonly #invocations = new Map<number, ClientEvent>();
   #safetyOver = false;
+  #isHealed = false;
   readonly #operations: Workload['operations'] | undefined;
   readonly canSee: boolean;
   okDuringFaults = 0;
@@ -59,6 +60,7 @@ export class LoadCounter implements LoadCounts {
     if (!isClientEvent(event)) {
       const { id = '', name } = isJsonObject(event.value) ? event.value : {};
       if (event.f === 'phase') this.#safetyOver = name !== 'set-up' && name !== 'safety';
+      if (event.f === 'phase' && name === 'convergence') this.#isHealed = true;
       if (event.f === 'fault-begin') this.#inForce.add(String(id));
       if (event.f === 'fault-end') this.#inForce.delete(String(id));
       return;
@@ -78,7 +80,7 @@ export class LoadCounter implements LoadCounts {
     if (event.type !== 'ok' && (this.canSee || event.seen === undefined)) return;
     if (!this.#isReadOnly(event.f, argument)) {
       this.okChanges += 1;
-      this.lastChangeMs = Math.max(this.lastChangeMs, time / 1e6);
+      if (!this.#isHealed) this.lastChangeMs = Math.max(this.lastChangeMs, time / 1e6);
     }
     if (this.#ofSafety.has(event.process)) this.okInSafety += 1;
     if (this.#duringFault.has(event.process)) this.okDuringFaults += 1;

@@ -8,6 +8,7 @@ import {
   epochNameOf,
   FaultlineError,
   type FaultReport,
+  finalOperations,
   forAll,
   type Goal,
   isTolerated,
@@ -376,34 +377,43 @@ class Phases implements RunPhases {
     return why !== undefined;
   }
 
-  /** A write to a register could replace a lost one, so it follows the reads. Any other write comes first, so that the reads show it. */
+  /**
+   * A write to a register could replace a lost one, so it follows the reads. Any other write comes first, so that the reads show it. A
+   * checker of a module may expect every write in a final read, so there the reads are repeated.
+   */
   #finalChecks(): void {
-    const { plan, cluster, workload } = this.#options;
+    const { plan, cluster, system, workload, recorder } = this.#options;
     const { settleMs = 0 } = plan.phases;
-    const isWriteLast = workload.model !== undefined;
-    const read = (): void => {
-      if (this.#over) return;
-      if (this.#phase !== 'final-reads') this.#enter('final-reads');
-      this.#checks.read(() => (isWriteLast ? this.#probeWrites(() => this.#holdAndFinish()) : this.#holdAndFinish()));
+    const drains = finalOperations(workload, recorder.keys).some(({ readOnly }) => !readOnly);
+    const isWriteLast = workload.model !== undefined && !drains;
+    const hasOwnChecks = plan.system.from !== undefined && (plan.workload.readOnly !== undefined || system.catalog.checkers.length > 0);
+    const finish = (): void => this.#holdAndFinish();
+    const read = (next: () => void): void => {
+      const begin = (): void => {
+        if (this.#over) return;
+        if (this.#phase !== 'final-reads') this.#enter('final-reads');
+        this.#checks.read(next);
+      };
+      if (settleMs === 0) begin();
+      else cluster.clock.timer(settleMs, begin);
     };
-    const settle = (): void => (settleMs === 0 ? read() : void cluster.clock.timer(settleMs, read));
-    if (isWriteLast) settle();
-    else this.#probeWrites(settle);
+    if (isWriteLast) read(() => this.#probeWrites((hasSent) => (hasSent && hasOwnChecks ? read(finish) : finish())));
+    else this.#probeWrites(() => read(finish));
   }
 
   /** Nodes that have already failed a check are not asked. After the writes, the nodes must converge again. */
-  #probeWrites(next: () => void): void {
+  #probeWrites(next: (hasSent: boolean) => void): void {
     const { plan } = this.#options;
     const { convergence, answers = new Map() } = this.#evidence;
     const isOwed = plan.workload.invariants !== undefined || (plan.hasGoals === true && plan.load.script === undefined);
     const isSilent = [...answers.values()].some(({ okCount, unanswered }) => okCount === 0 && unanswered.length > 0);
-    if (!isOwed || convergence?.state === 'apart' || (isSilent && this.#phase === 'final-reads')) return next();
+    if (!isOwed || convergence?.state === 'apart' || (isSilent && this.#phase === 'final-reads')) return next(false);
     this.#checks.probeWrites((hasSent) => {
-      if (!hasSent || plan.workload.invariants !== undefined) return next();
+      if (!hasSent || plan.workload.invariants !== undefined) return next(hasSent);
       this.#awaitConvergence(this.#timeoutFactor(), (result) => {
         if (this.#over) return;
         if (result.state === 'apart') this.#evidence.convergence = result;
-        next();
+        next(true);
       });
     });
   }
