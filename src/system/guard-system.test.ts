@@ -143,7 +143,7 @@ describe('a guarded system', () => {
     [{ file: '/bin/x', args: [], listen: {} }, 'listen: expected no field of this name; did you mean "listens"?'],
     [
       { file: '/bin/x', args: [], zebra: {} },
-      'zebra: expected no field of this name; a command has file, args, env, cwd, listens, sidecars',
+      'zebra: expected no field of this name; a command has file, args, env, cwd, files, listens, sidecars',
     ],
     [{ file: '/bin/x', args: [], listens: { client: 4000 } }, 'listens: expected { client, peer, status? }'],
   ])('throws for the invalid launch command %j', (command, words) => {
