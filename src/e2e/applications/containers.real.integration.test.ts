@@ -215,7 +215,7 @@ networks: { inner: { ipam: { config: [{ subnet: 172.30.1.0/24 }] } } }
       expect(run?.note).toContain('caller-1 ended by itself once (exit code 3), and `restart` started it again');
     });
 
-    it('strikes a link that is not in `needs`, and names an override file, and variables that a plan cannot do without', async () => {
+    it('names a link that is not in `needs`, an override file, and variables that a plan cannot do without', async () => {
       const hidden = compose
         .replace('web_1:8080 front:8080', 'web_1 front')
         .replace('172.30.1.9:8080', '172.30.1.9')
@@ -235,7 +235,8 @@ networks: { inner: { ipam: { config: [{ subnet: 172.30.1.0/24 }] } } }
       project.env = {};
       rmSync(join(project.folder, 'app/compose.override.yaml'));
       const [{ note, dir, goals }] = JSON.parse(stdout).runs;
-      expect(goals).toContainEqual(expect.objectContaining({ place: 'caller > web1', evidence: expect.any(String) }));
+      // The caller dials only at its start, so no reset can meet it.
+      expect(describeUntested(goals)).toContain('the link caller > web1');
       expect(note).toContain('took SECRET from the environment');
       expect(all.match(/compose\.override\.yaml is not read/g)).toHaveLength(1);
       expect(await project.faultline('run', `${dir}/plan.json`)).toMatchObject({
