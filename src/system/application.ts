@@ -101,7 +101,7 @@ export interface CallDefinition {
   readonly redis?: Computed<Words, CallValues>;
   readonly command?: Computed<Words, CallValues>;
   readonly exec?: Computed<Words, CallValues>;
-  call?(values: CallValues, place: CallPlace): unknown;
+  call?(values: CallValues, place: CallContext): unknown;
 }
 
 /** Where a function must dial the node. `signal` is aborted when the attempt has timed out. */
@@ -111,6 +111,10 @@ export interface CallPlace {
   readonly port: number;
   readonly url: string;
   readonly signal: AbortSignal;
+}
+
+/** The second argument of a `call`. */
+export interface CallContext extends CallPlace {
   /** Ends an action, and reports that the answer of the system was wrong, whichever faults were in force. */
   violation(message: string): never;
 }
