@@ -101,7 +101,7 @@ export interface CallDefinition {
   readonly redis?: Computed<Words, CallValues>;
   readonly command?: Computed<Words, CallValues>;
   readonly exec?: Computed<Words, CallValues>;
-  call?(values: CallValues, place: CallContext): unknown;
+  call?(values: CallValues, place: CallPlace): unknown;
 }
 
 /** Where a function must dial the node. `signal` is aborted when the attempt has timed out. */
@@ -111,12 +111,11 @@ export interface CallPlace {
   readonly port: number;
   readonly url: string;
   readonly signal: AbortSignal;
-}
-
-/** The second argument of a `call`. */
-export interface CallContext extends CallPlace {
-  /** Ends an action, and reports that the answer of the system was wrong, whichever faults were in force. */
-  violation(message: string): never;
+  /**
+   * Ends an action, and reports that the answer of the system was wrong, whichever faults were in force. Faultline always gives it. It is
+   * optional so that code which builds a `CallPlace` itself still compiles.
+   */
+  violation?(message: string): never;
 }
 
 export interface StepDefinition extends Omit<CallDefinition, 'service'> {
