@@ -68,17 +68,18 @@ function hold(
   done: (restless?: CoreResult) => void,
 ): void {
   const startedAt = clock.now();
-  const before = elections();
-  const wait = (): void => {
-    const count = elections();
-    clock.timer(heldMs, () => {
+  const before = elections().count;
+  const wait = (forMs: Ms): void => {
+    const { count } = elections();
+    clock.timer(forMs, () => {
       const waitedMs = clock.now() - startedAt;
-      if (elections() === count) done();
-      else if (waitedMs < plan.phases.coreMs * timeoutFactor) wait();
-      else done({ state: 'restless', waitedMs, elections: elections() - before });
+      const now = elections();
+      if (now.count === count) done();
+      else if (waitedMs < plan.phases.coreMs * timeoutFactor) wait(Math.ceil(Math.max(0, now.lastAtMs + heldMs - clock.now())));
+      else done({ state: 'restless', waitedMs, elections: now.count - before });
     });
   };
-  wait();
+  wait(heldMs);
 }
 
 /** How long a core that served is held before it is checked again. */
@@ -98,8 +99,8 @@ interface CoreOptions {
   readonly key: string | undefined;
   /** The core fails if it does not serve within this many times the bound, `plan.phases.coreMs`. */
   readonly timeoutFactor: number;
-  /** Number of leaders elected so far, as far as the system reports them. */
-  elections(): number;
+  /** Number of leaders elected so far, as far as the system reports them, and when the last one was seen. */
+  elections(): { readonly count: number; readonly lastAtMs: Ms };
 }
 
 /** `agreement`: the nodes of the core hold the same data. `write`: a write is answered ok. `read`: a read is answered ok. */

@@ -41,7 +41,7 @@ export class NodeWatch {
   readonly deaths: NodeDeath[] = [];
   readonly late: LateStarts = new LateStarts();
   /** Number of leaders so far. A node that is polled reports more than once that it leads. */
-  elections = 0;
+  elections: { readonly count: number; readonly lastAtMs: Ms } = { count: 0, lastAtMs: 0 };
   readonly #options: NodeWatchOptions;
   readonly #nemesis: Nemesis;
   readonly #activity: Activity;
@@ -147,7 +147,7 @@ export class NodeWatch {
     const { leads, node, epoch } = observation;
     const isCounted = leadingService(servicesOf(this.#options.plan.system))?.nodes.includes(node) !== false;
     if (leads === true && isCounted && (this.#lastLeader?.node !== node || this.#lastLeader.epoch !== epoch)) {
-      this.elections += 1;
+      this.elections = { count: this.elections.count + 1, lastAtMs: this.#options.cluster.clock.now() };
       this.#lastLeader = observation;
     }
     this.#nemesis.observe(observation);

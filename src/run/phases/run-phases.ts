@@ -68,10 +68,10 @@ export interface RunPhasesResult {
 
 export interface PhaseProgress {
   readonly phase: PhaseName | 'set-up';
-  /** Time until the safety phase ends; undefined outside it. */
+  /** Time until the time limit; undefined outside the safety phase, and while open goals prolong it. */
   readonly leftMs: number | undefined;
   readonly faults: readonly string[];
-  /** Length of the safety phase; undefined outside it. */
+  /** The time limit; undefined if `leftMs` is. */
   readonly totalMs: number | undefined;
   readonly leader: { readonly node: NodeId; readonly epoch: number | undefined } | undefined;
   /** Whether nodes can report that they lead. */
@@ -238,10 +238,11 @@ class Phases implements RunPhases {
 
   progress(): PhaseProgress {
     const { plan, system, cluster } = this.#options;
+    const leftMs = this.#safetyEndsAt === undefined ? 0 : this.#safetyEndsAt - cluster.clock.now();
     return {
       phase: this.#phase,
-      totalMs: this.#safetyEndsAt === undefined ? undefined : plan.phases.safetyMs,
-      leftMs: this.#safetyEndsAt === undefined ? undefined : Math.max(0, this.#safetyEndsAt - cluster.clock.now()),
+      totalMs: leftMs > 0 ? plan.phases.safetyMs : undefined,
+      leftMs: leftMs > 0 ? leftMs : undefined,
       faults: this.#nemesis.active(),
       leader: this.#nemesis.leader(),
       reportsRoles: system.services.some(({ observation }) => observation.observe !== undefined) || readsStatus(system),
