@@ -42,6 +42,8 @@ const { output } = await build({
   platform: 'node',
   // Not bundled, because the package loads its WebAssembly file from its own folder. `pg` asks for `pg-native` only if its user does.
   external: (name) => name.startsWith('porcupine-wasm') || name === 'pg-native',
+  // A package that is not installed would be left out of the bundles with a warning, and be missed only where Faultline is installed.
+  onLog: (level, log, handle) => handle(log.code === 'UNRESOLVED_IMPORT' ? 'error' : level, log),
   // Imports have no side effects in this codebase. So if a bundle uses no export of a module, the module is left out.
   treeshake: { moduleSideEffects: false },
   output: {
