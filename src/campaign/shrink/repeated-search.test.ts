@@ -19,15 +19,22 @@ const original: Plan = {
 };
 const ids = (plan: Plan) => plan.faults.map(({ id }) => id);
 
+type Conditions = { budgetMs?: number; interruptAfter?: number; foundAtMs?: number };
+
 /** A run takes as long as its plan, and 3 s more. */
-async function shrink(seed: number, chanceOf: (plan: Plan) => number, { budgetMs = 3_600_000, interruptAfter = Infinity } = {}) {
+async function shrink(
+  seed: number,
+  chanceOf: (plan: Plan) => number,
+  { budgetMs = 3_600_000, interruptAfter = Infinity, foundAtMs }: Conditions = {},
+) {
   let now = 0;
   let runs = 0;
   const kept = new Set<object>();
   const outcomes = new Map<Plan, boolean[]>([[original, [true]]]);
   const failed = (plan: Plan) => {
     const begins = plan.faults.map(({ id, when }) => nemesis('fault-begin', 'atMs' in when ? when.atMs : 0, { id }));
-    const run = { finding: aFinding, history: historyOf(phase('safety', 0), ...begins) };
+    const events = historyOf(phase('safety', 0), ...begins, ...(foundAtMs === undefined ? [] : [phase('found', foundAtMs)]));
+    const run = { finding: { ...aFinding, ...(foundAtMs !== undefined && { events: [events.length - 1] }) }, history: events };
     kept.add(run);
     return run;
   };
@@ -55,7 +62,7 @@ async function shrink(seed: number, chanceOf: (plan: Plan) => number, { budgetMs
   const seen = outcomes.get(best.plan) ?? [];
   expect(best.fails).toEqual({ count: seen.filter(Boolean).length, of: seen.length });
   expect([...kept]).toEqual([best.run]);
-  return { ...best, end };
+  return { ...best, end, tried: [...outcomes.keys()].slice(1) };
 }
 
 const seeds = Array.from({ length: 30 }, (_, i) => i + 1);
@@ -69,6 +76,11 @@ describe('a search with repeated trials', () => {
     const { plan, fails, end } = await shrink(1, needs(1, 'f2', 'f7'));
     expect({ faults: ids(plan), fails, end }).toEqual({ faults: ['f2', 'f7'], fails: { count: 10, of: 10 }, end: 'minimal' });
     expect([plan.phases.safetyMs, plan.load.concurrency, plan.workload.keyCount]).toEqual([5400, 1, 1]);
+  });
+
+  it('first drops the faults after the finding, and then tries none at all', async () => {
+    const { tried } = await shrink(1, needs(1, 'f1'), { foundAtMs: 7000 });
+    expect(tried.slice(0, 2).map(ids)).toEqual([['f0', 'f1', 'f2'], []]);
   });
 
   it('replaces many short faults by a long one', async () => {
