@@ -1,5 +1,5 @@
 /** What one client keeps for each service: its connections, its cookies, and what its login has captured. */
-import { brief, type ClientContext, getOrInsert, type Json, type NodeId } from '../core/index.ts';
+import { brief, type ClientContext, getOrInsert, type Json, type Ms, type NodeId } from '../core/index.ts';
 import type { Path } from '../suite/index.ts';
 import type { CallDefinition, CallValues, StepDefinition } from '../system/index.ts';
 import { type Answer, Caller, CallFailure, type CallOptions } from './calls.ts';
@@ -8,6 +8,8 @@ import { pick } from './paths.ts';
 import { Cookies } from './requests.ts';
 
 const ANSWER_CHARS_MAX = 200;
+/** Passwords are slow to check on purpose. So a login outlives the attempt that has begun it, for this long. */
+const LOGIN_MS_MAX: Ms = 15_000;
 /** Shorter texts and numbers, like the id of a user, would be masked wherever they occur by chance. */
 const token = /^(?!\d+$).{8,}$/;
 
@@ -37,9 +39,10 @@ export class Session {
   readonly #mistakes: Mistakes;
   readonly #cookies = new Cookies();
   readonly #idle = new Map<string, Caller[]>();
-  readonly #busy = new Set<Caller>();
+  /** With the signal of each call. */
+  readonly #busy = new Map<Caller, AbortSignal>();
   #login: Promise<CallValues> | undefined;
-  #isLoggingIn = false;
+  #openLogin: { readonly sinceMs: Ms; readonly attempt: AbortController } | undefined;
 
   constructor(name: string, target: Target, context: ClientContext, mistakes: Mistakes) {
     this.target = target;
@@ -52,7 +55,7 @@ export class Session {
   async call(call: StepDefinition, values: CallValues, route: Route, mayLogInAgain = true): Promise<Answer> {
     const { login, headers } = this.target;
     if (login === undefined) return this.#send(call, values, route, headers);
-    this.#login ??= this.#logIn(login, route);
+    this.#login ??= this.#beginLogin(login, route);
     const used = this.#login;
     const forget = (): void => {
       if (this.#login === used) this.#login = undefined;
@@ -87,16 +90,18 @@ export class Session {
     return Object.fromEntries(entries);
   }
 
-  /** Ends the calls that are open. */
+  /** Ends the calls that are open, except those of a login that may still succeed. */
   abandon(): void {
-    for (const caller of this.#busy) caller.close();
-    this.#busy.clear();
-    // A login that was open never ends now.
-    if (this.#isLoggingIn) this.#login = undefined;
-    this.#isLoggingIn = false;
+    if (this.#options.context.clock.now() - (this.#openLogin?.sinceMs ?? 0) >= LOGIN_MS_MAX) this.#giveUpLogin();
+    for (const [caller, signal] of this.#busy) {
+      if (signal === this.#openLogin?.attempt.signal) continue;
+      this.#busy.delete(caller);
+      caller.close();
+    }
   }
 
   close(): void {
+    this.#giveUpLogin();
     this.abandon();
     for (const caller of [...this.#idle.values()].flat()) caller.close();
   }
@@ -107,10 +112,25 @@ export class Session {
     return kind === 'cookie' ? this.#cookies.valueOf(name) : pick(json, source);
   }
 
+  #beginLogin(login: NonNullable<Target['login']>, route: Route): Promise<CallValues> {
+    const open = { sinceMs: this.#options.context.clock.now(), attempt: new AbortController() };
+    this.#openLogin = open;
+    return this.#logIn(login, { ...route, signal: open.attempt.signal }).finally(() => {
+      if (this.#openLogin === open) this.#openLogin = undefined;
+    });
+  }
+
+  /** A login that is given up never ends. */
+  #giveUpLogin(): void {
+    if (this.#openLogin === undefined) return;
+    this.#openLogin.attempt.abort('given up');
+    this.#openLogin = undefined;
+    this.#login = undefined;
+  }
+
   /** A form that has accepted the password usually redirects, so a login also takes 3xx for success. */
   async #logIn(login: NonNullable<Target['login']>, route: Route): Promise<CallValues> {
     const values: Record<string, CallValues[string]> = {};
-    this.#isLoggingIn = true;
     for (const [i, step] of [login].flat().entries()) {
       const at = ['services', this.#name, 'login', ...(Array.isArray(login) ? [i] : [])];
       try {
@@ -131,7 +151,6 @@ export class Session {
         throw new CallFailure('login-failed', `the login failed: ${error.message}`);
       }
     }
-    this.#isLoggingIn = false;
     return values;
   }
 
@@ -140,7 +159,7 @@ export class Session {
     if (signal.aborted) throw new CallFailure('timeout');
     const idle = getOrInsert(this.#idle, `${node} ${isDirect}`, () => []);
     const caller = idle.pop() ?? new Caller(this.#options, node, isDirect, (secret) => this.#hide(secret));
-    this.#busy.add(caller);
+    this.#busy.set(caller, signal);
     try {
       return await caller.call(call, values, { headers, cookies: this.#cookies });
     } finally {

@@ -62,6 +62,14 @@ describe('an action with steps', () => {
     expect(JSON.parse(latest('verdict.json')).digest).toBe(digest);
   });
 
+  it('completes a login that takes longer than an attempt, before the first fault', async () => {
+    const result = await simulate(describedWith([['MODE: good', 'MODE: slow-login']]), '--explore', 'random', '--nemesis', 'pause');
+    expect(result.code, result.stdout + result.stderr).toBe(0);
+    const firstOk = events().findIndex(({ f, type }) => f === 'buy' && type === 'ok');
+    expect(firstOk).toBeGreaterThan(0);
+    expect(events().findIndex(({ f }) => f === 'fault-begin')).toBeGreaterThan(firstOk);
+  });
+
   it('finds a payment that overlapping retries charge twice', async () => {
     const { code, stdout } = await simulate(describedWith([['MODE: good', 'MODE: check-then-act']]), ...calm);
     expect(code).toBe(1);

@@ -38,7 +38,7 @@ describe('the default run of an application', () => {
     const { verdict } = await systems.simulate(systems.shop({ BUG: 'stuck' }));
     expect(verdict.results['invariants']?.findings.map(({ rule }) => rule)).toEqual(['rows-left']);
     expect(verdict.faults.filter(({ kind }) => kind === 'kill')).toEqual([]);
-    expect(verdict.note).toContain('worker-1 had stopped working');
+    expect(verdict.note).toContain('(worker-1 had stopped working)');
     expect(await runCli(systems.folder, 'shrink', 'results/latest', '--budget', '3s')).toMatchObject({ code: 0 });
   });
 
@@ -46,6 +46,16 @@ describe('the default run of an application', () => {
     const { code, stdout } = await systems.simulate(systems.shop({ BUG: 'unreadable' }));
     expect(code).toBe(2);
     expect(stdout).toContain('"ordered once" was not evaluated after the faults');
+  });
+
+  it('passes a pause from one replica to the next without a rest, and kills them several times', async () => {
+    const { faults } = (await systems.simulate(systems.shop({}, 2))).verdict;
+    const ofWorkers = (kind: string) => faults.filter((fault) => fault.kind === kind && String(fault.target).startsWith('worker'));
+    const [first, second, third] = ofWorkers('pause');
+    expect(second?.target).not.toEqual(first?.target);
+    expect(third?.target).toEqual(first?.target);
+    expect(second?.beganAtMs).toBeCloseTo(first?.endedAtMs ?? 0, -1);
+    expect(ofWorkers('kill').length).toBeGreaterThanOrEqual(3);
   });
 
   it('waits for a worker that starts slowly, also after its kill', async () => {

@@ -21,7 +21,7 @@ export class GoalSystems {
   }
 
   /** `env` goes to every service. */
-  shop(env: Readonly<Record<string, string>> = {}): string {
+  shop(env: Readonly<Record<string, string>> = {}, workerCount = 1): string {
     const role = (name: string, more: object) => ({ command: 'node shop.mjs', env: { ROLE: name, ...more, ...env } });
     const server = { PORT: '{port}', DATA: '{data}' };
     const system = {
@@ -29,7 +29,7 @@ export class GoalSystems {
       services: {
         store: role('store', server),
         api: { ...role('api', { ...server, STORE: '{store.url}' }), needs: ['store'] },
-        worker: { ...role('worker', { STORE: '{store.url}' }), needs: ['store'] },
+        worker: { ...role('worker', { STORE: '{store.url}' }), needs: ['store'], replicas: workerCount },
       },
       actions: { order: { service: 'api', request: 'POST /order/{id}' }, look: { service: 'api', request: 'GET /look' } },
       invariants: {

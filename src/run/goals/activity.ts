@@ -97,6 +97,11 @@ export class Activity {
     return this.#writersBeforeFaults.size > 1 && !this.#hasReferred;
   }
 
+  /** Whether the load has got going: a write has succeeded, or about one read of each client. */
+  get isLoaded(): boolean {
+    return this.writes.size > 0 || this.#okCount >= this.#options.plan.load.concurrency;
+  }
+
   get loadFromMs(): Ms {
     return this.#loadFromMs;
   }

@@ -58,7 +58,7 @@ export class Aimer {
     if (!isStuck || last === undefined) return [];
     const idle = idleNodes.length === 0 ? '' : ` (${idleNodes.join(', ')} had stopped working)`;
     return [
-      `the faults ended after ${last.id} (${last.kind}), because the system had not recovered${idle}, and a restart could have hidden that`,
+      `the faults ended after ${last.id} (${last.kind}), because the system then failed its checks${idle}, and a restart could have hidden that`,
     ];
   }
 
@@ -104,8 +104,12 @@ export class Aimer {
     yield* this.#loadUpgradedNodes();
   }
 
+  /** Logins and first requests can take seconds, and faults that strike them would keep the load from ever beginning. */
   *#rounds(): Course {
-    yield* this.#striker.sleep(Math.min(CALM_MS, this.#options.plan.phases.safetyMs / 10));
+    const { plan, activity } = this.#options;
+    const { safetyMs } = plan.phases;
+    yield* this.#striker.until(() => activity.isLoaded, safetyMs / 2);
+    yield* this.#striker.sleep(Math.min(CALM_MS, safetyMs / 10));
     yield* new Rounds(this.#striker, this.#drawn).run();
     yield* this.#striker.awaitResets();
   }

@@ -29,6 +29,11 @@ const RESET_GAP_MS = [60, 180] as const;
 const LATENCY = { latencyMs: 3, jitterMs: 4 } as const;
 /** A kill must often fall between two statements, so a service that starts quickly gets several. */
 const REPEATS_MAX = 5;
+/** In the first round, a service that dials others gets this many even on a slow machine, unless one takes longer than `SLOW_REPEAT_MS`. */
+const REPEATS_MIN = 3;
+const SLOW_REPEAT_MS: Ms = 5000;
+/** A pause that passes from replica to replica: its number of further steps, and their length in relation to the first. */
+const ROLLING_PAUSE = { steps: 2, factor: 1.5 } as const;
 const SHORT_MS: Ms = 100;
 /** A transaction has several round trips, and each must lose its reply now and then. */
 const SKIP_MAX = 4;
@@ -123,7 +128,7 @@ export class Rounds {
     const skip = drawInteger(0, SKIP_MAX, seed, 'skip', link.place, count);
     const rule: ResetRule = loses === undefined ? ending : { ...ending, loses, skip, count: link.gapMs < SHORT_MS ? STRIKES_PER_RESET : 1 };
     const { spec, forMs } = this.#drawn.resetOf(link, rule);
-    yield* this.#striker.strike(spec, forMs, ended);
+    yield* this.#striker.strike(spec, forMs, { ended });
   }
 
   /** Each service gets each of these faults. Without `isWhole`, the faults are shortened to fit, and those that do not fit are left out. */
@@ -139,17 +144,37 @@ export class Rounds {
       const fromMs = striker.elapsedMs;
       const lastingMs = this.#drawn.durationOf(name, service);
       const spec = this.#drawn.draw(name, service);
-      yield* striker.strike(spec, isWhole ? lastingMs : Math.round(Math.min(lastingMs, Math.max(SHORT_MS, sliceMs / 2))));
-      if (this.#isRepeated(name, spec)) yield* this.#repeat(name, service, striker.elapsedMs + sliceMs / 2);
+      const isDialler = striker.links().some(({ from, to }) => from === service && to !== service);
+      const canRoll = isWhole && isDialler && spec.kind === 'pause' && service.nodes.length > 1 && !service.hasLeader;
+      if (canRoll && !this.#drawn.isBurst(name)) yield* this.#rollPause(service, lastingMs);
+      else yield* striker.strike(spec, isWhole ? lastingMs : Math.round(Math.min(lastingMs, Math.max(SHORT_MS, sliceMs / 2))));
+      if (this.#isRepeated(name, spec))
+        yield* this.#repeat(name, service, striker.elapsedMs + sliceMs / 2, isWhole && isDialler ? REPEATS_MIN : 1);
       yield* striker.sleep((striker.elapsedMs - fromMs) * (this.#pace - 1));
     }
   }
 
-  *#repeat(name: string, service: ServicePlan, endMs: Ms): Course {
+  /**
+   * Only a pause of the replica that holds a lock or lease shows what happens when it expires, and nothing tells which replica that is. But
+   * one that has just worked alone most likely holds it, so it is paused as soon as the previous one resumes.
+   */
+  *#rollPause({ name, nodes }: ServicePlan, firstMs: Ms): Course {
+    const first = drawInteger(0, nodes.length - 1, this.#drawn.plan.seed, 'rolling pause', name);
+    const pauseOf = (step: number): FaultSpec => ({ kind: 'pause', target: nodes.filter((_, i) => i === (first + step) % nodes.length) });
+    yield* this.#striker.strike(pauseOf(0), firstMs);
+    for (let step = 1; step <= ROLLING_PAUSE.steps; step += 1)
+      yield* this.#striker.strike(pauseOf(step), Math.round(firstMs * ROLLING_PAUSE.factor), { isAtOnce: true });
+  }
+
+  *#repeat(name: string, service: ServicePlan, endMs: Ms, countMin: number): Course {
     const striker = this.#striker;
-    for (let count = 1; count < REPEATS_MAX && striker.elapsedMs < endMs && striker.canStrike; count += 1) {
+    let tookMs = 0;
+    for (let count = 1; count < REPEATS_MAX && striker.canStrike; count += 1) {
+      const fromMs = striker.elapsedMs;
+      if (fromMs >= endMs && (count >= countMin || tookMs > SLOW_REPEAT_MS)) return;
       const forMs = drawItem([instantMs, 2 * instantMs], this.#drawn.plan.seed, 'repeat', service.name, count);
       yield* striker.strike(this.#drawn.draw(name, service), forMs);
+      tookMs = striker.elapsedMs - fromMs;
     }
   }
 

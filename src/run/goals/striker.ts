@@ -41,10 +41,17 @@ export interface StrikerOptions {
   judgeRecovery(done: (hasRecovered: boolean) => void): void;
 }
 
+interface StrikeOptions {
+  /** Called at the end of a fault that goes on beside the next ones. */
+  readonly ended?: () => void;
+  /** The fault does not wait for the nodes to work again. */
+  readonly isAtOnce?: boolean;
+}
+
 export class Striker {
   /** A service has not recovered. No fault may follow, since it could repair the service. */
   isStuck = false;
-  /** The nodes that had stopped working when the recovery was last judged. */
+  /** If the system is stuck: the nodes that have not worked since the last fault. */
   idleNodes: readonly NodeId[] = [];
   readonly #options: StrikerOptions;
   /** The faults that an earlier run of this plan has added. They take the place of the first ones of this run. */
@@ -104,15 +111,12 @@ export class Striker {
     return condition();
   }
 
-  /**
-   * Begins a fault, and waits for its end. A reset or a fault without a duration goes on beside the next ones instead, and `ended` is
-   * called at its end.
-   */
-  *strike(spec: FaultSpec, forMs: Ms | undefined, ended: () => void = () => {}): Course {
+  /** Begins a fault, and waits for its end. A reset or a fault without a duration goes on beside the next ones instead. */
+  *strike(spec: FaultSpec, forMs: Ms | undefined, { ended = () => {}, isAtOnce = false }: StrikeOptions = {}): Course {
     const { plan } = this.#options;
     const { when: _, ...wanted } = this.#stored.shift() ?? { ...spec, id: this.nextId(spec.kind), when: {}, ...(forMs && { forMs }) };
     const isBeside = wanted.kind === 'reset' || wanted.forMs === undefined;
-    if (!isBeside) yield* this.awaitWork();
+    if (!isBeside && !isAtOnce) yield* this.awaitWork();
     if (this.#wouldHide(wanted)) yield* this.#judgeRecovery();
     if (!this.canStrike || plan.aims === undefined) return ended();
     const step: FaultStep = { ...wanted, when: { atMs: Math.round(this.elapsedMs) } };
@@ -163,8 +167,10 @@ export class Striker {
     const idle = (): NodeId[] => plan.system.nodes.filter((node) => activity.workedAtMs(node) <= sinceMs);
     yield* this.sleep(sinceMs + REST_MS - clock.now());
     if (this.isStuck || (yield* this.until(() => idle().every((node) => this.#quiet.has(node)), WORK_WAIT_MS))) return;
-    this.idleNodes = idle();
+    const idleBefore = idle();
     yield* this.#judgeRecovery();
+    // A node that has only been slow, or has waited for a slow one, works again during the checks.
+    if (this.isStuck) this.idleNodes = idle().filter((node) => idleBefore.includes(node));
     for (const node of idle()) this.#quiet.add(node);
   }
 
@@ -194,7 +200,6 @@ export class Striker {
       });
     if (this.isStuck) return;
     activity.allRecovered();
-    this.idleNodes = [];
     this.#restarted.clear();
     this.#hasBrokenLinks = false;
     // The next fault must meet work in progress.
