@@ -47,6 +47,7 @@ export const callErrors: Readonly<Record<string, ErrorMeaning>> = {
   'login-failed': { definite: true, retry: true, meaning: 'the client could not log in, so it did not send the call' },
   'rejected-midway': unknownOutcome('a step was refused after another one may have had an effect'),
   interrupted: unknownOutcome('a step could not be sent after another one may have had an effect'),
+  redirected: unknownOutcome('the answer was a redirect to the login, or to another place than the action expects'),
   unmatched: unknownOutcome('a path of `capture` or `expect` found nothing in the answer'),
   unexpected: unknownOutcome('the answer was not what the action expects, which is a violation'),
   assertion: unknownOutcome('an assertion of the action failed'),

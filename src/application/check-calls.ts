@@ -107,7 +107,9 @@ export class CallCheck {
       else this.#is.expect(request !== undefined, at('capture', name), 'a JSONPath, because only a request has headers and cookies');
     }
     for (const [path, value] of Object.entries(expect)) {
-      if (path !== 'status') this.#path(path, known, at('expect', path), ', or `status`');
+      if (/^header +\S+$/.test(path))
+        this.#is.expect(request !== undefined, at('expect', path), 'a JSONPath, because only a request has headers');
+      else if (path !== 'status') this.#path(path, known, at('expect', path), ', `status` or `header NAME`');
       else this.#is.expect(request !== undefined && Number.isInteger(value), at('expect', path), 'the status of a request, like 201');
       this.#is.placeholders(value, known, at('expect', path));
     }

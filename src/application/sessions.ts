@@ -6,6 +6,7 @@ import { type Answer, Caller, CallFailure, type CallOptions } from './calls.ts';
 import type { Mistakes } from './mistakes.ts';
 import { pick } from './paths.ts';
 import { Cookies } from './requests.ts';
+import { fill } from './templates.ts';
 
 const ANSWER_CHARS_MAX = 200;
 /** Passwords are slow to check on purpose. So a login outlives the attempt that has begun it, for this long. */
@@ -51,10 +52,13 @@ export class Session {
     this.#mistakes = mistakes;
   }
 
-  /** Logs in first if that is due. A 401 says that the call had no effect, so it is sent again after a new login. */
+  /**
+   * Logs in first if that is due. A 401 says that the call had no effect, so it is sent again after a new login. Many frameworks answer a
+   * lost session with a 403 or a redirect instead. These may also mean something else, so only the next call logs in again.
+   */
   async call(call: StepDefinition, values: CallValues, route: Route, mayLogInAgain = true): Promise<Answer> {
-    const { login, headers } = this.target;
-    if (login === undefined) return this.#send(call, values, route, headers);
+    const { login } = this.target;
+    if (login === undefined) return this.#sendStep(call, values, route);
     this.#login ??= this.#beginLogin(login, route);
     const used = this.#login;
     const forget = (): void => {
@@ -65,11 +69,12 @@ export class Session {
       throw error;
     });
     try {
-      return await this.#send(call, { ...captured, ...values }, route, headers);
+      return await this.#sendStep(call, { ...captured, ...values }, route);
     } catch (error) {
-      if (!(error instanceof CallFailure) || error.error !== 'http-401') throw error;
+      if (!(error instanceof CallFailure) || !['http-401', 'http-403', 'redirected'].includes(error.error)) throw error;
+      if (error.error === 'http-403' && call.expect?.['status'] === 403) throw error;
       forget();
-      if (!mayLogInAgain) throw error;
+      if (error.error !== 'http-401' || !mayLogInAgain) throw error;
       return this.call(call, values, route, false);
     }
   }
@@ -77,7 +82,7 @@ export class Session {
   /** The values that a step captures from its answer. `at`: where the description has the step. */
   capture({ capture = {} }: StepDefinition, answer: Answer, at: Path): CallValues {
     const entries = Object.entries(capture).map(([name, source]) => {
-      const value = this.#find(source, answer);
+      const value = this.find(source, answer);
       const path = [...at, 'capture', name];
       if (value === undefined || typeof value === 'object') {
         const message = `a text or a number at ${source} of some answer, got ${showAnswer(value)} in ${showAnswer(answer.json)}`;
@@ -106,7 +111,8 @@ export class Session {
     for (const caller of [...this.#idle.values()].flat()) caller.close();
   }
 
-  #find(source: string, { json, headers }: Answer): Json | undefined {
+  /** `source` is a JSONPath, `header NAME` or `cookie NAME`. */
+  find(source: string, { json, headers }: Answer): Json | undefined {
     const [kind, name = ''] = source.split(/ +/);
     if (kind === 'header') return headers?.[name.toLowerCase()]?.[0];
     return kind === 'cookie' ? this.#cookies.valueOf(name) : pick(json, source);
@@ -152,6 +158,25 @@ export class Session {
       }
     }
     return values;
+  }
+
+  /** A redirect to the login has the same status as one that acknowledges a form, so its target tells them apart. */
+  #sendStep(step: StepDefinition, values: CallValues, route: Route): Promise<Answer> {
+    return this.#send(step, values, route, this.target.headers).catch((error: unknown) => {
+      if (!(error instanceof CallFailure) || error.answer === undefined || !/^http-3/.test(error.error)) throw error;
+      const location = String(this.find('header location', error.answer) ?? '');
+      const expected = Object.entries(step.expect ?? {}).find(([source]) => /^header +location$/i.test(source))?.[1];
+      const isElsewhere = expected === undefined ? this.#isLoginPage(location) : location !== fill(String(expected), values);
+      throw isElsewhere ? new CallFailure('redirected', `the request was redirected to ${location}`) : error;
+    });
+  }
+
+  #isLoginPage(location: string): boolean {
+    const pathOf = (url: string): string | undefined => URL.parse(url, 'http://service')?.pathname.replace(/\/$/, '');
+    const targets = [this.target.login ?? []]
+      .flat()
+      .flatMap(({ request }) => (typeof request === 'string' ? request.split(/ +/).at(-1) : []));
+    return location !== '' && targets.some((target = '') => pathOf(target) === pathOf(location));
   }
 
   async #send(call: Omit<CallDefinition, 'service'>, values: CallValues, route: Route, headers: Target['headers']): Promise<Answer> {

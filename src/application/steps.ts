@@ -7,7 +7,6 @@ import type { Path } from '../suite/index.ts';
 import type { ActionDefinition, CallValues, StepDefinition } from '../system/index.ts';
 import { type Answer, CallFailure, codeIn, isDefinite, isMistake } from './calls.ts';
 import type { Mistakes } from './mistakes.ts';
-import { pick } from './paths.ts';
 import { type Session, showAnswer } from './sessions.ts';
 import { fill, fillJson } from './templates.ts';
 
@@ -52,7 +51,7 @@ export class ActionCall {
       const session = this.#context.sessionOf(step.service ?? action.service);
       const answer = await this.#attempts(step, i, session).catch((error: unknown) => Promise.reject(this.#ofAction(error)));
       this.#mayHaveEffect ||= !isSafe(step);
-      this.#expect(step, answer, at);
+      this.#expect(step, answer, at, session);
       Object.assign(this.#values, session.capture(step, answer, at));
     }
   }
@@ -130,11 +129,11 @@ export class ActionCall {
   }
 
   /** A path that has never matched may be misspelt, so its absence is no violation yet. */
-  #expect(step: StepDefinition, answer: Answer, at: Path): void {
+  #expect(step: StepDefinition, answer: Answer, at: Path, session: Session): void {
     const { mistakes } = this.#context;
     for (const [source, template] of Object.entries(step.expect ?? {})) {
       const path = [...at, 'expect', source];
-      const found = source === 'status' ? answer.status : pick(answer.json, fill(source, this.#values));
+      const found = source === 'status' ? answer.status : session.find(fill(source, this.#values), answer);
       if (found !== undefined) mistakes.worked(path);
       else if (!mistakes.hasWorked(path)) {
         const message = `some answer to have ${source}, got ${showAnswer(answer.json)}`;

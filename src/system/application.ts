@@ -67,7 +67,7 @@ export interface ServiceDefinition extends Omit<FieldsOfSystems, Shortened>, Der
   readonly needs?: readonly string[];
   readonly job?: boolean;
   readonly clients?: boolean;
-  /** Each client does this before its first call, and again after a 401. */
+  /** Each client does this before its first call, and again after a 401, a 403 or a redirect to the login. */
   readonly login?: StepDefinition | readonly StepDefinition[];
   /** For all its requests except those of `login`, whose captured values they may have as placeholders. */
   readonly headers?: Readonly<Record<string, string>>;
@@ -123,7 +123,7 @@ export interface StepDefinition extends Omit<CallDefinition, 'service'> {
   readonly service?: string;
   /** Values for later steps, by name: a JSONPath, `header NAME` or `cookie NAME`. */
   readonly capture?: Readonly<Record<string, string>>;
-  /** What the answer must have at each JSONPath. `status` names the status that acknowledges a request. */
+  /** What the answer must have at each JSONPath or `header NAME`. `status` names the status that acknowledges a request. */
   readonly expect?: JsonObject;
   /** How often the call is sent again, to any replica, if its outcome is unknown. */
   readonly retry?: number;

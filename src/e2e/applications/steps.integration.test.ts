@@ -62,6 +62,18 @@ describe('an action with steps', () => {
     expect(JSON.parse(latest('verdict.json')).digest).toBe(digest);
   });
 
+  it.each([
+    ['forbids', ''],
+    ['to-login', ''],
+    ['to-home', ', header Location: /thanks'],
+  ])('logs in again, and acknowledges nothing, if a lost session is answered as in the mode %s', async (mode, more) => {
+    const form = `    steps:\n      - { request: 'POST /form/{id}', expect: { status: 302${more} } }\ninvariants:`;
+    const system = describedWith([['MODE: good', `MODE: ${mode}`]], bank.replace(/ {4}steps:.*invariants:/s, form));
+    const result = await simulate(system, '--explore', 'random', '--nemesis', 'kill');
+    expect(result.code, result.stdout + result.stderr).toBe(0);
+    expect(events().map(({ error }) => error)).toContain(mode === 'forbids' ? 'http-403' : 'redirected');
+  });
+
   it('completes a login that takes longer than an attempt, before the first fault', async () => {
     const result = await simulate(describedWith([['MODE: good', 'MODE: slow-login']]), '--explore', 'random', '--nemesis', 'pause');
     expect(result.code, result.stdout + result.stderr).toBe(0);
