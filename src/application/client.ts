@@ -18,7 +18,7 @@ import { CallFailure, callErrors, isMistake } from './calls.ts';
 import { type MistakeAt, Mistakes } from './mistakes.ts';
 import { Query } from './queries.ts';
 import { Session, type Target } from './sessions.ts';
-import { ActionCall } from './steps.ts';
+import { ActionCall, stepsOf } from './steps.ts';
 import { AGAIN_MS, type Invariant } from './workload.ts';
 
 const MESSAGE_CHARS_MAX = 400;
@@ -93,7 +93,11 @@ export function createClient({ actions, invariants, targets, mistakeAt }: Calls,
     const action = actions[f] ?? { service: '' };
     const call = new ActionCall(f, action, node, values, { clock, mistakes, signal, sessionOf });
     const detailOf = (more: CallDetail = {}): { detail?: CallDetail } => {
-      const detail = { ...((action.steps !== undefined || call.log.length > 1) && { steps: [...call.log] }), ...more };
+      const detail = {
+        ...((action.steps !== undefined || call.log.length > 1) && { steps: [...call.log] }),
+        ...(stepsOf(action).some(({ retry = 0 }) => retry > 0) && { retried: call.retriedCount }),
+        ...more,
+      };
       return Object.keys(detail).length === 0 ? {} : { detail };
     };
     try {

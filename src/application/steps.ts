@@ -14,6 +14,7 @@ import { fill, fillJson } from './templates.ts';
 const OVERLAP_SHARE = 0.25;
 const OVERLAP_MS = [0, 8] as const;
 const RETRY_PAUSE_MS: Ms = 20;
+const RETRY_PAUSE_MS_MAX: Ms = 100;
 /** An attempt that has no answer after this long gets the next one beside it. */
 const UNANSWERED_MS: Ms = 500;
 
@@ -32,6 +33,8 @@ export function stepsOf(action: ActionDefinition): readonly StepDefinition[] {
 export class ActionCall {
   /** What happened, for the history: `POST /orders at api-1: 201`. */
   readonly log: string[] = [];
+  /** The steps that were acknowledged after an attempt with an unknown outcome. */
+  retriedCount = 0;
   readonly #name: string;
   readonly #action: ActionDefinition;
   readonly #node: NodeId;
@@ -62,7 +65,10 @@ export class ActionCall {
     return new CallFailure(['rejected', 'rolled-back'].includes(error.error) ? 'rejected-midway' : 'interrupted', error.message);
   }
 
-  /** Resolves to the first answer that acknowledges the step. Attempts that are still open then go on by themselves. */
+  /**
+   * Resolves to the first answer that acknowledges the step. Attempts that are still open then go on by themselves. After an unknown
+   * outcome, an attempt that is never sent does not count: otherwise all would be spent while the service restarts.
+   */
   #attempts(step: StepDefinition, index: number, session: Session): Promise<Answer> {
     const { retry = 0 } = step;
     if (retry === 0) return this.#attempt(step, session, this.#nodeFor(session, index, 0));
@@ -70,17 +76,22 @@ export class ActionCall {
     const id = Number(this.#values['id']);
     return new Promise((resolve, reject) => {
       let [sentCount, openCount, isOver] = [0, 0, false];
+      let [numberMax, isUnknown] = [retry, false];
       const send = (number: number): void => {
-        if (isOver || signal.aborted || number !== sentCount || number > retry) return;
+        if (isOver || signal.aborted || number !== sentCount || number > numberMax) return;
         [sentCount, openCount] = [sentCount + 1, openCount + 1];
         const acknowledged = (answer: Answer): void => {
+          if (isUnknown && !isOver) this.retriedCount += 1;
           isOver = true;
           resolve(answer);
         };
         const failed = (error: unknown): void => {
           openCount -= 1;
           const isFinal = !(error instanceof CallFailure) || ['rejected', 'rolled-back', 'unexpected', 'assertion'].includes(error.error);
-          if (!isFinal && sentCount <= retry) clock.timer(RETRY_PAUSE_MS * sentCount, send.bind(undefined, sentCount));
+          if (!isFinal && !isDefinite(error.error)) isUnknown = true;
+          else if (!isFinal && isUnknown) numberMax += 1;
+          const pauseMs = Math.min(RETRY_PAUSE_MS * sentCount, RETRY_PAUSE_MS_MAX);
+          if (!isFinal && sentCount <= numberMax) clock.timer(pauseMs, send.bind(undefined, sentCount));
           else if (openCount === 0 && !isOver) {
             isOver = true;
             reject(error);

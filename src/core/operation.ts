@@ -38,6 +38,8 @@ export type AttemptResult = (
 export type CallDetail = {
   /** `POST /orders at api-1: 201`, for each attempt of each step. */
   readonly steps?: readonly string[];
+  /** If a step has `retry`: how many steps were acknowledged after an attempt with an unknown outcome. */
+  readonly retried?: number;
   /** Why an answer was wrong. */
   readonly violation?: string;
   /** The message of an assertion that has failed. */

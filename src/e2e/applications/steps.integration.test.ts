@@ -74,6 +74,27 @@ describe('an action with steps', () => {
     expect(events().map(({ error }) => error)).toContain(mode === 'forbids' ? 'http-403' : 'redirected');
   });
 
+  it('retries until the service has restarted, and so finds keys that are kept only in memory', async () => {
+    const system = describedWith([['MODE: good', 'MODE: forgets-keys']]);
+    const { code, stdout } = await simulate(system, '--explore', 'random', '--nemesis', 'kill');
+    expect(code).toBe(1);
+    expect(stdout).toMatch(/Duplicate write.*more than once/);
+    const { goals } = JSON.parse(latest('verdict.json'));
+    expect(goals).toContainEqual(expect.objectContaining({ test: 'retries across a restart', evidence: expect.stringContaining('kill') }));
+  });
+
+  it('does not pass if hardly any call is acknowledged', async () => {
+    const { code, stdout } = await simulate(
+      describedWith([['MODE: good', 'MODE: overloaded']]),
+      '--explore',
+      'random',
+      '--nemesis',
+      'pause',
+    );
+    expect(code).toBe(2);
+    expect(stdout).toMatch(/only \d+ calls succeeded, beside/);
+  });
+
   it('completes a login that takes longer than an attempt, before the first fault', async () => {
     const result = await simulate(describedWith([['MODE: good', 'MODE: slow-login']]), '--explore', 'random', '--nemesis', 'pause');
     expect(result.code, result.stdout + result.stderr).toBe(0);

@@ -21,6 +21,7 @@ import {
   stateUnder,
   worldNamed,
 } from '../../core/index.ts';
+import { isQuery } from './application-goals.ts';
 
 /** Requests may still come from a process for this long after a fault has begun to stop it. */
 const DYING_MS: Ms = 80;
@@ -177,7 +178,7 @@ export class Activity {
     const invocation = this.#open.get(event.process);
     this.#open.delete(event.process);
     if (event.type !== 'ok' || invocation === undefined) return;
-    this.#okCount += 1;
+    if (!isQuery(this.#options.plan, event.f)) this.#okCount += 1;
     for (const node of event.node === undefined ? nodesForClients(this.#options.plan.system) : [event.node]) this.#answered(node);
     if (this.#options.isReadOnly(invocation)) return;
     const beganAtMs = invocation.time / 1e6;

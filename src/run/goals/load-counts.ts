@@ -33,6 +33,7 @@ export interface LoadCounts {
  */
 export class LoadCounter implements LoadCounts {
   readonly #isReadOnly: (f: string, value: Json) => boolean;
+  readonly #isLoad: (f: string) => boolean;
   readonly #inForce = new Set<string>();
   readonly #ofSafety = new Set<number>();
   readonly #duringFault = new Set<number>();
@@ -49,7 +50,12 @@ export class LoadCounter implements LoadCounts {
   sights = 0;
 
   /** `operations`: those of the workload. Absent: only read-only operations return a value. */
-  constructor(isReadOnly: (f: string, value: Json) => boolean, operations?: Workload['operations']) {
+  constructor(
+    isReadOnly: (f: string, value: Json) => boolean,
+    operations?: Workload['operations'],
+    isLoad: (f: string) => boolean = () => true,
+  ) {
+    this.#isLoad = isLoad;
     this.#isReadOnly = isReadOnly;
     this.#operations = operations;
     this.canSee =
@@ -82,6 +88,7 @@ export class LoadCounter implements LoadCounts {
       this.okChanges += 1;
       if (!this.#isHealed) this.lastChangeMs = Math.max(this.lastChangeMs, time / 1e6);
     }
+    if (!this.#isLoad(event.f)) return;
     if (this.#ofSafety.has(event.process)) this.okInSafety += 1;
     if (this.#duringFault.has(event.process)) this.okDuringFaults += 1;
   }

@@ -2,9 +2,10 @@
  * The goals that concern a run as a whole. They follow from its history and its faults, so they also apply to runs of earlier releases.
  * Operations after the safety phase (probes, final reads) say nothing about the load, and the stops of the core phase need no traffic.
  */
-import { type FaultReport, type FaultStep, faultKindOf, type Goal, type HistoryEvent, isJsonObject, type Plan } from '../../core/index.ts';
+import { type FaultReport, type FaultStep, faultKindOf, type Goal, type HistoryEvent, type Plan } from '../../core/index.ts';
 import { isAddedTask } from '../../nemesis/index.ts';
 import { plural } from '../../report/index.ts';
+import { applicationGoals } from './application-goals.ts';
 import { goal } from './goal.ts';
 import type { LoadCounts } from './load-counts.ts';
 import { reachGoals } from './reach.ts';
@@ -26,7 +27,7 @@ export function runGoals(
     loadGoal(counts),
     ...(isServed && counted.length > 0 ? [serviceGoal(plan, counts)] : []),
     ...(isServed ? [...dataGoals(counts), ...reachGoals(plan, faults, history)] : []),
-    ...queryGoals(plan, history),
+    ...applicationGoals(plan, faults, history),
     ...upgradeGoals(faults, counts.lastChangeMs ?? 0),
   ];
 }
@@ -103,17 +104,4 @@ function dataGoals({ okChanges, sights, canSee = true }: LoadCounts): Goal[] {
     goal(changes, okChanges > 0 && plural(okChanges, 'operation')),
     ...(canSee ? [goal(reads, sights > 0 && plural(sights, 'operation'))] : []),
   ];
-}
-
-/**
- * A query of `once` must be able to miss an effect. One that lists ids can; one that is made for each id shows it by its control. If a query
- * gave no answer at all, the checker of invariants says why.
- */
-function queryGoals({ hasGoals, workload: { invariants = [] } }: Plan, history: readonly HistoryEvent[]): Goal[] {
-  return invariants.flatMap(({ name, f, kind }) => {
-    const answer = hasGoals && kind === 'once' ? history.findLast((event) => event.f === f && event.type === 'ok')?.value : undefined;
-    if (!isJsonObject(answer)) return [];
-    const text = { what: `the query of "${name}" can show a lost effect`, test: `the query of "${name}"`, lack: '', advice: '' };
-    return goal(text, String(answer['control'] ?? `it lists ${plural(Number(answer['count']), 'id')}`));
-  });
 }

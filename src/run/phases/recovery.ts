@@ -186,6 +186,6 @@ export function writeGoals(probed: readonly Probed[], plan: Plan): Goal[] {
       required: !isApplication,
       advice: 'Let the workload or the actions stay possible until the end of the run',
     };
-    return own.length === 0 ? [] : [goal(text, left === undefined && kinds.filter(isTaken).join(', '))];
+    return own.length === 0 ? [] : [goal(text, left === undefined && `${kinds.filter(isTaken).join(', ')} succeeded`)];
   });
 }

@@ -28,6 +28,7 @@ import { LogCheck } from '../checks/log-check.ts';
 import { openCheckers, type RunCheckers } from '../checks/open-checkers.ts';
 import { withSilentNodes } from '../checks/silent-nodes.ts';
 import { TraceCheck } from '../checks/trace-check.ts';
+import { isQuery } from '../goals/application-goals.ts';
 import { judgeGoals } from '../goals/goal.ts';
 import { LoadCounter } from '../goals/load-counts.ts';
 import { runGoals } from '../goals/run-goals.ts';
@@ -94,7 +95,7 @@ export class RunRecord {
     const { plan, workload, traced, checkers, found = () => undefined } = options;
     this.#options = options;
     this.#canWrite = options.writer !== undefined;
-    this.counts = new LoadCounter(readOnlyOperations(plan, workload), workload.operations);
+    this.counts = new LoadCounter(readOnlyOperations(plan, workload), workload.operations, (f) => !isQuery(plan, f));
     this.#checkers = openCheckers({ plan, model: workload.model, traced, checkers, found });
     const sometimes = options.system?.services.flatMap(({ observation }) => observation.sometimes ?? []) ?? [];
     this.assertions = new AssertionCheck(sometimes, (finding) => found('assertions', finding));

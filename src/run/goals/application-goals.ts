@@ -1,0 +1,92 @@
+/** The goals of a system with actions and invariants. They follow from the history of its run. */
+import {
+  type ClientEvent,
+  type FaultReport,
+  type Goal,
+  type HistoryEvent,
+  isClientEvent,
+  isJsonObject,
+  type Plan,
+  restartsNodes,
+} from '../../core/index.ts';
+import { formatCount, plural } from '../../report/index.ts';
+import { goal } from './goal.ts';
+
+/** Default faults leave about half of the calls unanswered. A run needs this many acknowledged calls, or this share. */
+const ACKNOWLEDGED_MIN = { count: 100, share: 0.05 } as const;
+/** Other errors may be the application's way to say no. */
+const unanswered = /^(?:timeout|reset|interrupted|http-5\d\d)$/;
+
+interface Call {
+  readonly invocation: ClientEvent;
+  readonly completion: ClientEvent;
+}
+
+export function applicationGoals(plan: Plan, faults: readonly FaultReport[], history: readonly HistoryEvent[]): Goal[] {
+  if (plan.hasGoals !== true || plan.workload.invariants === undefined) return [];
+  const calls = callsIn(history).filter(({ invocation }) => !isQuery(plan, invocation.f));
+  return [...(plan.faultsDrawn === true ? acknowledgedGoals(calls) : []), ...retryGoals(calls, faults), ...queryGoals(plan, history)];
+}
+
+/** Queries bypass the faults of clients and are made when all is calm, so they say nothing about the load. */
+export function isQuery({ hasGoals, workload }: Plan, f: string): boolean {
+  return hasGoals === true && workload.invariants?.some((invariant) => invariant.f === f) === true;
+}
+
+function callsIn(history: readonly HistoryEvent[]): Call[] {
+  const open = new Map<number, ClientEvent>();
+  return history.filter(isClientEvent).flatMap((event) => {
+    const invocation = open.get(event.process);
+    open.set(event.process, event);
+    return event.type === 'invoke' || invocation === undefined ? [] : [{ invocation, completion: event }];
+  });
+}
+
+/** A service that is overloaded answers only between the faults, so no fault meets work that it has acknowledged. */
+function acknowledgedGoals(calls: readonly Call[]): Goal[] {
+  const okCount = calls.filter(({ completion }) => completion.type === 'ok').length;
+  if (okCount === 0) return [];
+  const unansweredCount = calls.filter(({ completion }) => completion.type === 'info' && unanswered.test(completion.error ?? '')).length;
+  const text = {
+    what: 'enough calls of actions are acknowledged',
+    test: 'acknowledged calls',
+    lack: `only ${plural(okCount, 'call')} succeeded, beside ${formatCount(unansweredCount)} that timed out or failed in the service`,
+    advice: "Lower the suite's rate or concurrency, or raise its attemptTimeout",
+  };
+  const isEnough = okCount >= Math.min(ACKNOWLEDGED_MIN.count, ACKNOWLEDGED_MIN.share * (okCount + unansweredCount));
+  return [goal(text, isEnough && plural(okCount, 'call'))];
+}
+
+/** Only such a retry shows whether an idempotency key outlives its process. A service may start too slowly for it, so it is not required. */
+function retryGoals(calls: readonly Call[], faults: readonly FaultReport[]): Goal[] {
+  const nodes = new Set(calls.flatMap(({ completion }) => (completion.detail?.retried === undefined ? [] : (completion.node ?? []))));
+  const restarts = faults.filter(
+    ({ kind, state, target }) => restartsNodes(kind) && state === 'in-force' && target.some((node) => nodes.has(node)),
+  );
+  if (restarts.length === 0) return [];
+  const retried = calls.filter(({ completion }) => (completion.detail?.retried ?? 0) > 0);
+  const spanned = restarts.find(({ beganAtMs = 0 }) =>
+    retried.some(({ invocation, completion }) => invocation.time / 1e6 <= beganAtMs && completion.time / 1e6 > beganAtMs),
+  );
+  const text = {
+    what: 'a call that a restart has interrupted is retried, and answered',
+    test: 'retries across a restart',
+    lack: 'no restart met an open call whose retry was then answered in time',
+    required: false,
+    advice: "Let the suite's attemptTimeout and operationTimeout outlast a restart, or give the service replicas",
+  };
+  return [goal(text, spanned !== undefined && `after ${spanned.id} (${spanned.kind})`)];
+}
+
+/**
+ * A query of `once` must be able to miss an effect. One that lists ids can; one that is made for each id shows it by its control. If a query
+ * gave no answer at all, the checker of invariants says why.
+ */
+function queryGoals({ workload: { invariants = [] } }: Plan, history: readonly HistoryEvent[]): Goal[] {
+  return invariants.flatMap(({ name, f, kind }) => {
+    const answer = kind === 'once' ? history.findLast((event) => event.f === f && event.type === 'ok')?.value : undefined;
+    if (!isJsonObject(answer)) return [];
+    const text = { what: `the query of "${name}" can show a lost effect`, test: `the query of "${name}"`, lack: '', advice: '' };
+    return goal(text, String(answer['control'] ?? `it lists ${plural(Number(answer['count']), 'id')}`));
+  });
+}
