@@ -168,6 +168,11 @@ describe('a mistake in the description', () => {
     expect(code).toBe(254);
   });
 
+  it('has its path and values in doctor if it is a wrong expectation', async () => {
+    const { stdout } = await runCli(project.path, 'doctor', '--system', describedWith([['$.paid: true', '$.paid: paid']]));
+    expect(stdout).toContain('answered true for $.paid, not "paid"');
+  });
+
   it('is named by doctor', async () => {
     const { code, stdout } = await runCli(project.path, 'doctor', '--system', describedWith([perId]));
     expect(stdout).toContain('`select: $.count`');

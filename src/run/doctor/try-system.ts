@@ -81,8 +81,12 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
     publicEnvOf(expansion.system),
   );
   let works = true;
+  let lastAdvice = '';
   const report = (step: TriedStep): void => {
     works &&= step.works;
+    // One mistake in a description reaches here in several ways.
+    if (!step.works && step.advice !== undefined && step.advice !== lastAdvice && lastAdvice.includes(step.advice)) return;
+    if (!step.works) lastAdvice = step.advice ?? '';
     // The temporary folder is gone when somebody reads this.
     const advice = logFolder === undefined ? step.advice : step.advice?.replaceAll(join(runFolder, 'logs'), logFolder);
     tried(secrets.maskValue({ ...step, ...defined({ advice }) }));
@@ -351,7 +355,13 @@ class Trial {
     this.#attempts.clear();
     let completion: Completion;
     try {
-      completion = await new Promise<Completion>((resolve) => thread.perform(operation, node, resolve));
+      completion = await new Promise<Completion>((resolve) =>
+        thread.perform(operation, node, (ended, _node, detail) => {
+          const wrong = detail?.violation ?? detail?.assertion;
+          if (wrong !== undefined) this.#warnings.push(wrong);
+          resolve(ended);
+        }),
+      );
     } catch (error) {
       const { cause } = error as Error;
       return `made the client throw an error: ${messageOf(cause ?? error)}`;
