@@ -200,11 +200,14 @@ function judgeOnce(
       else awaited.add(id);
     }
   }
-  if (seen.size === 0)
-    return {
-      findings: [],
-      doubt: `has a query that shows no id of ${invariant.action}: either it asks the wrong question, or nothing was stored`,
-    };
+  if (seen.size === 0) {
+    const [other] = queries.at(-1)?.answer.rows ?? [];
+    const cause =
+      other === undefined
+        ? 'either it asks the wrong question, or nothing was stored'
+        : `it lists ${JSON.stringify(other)}, which no call has sent. The field \`id\`, or else the first column, must hold the {id}`;
+    return { findings: [], doubt: `has a query that shows no id of ${invariant.action}: ${cause}` };
+  }
   // No fault came after these effects were due, so more time might have brought them. Runs of earlier releases keep their verdict.
   const missing = [...wrong['effect-missing'].keys()];
   const missingIds = missing.map(({ invocation }) => Number(Object(invocation.value).id));

@@ -108,6 +108,7 @@ describe('a system with services', () => {
     ["'POST /op/{id}'", 'POST /op/{id}', 11, 'in quotes'],
     ['select id from', 'select id, sum from', 13, 'in quotes'],
     ['once: pay, query: { service: db, sql: select id', 'always: { service: db, sql: select count(*)', 13, 'got a count'],
+    ['once: pay, query: { service: db, sql: select id', 'always: { service: db, sql: select sum(id) = 0', 13, 'got an aggregate'],
     ['once: pay, ', '', 13, 'one of `once`, `always` and `eventually`'],
   ])('refuses %s changed to %s, with its line', async (old, changed, line, words) => {
     const error = { exitCode: 254, place: expect.objectContaining({ line }), message: expect.stringContaining(words) };

@@ -142,8 +142,10 @@ export class CallCheck {
     expect(sendsId, at('once'), `an action that sends its {id}, got "${once}"`);
     for (const [field, call] of Object.entries({ always, eventually })) {
       const last = String([call?.sql].flat().at(-1));
-      const isCount = /^\s*select\s+count\s*\(/i.test(last) && !/\b(?:group\s+by|having)\b/i.test(last);
-      expect(!isCount, at(field, 'sql'), 'a query that lists the rows which break the rule, got a count, which is always one row');
+      const [, aggregate] = /^\s*select\s+(count|sum|min|max|avg)\s*\(/i.exec(last) ?? [];
+      const isOneRow = aggregate !== undefined && !/\b(?:group\s+by|having|over|except|intersect)\b/i.test(last);
+      const got = aggregate?.toLowerCase() === 'count' ? 'a count' : 'an aggregate without `having`';
+      expect(!isOneRow, at(field, 'sql'), `a query that lists the rows which break the rule, got ${got}, which is always one row`);
     }
     for (const [field, call] of Object.entries({ query, always, eventually })) {
       const known = field === 'query' ? ['id'] : [];

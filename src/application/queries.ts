@@ -33,6 +33,8 @@ export class Query {
   readonly #invariant: Invariant;
   readonly #mistakeAt: MistakeAt;
   #control: Control | undefined;
+  /** Whether any answer was something else than `true`. Only a later `true` certainly means that the rule is broken. */
+  #wasUntrue = false;
   /** By id: the integer that was the only cell of its only row. */
   readonly #cells = new Map<number, number>();
 
@@ -69,6 +71,14 @@ export class Query {
     }
     if (kind !== 'once') {
       const isZero = rows.length === 1 && integerIn(rows) === 0;
+      this.#wasUntrue ||= onlyPartOf(rows) !== true;
+      // `exists` says that its subquery lists rows.
+      if (!this.#wasUntrue && !/^\s*select\s+exists\b/i.test(String([query.sql].flat().at(-1))))
+        return {
+          count: 0,
+          rows: [],
+          doubt: 'gave only true, which may say that the rule holds or that it is broken: let it list the rows that break it',
+        };
       const doubt = `gave only ${showAnswer(rows[0])}, which may be a row or a count of none: let it list the rows that break the rule`;
       return isZero ? { count: 0, rows: [], doubt } : { count: rows.length, rows: rows.slice(0, ROWS_MAX) };
     }

@@ -146,6 +146,7 @@ const backends: readonly (readonly [string, boolean, Backend])[] = [
     hasProgram(orUndefined(() => postgresProgram(postgresConfig, 'postgres')) ?? 'postgres'),
     sqlBackend('postgres', 'serial', [
       ['once', { sql: ['set local work_mem = 1024', 'select count(*)::text from STORE where ref = {id}'] }, exact],
+      ['always', { sql: 'select (select count(*) from STORE) >= 0' }, refused('gave only true')],
     ]),
   ],
   [
