@@ -85,6 +85,7 @@ export class Activity {
   readonly #writersBeforeFaults = new Set<NodeId>();
   readonly #stoppedAtMs = new Map<NodeId, Ms>();
   #linksBeforeLoad: readonly LinkUse[] = [];
+  #beforeFaults: { readonly links: readonly LinkUse[]; readonly okCount: number } | undefined;
   #hasReferred = false;
   #okCount = 0;
   #loadFromMs: Ms = 0;
@@ -145,6 +146,13 @@ export class Activity {
     return this.#linksBeforeLoad.find((use) => use.from === from && use.to === to)?.requests ?? 0;
   }
 
+  /** The requests on these links for each operation that succeeded before the first fault; 0 if none did. */
+  requestsPerOperation(wanted: readonly LinkUse[]): number {
+    const { links, okCount } = this.#beforeFaults ?? { links: this.links(), okCount: this.#okCount };
+    const own = links.filter((use) => wanted.some(({ from, to }) => use.from === from && use.to === to));
+    return okCount === 0 ? 0 : own.reduce((sum, use) => sum + use.requests - this.requestsBeforeLoad(use), 0) / okCount;
+  }
+
   hasDialledSinceStart(node: NodeId): boolean {
     const stoppedAtMs = this.#stoppedAtMs.get(node);
     return this.links().some(
@@ -199,6 +207,7 @@ export class Activity {
     const { plan, leaders } = this.#options;
     const struck = nodesIn([target ?? []].flat().map(String)).filter((node) => plan.system.nodes.includes(node));
     const links = this.links();
+    this.#beforeFaults ??= { links: links.map((use) => ({ ...use })), okCount: this.#okCount };
     const working = struck.filter((node) => this.workedAtMs(node, links) > (this.#startedAtMs.get(node) ?? this.#loadFromMs));
     this.moments.set(String(id), { kind: String(kind), struck, working, leaders: leaders(), okCount: this.#okCount });
     for (const node of stateUnder(String(kind)) === undefined ? [] : struck) this.#downSinceMs.set(node, atMs);

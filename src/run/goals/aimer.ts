@@ -24,7 +24,7 @@ import { loadOwedMs, UPGRADE_OVERTIME_MAX_MS } from './upgrades.ts';
 
 /** The load before the first fault. */
 const CALM_MS: Ms = 500;
-/** A required goal gets this many faults, any other one a single fault. */
+/** A required goal or one of a link gets this many faults, any other one a single fault. */
 const ATTEMPTS_MAX = 3;
 
 export interface AimerOptions extends StrikerOptions {
@@ -119,8 +119,10 @@ export class Aimer {
     const striker = this.#striker;
     const attempts = new Map<string, number>();
     const keyOf = ({ goal }: AimedGoal): string => `${goal.what} ${goal.test === 'recovery' ? '' : goal.lack}`;
-    const isOpen = (each: AimedGoal): boolean =>
-      each.aim !== undefined && !isMet(each.goal) && (attempts.get(keyOf(each)) ?? 0) < (each.goal.required ? ATTEMPTS_MAX : 1);
+    const isOpen = (each: AimedGoal): boolean => {
+      if (each.aim === undefined || isMet(each.goal)) return false;
+      return (attempts.get(keyOf(each)) ?? 0) < (each.goal.required || 'link' in each.aim ? ATTEMPTS_MAX : 1);
+    };
     while (striker.canStrike && striker.elapsedMs < endMs && !this.#options.isDecided()) {
       const open = this.#aimedGoals().find(isOpen);
       const fault = open?.aim && this.#faultFor(open.aim);

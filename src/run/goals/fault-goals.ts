@@ -26,7 +26,10 @@ import {
 import { formatDuration, plural } from '../../report/index.ts';
 import type { Activity, Moment } from './activity.ts';
 import { goal, nameFault } from './goal.ts';
-import { lastingServicesOf, linksInUse, nameOf, type ServiceLink } from './places.ts';
+import { isChatty, lastingServicesOf, linksInUse, nameOf, type ServiceLink } from './places.ts';
+
+/** With this many, the last round trip of a call is missed in about one run of thirty. */
+const LOST_REPLIES_PER_ROUND_TRIP = 6;
 
 const usualKinds = ['kill', 'pause', 'partition', 'reset'];
 /** If the leader is unknown, each node must be away for long, but no more than this many. */
@@ -234,10 +237,11 @@ function awayMs({ report: { id, beganAtMs = 0, endedAtMs }, struck }: Strike, { 
 
 function linkGoals(declared: LinkGoal, link: ServiceLink, { strikes, plan, isPursued, advice }: KindInRun): AimedGoal[] {
   if (declared.rule.loses === 'reply' && !link.hasReplies) return [];
-  const strike = strikes.find(({ report }) => {
-    const step = plan.faults.find(({ id }) => id === report.id);
-    const own = brokenLinksOf(report.effect).filter(({ from, to }) => link.from.nodes.includes(from) && link.to.nodes.includes(to));
-    return step?.kind === 'reset' && own.some((broken) => declared.isMetBy(step, broken));
+  const brokenBy = ({ report }: Strike) =>
+    brokenLinksOf(report.effect).filter(({ from, to }) => link.from.nodes.includes(from) && link.to.nodes.includes(to));
+  const strike = strikes.find((each) => {
+    const step = plan.faults.find(({ id }) => id === each.report.id);
+    return step?.kind === 'reset' && brokenBy(each).some((broken) => declared.isMetBy(step, broken));
   });
   const text = {
     what: `${link.place} ${declared.event}`,
@@ -247,9 +251,30 @@ function linkGoals(declared: LinkGoal, link: ServiceLink, { strikes, plan, isPur
     required: isPursued && link.isBusy,
     advice: isPursued && !link.isBusy ? 'Add an action that uses the link more often' : advice,
   };
-  return [
-    { goal: goal(text, strike && nameFault(strike.report)), aim: isPursued && link.isBusy ? { link, rule: declared.rule } : undefined },
-  ];
+  const isAimed = isPursued && link.isBusy;
+  const once = { goal: goal(text, strike && nameFault(strike.report)), aim: isAimed ? { link, rule: declared.rule } : undefined };
+  if (declared.rule.loses !== 'reply' || !isAimed || !isChatty(link)) return [once];
+  const lostCount = strikes.flatMap(brokenBy).reduce((sum, { repliesLost }) => sum + repliesLost, 0);
+  return [once, roundTripsGoal(link, lostCount)];
+}
+
+/** Nothing tells which round trip of a call writes, so each must lose its reply by chance. A slow service leaves no time for that. */
+function roundTripsGoal(link: ServiceLink, lostCount: number): AimedGoal {
+  const { place, roundTrips } = link;
+  const wanted = LOST_REPLIES_PER_ROUND_TRIP * roundTrips;
+  const text = {
+    what: `${place} loses enough replies to strike each round trip of a call`,
+    test: 'lost replies at each round trip',
+    place,
+    lack: `a call has about ${roundTrips} round trips on ${place}, and fewer than ${wanted} replies were lost`,
+    required: false,
+    advice: 'Raise the time limit',
+  };
+  const evidence = lostCount >= wanted && `${lostCount} replies, for about ${roundTrips} round trips`;
+  return {
+    goal: goal(text, evidence),
+    aim: { link, rule: { kind: 'reset', loses: 'reply', skip: roundTrips, count: Math.max(1, wanted - lostCount) } },
+  };
 }
 
 /** A node that is never restarted afterwards shows its recovery in the final checks. */

@@ -4,6 +4,8 @@ import type { Activity } from './activity.ts';
 
 /** A reset waits for a request, so it can be aimed only at a link that has one this often. */
 const BUSY_GAP_MAX_MS: Ms = 2000;
+const FEW_ROUND_TRIPS = 7;
+const ROUND_TRIPS_MAX = 100;
 
 /** All connections that nodes of one service have dialled to nodes of another one, or of the same. */
 export interface ServiceLink {
@@ -15,6 +17,8 @@ export interface ServiceLink {
   /** The mean time between two requests. */
   readonly gapMs: Ms;
   readonly isBusy: boolean;
+  /** How many requests one operation of a client causes, as seen before the first fault; 1 if that is unknown. */
+  readonly roundTrips: number;
   readonly hasReplies: boolean;
 }
 
@@ -45,9 +49,15 @@ export function linksInUse({ plan, activity, nowMs }: { plan: Plan; activity: Ac
       // After a fault, a client that connects again sends a few requests, even if it has nothing to ask.
       const isBusy = inLoad > 1 && gapMs <= BUSY_GAP_MAX_MS;
       const place = placeOfLink(from.name || 'node', to.name || 'node');
-      return [{ from, to, place, useCount: sum('requests') + sum('pushes'), gapMs, isBusy, hasReplies: sum('replies') > 0 }];
+      const roundTrips = Math.min(ROUND_TRIPS_MAX, Math.max(1, Math.round(activity.requestsPerOperation(own))));
+      return [{ from, to, place, useCount: sum('requests') + sum('pushes'), gapMs, isBusy, roundTrips, hasReplies: sum('replies') > 0 }];
     }),
   );
+}
+
+/** Whether a call has so many round trips on this link that a few resets would miss the one that writes. */
+export function isChatty({ from, to, roundTrips }: ServiceLink): boolean {
+  return from !== to && roundTrips > FEW_ROUND_TRIPS;
 }
 
 /** A service comes before those that it needs or is seen to dial. Services that dial each other keep the reverse of the plan's order. */

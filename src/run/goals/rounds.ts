@@ -16,7 +16,7 @@ import {
 } from '../../core/index.ts';
 import { instantMs } from '../../nemesis/index.ts';
 import type { DrawnFaults } from './drawn-faults.ts';
-import { diallersFirst, type ServiceLink } from './places.ts';
+import { diallersFirst, isChatty, type ServiceLink } from './places.ts';
 import type { Course, Striker } from './striker.ts';
 
 const ROUND_MS: Ms = 20_000;
@@ -125,8 +125,11 @@ export class Rounds {
     const { seed } = this.#drawn.plan;
     const ending = endings[count % endings.length] ?? { kind: 'reset' };
     const loses = ending.loses === 'reply' && !link.hasReplies ? 'request' : ending.loses;
-    const skip = drawInteger(0, SKIP_MAX, seed, 'skip', link.place, count);
-    const rule: ResetRule = loses === undefined ? ending : { ...ending, loses, skip, count: link.gapMs < SHORT_MS ? STRIKES_PER_RESET : 1 };
+    // Each strike ends a call. If they came more often than once for each call, none would get to its last round trips.
+    const [skipMin, skipMax] = isChatty(link) ? [Math.round(link.roundTrips / 2), Math.round(link.roundTrips * 1.5)] : [0, SKIP_MAX];
+    const skip = drawInteger(skipMin, skipMax, seed, 'skip', link.place, count);
+    const strikes = link.gapMs < SHORT_MS ? Math.max(STRIKES_PER_RESET, skipMin) : 1;
+    const rule: ResetRule = loses === undefined ? ending : { ...ending, loses, skip, count: strikes };
     const { spec, forMs } = this.#drawn.resetOf(link, rule);
     yield* this.#striker.strike(spec, forMs, { ended });
   }
