@@ -112,7 +112,11 @@ export class ActionCall {
   }
 
   async #attempt(step: StepDefinition, session: Session, node: NodeId): Promise<Answer> {
-    const note = (result: string | number): void => void this.log.push(`${titleOf(step)} at ${node}: ${result}`);
+    const line = this.log.length;
+    const note = (result: string | number): void => {
+      this.log[line] = `${titleOf(step)} at ${node}: ${result}`;
+    };
+    note('still open');
     try {
       const answer = await session.call(step, this.#values, { node, isDirect: false, signal: this.#context.signal });
       note(answer.status ?? 'ok');
@@ -139,15 +143,16 @@ export class ActionCall {
     return refused.some((code) => String(code) === String(failure.code)) ? new CallFailure('rejected', failure.message) : failure;
   }
 
-  /** A path that has never matched may be misspelt, so its absence is no violation yet. */
+  /** A path that has never matched may be misspelt, and a status that has never come may be the wrong one: that is no violation yet. */
   #expect(step: StepDefinition, answer: Answer, at: Path, session: Session): void {
     const { mistakes } = this.#context;
     for (const [source, template] of Object.entries(step.expect ?? {})) {
       const path = [...at, 'expect', source];
       const found = source === 'status' ? answer.status : session.find(fill(source, this.#values), answer);
-      if (found !== undefined) mistakes.worked(path);
+      if (source === 'status' ? found === template : found !== undefined) mistakes.worked(path);
       else if (!mistakes.hasWorked(path)) {
-        const message = `some answer to have ${source}, got ${showAnswer(answer.json)}`;
+        const got = source === 'status' ? ` ${template}, got ${found}` : `, got ${showAnswer(answer.json)}`;
+        const message = `some answer to have ${source}${got}`;
         mistakes.failed(path, message);
         throw new CallFailure('unmatched', `expected ${message}`);
       }
@@ -172,10 +177,10 @@ function isAssertion(error: unknown): boolean {
   return codeIn(error, 'name') === 'AssertionError' || (typeof error === 'object' && error !== null && 'matcherResult' in error);
 }
 
-/** Databases and APIs often give a large integer as a text, so a number equals its digits. */
+/** Databases and APIs often give a large integer as a text, so a number equals its digits. So does `true` its word. */
 function isExpected(found: Json, expected: Json): boolean {
   if (Array.isArray(found) && Array.isArray(expected))
     return found.length === expected.length && found.every((item, i) => isExpected(item, expected[i] ?? null));
-  const areScalars = [found, expected].every((value) => typeof value === 'number' || typeof value === 'string');
+  const areScalars = [found, expected].every((value) => ['number', 'string', 'boolean'].includes(typeof value));
   return areScalars ? String(found) === String(expected) : sameJson(found, expected);
 }

@@ -83,6 +83,13 @@ describe('an action with steps', () => {
     expect(goals).toContainEqual(expect.objectContaining({ test: 'retries across a restart', evidence: expect.stringContaining('kill') }));
   });
 
+  it('names `expect` if each call is redirected', async () => {
+    const system = describedWith([], bank.replace(/ {4}steps:.*invariants:/s, "    request: 'POST /form/{id}'\ninvariants:"));
+    const { code, stdout } = await simulate(system, '--explore', 'random', '--nemesis', 'pause', '--time-limit', '3s');
+    expect(code).toBe(2);
+    expect(stdout).toContain('add `expect: { status: 302 }`');
+  });
+
   it('does not pass if hardly any call is acknowledged', async () => {
     const { code, stdout } = await simulate(
       describedWith([['MODE: good', 'MODE: overloaded']]),
@@ -155,6 +162,7 @@ describe('a mistake in the description', () => {
     ['a text that is no path', ['$.id', 'id'], /:14:\d+: .*expected a JSONPath/],
     ['a capture that never matches', ['$.id', '$.uuid'], /:14:\d+: .*\$\.uuid of some answer/],
     ['an expectation that never matches', ['$.paid', '$.payed'], /:16:\d+: .*to have \$\.payed/],
+    ['a status that never comes', ['capture: { order', 'expect: { status: 200 }, capture: { order'], /:14:\d+: .*status 200, got 201/],
     ['a login that fails', ['a&b=c', 'guess'], /:8:\d+: .*a login that succeeds.*403/],
     ['a query that answers every id', perId, /:18:\d+: .*never sent, got \{"count":0\}.*`select: \$\.count`/],
     [

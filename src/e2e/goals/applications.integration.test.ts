@@ -37,7 +37,8 @@ describe('the default run of an application', () => {
   it('loses enough replies to strike a write that comes after 25 reads', async () => {
     const { verdict, goal } = await systems.simulate(systems.shop({ BUG: 'chatty' }), '--nemesis', 'reset');
     expect(verdict.results['invariants']?.findings.map(({ rule }) => rule)).toEqual(['effect-repeated']);
-    expect(goal('api > store loses enough replies to strike each round trip of a call')?.evidence).toMatch(/about 2\d round trips/);
+    // Half of the calls are of `look`, which has no round trip.
+    expect(goal('api > store loses enough replies to strike each round trip of a call')?.evidence).toMatch(/about 1\d round trips/);
   });
 
   it('judges a stuck worker before a kill can repair it, and shrinks that run', async () => {

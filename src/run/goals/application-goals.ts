@@ -14,6 +14,7 @@ import { goal } from './goal.ts';
 
 /** Default faults leave about half of the calls unanswered. A run needs this many acknowledged calls, or this share. */
 const ACKNOWLEDGED_MIN = { count: 100, share: 0.05 } as const;
+const SLOW_ADVICE = 'Lower --rate or --concurrency, or raise attemptTimeout in a suite';
 /** Other errors may be the application's way to say no. */
 const unanswered = /^(?:timeout|reset|interrupted|http-5\d\d)$/;
 
@@ -45,16 +46,26 @@ function callsIn(history: readonly HistoryEvent[]): Call[] {
 /** A service that is overloaded answers only between the faults, so no fault meets work that it has acknowledged. */
 function acknowledgedGoals(calls: readonly Call[]): Goal[] {
   const okCount = calls.filter(({ completion }) => completion.type === 'ok').length;
-  if (okCount === 0) return [];
+  if (okCount === 0) return noAcknowledgedGoals(calls);
   const unansweredCount = calls.filter(({ completion }) => completion.type === 'info' && unanswered.test(completion.error ?? '')).length;
   const text = {
     what: 'enough calls of actions are acknowledged',
     test: 'acknowledged calls',
     lack: `only ${plural(okCount, 'call')} succeeded, beside ${formatCount(unansweredCount)} that timed out or failed in the service`,
-    advice: "Lower the suite's rate or concurrency, or raise its attemptTimeout",
+    advice: SLOW_ADVICE,
   };
   const isEnough = okCount >= Math.min(ACKNOWLEDGED_MIN.count, ACKNOWLEDGED_MIN.share * (okCount + unansweredCount));
   return [goal(text, isEnough && plural(okCount, 'call'))];
+}
+
+/** The other goals say that nothing succeeded. This one names the setting that the most frequent error points to. */
+function noAcknowledgedGoals(calls: readonly Call[]): Goal[] {
+  const isMostly = (error: RegExp): boolean =>
+    2 * calls.filter(({ completion }) => error.test(completion.error ?? '')).length > calls.length;
+  const text = { what: 'a call of an action is acknowledged', test: 'acknowledged calls' };
+  if (isMostly(/^timeout$/)) return [goal({ ...text, lack: 'most calls timed out', advice: SLOW_ADVICE }, false)];
+  const advice = 'If a redirect acknowledges the request, add `expect: { status: 302 }` with its status';
+  return isMostly(/^http-3/) ? [goal({ ...text, lack: 'most calls were redirected', advice }, false)] : [];
 }
 
 /** Only such a retry shows whether an idempotency key outlives its process. A service may start too slowly for it, so it is not required. */
