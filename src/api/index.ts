@@ -128,7 +128,8 @@ export interface CrashOptions extends Pick<CommonOptions, SystemOption | 'shard'
   /** The time that a check may take. */
   readonly timeout?: string | number;
   readonly seed?: number;
-  readonly jobs?: number | 'max';
+  /** Default: `auto`. */
+  readonly jobs?: number | 'max' | 'auto';
 }
 
 /** Crashes a program at every file operation, like `faultline crash`. The findings and the coverage are in `runs[0].crash`. */

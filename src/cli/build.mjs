@@ -95,6 +95,7 @@ const copied = [
   'src/cluster/namespaces/system-calls.pl',
   'src/crash/sandbox-report.sh',
   'src/crash/sandbox-set-up.sh',
+  'src/crash/system-calls.pl',
 ];
 for (const path of copied) cpSync(join(dist, '..', path), join(dist, path), { recursive: true });
 

@@ -266,6 +266,8 @@ type FileLoss = {
   readonly isBack?: true;
   /** The page at `offset` was lost, and a later one survived. */
   readonly isReordered?: true;
+  /** The file has kept a length without the bytes up to it. */
+  readonly hasZeros?: true;
 };
 
 /** Which kinds of faults this cluster supports. A string is the reason why it does not. */

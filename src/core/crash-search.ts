@@ -1,4 +1,5 @@
 /** The result of `faultline crash`. A point is the moment before one file operation, or the end of the workload. */
+import type { Goal } from './goal.ts';
 
 export const crashKinds = ['kill', 'power-cut', 'io-error'] as const;
 export type CrashKind = (typeof crashKinds)[number];
@@ -13,6 +14,8 @@ export interface CrashResult {
   /** Different states that were checked. */
   readonly states: number;
   readonly findings: readonly CrashFinding[];
+  /** What the search had to show, with the evidence. Absent in searches of earlier releases. */
+  readonly goals?: readonly Goal[];
   /** Sentences that say what was not decided. Without a finding they make the search inconclusive. */
   readonly doubts: readonly string[];
   readonly notes: readonly string[];
@@ -26,6 +29,8 @@ export interface CrashFinding {
   readonly anomaly: string;
   readonly kind: CrashKind;
   readonly headline: string;
+  /** A sentence about what usually fixes this kind of cause. */
+  readonly fix?: string;
   /** The number of file operations before the crash. */
   readonly point: number;
   /** Those around the crash and those that it loses, numbered from 1. */

@@ -46,6 +46,13 @@ export function explainLog(log: readonly string[]): Pick<FailedNode, 'why' | 'la
   return { why, lastLines: error.from < error.at ? endOfTraceback(lines, error) : beginningOfStack(lines.slice(error.at)) };
 }
 
+/** The line of a failed command's output that says most: its error, or else its last line that belongs to no stack. */
+export function errorIn(output: readonly string[]): string | undefined {
+  const lines = output.filter((line) => !empty.test(line));
+  const error = explainLog(lines).why ?? lines.findLast((line) => errorLine.test(line) || rubyError.test(line));
+  return error ?? lines.findLast((line) => !stackLine.test(line) && !otherFrame.test(line)) ?? lines[0];
+}
+
 /**
  * Finds the beginning of the error at the end of a log; undefined if the log ends with something else. An error followed by other lines did
  * not end the node, so it is not the reason.
@@ -70,6 +77,9 @@ const errorLine =
 /** Lines that runtimes write after the error line: frames, causes, fields of the error, and how the program ended. */
 const stackLine =
   /^(?:\s|$|Caused by: |\.\.\. |- |Require stack:|[{}[\]]|goroutine \d|created by |\[signal |[\w/-]+\.[\w/.-]*\(|exit status |note: |npm (?:ERR!|error))/;
+
+/** The frames of PHP and gdb, the headings of stacks, and Node's hint after a thrown value. */
+const otherFrame = /^(?:#\d+ |stack (?:back)?trace(?:back)?:|\(Use `node )/i;
 
 /** Lines without information about the node: Node's version, and frames within Node itself. */
 const empty = /^$|^Node\.js v\d|^\s+at (?:.*\()?node:internal\//;

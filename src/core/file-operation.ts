@@ -10,6 +10,7 @@ export const fileCalls = [
   'truncate',
   'fallocate',
   'chmod',
+  'setxattr',
   'fsync',
   'fdatasync',
 ] as const;
@@ -17,7 +18,8 @@ export type FileCall = (typeof fileCalls)[number];
 
 /** Paths are relative to the data folder, which itself is `.`. */
 export type FileOperation = {
-  readonly call: FileCall;
+  /** Only a record of `faultline crash` has `sync`, which is also `syncfs`, and `wait`: seconds without an operation, and then a line. */
+  readonly call: FileCall | 'sync' | 'wait';
   /** For `rename`, the new name. */
   readonly file: string;
   /** The old name of a renamed file. */
@@ -26,12 +28,12 @@ export type FileOperation = {
   readonly offset?: number;
   /** Its number of bytes, or the length after `truncate`. */
   readonly size?: number;
-  /** In a record: the second part of a write, which a kill can interrupt between two pages. */
+  /** In a record: a later page of a write, which a kill can interrupt after each page. */
   readonly isRest?: true;
 };
 
 export type FilePattern = {
-  readonly call?: FileCall;
+  readonly call?: FileOperation['call'];
   /** A path in which `*` stands for any characters, also for `/`. */
   readonly file?: string;
 };
@@ -53,6 +55,7 @@ export function patternOfFile(file: string): string {
 
 /** `write wal/3.log, 512 bytes at 4096`. */
 export function describeOperation({ call, file, from, offset, size, isRest }: FileOperation): string {
+  if (call === 'wait') return call;
   if (from !== undefined) return `${call} ${from} to ${file}`;
   if (size === undefined) return `${call} ${file}`;
   const bytes = `${size} byte${size === 1 ? '' : 's'}`;

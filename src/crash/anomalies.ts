@@ -4,14 +4,32 @@ import { formatCount } from '../report/index.ts';
 import type { CrashRecord, Loss } from './record.ts';
 import type { UnsyncedSteps } from './smallest-loss.ts';
 
+/** Each cause, and what usually fixes it. */
+export const fixes = {
+  'file rewritten in place': 'Write a new file, fsync it, rename it over the old one, and fsync the directory.',
+  'interrupted write': 'Give each record a length and a checksum, and let the recovery drop an incomplete last one.',
+  'non-atomic creation':
+    'Create the file under another name and rename it when it is complete, or let the recovery accept an incomplete one.',
+  'non-atomic update': 'Let one rename or one record of a log complete the change, or let the recovery finish or undo it.',
+  'early acknowledgement': 'Acknowledge a step only after its write and its fsync have returned.',
+  'missing msync': 'Call msync with MS_SYNC on the mapping before the step is acknowledged.',
+  'missing fsync': 'Call fsync on the file before the step is acknowledged, and before a rename or another file refers to its bytes.',
+  'missing directory sync': 'Call fsync on the directory after a file in it is created, renamed or removed.',
+  'torn write': 'Give each record a checksum, and overwrite no data whose only copy is there.',
+  'zeros after append': 'Let the recovery treat zeros at the end of the file like an incomplete record. A checksum shows both.',
+  'reordered writes': 'Call fsync between the two writes, or let a checksum in the later one cover the earlier one.',
+  'unhandled I/O error': 'Check the result of each write and sync, and stop after a failed sync: a repeated one succeeds without the data.',
+} as const;
+
+export type Anomaly = keyof typeof fixes;
+
 /** The check fails at this point because of a line that the workload has just printed. */
-export function nameEarlyLine(record: CrashRecord, point: number, isPowerCut: boolean): string {
-  const hasLaterWriteBack = record.operations.some((_, index) => index >= point && record.isMapped(index));
-  return isPowerCut && hasLaterWriteBack ? 'missing msync' : 'early acknowledgement';
+export function nameEarlyLine(record: CrashRecord, point: number, isPowerCut: boolean): Anomaly {
+  return isPowerCut && record.hasWriteBackFrom(point) ? 'missing msync' : 'early acknowledgement';
 }
 
 /** The operation with this index begins a range of failing points. */
-export function nameRange(record: CrashRecord, index: number): string {
+export function nameRange(record: CrashRecord, index: number): Anomaly {
   const { operations } = record;
   if (record.stepOf(index)?.isInPlace === true) return 'file rewritten in place';
   if (operations[index + 1]?.isRest === true) return 'interrupted write';
@@ -20,17 +38,25 @@ export function nameRange(record: CrashRecord, index: number): string {
   return [index, index - 1, index - 2].some(createsFile) ? 'non-atomic creation' : 'non-atomic update';
 }
 
-export function nameLoss(record: CrashRecord, loss: Loss, unsynced: UnsyncedSteps): string {
-  if (loss.page !== undefined) return 'reordered writes';
-  if (loss.tornBytes !== undefined) return record.stepOf(loss.index)?.isInPlace === true ? 'file rewritten in place' : 'torn write';
-  return unsynced.inodeOf(loss) === undefined ? 'missing directory sync' : 'missing fsync';
+export function nameLoss(loss: Loss, unsynced: UnsyncedSteps): Anomaly {
+  if (!isPartial(loss)) return unsynced.inodeOf(loss) === undefined ? 'missing directory sync' : 'missing fsync';
+  if (unsynced.isInPlace(loss)) return 'file rewritten in place';
+  if ((loss.page ?? loss.kept) !== undefined) return 'reordered writes';
+  return loss.hasZeros ? 'zeros after append' : 'torn write';
+}
+
+/** Whether the file is left as it never was between two calls. */
+export function isPartial({ tornBytes, hasZeros, kept, page }: Loss): boolean {
+  return (tornBytes ?? hasZeros ?? kept ?? page) !== undefined;
 }
 
 /** Continues "a power cut that". */
 export function describeLoss(record: CrashRecord, loss: Loss, unsynced: UnsyncedSteps): string {
-  const { index, tornBytes, page } = loss;
+  const { index, tornBytes, hasZeros, kept, page } = loss;
   if (page !== undefined) return `loses the page at ${page} of ${record.operations[index]?.file} and keeps a later one`;
-  if (tornBytes !== undefined) return `keeps only ${tornBytes} bytes of ${quote(record, index)}`;
+  if (kept !== undefined) return `loses ${quote(record, index)} and keeps ${quote(record, kept)}`;
+  if (tornBytes !== undefined) return `keeps only ${tornBytes} bytes of ${quote(record, index)}${hasZeros ? ' and then zeros' : ''}`;
+  if (hasZeros) return `keeps the new length without the bytes of ${quote(record, index)}`;
   const isName = unsynced.inodeOf(loss) === undefined;
   const laterCount = unsynced.callsAfter(loss).length;
   const later = ` and ${formatCount(laterCount)} later ${laterCount === 1 ? 'change' : 'changes'} of ${isName ? 'names' : 'that file'}`;

@@ -6,9 +6,11 @@
  */
 import { dirname } from 'node:path';
 import { type CrashFinding, type CrashKind, type Ms, patternOfFile } from '../core/index.ts';
-import { describeLoss, nameEarlyLine, nameLoss, nameRange, quote } from './anomalies.ts';
+import { describeLoss, isPartial, nameEarlyLine, nameLoss, nameRange, quote } from './anomalies.ts';
+import { bufferedOutput, hasLateLines } from './buffering.ts';
 import type { Example } from './kept-finding.ts';
-import type { State, Step } from './record.ts';
+import type { CrashRecord, State } from './record.ts';
+import type { Step } from './replay.ts';
 import { bisect, smallestLoss, UnsyncedSteps } from './smallest-loss.ts';
 import type { Crash, StateChecker } from './state-checker.ts';
 import type { CheckResult } from './trials.ts';
@@ -81,6 +83,20 @@ export class Causes {
     });
   }
 
+  /** `record`: of a run that was killed between two of its file operations, and has left `state`. */
+  explainKill(record: CrashRecord, state: State, first: CheckResult): Promise<boolean> {
+    return this.#inTurn(async () => {
+      const [point, last] = [record.end, record.operations.findLastIndex((_, index) => !record.isMapped(index))];
+      if (this.#known.has('mapping') || this.#known.has(`range ${record.classOf(last)}`)) return true;
+      const failure = await this.#checker.confirm({ point }, first, state);
+      if (failure === undefined) return false;
+      const what = 'a kill between two file operations of a program that writes to a mapping';
+      this.#add(['mapping']);
+      this.#options.found({ kind: 'kill', anomaly: 'non-atomic update', what, record, point, state, failure, isConfirmed: true });
+      return true;
+    });
+  }
+
   #inTurn<Result>(act: () => Promise<Result>): Promise<Result> {
     const result = this.#queue.then(act);
     this.#queue = Promise.allSettled([result]);
@@ -114,6 +130,7 @@ export class Causes {
     const { point } = crash;
     const state = checker.stateOf(crash);
     const first = await checker.check(crash);
+    if (await hasLateLines(checker, crash)) throw bufferedOutput('several lines came together, after their steps');
     // If the same files pass without the newest lines, the workload has acknowledged a step before doing it.
     const withFewerLines = record.stateAt(point, [], undefined, record.linesAt(point - 1));
     const isEarly = point < record.end && withFewerLines.key !== state.key && !(await checker.fails(crash, withFewerLines));
@@ -122,8 +139,9 @@ export class Causes {
     if (signatures.some((each) => this.#known.has(each))) return true;
     const realKill = crash.losses === undefined ? await this.#confirmKill([point, lastPoint], first) : undefined;
     // The record sees a write to a mapping only when the kernel writes it back. A real kill keeps such a write, but a power cut may lose
-    // it. So a failure that no real kill confirms is reported as a power cut, if the search includes power cuts.
-    const isCut = realKill === undefined && this.#options.kinds.includes('power-cut');
+    // it. Otherwise a failure that no real kill confirms has lost nothing, and is no power cut's either.
+    const mayLose = this.#options.kinds.includes('power-cut') && record.hasWriteBackFrom(culprit);
+    const isCut = crash.losses !== undefined || (realKill === undefined && mayLose);
     const tried = isCut ? { point, losses: [] } : crash;
     const failure = realKill ?? (await checker.confirm(tried, first));
     if (failure === undefined) return false;
@@ -163,12 +181,11 @@ export class Causes {
     if (earlier !== undefined) return this.#explainRange(earlier);
     const [leading = { index: 0 }] = losses;
     const steps = losses.map((loss) => ({ index: loss.index, inode: unsynced.inodeOf(loss) }));
-    const isPartial = leading.tornBytes !== undefined || leading.page !== undefined;
     const partial = this.#partialWriteOf(leading.index);
-    if (steps.some((step) => this.isKnown(step)) || (isPartial && this.#known.has(partial))) return true;
+    if (steps.some((step) => this.isKnown(step)) || (isPartial(leading) && this.#known.has(partial))) return true;
     const first = await checker.check(crash, state);
     const symptom = this.#symptomOf('loss', leading.index, first);
-    const signatures = [...symptom, ...(isPartial ? [partial] : steps.map((step) => this.#signatureOf(step)))];
+    const signatures = [...symptom, ...(isPartial(leading) ? [partial] : steps.map((step) => this.#signatureOf(step)))];
     if (symptom.some((each) => this.#known.has(each))) {
       this.#add(signatures);
       return true;
@@ -177,7 +194,7 @@ export class Causes {
     if (failure === undefined) return false;
     const loss = losses.map((each) => describeLoss(record, each, unsynced));
     const lost = losses.flatMap((each) => (each.page === undefined ? unsynced.lostBy(each) : []));
-    const anomaly = nameLoss(record, leading, unsynced);
+    const anomaly = nameLoss(leading, unsynced);
     const models = await this.#tryModels(crash);
     this.#add(signatures);
     this.#options.found({ ...crash, kind: 'power-cut', anomaly, what: `a power cut that ${loss[0]}`, state, failure, loss, lost, models });

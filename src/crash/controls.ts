@@ -1,6 +1,7 @@
 /** Tests the check itself, before any crash: it must pass where nothing is wrong, and fail on damaged files. */
-import { badInput, FaultlineError } from '../core/index.ts';
-import { formatDuration } from '../report/index.ts';
+import { badInput, FaultlineError, type Goal } from '../core/index.ts';
+import { formatDuration, quote } from '../report/index.ts';
+import { checkGoals, loadGoals } from './goals.ts';
 import type { State } from './record.ts';
 import type { StateChecker } from './state-checker.ts';
 import { type CheckResult, excerptOf } from './trials.ts';
@@ -8,8 +9,16 @@ import { type CheckResult, excerptOf } from './trials.ts';
 /** At most this many checks run at one time, to see whether they disturb each other. */
 const TOGETHER_MAX = 4;
 
-/** Returns how many checks can run at one time. Sets the time limit of a check, unless it is given. Throws if a control fails. */
-export async function runControls(checker: StateChecker, jobs: number, isLimitGiven: boolean): Promise<number> {
+export interface Controls {
+  /** Whether checks must run one at a time. */
+  readonly isDisturbed: boolean;
+  readonly goals: readonly Goal[];
+  /** The check reads its input, and the workload has printed nothing. Neither a pass nor a failure would mean anything. */
+  readonly lacksLines?: boolean;
+}
+
+/** Sets the time limit of a check, unless it is given. Throws if a control fails. */
+export async function runControls(checker: StateChecker, jobs: number, isLimitGiven: boolean): Promise<Controls> {
   const { record, trials } = checker;
   const { program } = trials;
   const finalState = record.stateAt(record.end);
@@ -22,24 +31,25 @@ export async function runControls(checker: StateChecker, jobs: number, isLimitGi
     checker.notes.add('Checks disturb each other, perhaps through a file outside the data folder, so they ran one at a time.');
   checker.readsBootId = result.hasReadBootId;
   if (!isLimitGiven) checker.limitMs = program.limitFor(result.tookMs);
-  if (!program.isSystem) await tryUsersCheck(checker, finalState);
-  else if (program.lastLineOf(`${record.output}`.split('\n')) === undefined)
-    checker.doubts.add('No write was acknowledged in the recorded run, so none could be lost. Raise --time-limit.');
-  return isDisturbed ? 1 : jobs;
+  return { isDisturbed, ...(program.isSystem ? { goals: loadGoals(program, record) } : await tryUsersCheck(checker, finalState)) };
 }
 
 /** The user's check must pass before the first operation. It should fail if all writes are lost, and must fail if all bytes are changed. */
-async function tryUsersCheck(checker: StateChecker, finalState: State): Promise<void> {
+async function tryUsersCheck(checker: StateChecker, finalState: State): Promise<Omit<Controls, 'isDisturbed'>> {
   const { record, trials } = checker;
   const passes = async (state: State, limitMs = checker.limitMs): Promise<boolean> =>
     (await trials.check(state, { limitMs })).verdict === 'valid';
   const initialState = record.stateAt(0, [], undefined, record.linesAt(-1));
   const result = await checker.check({ point: 0 }, initialState);
   if (result.verdict !== 'valid' && !(await passes(initialState, checker.longLimitMs))) throw failedCheck(result, 'before the workload');
-  if (!(await passes({ ...initialState, lines: finalState.lines }))) return;
   const damaged: State = { ...finalState, writeTo: (folder) => finalState.writeTo(folder, (page) => page.map((byte) => ~byte)) };
-  if (await passes(damaged)) checker.doubts.add('The check cannot fail: it passes without the files, and with every byte of them changed.');
-  else checker.notes.add('The check passes if all writes of the workload are lost, so it finds damaged files, but no lost writes.');
+  const findsLoss = !(await passes({ ...initialState, lines: finalState.lines }));
+  // A line is left in the pipe unless the check reads its input.
+  const wrap = (command: string): string => `echo 1 | { /bin/sh -c ${quote(command)} && read -r line; }`;
+  const lacksLines =
+    `${finalState.lines}`.trim() === '' && (await trials.check(finalState, { limitMs: checker.longLimitMs, wrap })).verdict !== 'valid';
+  const findsDamage = findsLoss || !(await passes(damaged));
+  return { lacksLines, goals: checkGoals({ findsLoss, findsDamage, lacksLines }) };
 }
 
 function failedSystem({ longLimitMs }: StateChecker, result: CheckResult): FaultlineError {

@@ -4,56 +4,78 @@ import * as fs from 'node:fs';
 import { applyCall, type Inode, RECORDED_BYTES_MAX, Volume, type VolumeCall } from '../cluster/fuse/index.ts';
 import { badInput, getOrInsert, type Ms, type System } from '../core/index.ts';
 import { PagedBytes } from './paged-bytes.ts';
+import { canMakeSystemCalls, changeFiles, type FileChange, readXattrs } from './system-calls.ts';
 
-const { S_IFLNK, S_IFIFO } = fs.constants;
+const { S_IFLNK, S_IFIFO, S_IFSOCK } = fs.constants;
 export const FOLDER_MODE = 0o755;
 const self = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
 
 export class DiskState {
   readonly volume: Volume;
   readonly #files = new Map<number, PagedBytes>();
+  readonly #fileSystem: System['fileSystem'];
+  readonly #lastUses: ReadonlyMap<number, number>;
+
+  /** `lastUses`: by inode, the index of the last call that needs it. A program may write to a file that has lost its name. */
+  constructor(fileSystem: System['fileSystem'], now: () => Ms, lastUses: ReadonlyMap<number, number> = new Map()) {
+    const storage = { bytesOf: (number: number) => this.#bytesOf(number), remove: (number: number) => void this.#files.delete(number) };
+    this.volume = new Volume({ seed: 0, node: '', storage, fileSystem, now, mode: FOLDER_MODE, ...self });
+    [this.#fileSystem, this.#lastUses] = [fileSystem, lastUses];
+  }
 
   /** `content` is durable. */
-  constructor(content: readonly VolumeCall[], fileSystem: System['fileSystem'], now: () => Ms) {
-    const storage = { bytesOf: (number: number) => this.#bytesOf(number), remove: () => {} };
-    this.volume = new Volume({ seed: 0, node: '', storage, fileSystem, now, mode: FOLDER_MODE, ...self });
-    for (const call of content) this.apply(call);
+  fill(content: readonly VolumeCall[]): void {
+    for (const call of content) this.apply(call, Date.now(), -1);
     this.volume.syncAll();
   }
 
-  apply(call: VolumeCall): Inode {
-    const inode = applyCall(this.volume, call);
-    // A program may write to a file that has lost its name.
-    if (call.type === 'create') this.volume.hold(inode);
-    return inode;
+  apply(call: VolumeCall, atMs: Ms, index: number): void {
+    const inode = applyCall(this.volume, call, atMs);
+    if (call.type === 'create' && this.#lastUses.has(inode.number)) this.volume.hold(inode);
+    if ('inode' in call && this.#lastUses.get(call.inode) === index) this.volume.release(inode);
   }
 
-  /** Equal for equal names, permissions and contents. */
+  copy(now: () => Ms): DiskState {
+    const copy = new DiskState(this.#fileSystem, now, this.#lastUses);
+    for (const [number, bytes] of this.#files) copy.#files.set(number, bytes.copy());
+    copy.volume.copyFrom(this.volume);
+    return copy;
+  }
+
+  /** Equal for equal names, permissions, extended attributes and contents. */
   digest(): string {
     const describe = ([path, inode]: [string, Inode]): string =>
-      `${path}\0${inode.mode} ${inode.links} ${inode.target}\0${this.#bytesOf(inode.number).digest()}\n`;
+      `${path}\0${inode.mode} ${inode.links} ${inode.target}\0${JSON.stringify([...inode.xattrs].map(([name, value]) => [name, ...value]))}${this.#bytesOf(inode.number).digest()}\n`;
     return [...this.#walk()].map(describe).sort().join('');
   }
 
   /** Creates the folder. `change` is applied to each page of a file. */
   writeTo(folder: string, change = (page: Uint8Array): Uint8Array => page): void {
     const written = new Map<Inode, Buffer>();
+    const links: (readonly [Buffer, Buffer])[] = [];
+    const changes: FileChange[] = [];
     for (const [name, inode] of this.#walk()) {
       const path = Buffer.concat([Buffer.from(folder), Buffer.from(name, 'latin1')]);
       const first = written.get(inode);
-      if (first !== undefined) fs.linkSync(first, path);
+      if (first !== undefined) links.push([first, path]);
       else if (inode.isDirectory) fs.mkdirSync(path, { recursive: true });
       else if (inode.type === S_IFLNK) fs.symlinkSync(Buffer.from(inode.target, 'latin1'), path);
       else if (inode.type === S_IFIFO) spawnSync('mkfifo', ['--', path.toString()]);
-      // A socket without a listener becomes an empty file: `bind` and `connect` fail on both in the same way.
+      else if (inode.type === S_IFSOCK) changes.push(['mknodat', path]);
       else writeFile(path, this.#bytesOf(inode.number), change);
+      if (first !== undefined) continue;
       written.set(inode, path);
+      for (const [key, value] of inode.xattrs) changes.push(['lsetxattr', path, Buffer.from(key, 'latin1'), value]);
     }
+    changeFiles(changes);
+    for (const [first, path] of links) fs.linkSync(first, path);
     for (const [{ type, mode, uid, gid, accessedNs, modifiedNs }, path] of written) {
       if (uid !== self.uid || gid !== self.gid) fs.lchownSync(path, uid, gid);
       if (type !== S_IFLNK) fs.chmodSync(path, mode & 0o7777);
-      fs.lutimesSync(path, Number(accessedNs) / 1e9, Number(modifiedNs) / 1e9);
+      fs.lutimesSync(path, secondsOf(accessedNs), secondsOf(modifiedNs));
     }
+    const inexact = [...written].filter(([{ accessedNs, modifiedNs }]) => [accessedNs, modifiedNs].some((ns) => ns % 1000n !== 0n));
+    if (inexact.length > 0 && canMakeSystemCalls()) changeFiles(inexact.map(([inode, path]) => ['utimensat', path, timesOf(inode)]));
   }
 
   #bytesOf(number: number): PagedBytes {
@@ -72,7 +94,11 @@ export function contentOf(folder: string): VolumeCall[] {
   /** The volume's number for each real inode. */
   const numbers = new Map<bigint, number>();
   let byteCount = 0;
+  /** In the order of the numbers. */
+  const paths: Buffer[] = [];
   add(Buffer.from(folder));
+  for (const [i, xattrs] of (canMakeSystemCalls() ? readXattrs(paths) : []).entries())
+    if (xattrs.size > 0) calls.push({ type: 'attributes', inode: i + 1, attributes: { xattrs } });
   return calls;
 
   function add(path: Buffer, at?: { directory: number; name: string }): void {
@@ -81,6 +107,7 @@ export function contentOf(folder: string): VolumeCall[] {
     if (at !== undefined && known !== undefined) return void calls.push({ type: 'link', at, inode: known });
     const inode = numbers.size + 1;
     numbers.set(stat.ino, inode);
+    paths.push(path);
     const [mode, owner] = [Number(stat.mode), { uid: Number(stat.uid), gid: Number(stat.gid) }];
     if (at !== undefined)
       calls.push({ type: 'create', at, mode, owner, target: stat.isSymbolicLink() ? fs.readlinkSync(path, 'latin1') : '' });
@@ -92,6 +119,20 @@ export function contentOf(folder: string): VolumeCall[] {
       add(Buffer.concat([path, Buffer.from(`/${name}`, 'latin1')]), { directory: inode, name });
     calls.push({ type: 'attributes', inode, attributes: { mode, ...owner, accessedNs: stat.atimeNs, modifiedNs: stat.mtimeNs } });
   }
+}
+
+/** Node cuts a time off after the microsecond, and a double is less exact than a nanosecond. So this is the middle of the microsecond. */
+function secondsOf(ns: bigint): number {
+  return (Number(ns / 1000n) + 0.5) / 1e6;
+}
+
+/** Two `struct timespec`. */
+function timesOf({ accessedNs, modifiedNs }: Inode): Uint8Array {
+  const parts = [accessedNs, modifiedNs].flatMap((ns) => {
+    const fraction = ((ns % 1_000_000_000n) + 1_000_000_000n) % 1_000_000_000n;
+    return [(ns - fraction) / 1_000_000_000n, fraction];
+  });
+  return new Uint8Array(BigInt64Array.from(parts).buffer);
 }
 
 function writeFile(path: Buffer, bytes: PagedBytes, change: (page: Uint8Array) => Uint8Array): void {

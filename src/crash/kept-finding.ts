@@ -7,8 +7,9 @@ import { badInput, brief, type CrashFinding, capitalize, defined, describeOperat
 import { quote } from '../report/index.ts';
 import { runFiles } from '../store/index.ts';
 import { parsePlan, readInputFile } from '../suite/index.ts';
+import { type Anomaly, fixes } from './anomalies.ts';
 import { type ProgramSpec, programOf } from './program.ts';
-import type { State } from './record.ts';
+import type { CrashRecord, State } from './record.ts';
 import { DATA_FOLDER } from './sandbox.ts';
 import type { Crash, StateChecker } from './state-checker.ts';
 import { type CheckResult, excerptOf, Trials } from './trials.ts';
@@ -21,7 +22,10 @@ const WHY_CHARS_MAX = 100;
 const LINE_CHARS_MAX = 300;
 
 /** The state that shows a cause. */
-export interface Example extends Crash, Pick<CrashFinding, 'kind' | 'anomaly' | 'models' | 'isConfirmed'> {
+export interface Example extends Crash, Pick<CrashFinding, 'kind' | 'models' | 'isConfirmed'> {
+  readonly anomaly: Anomaly;
+  /** Given if the state comes from another run of the workload, and `point` counts its operations. */
+  readonly record?: CrashRecord;
   /** `a kill after "create log"`. */
   readonly what: string;
   readonly state: State;
@@ -42,7 +46,7 @@ const stored = z.object({
 
 export function keepFinding(folder: string, spec: ProgramSpec, checker: StateChecker, example: Example): CrashFinding {
   const { kind, anomaly, what, point, state, failure, loss = [], lost = [], models, isConfirmed } = example;
-  const { record, trials } = checker;
+  const [{ trials }, { record = checker.record }] = [checker, example];
   fs.mkdirSync(folder);
   state.writeTo(join(folder, 'data'));
   fs.writeFileSync(join(folder, 'lines.txt'), state.lines);
@@ -58,11 +62,16 @@ export function keepFinding(folder: string, spec: ProgramSpec, checker: StateChe
   const around = Array.from({ length: SHOWN_BEFORE + SHOWN_AFTER }, (_, i) => point - SHOWN_BEFORE + i);
   const shown = [...new Set([...lost.slice(0, SHOWN_LOST), ...around])].sort((a, b) => a - b);
   const why = failure.why === undefined || (failure.isTimeout && !trials.program.isSystem) ? `it ${failure.ending}` : failure.why;
+  const error = brief(shortened(why.trim()), WHY_CHARS_MAX);
   const lastLine = trials.program.lastLineOf(Buffer.from(state.lines).toString().split('\n').filter(Boolean));
   return {
     rule: anomaly.toLowerCase().replace('/', '').replaceAll(' ', '-'),
     ...{ anomaly, kind, point, loss, folder },
-    headline: `${capitalize(anomaly)}: ${shortened(what)} fails the check: ${brief(shortened(why.trim()), WHY_CHARS_MAX)}`,
+    headline:
+      isConfirmed === false
+        ? `Not confirmed: the folder rebuilt for ${shortened(what)} fails the check, although nothing was lost and real kills there pass: ${error}`
+        : `${capitalize(anomaly)}: ${shortened(what)} fails the check: ${error}`,
+    ...(isConfirmed !== false && { fix: fixes[anomaly] }),
     operations: shown.flatMap((index) => {
       const operation = record.operations[index];
       return operation

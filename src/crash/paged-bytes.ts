@@ -12,7 +12,16 @@ const pageHashes = new WeakMap<ArrayBufferLike, Map<number, string>>();
  */
 export class PagedBytes implements FileBytes {
   length = 0;
-  readonly #pages = new Map<number, Uint8Array>();
+  #pages = new Map<number, Uint8Array>();
+  /** Set while a copy has the same map of pages. */
+  #shared: { digest?: string } | undefined;
+
+  copy(): PagedBytes {
+    const copy = new PagedBytes();
+    this.#shared ??= {};
+    [copy.length, copy.#pages, copy.#shared] = [this.length, this.#pages, this.#shared];
+    return copy;
+  }
 
   read(from: number, to: number): Uint8Array {
     const bytes = new Uint8Array(Math.max(0, Math.min(to, this.length) - from));
@@ -24,6 +33,7 @@ export class PagedBytes implements FileBytes {
   }
 
   write(offset: number, bytes: Uint8Array): void {
+    this.#own();
     for (let at = offset - (offset % BLOCK_BYTES); at < offset + bytes.length; at += BLOCK_BYTES) {
       const part = bytes.subarray(Math.max(0, at - offset), at + BLOCK_BYTES - offset);
       if (part.length === BLOCK_BYTES) this.#pages.set(at, part);
@@ -33,6 +43,7 @@ export class PagedBytes implements FileBytes {
   }
 
   setLength(length: number): void {
+    if (length !== this.length) this.#own();
     if (length < this.length)
       for (const at of this.#pages.keys()) {
         if (at >= length) this.#pages.delete(at);
@@ -48,7 +59,13 @@ export class PagedBytes implements FileBytes {
 
   /** Equal for equal contents. */
   digest(): string {
-    return `${this.length} ${this.pages().map(([at, page]) => `${at}:${hashOf(page)}`)}`;
+    const known = this.#shared ?? {};
+    known.digest ??= hash('sha1', `${this.length} ${this.pages().map(([at, page]) => `${at}:${hashOf(page)}`)}`, 'base64');
+    return known.digest;
+  }
+
+  #own(): void {
+    if (this.#shared !== undefined) [this.#pages, this.#shared] = [new Map(this.#pages), undefined];
   }
 
   #copy(at: number): Uint8Array {

@@ -1,8 +1,9 @@
 /** The program under test: a workload and a check, which are the user's commands or those of `system-main.ts`. */
 import { fileURLToPath } from 'node:url';
 import {
-  explainLog,
+  errorIn,
   isJsonObject,
+  type Json,
   type Ms,
   nodesWithJobs,
   type Plan,
@@ -12,7 +13,7 @@ import {
   worldNamed,
 } from '../core/index.ts';
 import { quote } from '../report/index.ts';
-import type { DurableMark } from './record.ts';
+import type { DurableMark } from './replay.ts';
 import { DATA_FOLDER } from './sandbox.ts';
 
 /** Stored with each finding. Commands have `{dir}` for the data folder. */
@@ -50,6 +51,8 @@ export interface Program {
   marksIn(output: Buffer): DurableMark[];
   /** The last acknowledged step in these lines of the workload, for people. */
   lastLineOf(lines: readonly string[]): string | undefined;
+  /** For each action of an application: how often the workload has sent it, and how often it was acknowledged. */
+  actionsIn(lines: readonly string[]): { readonly name: string; readonly sentCount: number; readonly okCount: number }[];
 }
 
 export function programOf(spec: ProgramSpec): Program {
@@ -67,10 +70,11 @@ export function programOf(spec: ProgramSpec): Program {
       verdict: code === 0 ? 'valid' : 'invalid',
       isTimeout: code === undefined,
       isSkipped: false,
-      why: output.find((line) => /^(?:fail|error|fatal|panic)/i.test(line)) ?? explainLog(output).why ?? output.at(-1),
+      why: output.find((line) => /^(?:fail|error|fatal|panic)/i.test(line)) ?? errorIn(output),
     }),
     marksIn: () => [],
     lastLineOf: (lines) => lines.at(-1),
+    actionsIn: () => [],
   };
 }
 
@@ -120,6 +124,12 @@ function systemProgram(plan: Plan): Program {
           if (fields['launched'] !== undefined) return [{ disk: diskOf(fields['launched']), printed, writer: { since } }];
           return Array.isArray(fields['durableNodes']) ? fields['durableNodes'].map((node) => ({ disk: diskOf(node), printed })) : [];
         });
+    },
+    actionsIn(lines) {
+      const all = lines.map(parseJson).filter(isJsonObject);
+      const count = (name: Json, type: string): number => all.filter((fields) => fields['f'] === name && fields['type'] === type).length;
+      const names = all.flatMap(({ actions }) => (Array.isArray(actions) ? actions : []));
+      return names.map((name) => ({ name: `${name}`, sentCount: count(name, 'invoke'), okCount: count(name, 'ok') }));
     },
     lastLineOf(lines) {
       const last = lines

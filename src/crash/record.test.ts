@@ -72,7 +72,7 @@ it('rebuilds a folder with its links, permissions, times and names that are no U
 it('gives a state the complete lines that were printed before the next operation', () => {
   const calls = [0, 3, 6].map(
     (printed, i): RecordedCall => ({
-      ...{ disk: '.', printed, atMs: Date.now(), followsSync: false, operation: { call: 'create', file: `${i}` } },
+      ...{ disk: '.', printed, atMs: Date.now(), operation: { call: 'create', file: `${i}` } },
       call: { type: 'create', at: { directory: 1, name: `${i}` }, mode: 0o100644, owner: { uid: 0, gid: 0 } },
     }),
   );

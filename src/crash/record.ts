@@ -1,32 +1,34 @@
 /** One recorded run, and the states that a crash can leave of it. Point n is the moment before the operation with the index n. */
 import { hash } from 'node:crypto';
 import { posix } from 'node:path';
-import { BLOCK_BYTES, keepingAll } from '../cluster/disk-model/index.ts';
-import { type Inode, type RecordedCall, SECTOR_BYTES, type VolumeCall, type Watch } from '../cluster/fuse/index.ts';
-import { addTo, type FileOperation, type Ms, matchesOperation, patternOfFile, type System } from '../core/index.ts';
-import { DiskState } from './disk-state.ts';
+import { keepingAll, pagesOf } from '../cluster/disk-model/index.ts';
+import { type RecordedCall, SECTOR_BYTES, type Watch } from '../cluster/fuse/index.ts';
+import { addTo, type FileOperation, getOrInsert, type Ms, matchesOperation, patternOfFile } from '../core/index.ts';
+import type { DiskState } from './disk-state.ts';
+import { type Contents, type DurableMark, fileSystemOf, type Model, Replay, type Step } from './replay.ts';
 
-/** For this many of the files that were changed last, a power cut is tried that loses only that file. */
-const SINGLE_FILES_MAX = 4;
-
-/** By disk, which is a path below the data folder: the durable content before the run. */
-export type Contents = ReadonlyMap<string, readonly VolumeCall[]>;
-
-/** Everything on the disk becomes durable when the workload has printed `printed` bytes. */
-export interface DurableMark {
-  readonly disk: string;
-  readonly printed: number;
-  /** What writes until then: the disk's set-up, or the module's `launch` from `since` printed bytes on. No crash is tried meanwhile. */
-  readonly writer?: 'set-up' | { readonly since: number };
-}
+/** For this many of the files that were changed last, a power cut is tried that loses only that file. Likewise for changes of names. */
+const SINGLES_MAX = 4;
 
 /** A power cut loses this operation and all later ones of its file. If it changes a name, all later changes of names are lost. */
 export interface Loss {
   readonly index: number;
   /** So many bytes of the write are kept. */
   readonly tornBytes?: number;
+  /** The file keeps its newest length, and has zeros in place of what was appended. */
+  readonly hasZeros?: true;
+  /** The pages of the write that begins with this later operation are kept. */
+  readonly kept?: number;
   /** Only the page at this offset is lost. */
   readonly page?: number;
+  /** Later changes of names are kept, if the model allows it. */
+  readonly isAlone?: true;
+}
+
+/** A real kill comes this long after the workload has printed so many bytes. */
+export interface Moment {
+  readonly printed: number;
+  readonly delayMs: Ms;
 }
 
 /** A data folder after a crash, and the lines that were printed before it. */
@@ -35,26 +37,6 @@ export interface State {
   readonly key: string;
   readonly lines: Uint8Array;
   writeTo(folder: string, change?: (page: Uint8Array) => Uint8Array): void;
-}
-
-/** An operation as a replay has carried it out. */
-export interface Step {
-  readonly index: number;
-  readonly disk: DiskState;
-  /** The file whose bytes or length it has changed. Undefined if it has changed a name. */
-  readonly inode: Inode | undefined;
-  /** The `mark` that the file, or the journal of names, had just before this operation. */
-  readonly mark: number;
-  /** Whether it has emptied the file, or begun to overwrite most of it. */
-  readonly isInPlace: boolean;
-  readonly needsSpace: boolean;
-}
-
-/** The file system of all disks, or that of each disk by its path. Undefined is the default one. */
-export type Model = System['fileSystem'] | Readonly<Record<string, System['fileSystem']>>;
-
-export function fileSystemOf(model: Model, disk: string): System['fileSystem'] {
-  return typeof model === 'object' ? model[disk] : model;
 }
 
 export class CrashRecord {
@@ -66,9 +48,12 @@ export class CrashRecord {
   /** The calls that are operations. */
   readonly #points: readonly RecordedCall[];
   readonly #marks: readonly DurableMark[];
-  readonly #endMs = Date.now();
+  readonly #startMs: Ms;
+  readonly #replays = new Map<string | undefined, Replay>();
 
-  constructor(contents: Contents, calls: readonly RecordedCall[], output: Buffer, marks: readonly DurableMark[]) {
+  /** `startMs`: of the workload, since 1970. */
+  constructor(contents: Contents, calls: readonly RecordedCall[], output: Buffer, marks: readonly DurableMark[], startMs: Ms = 0) {
+    this.#startMs = startMs;
     this.output = output;
     this.#contents = contents;
     this.#calls = calls;
@@ -94,9 +79,14 @@ export class CrashRecord {
     return [...before, ...lengths.values()].reduce((sum, length) => sum + length, 0);
   }
 
-  /** Whether the lines came only in whole blocks, or after the last operation. A check would then miss lines of steps that are done. */
-  get isOutputBuffered(): boolean {
-    return `${this.output}`.trim().includes('\n') && this.#points.every(({ printed }) => printed % BLOCK_BYTES === 0);
+  get hasXattrs(): boolean {
+    const calls = [...[...this.#contents.values()].flat(), ...this.#calls.map(({ call }) => call)];
+    return calls.some((call) => call.type === 'attributes' && call.attributes.xattrs !== undefined);
+  }
+
+  /** How many bytes had been printed at each point, without repetitions. */
+  get printedCounts(): number[] {
+    return [...new Set([...this.#points.map(({ printed }) => printed), this.output.length])];
   }
 
   isCrashPoint(point: number): boolean {
@@ -112,6 +102,24 @@ export class CrashRecord {
     return call?.type === 'write' && call.isMapped === true;
   }
 
+  /** Whether the kernel writes a mapping back at this point or later. */
+  hasWriteBackFrom(point: number): boolean {
+    return this.#points.some((_, index) => index >= point && this.isMapped(index));
+  }
+
+  /** `step` chooses one of the workload's steps, and `share` the part of its time that has passed. Both are in [0, 1). */
+  momentOf(step: number, share: number): Moment {
+    const first = Math.max(0, ...this.#marks.map(({ printed }) => printed));
+    const ends = [first];
+    for (let at = this.output.indexOf('\n', first); at >= 0 && at + 1 < this.output.length; at = this.output.indexOf('\n', at + 1))
+      ends.push(at + 1);
+    const printed = ends[Math.floor(step * ends.length)] ?? first;
+    const from = this.#calls.findLast((call) => call.printed < printed) ?? { printed: -1, atMs: this.#startMs };
+    const to = this.#calls.find((call) => call.printed > printed) ?? this.#calls.at(-1) ?? from;
+    const stepCount = ends.filter((end) => end > from.printed && (end < to.printed || end === printed)).length;
+    return { printed, delayMs: (share * (to.atMs - from.atMs)) / stepCount };
+  }
+
   /** `write wal/*.log`. */
   classOf(index: number): string {
     const operation = this.operations[index];
@@ -125,10 +133,12 @@ export class CrashRecord {
     return printed.subarray(0, printed.lastIndexOf('\n') + 1);
   }
 
-  /** A watch that finds this operation in another run. `byName`: the file's pattern must match too. Undefined for a write-back. */
+  /** A watch that finds this operation in another run. `byName`: the file's pattern must match too. Undefined if the program has no such call. */
   watchFor(index: number, effect: Watch['effect'], byName = true): Watch | undefined {
     const wanted = this.#points[index];
     if (wanted?.operation === undefined || this.isMapped(index)) return undefined;
+    if (wanted.operation.call === 'wait') return effect === 'hold' ? this.watchFor(index + 1, effect, byName) : undefined;
+    if (wanted.operation.call === 'sync' && effect !== 'hold') return undefined;
     const pattern = { call: wanted.operation.call, ...(byName && { file: patternOfFile(wanted.operation.file) }) };
     const isLike = (each: RecordedCall, at: number): boolean =>
       each.disk === wanted.disk && !this.isMapped(at) && each.operation !== undefined && matchesOperation(pattern, each.operation);
@@ -137,13 +147,9 @@ export class CrashRecord {
 
   /** Without a loss, this is what a kill leaves. The model never loses what is durable, and loses more if its order of writes demands it. */
   stateAt(point: number, losses: readonly Loss[] = [], model?: Model, lines: Buffer = this.linesAt(point)): State {
-    const { disks, steps } = this.#replay(point, model);
-    for (const { index, tornBytes, page } of losses) {
-      const { disk, inode, mark = 0 } = steps.get(index) ?? {};
-      if (page !== undefined) inode?.file.losePage(page);
-      else if (inode !== undefined) inode.file.keepAtMost(mark, tornBytes);
-      else disk?.volume.names.keepAtMost(mark);
-    }
+    const replay = this.#replayOf(model);
+    const disks = replay.copyAt(point);
+    for (const loss of losses) this.#choose(disks, replay.steps[loss.index], loss);
     if (losses.length > 0) for (const { volume } of disks.values()) volume.cutPower(keepingAll);
     return {
       key: hash('sha1', `${hash('sha1', lines)}${[...disks.values()].map((disk) => disk.digest())}`),
@@ -155,26 +161,33 @@ export class CrashRecord {
   }
 
   stepOf(index: number): Step | undefined {
-    return this.#replay(index + 1).steps.get(index);
+    const replay = this.#replayOf(undefined);
+    if (replay.steps.length <= index) replay.at(index + 1);
+    return replay.steps[index];
   }
 
-  /** The operations that are not durable at this point: a list for each file that has a name, and one for the names of each disk. */
+  /** The operations that are not durable at this point: a list for each file, and one for the names of each disk. The newest list is first. */
   unsyncedAt(point: number, model?: Model): Step[][] {
-    const lists = new Map<Inode | DiskState, Step[]>();
-    for (const step of this.#replay(point, model).steps.values()) {
-      const { inode, disk, mark } = step;
-      const isDurable =
-        mark < (inode?.file ?? disk.volume.names).durableMark || (inode === undefined && disk.volume.isSyncedEarly(mark + 1));
-      if (!isDurable) addTo(lists, inode ?? disk, step);
+    const replay = this.#replayOf(model);
+    const disks = replay.at(point);
+    const lists = new Map<string, Step[]>();
+    for (const step of replay.steps.slice(0, point)) {
+      const volume = step && disks.get(step.disk)?.volume;
+      if (step === undefined || volume === undefined) continue;
+      const { disk, inode, mark } = step;
+      const isDurable = inode === undefined ? volume.isDurable(mark + 1) : !volume.has(inode) || volume.inode(inode).file.isDurable(mark);
+      if (!isDurable) addTo(lists, `${inode} ${disk}`, step);
     }
     return [...lists.values()].sort((a, b) => (b.at(-1)?.index ?? 0) - (a.at(-1)?.index ?? 0));
   }
 
   /**
-   * The power cuts that are tried at this point: everything is lost; all bytes; all names; the last name; one file; and parts of the
-   * latest write. `isSpared`: operations whose loss is known to fail, which would hide other causes.
+   * The power cuts that are tried at this point: everything is lost; all bytes; all names; the last name; one file; all bytes, but no
+   * length; one name; and parts of the latest write. Those inside a write are left to the point after it. `isSpared`: operations whose loss
+   * is known to fail, which would hide other causes.
    */
   cutsAt(point: number, model: Model, isSpared: (step: Step) => boolean = () => false): Loss[][] {
+    if (this.operations[point]?.isRest === true) return [];
     const lists = this.unsyncedAt(point, model)
       .map((steps) => steps.slice(steps.findLastIndex(isSpared) + 1))
       .filter((steps) => steps.length > 0);
@@ -182,66 +195,73 @@ export class CrashRecord {
     const names = lists.filter(([step]) => step?.inode === undefined);
     const from = (position: number, chosen: Step[][]): Loss[] => chosen.map((steps) => ({ index: steps.at(position)?.index ?? 0 }));
     const latest = files[0]?.at(-1)?.index === point - 1 ? files[0] : undefined;
-    const cuts = [
+    const alone = names.flatMap((steps) =>
+      fileSystemOf(model, steps[0]?.disk ?? '') === 'posix' ? steps.slice(-1 - SINGLES_MAX, -1) : [],
+    );
+    const cuts: Loss[][] = [
       ...[from(0, lists), from(0, files), from(0, names), from(-1, names)],
-      ...files.slice(0, SINGLE_FILES_MAX).map((steps) => from(0, [steps])),
+      ...files.slice(0, SINGLES_MAX).map((steps) => from(0, [steps])),
+      from(0, files).map((loss) => ({ ...loss, hasZeros: true })),
+      ...alone.map(({ index }): Loss[] => [{ index, isAlone: true }]),
       ...(latest === undefined ? [] : this.#partsOf(latest).map((loss) => [loss])),
     ];
     return [...new Map(cuts.map((cut) => [JSON.stringify(cut), cut])).values()].filter((cut) => cut.length > 0);
   }
 
-  /** Tears the file's last write after its first sector and in its middle, and loses its oldest and its newest page that can be lost. */
+  /**
+   * Tears the file's last write after its first sector and in its middle. Keeps its length without its bytes, and its bytes without the
+   * earlier changes. Loses the oldest and the newest page that a later one follows.
+   */
   #partsOf(steps: readonly Step[]): Loss[] {
-    const { index = 0, inode } = steps.at(-1) ?? {};
-    const { call, offset = 0, size = 0 } = this.operations[index] ?? {};
-    if (call !== 'write') return [];
-    const tears = [offset + SECTOR_BYTES, offset + size / 2].map((at) => at - (at % SECTOR_BYTES) - offset);
-    const pages = inode?.file.losablePages() ?? [];
-    return [
-      ...tears.filter((tornBytes) => tornBytes > 0 && tornBytes < size).map((tornBytes) => ({ index, tornBytes })),
-      ...[...pages.slice(0, 1), ...pages.slice(-1)].map((page) => ({ index, page })),
-    ];
-  }
-
-  #replay(point: number, model?: Model): { readonly disks: Map<string, DiskState>; readonly steps: Map<number, Step> } {
-    let nowMs = 0;
-    const disks = new Map(
-      [...this.#contents].map(([path, content]) => [path, new DiskState(content, fileSystemOf(model, path), () => nowMs)]),
+    const writes = steps.flatMap(({ index }) => {
+      const { call, offset = 0, size = 0, isRest } = this.operations[index] ?? {};
+      return call === 'write' ? { index, offset, end: offset + size, isRest } : [];
+    });
+    const parts = writes.slice(
+      Math.max(
+        0,
+        writes.findLastIndex(({ isRest }) => isRest !== true),
+      ),
     );
-    const steps = new Map<number, Step>();
-    const marks = [...this.#marks];
-    const reach = (atMs: Ms, printed: number): void => {
-      nowMs = atMs;
-      while (marks[0] !== undefined && marks[0].printed <= printed) disks.get(marks.shift()?.disk ?? '')?.volume.syncAll();
-    };
-    let index = 0;
-    for (const { disk: path, call, operation, atMs, printed, followsSync } of this.#calls) {
-      reach(atMs, printed);
-      if (followsSync) for (const { volume } of disks.values()) volume.syncAll();
-      const disk = disks.get(path);
-      if (disk === undefined || (operation !== undefined && index === point)) return { disks, steps };
-      const step = carryOut(disk, call, atMs);
-      if (step !== undefined && operation !== undefined) steps.set(index, { ...step, index });
-      if (operation !== undefined) index += 1;
-    }
-    reach(this.#endMs, this.output.length);
-    return { disks, steps };
+    const [first, last, oldest] = [parts[0], parts.at(-1), steps[0]?.index ?? 0];
+    if (first === undefined || last === undefined || last.index !== steps.at(-1)?.index) return [];
+    const tears = [first.offset + SECTOR_BYTES, (first.offset + last.end) / 2].flatMap((near) => {
+      const at = near - (near % SECTOR_BYTES);
+      return parts.flatMap(({ index, offset, end }) =>
+        offset <= at && at < end && at > first.offset ? { index, tornBytes: at - offset } : [],
+      );
+    });
+    const lastWrites = new Map<number, number>();
+    for (const { index, offset, end } of writes)
+      for (const page of pagesOf(offset, end)) {
+        lastWrites.delete(page);
+        lastWrites.set(page, index);
+      }
+    const pages = [...lastWrites].slice(0, -1).map(([page, index]) => ({ index, page }));
+    const [oldestPage, newestPage] = [pages.slice(0, 1), pages.slice(-1)];
+    const zeros = [{ index: first.index }, ...tears.slice(-1)].map((loss): Loss => ({ ...loss, hasZeros: true }));
+    return [...tears, ...zeros, ...oldestPage, ...newestPage, ...(oldest < first.index ? [{ index: oldest, kept: first.index }] : [])];
   }
-}
 
-/** Undefined if the call has changed nothing that a power cut could undo. */
-function carryOut(disk: DiskState, call: VolumeCall, atMs: Ms): Omit<Step, 'index'> | undefined {
-  const { names } = disk.volume;
-  const isOfBytes = call.type === 'write' || call.type === 'truncate' || call.type === 'fallocate';
-  const file = isOfBytes ? disk.volume.inode(call.inode).file : undefined;
-  const mark = file?.mark ?? 0;
-  const length = file?.length ?? 0;
-  const isFromStart =
-    call.type === 'write' ? call.offset === 0 && 4 * call.bytes.length >= length : call.type === 'truncate' && call.length === 0;
-  const isInPlace = isFromStart && file?.content(0, SECTOR_BYTES).some((byte) => byte !== 0) === true;
-  const needsSpace = call.type === 'write' ? call.offset + call.bytes.length > length : call.type === 'create' || call.type === 'fallocate';
-  const inode = disk.apply(call);
-  if (isOfBytes || call.type === 'create') inode.modifiedNs = BigInt(atMs) * 1_000_000n;
-  if (file !== undefined) return file.mark > mark ? { disk, inode, mark, isInPlace, needsSpace } : undefined;
-  return 'at' in call ? { disk, inode: undefined, mark: names.mark - 1, isInPlace, needsSpace } : undefined;
+  /** Tells the disk model what its next power cut loses. */
+  #choose(disks: ReadonlyMap<string, DiskState>, step: Step | undefined, { tornBytes = 0, hasZeros, kept, page, isAlone }: Loss): void {
+    const volume = disks.get(step?.disk ?? '')?.volume;
+    if (step === undefined || volume === undefined) return;
+    const { inode, mark } = step;
+    if (inode === undefined) return isAlone ? volume.names.lose(mark + 1) : volume.names.keepAtMost(mark);
+    if (!volume.has(inode)) return;
+    const { file } = volume.inode(inode);
+    if (page !== undefined) return file.choose({ mark: file.mark, pageMarks: new Map([[page, 0]]) });
+    const pageMarks = new Map<number, number>();
+    for (let at = kept; at !== undefined && (at === kept || this.operations[at]?.isRest); at += 1) {
+      const { offset = 0, size = 0 } = this.operations[at] ?? {};
+      for (const each of pagesOf(offset, offset + size)) pageMarks.set(each, file.mark);
+    }
+    file.choose({ mark, tornBytes, pageMarks, ...(hasZeros && { lengthMark: file.mark }) });
+  }
+
+  #replayOf(model: Model): Replay {
+    const recorded = { contents: this.#contents, calls: this.#calls, marks: this.#marks };
+    return getOrInsert(this.#replays, JSON.stringify(model), () => new Replay(recorded, model));
+  }
 }

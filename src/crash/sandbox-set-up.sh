@@ -1,5 +1,5 @@
 # Prepares the new namespaces of a sandbox, prints the pid that this shell has outside, and then reads commands. See sandbox.ts.
-# It runs with `sh -e`. Further arguments are a command that drops the shell's capabilities.
+# It runs with `sh -e`. Further arguments are commands that install a seccomp filter and drop the shell's capabilities.
 mount=$1 ip=$2 folder=$3 sandbox_folder=$4 boot_id_file=$5 pid=$6
 shift 6
 

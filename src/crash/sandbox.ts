@@ -2,12 +2,13 @@
  * Network, PID, IPC and mount namespaces in which one command runs at a time. A shell keeps them, because creating them takes longer than a
  * quick check. A command that leaves a process or a temporary file behind ends its sandbox, so each command finds an empty one.
  */
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { pathOf, toolFailed } from '../cluster/namespaces/index.ts';
 import { type Ms, orUndefined } from '../core/index.ts';
 import { quote } from '../report/index.ts';
+import { canMakeSystemCalls, filterCommand } from './system-calls.ts';
 
 /** Programs store absolute paths, so every command sees its folder here. This tmpfs is private, so nothing is left behind on the host. */
 export const SANDBOX_FOLDER = '/dev/shm/faultline';
@@ -20,20 +21,12 @@ const CHECK_PIDS_FROM = 100;
 /** A sandbox whose ids have passed this one runs no further check. */
 const CHECK_PID_MAX = 10_000;
 
-/** With `-D`, strace is no parent of the command, and does not wait for processes that are left behind. Only these calls stop the program. */
-const tracer = 'strace -D -f -qq --seccomp-bpf -e trace=sync,syncfs -e signal=none -o';
-let canTrace: boolean | undefined;
-
-export function seesSyncs(): boolean {
-  canTrace ??=
-    spawnSync('/bin/sh', ['-c', `${tracer} /dev/null grep -q '^TracerPid:.[1-9]' /proc/self/status`], { stdio: 'ignore' }).status === 0;
-  return canTrace;
-}
-
 export interface SandboxOptions {
   /** Appears as `SANDBOX_FOLDER`. */
   readonly folder: string;
   readonly isWorkload: boolean;
+  /** The FUSE disks that record its commands, as paths below the data folder. */
+  readonly disks: readonly string[];
   /** Whether commands keep the capabilities that an ordinary user has in the controller's user namespace. */
   readonly isPrivileged: boolean;
 }
@@ -45,8 +38,6 @@ export interface Command {
   readonly input?: string;
   readonly output: string;
   readonly errors?: string;
-  /** Gets a line for each call of `sync` or `syncfs`, if `seesSyncs()`. */
-  readonly syncs?: string;
   readonly bootId: string;
   readonly limitMs: Ms;
 }
@@ -64,15 +55,17 @@ export class Sandbox {
   readonly #pid: Promise<number>;
   #isKilled = false;
 
-  constructor({ folder, isWorkload, isPrivileged }: SandboxOptions) {
+  constructor({ folder, isWorkload, disks, isPrivileged }: SandboxOptions) {
     const namespaces = ['--net', '--ipc', '--mount', '--pid', '--fork', '--kill-child'];
     const drop = isPrivileged || process.getuid?.() === 0 ? [] : [pathOf('setpriv'), '--inh-caps=-all', '--'];
+    const folders = disks.map((disk) => `${DATA_FOLDER}/${disk}`);
+    const filter = disks.length + drop.length > 0 && canMakeSystemCalls() ? filterCommand(folders, drop.length > 0) : [];
     const firstPid = isWorkload ? WORKLOAD_PIDS_FROM : CHECK_PIDS_FROM;
     const settings = [pathOf('mount'), pathOf('ip'), folder, SANDBOX_FOLDER, BOOT_ID_FILE, `${firstPid}`];
     const shell = ['/bin/sh', '-ec', readScript('sandbox-set-up.sh'), 'sh', ...settings];
     // Python would print its lines only when it exits.
     const env = { ...process.env, TMPDIR: '/dev/shm', PYTHONUNBUFFERED: '1' };
-    const args = ['--pdeathsig=KILL', '--', pathOf('unshare'), ...namespaces, '--', ...shell, ...drop];
+    const args = ['--pdeathsig=KILL', '--', pathOf('unshare'), ...namespaces, '--', ...shell, ...filter, ...drop];
     const child = spawn(pathOf('setpriv'), args, { detached: true, env });
     let errors = '';
     child.stdin.on('error', () => {});
@@ -95,15 +88,14 @@ export class Sandbox {
   }
 
   /** When the promise resolves, no process of the command is left. */
-  async run({ text, input, output, errors, syncs, bootId, limitMs }: Command): Promise<Exit> {
+  async run({ text, input, output, errors, bootId, limitMs }: Command): Promise<Exit> {
     const bootIdFile = `/proc/${await this.#pid}/root${BOOT_ID_FILE}`;
     if (this.#isKilled) return this.#ended.then(() => ({ code: undefined, hasReadBootId: false }));
     writeFileSync(bootIdFile, `${bootId}\n`);
     utimesSync(bootIdFile, 0, 0);
     const path = (name: string): string => `${SANDBOX_FOLDER}/${name}`;
     const streams = `<${input === undefined ? '/dev/null' : path(input)} >>${path(output)} 2>${errors === undefined ? '&1' : path(errors)}`;
-    const tracing = syncs !== undefined && seesSyncs() ? `${tracer} ${path(syncs)} ` : '';
-    this.#child.stdin?.write(`{ ${tracing}/bin/sh -c ${quote(text)} ${streams}; report_exit $? ${CHECK_PID_MAX}; }\n`);
+    this.#child.stdin?.write(`{ /bin/sh -c ${quote(text)} ${streams}; report_exit $? ${CHECK_PID_MAX}; }\n`);
     const timer = setTimeout(() => void this.kill(), Math.min(limitMs, 2 ** 31 - 1));
     const { done, value = '' } = await this.#lines.next();
     clearTimeout(timer);

@@ -1,4 +1,5 @@
-/** Records the workload, and tries its points, the most different first, until the budget is used up. */
+/** Records the workload, and tries its points until the budget is used up: first those of its goals, and then the most different ones. */
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { schedule } from '../campaign/index.ts';
 import type { DiskError } from '../cluster/disk-model/index.ts';
@@ -7,19 +8,24 @@ import {
   type CrashFinding,
   type CrashKind,
   type CrashResult,
+  type Goal,
   getOrInsert,
   type Ms,
   mapValues,
   messageOf,
   type Shard,
 } from '../core/index.ts';
+import { type JobLimit, jobLimitOf } from '../run/index.ts';
+import { requireFlushedLines } from './buffering.ts';
 import { Causes } from './causes.ts';
 import { runControls } from './controls.ts';
+import { changeGoal, classAt, mappingGoal, pointGoals, REAL_KILLS_MIN } from './goals.ts';
 import { keepFinding } from './kept-finding.ts';
 import { type ProgramSpec, programOf } from './program.ts';
-import type { CrashRecord, Model } from './record.ts';
-import { seesSyncs } from './sandbox.ts';
+import type { CrashRecord } from './record.ts';
+import type { Model } from './replay.ts';
 import { type Crash, StateChecker } from './state-checker.ts';
+import { canMakeSystemCalls } from './system-calls.ts';
 import { Interrupted, Trials, type WorkloadRun } from './trials.ts';
 
 /** The set-up and the workload may take this long, or as long as the budget. */
@@ -28,6 +34,12 @@ const WORKLOAD_LIMIT_MS: Ms = 120_000;
 const FIRST_LIMIT_MS: Ms = 20_000;
 /** A kill leaves one state and a power cut several, so kills go through the points this many times as fast. */
 const KILLS_AHEAD = 3;
+/** A program that writes to a mapping is run again and killed this often, because the record lacks the states between its writes. */
+const REAL_KILLS = 24;
+/** The multiples of these numbers, without their whole parts, fill a square evenly. */
+const [STEP_STRIDE, SHARE_STRIDE] = [0.754_877_666, 0.569_840_291];
+/** With `--jobs auto`, at most this many trials run for each core. They mostly wait for their nodes. */
+const JOBS_PER_CORE_MAX = 8;
 
 export interface SearchOptions {
   readonly program: ProgramSpec;
@@ -37,7 +49,7 @@ export interface SearchOptions {
   readonly budgetMs: Ms;
   /** The limit of a check. Default: measured. */
   readonly limitMs: Ms | undefined;
-  readonly jobs: number;
+  readonly jobs: number | 'auto';
   readonly shard: Shard | undefined;
   /** Gets the folders of the findings. */
   readonly folder: string;
@@ -54,8 +66,9 @@ export type CrashProgress = CrashResult & { readonly leftMs: Ms };
 
 interface Task {
   readonly point: number;
-  readonly kind: CrashKind;
-  /** How many earlier points lie between operations of the same two classes. It is -1 for the first point after a class. */
+  /** `real-kill` has no point, and `rank` counts these tasks. */
+  readonly kind: CrashKind | 'real-kill';
+  /** How many earlier points lie between operations of the same two classes. It is negative for the points of the goals. */
   readonly rank: number;
   readonly isPostponed?: true;
 }
@@ -73,8 +86,12 @@ export async function searchCrashes(options: SearchOptions): Promise<CrashResult
     await trials.setUp(limitMs);
     const startMs = performance.now();
     const { record, failure } = await trials.runWorkload({ limitMs });
-    requireUsable(record, failure, trials.program.isSystem);
-    search = new Search(options, trials, record, performance.now() - startMs);
+    const workloadMs = performance.now() - startMs;
+    const { isSystem } = trials.program;
+    const what = isSystem ? 'expected the system to run without a fault, but the run' : '--run: expected exit code 0, but the workload';
+    if (failure !== undefined) throw badInput('workload-failed', `${what} ${failure}`);
+    if (!isSystem && record.end > 0) await requireFlushedLines(record, trials, limitMs);
+    search = new Search(options, trials, record, workloadMs);
     await search.run();
     return search.result();
   } catch (error) {
@@ -91,17 +108,6 @@ export async function searchCrashes(options: SearchOptions): Promise<CrashResult
 
 const nothingTried = { operations: 0, points: 0, coveredPoints: 0, coveredByKind: {}, states: 0, findings: [], notes: [] };
 
-function requireUsable(record: CrashRecord, failure: string | undefined, isSystem: boolean): void {
-  const what = isSystem ? 'expected the system to run without a fault, but the run' : '--run: expected exit code 0, but the workload';
-  if (failure !== undefined) throw badInput('workload-failed', `${what} ${failure}`);
-  if (isSystem || record.end === 0 || !record.isOutputBuffered) return;
-  const advice = 'It probably buffers its output: flush it after each line, or start a C program with `stdbuf -oL`';
-  throw badInput(
-    'buffered-output',
-    `--run: expected a line after each step, but the lines came in blocks, or after the last file operation. ${advice}`,
-  );
-}
-
 class Search {
   readonly #options: SearchOptions;
   readonly #checker: StateChecker;
@@ -113,6 +119,9 @@ class Search {
   readonly #hangs = new Map<number, number>();
   #queue: Task[] = [];
   readonly #findings: CrashFinding[] = [];
+  #controlGoals: readonly Goal[] = [];
+  /** How many real kills have struck a running workload. Undefined if the search needs none. */
+  #realKillCount: number | undefined;
   #endMs = Number.POSITIVE_INFINITY;
 
   constructor(options: SearchOptions, trials: Trials, record: CrashRecord, workloadMs: Ms) {
@@ -124,6 +133,7 @@ class Search {
     const all = Array.from({ length: record.end === 0 ? 0 : record.end + 1 }, (_, point) => point);
     this.#points = all.filter((point) => record.isCrashPoint(point) && point % count === index - 1);
     this.#covered = new Map(kinds.map((kind) => [kind, new Set()]));
+    if (kinds.includes('kill') && index === 1 && record.hasWriteBackFrom(0)) this.#realKillCount = 0;
     this.#causes = new Causes({
       ...{ checker: this.#checker, kinds, workloadLimitMs: this.#workloadLimitMs },
       isOver: () => performance.now() > this.#endMs && this.#findings.some(({ isConfirmed }) => isConfirmed !== false),
@@ -137,32 +147,48 @@ class Search {
 
   async run(): Promise<void> {
     const { budgetMs, jobs, limitMs, kinds, signal, begun } = this.#options;
-    begun(() => ({ ...this.result(), leftMs: Math.max(0, Math.min(budgetMs, this.#endMs - performance.now())) }));
-    const { record, trials, doubts, notes } = this.#checker;
-    if (record.end === 0) return void doubts.add('The workload changed nothing in its data folder.');
-    trials.preferMemory(jobs * record.byteCount);
-    const jobCount = await runControls(this.#checker, jobs, limitMs !== undefined);
+    begun(() => ({ ...this.#progress(), leftMs: Math.max(0, Math.min(budgetMs, this.#endMs - performance.now())) }));
+    const { record, trials, notes } = this.#checker;
+    if (record.end === 0) return;
+    const [jobsMin, jobsMax] = jobs === 'auto' ? [availableParallelism(), JOBS_PER_CORE_MAX * availableParallelism()] : [jobs, jobs];
+    // Older kernels have no extended attributes on a tmpfs.
+    if (!record.hasXattrs) trials.preferMemory(jobsMin * record.byteCount);
+    const { isDisturbed, goals, lacksLines } = await runControls(this.#checker, jobsMin, limitMs !== undefined);
+    const limit: JobLimit | undefined = isDisturbed ? undefined : jobLimitOf(jobs, { least: jobsMin, most: jobsMax });
+    this.#controlGoals = goals;
+    if (lacksLines) return;
     this.#endMs = performance.now() + budgetMs;
-    this.#queue = orderTasks(record, this.#points, kinds);
+    this.#queue = orderTasks(record, this.#points, kinds, this.#realKillCount === undefined ? 0 : REAL_KILLS);
     let begunCount = 0;
     await schedule((runningCount) => {
       const task = this.#queue[begunCount];
-      if (task === undefined || runningCount >= jobCount) return undefined;
+      limit?.observe(trials.runningCount, trials.runningCount);
+      if (task === undefined || runningCount >= (limit?.now ?? 1)) return undefined;
       if (signal.aborted) throw new Interrupted();
       if (performance.now() > this.#endMs) return undefined;
       begunCount += 1;
       return async () => {
-        if (await this.#try(task)) this.#covered.get(task.kind)?.add(task.point);
+        if (task.kind === 'real-kill') await this.#tryRealKill(task.rank);
+        else if (await this.#try(task)) this.#covered.get(task.kind)?.add(task.point);
       };
     });
-    for (const [kind, { size }] of this.#covered) if (size + this.#findings.length === 0) doubts.add(`No point was tried with ${kind}.`);
-    if (performance.now() > this.#endMs && this.result().coveredPoints < this.#points.length)
+    if (performance.now() > this.#endMs && this.#progress().coveredPoints < this.#points.length)
       notes.add('The budget ended before all points were tried. To try them, raise --budget.');
-    if (this.#findings.some(({ loss }) => loss.length > 0) && !seesSyncs())
-      notes.add('Without strace, calls of sync and syncfs are not seen. If the program relies on one, install strace and search again.');
+    if (this.#findings.some(({ loss }) => loss.length > 0) && !canMakeSystemCalls())
+      notes.add(
+        'Calls of sync and syncfs were not seen, which needs Perl and Linux 5.0. If the program relies on one, a finding may be wrong.',
+      );
   }
 
   result(): CrashResult {
+    const { record } = this.#checker;
+    const ofPoints = [...this.#covered].flatMap(([kind, covered]) => pointGoals(record, this.#points, kind, covered));
+    const ofMapping = this.#realKillCount === undefined ? [] : [mappingGoal(this.#realKillCount)];
+    const goals = [changeGoal(record), ...this.#controlGoals, ...(Number.isFinite(this.#endMs) ? [...ofPoints, ...ofMapping] : [])];
+    return { ...this.#progress(), goals };
+  }
+
+  #progress(): CrashResult {
     const { record, stateCount, doubts, notes } = this.#checker;
     const covered = [...this.#covered];
     return {
@@ -234,7 +260,7 @@ class Search {
     const errors: DiskError[] = this.#checker.record.stepOf(point)?.needsSpace === true ? ['ENOSPC', 'EIO'] : ['EIO'];
     for (const error of errors.filter((_, i) => rank <= 0 || i === rank % errors.length)) {
       const run = await this.#runWithError(point, error);
-      // At the end, and at the write-back of a mapping, the program makes no call that could fail.
+      // At the end, at a wait, a `sync` and the write-back of a mapping, the program makes no call that could fail.
       if (run === undefined) return true;
       if (!run.isReached) {
         this.#checker.doubts.add('Some operations could not be made to fail, because the workload did not repeat them.');
@@ -246,6 +272,17 @@ class Search {
       if (result.verdict === 'invalid' && !(await this.#causes.explainError(point, error, state, result))) return false;
     }
     return true;
+  }
+
+  async #tryRealKill(rank: number): Promise<void> {
+    const { record, trials } = this.#checker;
+    const moment = record.momentOf((0.5 + rank * STEP_STRIDE) % 1, (0.5 + rank * SHARE_STRIDE) % 1);
+    const { record: killed, isReached } = await trials.together(() => trials.runWorkload({ moment, limitMs: this.#workloadLimitMs }));
+    if (!isReached) return;
+    const state = killed.stateAt(killed.end, [], undefined, killed.output.subarray(0, killed.output.lastIndexOf('\n') + 1));
+    const result = await this.#checker.check({ point: record.end }, state);
+    const isDecided = result.verdict === 'invalid' ? await this.#causes.explainKill(killed, state, result) : result.verdict === 'valid';
+    if (isDecided) this.#realKillCount = (this.#realKillCount ?? 0) + 1;
   }
 
   /** Runs the workload again. If the operation does not come again on a file of that name, a second run ignores the name. */
@@ -261,26 +298,34 @@ class Search {
 }
 
 /**
- * The order in which points are tried. A point lies between two operations, and each has a class like `write wal/*.log`. One point of each
- * pair of classes comes first, then a second of each pair, and so on. So rare work, like a first start or a compaction, is reached early.
+ * The order in which points are tried. A point lies between two operations, and each has a class like `write wal/*.log`. The goals come
+ * first: the last point, and one of each class, if possible after a line. Then follows one point of each pair of classes, a second of each
+ * pair, and so on. So rare work, like a first start or a compaction, is reached early.
  */
-function orderTasks(record: CrashRecord, points: readonly number[], kinds: readonly CrashKind[]): Task[] {
-  const classes = new Set<string>();
-  const pairCounts = new Map<string, number>();
-  const ranked = points.map((point) => {
-    const before = record.classOf(point - 1);
-    const pair = `${before}\n${record.classOf(point)}`;
-    const rank = classes.has(before) ? (pairCounts.get(pair) ?? 0) : -1;
-    classes.add(before);
-    pairCounts.set(pair, (pairCounts.get(pair) ?? 0) + 1);
-    return { point, rank };
+function orderTasks(record: CrashRecord, points: readonly number[], kinds: readonly CrashKind[], realKillCount: number): Task[] {
+  const hasLine = (point: number): number => Number(record.linesAt(point).length > 0);
+  const preferred = points.toSorted((a, b) => hasLine(b) - hasLine(a)).reverse();
+  const tasks = kinds.flatMap((kind) => {
+    const ofGoals = new Set(new Map(preferred.map((point) => [classAt(record, point, kind), point])).values());
+    const pairCounts = new Map<string, number>();
+    const ranked = points.map((point) => {
+      if (point === record.end || ofGoals.has(point)) return { point, kind, rank: point === record.end ? -2 : -1 };
+      const pair = `${classAt(record, point, 'kill')}\n${record.classOf(point)}`;
+      const rank = pairCounts.get(pair) ?? 0;
+      pairCounts.set(pair, rank + 1);
+      return { point, kind, rank };
+    });
+    const goalCount = ranked.filter(({ rank }) => rank < 0).length;
+    const pace = kind === 'kill' ? 1 : KILLS_AHEAD;
+    return ranked.sort((a, b) => a.rank - b.rank).map((task, i) => ({ ...task, turn: task.rank < 0 ? task.rank : pace * (i - goalCount) }));
   });
-  ranked.sort((a, b) => a.rank - b.rank);
-  const tasks = kinds.flatMap((kind) => ranked.map((task, i) => ({ ...task, kind, turn: kind === 'kill' ? i : KILLS_AHEAD * i })));
-  return tasks.sort((a, b) => a.turn - b.turn);
+  const realKills = Array.from({ length: realKillCount }, (_, rank) => ({ point: 0, kind: 'real-kill', rank }) as const);
+  return [...tasks, ...realKills.map((task) => ({ ...task, turn: task.rank < REAL_KILLS_MIN ? -1 : task.rank }))].sort(
+    (a, b) => a.turn - b.turn,
+  );
 }
 
-/** The model `posix` keeps names in order, but POSIX also allows the losses of the default model. So a `posix` disk is tried with both. */
+/** The model `posix` keeps the changes of one name in order, but POSIX also allows the losses of the default model. So a `posix` disk is tried with both. */
 function modelsFor(model: Model): Model[] {
   if (typeof model !== 'object') return model === 'posix' ? [undefined, model] : [model];
   const withDefault = mapValues(model, (fileSystem) => (fileSystem === 'posix' ? undefined : fileSystem));

@@ -1,5 +1,6 @@
 /** Shrinks what a failing power cut loses, by delta debugging over its parts and bisection within each part. */
-import type { CrashRecord, Loss, Step } from './record.ts';
+import type { CrashRecord, Loss } from './record.ts';
+import type { Step } from './replay.ts';
 import type { Crash, StateChecker } from './state-checker.ts';
 
 /** Drops as many parts of the loss as possible, and lets each other part lose as little as possible. Files are listed before names. */
@@ -18,7 +19,7 @@ export async function smallestLoss(checker: StateChecker, failed: Crash, unsynce
     const starts = [loss.index, ...unsynced.callsAfter(loss)];
     const startingAt = (position: number): Loss[] => losses.with(i, { index: starts[position] ?? loss.index });
     // A torn write stays torn only if the check passes when the whole write is lost.
-    if (loss.page !== undefined || !(await fails(startingAt(0)))) continue;
+    if (loss.page !== undefined || loss.isAlone || !(await fails(startingAt(0)))) continue;
     const firstPassing = await bisect(0, starts.length, async (position) => !(await fails(startingAt(position))));
     losses = startingAt(firstPassing - 1);
   }
@@ -42,12 +43,20 @@ export class UnsyncedSteps {
 
   /** The indexes of all operations that are lost. */
   lostBy(loss: Loss): number[] {
-    return this.#listOf(loss).flatMap(({ index }) => (index >= loss.index ? index : []));
+    const end = loss.isAlone ? loss.index + 1 : (loss.kept ?? Number.POSITIVE_INFINITY);
+    return this.#listOf(loss).flatMap(({ index }) => (index >= loss.index && index < end ? index : []));
   }
 
-  /** The indexes of the later calls that are lost. A write that was recorded in two parts is one call. */
+  /** The indexes of the later calls that are lost. A write that was recorded in parts is one call. */
   callsAfter(loss: Loss): number[] {
     return this.lostBy(loss).filter((index) => index > loss.index && this.#record.operations[index]?.isRest !== true);
+  }
+
+  /** Whether it is a part of an overwrite in place, or follows an unsynced truncation to zero. */
+  isInPlace(loss: Loss): boolean {
+    const isCause = (index: number): boolean =>
+      index === loss.index || (index < loss.index && this.#record.operations[index]?.call === 'truncate');
+    return this.#listOf(loss).some(({ index, isInPlace }) => isInPlace && isCause(index));
   }
 
   #listOf({ index }: Loss): Step[] {

@@ -1,7 +1,8 @@
 /** Checks the states that crashes leave of one record. Equal states are checked once. */
 import { randomUUID } from 'node:crypto';
 import { getOrInsert, type Ms } from '../core/index.ts';
-import type { CrashRecord, Loss, Model, State } from './record.ts';
+import type { CrashRecord, Loss, State } from './record.ts';
+import type { Model } from './replay.ts';
 import type { CheckOptions, CheckResult, Trials } from './trials.ts';
 
 /** The confirmation of a failure may take this many times the limit. */

@@ -34,6 +34,8 @@ type Line = Partial<ClientEvent> & {
   readonly isBootstrapped?: true;
   /** With `isBootstrapped`: the nodes whose service has a `bootstrap`, which makes their files durable. */
   readonly durableNodes?: readonly NodeId[];
+  /** With `isBootstrapped`: the names of an application's actions. */
+  readonly actions?: readonly string[];
   /** The module's `state`, whenever it has changed. */
   readonly state?: RunState;
 };
@@ -83,6 +85,8 @@ function record(): Promise<RunVerdict> {
     },
   });
   const durableNodes = nodesWithJobs(plan.system).filter((node) => serviceOf(expansion.system, node).nodes.bootstrap !== undefined);
+  const { operations, invariants } = expansion.workload;
+  const actions = invariants === undefined ? [] : Object.keys(operations).filter((name) => operations[name]?.readOnly !== true);
   const [first, ...others] = expansion.system.services;
   return runLocally({
     ...common,
@@ -91,7 +95,7 @@ function record(): Promise<RunVerdict> {
     recorded(event) {
       if (isClientEvent(event)) print({ ...event, isChange: expansion.workload.operations[event.f]?.readOnly !== true });
       else if (event.f === 'phase' && isJsonObject(event.value) && event.value['name'] === 'safety')
-        print({ isBootstrapped: true, durableNodes });
+        print({ isBootstrapped: true, durableNodes, actions });
     },
   });
 }

@@ -18,7 +18,8 @@ import { badInput, type FaultlineError, type Ms, orUndefined, withoutColors } fr
 import { formatCount, formatDuration } from '../report/index.ts';
 import { contentOf, FOLDER_MODE } from './disk-state.ts';
 import type { Judgement, Program } from './program.ts';
-import { type Contents, CrashRecord, fileSystemOf, type Model, type State } from './record.ts';
+import { CrashRecord, type Moment, type State } from './record.ts';
+import { type Contents, fileSystemOf, type Model } from './replay.ts';
 import { type Command, type Exit, Sandbox } from './sandbox.ts';
 
 /** Trials use a tmpfs if their files need at most this share of the free memory. */
@@ -42,9 +43,13 @@ export interface CheckOptions {
   /** Default: the boot id of the workload. */
   readonly bootId?: string | undefined;
   readonly limitMs: Ms;
+  /** Puts the check's command into a longer one. */
+  readonly wrap?: (command: string) => string;
 }
 
-export interface WorkloadOptions {
+export interface WorkloadOptions extends Pick<CheckOptions, 'wrap'> {
+  /** Given if the workload is killed then. */
+  readonly moment?: Moment;
   readonly limitMs: Ms;
   /** If the watch holds an operation, the workload is killed there. */
   readonly watch?: Watch;
@@ -56,7 +61,7 @@ export interface WorkloadRun {
   readonly record: CrashRecord;
   /** Undefined if it has exited with 0; otherwise how it ended, with its last errors. */
   readonly failure: string | undefined;
-  /** Whether the watch has met its operation. */
+  /** Whether the watch has met its operation, or the moment has come before the end. */
   readonly isReached: boolean;
   /** Absent if no check has run. */
   readonly checked?: CheckResult;
@@ -89,6 +94,10 @@ export class Trials {
     this.#fileSystem = fileSystem;
     this.#root = work;
     this.#contents = new Map(program.disks.map((disk) => [disk, []]));
+  }
+
+  get runningCount(): number {
+    return this.#running.size;
   }
 
   /** Calls `act` while no call of `alone` runs. */
@@ -130,17 +139,16 @@ export class Trials {
     this.#contents = new Map([['.', contentOf(join(folder, 'data'))]]);
   }
 
-  async runWorkload({ limitMs, watch, check }: WorkloadOptions): Promise<WorkloadRun> {
-    const { disks, workload: text } = this.program;
+  async runWorkload({ limitMs, watch, moment, check, wrap = String }: WorkloadOptions): Promise<WorkloadRun> {
+    const { disks, workload } = this.program;
     const folder = this.#newFolder();
     const outputFile = join(folder, 'lines');
-    const witnesses = { output: outputFile, syncs: join(folder, 'syncs') };
-    for (const file of Object.values(witnesses)) fs.writeFileSync(file, '');
+    fs.writeFileSync(outputFile, '');
     const events = new Set<DiskEvent['event']>();
     let sandbox: Sandbox | undefined;
     let killed: Promise<unknown> | undefined;
     const tellDisks = (change: NodeChange): Promise<unknown> => Promise.all(disks.map((disk) => server.change(disk, change)));
-    const server: DiskServer = new DiskServer({ seed: 0, witnesses }, disks.length, ({ event }) => {
+    const server: DiskServer = new DiskServer({ seed: 0, output: outputFile }, disks.length, ({ event }) => {
       events.add(event);
       if (event === 'reached' && watch?.effect !== 'hold') return;
       void sandbox?.kill();
@@ -154,17 +162,16 @@ export class Trials {
         await server.setWatch('crash', watch);
         await tellDisks('up');
       }
-      sandbox = this.#open(folder, true);
-      const { code } = await this.#runOnce(
-        folder,
-        { text, output: 'lines', errors: 'errors', syncs: 'syncs', bootId: this.bootId, limitMs },
-        sandbox,
-      );
+      sandbox = this.#open(folder, true, disks);
+      const startMs = Date.now();
+      const command = { text: wrap(workload), output: 'lines', errors: 'errors', bootId: this.bootId, limitMs };
+      const [{ code }] = await Promise.all([this.#runOnce(folder, command, sandbox), moment && killAt(moment, outputFile, sandbox)]);
+      if (moment !== undefined && code === undefined) events.add('reached');
       await killed;
       const calls = await server.record();
       if (events.has('overflow') || fs.statSync(outputFile).size > OUTPUT_BYTES_MAX) throw tooLong();
       const output = fs.readFileSync(outputFile);
-      const record = new CrashRecord(this.#contents, calls, output, this.program.marksIn(output));
+      const record = new CrashRecord(this.#contents, calls, output, this.program.marksIn(output), startMs);
       const run = { record, failure: code === 0 ? undefined : failureOf(folder, code, limitMs), isReached: events.has('reached') };
       if (check === undefined || !run.isReached) return run;
       await tellDisks('ended');
@@ -206,14 +213,14 @@ export class Trials {
     await Promise.all([...[...this.#sandboxes].map((sandbox) => sandbox.kill()), ...[...this.#servers].map((server) => server.close())]);
   }
 
-  async #check(folder: string, sandbox: Sandbox, { bootId = this.bootId, limitMs }: CheckOptions): Promise<CheckResult> {
+  async #check(folder: string, sandbox: Sandbox, { bootId = this.bootId, limitMs, wrap = String }: CheckOptions): Promise<CheckResult> {
     const outputFile = join(folder, 'output');
     const results = join(folder, 'results');
     fs.rmSync(outputFile, { force: true });
     if (this.program.isSystem) fs.rmSync(results, { recursive: true, force: true });
     const startMs = performance.now();
     const command = this.program.check(limitMs, bootId === this.bootId ? 'kill' : 'power-cut');
-    const { code, hasReadBootId } = await sandbox.run({ ...command, input: 'lines', output: 'output', bootId });
+    const { code, hasReadBootId } = await sandbox.run({ ...command, text: wrap(command.text), input: 'lines', output: 'output', bootId });
     if (this.#isClosed) throw new Interrupted();
     const output = code === 0 ? [] : readOutput(outputFile);
     const ending = endingOf(code, command.limitMs);
@@ -243,9 +250,9 @@ export class Trials {
     return folder;
   }
 
-  #open(folder: string, isWorkload: boolean): Sandbox {
+  #open(folder: string, isWorkload: boolean, disks: readonly string[] = []): Sandbox {
     if (this.#isClosed) throw new Interrupted();
-    const sandbox = new Sandbox({ folder, isWorkload, isPrivileged: this.program.isPrivileged });
+    const sandbox = new Sandbox({ folder, isWorkload, disks, isPrivileged: this.program.isPrivileged });
     this.#sandboxes.add(sandbox);
     return sandbox;
   }
@@ -254,6 +261,13 @@ export class Trials {
     await sandbox?.kill();
     if (sandbox !== undefined) this.#sandboxes.delete(sandbox);
   }
+}
+
+async function killAt({ printed, delayMs }: Moment, outputFile: string, sandbox: Sandbox): Promise<void> {
+  while (sandbox.isUsable && fs.statSync(outputFile).size < printed) await delay(1);
+  const endMs = performance.now() + delayMs;
+  while (sandbox.isUsable && performance.now() < endMs) await delay(1);
+  await sandbox.kill();
 }
 
 const SHOWN_LINES_MAX = 12;

@@ -45,6 +45,7 @@ export {
   causeOfFailure,
   checkerFigures,
   countRuns,
+  crashKindNames,
   describeCampaign,
   describeDuration,
   describeGate,

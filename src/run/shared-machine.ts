@@ -27,9 +27,17 @@ export interface JobLimit {
   observe(runCount: number, loadedCount: number): void;
 }
 
-/** Undefined for one job: such runs need no worker processes. */
-export function jobLimitOf(jobs: number | 'auto' = 1): JobLimit | undefined {
-  if (jobs === 'auto') return automaticLimit();
+interface JobBounds {
+  readonly least: number;
+  readonly most: number;
+}
+
+/** Undefined for one job: such runs need no worker processes. `bounds`: of `auto`. */
+export function jobLimitOf(
+  jobs: number | 'auto' = 1,
+  bounds: JobBounds = { least: 1, most: JOBS_PER_CORE_MAX * availableParallelism() },
+): JobLimit | undefined {
+  if (jobs === 'auto') return automaticLimit(bounds);
   return jobs === 1 ? undefined : { now: jobs, observe: () => {} };
 }
 
@@ -43,12 +51,12 @@ const BUSY_MAX = 0.97;
 const JOBS_PER_CORE_MAX = 2;
 const FREE_BYTES_MIN = 2 ** 30;
 
-/** Begins with one run. Without /proc nothing can be measured, and each run gets two cores. */
-function automaticLimit(): JobLimit {
+/** Begins with the fewest runs. Without /proc nothing can be measured, and each run gets two cores. */
+function automaticLimit({ least, most }: JobBounds): JobLimit {
   const read = (loadedCount: number) => ({ atMs: performance.now(), ticks: readTicksOfMachine(), loadedCount });
   let before = read(0);
   const limit = {
-    now: before.ticks === undefined ? Math.ceil(availableParallelism() / 2) : 1,
+    now: Math.max(least, before.ticks === undefined ? Math.ceil(availableParallelism() / 2) : 1),
     observe(runCount: number, loadedCount: number): void {
       if (before.loadedCount > 0 && performance.now() - before.atMs < WINDOW_MS) return;
       const [first, last] = [before, read(loadedCount)];
@@ -59,7 +67,7 @@ function automaticLimit(): JobLimit {
       const busy = (last.ticks.busy - first.ticks.busy) / Math.max(1, last.ticks.all - first.ticks.all);
       // Zero if there is no limit.
       const freeBytes = process.availableMemory() || freemem();
-      limit.now = Math.min(jobsThatFit(runCount, count, busy, freeBytes), JOBS_PER_CORE_MAX * availableParallelism());
+      limit.now = Math.max(least, Math.min(jobsThatFit(runCount, count, busy, freeBytes), most));
     },
   };
   return limit;

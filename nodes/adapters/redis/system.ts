@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Redis } from 'ioredis';
 import {
@@ -57,6 +57,7 @@ export const redis: System = defineSystem({
   launch(start) {
     const { ports, args } = start;
     const { binary } = start.config;
+    cutOffZeros(join(start.dataFolder, 'appendonlydir'));
     return {
       file: binary,
       args: [settingsFile(start, 'redis.conf', serverSettings(start)), ...args],
@@ -101,6 +102,17 @@ export const redis: System = defineSystem({
     close: (connection) => connection.disconnect(),
   }),
 });
+
+/**
+ * A power cut can keep the length of an append without its bytes. Redis then refuses to start, and asks for `redis-check-aof --fix`, which
+ * would also cut off other damage. A command ends with a newline, so zeros at the end are never data.
+ */
+function cutOffZeros(folder: string): void {
+  for (const name of existsSync(folder) ? readdirSync(folder) : []) {
+    const bytes = name.endsWith('.incr.aof') ? readFileSync(join(folder, name)) : undefined;
+    if (bytes?.at(-1) === 0) truncateSync(join(folder, name), bytes.findLastIndex((byte) => byte !== 0) + 1);
+  }
+}
 
 /** Redis and Sentinel write what they learn about each other into their settings, so a node that restarts continues with its own files. */
 function settingsFile({ dataFolder }: NodeLaunch, name: string, settings: readonly string[]): string {

@@ -144,7 +144,7 @@ export interface CrashFlags extends SubjectFlags {
   readonly budget: string;
   readonly timeout?: string;
   readonly seed?: number;
-  readonly jobs: number;
+  readonly jobs: Jobs;
   readonly shard?: Shard;
   readonly open?: boolean;
   readonly results: string;

@@ -12,6 +12,13 @@ export function needsBlock(mode: number, target: string): boolean {
   return (mode & constants.S_IFMT) === constants.S_IFDIR || target.length > INLINE_TARGET_BYTES_MAX;
 }
 
+/** The offsets of the pages that have a byte in this range. A page of the kernel's cache is one block. */
+export function pagesOf(from: number, to: number): number[] {
+  const pages: number[] = [];
+  for (let page = from - (from % BLOCK_BYTES); page < to && from < to; page += BLOCK_BYTES) pages.push(page);
+  return pages;
+}
+
 /** The free blocks of a disk. A full disk has only those that files have given up since it became full. */
 export class Space {
   #freeCount = Number.POSITIVE_INFINITY;
@@ -33,11 +40,17 @@ export class Space {
 /** A set of the blocks of one file. All arguments are offsets of bytes. */
 export class Blocks {
   /** Sorted. The first block of a range, the block after it, the first block of the next range, and so on. */
-  readonly #bounds: number[] = [];
+  #bounds: number[] = [];
   #count = 0;
 
   get count(): number {
     return this.#count;
+  }
+
+  copy(): Blocks {
+    const copy = new Blocks();
+    [copy.#bounds, copy.#count] = [[...this.#bounds], this.#count];
+    return copy;
   }
 
   /** Adds each block that has a byte in this range. */

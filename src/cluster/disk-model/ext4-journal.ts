@@ -1,16 +1,15 @@
 /**
- * What ext4 keeps beyond POSIX, with its default options (`data=ordered`, `auto_da_alloc`). It has one journal for names, lengths and
- * allocated blocks, and a sync that needs a commit commits all of it.
+ * What ext4 keeps beyond POSIX, with its default options (`data=ordered`, `delalloc`, `dioread_nolock`, `auto_da_alloc`). It has one journal
+ * for names, lengths and allocated blocks. A commit does not wait for the bytes of new blocks, which read as zeros until a later commit.
  *
- * Where ext4 keeps something only most of the time, these rules keep it. So a loss that they allow is possible on ext4.
+ * The kernel may write back and commit at any time. A sync then finds less to do, so it is only certain to commit the journal up to the
+ * last change that it needs itself.
  *
- * Sources: fs/ext4/fsync.c and Documentation/admin-guide/ext4.rst of Linux.
+ * Sources: fs/ext4/fsync.c and inode.c of Linux, and the states that `real-states.integration.test.ts` finds.
  */
-import { BLOCK_BYTES } from './blocks.ts';
-import type { CutDraw, FileModel } from './file-model.ts';
+import type { CutDraw } from './cut-draws.ts';
+import type { FileModel, Range } from './file-model.ts';
 import type { NameJournal } from './name-journal.ts';
-
-const EDGES_MAX = 64;
 
 /** Relates the changes of a file up to the mark `bytes` to the entry of the journal with the mark `entry`. */
 interface Tie {
@@ -19,23 +18,28 @@ interface Tie {
   readonly bytes: number;
 }
 
+/** If the entry is durable, so are these pages of the file, and its truncations, clears and length as far as `lengthMax`. */
+interface Flush extends Tie {
+  readonly lengthMax?: number;
+  readonly pages?: Range;
+}
+
+/** The entries that a file's fsync needs, that its fdatasync needs, and of its latest tie in `#followers`. */
+interface Marks {
+  readonly touched: number;
+  readonly resized: number;
+  readonly followed?: number;
+  /** It was truncated to zero, and not closed since. */
+  readonly isEmptied?: boolean;
+}
+
 export class Ext4Journal<Change> {
   readonly #names: NameJournal<Change>;
   readonly #blank: Change;
-  /** If the entry is durable, so are these changes. */
-  #flushed: Tie[] = [];
-  /** If the entry is lost, so are the file's later changes. */
+  #flushes: Flush[] = [];
+  /** If the entry is lost, so are the file's later lengths and new blocks. */
   #followers: Tie[] = [];
-  /** By file: the entry of its latest tie in `#followers`. */
-  readonly #followed = new WeakMap<FileModel, number>();
-  /** The files whose next fsync commits the journal, and those whose next fdatasync does. */
-  readonly #modified = new WeakSet<FileModel>();
-  readonly #allocated = new WeakSet<FileModel>();
-  /** The files that were truncated to zero, and not closed since. */
-  readonly #emptied = new WeakSet<FileModel>();
-
-  /** By file: the offsets at which entries up to this one have zeroed a part of a block. Their commit writes these blocks as they are then. */
-  readonly #edges = new WeakMap<FileModel, { readonly entry: number; readonly offsets: readonly number[] }>();
+  readonly #marks = new WeakMap<FileModel, Marks>();
 
   /** `blank`: an entry of the journal that changes no name. */
   constructor(names: NameJournal<Change>, blank: Change) {
@@ -43,87 +47,96 @@ export class Ext4Journal<Change> {
     this.#blank = blank;
   }
 
-  /** The file's times, permissions or number of links change. */
+  /** Gives this empty journal the state of another one. `files`: the copy of each file of that one. */
+  copyFrom(other: Ext4Journal<Change>, files: ReadonlyMap<FileModel, FileModel>): void {
+    const copy = <Each extends Tie>(tie: Each): Each => ({ ...tie, file: files.get(tie.file) });
+    this.#flushes = other.#flushes.filter(({ file }) => files.has(file)).map(copy);
+    this.#followers = other.#followers.filter(({ file }) => files.has(file)).map(copy);
+    for (const [file, copied] of files) this.#marks.set(copied, other.#marksOf(file));
+  }
+
+  /** The file's times, permissions or names have changed. */
   touch(file: FileModel): void {
-    this.#modified.add(file);
+    this.#note(file, { touched: this.#names.mark });
   }
 
-  /** The file is about to get a name. If that replaces another file, its bytes reach the disk first. */
-  name(file: FileModel, replaces: boolean): void {
-    this.#modified.add(file);
-    this.#allocated.add(file);
-    if (replaces) this.flush(file);
+  /** The file is about to replace another one. Its write-back begins, so the rename survives only with its length. */
+  flush(file: FileModel): void {
+    if (file.unsyncedCount > 0) this.#tie(file, { lengthMax: file.length });
   }
 
-  /** Calls `change`, which writes. A write that makes the file longer, or is the first to a block, survives only with a commit. */
-  write(file: FileModel, offset: number, size: number, change: () => void): void {
-    this.#modified.add(file);
-    if (!file.overwrites(offset, size)) this.#follow(file);
-    change();
-    const isWritten = (block: number): boolean => block < offset + size && offset < block + BLOCK_BYTES;
-    if (this.#edgesOf(file).some((edge) => isWritten(edge - (edge % BLOCK_BYTES)))) this.flush(file);
-  }
-
-  /** Calls `change`, which truncates the file or allocates or frees its blocks. That is an entry of the journal. `cleared`: the ends of a range that gets zeros. */
-  resize(file: FileModel, change: () => void, cleared: readonly number[] = []): void {
-    const { length } = file;
-    this.#names.add(this.#blank);
-    this.#modified.add(file);
+  /** Calls `change`, which writes. `direct`: the range of a write with `O_DIRECT`, which is in the disk's cache when it returns. */
+  write(file: FileModel, change: () => void, direct?: Range): void {
+    this.touch(file);
     this.#follow(file);
     change();
-    this.#flushed.push({ entry: this.#names.mark, file, bytes: file.mark });
-    const edges = [...cleared, Math.min(length, file.length)].filter((offset) => offset % BLOCK_BYTES !== 0);
-    this.#edges.set(file, { entry: this.#names.mark, offsets: [...this.#edgesOf(file), ...edges].slice(-EDGES_MAX) });
-    if (file.length === 0) this.#emptied.add(file);
+    if (direct === undefined) return;
+    this.#tie(file, { pages: direct, ...(file.allocationMark(direct) > file.durableMark && { lengthMax: direct[1] }) });
+  }
+
+  /** Calls `change`, which truncates the file or allocates or frees its blocks. That is an entry of the journal. */
+  resize(file: FileModel, change: () => void): void {
+    const bytes = file.mark;
+    change();
+    this.#tie(file, { lengthMax: 0 });
+    const entry = this.#names.mark;
+    // A truncation that is too large to be undone is durable at once.
+    if (file.durableMark > bytes && file.unsyncedCount === 0) this.#names.commit(entry);
+    this.#followers.push({ entry, file, bytes });
+    this.#note(file, { touched: entry, resized: entry, followed: entry, ...(file.length === 0 && { isEmptied: true }) });
   }
 
   close(file: FileModel): void {
-    if (this.#emptied.delete(file)) this.flush(file);
+    if (this.#marksOf(file).isEmptied !== true) return;
+    this.#note(file, { isEmptied: false });
+    this.flush(file);
   }
 
-  /** The file's changes so far are sent to the disk, so the next commit or sync makes them durable. */
-  flush(file: FileModel): void {
-    if (file.unsyncedCount === 0) return;
-    this.#names.add(this.#blank);
-    this.#flushed.push({ entry: this.#names.mark, file, bytes: file.mark });
+  /** The entry up to which a sync of this regular file commits the journal. That of a directory commits all of it. */
+  markOfSync(file: FileModel, isDataOnly: boolean, range?: Range): number {
     this.#settle();
-  }
-
-  /** Whether a sync of this regular file commits the journal. That of a directory always does. */
-  commits(file: FileModel, isDataOnly: boolean): boolean {
-    return (isDataOnly ? this.#allocated : this.#modified).has(file);
+    const { touched, resized } = this.#marksOf(file);
+    const needed = file.allocationMark(range);
+    const allocated = needed > file.durableMark ? this.#followers.findLast((tie) => tie.file === file && tie.bytes < needed) : undefined;
+    return Math.max(resized, allocated?.entry ?? 0, isDataOnly ? 0 : touched);
   }
 
   /** To be called after a sync, which also empties the cache of the disk. */
-  synced(file: FileModel, isDataOnly: boolean): void {
-    for (const tie of this.#flushed.splice(0)) tie.file.synced(tie.bytes);
-    if (file.unsyncedCount > 0) return;
-    this.#allocated.delete(file);
-    if (!isDataOnly) this.#modified.delete(file);
+  synced(): void {
+    for (const flush of this.#flushes) if (flush.lengthMax === undefined) apply(flush);
+    this.#flushes = this.#flushes.filter(({ lengthMax }) => lengthMax !== undefined);
+    this.#settle();
   }
 
   /** Like `takeLost` of the names. The files must lose their changes afterwards. */
   takeLost(draw: CutDraw): Change[] {
-    for (const { entry, file, bytes } of this.#followers) if (file.durableMark > bytes) this.#names.commit(entry);
     const lost = this.#names.takeLost(draw);
     const lastKept = this.#names.mark - lost.length;
-    for (const { entry, file, bytes } of this.#flushed) if (entry <= lastKept) file.synced(bytes);
-    for (const { entry, file, bytes } of this.#followers) if (entry > lastKept) file.keepAtMost(bytes);
-    this.#flushed = [];
+    for (const flush of this.#flushes) if (flush.entry <= lastKept) apply(flush);
+    for (const { entry, file, bytes } of this.#followers) if (entry > lastKept) file.commitAtMost(bytes);
+    this.#flushes = [];
     this.#followers = [];
     return lost.filter((change) => change !== this.#blank);
   }
 
-  #edgesOf(file: FileModel): readonly number[] {
-    const edges = this.#edges.get(file);
-    return edges !== undefined && edges.entry > this.#names.durableMark ? edges.offsets : [];
+  #marksOf(file: FileModel): Marks {
+    return this.#marks.get(file) ?? { touched: 0, resized: 0 };
+  }
+
+  #note(file: FileModel, marks: Partial<Marks>): void {
+    this.#marks.set(file, { ...this.#marksOf(file), ...marks });
+  }
+
+  #tie(file: FileModel, parts: Pick<Flush, 'lengthMax' | 'pages'>): void {
+    this.#names.add(this.#blank);
+    this.#flushes.push({ entry: this.#names.mark, file, bytes: file.mark, ...parts });
+    this.#settle();
   }
 
   #follow(file: FileModel): void {
     const entry = this.#names.mark;
-    this.#allocated.add(file);
-    if (this.#followed.get(file) === entry) return;
-    this.#followed.set(file, entry);
+    if (this.#marksOf(file).followed === entry) return;
+    this.#note(file, { followed: entry });
     this.#followers.push({ entry, file, bytes: file.mark });
     this.#settle();
   }
@@ -132,9 +145,14 @@ export class Ext4Journal<Change> {
   #settle(): void {
     const isDurable = (tie: Tie | undefined): tie is Tie => tie !== undefined && tie.entry <= this.#names.durableMark;
     while (isDurable(this.#followers[0])) this.#followers.shift();
-    for (let tie = this.#flushed[0]; isDurable(tie); tie = this.#flushed[0]) {
-      tie.file.synced(tie.bytes);
-      this.#flushed.shift();
+    for (let flush = this.#flushes[0]; isDurable(flush); flush = this.#flushes[0]) {
+      apply(flush);
+      this.#flushes.shift();
     }
   }
+}
+
+function apply({ file, bytes, lengthMax, pages }: Flush): void {
+  if (lengthMax !== undefined) file.lengthSynced(bytes, lengthMax);
+  if (pages !== undefined) file.pagesSynced(bytes, pages);
 }

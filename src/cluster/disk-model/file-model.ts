@@ -1,13 +1,28 @@
-import { drawUnit, type Ms, type NodeId, type System } from '../../core/index.ts';
-import { BLOCK_BYTES, Blocks, type Space } from './blocks.ts';
-
-/** Returns a number in [0, 1) for each question about one power cut. */
-export type CutDraw = (what: string) => number;
+/**
+ * What a power cut keeps of one file. The kernel writes each page back by itself, and stores the length apart from the pages. So each page
+ * and the length can be as they were after any unsynced change: a new length can come without its bytes, which are then zeros.
+ */
+import type { Ms } from '../../core/index.ts';
+import { BLOCK_BYTES, Blocks, pagesOf, type Space } from './blocks.ts';
+import { type CutDraw, drawFileCut, type FileCut } from './cut-draws.ts';
 
 export interface Loss {
   readonly lostBytes: number;
   readonly torn: boolean;
 }
+
+export interface FileLoss extends Loss {
+  /** Where the first lost change began, or where it was torn. Undefined if nothing was lost. */
+  readonly offset: number | undefined;
+  /** The page at `offset` was lost, and a later write survived. */
+  readonly isReordered?: true;
+  /** The file has kept a length without the bytes up to it. */
+  readonly hasZeros?: true;
+}
+
+/** From the first offset up to the second. */
+export type Range = readonly [from: number, to: number];
+const everything: Range = [0, Number.POSITIVE_INFINITY];
 
 /** Where the bytes of a file are stored. */
 export interface FileBytes {
@@ -23,32 +38,35 @@ export interface FileBytes {
 /** What the files of one disk share. */
 export interface Device {
   readonly space: Space;
-  /** Which unsynced pages a power cut can lose although it keeps a later one: see `reorderingOf`. Absent: none. */
-  readonly reorders?: 'overwrites' | 'writes';
+  /** Whether a power cut can lose a page and keep a later one. */
+  readonly reorders?: true;
+  /** Whether the rest of the page in which a truncation ends can come back if the file grows again, as on XFS. */
+  readonly keepsCutBytes?: boolean;
   now(): Ms;
 }
 
-/** Probabilities that a power cut loses all changes that were not synced, or keeps all of them. Otherwise it keeps the earlier ones. */
-const LOSE_TAIL_PROBABILITY = 0.5;
-const KEEP_TAIL_PROBABILITY = 0.15;
-/** Probability that a power cut which keeps a part of the changes loses a single page instead, where that is possible. */
-const REORDER_PROBABILITY = 0.3;
 /** If changes that are not synced have replaced more bytes than this, the oldest become durable, as when a kernel writes back. */
 export const REPLACED_BYTES_MAX: number = 4 * 1024 * 1024;
 /** Changes of this age are durable without a sync: the default of Linux's `vm.dirty_expire_centisecs`. */
 export const WRITE_BACK_MS: Ms = 30_000;
 
+const ENDS_MAX = 16;
+
 const noBytes = new Uint8Array();
 
-/** A write or truncation that is not durable yet, with all that is needed to undo it. */
+/** A change that is not durable yet, with all that is needed to undo it. `fallocate` can `clear` whole blocks, or `punch` them out. */
 interface Change {
+  readonly type: 'write' | 'clear' | 'punch' | 'resize';
   readonly atMs: Ms;
   readonly offset: number;
-  /** Number of bytes that were written; 0 for a truncation. */
+  /** Number of bytes that were written, cleared or cut off. */
   readonly size: number;
+  /** The length of the file if this change and all later ones are lost. */
   readonly lengthBefore: number;
   /** The bytes from `offset` on that the change has overwritten or cut off. */
   readonly replaced: Uint8Array;
+  /** The offsets of the pages that had never been written. The disk needs a commit to find them. */
+  readonly newPages: readonly number[];
 }
 
 /** One file: its bytes as a process reads them, and the changes that a power cut may undo. */
@@ -57,16 +75,20 @@ export class FileModel {
   readonly #sectorBytes: number;
   readonly #device: Device;
   /** The blocks that have space on the disk, and those of them that were written. */
-  readonly #allocated = new Blocks();
-  readonly #written = new Blocks();
+  #allocated = new Blocks();
+  #written = new Blocks();
   /** Oldest first. */
   #changes: Change[] = [];
   #changeCount = 0;
   #replacedBytes = 0;
-  #keptMarkMax = Number.POSITIVE_INFINITY;
-  /** How many bytes of the change after that mark are kept. */
-  #tornBytes = 0;
-  #lostPage: number | undefined;
+  /** By the offset of a page: its changes up to this mark are durable, although earlier changes of other pages are not. */
+  #pageMarks = new Map<number, number>();
+  /** The truncations and clears up to this mark are durable. */
+  #blocksMark = 0;
+  /** See `mayEndAt`. */
+  #ends: readonly number[] = [];
+  #committedMarkMax = Number.POSITIVE_INFINITY;
+  #chosen: FileCut | undefined;
 
   /** A write is torn only at a multiple of `sectorBytes`. */
   constructor(bytes: FileBytes, sectorBytes: number, device: Device) {
@@ -103,6 +125,13 @@ export class FileModel {
     return this.#replacedBytes;
   }
 
+  /** Gives this empty file the state of another one, whose bytes it has already. */
+  copyFrom(other: FileModel): void {
+    [this.#allocated, this.#written] = [other.#allocated.copy(), other.#written.copy()];
+    [this.#changes, this.#pageMarks, this.#ends] = [[...other.#changes], new Map(other.#pageMarks), other.#ends];
+    [this.#changeCount, this.#replacedBytes, this.#blocksMark] = [other.#changeCount, other.#replacedBytes, other.#blocksMark];
+  }
+
   /** A copy of all bytes, or of those in a range that the file has. */
   content(from = 0, to: number = this.length): Uint8Array {
     return this.#bytes.read(from, to);
@@ -114,14 +143,9 @@ export class FileModel {
     return Math.min(size, this.#allocated.endFrom(offset, this.#device.space.freeCount) - offset);
   }
 
-  /** Whether this write would change only bytes that were written before. */
-  overwrites(offset: number, size: number): boolean {
-    return offset + size <= Math.min(this.length, this.#written.endFrom(offset));
-  }
-
   /** A write beyond the end leaves zeros in between. */
-  write(offset: number, bytes: Uint8Array): void {
-    this.#remember(offset, bytes.length, offset + bytes.length);
+  write(offset: number, bytes: Uint8Array, type: 'write' | 'clear' | 'punch' = 'write'): void {
+    this.#remember(type, offset, bytes.length);
     this.#bytes.write(offset, bytes);
     this.occupy(offset, offset + bytes.length);
   }
@@ -151,8 +175,13 @@ export class FileModel {
   resize(length: number): void {
     if (length <= this.length) this.free(length);
     if (length === this.length) return;
-    this.#remember(length, 0, this.length);
+    this.#remember('resize', length, Math.max(0, this.length - length));
     this.#bytes.setLength(length);
+  }
+
+  /** `fallocate` up to this offset can store it as the length, while an unsynced write has made the file longer still. */
+  mayEndAt(length: number): void {
+    if (length < this.length && this.#changes.length > 0) this.#ends = [...this.#ends, length].slice(-ENDS_MAX);
   }
 
   /** The end of the file is gone for good. */
@@ -163,9 +192,51 @@ export class FileModel {
     this.synced(this.mark);
   }
 
-  synced(mark: number): void {
-    const count = this.#changes.length - (this.#changeCount - mark);
-    if (count > 0) for (const { replaced } of this.#changes.splice(0, count)) this.#replacedBytes -= replaced.length;
+  /** The changes up to this mark are durable: all of them, or those in a range, with the length that is needed to read them. */
+  synced(mark: number, range?: Range): void {
+    if (range === undefined) return this.#forget(mark - this.durableMark);
+    const pages = pagesOf(...range);
+    // ext4 stores the length only for a new block or an append, and so not for an overwrite behind the length that it has stored.
+    const stores = ({ type, offset, size, lengthBefore, newPages }: Change, i: number): boolean =>
+      i < mark - this.durableMark &&
+      (offset + size > lengthBefore && type === 'write' ? pagesOf(offset, offset + size) : newPages).some((page) => pages.includes(page));
+    const storing = this.#changes.findLastIndex(stores);
+    this.lengthSynced(mark, storing < 0 ? 0 : Math.min((pages.at(-1) ?? 0) + BLOCK_BYTES, this.#lengthAfter(storing + 1)));
+    this.pagesSynced(mark, range);
+  }
+
+  /** The pages of this range are on the disk as they were at this mark. */
+  pagesSynced(mark: number, [from, to]: Range): void {
+    if (mark <= this.durableMark) return;
+    for (const page of pagesOf(from, to)) this.#pageMarks.set(page, Math.max(mark, this.#pageMarks.get(page) ?? 0));
+    while (this.#changes.length > 0 && this.isDurable(this.durableMark)) this.#forget(1);
+  }
+
+  /** The truncations and clears up to this mark are durable, and so is the length at this mark, as far as `lengthMax`. */
+  lengthSynced(mark: number, lengthMax: number): void {
+    const count = mark - this.durableMark;
+    const length = Math.min(lengthMax, this.#lengthAfter(count));
+    this.#blocksMark = Math.max(this.#blocksMark, mark);
+    for (let i = count - 1, change = this.#changes[i]; change !== undefined && change.type !== 'resize'; i -= 1, change = this.#changes[i])
+      if (change.lengthBefore < length) this.#changes[i] = { ...change, lengthBefore: length };
+  }
+
+  /** Whether no power cut can undo any part of the change that was made at this mark. */
+  isDurable(mark: number): boolean {
+    const change = this.#changes[mark - this.durableMark];
+    if (change === undefined) return true;
+    const { type, offset, size, lengthBefore } = change;
+    if (type !== 'write')
+      return mark < this.#blocksMark && (!this.#leavesRest(change) || this.#isPageSynced(offset - (offset % BLOCK_BYTES), mark));
+    return offset + size <= lengthBefore && pagesOf(offset, offset + size).every((page) => this.#isPageSynced(page, mark));
+  }
+
+  /** The mark after the last write that a reader of this range sees only with a commit: it has made the file longer, or taken a new block. */
+  allocationMark([from, to]: Range = everything): number {
+    const isNeeded = ({ type, offset, size, lengthBefore, newPages }: Change, i: number): boolean =>
+      (type === 'write' && lengthBefore < Math.min(to, offset + size)) ||
+      newPages.some((page) => page < to && from < page + BLOCK_BYTES && !this.#isPageSynced(page, this.durableMark + i));
+    return this.durableMark + this.#changes.findLastIndex(isNeeded) + 1;
   }
 
   /** Makes the changes durable that the kernel has written back because of their age. Returns whether there were any. */
@@ -176,157 +247,152 @@ export class FileModel {
     return count > 0;
   }
 
-  /** The next call of `loseUnsynced` keeps no change after this mark, except the first `tornBytes` of the next one. */
-  keepAtMost(mark: number, tornBytes = 0): void {
-    if (mark <= this.#keptMarkMax) [this.#keptMarkMax, this.#tornBytes] = [mark, tornBytes];
+  /** The next call of `loseUnsynced` keeps no length and no new block from after this mark. */
+  commitAtMost(mark: number): void {
+    this.#committedMarkMax = Math.min(this.#committedMarkMax, mark);
   }
 
-  /** The next call of `loseUnsynced` loses the page at this offset, if `losablePages` has it then. */
-  losePage(offset: number): void {
-    this.#lostPage = offset;
+  /** The next call of `loseUnsynced` makes this cut instead of drawing one, as far as the durable changes allow it. */
+  choose(cut: FileCut): void {
+    this.#chosen = cut;
   }
 
-  /** The offsets of the pages that can be lost while later ones survive, if `count` changes are kept. The oldest come first. */
-  losablePages(count: number = this.#changes.length): number[] {
-    const { reorders } = this.#device;
-    const writes = reorders === undefined ? [] : this.#lastWrites(count);
-    const endMax = reorders === 'writes' ? Number.POSITIVE_INFINITY : (writes[0]?.lengthBefore ?? 0);
-    const ends = new Map<number, number>();
-    for (const { offset, size } of writes)
-      for (let page = offset - (offset % BLOCK_BYTES); page < offset + size; page += BLOCK_BYTES) {
-        const end = Math.max(ends.get(page) ?? 0, Math.min(offset + size, page + BLOCK_BYTES));
-        ends.delete(page);
-        ends.set(page, end);
+  /** The lengths that the disk can have on the way through the write at this mark: at the end of a page, or of a `fallocate`. */
+  lengthsWithin(mark: number): number[] {
+    const { type, lengthBefore = 0, offset = 0, size = 0 } = this.#changes[mark - this.durableMark] ?? {};
+    // Of the pages of a hole, only the first and the last one can matter.
+    const ends = [lengthBefore + BLOCK_BYTES - (lengthBefore % BLOCK_BYTES), ...pagesOf(offset, offset + size), ...this.#ends];
+    return type === 'write' ? ends.filter((length) => length > lengthBefore && length < offset + size) : [];
+  }
+
+  /** The offsets of the pages with unsynced writes. The page that was written last comes last. */
+  unsyncedPages(): number[] {
+    const pages = new Set<number>();
+    for (const [i, { type, offset, size }] of this.#changes.entries())
+      for (const page of type === 'resize' ? [] : pagesOf(offset, offset + size)) {
+        pages.delete(page);
+        if (!this.#isPageSynced(page, this.durableMark + i)) pages.add(page);
       }
-    return [...ends].slice(0, -1).flatMap(([page, end]) => (end <= endMax ? [page] : []));
+    return [...pages];
   }
 
-  /**
-   * Loses all changes that were not synced, the later ones, or those of one page. Those that remain are durable. `offset` is where the
-   * first lost change began, or where it was torn; undefined if nothing was lost.
-   */
-  loseUnsynced(draw: CutDraw, tornProbability: number): Loss & { readonly offset: number | undefined; readonly isReordered?: true } {
+  /** Loses some of the changes that were not synced. Those that remain are durable. */
+  loseUnsynced(draw: CutDraw, tornProbability: number): FileLoss {
     this.writeBackOld();
-    const wholeMax = Math.min(this.#changes.length, Math.max(0, this.#keptMarkMax - this.durableMark));
-    const page = this.#drawPage(draw, wholeMax);
-    const drawn = page === undefined ? this.#drawKept(draw, tornProbability) : undefined;
-    const tornMax = page === undefined && this.#keptMarkMax >= this.durableMark ? this.#tornBytes : 0;
-    const { whole, tornBytes } = drawn !== undefined && drawn.whole < wholeMax ? drawn : { whole: wholeMax, tornBytes: tornMax };
-    [this.#keptMarkMax, this.#tornBytes, this.#lostPage] = [Number.POSITIVE_INFINITY, 0, undefined];
-    const lost = this.#changes.slice(whole);
-    const tornAt = lost[0]?.offset ?? 0;
-    for (const change of lost.slice(1).reverse()) this.#undo(change);
-    const part = this.content(tornAt, tornAt + tornBytes);
-    if (lost[0] !== undefined) this.#undo(lost[0]);
-    if (tornBytes > 0) this.write(tornAt, part);
-    const pageBytes = page === undefined ? 0 : this.#undoPage(page, whole);
-    this.synced(this.mark);
-    if (page !== undefined) return { lostBytes: sizeOf(lost) + pageBytes, torn: false, offset: page, isReordered: true };
-    return { lostBytes: sizeOf(lost) - tornBytes, torn: tornBytes > 0, offset: lost.length === 0 ? undefined : tornAt + tornBytes };
+    const writes = this.#changes.map(({ type, offset, size }) => ({ offset, size: type === 'resize' ? 0 : size }));
+    const pages = this.#device.reorders ? this.unsyncedPages() : undefined;
+    const file = {
+      durableMark: this.durableMark,
+      writes,
+      pages,
+      sectorBytes: this.#sectorBytes,
+      lengthsWithin: this.lengthsWithin.bind(this),
+    };
+    return this.#cut(this.#chosen ?? drawFileCut(file, draw, tornProbability));
   }
 
   /** Loses the unsynced writes since the last change of the length by `resize`. Earlier changes are durable. */
   dropWrites(): void {
     this.writeBackOld();
-    const kept = this.#changes.findLastIndex(({ size }) => size === 0) + 1;
-    for (const change of this.#changes.slice(kept).reverse()) this.#undo(change);
-    this.synced(this.mark);
+    this.#cut({ mark: this.durableMark + this.#changes.findLastIndex(({ type }) => type === 'resize') + 1 });
   }
 
-  /** Of the first `count` changes, the writes since the last change of the length by `resize`. */
-  #lastWrites(count: number): Change[] {
-    const changes = this.#changes.slice(0, count);
-    return changes.slice(changes.findLastIndex(({ size }) => size === 0) + 1);
-  }
-
-  #drawPage(draw: CutDraw, count: number): number | undefined {
-    const isDrawn = this.#device.reorders !== undefined && fateOf(draw) === 'part' && draw('reorder') < REORDER_PROBABILITY;
-    if (!isDrawn && this.#lostPage === undefined) return undefined;
-    const pages = this.losablePages(count);
-    return isDrawn ? pages[Math.floor(draw('page') * pages.length)] : pages.find((page) => page === this.#lostPage);
-  }
-
-  /** Gives a page the bytes that it had before its writes, or zeros. Returns how many written bytes that undoes. */
-  #undoPage(page: number, count: number): number {
-    let undone = 0;
-    for (const { offset, size, replaced } of this.#lastWrites(count).reverse()) {
-      const [from, to] = [Math.max(page, offset), Math.min(page + BLOCK_BYTES, offset + size)];
-      if (from >= to) continue;
-      const before = new Uint8Array(to - from);
-      before.set(replaced.subarray(from - offset, to - offset));
-      this.#bytes.write(from, before);
-      undone += before.length;
-    }
-    return undone;
-  }
-
-  /** How many changes are kept whole, and how many bytes of the next one. */
-  #drawKept(draw: CutDraw, tornProbability: number): { whole: number; tornBytes: number } {
+  #cut(cut: FileCut): FileLoss {
     const changes = this.#changes;
-    const size = sizeOf(changes);
-    if (size === 0 || fateOf(draw) !== 'part' || draw('torn') >= tornProbability)
-      return { whole: drawKeptCount(changes.length, draw), tornBytes: 0 };
-    let whole = 0;
-    let tornBytes = Math.floor(draw('cut') * size);
-    for (const change of changes) {
-      if (tornBytes < change.size) break;
-      tornBytes -= change.size;
-      whole += 1;
+    const countAt = (mark: number): number => Math.min(changes.length, Math.max(0, mark - this.durableMark));
+    const [committed, blocks] = [countAt(this.#committedMarkMax), countAt(this.#blocksMark)];
+    const kept = countAt(cut.mark);
+    const tornAt = kept + this.durableMark === cut.mark && cut.tornBytes ? (changes[kept]?.offset ?? 0) + cut.tornBytes : 0;
+    const resized = changes.findLastIndex(({ type }, i) => type === 'resize' && i < blocks) + 1;
+    const lengthCount = Math.max(resized, Math.min(countAt(cut.lengthMark ?? cut.mark), committed));
+    const longer = lengthCount === kept && kept < committed ? (cut.length ?? tornAt) : 0;
+    const length = Math.max(this.#lengthAfter(lengthCount), longer);
+    // The disk finds no block that a lost commit has allocated, and after a lost truncation it finds the old ones.
+    const countsMax = new Map<number, number>();
+    for (const [i, { type, offset, size, newPages }] of changes.entries()) {
+      const isLost = type === 'resize' ? i >= lengthCount : i >= committed;
+      const pages = type === 'write' ? newPages : pagesOf(offset, offset + size).filter((page) => page >= offset);
+      // Cleared blocks stay where they are, so later writes show in them.
+      for (const page of isLost ? pages : []) if (!countsMax.has(page)) countsMax.set(page, type === 'clear' ? changes.length : i);
     }
-    const inSector = ((changes[whole]?.offset ?? 0) + tornBytes) % this.#sectorBytes;
-    return { whole, tornBytes: Math.max(0, tornBytes - inSector) };
+    const keptUpTo = (i: number, page: number): number => {
+      const own = cut.pageMarks?.get(page);
+      if (this.#isPageSynced(page, this.durableMark + i)) return Number.POSITIVE_INFINITY;
+      if (i >= (countsMax.get(page) ?? changes.length)) return 0;
+      if (i < (own === undefined ? kept : countAt(own))) return Number.POSITIVE_INFINITY;
+      return i === kept && own === undefined ? tornAt : 0;
+    };
+    const isKeptClear = ({ type }: Change, i: number): boolean => type !== 'write' && i < Math.max(lengthCount, blocks);
+    const loss = this.#undo(length, keptUpTo, isKeptClear);
+    this.#forget(changes.length);
+    [this.#committedMarkMax, this.#chosen] = [Number.POSITIVE_INFINITY, undefined];
+    return loss;
   }
 
-  #remember(offset: number, size: number, replacedEnd: number): void {
-    const replaced = offset < this.length ? this.content(offset, replacedEnd) : noBytes;
-    while (this.#replacedBytes > REPLACED_BYTES_MAX) this.synced(this.#changeCount - this.#changes.length + 1);
-    this.#changes.push({ atMs: this.#device.now(), offset, size, lengthBefore: this.length, replaced });
+  /** `keptUpTo`: the offset up to which the change with this index survives in a page. */
+  #undo(length: number, keptUpTo: (i: number, page: number) => number, isKeptClear: (change: Change, i: number) => boolean): FileLoss {
+    let loss: FileLoss = { lostBytes: 0, torn: false, offset: undefined };
+    let hasKeptLater = false;
+    const cleared: Range[] = [];
+    if (length < this.length) this.#written.remove(length, Number.POSITIVE_INFINITY);
+    this.#bytes.setLength(length);
+    for (const [i, change] of [...this.#changes.entries()].reverse()) {
+      const { type, offset, size, replaced, lengthBefore } = change;
+      if (type === 'resize' && !isKeptClear(change, i)) loss = { ...loss, offset };
+      for (const page of pagesOf(offset, offset + size).reverse()) {
+        const [start, end] = [Math.max(offset, page), Math.min(offset + size, page + BLOCK_BYTES)];
+        const from = Math.max(start, Math.min(end, keptUpTo(i, page)));
+        const to = Math.max(from, Math.min(end, length));
+        if (from < to && isKeptClear(change, i) && !(page < offset && this.#leavesRest(change))) cleared.push([from, to]);
+        else if (from < to) {
+          const before = new Uint8Array(to - from);
+          before.set(replaced.subarray(from - offset, to - offset));
+          this.#bytes.write(from, before);
+          if (from < offset + replaced.length) this.occupy(from, to);
+        }
+        if (type === 'resize' || isKeptClear(change, i)) continue;
+        const lostFrom = Math.max(start, Math.min(from, length));
+        if (lostFrom < end) {
+          const hasZeros = from < to && to > lengthBefore;
+          const where = hasKeptLater
+            ? { offset: page, torn: false, isReordered: true as const }
+            : { offset: lostFrom, torn: lostFrom > offset };
+          loss = { ...loss, ...where, lostBytes: loss.lostBytes + end - lostFrom, ...(hasZeros && { hasZeros }) };
+        }
+        hasKeptLater ||= lostFrom > start;
+      }
+    }
+    for (const [from, to] of cleared) this.#bytes.write(from, new Uint8Array(to - from));
+    return loss;
+  }
+
+  /** The length if only so many of the unsynced changes are kept. */
+  #lengthAfter(count: number): number {
+    return this.#changes[Math.max(0, count)]?.lengthBefore ?? this.length;
+  }
+
+  #leavesRest({ type, offset, size }: Change): boolean {
+    return this.#device.keepsCutBytes === true && type === 'resize' && size > 0 && offset % BLOCK_BYTES !== 0;
+  }
+
+  #isPageSynced(page: number, mark: number): boolean {
+    return mark < (this.#pageMarks.get(page) ?? 0);
+  }
+
+  #remember(type: Change['type'], offset: number, size: number): void {
+    const replaced = offset < this.length ? this.content(offset, offset + size) : noBytes;
+    const newPages = type === 'write' ? pagesOf(offset, offset + size).filter((page) => this.#written.endFrom(page) === page) : [];
+    while (this.#replacedBytes > REPLACED_BYTES_MAX) this.#forget(1);
+    this.#changes.push({ type, atMs: this.#device.now(), offset, size, lengthBefore: this.length, replaced, newPages });
     this.#changeCount += 1;
     this.#replacedBytes += replaced.length;
   }
 
-  #undo({ offset, lengthBefore, replaced }: Change): void {
-    if (lengthBefore < this.length) this.#written.remove(lengthBefore, Number.POSITIVE_INFINITY);
-    this.#bytes.setLength(lengthBefore);
-    if (replaced.length > 0) this.#bytes.write(offset, replaced);
-    this.occupy(offset, offset + replaced.length);
+  /** So many of the oldest changes are durable. */
+  #forget(count: number): void {
+    if (count > 0) for (const { replaced } of this.#changes.splice(0, count)) this.#replacedBytes -= replaced.length;
+    if (this.#changes.length > 0) return;
+    if (this.#pageMarks.size > 0) this.#pageMarks.clear();
+    if (this.#ends.length > 0) this.#ends = [];
   }
-}
-
-/** The draws of a node's power cut with this number, for one file or for something else that it affects. */
-export function drawsOfCut(seed: number, node: NodeId, cut: number, name: string): CutDraw {
-  return (what) => drawUnit(seed, 'power-cut', node, cut, name, what);
-}
-
-/**
- * The kernel writes pages back in any order. ext4 and XFS store a new length only after the bytes up to it, so an append leaves no gap
- * there. POSIX does not promise that.
- */
-export function reorderingOf(fileSystem: System['fileSystem']): NonNullable<Device['reorders']> {
-  return fileSystem === 'posix' ? 'writes' : 'overwrites';
-}
-
-/** Draws that lose nothing, except what `keepAtMost` and `losePage` have chosen. */
-export const keepingAll: CutDraw = () => LOSE_TAIL_PROBABILITY;
-
-/** The same draws, except that they never keep all changes. */
-export function alwaysLosing(draw: CutDraw): CutDraw {
-  return (what) => (what === 'tail' && fateOf(draw) === 'kept' ? 0 : draw(what));
-}
-
-/** How many of `count` changes that were not synced a power cut keeps. */
-export function drawKeptCount(count: number, draw: CutDraw): number {
-  const fate = fateOf(draw);
-  if (fate === 'part') return Math.floor(draw('write') * count);
-  return fate === 'kept' ? count : 0;
-}
-
-function fateOf(draw: CutDraw): 'lost' | 'kept' | 'part' {
-  const unit = draw('tail');
-  if (unit < LOSE_TAIL_PROBABILITY) return 'lost';
-  return unit < LOSE_TAIL_PROBABILITY + KEEP_TAIL_PROBABILITY ? 'kept' : 'part';
-}
-
-function sizeOf(changes: readonly Change[]): number {
-  return changes.reduce((sum, { size }) => sum + size, 0);
 }

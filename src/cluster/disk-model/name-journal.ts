@@ -1,26 +1,47 @@
 import type { Ms, System } from '../../core/index.ts';
-import { type CutDraw, drawKeptCount, WRITE_BACK_MS } from './file-model.ts';
+import { type CutDraw, drawKeptCount, isReordering } from './cut-draws.ts';
+import { WRITE_BACK_MS } from './file-model.ts';
 
 /** With more changes of names than this, the oldest become durable without an fsync, as when a kernel commits its journal. */
 const NAME_CHANGES_MAX = 256;
 /** ext4 commits its journal after this time (the mount option `commit`). Other file systems wait as long as for the bytes of files. */
 const COMMIT_MS: Ms = 5000;
 
-/** The changes of names (creating, linking, renaming, removing) that are not durable. They become durable in order, each as a whole. */
+/** One name before and after a change. Inodes are known by their numbers. */
+export interface NameEntry {
+  readonly directory: number;
+  readonly name: string;
+  /** The numbers of the directories that had or have got this name. */
+  readonly subdirectories: readonly number[];
+}
+
+interface Pending<Change> {
+  readonly change: Change;
+  readonly atMs: Ms;
+  readonly directories: readonly number[];
+  /** Changes with a common key stay in order. */
+  readonly keys: readonly string[];
+  /** It is durable, although an earlier change is not. */
+  readonly isSynced?: true;
+}
+
+/**
+ * The changes of names (creating, linking, renaming, removing) that are not durable. Each becomes durable as a whole. They do so in order,
+ * except under `posix`, where only changes that build on each other stay in order.
+ */
 export class NameJournal<Change> {
   readonly #committed: (change: Change) => void;
   readonly #now: () => Ms;
-  readonly #commitMs: Ms;
-  #changes: Change[] = [];
-  /** The time of each change. */
-  #times: Ms[] = [];
+  readonly #isPosix: boolean;
+  #pending: Pending<Change>[] = [];
   #changeCount = 0;
   #keptMarkMax = Number.POSITIVE_INFINITY;
+  readonly #chosen = new Set<number>();
 
   /** `committed` is called for each change that has become durable. */
   constructor(committed: (change: Change) => void, now: () => Ms, fileSystem: System['fileSystem']) {
     this.#now = now;
-    this.#commitMs = fileSystem === 'posix' ? WRITE_BACK_MS : COMMIT_MS;
+    this.#isPosix = fileSystem === 'posix';
     this.#committed = committed;
   }
 
@@ -29,19 +50,34 @@ export class NameJournal<Change> {
     return this.#changeCount;
   }
 
-  /** The number of the latest durable change. */
+  /** The changes up to this number are durable. */
   get durableMark(): number {
-    return this.#changeCount - this.#changes.length;
+    return this.#changeCount - this.#pending.length;
   }
 
   /** Oldest first. */
   get pending(): readonly Change[] {
-    return this.#changes;
+    return this.#pending.map(({ change }) => change);
   }
 
-  add(change: Change): void {
-    this.#changes.push(change);
-    this.#times.push(this.#now());
+  /** Undefined for a change up to `durableMark`. */
+  at(mark: number): Change | undefined {
+    return this.#pending[mark - this.durableMark - 1]?.change;
+  }
+
+  isDurable(mark: number): boolean {
+    return mark <= this.durableMark || this.#pending[mark - this.durableMark - 1]?.isSynced === true;
+  }
+
+  /** Gives this empty journal the state of another one. */
+  copyFrom(other: NameJournal<Change>, copy: (change: Change) => Change): void {
+    this.#pending = other.#pending.map((each) => ({ ...each, change: copy(each.change) }));
+    this.#changeCount = other.#changeCount;
+  }
+
+  add(change: Change, entries: readonly NameEntry[] = []): void {
+    const directories = [...new Set(entries.map(({ directory }) => directory))];
+    this.#pending.push({ change, atMs: this.#now(), directories, keys: this.#isPosix ? keysOf(entries, directories) : [] });
     this.#changeCount += 1;
     this.commit(this.#changeCount - NAME_CHANGES_MAX);
   }
@@ -49,9 +85,19 @@ export class NameJournal<Change> {
   /** Makes the changes durable, up to the one with this number. */
   commit(mark: number): void {
     const count = mark - this.durableMark;
-    if (count <= 0) return;
-    this.#times.splice(0, count);
-    for (const change of this.#changes.splice(0, count)) this.#committed(change);
+    if (count > 0) for (const { change } of this.#pending.splice(0, count)) this.#committed(change);
+  }
+
+  /** Like `commit`. Under `posix`, it commits only the changes in this directory, and those that they build on. */
+  commitDirectory(directory: number, mark: number): void {
+    if (!this.#isPosix) return this.commit(mark);
+    const needed = new Set<string>();
+    for (const [i, each] of [...this.#pending.entries()].slice(0, Math.max(0, mark - this.durableMark)).reverse()) {
+      if (!each.directories.includes(directory) && !each.keys.some((key) => needed.has(key))) continue;
+      for (const key of each.keys) needed.add(key);
+      this.#pending[i] = { ...each, isSynced: true };
+    }
+    while (this.#pending[0]?.isSynced) this.commit(this.durableMark + 1);
   }
 
   /** The next call of `takeLost` keeps no change after this mark, unless it is durable. */
@@ -59,18 +105,39 @@ export class NameJournal<Change> {
     this.#keptMarkMax = Math.min(this.#keptMarkMax, mark);
   }
 
+  /** The next call of `takeLost` loses the change with this number, and those that must stay behind it. */
+  lose(mark: number): void {
+    if (this.#isPosix) this.#chosen.add(mark);
+    else if (mark > this.durableMark) this.keepAtMost(mark - 1);
+  }
+
   /** Removes the changes that a power cut loses, and returns them, oldest first. The caller undoes them, and then commits the rest. */
   takeLost(draw: CutDraw): Change[] {
-    const dueMs = this.#now() - this.#commitMs;
-    this.commit(this.durableMark + this.#times.findLastIndex((atMs) => atMs <= dueMs) + 1);
-    const keptCount = Math.min(drawKeptCount(this.#changes.length, draw), Math.max(0, this.#keptMarkMax - this.durableMark));
+    const dueMs = this.#now() - (this.#isPosix ? WRITE_BACK_MS : COMMIT_MS);
+    this.commit(this.durableMark + this.#pending.findLastIndex(({ atMs }) => atMs <= dueMs) + 1);
+    const keptCount = Math.min(drawKeptCount(this.#pending.length, draw), Math.max(0, this.#keptMarkMax - this.durableMark));
+    const isAnyOrder = this.#isPosix && isReordering(draw);
+    const lostKeys = new Set<string>();
+    const lost = this.#pending.filter(({ keys, isSynced }, i) => {
+      const isDrawn = isAnyOrder ? draw(`name ${i}`) < 0.5 : i >= keptCount;
+      const isLost = !isSynced && (isDrawn || this.#chosen.has(this.durableMark + i + 1) || keys.some((key) => lostKeys.has(key)));
+      if (isLost) for (const key of keys) lostKeys.add(key);
+      return isLost;
+    });
+    this.#pending = this.#pending.filter((each) => !lost.includes(each));
     this.#keptMarkMax = Number.POSITIVE_INFINITY;
-    this.#times.length = keptCount;
-    return this.#changes.splice(keptCount);
+    this.#chosen.clear();
+    return lost.map(({ change }) => change);
   }
 
   clear(): void {
-    this.#changes = [];
-    this.#times = [];
+    this.#pending = [];
   }
+}
+
+/** A move to another directory stays in order with the creation and the removal of both, so that no power cut leaves the file in neither. */
+function keysOf(entries: readonly NameEntry[], directories: readonly number[]): string[] {
+  const subdirectories = entries.flatMap((entry) => entry.subdirectories);
+  const ofMove = directories.length === 1 ? [] : [...directories, ...(subdirectories.length > 0 ? ['tree'] : [])];
+  return [...entries.map(({ directory, name }) => `${directory}/${name}`), ...subdirectories, ...ofMove].map(String);
 }

@@ -1,7 +1,7 @@
 /** The changes of a volume as plain data. A mounted disk carries them out, and a record of them gives the same volume again without FUSE. */
 import { constants } from 'node:fs';
-import type { FileOperation } from '../../core/index.ts';
-import { needsBlock } from '../disk-model/index.ts';
+import type { FileOperation, Ms } from '../../core/index.ts';
+import { needsBlock, type Range } from '../disk-model/index.ts';
 import { type Inode, type Owner, type Place, pathOf } from './inode.ts';
 import type { Allocation, Volume } from './volume.ts';
 
@@ -11,7 +11,7 @@ export interface Name {
   readonly name: string;
 }
 
-export type Attributes = Partial<Pick<Inode, 'mode' | 'uid' | 'gid' | 'accessedNs' | 'modifiedNs'>>;
+export type Attributes = Partial<Pick<Inode, 'mode' | 'uid' | 'gid' | 'accessedNs' | 'modifiedNs' | 'xattrs'>>;
 
 /** `inode` is a number of `Volume.inode`. */
 export type VolumeCall =
@@ -32,10 +32,14 @@ export type VolumeCall =
   | { readonly type: 'truncate'; readonly inode: number; readonly length: number }
   | { readonly type: 'fallocate'; readonly inode: number; readonly from: number; readonly to: number; readonly how: Allocation }
   | { readonly type: 'attributes'; readonly inode: number; readonly attributes: Attributes }
-  | { readonly type: 'fsync' | 'fdatasync' | 'failed-sync' | 'close'; readonly inode: number };
+  /** `range`: of the write with `O_SYNC` or `O_DSYNC` that has asked for this. */
+  | { readonly type: 'fsync' | 'fdatasync'; readonly inode: number; readonly range?: Range | undefined }
+  /** `sync` is also `syncfs`, and names the root. */
+  | { readonly type: 'sync' | 'failed-sync' | 'close'; readonly inode: number };
 
-/** Returns the inode that the call has created or changed; for a removal or a rename, the directory. */
-export function applyCall(volume: Volume, call: VolumeCall): Inode {
+/** Returns the inode that the call has created or changed; for a removal or a rename, the directory. `atMs`: since 1970. */
+export function applyCall(volume: Volume, call: VolumeCall, atMs: Ms): Inode {
+  volume.wallNs = BigInt(atMs) * 1_000_000n;
   if (call.type === 'create') {
     const { at, mode, owner, target = '' } = call;
     const created = at === undefined ? volume.createUnnamed(mode, owner) : volume.create(placeOf(volume, at), mode, owner);
@@ -69,7 +73,10 @@ export function applyCall(volume: Volume, call: VolumeCall): Inode {
       break;
     case 'fsync':
     case 'fdatasync':
-      volume.sync(inode, volume.mark(inode, call.type === 'fdatasync'));
+      volume.sync(inode, volume.mark(inode, call.type === 'fdatasync', call.range));
+      break;
+    case 'sync':
+      volume.syncAll();
       break;
     case 'failed-sync':
       volume.dropWrites(inode);
@@ -100,9 +107,11 @@ export function operationOf(volume: Volume, call: VolumeCall): FileOperation | u
     case 'fallocate':
       return { call: 'fallocate', file, offset: call.from, size: call.to - call.from };
     case 'attributes':
+      if (call.attributes.xattrs !== undefined) return { call: 'setxattr', file };
       return (call.attributes.mode ?? inode.mode) === inode.mode ? undefined : { call: 'chmod', file };
     case 'fsync':
     case 'fdatasync':
+    case 'sync':
       return { call: call.type, file };
     default:
       return undefined;

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { LastingDiskRule, Ms, NodeId, OperationClass, System } from '../../core/index.ts';
 import type { NodeLoss } from '../cluster.ts';
 import type { VolumeCall } from './calls.ts';
-import type { RecordedCall, Witnesses } from './recording.ts';
+import type { RecordedCall } from './recording.ts';
 import type { NodeChange, Watch, WatchEvent } from './watches.ts';
 
 export interface DiskSettings {
@@ -11,8 +11,8 @@ export interface DiskSettings {
   readonly fileSystem?: System['fileSystem'] | undefined;
   /** An operation that a watch holds goes on after this time. Default: never. */
   readonly holdMaxMs?: Ms;
-  /** Given if the calls are recorded. */
-  readonly witnesses?: Witnesses;
+  /** Given if the calls are recorded: the file with the program's standard output, whose length is noted at each. */
+  readonly output?: string;
 }
 
 export type DiskCommand =

@@ -56,13 +56,13 @@ describe.skipIf(canMountFuse() !== true && process.env['FAULTLINE_REQUIRE_PROGRA
     expect([counts.length, neverSucceeded]).toEqual([seeds, []]);
   });
 
-  // FUZZ_ROUNDS=10 makes 300 sequences.
+  // FUZZ_ROUNDS=15 makes 300 sequences that end in a power cut.
   it.skipIf(canMountImages() !== true)('keeps what ext4 guarantees through a power cut, and fails like ext4 when it is full', async () => {
     const script = fileURLToPath(new URL('./test-ext4.py', import.meta.url));
     const count = Number(process.env['FUZZ_ROUNDS'] ?? 1) * 30;
     const body = `
       const env = { PATH: process.env.PATH + ':/usr/sbin:/sbin' };
-      const child = spawn('python3', [${JSON.stringify(script)}, base, base + '/data', '1', '${count}'], { cwd: base, env, stdio: ['pipe', 'pipe', 2] });
+      const child = spawn('python3', ['-B', ${JSON.stringify(script)}, base, base + '/data', '1', '${count}'], { cwd: base, env, stdio: ['pipe', 'pipe', 2] });
       const commands = {
         sync: () => server.sync('n1'),
         cut: () => server.cutPower('n1'),

@@ -128,7 +128,7 @@ export class DiskServer {
     return (await this.#ask(node, { type: 'classes' })).classes ?? [];
   }
 
-  /** The calls on all disks so far, if the settings have `witnesses`. */
+  /** The calls on all disks so far, if the settings have `output`. */
   async record(): Promise<readonly RecordedCall[]> {
     const [node = ''] = this.#storages.keys();
     return (await this.#ask(node, { type: 'record' })).calls ?? [];

@@ -80,11 +80,11 @@ export class FaultyDisk {
     if (!this.isExempt && this.#rules.fitted()) this.#reportEffects();
   }
 
-  sync(request: bigint, inode: Inode, handle: number, isDataOnly: boolean, done: WaitingSync['done']): void {
+  sync(request: bigint, inode: Inode, handle: number, mark: SyncMark, done: WaitingSync['done']): void {
     this.#syncCount += 1;
     const delayMs = this.isExempt ? 0 : this.#rules.slowed(0, this.#syncCount);
     const delay = delayMs === 0 ? undefined : setTimeout(() => this.hurry(request), delayMs);
-    this.#waiting.set(request, { inode, handle, mark: this.#volume.mark(inode, isDataOnly), done, delay });
+    this.#waiting.set(request, { inode, handle, mark, done, delay });
     if (delay === undefined) this.hurry(request);
     else this.#reportEffects();
   }

@@ -3,6 +3,8 @@ import type { FileModel } from '../disk-model/index.ts';
 
 const { S_IFMT, S_IFDIR, S_IFLNK } = constants;
 
+const noXattrs: ReadonlyMap<string, Uint8Array> = new Map();
+
 export interface Owner {
   readonly uid: number;
   readonly gid: number;
@@ -16,11 +18,13 @@ export class Refusal {
     | 'EINVAL'
     | 'EIO'
     | 'ENAMETOOLONG'
+    | 'ENODATA'
     | 'ENOENT'
     | 'ENOSPC'
     | 'ENOSYS'
     | 'ENOTEMPTY'
     | 'ENOTSUP'
+    | 'ERANGE'
     | 'ESTALE';
 
   constructor(code: Refusal['code']) {
@@ -48,6 +52,8 @@ export class Inode {
   accessedNs: bigint;
   modifiedNs: bigint;
   changedNs: bigint;
+  /** The extended attributes. They too are durable at once. */
+  xattrs: ReadonlyMap<string, Uint8Array> = noXattrs;
   /** Number of its names. */
   links = 0;
   /** Number of reasons to keep it without a name: the kernel knows it, or a power cut may bring a name back. */
@@ -56,18 +62,20 @@ export class Inode {
   place: Place | undefined;
   /** The number of the latest change of names that concerns this inode. */
   nameMark = 0;
+  /** That of its creation. */
+  bornMark = 0;
   /** The length before a failed sync dropped writes. The file seems to keep it until the node starts again. */
   cachedLength = 0;
   /** Set after a failed sync. Each handle up to `lastHandle` was open then, and gets the error once. */
   syncError: { readonly lastHandle: number; readonly told: Set<number> } | undefined;
 
-  constructor(number: number, file: FileModel, mode: number, { uid, gid }: Owner) {
+  constructor(number: number, file: FileModel, mode: number, { uid, gid }: Owner, nowNs: bigint) {
     this.number = number;
     this.file = file;
     this.mode = mode;
     this.uid = uid;
     this.gid = gid;
-    this.accessedNs = nowNs();
+    this.accessedNs = nowNs;
     this.modifiedNs = this.accessedNs;
     this.changedNs = this.accessedNs;
   }
@@ -90,8 +98,8 @@ export class Inode {
     return this.isDirectory && this.links > 0 ? 2 + this.subdirectoryCount : this.links;
   }
 
-  modified(): void {
-    this.modifiedNs = nowNs();
+  modified(nowNs: bigint): void {
+    this.modifiedNs = nowNs;
     this.changedNs = this.modifiedNs;
   }
 }
@@ -106,8 +114,4 @@ export function pathOf(place: Place | undefined): string {
   const names: string[] = [];
   for (let at = place; at !== undefined; at = at.directory.place) names.unshift(at.name);
   return Buffer.from(names.join('/'), 'latin1').toString();
-}
-
-export function nowNs(): bigint {
-  return BigInt(Date.now()) * 1_000_000n;
 }

@@ -21,6 +21,10 @@ export const opcodes = {
   statfs: 17,
   release: 18,
   fsync: 20,
+  setxattr: 21,
+  getxattr: 22,
+  listxattr: 23,
+  removexattr: 24,
   init: 26,
   opendir: 27,
   readdir: 28,
@@ -50,10 +54,11 @@ const OPEN_KEEP_CACHE = 2;
 const NS_PER_SECOND = 1_000_000_000n;
 
 /**
- * ASYNC_READ, BIG_WRITES, PARALLEL_DIROPS and MAX_PAGES. Without WRITEBACK_CACHE every write arrives before its call returns. Without
- * POSIX_LOCKS and FLOCK_LOCKS the kernel keeps the locks itself.
+ * ASYNC_READ, BIG_WRITES, PARALLEL_DIROPS, MAX_PAGES, and HANDLE_KILLPRIV_V2, without which the kernel asks for an extended attribute before
+ * each write. Without WRITEBACK_CACHE every write arrives before its call returns. Without POSIX_LOCKS and FLOCK_LOCKS the kernel keeps the
+ * locks itself.
  */
-const FEATURES = (1 << 0) | (1 << 5) | (1 << 18) | (1 << 22);
+const FEATURES = (1 << 0) | (1 << 5) | (1 << 18) | (1 << 22) | (1 << 28);
 
 /** Offsets count from the end of the header. Its bytes are valid only until the next request is read. */
 export class Request implements Owner {
@@ -62,6 +67,7 @@ export class Request implements Owner {
   readonly nodeId: number;
   readonly uid: number;
   readonly gid: number;
+  readonly thread: number;
   readonly body: Buffer;
 
   constructor(bytes: Buffer) {
@@ -70,6 +76,7 @@ export class Request implements Owner {
     this.nodeId = Number(bytes.readBigUInt64LE(16));
     this.uid = bytes.readUInt32LE(24);
     this.gid = bytes.readUInt32LE(28);
+    this.thread = bytes.readUInt32LE(32);
     this.body = bytes.subarray(REQUEST_HEADER_BYTES);
   }
 
@@ -165,6 +172,7 @@ export function encodeOpened(handle: number): Buffer {
   return body;
 }
 
+/** Also the answer to a question for the size of extended attributes. */
 export function encodeWritten(size: number): Buffer {
   const body = zeroed(8);
   body.writeUInt32LE(size);

@@ -7,6 +7,9 @@ export const RECORDED_OPERATIONS_MAX = 50_000;
 export const RECORDED_BYTES_MAX: number = 256 * 1024 * 1024;
 /** Closing a file and setting its times are calls too, but no operations. */
 const RECORDED_CALLS_MAX = 10 * RECORDED_OPERATIONS_MAX;
+/** A line that comes this long after the last operation follows a `wait`. */
+const WAIT_MS: Ms = 3000;
+const LOOK_EVERY_MS: Ms = 100;
 
 export interface RecordedCall {
   readonly disk: NodeId;
@@ -16,45 +19,48 @@ export interface RecordedCall {
   readonly atMs: Ms;
   /** How many bytes the program had printed before the call. */
   readonly printed: number;
-  /** Whether it has called `sync` or `syncfs` since the call before. */
-  readonly followsSync: boolean;
-}
-
-/** The files whose lengths are noted at each call. */
-export interface Witnesses {
-  /** The program's standard output. */
-  readonly output: string;
-  /** Linux does not pass `sync` and `syncfs` to a FUSE disk, so a tracer appends them to this file. */
-  readonly syncs: string;
 }
 
 export class Recording {
   readonly calls: RecordedCall[] = [];
   readonly #output: number;
-  readonly #syncs: number;
   readonly #overflowed: () => void;
   #operationCount = 0;
   #byteCount = 0;
-  #syncsLength = 0;
+  #printed = 0;
+  #lastOperation: RecordedCall | undefined;
 
-  /** `overflowed` is called once, when a limit is exceeded and the record ends. */
-  constructor({ output, syncs }: Witnesses, overflowed: () => void) {
+  /** `output`: the file with the program's standard output. `overflowed` is called once, when a limit is exceeded and the record ends. */
+  constructor(output: string, overflowed: () => void) {
     this.#output = openSync(output, 'r');
-    this.#syncs = openSync(syncs, 'r');
     this.#overflowed = overflowed;
+    setInterval(() => this.look(), LOOK_EVERY_MS).unref();
   }
 
   /** To be called before the program gets its reply. */
-  add(disk: NodeId, call: VolumeCall, operation: FileOperation | undefined): void {
+  add(disk: NodeId, call: VolumeCall, operation: FileOperation | undefined, atMs: Ms): void {
     if (this.#isFull()) return;
-    if (operation !== undefined) this.#operationCount += 1;
+    this.look();
+    if (operation !== undefined && operation.isRest !== true) this.#operationCount += 1;
     if (call.type === 'write') this.#byteCount += call.bytes.length;
     // The bytes of a write are in the buffer of the next request.
     const kept = call.type === 'write' ? { ...call, bytes: new Uint8Array(call.bytes) } : call;
-    const [printed, syncsLength] = [fstatSync(this.#output).size, fstatSync(this.#syncs).size];
-    this.calls.push({ disk, call: kept, operation, atMs: Date.now(), printed, followsSync: syncsLength > this.#syncsLength });
-    this.#syncsLength = syncsLength;
+    this.#push({ disk, call: kept, operation, atMs, printed: this.#printed });
     if (this.#isFull()) this.#overflowed();
+  }
+
+  /** Changes become durable with age, so the moments before and after a long wait for a line are different points. */
+  look(): void {
+    const [{ size }, atMs, last] = [fstatSync(this.#output), Date.now(), this.#lastOperation];
+    const call = { type: 'close', inode: 1 } as const;
+    if (size > this.#printed && last !== undefined && atMs - last.atMs > WAIT_MS)
+      this.#push({ disk: last.disk, call, operation: { call: 'wait', file: '.' }, atMs, printed: this.#printed });
+    this.#printed = size;
+  }
+
+  #push(recorded: RecordedCall): void {
+    this.calls.push(recorded);
+    if (recorded.operation !== undefined) this.#lastOperation = recorded;
   }
 
   #isFull(): boolean {

@@ -67,8 +67,7 @@ async function carryOut({ node, command }: CommandMessage): Promise<AnswerMessag
     case 'classes':
       return { classes: watched.classes };
     case 'record':
-      // This changes nothing, and notes a sync after the last call.
-      recording?.add(node, { type: 'attributes', inode: volume.root.number, attributes: {} }, undefined);
+      recording?.look();
       return { calls: recording?.calls ?? [] };
     case 'exempt':
       disk.isExempt = command.isExempt;
@@ -108,14 +107,14 @@ function flushMappings(folder: string): void {
 function mount(node: NodeId, { folder, storage, settings, content }: Extract<DiskCommand, { type: 'mount' }>): Mounted {
   const { uid, gid, mode } = statSync(folder);
   const volume = new Volume({ ...settings, node, storage, uid, gid, mode, now: () => performance.now() });
-  for (const call of content) applyCall(volume, call);
+  for (const call of content) applyCall(volume, call, Date.now());
   volume.syncAll();
   const effectsFile = effectsFileIn(storage);
   const disk = new FaultyDisk(volume, settings.seed, node, (effects) => {
     writeFileSync(`${effectsFile}.new`, JSON.stringify(effects));
     renameSync(`${effectsFile}.new`, effectsFile);
   });
-  if (settings.witnesses !== undefined) recording ??= new Recording(settings.witnesses, () => report({ event: 'overflow' }));
+  if (settings.output !== undefined) recording ??= new Recording(settings.output, () => report({ event: 'overflow' }));
   const watched = new WatchedDisk({
     ...{ node, armed: watches, holdMaxMs: settings.holdMaxMs, report },
     retryHeld: () => session.retryHeld(),
@@ -124,7 +123,7 @@ function mount(node: NodeId, { folder, storage, settings, content }: Extract<Dis
   const session: Session = new Session(mountFuse(folder), volume, disk, storage, {
     watched,
     splitsWrites: recording !== undefined,
-    carriedOut: (call, operation) => recording?.add(node, call, operation),
+    carriedOut: (call, operation, atMs) => recording?.add(node, call, operation, atMs),
   });
   return { volume, disk, session, watched };
 }

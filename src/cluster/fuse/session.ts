@@ -1,13 +1,13 @@
 /**
  * Answers the kernel's requests for one mounted disk. The kernel turns `msync` and each write with `O_SYNC` or `O_DSYNC` into writes and an
- * fsync, and sends the dirty pages of a shared mapping at the latest when the mapping ends. So these need no code here.
+ * fsync, and sends the dirty pages of a shared mapping at the latest when the mapping ends. Such an fsync does not name its range.
  */
 import { constants, read, statfsSync, writev, writevSync } from 'node:fs';
 import { constants as system } from 'node:os';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { type FileOperation, getOrInsert, type Ms } from '../../core/index.ts';
-import { BLOCK_BYTES, Blocks, type DiskError, needsBlock } from '../disk-model/index.ts';
+import { BLOCK_BYTES, Blocks, type DiskError, needsBlock, pagesOf, type Range } from '../disk-model/index.ts';
 import { type Attributes, applyCall, type Name, operationOf, type VolumeCall } from './calls.ts';
 import type { FaultyDisk } from './faulty-disk.ts';
 import { type Inode, Refusal, refuse } from './inode.ts';
@@ -33,8 +33,9 @@ import {
 } from './protocol.ts';
 import { INODES_MAX, NAME_BYTES_MAX, type Volume } from './volume.ts';
 import type { WatchedDisk } from './watches.ts';
+import { changeXattrs, readXattrs, SYNC_XATTR } from './xattrs.ts';
 
-const { S_IFDIR, S_IFLNK, O_DIRECT } = constants;
+const { S_IFDIR, S_IFLNK, O_DIRECT, O_DSYNC } = constants;
 const setFlags = { mode: 1, uid: 2, gid: 4, size: 8, accessed: 16, modified: 32 } as const;
 const renameFlags = { noReplace: 1, exchange: 2 } as const;
 const allocateFlags = { keepSize: 1, punchHole: 2, zeroRange: 16 } as const;
@@ -49,10 +50,10 @@ const held = Symbol('held');
 
 interface Watchers {
   readonly watched: WatchedDisk;
-  /** Linux checks for SIGKILL after each page of a write. If this is set, a write of several pages is two operations. */
+  /** Linux checks for SIGKILL after each page of a write. If this is set, each page is an operation. */
   readonly splitsWrites: boolean;
   /** Gets each call that was carried out, before the program gets its reply. */
-  carriedOut(call: VolumeCall, operation: FileOperation | undefined): void;
+  carriedOut(call: VolumeCall, operation: FileOperation | undefined, atMs: Ms): void;
 }
 
 export class Session {
@@ -65,6 +66,8 @@ export class Session {
   readonly #held: Buffer[] = [];
   /** By handle: the entries that a directory had when its reading began. */
   readonly #listings = new Map<number, (readonly [string, Inode])[]>();
+  /** By thread: what it has just written with `O_SYNC` or `O_DSYNC`. The kernel's fsync for that write comes next. */
+  readonly #syncWrites = new Map<number, { readonly handle: number; readonly range: Range }>();
   /** Pages are dropped one range after the other, so that this occupies one thread of Node's pool. */
   #drops: Promise<unknown> = Promise.resolve();
   /** The pages that the kernel has read, and may have in its cache. */
@@ -213,8 +216,16 @@ export class Session {
       case opcodes.fsync:
       case opcodes.fsyncdir:
         return this.#sync(inode, request);
+      case opcodes.getxattr:
+      case opcodes.listxattr:
+        return [readXattrs(inode, request)];
+      case opcodes.setxattr:
+      case opcodes.removexattr:
+        if (request.opcode === opcodes.removexattr && nameAt(0).name === SYNC_XATTR) this.#apply({ type: 'sync', inode: inode.number });
+        else this.#apply({ type: 'attributes', inode: inode.number, attributes: { xattrs: changeXattrs(inode, request) } });
+        return [];
       default:
-        // The kernel does not ask again. It does the work itself (`lseek`, `copy_file_range`) or reports it as unsupported (`setxattr`).
+        // The kernel does not ask again. It does the work itself, as for `lseek` and `copy_file_range`.
         return refuse('ENOSYS');
     }
   }
@@ -237,8 +248,9 @@ export class Session {
   }
 
   #carryOut(call: VolumeCall, operation: FileOperation | undefined): Inode {
-    const inode = applyCall(this.#volume, call);
-    this.#watchers.carriedOut(call, operation);
+    const atMs = Date.now();
+    const inode = applyCall(this.#volume, call, atMs);
+    this.#watchers.carriedOut(call, operation, atMs);
     return inode;
   }
 
@@ -248,16 +260,20 @@ export class Session {
   }
 
   #sync(inode: Inode, request: Request): undefined {
-    const { unique } = request;
-    const call = { type: (request.u32(8) & SYNC_DATA_ONLY) === 0 ? 'fsync' : 'fdatasync', inode: inode.number } as const;
+    const { unique, thread } = request;
+    const [handle, isDataOnly] = [request.u64(0), (request.u32(8) & SYNC_DATA_ONLY) !== 0];
+    const written = this.#syncWrites.get(thread);
+    const range = written?.handle === handle ? written.range : undefined;
+    const call = { type: isDataOnly ? 'fdatasync' : 'fsync', inode: inode.number, range } as const;
     const { operation, error } = this.#admit(call);
+    this.#syncWrites.delete(thread);
     if (this.#watchers.watched.isRefusing) refuse('EIO');
     if (error !== undefined) {
       this.#disk.failSync(inode);
-      this.#watchers.carriedOut({ ...call, type: 'failed-sync' }, undefined);
+      this.#watchers.carriedOut({ type: 'failed-sync', inode: inode.number }, undefined, Date.now());
     }
-    this.#disk.sync(unique, inode, request.u64(0), call.type === 'fdatasync', (failure) => {
-      if (failure === undefined) this.#watchers.carriedOut(call, operation);
+    this.#disk.sync(unique, inode, handle, this.#volume.mark(inode, isDataOnly, range), (failure) => {
+      if (failure === undefined) this.#watchers.carriedOut(call, operation, Date.now());
       this.#send(encodeReply(unique, failure === undefined ? 0 : -system.errno[failure], []));
     });
     return undefined;
@@ -271,11 +287,11 @@ export class Session {
     // The kernel writes a mapping back by itself, also for a killed program. A program could not notice that this has failed.
     const isMapped = (request.u32(20) & WRITE_FROM_CACHE) !== 0;
     const call = { type: 'write', inode: inode.number, offset, bytes, isDirect, isMapped } as const;
-    const middle = Math.round((offset + size / 2) / PAGE_BYTES) * PAGE_BYTES - offset;
-    const isSplit = this.#watchers.splitsWrites && !isMapped && !isDirect && middle > 0 && middle < size;
+    const isSplit = this.#watchers.splitsWrites && !isMapped && !isDirect;
+    const ends = isSplit ? pagesOf(offset, offset + size).map((page) => Math.min(size, page + PAGE_BYTES - offset)) : [size];
     let count = 0;
     let error: DiskError | undefined;
-    for (const end of isSplit ? [middle, size] : [size]) {
+    for (const end of ends) {
       const part = { ...call, offset: offset + count, bytes: bytes.subarray(count, end) };
       const admitted = isMapped ? { operation: operationOf(this.#volume, part), error } : this.#admit(part);
       const room = admitted.error === undefined ? inode.file.roomAt(part.offset, part.bytes.length) : 0;
@@ -286,6 +302,7 @@ export class Session {
       count += written.length;
       if (error !== undefined) break;
     }
+    if (count > 0 && !isMapped && (request.u32(32) & O_DSYNC) !== 0) this.#noteSyncWrite(request, [offset, offset + count]);
     if (error === undefined) {
       this.#disk.wrote();
       return [encodeWritten(size)];
@@ -293,6 +310,13 @@ export class Session {
     const reply = count > 0 ? encodeReply(unique, 0, [encodeWritten(count)]) : encodeReply(unique, -system.errno[error], []);
     void this.#failWrite(nodeId, offset + count, offset + size, inode, reply);
     return undefined;
+  }
+
+  /** One call of the program can be several requests. */
+  #noteSyncWrite(request: Request, [from, to]: Range): void {
+    const [handle, earlier] = [request.u64(0), this.#syncWrites.get(request.thread)];
+    const [earlierFrom, earlierTo] = earlier?.handle === handle ? earlier.range : [from, to];
+    this.#syncWrites.set(request.thread, { handle, range: [Math.min(from, earlierFrom), Math.max(to, earlierTo)] });
   }
 
   /**

@@ -24,7 +24,7 @@ function open(seed: number, fileSystem?: 'ext4' | 'posix') {
   };
 }
 
-it('has, after a power cut, names and contents that it had at or after their last sync', () => {
+it('has, after a power cut, names, lengths and bytes that it had at or after their last sync', () => {
   const name = fc.constantFrom('a', 'b', 'c');
   const kind = fc.constantFrom('write', 'write', 'write', 'resize', 'sync', 'sync-directory', 'rename', 'remove', 'cut');
   const step = fc.record({ kind, name, other: name, offset: fc.nat(2000), size: fc.integer({ min: 1, max: 2000 }) });
@@ -67,7 +67,9 @@ it('has, after a power cut, names and contents that it had at or after their las
         expect(listings).toContain(listing());
         listings = [];
         for (const each of volume.root.entries.values()) {
-          expect(contents.get(each)).toContain(text(each));
+          const [versions = [], kept] = [contents.get(each), text(each)];
+          expect(versions.map(({ length }) => length)).toContain(kept.length);
+          expect([...kept].findIndex((byte, at) => versions.every((version) => (version[at] ?? '\0') !== byte))).toBe(-1);
           contents.set(each, [text(each)]);
         }
         expect([volume.undoBytes, volume.inodeCount]).toEqual([0, volume.root.entries.size + 1]);
@@ -96,7 +98,7 @@ it('names the bytes and the renames that a power cut has removed', () => {
 it.each([
   ['ext4', { log: ['kept'], state: ['3'] }],
   [undefined, { log: ['kept'], state: ['0', '1', '2', '3'] }],
-  ['posix', { log: ['gone'], state: ['0', '1', '2', '3'] }],
+  ['posix', { log: ['gone', 'kept'], state: ['0', '1', '2', '3'] }],
 ] as const)('without a directory sync, the file system %s leaves %j', (fileSystem, expected) => {
   const seen = { log: new Set<string>(), state: new Set<string>() };
   for (let seed = 1; seed <= 60; seed += 1) {
@@ -115,7 +117,7 @@ it.each([
     seen.log.add(text(file('log')) || 'gone');
     seen.state.add(text(file('state')));
   }
-  expect([...seen.log]).toEqual(expected.log);
+  expect([...seen.log].sort()).toEqual(expected.log);
   expect([...seen.state].sort()).toEqual(expected.state);
 });
 
@@ -153,7 +155,7 @@ it.each([undefined, 'ext4', 'posix'] as const)('keeps a name that was synced as 
 /** The states that a power cut leaves after these steps, if the file `old` was durable before. */
 function afterPowerCut(fileSystem: 'ext4' | 'posix' | undefined, steps: (disk: ReturnType<typeof open>) => void): string[] {
   const states = new Set<string>();
-  for (let seed = 1; seed <= 240; seed += 1) {
+  for (let seed = 1; seed <= 600; seed += 1) {
     const disk = open(seed, fileSystem);
     const { volume, file, text } = disk;
     volume.write(file('old'), 0, Buffer.from('1'));
@@ -162,16 +164,16 @@ function afterPowerCut(fileSystem: 'ext4' | 'posix' | undefined, steps: (disk: R
     volume.cutPower();
     steps(disk);
     volume.cutPower();
-    const files = [...volume.root.entries].map(([name, inode]) => `${name}=${text(inode)}`);
+    const files = [...volume.root.entries].map(([name, inode]) => `${name}=${text(inode).replaceAll('\0', '0')}`);
     states.add(files.sort().join(' '));
   }
   return [...states].sort();
 }
 
 it.each([
-  [undefined, 4999, ['new= old=1', 'new=2 old=1', 'old=1']],
-  [undefined, 5000, ['new= old=1', 'new=2 old=1']],
-  ['posix', 29_999, ['new= old=1', 'new=2 old=1', 'old=1']],
+  [undefined, 4999, ['new= old=1', 'new=0 old=1', 'new=2 old=1', 'old=1']],
+  [undefined, 5000, ['new= old=1', 'new=0 old=1', 'new=2 old=1']],
+  ['posix', 29_999, ['new= old=1', 'new=0 old=1', 'new=2 old=1', 'old=1']],
   ['posix', 30_000, ['new=2 old=1']],
 ] as const)('on the file system %s, a new file of the age %d ms leaves %j', (fileSystem, ageMs, expected) => {
   const states = afterPowerCut(fileSystem, ({ volume, file, clock }) => {
@@ -188,7 +190,7 @@ it('on ext4, keeps a truncation or an append only with the earlier changes of na
       change(volume, file('old'));
     });
   expect(states((volume, old) => volume.resize(old, 0))).toEqual(['new= old=', 'new= old=1', 'old=1']);
-  expect(states((volume, old) => volume.write(old, 1, Buffer.from('2')))).toEqual(['new= old=1', 'new= old=12', 'old=1']);
+  expect(states((volume, old) => volume.write(old, 1, Buffer.from('2')))).toEqual(['new= old=1', 'new= old=10', 'new= old=12', 'old=1']);
   expect(states((volume, old) => volume.write(old, 0, Buffer.from('2')))).toEqual(['new= old=1', 'new= old=2', 'old=1', 'old=2']);
 });
 
@@ -203,13 +205,13 @@ it('on ext4, commits the journal for the fsync of an overwritten file, but not f
   expect([states(false), states(true)]).toEqual([['new= old=2'], ['new= old=2', 'old=2']]);
 });
 
-it('only on ext4, never replaces a file by an empty one', () => {
+it('only on ext4, never replaces a file by an empty one, but perhaps by zeros', () => {
   const states = (fileSystem?: 'ext4') =>
     afterPowerCut(fileSystem, ({ volume, file, at }) => {
       volume.write(file('new'), 0, Buffer.from('2'));
       volume.rename(at('new'), at('old'));
     });
-  expect(states('ext4')).toEqual(['new= old=1', 'new=2 old=1', 'old=1', 'old=2']);
+  expect(states('ext4')).toEqual(['new= old=1', 'new=0 old=1', 'new=2 old=1', 'old=0', 'old=1', 'old=2']);
   expect(states()).toContain('old=');
 });
 
@@ -236,9 +238,9 @@ it('bounds the memory for unsynced changes, however many files have some', () =>
   expect(most).toBeLessThanOrEqual(UNDO_BYTES_MAX);
 });
 
-/** What 200 power cuts leave of four synced pages `a`, after `b` was written to four pages from `firstPage` on: a letter for each page. */
+/** What 1,000 power cuts leave of four synced pages `a`, after `b` was written to four pages from `firstPage` on: a letter for each page. */
 function pagesAfterCuts(fileSystem: 'ext4' | 'posix' | undefined, firstPage: number) {
-  return Array.from({ length: 200 }, (_, seed) => {
+  return Array.from({ length: 1000 }, (_, seed) => {
     const { volume, file, sync, text } = open(seed, fileSystem);
     const inode = file('data');
     volume.write(inode, 0, Buffer.alloc(4 * 4096, 'a'));
@@ -255,22 +257,36 @@ function pagesAfterCuts(fileSystem: 'ext4' | 'posix' | undefined, firstPage: num
 }
 
 it.each([
-  ['ext4', 0, ['abbb', 'babb', 'bbab']],
-  [undefined, 0, ['abbb', 'babb', 'bbab']],
-  ['posix', 0, ['abbb', 'babb', 'bbab']],
-  ['ext4', 4, []],
-  [undefined, 4, []],
-  ['posix', 4, ['aaaa0bbb', 'aaaab0bb', 'aaaabb0b']],
-  [undefined, 2, ['aaabbb', 'aababb']],
-] as const)('on the file system %s, writes from page %i on are reordered to %j', (fileSystem, firstPage, expected) => {
-  const outcomes = pagesAfterCuts(fileSystem, firstPage);
-  const reordered = outcomes.filter(({ loss }) => loss?.isReordered);
-  expect([...new Set(reordered.map(({ pages }) => pages))].sort()).toEqual(expected);
+  [0, ['abbb', 'babb', 'bbab']],
+  [4, ['aaaa0bbb', 'aaaab0bb', 'aaaabb0b']],
+  [2, ['aaabbb', 'aababb', 'aabb0b']],
+] as const)('of writes from page %i on, a single lost page leaves %j', (firstPage, expected) => {
+  const outcomes = pagesAfterCuts('ext4', firstPage);
+  const single = outcomes.filter(({ loss }) => loss?.isReordered && loss.lostBytes === 4096);
+  expect([...new Set(single.map(({ pages }) => pages))].sort()).toEqual(expected);
   for (const { loss, pages } of outcomes) {
-    const lostPage = firstPage + pages.slice(firstPage).search(/[^b]/);
-    if (loss?.isReordered) expect(loss).toEqual({ file: 'data', offset: lostPage * 4096, lostBytes: 4096, torn: false, isReordered: true });
-    else expect(pages).toMatch(new RegExp(`^a{${firstPage}}b*~?a*$`));
+    if (loss?.isReordered) expect(loss.offset).toBe(4096 * (firstPage + pages.slice(firstPage).search(/[^b]/)));
+    else expect(pages).toMatch(new RegExp(`^a{${firstPage}}b*~?a*0*$`));
+    if (pages.includes('0')) expect(loss?.hasZeros).toBe(true);
   }
+});
+
+it.each(['ext4', undefined] as const)('on the file system %s, keeps an overwrite and loses an earlier append', (fileSystem) => {
+  const states = afterPowerCut(fileSystem, ({ volume, file }) => {
+    volume.write(file('old'), 1, Buffer.from('+'));
+    volume.write(file('old'), 0, Buffer.from('2'));
+  });
+  expect(states).toEqual(['old=1', 'old=1+', 'old=10', 'old=2', 'old=2+']);
+});
+
+it('on ext4, an fsync need not commit the names that were changed after its file', () => {
+  const states = afterPowerCut('ext4', ({ volume, file, sync }) => {
+    file('before');
+    volume.write(file('old'), 1, Buffer.from('2'));
+    file('after');
+    sync(file('old'));
+  });
+  expect(states).toEqual(['after= before= old=12', 'before= old=12']);
 });
 
 it.each(['ext4', undefined, 'posix'] as const)('on the file system %s, a lost page keeps its synced bytes', (fileSystem) => {

@@ -18,12 +18,12 @@ import {
   Ext4Journal,
   FileModel,
   NameJournal,
+  type Range,
   REPLACED_BYTES_MAX,
-  reorderingOf,
   Space,
 } from '../disk-model/index.ts';
 import { BackingFiles, type FileStore } from './backing-files.ts';
-import { Inode, nowNs, type Owner, type Place, pathOf, refuse } from './inode.ts';
+import { Inode, type Owner, type Place, pathOf, refuse } from './inode.ts';
 
 /** Real programs rely on a sector being written whole or not at all, as PostgreSQL does for its control file. */
 export const SECTOR_BYTES = 512;
@@ -56,7 +56,7 @@ export interface VolumeOptions extends Owner {
 export interface SyncMark {
   readonly bytes: number;
   readonly names: number;
-  readonly isDataOnly: boolean;
+  readonly range: Range | undefined;
 }
 
 export interface Allocation {
@@ -77,9 +77,13 @@ interface NameChange {
   readonly entries: readonly { readonly place: Place; readonly before: Inode | undefined; readonly after: Inode | undefined }[];
 }
 
+const blank: NameChange = { description: '', mark: 0, needsOwnSync: false, entries: [] };
+
 export class Volume {
   readonly root: Inode;
   readonly space: Space = new Space();
+  /** The time that changes give to files, since 1970. */
+  wallNs: bigint = BigInt(Date.now()) * 1_000_000n;
   readonly #options: VolumeOptions;
   readonly #backing: FileStore;
   /** By number. */
@@ -97,7 +101,6 @@ export class Volume {
   constructor(options: VolumeOptions) {
     this.#options = options;
     this.#names = new NameJournal((change) => this.#letGo(change), options.now, options.fileSystem);
-    const blank = { description: '', mark: 0, needsOwnSync: false, entries: [] };
     this.#ext4 = options.fileSystem === 'ext4' ? new Ext4Journal(this.#names, blank) : undefined;
     this.#backing = typeof options.storage === 'string' ? new BackingFiles(options.storage) : options.storage;
     this.root = this.#newInode(constants.S_IFDIR | (options.mode & 0o7777), options);
@@ -113,14 +116,48 @@ export class Volume {
     return this.#undoBytes;
   }
 
-  /** The order of the changes of names, and how many of them are durable. */
-  get names(): Pick<NameJournal<unknown>, 'mark' | 'durableMark' | 'keepAtMost'> {
+  /** The order of the changes of names. */
+  get names(): Pick<NameJournal<unknown>, 'mark' | 'keepAtMost' | 'lose'> {
     return this.#names;
   }
 
-  /** Whether the change of names with this number is durable although an earlier one is not. */
-  isSyncedEarly(mark: number): boolean {
-    return mark <= this.#syncedMark && this.#names.pending[mark - this.#names.durableMark - 1]?.needsOwnSync === false;
+  /** Whether the change of names with this number is durable. */
+  isDurable(mark: number): boolean {
+    const names = this.#names;
+    return names.isDurable(mark) || (mark <= this.#syncedMark && names.at(mark)?.needsOwnSync === false);
+  }
+
+  /** Gives this new volume the state of another one. Its store must have the same bytes already. */
+  copyFrom(other: Volume): void {
+    const copies = new Map<Inode | undefined, Inode>();
+    for (const inode of other.#inodes.values()) {
+      this.#lastNumber = inode.number - 1;
+      const copy = inode === other.root ? this.root : this.#newInode(inode.mode, inode);
+      copies.set(inode, Object.assign(copy, inode, { file: copy.file, entries: copy.entries }));
+      copy.file.copyFrom(inode.file);
+    }
+    const copyOf = <Each extends Inode | undefined>(inode: Each): Each | Inode => copies.get(inode) ?? inode;
+    const placeOf = ({ directory, name }: Place): Place => ({ directory: copyOf(directory), name });
+    for (const [inode, copy] of copies) {
+      copy.place &&= placeOf(copy.place);
+      for (const [name, entry] of inode?.entries ?? []) copy.entries.set(name, copyOf(entry));
+    }
+    this.#names.copyFrom(other.#names, (change) => {
+      const entries = change.entries.map(({ place, before, after }) => ({
+        place: placeOf(place),
+        before: copyOf(before),
+        after: copyOf(after),
+      }));
+      return change === blank ? blank : { ...change, entries };
+    });
+    if (other.#ext4 !== undefined)
+      this.#ext4?.copyFrom(other.#ext4, new Map([...other.#inodes.values()].map((inode) => [inode.file, copyOf(inode).file])));
+    for (const [inode, bytes] of other.#dirty) this.#dirty.set(copyOf(inode), bytes);
+    [this.#syncedMark, this.#undoBytes, this.#lastNumber] = [other.#syncedMark, other.#undoBytes, other.#lastNumber];
+  }
+
+  has(number: number): boolean {
+    return this.#inodes.has(number);
   }
 
   /** Inodes are numbered in the order of their creation, from 1 for the root. */
@@ -137,6 +174,7 @@ export class Volume {
     if (this.find(place) !== undefined) refuse('EEXIST');
     const inode = this.createUnnamed(mode, owner);
     this.#changeNames(`create ${pathOf(place)}`, [place, inode]);
+    inode.bornMark = inode.nameMark;
     return inode;
   }
 
@@ -179,15 +217,14 @@ export class Volume {
   write(inode: Inode, offset: number, bytes: Uint8Array, isDirect = false): void {
     if (offset + bytes.length > FILE_BYTES_MAX) refuse('EFBIG');
     if (this.#ext4 === undefined) inode.file.write(offset, bytes);
-    else this.#ext4.write(inode.file, offset, bytes.length, () => inode.file.write(offset, bytes));
-    if (isDirect) this.#ext4?.flush(inode.file);
+    else this.#ext4.write(inode.file, () => inode.file.write(offset, bytes), isDirect ? [offset, offset + bytes.length] : undefined);
     this.#changed(inode);
   }
 
   resize(inode: Inode, length: number): void {
     if (length > FILE_BYTES_MAX) refuse('EFBIG');
     const { file } = inode;
-    this.#changeBlocks(inode, [], () => (file.length - length > REPLACED_BYTES_MAX ? file.truncate(length) : file.resize(length)));
+    this.#changeBlocks(inode, () => (file.length - length > REPLACED_BYTES_MAX ? file.truncate(length) : file.resize(length)));
     inode.cachedLength = 0;
   }
 
@@ -195,22 +232,26 @@ export class Volume {
   allocate(inode: Inode, from: number, to: number, { clears, frees, extend }: Allocation): void {
     if (!frees && to > FILE_BYTES_MAX) refuse('EFBIG');
     const { file } = inode;
-    this.#changeBlocks(inode, clears ? [from, to] : [], () => {
+    this.#changeBlocks(inode, () => {
       const end = clears ? Math.min(to, file.length) : from;
-      for (let at = from; at < end; at += zeros.length) {
-        const part = zeros.subarray(0, end - at);
-        if (!part.equals(file.content(at, at + part.length))) file.write(at, part);
+      for (let at = from, size = 0; at < end; at += size) {
+        // Whole blocks are given up. A part of a block is overwritten in the cache, like by any write.
+        const isWhole = at % BLOCK_BYTES === 0 && at + BLOCK_BYTES <= to;
+        size = Math.min(end, isWhole ? Math.min(at + zeros.length, to - (to % BLOCK_BYTES)) : at - (at % BLOCK_BYTES) + BLOCK_BYTES) - at;
+        const part = zeros.subarray(0, size);
+        if (!part.equals(file.content(at, at + size))) file.write(at, part, isWhole ? (frees ? 'punch' : 'clear') : 'write');
       }
       // As on ext4, a hole that reaches beyond the end of the file ends with the file's last block.
       if (clears) file.free(from, frees && to > file.length ? Math.ceil(file.length / BLOCK_BYTES) * BLOCK_BYTES : to);
       if (extend && to > inode.size) file.resize(to);
+      file.mayEndAt(to);
       if (!frees) file.occupy(from, to, false);
     });
   }
 
   /** The file's permissions, owner or times were changed. */
   touch(inode: Inode): void {
-    inode.changedNs = nowNs();
+    inode.changedNs = this.wallNs;
     this.#ext4?.touch(inode.file);
   }
 
@@ -220,17 +261,18 @@ export class Volume {
     if (inode.place === undefined) inode.file.unlinked();
   }
 
-  /** `isDataOnly`: for `fdatasync`. */
-  mark(inode: Inode, isDataOnly = false): SyncMark {
-    const commits = this.#ext4 !== undefined && (inode.isDirectory || this.#ext4.commits(inode.file, isDataOnly));
-    return { bytes: inode.file.mark, names: commits ? this.#names.mark : inode.nameMark, isDataOnly };
+  /** `isDataOnly`: for `fdatasync`, which needs no later name of the file. `range`: of a write with `O_SYNC` or `O_DSYNC`. */
+  mark(inode: Inode, isDataOnly = false, range?: Range): SyncMark {
+    const own = isDataOnly && !inode.isDirectory ? inode.bornMark : inode.nameMark;
+    const ofExt4 = this.#ext4 && (inode.isDirectory ? this.#names.mark : this.#ext4.markOfSync(inode.file, isDataOnly, range));
+    return { bytes: inode.file.mark, names: Math.max(own, ofExt4 ?? 0), range };
   }
 
   sync(inode: Inode, mark: SyncMark): void {
-    inode.file.synced(mark.bytes);
-    this.#ext4?.synced(inode.file, mark.isDataOnly);
+    inode.file.synced(mark.bytes, mark.range);
+    this.#ext4?.synced();
     this.#account(inode);
-    if (inode.isDirectory) return this.#names.commit(mark.names);
+    if (inode.isDirectory) return this.#names.commitDirectory(inode.number, mark.names);
     if (this.#options.fileSystem === 'posix') return;
     const unsynced = this.#names.pending.filter(({ needsOwnSync }) => needsOwnSync);
     const own = unsynced.findLast((change) => change.mark <= mark.names && change.entries.some(({ after }) => after === inode));
@@ -260,6 +302,7 @@ export class Volume {
     const before = [...affected].map((inode) => ({ inode, file: pathOf(inode.place), wasNamed: inode.links > 0 }));
     for (const { entries } of late.toReversed()) for (const entry of entries.toReversed()) setEntry(entry.place, entry.before);
     for (const { entries } of late.filter(isSynced)) for (const { place, after } of entries) setEntry(place, after);
+    for (const inode of renamed) if (inode.links === 0) empty(inode);
     const files = before.flatMap(({ inode, file, wasNamed }) => {
       const { length } = inode.file;
       if (inode.links === 0) return wasNamed && length > 0 ? [{ file, lostBytes: length, offset: 0, torn: false }] : [];
@@ -294,36 +337,42 @@ export class Volume {
     this.#lastNumber += 1;
     const file = new FileModel(this.#backing.bytesOf(this.#lastNumber), SECTOR_BYTES, {
       space: this.space,
-      reorders: reorderingOf(this.#options.fileSystem),
+      reorders: true,
+      keepsCutBytes: this.#options.fileSystem === 'posix',
       now: this.#options.now,
     });
-    const inode = new Inode(this.#lastNumber, file, mode, owner);
+    const inode = new Inode(this.#lastNumber, file, mode, owner, this.wallNs);
     this.#inodes.set(inode.number, inode);
     return inode;
   }
 
   /** Gives each place its new inode, or removes its name. A power cut undoes all of these changes or none. */
   #changeNames(description: string, ...changes: readonly (readonly [Place, Inode | undefined])[]): void {
-    for (const [place, inode] of changes) {
-      const before = this.find(place);
-      if (before !== undefined) this.#ext4?.touch(before.file);
-      if (inode !== undefined) this.#ext4?.name(inode.file, before !== undefined && changes[0]?.[1] === undefined);
-    }
+    const [[, first] = [], [target, moved] = []] = changes;
+    if (first === undefined && target && moved && this.find(target) !== undefined) this.#ext4?.flush(moved.file);
     const mark = this.#names.mark + 1;
     const entries = changes.map(([place, inode]) => {
       const before = setEntry(place, inode);
       if (before !== undefined) this.hold(before);
-      place.directory.modified();
+      place.directory.modified(this.wallNs);
       for (const concerned of [place.directory, before, inode]) {
         if (concerned === undefined) continue;
-        concerned.changedNs = nowNs();
+        concerned.changedNs = this.wallNs;
         if (concerned !== before) concerned.nameMark = mark;
       }
       return { place, before, after: inode };
     });
     for (const { before } of entries) if (before?.links === 0) before.file.unlinked();
     const replacesFile = entries.length === 2 && entries.every(({ before }) => before?.type === constants.S_IFREG);
-    this.#names.add({ description, mark, entries, needsOwnSync: replacesFile && this.#options.fileSystem !== 'ext4' });
+    const concerned = entries.map(({ place, before, after }) => ({ place, inodes: [before ?? [], after ?? []].flat() }));
+    this.#names.add(
+      { description, mark, entries, needsOwnSync: replacesFile && this.#options.fileSystem !== 'ext4' },
+      concerned.map(({ place: { directory, name }, inodes }) => ({
+        ...{ directory: directory.number, name },
+        subdirectories: inodes.flatMap(({ isDirectory, number }) => (isDirectory ? number : [])),
+      })),
+    );
+    for (const { file } of concerned.flatMap(({ inodes }) => inodes)) this.#ext4?.touch(file);
   }
 
   #letGo({ entries }: NameChange): void {
@@ -336,14 +385,14 @@ export class Volume {
     this.#backing.remove(inode.number);
   }
 
-  #changeBlocks(inode: Inode, cleared: readonly number[], change: () => void): void {
+  #changeBlocks(inode: Inode, change: () => void): void {
     if (this.#ext4 === undefined) change();
-    else this.#ext4.resize(inode.file, change, cleared);
+    else this.#ext4.resize(inode.file, change);
     this.#changed(inode);
   }
 
   #changed(inode: Inode): void {
-    inode.modified();
+    inode.modified(this.wallNs);
     this.#account(inode);
     for (const oldest of this.#dirty.keys()) {
       if (this.#undoBytes <= UNDO_BYTES_MAX) return;
@@ -380,6 +429,14 @@ function setEntry(place: Place, inode: Inode | undefined): Inode | undefined {
     if (inode.isDirectory) directory.subdirectoryCount += 1;
   }
   return before;
+}
+
+/** A directory has lost its name in a power cut, and takes the names in it along. */
+function empty(directory: Inode): void {
+  for (const [name, inode] of directory.entries) {
+    setEntry({ directory, name }, undefined);
+    if (inode.links === 0) empty(inode);
+  }
 }
 
 function describeLoss(files: NonNullable<NodeLoss['files']>, lostNames: readonly NameChange[]): NodeLoss {

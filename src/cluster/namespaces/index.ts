@@ -12,5 +12,6 @@ export {
   tryInNamespaces,
 } from './enter.ts';
 export { namespaceMachines } from './machines.ts';
-export { pathOf, runTool, toolFailed } from './tools.ts';
+export { auditArchitecture, encodeFilter } from './system-calls.ts';
+export { findTool, pathOf, runTool, toolFailed } from './tools.ts';
 export { allProxied, type Traffic, trafficOf } from './traffic.ts';

@@ -26,8 +26,9 @@ const changesOfIds = [
   [92, 93, 94, 260, 105, 106, 113, 114, 116, 117, 119, 122, 123],
   [54, 55, 143, 144, 145, 146, 147, 149, 151, 152, 159],
 ] as const;
-const auditArchitectures = [0xc000_003e, 0xc000_00b7] as const;
 const cpu = process.arch === 'arm64' ? 1 : 0;
+/** How a seccomp filter knows this CPU. */
+export const auditArchitecture: number = cpu === 1 ? 0xc000_00b7 : 0xc000_003e;
 
 /** The folder against which the calls that end with `at` resolve a relative path: the working folder. */
 export const AT_FDCWD = -100;
@@ -66,19 +67,24 @@ export function ignoringChangesOfIds(): SystemCall[] {
   const calls = changesOfIds[cpu];
   const instructions = [
     [LOAD, 0, 0, 4],
-    [JUMP_IF_EQUAL, 0, calls.length + 1, auditArchitectures[cpu]],
+    [JUMP_IF_EQUAL, 0, calls.length + 1, auditArchitecture],
     [LOAD, 0, 0, 0],
     ...calls.map((number, i) => [JUMP_IF_EQUAL, calls.length - i, 0, number]),
     [RETURN, 0, 0, ALLOW],
     [RETURN, 0, 0, ERRNO_ZERO],
   ];
+  return [
+    ['prctl', PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0],
+    ['prctl', PR_SET_SECCOMP, SECCOMP_MODE_FILTER, encodeFilter(instructions), 0, 0],
+  ];
+}
+
+/** A BPF program. Each instruction is its code, how far it jumps if true and if false, and its value. */
+export function encodeFilter(instructions: readonly (readonly number[])[]): Buffer {
   const filter = Buffer.alloc(8 * instructions.length);
   for (const [i, [code = 0, ifTrue = 0, ifFalse = 0, value = 0]] of instructions.entries()) {
     filter.set([code, 0, ifTrue, ifFalse], 8 * i);
     filter.writeUInt32LE(value, 8 * i + 4);
   }
-  return [
-    ['prctl', PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0],
-    ['prctl', PR_SET_SECCOMP, SECCOMP_MODE_FILTER, filter, 0, 0],
-  ];
+  return filter;
 }

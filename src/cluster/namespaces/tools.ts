@@ -19,7 +19,7 @@ export const packageOf = {
   nft: 'nftables',
 } as const;
 
-/** Only images need Perl. */
+/** Only images and `crash` need Perl. */
 export type Tool = keyof typeof packageOf | 'perl';
 
 /** The PATH of an ordinary user often lacks the folders of `ip` and `nft`. */

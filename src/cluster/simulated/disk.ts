@@ -8,7 +8,7 @@ import {
   type StoragePort,
 } from '../../core/index.ts';
 import { type DiskRule, isLasting } from '../cluster.ts';
-import { type CutDraw, type DiskError, DiskRules, type DiskTally, drawsOfCut, type Loss, Space } from '../disk-model/index.ts';
+import { type CutDraw, type DiskError, DiskRules, type DiskTally, drawsOfCut, type Loss, type Range, Space } from '../disk-model/index.ts';
 import { DiskFile } from './disk-file.ts';
 import type { EventLoop } from './event-loop.ts';
 import type { Journal } from './journal.ts';
@@ -122,11 +122,11 @@ export class SimulatedDisk {
   }
 
   /** Makes the changes durable that the file had at `mark`, unless a fault prevents it. */
-  sync(file: DiskFile, mark: number): DiskError | 'skipped' | 'done' {
+  sync(file: DiskFile, mark: number, range?: Range): DiskError | 'skipped' | 'done' {
     const error = this.#failure('fsync', file);
     if (error !== undefined) return error;
     if (this.#rules.skips()) return 'skipped';
-    file.synced(mark);
+    file.synced(mark, range);
     this.#record('sync', file.name, file.durableLength);
     return 'done';
   }

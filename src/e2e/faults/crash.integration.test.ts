@@ -1,4 +1,5 @@
 /** `faultline crash` on the guide's program, on mistakes planted in it, and on SQLite. */
+import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
@@ -6,7 +7,7 @@ import { hasProgram, reportMissing } from '../../../nodes/test-programs.ts';
 import { crash } from '../../api/index.ts';
 import { canMountFuse } from '../../cluster/fuse/index.ts';
 import { canUseNamespaces } from '../../cluster/namespaces/index.ts';
-import { orUndefined } from '../../core/index.ts';
+import { openGoals, orUndefined } from '../../core/index.ts';
 import { makeFolder, runBuilt, startCli, until } from '../support/test-cli.ts';
 import { search } from '../support/test-crash.ts';
 
@@ -84,9 +85,9 @@ describe.skipIf(missing !== undefined).concurrent('faultline crash', () => {
     expect(result, result.stderr).toMatchObject({ code: 1, rules: ['early-acknowledgement kill'] });
   });
 
-  it('kills a program between two pages of one write', async () => {
-    const run = 'dd if=/dev/zero of={dir}/a bs=9000 count=1 conv=notrunc; echo done';
-    const check = 'size=$(wc -c <{dir}/a); test $size = 9000 || { test $size = 0 && ! read -r line; }';
+  it('kills a program after each page of one write', async () => {
+    const run = 'dd if=/dev/zero of={dir}/a bs=40000 count=1 conv=notrunc; echo done';
+    const check = 'size=$(wc -c <{dir}/a); test $size = 40000 || { test $size != 8192 && ! read -r line; }';
     const result = await shell(run, check, '--set-up', 'touch {dir}/a', '--nemesis', 'kill');
     expect(result, result.stderr).toMatchObject({ code: 1, rules: ['interrupted-write kill'], findings: [{ isConfirmed: true }] });
   });
@@ -114,11 +115,102 @@ describe.skipIf(missing !== undefined).concurrent('faultline crash', () => {
     expect(await search(prepare(pages('os.fdatasync(file)')), ...commands, ...setUp)).toMatchObject({ code: 0, coveredPoints: 5 });
   });
 
-  it.skipIf(!hasProgram('strace'))('sees sync and syncfs, which Linux does not pass to a FUSE disk', async () => {
+  it('sees sync and syncfs, which Linux does not pass to a FUSE disk, each for its own file system', async () => {
     const check = 'while read -r name; do grep -q x {dir}/$name || exit; done';
     const run = (sync: string) => `for name in a b; do echo x >{dir}/$name; ${sync}; echo $name; done`;
-    expect(await shell(run('sync -f {dir}'), check)).toMatchObject({ code: 0, coveredPoints: 5 });
-    expect(await shell(run('true'), check)).toMatchObject({ code: 1 });
+    for (const sync of ['sync -f {dir}', 'sync']) expect(await shell(run(sync), check)).toMatchObject({ code: 0, coveredPoints: 7 });
+    expect(await shell(run('sync -f /proc'), check)).toMatchObject({ code: 1 });
+  });
+
+  it('has a point before a sync, and one right after a line', async () => {
+    const replaced = await shell('cd {dir}; echo x >new; mv new a; sync; echo done', 'cd {dir}; grep x a', '--set-up', 'echo xx >{dir}/a');
+    expect(replaced, replaced.stderr).toMatchObject({ code: 1, rules: ['missing-fsync power-cut'] });
+    const check = '! read -r line || test -e {dir}/a';
+    expect(await shell('touch {dir}/a; echo done; sleep 6; echo later', check)).toMatchObject({ code: 1 });
+    expect(await shell('touch {dir}/a; sleep 6; echo done', check)).toMatchObject({ code: 0 });
+  });
+
+  it.each(['default', 'ext4'])('keeps a length without its bytes, and an overwrite without an earlier append, on %s', async (model) => {
+    const options = ['--file-system', model, '--set-up', 'printf 0 >{dir}/a'];
+    const zeros = await shell('printf x >>{dir}/a; sync {dir}/a; echo done', 'grep -qax "0x*" {dir}/a', ...options);
+    expect(zeros, zeros.stderr).toMatchObject({ code: 1, rules: ['zeros-after-append power-cut'] });
+    expect(zeros.stderr).toContain('usual fix   Let the recovery treat zeros');
+    const run = 'cd {dir}; printf xxxx >>a; printf 1 | dd of=a conv=notrunc; sync a; echo done';
+    const header = await shell(run, 'test "$(cat {dir}/a)" != 1', ...options);
+    expect(header, header.stderr).toMatchObject({ code: 1, rules: ['reordered-writes power-cut'] });
+  });
+
+  it('makes only its own range durable by a write with O_DSYNC', async () => {
+    const program = pages('pass').replace(
+      "os.pwrite(file, b'done', 8192); os.fsync(file)",
+      "os.pwrite(os.open(sys.argv[2] + '/pages', os.O_RDWR | os.O_DSYNC), b'done', 8192)",
+    );
+    const args = [...commands, '--set-up', 'head -c 12288 /dev/zero >{dir}/pages'];
+    const atEnd = program.replace('assert not is_done or', 'assert not sys.stdin.read() or').replace(/assert is_done.*/, 'pass');
+    expect(await search(prepare(atEnd), ...args)).toMatchObject({ code: 1, rules: ['missing-fsync power-cut'] });
+    expect(await search(prepare(program.replace(/assert not is_done.*/, '')), ...args)).toMatchObject({ code: 0 });
+  });
+
+  it('rebuilds sockets, exact times and extended attributes', async () => {
+    const program = `import os, socket, stat, sys
+os.chdir(sys.argv[2])
+look = lambda: str([(os.stat(name).st_mtime_ns, os.getxattr(name, 'user.a'), os.listxattr(name)) for name in ('old', 'new')])
+if sys.argv[1] == 'set-up':
+    open('old', 'w').close(); os.setxattr('old', 'user.a', b'\\0old'); os.utime('old', ns=(1, 1234567890123456789))
+elif sys.argv[1] == 'run':
+    socket.socket(socket.AF_UNIX).bind('socket')
+    open('new', 'w').write('x'); os.setxattr('new', 'user.a', b''); os.sync(); print(look())
+else:
+    assert not os.path.exists('socket') or stat.S_ISSOCK(os.stat('socket').st_mode)
+    assert all(line.strip() == look() for line in sys.stdin)`;
+    const result = await search(prepare(program), ...commands, '--set-up', 'python3 -S store.py set-up {dir}');
+    expect(result, result.stderr).toMatchObject({ code: 0, coveredPoints: 6 });
+  });
+
+  it.skipIf(!hasProgram('gcc'))('runs a sanitized build, and sees through the buffer of a C program that is started twice', async () => {
+    const cwd = prepare();
+    const source = 'int main(int c, char **v) { for (int i = 1; i < c; i++) { mkdir(v[i], 0777); sync(); puts(v[i]); } return 0; }';
+    for (const flags of [
+      ['-o', 'sanitized', '-fsanitize=address'],
+      ['-o', 'plain'],
+    ])
+      execFileSync('gcc', ['-w', '-include', 'stdio.h', '-include', 'unistd.h', '-include', 'sys/stat.h', '-xc', '-', ...flags], {
+        cwd,
+        input: source,
+      });
+    const check = ['--check', 'while read -r name; do test -d $name || exit; done; : {dir}'];
+    expect(await search(cwd, '--run', './sanitized {dir}/a', ...check)).toMatchObject({ code: 0 });
+    const twice = await search(cwd, '--run', './plain {dir}/a {dir}/b; ./plain {dir}/c {dir}/d', ...check);
+    expect([twice.code, twice.error.code]).toEqual([254, 'buffered-output']);
+  });
+
+  it('really kills a program between two writes to a mapping', async () => {
+    const program = (second: string) => `import mmap, os, sys, time
+page = mmap.mmap(os.open(sys.argv[2] + '/page', os.O_RDWR), 0)
+if sys.argv[1] == 'run':
+    for i in 1, 2, 3: page[0] = i; time.sleep(0.2); page[1] = i; page.flush(); print(i)
+else: assert page[0] - page[1] in (0, ${second}) and page[1] >= len(sys.stdin.readlines())`;
+    const args = [...commands, '--set-up', 'head -c 4096 /dev/zero >{dir}/page'];
+    expect(await search(prepare(program('0')), ...args)).toMatchObject({ code: 1, rules: ['non-atomic-update kill'] });
+    expect(await search(prepare(program('1')), ...args)).toMatchObject({ code: 0 });
+  });
+
+  it('says that nothing was lost if only the rebuilt folder fails', async () => {
+    const check = 'cd {dir}; test ! -e a -o -e b || stat -f . | grep fuse';
+    const result = await shell('touch {dir}/a {dir}/b', check);
+    expect(result, result.stderr).toMatchObject({ code: 2, findings: [{ kind: 'kill', isConfirmed: false }] });
+    expect(result.findings[0].headline).toContain('nothing was lost and real kills there pass');
+  });
+
+  it('passes a check of integrity, and says that durability was not tested', async () => {
+    const result = await shell('cd {dir}; echo x >new; sync new; mv new a', 'test ! -e {dir}/a || grep -q x {dir}/a');
+    expect(result, result.stderr).toMatchObject({ code: 0, stderr: expect.stringContaining('not tested  durability') });
+  });
+
+  it('has the error of the check in the headline, and not the end of its stack', async () => {
+    const fail = "require('assert').deepStrictEqual({ a: 1, b: 2, c: 3, d: 4 }, {})";
+    const result = await shell('touch {dir}/a; echo done', `! read -r x || test -e {dir}/a || ${process.execPath} -e "${fail}"`);
+    expect(result.run.headline).toMatch(/fails the check: AssertionError/);
   });
 
   it('changes the boot id at a power cut, and not at a kill', async () => {
@@ -167,6 +259,14 @@ else: assert page[0] >= len(sys.stdin.readlines())`;
     ['the check fails before the workload', ['touch {dir}/a', 'cat {dir}/a'], /before the workload.*--set-up/],
     ['the lines are buffered', ['touch {dir}/a; echo 1; echo 2', 'ls {dir}'], /buffers its output/],
     ['the lines come in blocks', ['seq 2000 | head -c 4096; touch {dir}/a; seq 9', 'ls {dir}'], /buffers its output/],
+    [
+      'the lines of each start come together',
+      [
+        'for a in 0 2; do for b in 1 2; do mkdir {dir}/$((a + b)); sync; done; seq 2; done',
+        'n=$(($(ls {dir} | wc -l) - $(wc -l))); test $n = 0 -o $n = 1',
+      ],
+      /buffers its output/,
+    ],
     ['a command has no folder', ['touch a', 'ls {dir}'], /--run: expected \{dir\}/],
     ['the set-up fails', ['touch {dir}/a', 'ls {dir}', '--set-up', 'ls {dir}/a'], /--set-up: expected exit code 0/],
     ['the kind is unknown', ['touch {dir}/a', 'ls {dir}', '--nemesis', 'powercut'], /power-cut/],
@@ -184,10 +284,15 @@ else: assert page[0] >= len(sys.stdin.readlines())`;
       ['mkdir once && echo x >{dir}/a; echo done', '! read -r x || grep x {dir}/a', '--nemesis', 'io-error'],
       /did not repeat/,
     ],
-    ['nothing is tried', ['echo x >{dir}/a; echo done', '! read -r x || grep x {dir}/a', '--budget', '1ms'], /No point was tried/],
+    ['nothing is tried', ['echo x >{dir}/a; echo done', '! read -r x || grep x {dir}/a', '--budget', '1ms'], /No point .*was tried/],
+    [
+      'the check reads lines, and the workload prints none',
+      ['echo x >{dir}/a; echo done >&2', '! read -r x || grep x {dir}/a'],
+      /printed none/,
+    ],
   ])('is inconclusive if %s', async (_, args, message) => {
-    const { code, doubts } = await shell(...args);
-    expect([code, doubts[0]]).toEqual([2, expect.stringMatching(message)]);
+    const { code, doubts, goals } = await shell(...args);
+    expect([code, [...doubts, ...openGoals(goals).map(({ lack }) => lack)].join(' ')]).toEqual([2, expect.stringMatching(message)]);
   });
 
   it('divides the points among shards, which can be merged', async () => {

@@ -37,12 +37,12 @@ function lossesOf(effect: Json | undefined): JsonObject {
   return isJsonObject(effect) && isJsonObject(effect['loss']) ? effect['loss'] : {};
 }
 
-function describeFile({ file, lostBytes, offset, torn, isBack, isReordered }: JsonObject): string {
+function describeFile({ file, lostBytes, offset, torn, isBack, isReordered, hasZeros }: JsonObject): string {
   const name = `${isBack === true ? 'the earlier ' : ''}${brief(String(file), NAME_CHARS_MAX)}`;
   if (lostBytes === 0) return `a change of the length of ${name}`;
   const at = `offset ${formatCount(Number(offset))}`;
   const where = isReordered === true ? `the page at ${at}, although a later write survived` : `${torn === true ? 'torn at' : 'from'} ${at}`;
-  return `${plural(Number(lostBytes), 'byte')} of ${name} (${where})`;
+  return `${plural(Number(lostBytes), 'byte')} of ${name} (${where}${hasZeros === true ? '; zeros in their place' : ''})`;
 }
 
 function list(items: readonly string[], omitted: Json | undefined, listedMax: number): string {

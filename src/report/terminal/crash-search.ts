@@ -1,13 +1,13 @@
 import { join } from 'node:path';
 import type { CrashResult, Ms, RunSummary } from '../../core/index.ts';
-import { describeCoverage, factsOf, formatCount, formatDuration, plural, readable } from '../words/index.ts';
+import { describeCoverage, doubtsOf, factsOf, formatCount, formatDuration, goalFacts, plural, readable } from '../words/index.ts';
 import { colorsOf, fitLine, labeled, paintOutcome, type TerminalOptions } from './progress.ts';
 
 /** The result of `faultline crash`, with each finding in full. `shown` shortens a path. */
 export function formatCrashSearch(run: RunSummary, shown: (path: string) => string, options: TerminalOptions = {}): string {
   const colors = colorsOf(options);
   const { crash, outcome, headline = '', dir = '', durationMs = 0 } = run;
-  const { findings = [], doubts = [], notes = [], operations = 0 } = crash ?? {};
+  const { findings = [], notes = [], operations = 0 } = crash ?? {};
   const facts = (label: string, lines: readonly string[]): string[] =>
     labeled(
       label,
@@ -16,7 +16,7 @@ export function formatCrashSearch(run: RunSummary, shown: (path: string) => stri
   const [first] = findings;
   const lines = [
     `${paintOutcome(outcome, colors)}  ${readable(headline)}`,
-    ...doubts.map((doubt) => `  ${colors.yellow(readable(doubt))}`),
+    ...(crash === undefined ? [] : doubtsOf(crash)).map((doubt) => `  ${colors.yellow(readable(doubt))}`),
     '',
     ...findings.flatMap((finding) => [
       ...(finding === first && finding.headline === headline ? [] : [`  ${colors.red(readable(finding.headline))}`]),
@@ -26,6 +26,7 @@ export function formatCrashSearch(run: RunSummary, shown: (path: string) => stri
     ]),
     ...facts('recorded', [plural(operations, 'file operation')]),
     ...facts('covered', crash === undefined ? [] : [`${describeCoverage(crash)}, in ${formatDuration(durationMs)}`]),
+    ...(crash === undefined ? [] : goalFacts(crash, outcome)).flatMap(([label, text]) => facts(label, [text])),
     ...facts('note', notes),
     `  report      ${colors.underline(readable(shown(join(dir, 'report.html'))))}`,
   ];

@@ -1,18 +1,19 @@
 /** The sentences about a search of crash points, for the terminal, the page and the other reporters. */
-import type { CrashFinding, CrashResult, RunSummary } from '../../core/index.ts';
+import { type CrashFinding, type CrashKind, type CrashResult, describeUntested, openGoals, type RunSummary } from '../../core/index.ts';
 import { formatCount, plural } from './outcome.ts';
 
-const kindNames: Readonly<Record<string, string>> = { kill: 'kills', 'power-cut': 'power cuts', 'io-error': 'I/O errors' };
+export const crashKindNames: Readonly<Record<CrashKind, string>> = { kill: 'kills', 'power-cut': 'power cuts', 'io-error': 'I/O errors' };
 
 /** A search as one run of a campaign. A kill that no real kill has confirmed is no violation. */
 export function summarizeCrashSearch(crash: CrashResult): Omit<RunSummary, 'seed' | 'reproduce'> {
-  const { findings, doubts, coveredPoints, points } = crash;
+  const { findings, goals, coveredPoints, points } = crash;
+  const doubts = doubtsOf(crash);
   const lead = findings.find(({ isConfirmed }) => isConfirmed !== false);
   const outcome = lead !== undefined ? 'violation' : findings.length + doubts.length > 0 ? 'inconclusive' : 'pass';
   const share = coveredPoints === points ? `all ${plural(points, 'point')}` : `${formatCount(coveredPoints)} of ${plural(points, 'point')}`;
   const headlines = {
     pass: `The check passes after crashes at ${share}`,
-    inconclusive: 'No violation was proven, and not everything could be checked',
+    inconclusive: `No violation was proven, and ${findings.length + crash.doubts.length > 0 ? 'not everything could be checked' : 'too little was tested'}`,
   };
   const others = findings.filter((finding) => finding !== lead).map(({ headline, reproduce }) => `${headline}. Again: ${reproduce}`);
   const facts = (lead === undefined ? [] : factsOf(lead)).flatMap(([label, lines]) =>
@@ -23,16 +24,30 @@ export function summarizeCrashSearch(crash: CrashResult): Omit<RunSummary, 'seed
     ...{ outcome, crash, ops: { ok: 0, fail: 0, info: 0 }, faults: [] },
     checkers: { 'crash-points': { verdict: ({ pass: 'valid', violation: 'invalid', inconclusive: 'unknown' } as const)[outcome] } },
     headline: outcome === 'violation' ? (lead?.headline ?? '') : headlines[outcome],
-    explanation: [...facts, ...others, ...doubts, coverage].join('\n'),
+    explanation: [...facts, ...others, ...doubts, ...goalFacts(crash, outcome).map((fact) => fact.join(': ')), coverage].join('\n'),
+    ...(goals && { goals }),
     ...(crash.notes.length > 0 && { note: crash.notes.join('\n') }),
     ...(lead && { leading: { checker: 'crash-points', rule: lead.rule, anomaly: lead.anomaly, title: 'the check fails after a crash' } }),
   };
 }
 
+/** What keeps a search from passing, besides its findings. Open goals no longer matter after a violation. */
+export function doubtsOf({ findings, doubts, goals }: CrashResult): string[] {
+  const isViolation = findings.some(({ isConfirmed }) => isConfirmed !== false);
+  return [...doubts, ...(isViolation ? [] : openGoals(goals).flatMap(({ lack }) => lack ?? []))];
+}
+
+/** What a pass leaves open, or what would let an inconclusive search meet its goals. */
+export function goalFacts({ goals }: CrashResult, outcome: RunSummary['outcome']): (readonly [label: string, text: string])[] {
+  const untested = outcome === 'pass' ? describeUntested(goals) : undefined;
+  if (untested !== undefined) return [['not tested', untested]];
+  return outcome === 'inconclusive' ? [...new Set(openGoals(goals).map(({ advice }) => advice))].map((advice) => ['try', advice]) : [];
+}
+
 /** `40 of 91 points (kills at 91, power cuts at 40) in 312 different states`. */
 export function describeCoverage({ points, coveredPoints, coveredByKind, states }: CrashResult): string {
   const kinds = Object.entries(coveredByKind).map(
-    ([kind, count]) => `${kindNames[kind]}${coveredPoints === points ? '' : ` at ${formatCount(count)}`}`,
+    ([kind, count]) => `${crashKindNames[kind as CrashKind]}${coveredPoints === points ? '' : ` at ${formatCount(count)}`}`,
   );
   const how = kinds.length === 0 ? '' : ` (${kinds.join(', ')})`;
   return `${formatCount(coveredPoints)} of ${plural(points, 'point')}${how} in ${plural(states, 'different state')}`;
@@ -40,7 +55,7 @@ export function describeCoverage({ points, coveredPoints, coveredByKind, states 
 
 /** What a finding shows, by label. */
 export function factsOf(finding: CrashFinding): (readonly [label: string, lines: readonly string[]])[] {
-  const { lastLine, loss, models, isConfirmed, ending, output, reproduce } = finding;
+  const { lastLine, loss, models, isConfirmed, ending, output, fix, reproduce } = finding;
   const confirmation = isConfirmed ? 'by killing the program at this operation' : 'no: the check passed after real kills at this operation';
   const failing = (fails: boolean): string[] => Object.keys(models ?? {}).filter((name) => models?.[name] === fails);
   const passes = failing(false).length === 0 ? '' : `; passes at this point on ${failing(false).join(', ')}`;
@@ -51,6 +66,7 @@ export function factsOf(finding: CrashFinding): (readonly [label: string, lines:
     ['models', models === undefined ? [] : [`fails on ${failing(true).join(', ')}${passes}`]],
     ['confirmed', isConfirmed === undefined ? [] : [confirmation]],
     ['check', [`${ending}${output.length === 0 ? '' : ':'}`, ...output]],
+    ['usual fix', fix === undefined ? [] : [fix]],
     ['again', [reproduce]],
   ];
   return facts.filter(([, lines]) => lines.length > 0);

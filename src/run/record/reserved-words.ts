@@ -11,7 +11,7 @@ const storedWords: readonly string[] = [
   'get put append cas delete read write',
   'id kind target state effect exited wiped boots damaged refused offset affected connectionsRefused connectionsReset loss',
   'struckBefore struckAfter broken connections requestsOpen repliesLost hasData unchanged',
-  'lostBytes torn files isBack isReordered filesOmitted undone undoneOmitted in-force idle merged missing beganAtMs endedAtMs up down paused lost',
+  'lostBytes torn files isBack isReordered hasZeros filesOmitted undone undoneOmitted in-force idle merged missing beganAtMs endedAtMs up down paused lost',
   'invocation attempt hint atMs',
   'boot seq at event send receive persist file length records from to why count session sequence hash entries other history fault names reply',
   'observations role leads epoch progress stored committed applied polled atomic groups group log notEvaluated',

@@ -9,7 +9,7 @@ import { SystemCalls } from './system-calls.ts';
 
 const { O_CREAT, O_RDWR, O_TRUNC, O_APPEND } = constants;
 
-function open(seed: number, fileSystem?: 'ext4') {
+function open(seed: number, fileSystem?: 'ext4' | 'posix') {
   const loop = { nowUs: 0 };
   const world = { seed, plan: defaultSimulation, loop: loop as EventLoop, journal: new Journal() };
   const files = new FileSystem(world, 'n1', '/faultline/data', fileSystem);
@@ -21,16 +21,17 @@ function open(seed: number, fileSystem?: 'ext4') {
   const write = (path: string, text: string, flags = O_TRUNC, at?: number) =>
     calls.write(calls.open(path, O_CREAT | O_RDWR | flags, 0o666), Buffer.from(text), at);
   const state = () => calls.list('.').map(([name]) => `${name}=${Buffer.from(files.read(name))}`);
-  return { loop, files, calls, sync, write, state: () => state().join(' ') };
+  return { loop, files, calls, sync, write, state: () => state().join(' ').replaceAll('\0', '0') };
 }
 
 /** The states of the data folder that a power cut leaves after these steps. */
-function afterPowerCut(steps: (disk: ReturnType<typeof open>) => void, fileSystem?: 'ext4'): string[] {
+function afterPowerCut(steps: (disk: ReturnType<typeof open>) => void, fileSystem?: 'ext4' | 'posix'): string[] {
   const states = new Set<string>();
-  for (let seed = 1; seed <= 80; seed += 1) {
+  for (let seed = 1; seed <= 400; seed += 1) {
     const disk = open(seed, fileSystem);
     disk.write('a', 'old');
     disk.sync('a');
+    disk.sync('.');
     steps(disk);
     disk.files.cutPower();
     states.add(disk.state());
@@ -39,8 +40,8 @@ function afterPowerCut(steps: (disk: ReturnType<typeof open>) => void, fileSyste
 }
 
 describe('a power cut of a file system', () => {
-  it('may leave an overwritten file old, empty, torn or new', () => {
-    expect(afterPowerCut(({ write }) => write('a', 'XY'))).toEqual(['a=', 'a=X', 'a=XY', 'a=old']);
+  it('may leave an overwritten file old, empty, torn, new, or with zeros', () => {
+    expect(afterPowerCut(({ write }) => write('a', 'XY'))).toEqual(['a=', 'a=00', 'a=X', 'a=X0', 'a=XY', 'a=old']);
     expect(afterPowerCut(({ write }) => write('a', 'XY', 0, 1))).toEqual(['a=oXY', 'a=oXd', 'a=old']);
   });
 
@@ -50,7 +51,7 @@ describe('a power cut of a file system', () => {
       calls.rename('b', 'a');
       sync('.');
     });
-    expect(states).toEqual(['a=', 'a=N']);
+    expect(states).toEqual(['a=', 'a=0', 'a=N']);
   });
 
   it('may undo a rename until its directory is synced', () => {
@@ -69,20 +70,44 @@ describe('a power cut of a file system', () => {
         write('b', 'N');
         loop.nowUs += ms * 1000;
       });
-    expect([4999, 5000, 30_000].map(aged)).toEqual([['a=old', 'a=old b=', 'a=old b=N'], ['a=old b=', 'a=old b=N'], ['a=old b=N']]);
+    const named = ['a=old b=', 'a=old b=0', 'a=old b=N'];
+    expect([4999, 5000, 30_000].map(aged)).toEqual([['a=old', ...named], named, ['a=old b=N']]);
   });
 
   it("keeps what ext4 keeps with fileSystem: 'ext4'", () => {
     const replace = ({ write, calls, sync }: ReturnType<typeof open>) => {
       write('b', 'N');
       calls.rename('b', 'c');
-      write('a', '+', O_APPEND);
       write('d', 'D');
       calls.rename('d', 'c');
+      write('a', '+', O_APPEND);
       sync('a');
     };
-    expect(afterPowerCut(replace, 'ext4')).toEqual(['a=old+ c=D']);
+    expect(afterPowerCut(replace, 'ext4')).toEqual(['a=old+ c=0', 'a=old+ c=D']);
     expect(afterPowerCut(replace)).toContain('a=old+');
+  });
+
+  it("makes only the names of the synced directory durable with fileSystem: 'posix'", () => {
+    const steps = ({ write, calls, sync }: ReturnType<typeof open>) => {
+      calls.mkdir('d', 0o777);
+      sync('.');
+      write('b', '');
+      write('d/c', '');
+      sync('d');
+    };
+    expect([afterPowerCut(steps), afterPowerCut(steps, 'posix')]).toEqual([['a=old b= d='], ['a=old b= d=', 'a=old d=']]);
+  });
+
+  it('makes only its own page durable by a write with O_DSYNC', () => {
+    const states = afterPowerCut(({ write, calls, sync }) => {
+      write('a', '.'.repeat(4097));
+      sync('a');
+      write('a', 'P', 0, 4096);
+      const fd = calls.open('a', O_RDWR | constants.O_DSYNC, 0);
+      calls.write(fd, Buffer.from('S'), 0);
+      calls.sync(fd, calls.markOfWrite(fd));
+    });
+    expect(states.map((state) => state.replaceAll('.', ''))).toEqual(['a=S', 'a=SP']);
   });
 
   it('undoes changes of names only from the latest one back', () => {
@@ -96,12 +121,12 @@ describe('a power cut of a file system', () => {
       expect(() => sync('a')).toThrow(expect.objectContaining({ code: 'EIO' }));
       sync('a');
     });
-    expect(states).toEqual(['a=old', 'a=oldN']);
+    expect(states).toEqual(['a=old', 'a=old0', 'a=oldN']);
     const skipped = afterPowerCut(({ files, write, sync }) => [files.apply('f1', { kind: 'skip' }), write('b', ''), sync('b')]);
     expect(skipped).toEqual(['a=old', 'a=old b=']);
   });
 
-  it('leaves a state that the file had since its last fsync, after any writes and truncations', () => {
+  it('leaves a length and bytes that the file had since its last fsync, after any writes and truncations', () => {
     for (let seed = 1; seed <= 100; seed += 1) {
       const { files, calls, sync, write, state } = open(seed);
       const fd = calls.open('a', O_CREAT | O_RDWR, 0o666);
@@ -115,7 +140,10 @@ describe('a power cut of a file system', () => {
         possible = [...(what === 0 ? [] : possible), state()];
       }
       files.cutPower();
-      expect(possible).toContain(state());
+      const kept = state();
+      expect(possible.map(({ length }) => length)).toContain(kept.length);
+      // A truncation that is kept leaves zeros, also in an older page.
+      for (const [at, byte] of [...kept].entries()) expect(possible.map((each) => each[at] ?? '0')).toContain(byte);
     }
   });
 });

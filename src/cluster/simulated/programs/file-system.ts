@@ -4,13 +4,13 @@
  *
  * Changes of names (creating, linking, renaming, removing) become durable in order, as in a journal. The fsync of a file or directory makes
  * those durable that concern it, and all earlier ones. The bytes of a file become durable by its own fsync or with age, not by a rename.
- * With `fileSystem: 'ext4'`, the rules of `Ext4Journal` keep more. With `posix`, only the fsync of a directory makes names durable.
+ * With `fileSystem: 'ext4'`, the rules of `Ext4Journal` keep more. With `posix`, only the fsync of a directory makes its names durable.
  */
 import { constants, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { posix } from 'node:path';
 import { type NodeId, orUndefined, type ServiceNodes } from '../../../core/index.ts';
 import type { DiskRule } from '../../cluster.ts';
-import { type Device, type DiskTally, Ext4Journal, type Loss, NameJournal, needsBlock, reorderingOf } from '../../disk-model/index.ts';
+import { type Device, type DiskTally, Ext4Journal, type Loss, NameJournal, needsBlock, type Range } from '../../disk-model/index.ts';
 import { SimulatedDisk } from '../disk.ts';
 import { DiskFile } from '../disk-file.ts';
 import type { ProgramWorld } from './layout.ts';
@@ -59,6 +59,8 @@ export class Inode {
   readonly bornMs: number;
   /** The number of the latest change of names that concerns this inode. */
   nameMark = 0;
+  /** That of its creation. */
+  bornMark = 0;
   /** Of a directory. Undefined hides the real file of that name. */
   readonly entries: Map<string, Inode | undefined> = new Map();
   /** Of a symbolic link. */
@@ -107,7 +109,7 @@ export interface Place {
 export interface SyncMark {
   readonly bytes: number;
   readonly names: number;
-  readonly isDataOnly: boolean;
+  readonly range: Range | undefined;
 }
 
 interface EntryChange {
@@ -141,7 +143,7 @@ export class FileSystem {
   constructor(world: ProgramWorld, node: NodeId, dataFolder: string, fileSystem?: ServiceNodes['fileSystem']) {
     const { seed, plan, loop, journal } = world;
     this.disk = new SimulatedDisk({ node, seed, plan: plan.disk, loop, journal });
-    this.#device = { space: this.disk.space, now: this.disk.now, reorders: reorderingOf(fileSystem) };
+    this.#device = { space: this.disk.space, now: this.disk.now, reorders: true, keepsCutBytes: fileSystem === 'posix' };
     const committed = (changes: readonly EntryChange[]): void => {
       for (const change of changes) this.#release(change);
     };
@@ -272,16 +274,14 @@ export class FileSystem {
     }
     inode.target = target;
     this.changeNames(nowMs, [place, inode]);
+    inode.bornMark = inode.nameMark;
     return inode;
   }
 
   /** Gives each place its new inode, or removes its name. A power cut undoes all of these changes or none. */
   changeNames(nowMs: number, ...changes: readonly (readonly [Place, Inode | undefined])[]): void {
     const { journal, loop } = this.#world;
-    for (const [place, inode] of changes) {
-      if (place.inode !== undefined) this.#ext4?.touch(place.inode.file);
-      if (inode !== undefined) this.#ext4?.name(inode.file, place.inode !== undefined);
-    }
+    for (const [place, inode] of changes) if (inode !== undefined && place.inode !== undefined) this.#ext4?.flush(inode.file);
     const mark = this.#names.mark + 1;
     for (const [{ directory, path }, inode] of changes) {
       journal.record(loop.nowUs, 'replace', this.#node, inode === undefined ? 0 : 1, path);
@@ -294,7 +294,15 @@ export class FileSystem {
     }
     const entries = changes.map(([{ directory, name }, inode]) => setEntry(directory, name, inode));
     for (const { before } of entries) if (before?.links === 0) before.file.unlinked();
-    this.#names.add(entries);
+    const concerned = changes.map(([place, inode]) => ({ place, inodes: [place.inode ?? [], inode ?? []].flat() }));
+    this.#names.add(
+      entries,
+      concerned.map(({ place: { directory, name }, inodes }) => ({
+        ...{ directory: directory.number, name },
+        subdirectories: inodes.flatMap(({ type, number }) => (type === S_IFDIR ? number : [])),
+      })),
+    );
+    for (const { file } of concerned.flatMap(({ inodes }) => inodes)) this.#ext4?.touch(file);
   }
 
   /** The bytes of a regular file. */
@@ -316,7 +324,7 @@ export class FileSystem {
     else if (size < bytes.length) this.disk.needSpace(file);
     const write = (): void => this.disk.write(file, offset, bytes.subarray(0, size));
     if (this.#ext4 === undefined) write();
-    else this.#ext4.write(file, offset, size, write);
+    else this.#ext4.write(file, write);
     this.#modified(inode, nowMs);
     return size;
   }
@@ -334,17 +342,21 @@ export class FileSystem {
     this.#ext4?.close(inode.file);
   }
 
-  mark(inode: Inode, isDataOnly: boolean): SyncMark {
-    const commits = this.#ext4 !== undefined && (inode.type === S_IFDIR || this.#ext4.commits(inode.file, isDataOnly));
-    return { bytes: inode.file.mark, names: commits ? this.#names.mark : inode.nameMark, isDataOnly };
+  /** `range`: of a write with `O_SYNC` or `O_DSYNC`. */
+  mark(inode: Inode, isDataOnly: boolean, range?: Range): SyncMark {
+    const isDirectory = inode.type === S_IFDIR;
+    const own = isDataOnly && !isDirectory ? inode.bornMark : inode.nameMark;
+    const ofExt4 = this.#ext4 && (isDirectory ? this.#names.mark : this.#ext4.markOfSync(inode.file, isDataOnly, range));
+    return { bytes: inode.file.mark, names: Math.max(own, ofExt4 ?? 0), range };
   }
 
   sync(inode: Inode, mark: SyncMark): void {
-    const result = this.disk.sync(inode.file, mark.bytes);
+    const result = this.disk.sync(inode.file, mark.bytes, mark.range);
     if (result === 'skipped') return;
     if (result !== 'done') fail(result);
-    if (!this.#isPosix || inode.type === S_IFDIR) this.#names.commit(mark.names);
-    this.#ext4?.synced(inode.file, mark.isDataOnly);
+    if (inode.type === S_IFDIR) this.#names.commitDirectory(inode.number, mark.names);
+    else if (!this.#isPosix) this.#names.commit(mark.names);
+    this.#ext4?.synced();
   }
 
   #needSpace(file: DiskFile): void {

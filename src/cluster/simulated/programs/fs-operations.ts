@@ -88,10 +88,13 @@ export class FileOperations {
     const all = bytesOf(data, rest[1], 'buffer');
     const { bytes, position } = typeof data === 'string' ? { bytes: all, position: positionOf(rest[0]) } : rangeOf(all, rest);
     const writes = this.#calls.writesOf(descriptor);
-    const count = yield* this.#call(writes === 'none' ? 'look' : 'write', 'write', [], () =>
-      this.#calls.write(descriptor, bytes, position),
-    );
-    if (writes === 'through') yield* this.#sync(descriptor, 'write');
+    let mark: ReturnType<SystemCalls['mark']>;
+    const count = yield* this.#call(writes === 'none' ? 'look' : 'write', 'write', [], () => {
+      const written = this.#calls.write(descriptor, bytes, position);
+      if (writes === 'through') mark = this.#calls.markOfWrite(descriptor);
+      return written;
+    });
+    if (writes === 'through') yield* this.#call('sync', 'write', [], () => this.#calls.sync(descriptor, mark));
     return count;
   }
 

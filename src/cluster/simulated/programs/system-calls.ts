@@ -28,6 +28,8 @@ interface OpenFile {
   /** For a device: see `devices`. */
   readonly device: 0 | 1 | 2 | undefined;
   position: number;
+  /** The range of its latest write. */
+  written?: readonly [from: number, to: number];
 }
 
 export class SystemCalls {
@@ -97,6 +99,7 @@ export class SystemCalls {
     const offset = (flags & O_APPEND) === 0 ? (position ?? open.position) : inode.size;
     const count = this.files.write(inode, offset, bytes, this.boot.wallMs());
     if (position === undefined) open.position = offset + count;
+    open.written = [offset, offset + count];
     return count;
   }
 
@@ -117,6 +120,12 @@ export class SystemCalls {
   mark(descriptor: number, isDataOnly = false): SyncMark | undefined {
     const open = this.#open.get(descriptor);
     return open === undefined ? undefined : this.files.mark(open.inode, isDataOnly);
+  }
+
+  /** For the sync that ends a write with `O_SYNC` or `O_DSYNC`. */
+  markOfWrite(descriptor: number): SyncMark | undefined {
+    const open = this.#open.get(descriptor);
+    return open && this.files.mark(open.inode, (open.flags & O_SYNC) !== O_SYNC, open.written);
   }
 
   sync(descriptor: number, mark: SyncMark | undefined): void {

@@ -2,7 +2,7 @@
 
 import { render, type VNode } from 'preact';
 import type { CrashFinding, RunSummary } from '../../../../core/index.ts';
-import { describeCoverage, factsOf, formatDuration, plural, readable } from '../../../words/index.ts';
+import { describeCoverage, doubtsOf, factsOf, formatDuration, goalFacts, plural, readable } from '../../../words/index.ts';
 import { Banner } from '../parts/frame.tsx';
 import { startPage } from '../start-page.ts';
 import '../style.css';
@@ -19,7 +19,9 @@ void startPage<RunSummary & { readonly format: 1 }>({
 });
 
 function Search({ run: { outcome, headline = '', crash, reproduce, durationMs = 0 } }: { readonly run: RunSummary }): VNode {
-  const { findings = [], doubts = [], notes = [], operations = 0 } = crash ?? {};
+  const { findings = [], notes = [], operations = 0 } = crash ?? {};
+  const doubts =
+    crash === undefined ? [] : [...doubtsOf(crash), ...goalFacts(crash, outcome).map(([label, text]) => `(${label}: ${text})`)];
   return (
     <>
       <header>

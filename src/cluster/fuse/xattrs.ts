@@ -1,0 +1,30 @@
+/** The requests for extended attributes. Only those of the namespace `user` can be set. */
+import { type Inode, refuse } from './inode.ts';
+import { encodeWritten, opcodes, type Request } from './protocol.ts';
+
+/** Linux does not pass `sync` and `syncfs` to a FUSE disk. Whoever sees such a call removes this attribute of the root instead. */
+export const SYNC_XATTR = 'user.faultline.sync';
+const setFlags = { create: 1, replace: 2 } as const;
+
+/** Answers `getxattr` and `listxattr`. A request without room asks for the size. */
+export function readXattrs({ xattrs }: Inode, request: Request): Uint8Array {
+  const bytes =
+    request.opcode === opcodes.listxattr
+      ? Buffer.from([...xattrs.keys(), ''].join('\0'), 'latin1')
+      : (xattrs.get(request.names(8)[0] ?? '') ?? refuse('ENODATA'));
+  if (request.u32(0) === 0) return encodeWritten(bytes.length);
+  return bytes.length > request.u32(0) ? refuse('ERANGE') : bytes;
+}
+
+/** The attributes after `setxattr` or `removexattr`. */
+export function changeXattrs(inode: Inode, request: Request): Inode['xattrs'] {
+  const isRemoval = request.opcode === opcodes.removexattr;
+  const [name = ''] = request.names(isRemoval ? 0 : 8);
+  if (!name.startsWith('user.')) refuse('ENOTSUP');
+  const flags = isRemoval ? setFlags.replace : request.u32(4);
+  const xattrs = new Map(inode.xattrs);
+  const hasExisted = xattrs.delete(name);
+  if ((flags & (hasExisted ? setFlags.create : setFlags.replace)) !== 0) refuse(hasExisted ? 'EEXIST' : 'ENODATA');
+  const start = 8 + name.length + 1;
+  return isRemoval ? xattrs : xattrs.set(name, new Uint8Array(request.body.subarray(start, start + request.u32(0))));
+}

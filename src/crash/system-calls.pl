@@ -1,0 +1,68 @@
+# The system calls of a crash search that Node cannot make. See system-calls.ts.
+#
+# Arguments: NUMBERS JOB ARGUMENT... NUMBERS is `name=number` for each call, with commas between them.
+
+my %number = map { split /=/ } split /,/, shift;
+my $job = shift;
+my ($AT_FDCWD, $AT_SYMLINK_NOFOLLOW, $S_IFSOCK) = (-100, 0x100, 0140000);
+
+sub call {
+  my ($name, @arguments) = @_;
+  return syscall($number{$name}, @arguments) >= 0 || die "$name $arguments[0] $arguments[1]: $!\n";
+}
+
+# Reads a line for each call: its name, and then the path and the other arguments in hexadecimal.
+if ($job eq 'change') {
+  while (<STDIN>) {
+    chomp;
+    my ($name, @words) = split / /, $_, -1;
+    my ($path, $first, $second) = map { pack 'H*', $_ } @words;
+    call($name, $AT_FDCWD, $path, $S_IFSOCK | 0600, 0) if $name eq 'mknodat';
+    call($name, $AT_FDCWD, $path, $first, $AT_SYMLINK_NOFOLLOW) if $name eq 'utimensat';
+    call($name, $path, $first, $second, length $second, 0) if $name eq 'lsetxattr';
+  }
+}
+
+# Reads a path in each line, and prints a line with the names and values of its extended attributes. All are in hexadecimal.
+if ($job eq 'xattrs') {
+  my ($names, $value) = ("\0" x 65536, "\0" x 65536);
+  while (<STDIN>) {
+    chomp;
+    my $path = pack 'H*', $_;
+    my $size = syscall($number{llistxattr}, $path, $names, length $names);
+    for my $name (grep { /^user\./ } split /\0/, substr $names, 0, $size < 0 ? 0 : $size) {
+      $size = syscall($number{lgetxattr}, $path, $name, $value, length $value);
+      print unpack('H*', $name), '=', unpack('H*', substr $value, 0, $size), ' ' if $size >= 0;
+    }
+    print "\n";
+  }
+}
+
+# Arguments: FILTER OWN XATTR DISK... -- PROGRAM... Installs the seccomp filter, and becomes the program. If there are disks, a second
+# process tells them of each `sync`, and of each `syncfs` of their own. The filter lets a call pass whose second argument is OWN.
+if ($job eq 'filter') {
+  my ($filter, $own, $xattr) = splice @ARGV, 0, 3;
+  my ($bpf, @disks) = pack 'H*', $filter;
+  while ((my $disk = shift) ne '--') { push @disks, $disk }
+  my ($SET_MODE_FILTER, $SPEC_ALLOW, $NEW_LISTENER, $RECEIVE, $SEND, $EBADF) = (1, 4, 8, 0xc0502100, 0xc0182101, 9);
+  my $program = pack 'S x6 P', length($bpf) / 8, $bpf;
+  my $fd = syscall($number{seccomp}, $SET_MODE_FILTER, $SPEC_ALLOW | (@disks ? $NEW_LISTENER : 0), $program);
+  die "seccomp: $!\n" if $fd < 0;
+  if (!@disks || fork) {
+    exec { $ARGV[0] } @ARGV or die "$ARGV[0]: $!\n";
+  }
+  close $_ for STDIN, STDOUT, STDERR;
+  while (1) {
+    my $notice = "\0" x 80;
+    next if syscall($number{ioctl}, $fd, $RECEIVE, $notice) < 0;
+    my ($id, $pid, $call, $descriptor) = unpack 'Q L x4 l x12 l', $notice;
+    my ($device) = $call == $number{syncfs} ? stat "/proc/$pid/fd/$descriptor" : ();
+    for my $disk (grep { $call == $number{sync} || (stat)[0] == $device } @disks) {
+      # The kernel first sends the dirty pages of mappings.
+      syscall($number{syncfs}, fileno FOLDER, 0 + $own) if open FOLDER, '<', $disk;
+      syscall($number{removexattr}, $disk, $xattr);
+    }
+    my $answer = pack 'Q q l L', $id, 0, $call == $number{syncfs} && !defined $device ? -$EBADF : 0, 0;
+    syscall($number{ioctl}, $fd, $SEND, $answer);
+  }
+}
