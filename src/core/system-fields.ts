@@ -117,7 +117,7 @@ export interface ServiceNodes {
   access?(settings: JsonObject): Access | undefined;
   /**
    * On the FUSE disk and in a simulated Node program: which changes of names the fsync of a file makes durable. `posix`: none, so even a
-   * new file needs an fsync of its directory. `ext4`: a power cut keeps all that ext4 keeps. Default: those up to the file's own; on the FUSE
+   * new file needs an fsync of its own directory. `ext4`: a power cut keeps all that ext4 keeps. Default: those up to the file's own; on the FUSE
    * disk, except renames that have replaced other files.
    */
   readonly fileSystem?: 'ext4' | 'posix';

@@ -14,7 +14,7 @@ import {
 } from '../core/index.ts';
 import { quote } from '../report/index.ts';
 import type { DurableMark } from './replay.ts';
-import { DATA_FOLDER } from './sandbox.ts';
+import { type Command, DATA_FOLDER } from './sandbox.ts';
 
 /** Stored with each finding. Commands have `{dir}` for the data folder. */
 export type ProgramSpec = { readonly run: string; readonly check: string; readonly setUp?: string } | { readonly plan: Plan };
@@ -44,7 +44,7 @@ export interface Program {
   readonly setUp: string | undefined;
   readonly workload: string;
   /** The command of a check with this limit, and the time after which that command is killed. */
-  check(limitMs: Ms, crash: 'kill' | 'power-cut'): { readonly text: string; readonly limitMs: Ms };
+  check(limitMs: Ms, crash: 'kill' | 'power-cut'): Pick<Command, 'text' | 'request' | 'limitMs'>;
   /** `code`: undefined if the check was killed. */
   judge(code: number | undefined, output: readonly string[]): Judgement;
   /** Where the workload's output says that a disk has become durable. */
@@ -100,10 +100,10 @@ function systemProgram(plan: Plan): Program {
     limitFor: (tookMs) => Math.max(5000, 1.5 * tookMs),
     setUp: undefined,
     workload: command,
-    check: (limitMs, crash) => ({
-      text: `${command} ${Math.ceil(limitMs / 1000) * 1000} ${crash}`,
-      limitMs: WAITS_MAX * (limitMs + plan.phases.stopMs),
-    }),
+    check(limitMs, crash) {
+      const request = `${Math.ceil(limitMs / 1000) * 1000} ${crash}`;
+      return { text: `${command} ${request}`, request, limitMs: WAITS_MAX * (limitMs + plan.phases.stopMs) };
+    },
     judge(code, [why]) {
       const { valid, invalid, timeout, skipped } = checkExitCodes;
       const verdict = code === valid ? 'valid' : code === invalid || code === timeout ? 'invalid' : 'unknown';

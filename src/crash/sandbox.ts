@@ -19,7 +19,7 @@ const BOOT_ID_FILE = '/dev/shm/.boot_id';
 const WORKLOAD_PIDS_FROM = 20_000;
 const CHECK_PIDS_FROM = 100;
 /** A sandbox whose ids have passed this one runs no further check. */
-const CHECK_PID_MAX = 10_000;
+export const CHECK_PID_MAX = 10_000;
 
 export interface SandboxOptions {
   /** Appears as `SANDBOX_FOLDER`. */
@@ -34,6 +34,11 @@ export interface SandboxOptions {
 export interface Command {
   /** For `sh`. */
   readonly text: string;
+  /**
+   * Given if the command can stay for the next call of `run`, which then only sends this line to its descriptor 3. It answers each time like
+   * `report_exit`, on descriptor 4.
+   */
+  readonly request?: string | undefined;
   /** Names in the sandbox's folder. */
   readonly input?: string;
   readonly output: string;
@@ -54,6 +59,7 @@ export class Sandbox {
   readonly #ended: Promise<unknown>;
   readonly #pid: Promise<number>;
   #isKilled = false;
+  #hasResident = false;
 
   constructor({ folder, isWorkload, disks, isPrivileged }: SandboxOptions) {
     const namespaces = ['--net', '--ipc', '--mount', '--pid', '--fork', '--kill-child'];
@@ -87,15 +93,18 @@ export class Sandbox {
     return !this.#isKilled;
   }
 
-  /** When the promise resolves, no process of the command is left. */
-  async run({ text, input, output, errors, bootId, limitMs }: Command): Promise<Exit> {
+  /** When the promise resolves, no process of the command is left, except a resident one. */
+  async run({ text, request, input, output, errors, bootId, limitMs }: Command): Promise<Exit> {
     const bootIdFile = `/proc/${await this.#pid}/root${BOOT_ID_FILE}`;
     if (this.#isKilled) return this.#ended.then(() => ({ code: undefined, hasReadBootId: false }));
     writeFileSync(bootIdFile, `${bootId}\n`);
     utimesSync(bootIdFile, 0, 0);
     const path = (name: string): string => `${SANDBOX_FOLDER}/${name}`;
     const streams = `<${input === undefined ? '/dev/null' : path(input)} >>${path(output)} 2>${errors === undefined ? '&1' : path(errors)}`;
-    this.#child.stdin?.write(`{ /bin/sh -c ${quote(text)} ${streams}; report_exit $? ${CHECK_PID_MAX}; }\n`);
+    const command = `/bin/sh -c ${quote(text)} ${request === undefined ? '' : '3<&0 4>&1 '}${streams}`;
+    const ending = request === undefined ? `report_exit $? ${CHECK_PID_MAX}` : 'echo $? used';
+    this.#child.stdin?.write(this.#hasResident ? `${request}\n` : `{ ${command}; ${ending}; }\n`);
+    this.#hasResident = request !== undefined;
     const timer = setTimeout(() => void this.kill(), Math.min(limitMs, 2 ** 31 - 1));
     const { done, value = '' } = await this.#lines.next();
     clearTimeout(timer);

@@ -74,7 +74,7 @@ export class StateChecker {
    * slow, the limit is raised, and the states that timed out are forgotten.
    */
   async confirm(crash: Crash, first: CheckResult, state: State = this.stateOf(crash)): Promise<CheckResult | undefined> {
-    const second = await this.repeat(first, () => this.trials.check(state, this.optionsOf(crash, this.longLimitMs)));
+    const second = await this.repeat(first, () => this.trials.check(state, { ...this.optionsOf(crash, this.longLimitMs), isFresh: true }));
     if (second.verdict === 'invalid') return second;
     if (first.isTimeout && second.verdict === 'valid') {
       this.limitMs = Math.max(this.limitMs, 2 * second.tookMs);

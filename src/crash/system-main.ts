@@ -3,14 +3,18 @@
  *
  *     system-main.js PLAN                  the workload: runs the plan, and prints its history as lines of JSON
  *     system-main.js PLAN LIMIT_MS KIND    the check: reads such lines, and starts the nodes on the files that a crash has left
+ *
+ * Loading and compiling the harness takes longer than a check. So after a pass the check stays, and gets the next `LIMIT_MS KIND` as a
+ * `request` of its sandbox.
  */
-import { readFileSync, writeSync } from 'node:fs';
+import { readdirSync, readFileSync, readSync, writeSync } from 'node:fs';
 import {
   type ClientEvent,
   isClientEvent,
   isJsonObject,
   type NodeId,
   nodesWithJobs,
+  orUndefined,
   type Plan,
   type ResolvedService,
   type RunState,
@@ -20,7 +24,7 @@ import {
 import { explainOutcome, failedNodeLines, stepLines } from '../report/index.ts';
 import { NO_SERVICE_RULE, NOT_REPEATABLE_CODE, openSystems, phasesAfterCrash, resolvePlan, runLocally, stepsOf } from '../run/index.ts';
 import { checkExitCodes } from './program.ts';
-import { DATA_FOLDER, SANDBOX_FOLDER } from './sandbox.ts';
+import { CHECK_PID_MAX, DATA_FOLDER, SANDBOX_FOLDER } from './sandbox.ts';
 
 /** A line of the workload: an event of a client, or one of the other fields. */
 type Line = Partial<ClientEvent> & {
@@ -40,23 +44,47 @@ type Line = Partial<ClientEvent> & {
   readonly state?: RunState;
 };
 
-const [planText = '', limit, kind] = process.argv.slice(2);
+const [planText = '', ...firstRequest] = process.argv.slice(2);
 const recorded = JSON.parse(planText) as Plan;
-const plan = limit === undefined ? recorded : planAfterCrash(Number(limit));
 // The output has only the lines or the verdict, whatever a module prints.
 for (const stream of [process.stdout, process.stderr]) stream.write = () => true;
-const { systems } = await openSystems(plan.system.from === undefined ? [] : [plan.system.from], [plan.system.name]);
-const expansion = resolvePlan(plan, systems);
-const common = { ...expansion, root: `${SANDBOX_FOLDER}/results`, reproduce: () => 'npx faultline crash FINDING', stopOnViolation: false };
-const verdict = await (limit === undefined ? record() : check());
-const ending = endingOf(verdict);
-if (ending !== 'valid') {
+const { systems } = await openSystems(recorded.system.from === undefined ? [] : [recorded.system.from], [recorded.system.name]);
+const common = { root: `${SANDBOX_FOLDER}/results`, reproduce: () => 'npx faultline crash FINDING', stopOnViolation: false, isBrief: true };
+if (firstRequest.length === 0) {
+  const verdict = await record();
+  explain(verdict);
+  // The workload fails only if the harness does. A violation in its history fails the control, which is a check without a crash.
+  process.exit(Number(verdict.outcome === 'broken'));
+}
+for (let [limit, kind] = firstRequest; ; [limit, kind] = nextRequest()) {
+  const verdict = await check(planAfterCrash(Number(limit)), kind === 'power-cut' ? kind : 'kill');
+  explain(verdict);
+  if (verdict.outcome !== 'pass' || !isSandboxEmpty()) process.exit(checkExitCodes[endingOf(verdict)]);
+  writeSync(4, `${checkExitCodes.valid}\n`);
+}
+
+function nextRequest(): string[] {
+  const bytes = Buffer.alloc(100);
+  const size = readSync(3, bytes);
+  return size === 0 ? process.exit(checkExitCodes.unknown) : bytes.toString('latin1', 0, size).trim().split(' ');
+}
+
+/** Like `report_exit` of the sandbox's shell, which is the only other process. */
+function isSandboxEmpty(): boolean {
+  const processCount = readdirSync('/proc').filter((name) => /^\d+$/.test(name)).length;
+  const fileCount = readdirSync('/dev/shm').filter((name) => !name.startsWith('.')).length;
+  const hasSharedMemory = orUndefined(() => readFileSync('/proc/sysvipc/shm', 'utf8').trim().includes('\n')) === true;
+  const lastPid = Number(readFileSync('/proc/loadavg', 'utf8').split(' ')[4]);
+  return processCount === 2 && fileCount === 1 && !hasSharedMemory && lastPid <= CHECK_PID_MAX;
+}
+
+function explain(verdict: RunVerdict): void {
+  const ending = endingOf(verdict);
+  if (ending === 'valid') return;
   const { headline, lede } = explainOutcome(verdict);
   const text = stepLines(stepsOf(verdict)[0]) ?? (verdict.failedNodes === undefined && ending === 'invalid' ? [lede] : []);
   writeSync(2, `${[ending === 'unknown' ? `${headline}: ${lede}` : headline, ...text, ...failedNodeLines(verdict)].join('\n')}\n`);
 }
-// The workload fails only if the harness does. A violation in its history fails the control, which is a check without a crash.
-process.exit(limit === undefined ? Number(verdict.outcome === 'broken') : checkExitCodes[ending]);
 
 function planAfterCrash(limitMs: number): Plan {
   const phases = { ...recorded.phases, readyTimeoutMs: limitMs, finalReadsMs: limitMs };
@@ -64,6 +92,7 @@ function planAfterCrash(limitMs: number): Plan {
 }
 
 function record(): Promise<RunVerdict> {
+  const expansion = resolvePlan(recorded, systems);
   const state: RunState = {};
   let printedState = '{}';
   const print = (line: Line): void => {
@@ -84,12 +113,12 @@ function record(): Promise<RunVerdict> {
       },
     },
   });
-  const durableNodes = nodesWithJobs(plan.system).filter((node) => serviceOf(expansion.system, node).nodes.bootstrap !== undefined);
+  const durableNodes = nodesWithJobs(recorded.system).filter((node) => serviceOf(expansion.system, node).nodes.bootstrap !== undefined);
   const { operations, invariants } = expansion.workload;
   const actions = invariants === undefined ? [] : Object.keys(operations).filter((name) => operations[name]?.readOnly !== true);
   const [first, ...others] = expansion.system.services;
   return runLocally({
-    ...common,
+    ...{ ...expansion, ...common },
     system: { ...expansion.system, services: [announcing(first), ...others.map(announcing)] },
     kept: { workFolder: DATA_FOLDER, startMs: 0, state, setUpNodes: [], didSetUp: (setUp) => print({ setUp }) },
     recorded(event) {
@@ -100,18 +129,18 @@ function record(): Promise<RunVerdict> {
   });
 }
 
-function check(): Promise<RunVerdict> {
-  const lines = readFileSync(0, 'utf8')
+function check(plan: Plan, kind: 'kill' | 'power-cut'): Promise<RunVerdict> {
+  const lines = readFileSync(`${SANDBOX_FOLDER}/lines`, 'utf8')
     .split('\n')
     .flatMap((line) => (line === '' ? [] : [JSON.parse(line) as Line]));
   const events = lines.flatMap(({ isChange, ...event }) => (isChange === undefined ? [] : [event as ClientEvent]));
   const setUpNodes = lines.flatMap(({ setUp }) => setUp ?? []);
   const state = lines.findLast((line) => line.state)?.state ?? {};
   return runLocally({
-    ...common,
+    ...{ ...resolvePlan(plan, systems), ...common },
     kept: { workFolder: DATA_FOLDER, startMs: (events.at(-1)?.time ?? 0) / 1e6, state, setUpNodes },
     drive: phasesAfterCrash({
-      kind: kind === 'power-cut' ? kind : 'kill',
+      kind,
       events,
       isBootstrapped: lines.some(({ isBootstrapped }) => isBootstrapped),
     }),

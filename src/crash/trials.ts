@@ -43,6 +43,8 @@ export interface CheckOptions {
   /** Default: the boot id of the workload. */
   readonly bootId?: string | undefined;
   readonly limitMs: Ms;
+  /** Whether it needs a sandbox that no check has used. */
+  readonly isFresh?: boolean;
   /** Puts the check's command into a longer one. */
   readonly wrap?: (command: string) => string;
 }
@@ -192,7 +194,7 @@ export class Trials {
 
   async check(state: Omit<State, 'key'>, options: CheckOptions): Promise<CheckResult> {
     if (this.#isClosed) throw new Interrupted();
-    const { folder, sandbox: idle } = this.#idle.pop() ?? { folder: this.#newFolder() };
+    const { folder, sandbox: idle } = (options.isFresh ? undefined : this.#idle.pop()) ?? { folder: this.#newFolder() };
     const sandbox = idle ?? this.#open(folder, false);
     const data = join(folder, 'data');
     fs.rmSync(data, { recursive: true, force: true });
@@ -216,7 +218,7 @@ export class Trials {
   async #check(folder: string, sandbox: Sandbox, { bootId = this.bootId, limitMs, wrap = String }: CheckOptions): Promise<CheckResult> {
     const outputFile = join(folder, 'output');
     const results = join(folder, 'results');
-    fs.rmSync(outputFile, { force: true });
+    fs.writeFileSync(outputFile, '');
     if (this.program.isSystem) fs.rmSync(results, { recursive: true, force: true });
     const startMs = performance.now();
     const command = this.program.check(limitMs, bootId === this.bootId ? 'kill' : 'power-cut');

@@ -83,6 +83,8 @@ export interface LocalRunOptions {
   readonly isExpected?: (run: RunSummary) => boolean;
   /** For a run before or after a crash of all nodes: its cluster, its phases, and a receiver of its history. */
   readonly kept?: KeptCluster;
+  /** One of many short runs: it does not ask for the system's version, and stores no verdict or report if it passes. */
+  readonly isBrief?: boolean;
   readonly drive?: typeof drivePhases;
   readonly recorded?: (event: HistoryEvent) => void;
   /** The nodes start when the result has been awaited. */
@@ -153,7 +155,7 @@ class LocalRun {
     let result: RunPhasesResult;
     let systemVersion: string | undefined;
     try {
-      systemVersion = await readVersion(this.#system.system, this.#options.plan.system.config);
+      if (this.#options.isBrief !== true) systemVersion = await readVersion(this.#system.system, this.#options.plan.system.config);
       cluster = await this.#openCluster();
       const opened = cluster;
       result = await this.#system.during(() => this.#phasesIn(opened));
@@ -187,6 +189,7 @@ class LocalRun {
       durationMs: Math.round(performance.now() - this.#wallStart),
       reproduce: this.#options.reproduce(this.#writer.dir),
       isExpected: this.#options.isExpected,
+      isBrief: this.#options.isBrief,
       ...defined({ cpu: this.#cpu, systemVersion, images: cluster?.images() }),
     });
   }

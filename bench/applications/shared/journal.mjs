@@ -9,8 +9,9 @@ export function openJournal() {
   fsyncSync(folder);
   closeSync(folder);
 
-  // A crash may have torn the last line.
-  const bytes = readFileSync(file);
+  // A crash may have torn the last line, or left zeros in place of lines that were not synced.
+  const all = readFileSync(file);
+  const bytes = all.includes(0) ? all.subarray(0, all.indexOf(0)) : all;
   ftruncateSync(file, bytes.lastIndexOf('\n') + 1);
   const lines = bytes.toString().split('\n').slice(0, -1);
 

@@ -1,15 +1,16 @@
 /** A single server with a log of writes. Each value of BUG is a classic mistake in making that log durable. */
-import { appendFileSync, closeSync, existsSync, fsyncSync, openSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { appendFileSync, closeSync, existsSync, fsyncSync, openSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 
 const { PORT, DATA, BUG } = process.env;
 const log = join(DATA, 'log');
-/** A power cut may leave half a line at the end. */
+/** A power cut may leave half a line at the end, or a line whose first page is zeros. */
 const lines = existsSync(log) ? readFileSync(log, 'utf8').split('\n').slice(0, -1) : [];
+if (lines.at(-1)?.includes('\0')) lines.pop();
 const values = new Map(lines.map((line) => JSON.parse(line)));
-if (lines.length > 0) rewrite();
+if (lines.length > 0 || (existsSync(log) && statSync(log).size > 0)) rewrite();
 
 createServer(async (request, response) => {
   const { f, key, value } = await json(request).catch(() => ({}));

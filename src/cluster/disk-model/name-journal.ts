@@ -7,20 +7,29 @@ const NAME_CHANGES_MAX = 256;
 /** ext4 commits its journal after this time (the mount option `commit`). Other file systems wait as long as for the bytes of files. */
 const COMMIT_MS: Ms = 5000;
 
-/** One name before and after a change. Inodes are known by their numbers. */
-export interface NameEntry {
-  readonly directory: number;
-  readonly name: string;
-  /** The numbers of the directories that had or have got this name. */
-  readonly subdirectories: readonly number[];
+interface Node {
+  readonly number: number;
+  readonly isDirectory: boolean;
 }
 
-interface Pending<Change> {
+/** One name before and after a change. */
+export interface NameEntry {
+  readonly directory: Node;
+  readonly name: string;
+  readonly before: Node | undefined;
+  readonly after: Node | undefined;
+}
+
+/** A change builds on an earlier one if it needs something that the earlier one gives. */
+interface Order {
+  readonly needs: readonly string[];
+  readonly gives: readonly string[];
+}
+
+interface Pending<Change> extends Order {
   readonly change: Change;
   readonly atMs: Ms;
   readonly directories: readonly number[];
-  /** Changes with a common key stay in order. */
-  readonly keys: readonly string[];
   /** It is durable, although an earlier change is not. */
   readonly isSynced?: true;
 }
@@ -76,8 +85,8 @@ export class NameJournal<Change> {
   }
 
   add(change: Change, entries: readonly NameEntry[] = []): void {
-    const directories = [...new Set(entries.map(({ directory }) => directory))];
-    this.#pending.push({ change, atMs: this.#now(), directories, keys: this.#isPosix ? keysOf(entries, directories) : [] });
+    const directories = [...new Set(entries.map(({ directory }) => directory.number))];
+    this.#pending.push({ change, atMs: this.#now(), directories, ...orderOf(this.#isPosix ? entries : [], directories) });
     this.#changeCount += 1;
     this.commit(this.#changeCount - NAME_CHANGES_MAX);
   }
@@ -93,8 +102,9 @@ export class NameJournal<Change> {
     if (!this.#isPosix) return this.commit(mark);
     const needed = new Set<string>();
     for (const [i, each] of [...this.#pending.entries()].slice(0, Math.max(0, mark - this.durableMark)).reverse()) {
-      if (!each.directories.includes(directory) && !each.keys.some((key) => needed.has(key))) continue;
-      for (const key of each.keys) needed.add(key);
+      if (!each.directories.includes(directory) && !each.gives.some((key) => needed.has(key))) continue;
+      for (const key of each.gives) needed.delete(key);
+      for (const key of each.needs) needed.add(key);
       this.#pending[i] = { ...each, isSynced: true };
     }
     while (this.#pending[0]?.isSynced) this.commit(this.durableMark + 1);
@@ -111,17 +121,20 @@ export class NameJournal<Change> {
     else if (mark > this.durableMark) this.keepAtMost(mark - 1);
   }
 
-  /** Removes the changes that a power cut loses, and returns them, oldest first. The caller undoes them, and then commits the rest. */
+  /**
+   * Removes the changes that a power cut loses, and returns them, oldest first. The caller undoes them, except at names that a kept change
+   * has given to another file since, and then commits the rest.
+   */
   takeLost(draw: CutDraw): Change[] {
     const dueMs = this.#now() - (this.#isPosix ? WRITE_BACK_MS : COMMIT_MS);
     this.commit(this.durableMark + this.#pending.findLastIndex(({ atMs }) => atMs <= dueMs) + 1);
     const keptCount = Math.min(drawKeptCount(this.#pending.length, draw), Math.max(0, this.#keptMarkMax - this.durableMark));
     const isAnyOrder = this.#isPosix && isReordering(draw);
     const lostKeys = new Set<string>();
-    const lost = this.#pending.filter(({ keys, isSynced }, i) => {
+    const lost = this.#pending.filter(({ needs, gives, isSynced }, i) => {
       const isDrawn = isAnyOrder ? draw(`name ${i}`) < 0.5 : i >= keptCount;
-      const isLost = !isSynced && (isDrawn || this.#chosen.has(this.durableMark + i + 1) || keys.some((key) => lostKeys.has(key)));
-      if (isLost) for (const key of keys) lostKeys.add(key);
+      const isLost = !isSynced && (isDrawn || this.#chosen.has(this.durableMark + i + 1) || needs.some((key) => lostKeys.has(key)));
+      for (const key of gives) lostKeys[isLost ? 'add' : 'delete'](key);
       return isLost;
     });
     this.#pending = this.#pending.filter((each) => !lost.includes(each));
@@ -135,9 +148,23 @@ export class NameJournal<Change> {
   }
 }
 
-/** A move to another directory stays in order with the creation and the removal of both, so that no power cut leaves the file in neither. */
-function keysOf(entries: readonly NameEntry[], directories: readonly number[]): string[] {
-  const subdirectories = entries.flatMap((entry) => entry.subdirectories);
-  const ofMove = directories.length === 1 ? [] : [...directories, ...(subdirectories.length > 0 ? ['tree'] : [])];
-  return [...entries.map(({ directory, name }) => `${directory}/${name}`), ...subdirectories, ...ofMove].map(String);
+/**
+ * A name is taken only from the file that has got it, and is given again only when its file has moved away. A move to another directory
+ * stays in order with the creation and the removal of both. So no power cut leaves a renamed file without a name.
+ */
+function orderOf(entries: readonly NameEntry[], directories: readonly number[]): Order {
+  const subdirectories = entries.flatMap(({ before, after }) => [before, after].flatMap((node) => (node?.isDirectory ? node.number : [])));
+  const ofMove = directories.length === 1 || entries.length === 0 ? [] : [...directories, ...(subdirectories.length > 0 ? ['tree'] : [])];
+  const shared = [...subdirectories, ...ofMove].map(String);
+  const [needs, gives] = [[...shared], [...shared]];
+  for (const { directory, name, before, after } of entries) {
+    const [filled, vacated] = [`filled ${directory.number}/${name}`, `vacated ${directory.number}/${name}`];
+    const isMoved = before !== undefined && entries.some((other) => other.after === before);
+    if (isMoved || after === undefined) needs.push(filled);
+    if (isMoved) gives.push(vacated);
+    if (after === undefined) continue;
+    needs.push(vacated);
+    gives.push(filled);
+  }
+  return { needs, gives };
 }

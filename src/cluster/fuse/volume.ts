@@ -300,7 +300,8 @@ export class Volume {
     const renamed = late.flatMap(({ entries }) => entries.flatMap(({ after }) => after ?? []));
     const affected = new Set([...this.#dirty.keys(), ...renamed]);
     const before = [...affected].map((inode) => ({ inode, file: pathOf(inode.place), wasNamed: inode.links > 0 }));
-    for (const { entries } of late.toReversed()) for (const entry of entries.toReversed()) setEntry(entry.place, entry.before);
+    for (const { entries } of late.toReversed())
+      for (const { place, before, after } of entries.toReversed()) if (this.find(place) === after) setEntry(place, before);
     for (const { entries } of late.filter(isSynced)) for (const { place, after } of entries) setEntry(place, after);
     for (const inode of renamed) if (inode.links === 0) empty(inode);
     const files = before.flatMap(({ inode, file, wasNamed }) => {
@@ -364,15 +365,12 @@ export class Volume {
     });
     for (const { before } of entries) if (before?.links === 0) before.file.unlinked();
     const replacesFile = entries.length === 2 && entries.every(({ before }) => before?.type === constants.S_IFREG);
-    const concerned = entries.map(({ place, before, after }) => ({ place, inodes: [before ?? [], after ?? []].flat() }));
+    const change = { description, mark, entries, needsOwnSync: replacesFile && this.#options.fileSystem !== 'ext4' };
     this.#names.add(
-      { description, mark, entries, needsOwnSync: replacesFile && this.#options.fileSystem !== 'ext4' },
-      concerned.map(({ place: { directory, name }, inodes }) => ({
-        ...{ directory: directory.number, name },
-        subdirectories: inodes.flatMap(({ isDirectory, number }) => (isDirectory ? number : [])),
-      })),
+      change,
+      entries.map(({ place, before, after }) => ({ ...place, before, after })),
     );
-    for (const { file } of concerned.flatMap(({ inodes }) => inodes)) this.#ext4?.touch(file);
+    for (const { before, after } of entries) for (const inode of [before, after]) if (inode !== undefined) this.#ext4?.touch(inode.file);
   }
 
   #letGo({ entries }: NameChange): void {

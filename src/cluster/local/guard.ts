@@ -24,6 +24,9 @@ export interface Guard {
   done(ended: () => void): void;
 }
 
+/** For a run in a sandbox, whose owner ends its processes and removes its files. */
+export const noGuard: Guard = { pid: 0, spawned() {}, ended() {}, folder() {}, segment() {}, done: (ended) => ended() };
+
 interface GuardOptions {
   readonly runId: string;
   /** Absolute path. */

@@ -17,7 +17,7 @@ import {
 import { type Cluster, isRefusal, refusedNow, unknownNode } from '../cluster.ts';
 import { type ClusterParts, closeParts, type LocalClusterOptions, openParts } from './cluster-parts.ts';
 import { callBack } from './drive.ts';
-import { startGuard } from './guard.ts';
+import { noGuard, startGuard } from './guard.ts';
 import { createLocalNode, type LocalNode } from './local-node.ts';
 import { createModuleCalls, type ModuleCalls } from './module-calls.ts';
 import { NodeContainers, whyNoCrash } from './node-containers.ts';
@@ -89,7 +89,8 @@ export function createLocalCluster(options: LocalClusterOptions, done: (error: E
   }
   const { runId, guardProgram, isTemporary = false } = options;
   const folders = [join(runFolder, 'work')];
-  startGuard({ runId, runFolder, isTemporary, folders, ...defined({ program: guardProgram }) }, (error, guard) => {
+  const start: typeof startGuard = options.kept === undefined ? startGuard : (_, started) => setImmediate(started, undefined, noGuard);
+  start({ runId, runFolder, isTemporary, folders, ...defined({ program: guardProgram }) }, (error, guard) => {
     if (guard === undefined) return done(error);
     let parts: ClusterParts;
     try {

@@ -52,11 +52,11 @@ describe.skipIf(missing !== undefined).concurrent('faultline crash', () => {
 
   it('names a missing fsync, and keeps a state that fails again', async () => {
     const cwd = prepare(withoutFsync);
-    const result = await search(cwd, ...commands, '--reporter', 'junit=junit.xml', '--reporter', 'html=all.html');
+    const result = await search(cwd, ...commands, '--jobs', '1', '--reporter', 'junit=junit.xml', '--reporter', 'html=all.html');
     expect(result, result.stderr).toMatchObject({ code: 1, rules: ['missing-fsync power-cut'] });
     const [finding] = result.findings;
     expect(finding).toMatchObject({ loss: ['loses "write counter.new, 2 bytes at 0"'], models: { default: true, posix: true } });
-    expect(finding.operations).toContainEqual({ number: 2, text: 'write counter.new, 2 bytes at 0', isLost: true });
+    expect(finding.operations).toContainEqual({ number: 18, text: 'write counter.new, 2 bytes at 0', isLost: true });
     expect(result.stderr).toMatch(/VIOLATION {2}Missing fsync: .*ValueError/);
     expect(readFileSync(join(cwd, 'junit.xml'), 'utf8')).toContain('<failure message="Missing fsync: ');
     expect(readFileSync(join(finding.folder, 'data/counter'), 'utf8')).toBe('');
@@ -68,9 +68,9 @@ describe.skipIf(missing !== undefined).concurrent('faultline crash', () => {
   });
 
   it('names a missing directory sync', async () => {
-    const result = await search(prepare(counter.replace('os.fsync(directory)', '')), ...commands);
+    const result = await search(prepare(counter.replace('os.fsync(directory)', '')), ...commands, '--jobs', '1');
     expect(result, result.stderr).toMatchObject({ code: 1, rules: ['missing-directory-sync power-cut'] });
-    expect(result.findings[0]).toMatchObject({ loss: ['undoes "rename counter.new to counter"'], lastLine: 'saved 1' });
+    expect(result.findings[0]).toMatchObject({ loss: ['undoes "rename counter.new to counter"'], lastLine: 'saved 5' });
   });
 
   it.each(['kill,power-cut', 'power-cut'])('names a file that is rewritten in place, under %s', async (nemesis) => {

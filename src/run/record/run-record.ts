@@ -72,6 +72,8 @@ interface EndedRun {
   readonly reproduce: string;
   /** Whether the suite expects the violation of this run. */
   readonly isExpected?: ((run: RunSummary) => boolean) | undefined;
+  /** A pass is not stored. */
+  readonly isBrief?: boolean | undefined;
 }
 
 /**
@@ -170,7 +172,7 @@ export class RunRecord {
    * Returns the verdict, and stores it with the report. A run whose verdict or report cannot be written is `broken`; the results of its
    * checkers are kept.
    */
-  conclude({ outcome, isExpected, ...ended }: EndedRun): RunVerdict {
+  conclude({ outcome, isExpected, isBrief, ...ended }: EndedRun): RunVerdict {
     const { plan, writer, secrets } = this.#options;
     const { faults, interrupted } = outcome;
     const remarks = [...outcome.remarks, ...this.#logRemarks];
@@ -182,7 +184,7 @@ export class RunRecord {
       return this.#maskedVerdict(withExpectation(verdict, isExpected));
     };
     const verdict = verdictWith(outcome.broken);
-    if (writer === undefined) return verdict;
+    if (writer === undefined || (isBrief && verdict.outcome === 'pass')) return verdict;
     try {
       if (plan.aims !== undefined) writer.plan(plan);
       writer.verdict(verdict);

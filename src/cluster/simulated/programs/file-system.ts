@@ -84,6 +84,10 @@ export class Inode {
     return this.mode & S_IFMT;
   }
 
+  get isDirectory(): boolean {
+    return this.type === S_IFDIR;
+  }
+
   get size(): number {
     if (this.type === S_IFDIR) return 4096;
     return this.type === S_IFLNK ? Buffer.byteLength(this.target) : (this.real?.size ?? this.file.length);
@@ -116,6 +120,7 @@ interface EntryChange {
   readonly directory: Inode;
   readonly name: string;
   readonly before: Inode | undefined;
+  readonly after: Inode | undefined;
 }
 
 /** Whether the path describes the real machine, whose state no run may depend on. */
@@ -176,7 +181,10 @@ export class FileSystem {
       lost = (this.#ext4 ?? this.#names).takeLost(this.disk.drawsOfCut('/')).flat();
     });
     this.#world.journal.record(this.#world.loop.nowUs, 'loss', this.#node, lost.length);
-    const undone = lost.reverse().map(({ directory, name, before }) => setEntry(directory, name, before));
+    const undone = lost.reverse().map((change) => {
+      const { directory, name, before, after } = change;
+      return directory.entries.get(name) === after ? setEntry(directory, name, before) : change;
+    });
     this.#names.commit(this.#names.mark);
     for (const change of undone) this.#release(change);
     return loss;
@@ -294,15 +302,8 @@ export class FileSystem {
     }
     const entries = changes.map(([{ directory, name }, inode]) => setEntry(directory, name, inode));
     for (const { before } of entries) if (before?.links === 0) before.file.unlinked();
-    const concerned = changes.map(([place, inode]) => ({ place, inodes: [place.inode ?? [], inode ?? []].flat() }));
-    this.#names.add(
-      entries,
-      concerned.map(({ place: { directory, name }, inodes }) => ({
-        ...{ directory: directory.number, name },
-        subdirectories: inodes.flatMap(({ type, number }) => (type === S_IFDIR ? number : [])),
-      })),
-    );
-    for (const { file } of concerned.flatMap(({ inodes }) => inodes)) this.#ext4?.touch(file);
+    this.#names.add(entries, entries);
+    for (const { before, after } of entries) for (const inode of [before, after]) if (inode !== undefined) this.#ext4?.touch(inode.file);
   }
 
   /** The bytes of a regular file. */
@@ -344,7 +345,7 @@ export class FileSystem {
 
   /** `range`: of a write with `O_SYNC` or `O_DSYNC`. */
   mark(inode: Inode, isDataOnly: boolean, range?: Range): SyncMark {
-    const isDirectory = inode.type === S_IFDIR;
+    const { isDirectory } = inode;
     const own = isDataOnly && !isDirectory ? inode.bornMark : inode.nameMark;
     const ofExt4 = this.#ext4 && (isDirectory ? this.#names.mark : this.#ext4.markOfSync(inode.file, isDataOnly, range));
     return { bytes: inode.file.mark, names: Math.max(own, ofExt4 ?? 0), range };
@@ -434,7 +435,7 @@ function setEntry(directory: Inode, name: string, inode: Inode | undefined): Ent
   else directory.entries.set(name, inode);
   countLink(before, -1);
   countLink(inode, 1);
-  return { directory, name, before };
+  return { directory, name, before, after: inode };
 }
 
 function countLink(inode: Inode | undefined, change: 1 | -1): void {
