@@ -3,6 +3,8 @@
  * npm run bench:crash [-- --steps 100 --rounds 5]: what `faultline crash` itself costs. The workload appends 1 KB to a log and syncs it in
  * each step, and replaces a second file in every tenth. The check does nothing, so all time is Faultline's, with the start of `sh`. The time
  * of a state is the difference to a search of a single point, divided by that of their states. Medians. Build first (`npm run build`).
+ *
+ * With `--systems etcd,redis --beside OLD_BUILD`: how many points each build covers in the default budget.
  */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -21,6 +23,30 @@ for (let step = 0; step < count; step += 1) {
 }`;
 
 try {
+  if (argv.systems === undefined) measureStates();
+  else for (const system of argv.systems.split(',')) compareCoverage(system, path.resolve(argv.beside, 'dist/src/cli/main.js'));
+} finally {
+  fs.rmSync(folder, { recursive: true, force: true });
+}
+
+function compareCoverage(system, oldProgram) {
+  const [before, now] = [oldProgram, program].map((each) => {
+    const { stdout, stderr } = spawnSync('node', [each, 'crash', '--system', system, '--reporter', 'json'], {
+      cwd: folder,
+      encoding: 'utf8',
+    });
+    const { crash, durationMs } = JSON.parse(stdout).runs[0] ?? {};
+    if (crash === undefined) throw new Error(stderr);
+    const { coveredPoints, points, states, findings, goals } = crash;
+    const open = goals === undefined ? '' : `, ${goals.filter(({ required, evidence }) => required && !evidence).length} open goals`;
+    const seconds = Math.round(durationMs / 1000);
+    echo(`${system}: ${coveredPoints} of ${points} points, ${states} states, ${findings.length} findings${open}, ${seconds} s (${each})`);
+    return coveredPoints;
+  });
+  echo(`${system}: ${(now / before).toFixed(1)} times as many points`);
+}
+
+function measureStates() {
   fs.writeFileSync(path.join(folder, 'workload.mjs'), workload);
   const measured = Array.from({ length: rounds }, () => ({
     nodeMs: median(
@@ -40,8 +66,6 @@ try {
   echo(`A state takes ${share.toFixed(2)} of a check that starts Node (${of(({ nodeMs }) => nodeMs).toFixed(0)} ms)`);
   const [ofState, ofAll] = ['stateMs', 'ms'].map((name) => of(({ short, long }) => long[name] / short[name]).toFixed(1));
   echo(`With ten times the record, a state takes ${ofState} times as long, and the command ${ofAll} times`);
-} finally {
-  fs.rmSync(folder, { recursive: true, force: true });
 }
 
 function measure(count, shards) {

@@ -162,7 +162,9 @@ export class Causes {
       const watch = record.watchFor(points[attempt % points.length] ?? 0, 'hold', byName);
       if (watch === undefined) continue;
       const options = { watch, limitMs: this.#options.workloadLimitMs, check: { limitMs: longLimitMs } };
-      const { checked } = await this.#checker.repeat(first, () => trials.runWorkload(options));
+      const run = () => trials.runWorkload(options);
+      // A system's run takes seconds, and has its files to itself.
+      const { checked } = await (trials.program.isSystem ? trials.together(run) : this.#checker.repeat(first, run));
       if (checked?.verdict === 'invalid') return checked;
       // The operation did not come. Its file's name may have a random part that the pattern does not cover.
       if (checked === undefined) byName = false;

@@ -15,7 +15,7 @@ import {
   messageOf,
   type Shard,
 } from '../core/index.ts';
-import { type JobLimit, jobLimitOf } from '../run/index.ts';
+import { jobLimitOf } from '../run/index.ts';
 import { requireFlushedLines } from './buffering.ts';
 import { Causes } from './causes.ts';
 import { runControls } from './controls.ts';
@@ -154,16 +154,16 @@ class Search {
     // Older kernels have no extended attributes on a tmpfs.
     if (!record.hasXattrs) trials.preferMemory(jobsMin * record.byteCount);
     const { isDisturbed, goals, lacksLines } = await runControls(this.#checker, jobsMin, limitMs !== undefined);
-    const limit: JobLimit | undefined = isDisturbed ? undefined : jobLimitOf(jobs, { least: jobsMin, most: jobsMax });
+    if (!isDisturbed) trials.jobLimit = jobLimitOf(jobs, { least: jobsMin, most: jobsMax });
     this.#controlGoals = goals;
     if (lacksLines) return;
     this.#endMs = performance.now() + budgetMs;
     this.#queue = orderTasks(record, this.#points, kinds, this.#realKillCount === undefined ? 0 : REAL_KILLS);
     let begunCount = 0;
-    await schedule((runningCount) => {
+    // A task that waits for the explanation of a failure takes no room.
+    await schedule(() => {
       const task = this.#queue[begunCount];
-      limit?.observe(trials.runningCount, trials.runningCount);
-      if (task === undefined || runningCount >= (limit?.now ?? 1)) return undefined;
+      if (task === undefined || !trials.hasRoom) return undefined;
       if (signal.aborted) throw new Interrupted();
       if (performance.now() > this.#endMs) return undefined;
       begunCount += 1;
@@ -245,9 +245,9 @@ class Search {
     return this.#checker.record.linesAt(point).length;
   }
 
-  /** Moves a task to the end of the queue. False if it has been moved before. */
+  /** Moves a task to the end of the queue. False if it has been moved before, or a goal needs it. */
   #postpone(task: Task): boolean {
-    if (task.isPostponed === true) return false;
+    if (task.isPostponed === true || task.rank < 0) return false;
     this.#queue.push({ ...task, isPostponed: true });
     return true;
   }

@@ -16,6 +16,7 @@ import { removeInside } from '../cluster/local/index.ts';
 import { runTool } from '../cluster/namespaces/index.ts';
 import { badInput, type FaultlineError, type Ms, orUndefined, withoutColors } from '../core/index.ts';
 import { formatCount, formatDuration } from '../report/index.ts';
+import type { JobLimit } from '../run/index.ts';
 import { contentOf, FOLDER_MODE } from './disk-state.ts';
 import type { Judgement, Program } from './program.ts';
 import { CrashRecord, type Moment, type State } from './record.ts';
@@ -75,6 +76,8 @@ export class Interrupted extends Error {}
 export class Trials {
   readonly program: Program;
   readonly bootId: string;
+  /** Undefined: one trial at a time. */
+  jobLimit: JobLimit | undefined;
   readonly #work: string;
   readonly #fileSystem: Model;
   readonly #sandboxes = new Set<Sandbox>();
@@ -86,6 +89,7 @@ export class Trials {
   /** Contains the folders of the trials. */
   #root: string;
   #folderCount = 0;
+  #waitingCount = 0;
   #isClosed = false;
 
   /** `work`: a temporary folder, which the caller removes. */
@@ -98,13 +102,18 @@ export class Trials {
     this.#contents = new Map(program.disks.map((disk) => [disk, []]));
   }
 
-  get runningCount(): number {
-    return this.#running.size;
+  /** Whether a further trial would begin at once. */
+  get hasRoom(): boolean {
+    this.jobLimit?.observe(this.#running.size, this.#running.size);
+    return this.#alone === undefined && this.#running.size + this.#waitingCount < (this.jobLimit?.now ?? 1);
   }
 
-  /** Calls `act` while no call of `alone` runs. */
+  /** Calls `act` within the limit of jobs, and while no call of `alone` runs. */
   async together<Result>(act: () => Promise<Result>): Promise<Result> {
-    while (this.#alone !== undefined) await this.#alone;
+    this.#waitingCount += 1;
+    while (this.#alone !== undefined || this.#running.size >= (this.jobLimit?.now ?? 1))
+      await (this.#alone ?? Promise.race(this.#running).catch(() => {}));
+    this.#waitingCount -= 1;
     const running = act().finally(() => this.#running.delete(running));
     this.#running.add(running);
     return running;

@@ -83,7 +83,7 @@ export interface LocalRunOptions {
   readonly isExpected?: (run: RunSummary) => boolean;
   /** For a run before or after a crash of all nodes: its cluster, its phases, and a receiver of its history. */
   readonly kept?: KeptCluster;
-  /** One of many short runs: it does not ask for the system's version, and stores no verdict or report if it passes. */
+  /** One of many short runs: it reads neither the system's version nor its stored logs, and stores no verdict or report if it passes. */
   readonly isBrief?: boolean;
   readonly drive?: typeof drivePhases;
   readonly recorded?: (event: HistoryEvent) => void;
@@ -209,7 +209,7 @@ class LocalRun {
     ]);
     this.#exhaustion.watch(cluster);
     cluster.observe(record.observer());
-    cluster.observe({ ended: (_, dataFolder) => this.#readLogs(cluster, dataFolder) });
+    if (this.#options.isBrief !== true) cluster.observe({ ended: (_, dataFolder) => this.#readLogs(cluster, dataFolder) });
     const options: RunPhasesOptions = {
       ...{ plan, cluster, system, workload, recorder, monotonicStartMs: cluster.monotonicStartMs },
       observed: (observation) => record.observation(observation),
