@@ -72,6 +72,15 @@ export function printRegisters(folder, count, isChosen) {
     ['planted', 'one long fork that needs two case splits', { isPlanted: true }],
     ['keys', 'valid, 1,000 keys', { keyCount: 1000 }],
     ['lagging', 'valid, reads from lagging replicas', { lag: 50 }],
+    ...[5, 50].flatMap((lag) => {
+      const stale = { keyCount: 100, lag, writersLag: true };
+      return [
+        [`stale-${lag}`, `valid, 100 keys, snapshots lag by up to ${lag} commits (goal: 20)`, stale],
+        [`stale-${lag}-planted`, 'the same with the long fork', { ...stale, isPlanted: true }],
+        [`stale-${lag}-blind`, 'the same, valid, all writes blind', { ...stale, isBlind: true }],
+        [`stale-${lag}-blind-planted`, 'the same with the long fork', { ...stale, isBlind: true, isPlanted: true }],
+      ];
+    }),
     ['concatenated', "valid, a tenth of the length, clients' logs concatenated", short],
     ['concatenated-planted', 'the same with the long fork', { ...short, isPlanted: true }],
   ].filter(([id]) => isChosen(`registers-${id}`));
@@ -178,9 +187,11 @@ function stepsAsJson(steps) {
 /**
  * A transaction accesses 1 to 4 keys: half of them it reads, a quarter it reads and writes, and a quarter it only writes. It starts and
  * commits at random moments between its two events, so their order does not give away that of the writes. With `hasSnapshots` it reads at
- * its start, and the first committer wins. A transaction without writes sees the store as it was up to `lag` commits ago.
+ * its start, and the first committer wins. A transaction without writes sees the store as it was up to `lag` commits ago; with
+ * `hasSnapshots` and `writersLag`, every transaction does. `isBlind`: no write follows a read of its key on purpose.
  */
-export function registerHistory({ count, clients = 10, keyCount = liveKeys, hasSnapshots, lag = 0, isPlanted, isConcatenated, seed = 1 }) {
+export function registerHistory({ count, clients = 10, keyCount = liveKeys, lag = 0, seed = 1, ...shape }) {
+  const { hasSnapshots, writersLag, isBlind, isPlanted, isConcatenated } = shape;
   const draw = draws(seed);
   const versions = Array.from({ length: keyCount }, () => [{ commit: 0, value: null }]);
   const [events, open] = [[], new Map()];
@@ -191,10 +202,11 @@ export function registerHistory({ count, clients = 10, keyCount = liveKeys, hasS
   };
   const access = () => {
     const key = draw(keyCount);
-    return [['r'], ['r'], ['r', 'w'], ['w']][draw(4)].map((f) => [f, key, f === 'w' ? ++written : null]);
+    return [['r'], ['r'], isBlind ? ['w'] : ['r', 'w'], ['w']][draw(4)].map((f) => [f, key, f === 'w' ? ++written : null]);
   };
   const commit = ({ steps, start }) => {
-    const snapshot = Math.max(0, (hasSnapshots ? start : commits) - (steps.some(([f]) => f === 'w') ? 0 : draw(lag + 1)));
+    const lags = (hasSnapshots && writersLag) || !steps.some(([f]) => f === 'w');
+    const snapshot = Math.max(0, (hasSnapshots ? start : commits) - (lags ? draw(lag + 1) : 0));
     if (steps.some(([f, key]) => f === 'w' && versions[key].at(-1).commit > snapshot)) return 'fail';
     commits += 1;
     for (const step of steps) {

@@ -1,17 +1,28 @@
 /** Checks a history without a run, with the checker that its model needs: that of linearizability, of transactions, or a weaker one. */
 import { type ParsedEvent, ParseError, type RecordedHistory } from 'porcupine-wasm';
-import { badInput } from '../src/core/index.ts';
+import { OutOfMemory, withMemoryLimit } from 'porcupine-wasm/files';
+import { badInput, roundMs } from '../src/core/index.ts';
 import { type CheckedOperations, eventualChecker, eventualModels } from './eventual/index.ts';
 import * as objects from './linearizability/index.ts';
 import { checkSource, type HistoryChecker, type HistoryOptions, type Source } from './recorded/index.ts';
-import { type CheckedTransactions, type Isolation, isListOfBalances, transactionChecker, transactionModels } from './transactions/index.ts';
+import {
+  type CheckedTransactions,
+  type Isolation,
+  isListOfBalances,
+  noTransferSucceeded,
+  transactionChecker,
+  transactionModels,
+} from './transactions/index.ts';
 
 export const fileModelNames: readonly string[] = [...new Set([...objects.fileModelNames, ...transactionModels, ...eventualModels])];
 
 export interface HistoryFileOptions extends objects.HistoryCheckOptions, HistoryOptions {}
 
 /** The fields of `Isolation` are present for lists and registers of transactions, and `data` for the eventual models. */
-export interface HistoryCheck extends objects.HistoryCheck, Partial<Isolation>, Partial<Pick<CheckedOperations, 'data'>> {}
+export interface HistoryCheck extends objects.HistoryCheck, Partial<Isolation>, Partial<Pick<CheckedOperations, 'data'>> {
+  /** The memory limit ended the check, and its operations were not counted. */
+  readonly isCutShort?: true;
+}
 
 /** Checks a file, a Jepsen store folder or standard input (`-`). Throws FaultlineError for bad input. */
 export function checkHistoryFile(path: string, model: string | objects.Model, options: HistoryFileOptions = {}): HistoryCheck {
@@ -20,7 +31,26 @@ export function checkHistoryFile(path: string, model: string | objects.Model, op
 
 /** Also checks the records that a user's test holds in an array, by the rules for files. */
 export function checkRecords(source: Source, model: string | objects.Model, options: HistoryFileOptions = {}): HistoryCheck {
-  return checkSource(source, checkerOf(model, options), options);
+  const startedMs = performance.now();
+  const checker = checkerOf(model, options);
+  try {
+    return withMemoryLimit(options.memoryBytes, () => checkSource(source, checker, options));
+  } catch (error) {
+    if (!(error instanceof OutOfMemory)) throw error;
+    const reason = 'the history needs more memory than the limit; raise --memory';
+    const ms = roundMs(performance.now() - startedMs);
+    return {
+      model: checker.name,
+      verdict: 'unknown',
+      reason,
+      operations: 0,
+      ms,
+      partitions: [],
+      findings: [],
+      warnings: [],
+      isCutShort: true,
+    };
+  }
 }
 
 function checkerOf(given: string | objects.Model, options: HistoryFileOptions): HistoryChecker<HistoryCheck> {
@@ -65,7 +95,13 @@ function bankByShape(options: HistoryFileOptions): HistoryChecker<HistoryCheck> 
       if (options.init === undefined) mustStartWith(init as readonly number[], read);
       const checked = linearizable.checkRead(read, unit);
       const which = `the reads return lists, so the history is checked for linearizability, from the balances ${JSON.stringify(init)}`;
-      return { ...checked, warnings: [`${which}; --init TOTAL checks only the total`, ...checked.warnings] };
+      const transfers = read.events.filter(({ process, f }) => typeof process === 'number' && f === 'transfer');
+      const isIdle =
+        checked.verdict === 'valid' &&
+        transfers.length > 0 &&
+        transfers.length === 2 * transfers.filter(({ type }) => type === 'fail').length;
+      const doubt = isIdle ? ({ verdict: 'unknown', reason: noTransferSucceeded } as const) : {};
+      return { ...checked, ...doubt, warnings: [`${which}; --init TOTAL checks only the total`, ...checked.warnings] };
     },
   };
 }

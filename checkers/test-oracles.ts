@@ -221,7 +221,10 @@ export function bankExample(dice: Dice): Example {
     ),
   );
   const options = { allowNegativeBalances, ...(isTotalGiven && { init: written(total) }) };
-  return { events: eventsOf(calls), options, verdict: verdictOf(isPossible, reads.length > (isTotalGiven ? 0 : 1)) };
+  const transfers = calls.filter(({ f }) => f === 'transfer');
+  const haveReadsDiffered = new Set(states.map((state) => state.map(({ cents }) => cents).join())).size > 1;
+  const hasMoved = transfers.length === 0 || transfers.some(({ type }) => type === 'ok' || (type === 'info' && haveReadsDiffered));
+  return { events: eventsOf(calls), options, verdict: verdictOf(isPossible, hasMoved && reads.length > (isTotalGiven ? 0 : 1)) };
 }
 
 interface Sent {
@@ -286,6 +289,8 @@ function verdictOfLog(calls: readonly Call[], sends: readonly Sent[], polls: rea
   const unseen = acknowledged.filter(({ message }) => !polls.some(({ pairs }) => pairs.some((pair) => pair[1] === message)));
   const anywhere = [undefined, ...Array.from({ length: OFFSETS }, (_, offset) => offset)];
   const places = sends.map(({ call, offset }) => (call.type === 'ok' ? [offset] : call.type === 'info' ? anywhere : [undefined]));
+  const isSeenBefore = (message: number, call: Call) =>
+    polls.some((poll) => precedes(poll.call, call) && poll.pairs.some((pair) => pair[1] === message));
   const hasLog = exists(places, (chosen) => {
     const log = sends
       .flatMap((send, i) => (chosen[i] === undefined ? [] : [{ ...send, offset: chosen[i] }]))
@@ -301,7 +306,8 @@ function verdictOfLog(calls: readonly Call[], sends: readonly Sent[], polls: rea
       );
       // A consumer resumes where some consumer has been.
       const resumesWell = from !== undefined || unseen.every(({ offset }) => offset >= start);
-      return isPrefix && resumesWell && !(call.final && pairs.length === 0 && rest.some((send) => precedes(send.call, call)));
+      const isLost = call.final && pairs.length === 0 && rest.some((send) => precedes(send.call, call) || isSeenBefore(send.message, call));
+      return isPrefix && resumesWell && !isLost;
     });
   });
   const canCommit = (left: readonly Call[]): boolean =>
@@ -310,11 +316,10 @@ function verdictOfLog(calls: readonly Call[], sends: readonly Sent[], polls: rea
       const messages = polls.flatMap(({ call, pairs }) => (call === first ? pairs.map(([, message]) => message) : []));
       return messages.every((message) => !left.includes((sends[message] as Sent).call)) && canCommit(left.filter((call) => call !== first));
     });
-  const end = Math.max(...acknowledged.map(({ offset }) => offset));
-  const reachesEnd = ({ from = 0, pairs }: Polled) => (pairs.at(-1)?.[0] ?? from - 1) >= end;
-  const isRead = calls.every(
-    (call) => !call.final || acknowledged.length === 0 || polls.some((poll) => poll.call === call && reachesEnd(poll)),
-  );
+  const reachesEnd = ({ call, from = 0, pairs }: Polled) =>
+    sends.every((send) => !(succeeded(send.call) || isSeenBefore(send.message, call)) || send.offset <= (pairs.at(-1)?.[0] ?? from - 1));
+  const isEmpty = acknowledged.length === 0 && polls.every(({ pairs }) => pairs.length === 0);
+  const isRead = calls.every((call) => !call.final || isEmpty || polls.some((poll) => poll.call === call && reachesEnd(poll)));
   const isShown = unseen.length === 0 && polls.some(({ pairs }) => pairs.length > 0) && isRead;
   return verdictOf(hasLog && canCommit(calls.filter(({ f }) => f === 'txn')), isShown);
 }
@@ -329,6 +334,8 @@ interface Watched {
 
 const isWrite = ({ f }: Call): boolean => f === 'put' || f === 'delete';
 const fromOf = ({ value }: Call): number => (value as { from: number }).from;
+/** A watch or a list may be for one key. */
+const isAsked = (read: Call, key: string): boolean => (read.key ?? key) === key;
 const stateOf = (log: readonly Change[], revision: number): Change[] =>
   ['a', 'b']
     .flatMap((key) => log.filter((change) => change[1] === key && change[0] <= revision).slice(-1))
@@ -353,6 +360,8 @@ export function watchExample(dice: Dice): Example {
     return changes.toSpliced(dice.below(changes.length + 1), dice.below(2), ...(dice.oneIn(3) ? [] : [other]));
   };
   for (const [i, call] of calls.entries()) {
+    if ((call.f === 'watch' || call.f === 'list') && dice.oneIn(4)) Object.assign(call, { key: dice.item(['a', 'b']) });
+    const asked = log.filter(([, key]) => isAsked(call, key));
     if (isWrite(call)) {
       if (dice.oneIn(5)) Object.assign(call, { type: 'info' });
       Object.assign(call, { key: dice.item(['a', 'b']), value: call.f === 'put' ? i + 1 : null });
@@ -364,10 +373,10 @@ export function watchExample(dice: Dice): Example {
       call.value = dice.below(revision + 1);
       compacted = Math.max(compacted, near(call.value as number));
     } else if (call.f === 'list') {
-      call.answer = { revision: near(revision), entries: damaged(stateOf(log, revision)).filter(([, , value]) => value !== null) };
+      call.answer = { revision: near(revision), entries: damaged(stateOf(asked, revision)).filter(([, , value]) => value !== null) };
     } else {
       const from = dice.below(revision + 1);
-      const events = log.filter(([at]) => at >= near(from)).slice(0, call.final ? undefined : dice.below(4));
+      const events = asked.filter(([at]) => at >= near(from)).slice(0, call.final ? undefined : dice.below(4));
       call.value = { from };
       call.answer = from < compacted ? { compacted } : { events: damaged(events) };
     }
@@ -387,7 +396,8 @@ function verdictOfWatches(calls: readonly Call[], revisionMax: number): Pick<Exa
       : [...[...events, ...entries].map(([at]) => at), ...(revision === undefined ? [] : [revision])];
   };
   const same = (a: readonly Change[], b: readonly Change[]) => JSON.stringify(a) === JSON.stringify(b);
-  const explains = (log: readonly Change[], read: Call, excusesKeys: boolean): boolean => {
+  const explains = (whole: readonly Change[], read: Call, excusesKeys: boolean): boolean => {
+    const log = whole.filter(([, key]) => isAsked(read, key));
     const { events, compacted, entries = [], revision = 0 } = read.answer as Watched;
     if (events !== undefined) return same(log.filter(([at]) => at >= fromOf(read)).slice(0, events.length), events);
     const asked = calls.filter((call) => call.f === 'compact' && mayPrecede(call, read)).map(({ value }) => value as number);
@@ -396,6 +406,7 @@ function verdictOfWatches(calls: readonly Call[], revisionMax: number): Pick<Exa
     const isExcused = (key: string) =>
       excusesKeys && writes.some((each) => each.f === 'delete' && each.type === 'info' && each.key === key);
     const has = (list: readonly Change[], change: Change) => list.some((other) => same([other], [change]));
+    if (new Set(entries.map(([, key]) => key)).size < entries.length) return false;
     return entries.every((entry) => has(state, entry)) && state.every((last) => has(entries, last) || isExcused(last[1]));
   };
   const hasLog = (revisions: readonly number[], excusesKeys = false) =>
@@ -416,9 +427,17 @@ function verdictOfWatches(calls: readonly Call[], revisionMax: number): Pick<Exa
   // The checker tries only one place for a delete that nobody saw.
   const needsNoGuess = hasLog(shown);
   if (!needsNoGuess && !hasLog(all)) return { verdict: 'invalid', orUnknown: hasLog(shown, true) };
-  const newest = Math.max(0, ...writes.flatMap(revisionsOf));
+  const seenBefore = (final: Call) =>
+    reads.flatMap((read) => (precedes(read, final) ? ((read.answer as Watched).events ?? (read.answer as Watched).entries ?? []) : []));
+  const newestFor = (final: Call) =>
+    Math.max(
+      0,
+      ...writes.filter(({ key = '' }) => isAsked(final, key)).flatMap(revisionsOf),
+      ...seenBefore(final).flatMap(([at, key]) => (isAsked(final, key) ? [at] : [])),
+    );
   const isDrained = (final: Call) =>
-    succeeded(final) && Math.max(fromOf(final) - 1, ((final.answer as Watched).compacted ?? 0) - 1, ...revisionsOf(final)) >= newest;
+    succeeded(final) &&
+    Math.max(fromOf(final) - 1, ((final.answer as Watched).compacted ?? 0) - 1, ...revisionsOf(final)) >= newestFor(final);
   const hasEvents = reads.some(({ answer }) => ((answer as Watched).events ?? []).length > 0);
   return { verdict: verdictOf(true, hasEvents && calls.filter(({ final }) => final).every(isDrained)), orUnknown: !needsNoGuess };
 }

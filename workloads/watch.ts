@@ -38,6 +38,12 @@ function forRun(plan?: Plan): Pick<Workload, 'operations' | 'key' | 'next' | 're
   /** The highest revisions that a write and a compaction of any client were acknowledged with. */
   let newest = 0;
   let compacted = 0;
+  /** The highest revision of a change that any client has seen. Its write may have an unknown outcome. */
+  let seen = 0;
+  const see = (answer: Json): void => {
+    const entries = isJsonObject(answer) && Array.isArray(answer['entries']) ? answer['entries'] : [];
+    for (const change of [...eventsIn(answer), ...entries]) if (Array.isArray(change) && Number(change[0]) > seen) seen = Number(change[0]);
+  };
   const recent = (draw: Draw): number => Math.max(1, newest - draw.integer(0, REVISIONS_BACK_MAX));
   const write = { answers: true, observed: () => [] } as const;
   const operations: Workload['operations'] = {
@@ -57,8 +63,9 @@ function forRun(plan?: Plan): Pick<Workload, 'operations' | 'key' | 'next' | 're
       again(value, answer): WatchRequest | undefined {
         const asked = value as WatchRequest;
         const { from } = after(asked, answer);
+        see(answer);
         const idle = from > asked.from ? 0 : (asked.idle ?? 0) + 1;
-        return idle > (from > newest ? 0 : IDLE_ANSWERS_MAX) ? undefined : { from, idle };
+        return idle > (from > Math.max(newest, seen) ? 0 : IDLE_ANSWERS_MAX) ? undefined : { from, idle };
       },
     },
     list: { weight: 2, keyless: true, readOnly: true, observed: () => [] },
@@ -77,6 +84,7 @@ function forRun(plan?: Plan): Pick<Workload, 'operations' | 'key' | 'next' | 're
     remember(memory, { f, value }, completion): Watcher {
       if (completion.type !== 'ok') return watcherOf(memory);
       const answer = completion.value;
+      see(answer);
       if (f === 'watch') return after(value as WatchRequest, answer);
       if (f === 'list' && isJsonObject(answer) && typeof answer['revision'] === 'number') return { from: answer['revision'] + 1 };
       if (f === 'compact') compacted = Math.max(compacted, Number(value));

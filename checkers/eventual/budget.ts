@@ -1,4 +1,5 @@
-/** The time that the check of a file may take. */
+/** The time and the memory that the check of a file may take. */
+import { mustFitMemory } from 'porcupine-wasm/files';
 
 export class OutOfTime extends Error {}
 
@@ -13,11 +14,12 @@ export class Budget {
     this.deadlineMs = budgetMs === Number.POSITIVE_INFINITY ? budgetMs : performance.now() + budgetMs;
   }
 
-  /** Throws OutOfTime. */
+  /** Throws OutOfTime and OutOfMemory. */
   spend(work: number): void {
     this.work += work;
-    if (this.work < WORK_AT_ONCE || this.deadlineMs === Number.POSITIVE_INFINITY) return;
+    if (this.work < WORK_AT_ONCE) return;
     this.work = 0;
-    if (performance.now() >= this.deadlineMs) throw new OutOfTime();
+    mustFitMemory();
+    if (this.deadlineMs !== Number.POSITIVE_INFINITY && performance.now() >= this.deadlineMs) throw new OutOfTime();
   }
 }

@@ -7,7 +7,7 @@ import { addIntegers, firstIndex, getOrInsert, type Integer, integerAsJson, type
 import { aboutKey, type Citation, type Conclusion, citing, type Model, type Violations } from './model.ts';
 import { gapInFinalReads, type Operation, type OperationLog } from './operations.ts';
 import { includesSum, type Range, subsetSums } from './subset-sums.ts';
-import { badValue, counted, requireInteger, shown, unknownOperation } from './values.ts';
+import { badValue, counted, requireInteger, shown } from './values.ts';
 
 const rules = {
   'wrong-final-count': {
@@ -23,6 +23,8 @@ const rules = {
 } as const;
 type Rule = keyof typeof rules;
 
+const vocabulary = { operations: ['add', 'read'], misleading: /^(?:delta|amount|by)$/ };
+
 const about = {
   property:
     'The final read of every node is the sum of the acknowledged adds and of any subset of those with an unknown outcome. Earlier reads may be stale, but stay within what the adds so far can reach.',
@@ -36,6 +38,7 @@ export const gCounter: Model<Rule> = {
   description: 'A counter that only grows ends with the sum of its adds on every node.',
   about: { ...about, from: "Maelstrom's g-counter workload; the G-Counter of Shapiro et al. (2011)." },
   rules,
+  vocabulary,
   detectsPairs: true,
   check: (log, violations) => checkCounters(log, violations, false),
 };
@@ -45,6 +48,7 @@ export const pnCounter: Model<Rule> = {
   description: 'A counter with increments and decrements ends with the sum of its adds on every node.',
   about: { ...about, from: "Maelstrom's pn-counter workload; the PN-Counter of Shapiro et al. (2011)." },
   rules,
+  vocabulary,
   detectsPairs: true,
   check: (log, violations) => checkCounters(log, violations, true),
 };
@@ -103,7 +107,6 @@ function counterOf(key: string | undefined, operations: readonly Operation[], ma
   for (const operation of operations) {
     const { f, argument, invoke, outcome } = operation;
     if (f === 'read') counter.reads.push(operation);
-    else if (f !== 'add') throw unknownOperation(operation, ['add', 'read']);
     else if (outcome !== 'fail') {
       const delta = requireInteger(argument, 'the argument of add', invoke);
       if (delta < 0 && !mayDecrease) throw badValue('an add of 0 or more (the model pn-counter allows others)', argument, invoke);

@@ -3,8 +3,9 @@
 import { getOrInsert, type Integer, isJsonObject, type Json, type JsonObject, sameJson } from '../../src/core/index.ts';
 import type { Poll, Polled } from './kafka-consumers.ts';
 import { Consumers, type Position, positionAfter } from './kafka-consumers.ts';
+import type { Model } from './model.ts';
 import { HistoryError, type Operation, type OperationLog } from './operations.ts';
-import { badValue, requireInteger, unknownOperation, ValueMap } from './values.ts';
+import { badValue, requireInteger, ValueMap } from './values.ts';
 
 export interface Send {
   readonly operation: Operation;
@@ -35,10 +36,13 @@ export interface KafkaOperations {
   readonly finalsWithoutOffsets: readonly Operation[];
 }
 
-const withSteps = ['send', 'poll', 'txn'];
 /** Jepsen's operations that move a consumer. */
 const repositioning = ['assign', 'subscribe', 'crash'];
-const known = [...withSteps, 'commit-offsets', 'list-committed-offsets', ...repositioning];
+export const kafkaVocabulary: Model['vocabulary'] = {
+  operations: ['send', 'poll', 'txn', 'commit-offsets', 'list-committed-offsets', ...repositioning, 'debug-topic-partitions'],
+  fields: { assign: /^seektobeginning$/, poll: /^rebalancelog$/, txn: /^rebalancelog$/ },
+  misleading: /^(?:offsets?|from|seek|group(?:id)?|consumergroup)$/,
+};
 const none: readonly Polled[] = [];
 const stepsExpected = 'steps like [["send", key, message]], [["poll"]] or [["poll", {key: offset}]]';
 
@@ -72,7 +76,6 @@ class KafkaReader implements KafkaOperations {
     else if (f === 'commit-offsets') this.readCommit(operation);
     else if (f === 'list-committed-offsets') this.readListing(operation);
     else if (repositioning.includes(f)) this.consumers.reposition(operation);
-    else if (f !== 'debug-topic-partitions') throw unknownOperation(operation, known);
   }
 
   /** An operation of unknown outcome took effect if a successful poll returned a message that only it sent. */

@@ -5,11 +5,11 @@
 import { addIntegers, firstIndex, type Integer, type Json, sameJson } from '../../src/core/index.ts';
 import { checkCommits } from './kafka-commits.ts';
 import type { Poll } from './kafka-consumers.ts';
-import { isEmptyPoll, type KeyOperations, readKafkaOperations, type Send } from './kafka-operations.ts';
+import { isEmptyPoll, type KeyOperations, kafkaVocabulary, readKafkaOperations, type Send } from './kafka-operations.ts';
 import { citePoll, citeSend, type KafkaRule, kafkaRules } from './kafka-rules.ts';
 import { checkDependencies, type Dependency } from './kafka-transactions.ts';
 import { aboutKey, type Citation, type Conclusion, type Model, type Violations } from './model.ts';
-import { gapInFinalReads, type Operation, type OperationLog } from './operations.ts';
+import { gapInFinalReads, NEVER, type Operation, type OperationLog } from './operations.ts';
 import { counted, shown, ValueMap } from './values.ts';
 
 export const kafka: Model<KafkaRule> = {
@@ -25,6 +25,7 @@ export const kafka: Model<KafkaRule> = {
     from: "Maelstrom's kafka workload, and Jepsen's tests of Kafka and Redpanda.",
   },
   rules: kafkaRules,
+  vocabulary: kafkaVocabulary,
   detectsPairs: false,
   keysInValues: true,
   uses: [],
@@ -40,8 +41,8 @@ interface Entry {
   poll: Poll | undefined;
   /** Its position among the key's entries in order of offset. */
   rank: number;
-  /** Whether a successful poll returned it, and whether a final one did. */
-  isPolled: boolean;
+  /** Of the successful polls that returned it, the one that completed first. */
+  shownBy: Poll | undefined;
   isInFinalPoll: boolean;
   /** A loss or a skip of it has been reported. */
   isReported: boolean;
@@ -141,10 +142,17 @@ class LogCheck {
     this.checkUnpolled();
     const ofFinals = log.declaresFinalReads ? this.checkFinalPolls() : undefined;
     const doubt = sharesKeys ? undefined : ofFinals;
-    const commits = checkCommits(log, key, operations, violations, (after) => {
-      const entry = entries[after === undefined ? 0 : this.rankFrom(addIntegers(after, 1))];
-      return entry === undefined ? undefined : { offset: entry.offset, cite: () => citeEntry(entry) };
-    });
+    const commits = checkCommits(
+      log,
+      key,
+      operations,
+      violations,
+      (after) => {
+        const entry = entries[after === undefined ? 0 : this.rankFrom(addIntegers(after, 1))];
+        return entry === undefined ? undefined : { offset: entry.offset, cite: () => citeEntry(entry) };
+      },
+      () => sends.some(({ operation, message }) => operation.outcome !== 'fail' && this.messages.get(message)?.entry === undefined),
+    );
     tally.doubt ??= aboutKey(key, doubt ?? commits.doubt);
     tally.listings += listings.filter(({ operation }) => operation.outcome === 'ok').length;
     tally.finalListings += commits.finalListings;
@@ -194,7 +202,7 @@ class LogCheck {
       const known = given.offset === undefined ? this.messages.get(message) : undefined;
       const entry = given.offset === undefined ? known?.entry : this.byOffset.get(given.offset);
       if (operation.outcome === 'ok') this.tally.sendCount += 1;
-      if (operation.outcome === 'ok' && entry?.isPolled !== true) {
+      if (operation.outcome === 'ok' && entry?.shownBy === undefined) {
         this.tally.unseenCount += 1;
         this.tally.firstUnseen ??= `${shown(message)} of key ${this.key}, sent at index ${this.log.indexAt(operation.invoke)}`;
       }
@@ -228,7 +236,7 @@ class LogCheck {
           citeEntry(entry),
         ]);
       entry.poll ??= poll;
-      entry.isPolled ||= operation.outcome === 'ok';
+      if (operation.outcome === 'ok' && operation.complete < (entry.shownBy?.operation.complete ?? NEVER)) entry.shownBy = poll;
       if (operation.f === 'txn') this.noteDependency(poll, i, message);
       entry.isInFinalPoll ||= operation.finalAt !== undefined;
       if (entry.send === undefined || entry.message !== message || operation.complete < entry.send.operation.invoke)
@@ -245,7 +253,7 @@ class LogCheck {
   }
 
   private addEntry(offset: Integer, message: Json, send: Send | undefined, poll: Poll | undefined): Entry {
-    const entry: Entry = { offset, message, send, poll, rank: 0, isPolled: false, isInFinalPoll: false, isReported: false };
+    const entry: Entry = { offset, message, send, poll, rank: 0, shownBy: undefined, isInFinalPoll: false, isReported: false };
     this.byOffset.set(offset, entry);
     this.entries.push(entry);
     const known = this.messages.get(message);
@@ -320,8 +328,8 @@ class LogCheck {
       const rank = poll.from === undefined && poll.operation.outcome === 'ok' ? this.rankFrom(poll.messages[0]?.[0] ?? 0) : 0;
       if (rank > (highest?.rank ?? 0)) highest = { poll, rank };
     }
-    for (const { send, isPolled, rank, isReported } of this.entries) {
-      if (isPolled || send === undefined) continue;
+    for (const { send, shownBy, rank, isReported } of this.entries) {
+      if (shownBy !== undefined || send === undefined) continue;
       const later = highest;
       if (later !== undefined && rank < later.rank && !isReported) this.reportSkip(rank, later.rank, () => [citePoll(later.poll)]);
     }
@@ -331,29 +339,39 @@ class LogCheck {
   private checkFinalPolls(): string | undefined {
     const finals = this.operations.polls.filter(({ operation }) => operation.finalAt !== undefined);
     const lastPolls = new Map(finals.filter(({ operation }) => operation.outcome === 'ok').map((poll) => [poll.operation.finalAt, poll]));
-    const acknowledged = this.entries.filter(({ send }) => send !== undefined);
-    const end = acknowledged.at(-1)?.offset;
-    if (end === undefined) return undefined;
+    if (!this.entries.some((entry) => knownAt(entry) !== NEVER)) return undefined;
     this.tally.finalPolls += lastPolls.size;
-    const short = [...lastPolls.values()].filter(({ messages, from = 0 }) => (messages.at(-1)?.[0] ?? addIntegers(from, -1)) < end);
+    const short = [...lastPolls.values()].filter(({ operation, messages, from = 0 }) => {
+      const end = this.entries.findLast((entry) => entry.send !== undefined || knownAt(entry) < operation.invoke)?.offset;
+      return end !== undefined && (messages.at(-1)?.[0] ?? addIntegers(from, -1)) < end;
+    });
     const ended = short.filter(({ operation, from }) => from !== undefined && isEmptyPoll(operation));
-    const [shortest] = ended.toSorted((a, b) => ((a.from ?? 0) < (b.from ?? 0) ? -1 : 1));
-    if (shortest !== undefined) for (const entry of acknowledged) this.checkEnd(entry, shortest);
+    for (const empty of ended.toSorted((a, b) => ((a.from ?? 0) < (b.from ?? 0) ? -1 : 1)))
+      for (const entry of this.entries.slice(this.rankFrom(empty.from ?? 0))) this.checkEnd(entry, empty);
     const unfinished = new Set(short.map(({ operation }) => operation.finalAt));
     const reads = finals.map(({ operation }) => operation);
     return gapInFinalReads(this.log, reads, ({ finalAt }) => !unfinished.has(finalAt));
   }
 
   private checkEnd(entry: Entry, empty: Poll): void {
-    const { offset, send, isReported, isInFinalPoll } = entry;
-    if (isReported || send === undefined || offset < (empty.from ?? 0) || empty.operation.invoke < send.operation.complete) return;
+    const { offset, send, shownBy, isReported, isInFinalPoll } = entry;
+    if (isReported || empty.operation.invoke < knownAt(entry)) return;
+    entry.isReported = true;
+    const how = send !== undefined && send.operation.complete < empty.operation.invoke ? 'acknowledged' : 'polled';
+    const sent = send ?? this.messages.get(entry.message)?.send;
+    const poll = shownBy ?? entry.poll;
     this.report(isInFinalPoll ? 'missing-send' : 'lost-send', () => [
-      `The message at offset ${offset} was acknowledged, but in the end the log at ${empty.operation.finalAt} has nothing from offset ${empty.from} on.`,
+      `The message at offset ${offset} was ${how}, but in the end the log at ${empty.operation.finalAt} has nothing from offset ${empty.from} on.`,
       citePoll(empty),
-      citeSend(send),
-      ...(entry.poll === undefined ? [] : [citeEntry({ ...entry, send: undefined })]),
+      ...(sent === undefined ? [] : [citeSend(sent)]),
+      ...(poll === undefined ? [] : [citeEntry({ ...entry, send: undefined, poll })]),
     ]);
   }
+}
+
+/** The position of the first event that shows that the message is stored: its acknowledgement, or the end of a poll. */
+function knownAt({ send, shownBy }: Entry): number {
+  return Math.min(send?.operation.complete ?? NEVER, shownBy?.operation.complete ?? NEVER);
 }
 
 /** The operation from which the entry is known. */

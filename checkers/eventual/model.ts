@@ -1,4 +1,5 @@
 /** What all models of this folder have in common: their rules, the proofs of violations, and how a verdict follows from those. */
+import { OutOfMemory } from 'porcupine-wasm/files';
 import {
   type About,
   type CheckerResult,
@@ -10,9 +11,9 @@ import {
   type OperationsEvidence,
   type QueuePromises,
 } from '../../src/core/index.ts';
-import type { Limits, ModelOption } from '../recorded/index.ts';
+import type { Limits, ModelOption, Vocabulary } from '../recorded/index.ts';
 import { Budget, OutOfTime } from './budget.ts';
-import { NEVER, type Operation, type OperationLog } from './operations.ts';
+import { HistoryError, NEVER, type Operation, type OperationLog } from './operations.ts';
 import { counted, shown } from './values.ts';
 
 export interface Model<Rule extends string = string> {
@@ -21,6 +22,7 @@ export interface Model<Rule extends string = string> {
   readonly about: About;
   /** The worst first. */
   readonly rules: Readonly<Record<Rule, CheckerRule & { readonly title: string }>>;
+  readonly vocabulary: Vocabulary & { readonly operations: readonly string[] };
   /** Whether Jepsen's pairs `[key value]` can be told from the model's own values. */
   readonly detectsPairs: boolean;
   /** Whether the values of its operations name their keys. */
@@ -28,7 +30,12 @@ export interface Model<Rule extends string = string> {
   /** The options for files that apply to it. Default: `nil`. */
   readonly uses?: readonly ModelOption[];
   /** Throws HistoryError and OutOfTime. */
-  check(log: OperationLog, violations: Violations<Rule>, promises: QueuePromises): Conclusion<Rule>;
+  check(log: OperationLog, violations: Violations<Rule>, promises: Promises): Conclusion<Rule>;
+}
+
+export interface Promises extends QueuePromises {
+  /** Further errors with which a failed dequeue says that the queue is empty. */
+  readonly emptyErrors?: readonly string[];
 }
 
 export interface Conclusion<Rule extends string> {
@@ -86,9 +93,14 @@ export function aboutKey(key: string | undefined, doubt: string | undefined): st
 export function checkLog(
   model: Model,
   log: OperationLog,
-  promises: QueuePromises = {},
+  promises: Promises = {},
   limits: Limits = {},
 ): CheckerResult & { readonly data: JsonObject } {
+  const known = model.vocabulary.operations;
+  for (const operations of log.byKey.values())
+    for (const { f, invoke } of operations)
+      if (!known.includes(f))
+        throw new HistoryError('unknown-operation', `expected an operation out of ${known.join(', ')}, got ${shown(f)}`, invoke);
   const violations = new Violations<string>();
   const { evaluated, doubt, data, figures, summary } = checkWithin(limits, log, () => model.check(log, violations, promises));
   const findings = Object.entries(model.rules).flatMap(([rule, { holds: _, ...about }]): Finding[] => {
@@ -117,6 +129,7 @@ function checkWithin({ budgetMs, memoryBytes }: Limits, log: OperationLog, check
     return check();
   } catch (error) {
     if (error instanceof OutOfTime) return stopped('the time budget ran out; raise --budget');
+    if (error instanceof OutOfMemory) return stopped('the check needs more memory than the limit; raise --memory');
     throw error;
   }
 }

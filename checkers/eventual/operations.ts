@@ -61,7 +61,9 @@ export class OperationLog {
   readonly finalNodes: Set<string> = new Set();
   /** Models spend it in their loops. */
   budget: Budget = new Budget();
-  /** Events of the operations of consumers, which may have further fields. */
+  /** Names of the fields within values that the model has not read. */
+  readonly ignoredFields: Set<string> = new Set();
+  /** Events of the operations of consumers and watchers, which may have further fields. */
   private readonly details = new Map<Operation, object>();
   private readonly open = new Map<number, Operation>();
   private readonly indexes: number[] = [];
@@ -93,7 +95,7 @@ export class OperationLog {
     return this.times[position] ?? Number.NaN;
   }
 
-  /** A further field of an operation of a consumer. `name` matches the letters of its name in lower case. */
+  /** A further field of an operation of a consumer or watcher. `name` matches the letters of its name in lower case. */
   detailOf(operation: Operation, name: RegExp): unknown {
     const event = this.details.get(operation);
     return event === undefined
@@ -125,7 +127,7 @@ export class OperationLog {
       finalAt: undefined,
     };
     if (this.isFinalPhase || isMarkedFinal(event, position)) this.markFinal(operation);
-    if (f === 'assign') this.details.set(operation, event);
+    if (hasDetails(event)) this.details.set(operation, event);
     this.open.set(process, operation);
     this.count += 1;
     addTo(this.byKey, key, operation);
@@ -144,8 +146,7 @@ export class OperationLog {
     // If another node has answered, the one that was asked has still not shown its state.
     if (operation.finalAt !== undefined && event.type === 'ok') operation.finalAt = event.node ?? operation.finalAt;
     if (operation.finalAt === undefined && isMarkedFinal(event, position)) this.markFinal(operation);
-    const mayHaveDetails = event.f === 'assign' || ((event.f === 'poll' || event.f === 'txn') && Object.keys(event).some(isAboutRebalance));
-    if (mayHaveDetails) this.details.set(operation, { ...this.details.get(operation), ...event });
+    if (hasDetails(event)) this.details.set(operation, { ...this.details.get(operation), ...event });
   }
 
   private markFinal(operation: Operation): void {
@@ -153,6 +154,12 @@ export class OperationLog {
     operation.finalAt = operation.node ?? `process ${operation.process}`;
     if (operation.node !== undefined) this.finalNodes.add(operation.node);
   }
+}
+
+function hasDetails(event: OperationEvent): boolean {
+  const { f } = event;
+  if (f === 'watch' || f === 'list') return Object.keys(event).some((field) => field.length >= 'prefix'.length && /prefix/i.test(field));
+  return f === 'assign' || ((f === 'poll' || f === 'txn') && Object.keys(event).some(isAboutRebalance));
 }
 
 function isAboutRebalance(field: string): boolean {

@@ -1,4 +1,5 @@
 /** The models of this folder as checkers of operations that were recorded elsewhere. */
+import { listed } from 'porcupine-wasm';
 import { badInput, defined, type Finding, type JsonObject, type Verdict } from '../../src/core/index.ts';
 import { type Checked, type HistoryChecker, type HistoryOptions, RefusedEvent, type Session, sessionChecker } from '../recorded/index.ts';
 import { models } from './checkers.ts';
@@ -16,6 +17,7 @@ interface Result {
   readonly findings: readonly Finding[];
   /** Counts and latencies, which depend on the model. `summary` has them as sentences. */
   readonly data: JsonObject;
+  readonly warnings: readonly string[];
 }
 
 export type CheckedOperations = Checked<Result>;
@@ -23,11 +25,12 @@ export type CheckedOperations = Checked<Result>;
 export function eventualChecker(name: string, options: HistoryOptions): HistoryChecker<CheckedOperations> {
   const model = models.find((each) => each.name === name);
   if (model === undefined) throw badInput('unknown-model', `expected a model out of ${eventualModels.join(', ')}, got '${name}'`);
-  const { detectsPairs, uses = ['nil'], keysInValues } = model;
+  const { detectsPairs, uses = ['nil'], keysInValues, vocabulary } = model;
   return sessionChecker(
     {
       name,
       uses,
+      vocabulary,
       reading: { isBuiltIn: true, mayLackInvocations: true, ...(detectsPairs ? {} : { independent: false }), ...defined({ keysInValues }) },
       open: () => openSession(model, options),
     },
@@ -35,7 +38,7 @@ export function eventualChecker(name: string, options: HistoryOptions): HistoryC
   );
 }
 
-function openSession(model: Model, { unansweredDequeue }: HistoryOptions): Session<Result> {
+function openSession(model: Model, { unansweredDequeue, emptyErrors, skipFields = [] }: HistoryOptions): Session<Result> {
   const log = new OperationLog();
   const refusalOf = (error: unknown): unknown =>
     error instanceof HistoryError ? new RefusedEvent(error, log.lineAt(error.position), log.indexAt(error.position)) : error;
@@ -49,8 +52,10 @@ function openSession(model: Model, { unansweredDequeue }: HistoryOptions): Sessi
     },
     finish(limits) {
       try {
-        const { verdict, reason, findings, data } = checkLog(model, log, defined({ unansweredDequeue }), limits);
-        return { verdict, ...defined({ reason }), operations: log.count, findings, data };
+        const { verdict, reason, findings, data } = checkLog(model, log, defined({ unansweredDequeue, emptyErrors }), limits);
+        const ignored = [...log.ignoredFields].filter((name) => !skipFields.includes(name));
+        const warnings = ignored.length === 0 ? [] : [`the fields ${listed(ignored)} within values are ignored`];
+        return { verdict, ...defined({ reason }), operations: log.count, findings, data, warnings };
       } catch (error) {
         throw refusalOf(error);
       }

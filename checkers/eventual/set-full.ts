@@ -6,7 +6,7 @@
 import type { Json } from '../../src/core/index.ts';
 import { aboutKey, type Citation, type Conclusion, citing, type Model, type Proof, type Violations } from './model.ts';
 import { gapInFinalReads, type Operation, type OperationLog } from './operations.ts';
-import { counted, elementIn, itemsOf, shown, unknownOperation, ValueMap } from './values.ts';
+import { counted, elementIn, itemsOf, shown, ValueMap } from './values.ts';
 
 const rules = {
   'lost-element': {
@@ -55,8 +55,9 @@ export const setFull: Model<Rule> = {
     from: "Jepsen's set-full checker.",
   },
   rules,
+  vocabulary: { operations: ['add', 'read'] },
   detectsPairs: true,
-  check: (log, violations) => checkSets(log, violations, ['add']),
+  check: checkSets,
 };
 
 export const broadcast: Model<Rule> = {
@@ -69,8 +70,9 @@ export const broadcast: Model<Rule> = {
     from: "Maelstrom's broadcast workload.",
   },
   rules,
+  vocabulary: { operations: ['broadcast', 'add', 'read'] },
   detectsPairs: true,
-  check: (log, violations) => checkSets(log, violations, ['broadcast', 'add']),
+  check: checkSets,
 };
 
 /** Elements that the result lists for each outcome. */
@@ -115,11 +117,9 @@ class Tally {
   doubt: string | undefined;
 }
 
-function checkSets(log: OperationLog, violations: Violations<Rule>, adds: readonly string[]): Conclusion<Rule> {
+function checkSets(log: OperationLog, violations: Violations<Rule>): Conclusion<Rule> {
   const tally = new Tally();
   for (const [key, operations] of log.byKey) {
-    const stranger = operations.find(({ f }) => f !== 'read' && !adds.includes(f));
-    if (stranger !== undefined) throw unknownOperation(stranger, [...adds, 'read']);
     log.budget.spend(operations.length);
     new SetCheck(log, key, operations, violations, tally).run();
   }

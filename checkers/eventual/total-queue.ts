@@ -2,10 +2,10 @@
  * Checks that what goes into a queue comes out, in any order, as Jepsen's `total-queue` does. Unlike Jepsen, it calls an element lost only
  * if the queue was drained, and if no dequeue with an unknown outcome can have taken the element. If one can, the verdict is unknown.
  */
-import type { Json, QueuePromises } from '../../src/core/index.ts';
-import { aboutKey, type Citation, type Conclusion, citing, type Model, type Violations } from './model.ts';
+import type { Json } from '../../src/core/index.ts';
+import { aboutKey, type Citation, type Conclusion, citing, type Model, type Promises, type Violations } from './model.ts';
 import { gapInFinalReads, type Operation, type OperationLog } from './operations.ts';
-import { counted, elementIn, itemsOf, shown, unknownOperation, ValueMap } from './values.ts';
+import { counted, elementIn, itemsOf, shown, ValueMap } from './values.ts';
 
 const atLeastOnce = {
   'lost-enqueue': {
@@ -44,8 +44,9 @@ export const totalQueue: Model<Rule> = {
     from: "Jepsen's total-queue checker.",
   },
   rules,
+  vocabulary: { operations: ['enqueue', 'dequeue', 'drain'], misleading: /^(?:requeued?|nack|peek)$/ },
   detectsPairs: true,
-  uses: ['nil', 'unansweredDequeue'],
+  uses: ['nil', 'unansweredDequeue', 'emptyErrors'],
   check: checkQueues,
 };
 
@@ -96,11 +97,11 @@ class Tally {
 interface Context {
   readonly log: OperationLog;
   readonly violations: Violations<Rule>;
-  readonly promises: QueuePromises;
+  readonly promises: Promises;
   readonly tally: Tally;
 }
 
-function checkQueues(log: OperationLog, violations: Violations<Rule>, promises: QueuePromises): Conclusion<Rule> {
+function checkQueues(log: OperationLog, violations: Violations<Rule>, promises: Promises): Conclusion<Rule> {
   const tally = new Tally();
   const context = { log, violations, promises, tally };
   let doubt: string | undefined;
@@ -143,7 +144,7 @@ class QueueCheck {
     this.key = key;
     this.enqueues = operations.filter(({ f }) => f === 'enqueue');
     this.takers = operations.filter(({ f }) => f !== 'enqueue');
-    this.emptied = emptying(context.log, this.takers);
+    this.emptied = emptying(context, this.takers);
     this.next = new Int32Array(this.enqueues.length);
     this.isTaken = new Uint8Array(this.enqueues.length);
   }
@@ -227,8 +228,12 @@ class QueueCheck {
     const mayRemove = promises.unansweredDequeue !== 'removes-nothing';
     const unknown = this.takers.filter(({ outcome }) => mayRemove && (outcome === 'info' || outcome === 'open'));
     if (unknown.some(({ f }) => f === 'drain')) return `${counted(lacking.length, 'element')} may be in a drain of unknown outcome`;
-    if (emptied === undefined || gone.length === 0)
-      return `${counted(lacking.length, 'element')} may still be in the queue, because it was not drained at the end`;
+    if (emptied === undefined || gone.length === 0) {
+      const { outcome, error } = this.takers.at(-1) ?? {};
+      const isUnclear = emptied === undefined && outcome === 'fail' && error !== undefined;
+      const remedy = isUnclear ? `; if the error ${shown(error)} means that it is empty, name it for a file with --empty-error` : '';
+      return `${counted(lacking.length, 'element')} may still be in the queue, because it was not drained at the end${remedy}`;
+    }
     const missing = `${counted(gone.length, 'element')} ${gone.length === 1 ? 'is' : 'are'} missing`;
     if (gone.length <= unknown.length) {
       tally.excusedCount += gone.length;
@@ -250,7 +255,6 @@ class QueueCheck {
 function takenBy(taker: Operation): readonly Json[] {
   const { f, outcome, answer } = taker;
   if (f === 'drain') return outcome === 'ok' || (outcome === 'info' && Array.isArray(answer)) ? itemsOf(taker) : [];
-  if (f !== 'dequeue') throw unknownOperation(taker, ['enqueue', 'dequeue', 'drain']);
   return outcome === 'ok' && answer !== null ? [answer] : [];
 }
 
@@ -258,8 +262,8 @@ function takenBy(taker: Operation): readonly Json[] {
  * The operation that shows that the queue ended empty: the last answered one, if it is a drain or an empty dequeue. Where final reads are
  * declared, that must hold at every node, and the one that began first counts.
  */
-function emptying(log: OperationLog, takers: readonly Operation[]): Operation | undefined {
-  const answered = takers.filter((taker) => taker.outcome === 'ok' || isRefusedAsEmpty(taker));
+function emptying({ log, promises }: Context, takers: readonly Operation[]): Operation | undefined {
+  const answered = takers.filter((taker) => taker.outcome === 'ok' || isRefusedAsEmpty(taker, promises));
   const isEnd = (taker: Operation): boolean => taker.outcome === 'fail' || isEmptying(taker);
   if (!log.declaresFinalReads) return answered.slice(-1).find(isEnd);
   const ends = new Map(answered.map((taker) => [taker.finalAt, taker]));
@@ -273,9 +277,15 @@ function isEmptying({ f, answer }: Operation): boolean {
   return f === 'drain' || answer === null;
 }
 
-/** Jepsen's clients record a dequeue from an empty queue as a failure: without an error, or with one that says so. */
-function isRefusedAsEmpty({ f, outcome, error }: Operation): boolean {
-  return f === 'dequeue' && outcome === 'fail' && (error === undefined || /empty|exhausted/i.test(error));
+/** Whole errors, in lower case and with blanks between their words. */
+const emptySpellings = ['empty', 'exhausted', 'empty queue', 'queue empty', 'queue is empty'];
+
+/** Jepsen's clients record a dequeue from an empty queue as a failure: without an error, or with one that says exactly that. */
+function isRefusedAsEmpty({ f, outcome, error, answer }: Operation, { emptyErrors = [] }: Promises): boolean {
+  if (f !== 'dequeue' || outcome !== 'fail') return false;
+  // Some of them put the reason in place of the value.
+  const reason = error ?? (typeof answer === 'string' ? answer : 'empty');
+  return emptyErrors.includes(reason) || emptySpellings.includes(reason.toLowerCase().replace(/^:/, '').replace(/[-_]/g, ' '));
 }
 
 function citeTaker(taker: Operation, value: Json): Citation {

@@ -2,7 +2,7 @@
 import { type Integer, integerAsJson, integerOf, type Json } from '../../src/core/index.ts';
 import type { Conclusion, Model, Violations } from './model.ts';
 import type { Operation, OperationLog } from './operations.ts';
-import { badValue, counted, shown, unknownOperation, ValueMap } from './values.ts';
+import { badValue, counted, shown, ValueMap } from './values.ts';
 
 const rules = {
   'repeated-id': {
@@ -24,6 +24,7 @@ export const uniqueIds: Model<Rule> = {
     from: "Jepsen's unique-ids checker.",
   },
   rules,
+  vocabulary: { operations: ['generate'] },
   detectsPairs: false,
   uses: [],
   check,
@@ -42,8 +43,7 @@ function check(log: OperationLog, violations: Violations<Rule>): Conclusion<Rule
     const firstWith = new ValueMap<Operation | null>();
     const before = acknowledgedCount;
     for (const operation of operations) {
-      const { f, outcome, answer: id, complete } = operation;
-      if (f !== 'generate') throw unknownOperation(operation, ['generate']);
+      const { outcome, answer: id, complete } = operation;
       log.budget.spend(1);
       if (outcome !== 'ok') continue;
       if (id === null) throw badValue('an id as the result of generate', id, complete);

@@ -46,10 +46,6 @@ export function badValue(expected: string, got: Json, position: number): History
   return new HistoryError('bad-value', `expected ${expected}, got ${shown(got)}`, position);
 }
 
-export function unknownOperation({ f, invoke }: Operation, known: readonly string[]): HistoryError {
-  return new HistoryError('unknown-operation', `expected an operation out of ${known.join(', ')}, got ${shown(f)}`, invoke);
-}
-
 export function requireInteger(value: Json | undefined, what: string, position: number): Integer {
   const integer = integerOf(value);
   if (integer === undefined) throw badValue(`an integer as ${what}`, value ?? null, position);

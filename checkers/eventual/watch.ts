@@ -2,10 +2,26 @@
  * Checks streams of changes. Writes, watches and snapshots each show a part of one log, which is put together first. Every answer is then
  * compared with that log. Revisions may have gaps, so a change is missed only if some operation shows that it exists.
  */
-import { addTo, isJsonObject, type Json, sameJson } from '../../src/core/index.ts';
+import { addTo, firstIndex, isJsonObject, sameJson } from '../../src/core/index.ts';
 import { type Citation, type Conclusion, citing, type Model, Violations } from './model.ts';
-import { gapInFinalReads, type Operation, type OperationLog } from './operations.ts';
-import { badValue, counted, elementIn, shown, unknownOperation, ValueMap } from './values.ts';
+import { gapInFinalReads, NEVER, type Operation, type OperationLog } from './operations.ts';
+import { UnseenRevisions } from './unseen-revisions.ts';
+import { badValue, counted, elementIn, shown, ValueMap } from './values.ts';
+import {
+  type Change,
+  changeOfWrite,
+  cite,
+  describe,
+  examineFields,
+  includes,
+  isWrite,
+  misleadingFields,
+  type Reading,
+  readingOf,
+  revisionIn,
+  type Scope,
+  Scopes,
+} from './watch-operations.ts';
 import { watchRules } from './watch-rules.ts';
 
 type Rule = keyof typeof watchRules;
@@ -20,32 +36,18 @@ export const watch: Model<Rule> = {
     from: "etcd's API guarantees for watches.",
   },
   rules: watchRules,
+  vocabulary: {
+    operations: ['put', 'delete', 'watch', 'list', 'compact'],
+    fields: { watch: /^prefix$/, list: /^prefix$/ },
+    misleading: misleadingFields,
+  },
   detectsPairs: false,
   keysInValues: true,
   uses: [],
   check: (log, violations) => new WatchCheck(log, violations).run(),
 };
 
-/** `value` is null for a delete. `by` is the operation that shows the change: its write, if that was acknowledged. */
-interface Change {
-  readonly revision: number;
-  readonly key: string;
-  readonly value: Json;
-  readonly by: Operation;
-}
-
 type Sight = Pick<Change, 'revision' | 'by'>;
-
-/** A successful watch or list. `from`: where a watch began; `next`: where its watcher continues. */
-interface Reading {
-  readonly by: Operation;
-  readonly changes: readonly Change[];
-  readonly from: number;
-  readonly next: number;
-  readonly isCompacted?: true;
-}
-
-const names = ['put', 'delete', 'watch', 'list', 'compact'];
 
 class WatchCheck {
   private readonly log: OperationLog;
@@ -55,6 +57,10 @@ class WatchCheck {
   private readonly readings: readonly Reading[];
   /** The known changes, in the order of their revisions. */
   private readonly changes: Change[] = [];
+  private readonly scopes: Scopes;
+  /** The same changes for each scope that is narrower than all keys. */
+  private readonly ofScopes = new Map<Scope, Change[]>();
+  private unseen: UnseenRevisions | undefined;
   /** The deletes of unknown outcome of each key, in order of invocation. */
   private readonly unknownDeletes = new Map<string | undefined, Operation[]>();
   /** For a put that a snapshot lacks: a delete that nobody saw, and that would explain this. Undefined if others have taken its place. */
@@ -63,16 +69,25 @@ class WatchCheck {
   constructor(log: OperationLog, violations: Violations<Rule>) {
     this.log = log;
     this.violations = violations;
+    this.scopes = new Scopes(log);
     this.operations = [...log.byKey.values()].flat().sort((a, b) => a.invoke - b.invoke);
     for (const operation of this.operations) {
       const { f, key, outcome } = operation;
-      if (!names.includes(f)) throw unknownOperation(operation, names);
+      log.budget.spend(1);
+      examineFields(log, operation);
       if ((f === 'put' || f === 'delete') && key === undefined) throw badValue(`a key for ${f}`, null, operation.invoke);
+      if (f === 'compact' && (key ?? '') !== '') throw badValue('no key for compact', key ?? null, operation.invoke);
       if (f === 'delete' && outcome !== 'ok' && outcome !== 'fail') addTo(this.unknownDeletes, key, operation);
     }
     const succeeded = this.operations.filter(({ outcome }) => outcome === 'ok');
     this.acknowledged = succeeded.filter(({ f, answer }) => f === 'put' || (f === 'delete' && answer !== null)).map(changeOfWrite);
-    this.readings = succeeded.filter(({ f }) => f === 'watch' || f === 'list').map(readingOf);
+    this.readings = succeeded
+      .filter(({ f }) => f === 'watch' || f === 'list')
+      .map((by) => {
+        const reading = readingOf(by, this.scopes.of(by));
+        log.budget.spend(reading.changes.length);
+        return reading;
+      });
   }
 
   run(): Conclusion<Rule> {
@@ -99,9 +114,14 @@ class WatchCheck {
     this.mergeChanges([...this.acknowledged, ...readings.flatMap(({ changes }) => changes), ...guesses]);
     this.checkWriters();
     for (const reading of readings) if (reading.by.f === 'watch') this.checkEvents(reading);
-    this.checkSnapshots(readings.filter(({ by }) => by.f === 'list').sort((a, b) => a.next - b.next));
+    const snapshots = new Map<Scope, Reading[]>();
+    for (const each of readings.filter(({ by }) => by.f === 'list').sort((a, b) => a.next - b.next)) addTo(snapshots, each.scope, each);
+    for (const [scope, ofScope] of snapshots) this.checkSnapshots(this.changesIn(scope), ofScope);
     this.checkRefusals(readings.filter(({ isCompacted }) => isCompacted));
   }
+
+  private readonly cite = (change: Change): Citation => cite(change, this.scopes);
+  private readonly describe = (operation: Operation): string => describe(operation, this.scopes);
 
   private report(rule: Rule, operations: () => Citation[], conclusion: string): void {
     this.violations.add(rule, () => ({ key: undefined, operations: operations(), conclusion }));
@@ -114,9 +134,20 @@ class WatchCheck {
       const first = known.get(change.revision);
       if (first === undefined) known.set(change.revision, change);
       else if (isWrite(change.by) || first.key !== change.key || !sameJson(first.value, change.value))
-        this.report('conflicting-revision', () => [cite(change), cite(first)], `Revision ${change.revision} stands for two changes.`);
+        this.report(
+          'conflicting-revision',
+          () => [this.cite(change), this.cite(first)],
+          `Revision ${change.revision} stands for two changes.`,
+        );
     }
-    for (const change of [...known.values()].sort((a, b) => a.revision - b.revision)) this.changes.push(change);
+    for (const change of [...known.values()].sort((a, b) => a.revision - b.revision)) {
+      this.changes.push(change);
+      for (const scope of this.scopes.narrowerWith(change.key)) addTo(this.ofScopes, scope, change);
+    }
+  }
+
+  private changesIn(scope: Scope): readonly Change[] {
+    return scope === this.scopes.all ? this.changes : (this.ofScopes.get(scope) ?? []);
   }
 
   /**
@@ -134,6 +165,7 @@ class WatchCheck {
     const usedDeletes = new Map<string, number>();
     for (const change of this.changes) {
       const { revision, key, value, by } = change;
+      this.log.budget.spend(1);
       const sight = firstSight(revision);
       const entry = puts.get(value);
       const used = usedDeletes.get(key) ?? 0;
@@ -142,17 +174,17 @@ class WatchCheck {
       const earlier = entry?.change;
       if (writer === undefined || writer.key !== key || writer.outcome === 'fail' || (isLate && value === null && writer !== by)) {
         const why = value === null ? `No delete of ${key} that had begun can have had` : 'No put that may have succeeded explains';
-        this.report('unexpected-event', () => [cite(change), ...citing(entry?.put, describe)], `${why} revision ${revision}.`);
+        this.report('unexpected-event', () => [this.cite(change), ...citing(entry?.put, this.describe)], `${why} revision ${revision}.`);
       } else if (earlier !== undefined && earlier.revision !== revision) {
         const conclusion = `${shown(value)} was put once, but has the revisions ${earlier.revision} and ${revision}.`;
-        this.report('duplicate-event', () => [cite(change), cite(earlier)], conclusion);
+        this.report('duplicate-event', () => [this.cite(change), this.cite(earlier)], conclusion);
       } else if (isLate) {
         const seen = (): Citation => [
           sight.by,
-          `${describe(sight.by)}${isWrite(sight.by) ? '' : `, which shows revision ${sight.revision}`}`,
+          `${this.describe(sight.by)}${isWrite(sight.by) ? '' : `, which shows revision ${sight.revision}`}`,
         ];
         const conclusion = `The ${writer.f} began after a client had seen revision ${sight.revision}, but has revision ${revision}.`;
-        this.report('revision-decreased', () => [cite(change), [writer, describe(writer)], seen()], conclusion);
+        this.report('revision-decreased', () => [this.cite(change), [writer, this.describe(writer)], seen()], conclusion);
       } else if (entry !== undefined) entry.change = change;
       else if (writer !== by) usedDeletes.set(key, used + 1);
     }
@@ -165,58 +197,85 @@ class WatchCheck {
     return (revision) => records[countBelow(records, revision)];
   }
 
-  private checkEvents({ by, from, changes: events }: Reading): void {
+  private checkEvents({ by, scope, from, changes: events }: Reading): void {
+    const changes = this.changesIn(scope);
     let next = from;
+    let returned: Set<number> | undefined;
+    this.log.budget.spend(events.length);
     for (const event of events) {
-      const { revision } = event;
-      const due = this.changes[countBelow(this.changes, next)];
+      const { revision, key } = event;
+      const due = changes[countBelow(changes, next)];
+      if (!includes(scope, key)) this.report('unexpected-event', () => [this.cite(event)], `The watch did not ask for ${key}.`);
       if (revision < next) {
         const when = next === from ? `although it began at ${from}` : `after revision ${next - 1}`;
-        this.report('nonmonotonic-watch', () => [cite(event)], `The watch returned revision ${revision} ${when}.`);
-      } else if (due !== undefined && due.revision < revision && !events.some((other) => other.revision === due.revision)) {
+        this.report('nonmonotonic-watch', () => [this.cite(event)], `The watch returned revision ${revision} ${when}.`);
+      } else if (due !== undefined && due.revision < revision) {
+        returned ??= new Set(events.map((each) => each.revision));
         const conclusion = `The watch from ${from} returned revision ${revision}, but not revision ${due.revision} before it.`;
-        this.report('missed-event', () => [[by, `${describe(by)}, without ${due.revision}`], cite(due)], conclusion);
+        if (!returned.has(due.revision))
+          this.report('missed-event', () => [[by, `${this.describe(by)}, without ${due.revision}`], this.cite(due)], conclusion);
       }
       next = Math.max(next, revision + 1);
     }
   }
 
-  private checkSnapshots(snapshots: readonly Reading[]): void {
-    const byKey = new Map<string, Change[]>();
-    for (const change of this.changes) addTo(byKey, change.key, change);
-    for (const { by, changes: entries, next } of snapshots) {
-      this.log.budget.spend(byKey.size);
-      const lastOf = (key: string): Change | undefined => byKey.get(key)?.[countBelow(byKey.get(key) ?? [], next) - 1];
-      const wrong = (citations: Citation[], what: string) =>
-        this.report('wrong-snapshot', () => citations, `The snapshot of revision ${next - 1} ${what}.`);
-      for (const entry of entries) {
-        const last = lastOf(entry.key);
-        if (entry.revision >= next) wrong([cite(entry)], `has the later revision ${entry.revision}`);
-        else if (last !== undefined && last.revision > entry.revision) wrong([cite(entry), cite(last)], `has an old value of ${entry.key}`);
+  /** Goes through the changes and the snapshots of one scope in the order of their revisions. */
+  private checkSnapshots(changes: readonly Change[], snapshots: readonly Reading[]): void {
+    const lastOf = new Map<string, Change>();
+    /** The last puts, without those that a snapshot has lacked and that later ones need not be asked for. */
+    const due = new Map<string, Change>();
+    const firstEndFrom = snapshots.map(({ by }) => by.complete);
+    for (let i = snapshots.length - 2; i >= 0; i -= 1) firstEndFrom[i] = Math.min(firstEndFrom[i] ?? NEVER, firstEndFrom[i + 1] ?? NEVER);
+    let applied = 0;
+    for (const [i, snapshot] of snapshots.entries()) {
+      for (let change = changes[applied]; change !== undefined && change.revision < snapshot.next; change = changes[++applied]) {
+        lastOf.set(change.key, change);
+        if (change.value === null) due.delete(change.key);
+        else due.set(change.key, change);
       }
-      const listed = new Set(entries.map(({ key }) => key));
-      for (const last of [...byKey.keys()].filter((key) => !listed.has(key)).map(lastOf)) {
-        if (last === undefined || last.value === null) continue;
-        const mayBeDeleted = this.unknownDeletes.get(last.key)?.some(({ invoke }) => invoke < by.complete);
-        if (!mayBeDeleted || this.unseenRevision(last.revision, next, []) === undefined)
-          wrong([[by, `${describe(by)}, without ${last.key}`], cite(last)], `lacks ${last.key}, which no delete can have removed`);
-        else if (!this.guesses.has(last)) {
-          const revision = this.unseenRevision(last.revision, next, [...this.guesses.values()]);
-          this.guesses.set(last, revision === undefined ? undefined : { revision, key: last.key, value: null, by });
-        }
+      this.log.budget.spend(due.size + snapshot.changes.length);
+      const listed = this.checkEntries(snapshot, lastOf);
+      // The latest put has the fewest revisions left for its delete.
+      for (const last of [...due.values()].filter(({ key }) => !listed.has(key)).sort((a, b) => b.revision - a.revision)) {
+        const deletedFrom = this.unknownDeletes.get(last.key)?.[0]?.invoke ?? NEVER;
+        const mayBeDeleted = deletedFrom < snapshot.by.complete && this.guessDelete(last, snapshot);
+        const citations = (): Citation[] => [[snapshot.by, `${this.describe(snapshot.by)}, without ${last.key}`], this.cite(last)];
+        if (!mayBeDeleted) this.reportSnapshot(snapshot, citations, `lacks ${last.key}, which no delete can have removed`);
+        if (!mayBeDeleted || deletedFrom < (firstEndFrom[i] ?? NEVER)) due.delete(last.key);
       }
     }
   }
 
-  /** The highest revision between two others at which a change is neither known nor excluded by a watch. */
-  private unseenRevision(above: number, below: number, taken: readonly (Change | undefined)[]): number | undefined {
-    for (let at = below - 1; at > above; at -= 1) {
-      this.log.budget.spend(this.readings.length);
-      const covering = this.readings.find(({ by, from, next, isCompacted }) => by.f === 'watch' && !isCompacted && from <= at && at < next);
-      if (covering !== undefined) at = covering.from;
-      else if (![this.changes[countBelow(this.changes, at)], ...taken].some((change) => change?.revision === at)) return at;
+  /** Returns the keys of the snapshot. */
+  private checkEntries(snapshot: Reading, lastOf: ReadonlyMap<string, Change>): Set<string> {
+    const listed = new Set<string>();
+    for (const entry of snapshot.changes) {
+      const { key, revision } = entry;
+      const last = lastOf.get(key);
+      const alone = (): Citation[] => [this.cite(entry)];
+      if (revision >= snapshot.next) this.reportSnapshot(snapshot, alone, `has the later revision ${revision}`);
+      else if (!includes(snapshot.scope, key)) this.reportSnapshot(snapshot, alone, `has ${key}, which it was not asked for`);
+      else if (last !== undefined && last.revision > revision)
+        this.reportSnapshot(snapshot, () => [this.cite(entry), this.cite(last)], `has an old value of ${key}`);
+      else if (listed.has(key)) this.reportSnapshot(snapshot, alone, `has ${key} twice`);
+      listed.add(key);
     }
-    return undefined;
+    return listed;
+  }
+
+  private reportSnapshot({ next }: Reading, citations: () => Citation[], what: string): void {
+    this.report('wrong-snapshot', citations, `The snapshot of revision ${next - 1} ${what}.`);
+  }
+
+  /** Whether a delete that nobody saw can lie between the put and the snapshot. */
+  private guessDelete(put: Change, { by, next }: Reading): boolean {
+    this.unseen ??= new UnseenRevisions(this.scopes, this.changes, this.readings);
+    if (this.unseen.after(put, next, false) === undefined) return false;
+    if (this.guesses.has(put)) return true;
+    const revision = this.unseen.after(put, next, true);
+    if (revision !== undefined) this.unseen.take(revision);
+    this.guesses.set(put, revision === undefined ? undefined : { revision, key: put.key, value: null, by });
+    return true;
   }
 
   /** Checks everything again with the guessed deletes. Other guesses might fit where these do not, so that is no violation. */
@@ -235,63 +294,42 @@ class WatchCheck {
   private checkRefusals(refusals: readonly Reading[]): void {
     const compactions = this.operations.filter(({ f, outcome }) => f === 'compact' && outcome !== 'fail');
     const records = risingOf(compactions.map((by) => ({ by, revision: revisionIn(by.argument, by.invoke) })));
-    for (const { by, from, next } of refusals.filter(isAsked)) {
-      const highest = records.findLast((each) => each.by.invoke < by.complete);
-      const kept = this.changes[countBelow(this.changes, Math.max(from, highest?.revision ?? 0))];
+    for (const { by, scope, from, next } of refusals.filter(isAsked)) {
+      const highest = records[firstIndex(records.length, (i) => (records[i]?.by.invoke ?? NEVER) > by.complete) - 1];
+      const changes = this.changesIn(scope);
+      const kept = changes[countBelow(changes, Math.max(from, highest?.revision ?? 0))];
       if (kept === undefined || kept.revision >= next) continue;
       const asked = highest === undefined ? 'no compaction had begun' : `no compaction had gone beyond ${highest.revision}`;
       const conclusion = `The watch could not get revision ${kept.revision}, although ${asked}.`;
-      this.report('lost-history', () => [[by, describe(by)], cite(kept), ...citing(highest?.by, describe)], conclusion);
+      this.report('lost-history', () => [[by, this.describe(by)], this.cite(kept), ...citing(highest?.by, this.describe)], conclusion);
     }
   }
 
-  /** A final watch continues the previous one of its process, unless it opens a new stream. Each such series must reach the last write. */
+  /**
+   * A final watch continues the previous one of its process, unless it opens a new stream. Each such series must reach the last change in
+   * its scope that was acknowledged, or that a client had seen before the series' last watch began.
+   */
   private gapInDraining(watches: readonly Reading[]): string | undefined {
-    const newest = this.acknowledged.reduce((highest, { revision }) => Math.max(highest, revision), 0);
+    const lastAcknowledged = this.acknowledged.reduce((highest, { revision }) => Math.max(highest, revision), 0);
+    const seenAt = new Map<number, number>();
+    for (const { by, changes } of this.readings)
+      for (const { revision } of changes)
+        if (revision > lastAcknowledged || this.ofScopes.size > 0)
+          seenAt.set(revision, Math.min(seenAt.get(revision) ?? NEVER, by.complete));
     const reached = new Map(watches.map(({ by, next }) => [by, next - 1]));
     const finals = this.operations.filter(({ f, finalAt }) => f === 'watch' && finalAt !== undefined);
     const following = new Map<number, Operation>();
     for (const final of finals.toReversed()) {
       const isLast = reopens(following.get(final.process)) !== false;
       following.set(final.process, final);
-      if (isLast && final.error !== 'not-leader' && (reached.get(final) ?? -1) < newest)
+      if (!isLast || final.error === 'not-leader') continue;
+      const isDue = ({ by, revision }: Change): boolean => isWrite(by) || (seenAt.get(revision) ?? NEVER) < final.invoke;
+      const newest = this.changesIn(this.scopes.of(final)).findLast(isDue)?.revision ?? 0;
+      if ((reached.get(final) ?? -1) < newest && (newest > 0 || !reached.has(final)))
         return `the final watch of process ${final.process} at index ${this.log.indexAt(final.invoke)} did not reach revision ${newest}`;
     }
     return gapInFinalReads(this.log, finals);
   }
-}
-
-function changeOfWrite(by: Operation): Change {
-  return { revision: revisionIn(by.answer, by.complete), key: by.key ?? '', value: by.f === 'put' ? by.argument : null, by };
-}
-
-function readingOf(by: Operation): Reading {
-  const { f, argument, answer, invoke, complete } = by;
-  const { events, entries, revision, compacted } = isJsonObject(answer) ? answer : {};
-  const from = f === 'list' ? 0 : revisionIn(isJsonObject(argument) ? argument['from'] : undefined, invoke);
-  if (f === 'watch' && compacted !== undefined) {
-    if (revisionIn(compacted, complete) <= from || events !== undefined) throw badValue(`only compacted, above ${from}`, answer, complete);
-    return { by, changes: [], from, next: Number(compacted), isCompacted: true };
-  }
-  const items = f === 'list' ? entries : events;
-  if (!Array.isArray(items)) throw badValue(f === 'list' ? '{ revision, entries }' : '{ events } or { compacted }', answer, complete);
-  const changes = items.map((item: Json): Change => {
-    const [at, key, value] = Array.isArray(item) ? item : [];
-    if (typeof key !== 'string' || value === undefined || (f === 'list' && value === null))
-      throw badValue('[revision, key, value]', item, complete);
-    return { revision: revisionIn(at, complete), key, value, by };
-  });
-  const last = f === 'list' ? revisionIn(revision, complete) : changes.reduce((high, each) => Math.max(high, each.revision), from - 1);
-  return { by, changes, from, next: last + 1 };
-}
-
-function revisionIn(value: Json | undefined, position: number): number {
-  if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
-  throw badValue('a revision, which is an integer from 0 to 2^53', value ?? null, position);
-}
-
-function isWrite({ f }: Operation): boolean {
-  return f === 'put' || f === 'delete';
 }
 
 /** Whether only clients can have asked for the compaction that this watch met. */
@@ -311,25 +349,5 @@ function risingOf<Item extends { readonly revision: number }>(items: readonly It
 }
 
 function countBelow(sorted: readonly { readonly revision: number }[], revision: number): number {
-  let [low, high] = [0, sorted.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((sorted[middle]?.revision ?? revision) < revision) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
-
-function cite({ revision, key, value, by }: Change): Citation {
-  const what = value === null ? `delete ${key}` : `put ${key} ${shown(value)}`;
-  return [by, isWrite(by) ? describe(by) : `${describe(by)}, with ${what} at ${revision}`];
-}
-
-function describe(operation: Operation): string {
-  const { f, key, argument, answer, outcome } = operation;
-  if (f === 'compact') return `compact the revisions before ${shown(argument)}`;
-  if (isWrite(operation)) return `${f} ${key}${f === 'put' ? ` ${shown(argument)}` : ''}${outcome === 'ok' ? ` = revision ${answer}` : ''}`;
-  const { changes, from, next, isCompacted } = readingOf(operation);
-  if (f === 'list') return `list = ${counted(changes.length, 'key')} at revision ${next - 1}`;
-  return `watch from ${from} = ${isCompacted ? `compacted before ${next}` : `revisions ${shown(changes.map(({ revision }) => revision))}`}`;
+  return firstIndex(sorted.length, (i) => (sorted[i]?.revision ?? revision) >= revision);
 }

@@ -13,13 +13,14 @@ import {
   minimize,
   models,
   type NilReads,
+  operationsOf,
   type ParsedCheck,
   type ParsedCheckOptions,
   type RecordedHistory,
   withFailedCas,
   withInit,
 } from 'porcupine-wasm';
-import { readLongHistory } from 'porcupine-wasm/files';
+import { freeMemoryBytes, readLongHistory } from 'porcupine-wasm/files';
 import {
   badInput,
   type ClientEvent,
@@ -31,7 +32,7 @@ import {
   type SmallestProof,
   type Verdict,
 } from '../../src/core/index.ts';
-import type { HistoryChecker } from '../recorded/index.ts';
+import type { HistoryChecker, Vocabulary } from '../recorded/index.ts';
 import { type EventSource, numbered, sourceOf, sourceOfColumns } from './event-source.ts';
 import { asFinding, type ExplainedKey, explainWorst, worstKeys } from './finding.ts';
 
@@ -101,6 +102,7 @@ export function objectChecker(
     name: model.name,
     init: model.init,
     uses: ['init', ...(locks.includes(name) ? [] : (['nil'] as const)), ...(withoutCas.includes(name) ? [] : (['failedCas'] as const))],
+    vocabulary: vocabularyOf(model, name),
     method: 'is checked for linearizability',
     reading: { model },
     // `minimize` needs the events as objects.
@@ -108,6 +110,12 @@ export function objectChecker(
       options.minimize === true ? undefined : checkColumns(model, () => readLongHistory(file, reading), options),
     checkRead: (read, unit) => checkEvents(model, read, options, unit),
   };
+}
+
+/** A user's model has no `name` here, and refuses what it does not know itself. */
+function vocabularyOf({ collection = 'set' }: Model, name: string): Vocabulary {
+  const operations = operationsOf[name];
+  return operations === undefined ? {} : { operations: collection === 'set' ? operations : [...operations, 'drain'] };
 }
 
 /** Checks events that are already in Faultline's own form. */
@@ -193,7 +201,7 @@ export function budgetsOf({
   memoryBytes,
   configurations,
 }: Pick<HistoryCheckOptions, 'budgetMs' | 'memoryBytes' | 'configurations'>): CheckOptions {
-  return defined({ timeMs: budgetMs, memoryBytes, configurations });
+  return defined({ timeMs: budgetMs, memoryBytes: memoryBytes && Math.min(memoryBytes, freeMemoryBytes()), configurations });
 }
 
 /** Explains a result. `source` is the history that was checked. */

@@ -8,19 +8,24 @@ import {
   readRecords,
 } from 'porcupine-wasm';
 import { FileError, type FileOptions, fileFormats, historyInStore, readHistoryFile } from 'porcupine-wasm/files';
-import { badInput, defined, type Json, type QueuePromises } from '../../src/core/index.ts';
+import { badInput, defined, type Json, type QueuePromises, type Verdict } from '../../src/core/index.ts';
+import { checkKnown, FurtherFields, type Vocabulary } from './vocabulary.ts';
 
 /** The path of a file or a Jepsen store folder, `-` for standard input, or the records themselves. */
 export type Source = string | readonly unknown[];
 
 /** The options of `faultline check`. */
 export interface HistoryOptions extends Pick<QueuePromises, 'unansweredDequeue'> {
-  /** The time and the memory that the check may take once the history is read. */
+  /** The time that the check may take once the history is read. */
   readonly budgetMs?: number;
+  /** What reading and checking may take together. Default: 1 GiB for a search, and Node's heap for the rest. */
   readonly memoryBytes?: number;
   readonly minimize?: boolean;
   readonly format?: string;
   readonly fields?: FieldMap;
+  readonly operations?: Readonly<Record<string, string>>;
+  readonly skipFields?: readonly string[];
+  readonly emptyErrors?: readonly string[];
   readonly order?: 'lines' | 'time';
   readonly independent?: boolean;
   readonly init?: Json;
@@ -37,6 +42,7 @@ const modelOptions = {
   acceptUndecided: ['accept-undecided', 'it is for list-append, rw-register and long-fork'],
   allowNegativeBalances: ['allow-negative-balances', 'only the model bank has balances that may be negative'],
   unansweredDequeue: ['unanswered-dequeue', 'it is for total-queue and at-least-once-queue'],
+  emptyErrors: ['empty-error', 'it is for total-queue and at-least-once-queue'],
   init: ['init', 'its objects start empty'],
   nil: ['nil', 'it has no read that returns nil'],
   failedCas: ['failed-cas', 'it has no compare-and-swap'],
@@ -47,6 +53,7 @@ export type ModelOption = keyof typeof modelOptions;
 export interface HistoryChecker<Result> {
   readonly name: string;
   readonly uses: readonly ModelOption[];
+  readonly vocabulary: Vocabulary;
   /** How it differs from other models, for the message about an option. */
   readonly method?: string;
   /** How to read records, unless an option says otherwise. */
@@ -58,22 +65,30 @@ export interface HistoryChecker<Result> {
 }
 
 /** Throws FaultlineError for bad input. */
-export function checkSource<Result extends { readonly warnings: readonly string[] }>(
+export function checkSource<Result extends { readonly verdict: Verdict; readonly warnings: readonly string[] }>(
   source: Source,
   checker: HistoryChecker<Result>,
   options: HistoryOptions,
 ): Result {
   refuseUnused(checker, options);
-  const { fields, order, independent } = options;
+  const { fields, operations, order, independent } = options;
   const format = fileFormats.find((known) => known === options.format);
   if (format !== options.format)
     throw badInput('unknown-format', `expected a format out of ${fileFormats.join(', ')}, got '${options.format}'`);
-  const reading = { ...checker.reading, ...defined({ format, fields, order, independent }) };
+  const { name, vocabulary } = checker;
+  const further = new FurtherFields(name, vocabulary, options.skipFields);
+  const reading = { ...checker.reading, ...defined({ format, fields, operations, order, independent }), onField: further.note };
   const file = typeof source === 'string' ? (historyInStore(source) ?? source) : undefined;
+  const checkWhole = (read: RecordedHistory, unit: 'line' | 'event'): Result =>
+    checkKnown(read, name, vocabulary, (known) => checker.checkRead(known, unit));
   try {
-    if (file !== undefined) return checker.checkLong(file, reading) ?? checker.checkRead(readHistoryFile(file, reading), 'line');
-    const checked = checker.checkRead(readRecords(source as readonly unknown[], reading), 'event');
-    return { ...checked, warnings: checked.warnings.map(linesAsEvents) };
+    if (file === undefined) {
+      const checked = checkWhole(readRecords(source as readonly unknown[], reading), 'event');
+      return { ...checked, warnings: further.addedTo(checked.warnings.map(linesAsEvents)) };
+    }
+    const ofLong = operations === undefined ? checker.checkLong(file, reading) : undefined;
+    const checked = ofLong ?? checkWhole(readHistoryFile(file, reading), 'line');
+    return { ...checked, warnings: further.addedTo(checked.warnings) };
   } catch (error) {
     throw asInputError(error, file);
   }

@@ -1,6 +1,7 @@
 /**
- * The front end for all histories that were recorded elsewhere: a file, or records in memory. It refuses the options that a model has no use
- * for, chooses the reader, checks each reading of an unclear history, and turns errors into messages. docs/histories.md has the rules.
+ * The front end for all histories that were recorded elsewhere: a file, or records in memory. It refuses the options, operations and fields
+ * that a model has no use for, chooses the reader, checks each reading of an unclear history, and turns errors into messages.
+ * docs/histories.md has the rules.
  */
 export {
   checkSource,
@@ -11,3 +12,4 @@ export {
   type Source,
 } from './check-source.ts';
 export { type Checked, type Limits, type Session, type SessionResult, sessionChecker } from './sessions.ts';
+export type { Vocabulary } from './vocabulary.ts';

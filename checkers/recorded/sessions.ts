@@ -1,7 +1,7 @@
 /** For checkers that take events one at a time, and store them in their own way. */
 
 import { checkReadings, hasSeveralLines, type ParsedEvent, type RecordedHistory } from 'porcupine-wasm';
-import { streamEvents } from 'porcupine-wasm/files';
+import { freeMemoryBytes, streamEvents } from 'porcupine-wasm/files';
 import { defined, type Verdict } from '../../src/core/index.ts';
 import type { HistoryChecker, HistoryOptions } from './check-source.ts';
 import { RefusedEvent } from './check-source.ts';
@@ -19,13 +19,14 @@ export interface SessionResult {
   readonly reason?: string;
   readonly operations: number;
   readonly findings: readonly unknown[];
+  readonly warnings?: readonly string[];
 }
 
 export type Checked<Result> = Result & { readonly model: string; readonly ms: number; readonly warnings: readonly string[] };
 
 type Events = readonly ParsedEvent[];
 
-interface SessionModel<Result> extends Pick<HistoryChecker<unknown>, 'name' | 'uses' | 'reading'> {
+interface SessionModel<Result> extends Pick<HistoryChecker<unknown>, 'name' | 'uses' | 'vocabulary' | 'reading'> {
   open(): Session<Result>;
   /** Changes the events of a whole history before they are added. A model that has this is never streamed. */
   readonly prepare?: ((history: { events: Events; lines: readonly number[] }) => { events: Events; lines: readonly number[] }) | undefined;
@@ -40,26 +41,35 @@ export function sessionChecker<Result extends SessionResult>(
   model: SessionModel<Result>,
   { budgetMs, memoryBytes, nil }: HistoryOptions,
 ): HistoryChecker<Checked<Result>> {
-  const { name, uses, reading, open, prepare, withoutVerdict = (result) => result, trustsOneObject = false } = model;
+  const { name, uses, vocabulary, reading, open, prepare, withoutVerdict = (result) => result, trustsOneObject = false } = model;
   let spentMs = 0;
   const finish = (session: Session<Result>): Result => {
     const startedMs = performance.now();
-    const result = session.finish(defined({ budgetMs: budgetMs === undefined ? undefined : Math.max(0, budgetMs - spentMs), memoryBytes }));
+    const left = {
+      budgetMs: budgetMs && Math.max(0, budgetMs - spentMs),
+      memoryBytes: memoryBytes && Math.min(memoryBytes, freeMemoryBytes()),
+    };
+    const result = session.finish(defined(left));
     spentMs += performance.now() - startedMs;
     return result;
   };
   const checked = (result: Result, warnings: readonly string[]): Checked<Result> => {
-    return { model: name, ...result, ms: Math.round(spentMs * 1000) / 1000, warnings };
+    return { model: name, ...result, ms: Math.round(spentMs * 1000) / 1000, warnings: [...warnings, ...(result.warnings ?? [])] };
   };
   return {
     name,
     uses,
+    vocabulary,
     reading,
     checkLong(file, options) {
       if (prepare !== undefined || nil === 'nothing') return undefined;
       const session = open();
       try {
-        const streamed = streamEvents(file, options, (event, line) => session.add(event, line));
+        const streamed = streamEvents(file, options, (event, line) => {
+          const isUnknown = typeof event.process === 'number' && vocabulary.operations?.includes(event.f) === false;
+          if (isUnknown) throw new RefusedEvent({ code: 'unknown-operation', message: event.f }, line, 0);
+          session.add(event, line);
+        });
         const keyFields = streamed?.keyFields ?? [];
         if (streamed === undefined || (keyFields.length > 0 && !trustsOneObject)) return undefined;
         const result = finish(session);

@@ -213,7 +213,7 @@ export interface Witness {
   readonly isCycle?: boolean;
   /** In place of links, if the cycle depends on an order of writes that is unknown. */
   readonly cases?: readonly Case[];
-  /** Transactions that the proof needs, although it does not show them. */
+  /** Transactions that the proof needs or its sentences name, besides those of its steps and links. */
   readonly support?: readonly number[];
   /** Absent for a cycle, whose conclusion is always the same. */
   readonly conclusion?: string;

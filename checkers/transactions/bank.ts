@@ -2,7 +2,16 @@
  * Jepsen's bank test. Transfers move money between accounts and never overdraw one, and a read returns all balances. So every read has the
  * same accounts, the same total, and no negative balance. The check is incomplete: a transfer that is lost as a whole keeps the total.
  */
-import { badInput, type ConsistencyLevel, getOrInsert, type Json, type TransactionView, type Verdict } from '../../src/core/index.ts';
+import {
+  badInput,
+  type ConsistencyLevel,
+  getOrInsert,
+  isJsonObject,
+  type Json,
+  type TransactionView,
+  type Verdict,
+} from '../../src/core/index.ts';
+import type { Vocabulary } from '../recorded/index.ts';
 import {
   type Amount,
   type Balances,
@@ -22,6 +31,8 @@ import { impliesAny } from './levels.ts';
 export interface BankOptions {
   /** The sum of all balances. Default: that of the first read. */
   readonly total?: Sum;
+  /** The accounts at the start, if they are known by name. */
+  readonly accounts?: readonly string[];
   /** Default: only if the total is 0 or less, since no money could move otherwise. */
   readonly allowNegativeBalances?: boolean;
   /** At a level that allows read skew, a wrong total makes the verdict `unknown`. */
@@ -54,17 +65,43 @@ export const bankRules: Readonly<Record<BankRule, { readonly holds: string; read
   'negative-balance': { holds: 'No balance is negative.', title: 'an account was overdrawn', commonName: 'overdraft' },
 };
 
+export const bankVocabulary: Vocabulary & { readonly operations: readonly string[] } = {
+  operations: ['transfer', 'read'],
+  misleading: /^(?:accounts?|balances?)$/,
+  isUnaffected: true,
+};
+
+export const noTransferSucceeded = 'no transfer succeeded, so no read could have been wrong';
+
+const UNNAMED = '';
+
+/** An account that a read must have, with the transfer that shows it, unless it is among the initial ones. */
+type Lacked = readonly [account: string, transfer: TransactionView | undefined];
+
+interface Invocation {
+  readonly index: number;
+  readonly key: string | undefined;
+  readonly value: unknown;
+  /** How many accounts of its bank acknowledged transfers had named by then. */
+  readonly provenCount: number;
+}
+
 /** The first read of a bank that has balances. */
 interface FirstRead {
   readonly view: TransactionView;
   readonly accounts: ReadonlySet<string>;
   readonly total: Sum;
+  readonly balances: Balances;
 }
 
 /** Each key of the events is a bank of its own. */
 export class Bank {
   private readonly options: BankOptions;
-  private readonly invocations = new Map<number, { readonly index: number; readonly key: string | undefined }>();
+  private readonly invocations = new Map<number, Invocation>();
+  /** For each bank: the accounts that exist, each with the first acknowledged transfer that named it. */
+  private readonly proven = new Map<string | undefined, Map<string, TransactionView>>();
+  private readonly transfers = { invoked: 0, ok: 0, fail: 0, info: 0 };
+  private haveReadsDiffered = false;
   private readonly firstReads = new Map<string | undefined, FirstRead>();
   private readonly wrong = new Map<BankRule, { count: number; readonly views: TransactionView[]; readonly sentence: string }>();
   private totals: { least: Sum; most: Sum } | undefined;
@@ -77,32 +114,61 @@ export class Bank {
     this.options = options;
   }
 
-  /** Throws RuleError if a read returns anything but balances. */
+  /** Throws RuleError if a read returns anything but balances, or if an unknown operation has a value. */
   add({ process, type, f, key, value, index = this.eventCount }: TransactionEvent & { readonly key?: string }, line?: number): void {
     this.eventCount += 1;
     if (typeof process !== 'number') return;
+    if (f !== 'read' && f !== 'transfer' && (value ?? null) !== null)
+      throw new RuleError('unknown-operation', `expected an operation out of transfer, read, got ${excerpt(f)}`, { line, index });
     if (type === 'invoke') {
       this.counts.transactions += 1;
-      this.invocations.set(process, { index, key });
+      this.invocations.set(process, { index, key, value, provenCount: this.proven.get(key)?.size ?? 0 });
     }
-    if (type !== 'ok' || f !== 'read') return;
+    if (f === 'transfer') this.transfers[type === 'invoke' ? 'invoked' : type] += 1;
+    if (type !== 'ok' || (f !== 'read' && f !== 'transfer')) return;
+    const call = this.invocations.get(process) ?? { index, key, value, provenCount: 0 };
+    const viewOf = (shown: unknown): TransactionView => ({
+      name: `T${call.index}`,
+      invoke: call.index,
+      complete: index,
+      ...(line === undefined ? {} : { line }),
+      process,
+      outcome: 'ok',
+      steps: [{ f, key: null, value: (shown ?? null) as Json, text: `${f} ${excerpt(shown ?? null)}`, isCited: true }],
+    });
+    if (f === 'transfer') return this.noteAccounts(call, viewOf);
     const balances = this.options.refusesLists === true && isListOfBalances(value) ? undefined : balancesOf(value ?? null);
     if (balances === undefined) {
       const expected = 'expected a read to return balances like {"0": 60, "1": 40}, or rows like [[0, 60], [1, 40]]';
       throw new RuleError('bad-operation', `${expected}, got ${excerpt(value)}`, { line, index });
     }
-    const { index: invoke, key: bank } = this.invocations.get(process) ?? { index, key };
-    // The accounts may not have been created yet.
-    if (balances.accounts.length === 0 && !this.firstReads.has(bank)) return;
-    this.checkRead(bank, balances, () => ({
-      name: `T${invoke}`,
-      invoke,
-      complete: index,
-      ...(line === undefined ? {} : { line }),
-      process,
-      outcome: 'ok',
-      steps: [{ f: 'read', key: null, value: (value ?? null) as Json, text: `read ${excerpt(value ?? null)}`, isCited: true }],
-    }));
+    const lacked = this.lackedAccount(call, balances, !isListOfBalances(value));
+    if (lacked !== undefined) {
+      const [account, transfer] = lacked;
+      const what = balances.accounts.length === 0 ? 'no account' : `no account ${excerpt(account)}`;
+      const why = transfer === undefined ? 'which exists from the start' : `although the transfer ${transfer.name} had succeeded`;
+      this.counts.reads += 1;
+      this.note('wrong-accounts', () => viewOf(value), `${what}, ${why}`, ...(transfer === undefined ? [] : [transfer]));
+    }
+    // Before the first transfer and the first balances, the accounts may not have been created yet.
+    else if (balances.accounts.length > 0 || this.firstReads.has(call.key)) this.checkRead(call.key, balances, () => viewOf(value));
+  }
+
+  private noteAccounts({ key, value }: Invocation, viewOf: (shown: unknown) => TransactionView): void {
+    const proven = getOrInsert(this.proven, key, () => new Map<string, TransactionView>());
+    const named = isJsonObject(value) ? [value['from'], value['to']].filter((each) => ['string', 'number'].includes(typeof each)) : [];
+    // A transfer in another form still shows that some account exists.
+    for (const account of named.length === 0 ? [UNNAMED] : named.map(String)) if (!proven.has(account)) proven.set(account, viewOf(value));
+  }
+
+  /** Transfers may call accounts by other names than reads do, and a list of balances has no names. Then only an empty read lacks one. */
+  private lackedAccount({ key, provenCount }: Invocation, { accounts }: Balances, hasNames: boolean): Lacked | undefined {
+    const initial = (this.options.accounts ?? []).map((account): Lacked => [account, undefined]);
+    const known = [...initial, ...[...(this.proven.get(key) ?? [])].slice(0, provenCount)];
+    if (accounts.length === 0) return known.find(([, transfer]) => transfer !== undefined);
+    const listed = new Set(accounts);
+    const isComparable = hasNames && known.some(([account]) => listed.has(account));
+    return isComparable ? known.find(([account]) => account !== UNNAMED && !listed.has(account)) : undefined;
   }
 
   finish(): BankCheck {
@@ -126,17 +192,21 @@ export class Bank {
     if (counts.reads === 0) return 'no read returned balances, so there was nothing to check';
     if (options.total === undefined && counts.reads === firstReads.size)
       return 'the only read of a bank defines its total, so nothing was compared; give the total with --init';
+    const { invoked, ok, fail } = this.transfers;
+    if (invoked > 0 && ok === 0 && (fail === invoked || !this.haveReadsDiffered)) return noTransferSucceeded;
     return rounded === undefined ? undefined : `${rounded}, which may be floating-point rounding; record balances as decimals or in cents`;
   }
 
-  private checkRead(bank: string | undefined, { accounts, amounts }: Balances, view: () => TransactionView): void {
+  private checkRead(bank: string | undefined, balances: Balances, view: () => TransactionView): void {
     const { options } = this;
+    const { accounts, amounts } = balances;
     this.counts.reads += 1;
     if (amounts.includes(null)) return this.note('wrong-accounts', view, 'an account without a balance');
     const listed = new Set(accounts);
     if (listed.size < accounts.length) return this.note('wrong-accounts', view, 'an account twice');
     const total = sumOf(amounts as readonly Amount[]);
-    const first = getOrInsert(this.firstReads, bank, () => ({ view: view(), accounts: listed, total }));
+    const first = getOrInsert(this.firstReads, bank, () => ({ view: view(), accounts: listed, total, balances }));
+    this.haveReadsDiffered ||= this.transfers.ok === 0 && rowsOf(balances) !== rowsOf(first.balances);
     if (listed.size !== first.accounts.size || accounts.some((account) => !first.accounts.has(account)))
       return this.note('wrong-accounts', view, `the accounts ${excerpt(accounts)}, but ${first.view.name} read others`, first.view);
     const expected = options.total ?? first.total;
@@ -187,6 +257,15 @@ export class Bank {
       evidence: { type: 'transactions', kind: rule, commonName, transactions: views, edges: [], isCycle: false, conclusion },
     };
   }
+}
+
+function rowsOf({ accounts, amounts }: Balances): string {
+  return JSON.stringify(accounts.map((account, i) => [account, amounts[i]]).sort());
+}
+
+/** Empty unless `init` has balances with the names of their accounts. */
+export function accountsOf(init: Json): readonly string[] {
+  return isListOfBalances(init) ? [] : (balancesOf(init)?.accounts ?? []);
 }
 
 /** `init`: the total, or balances in any form of a read. */

@@ -1,14 +1,16 @@
 /** The check of a stored history: infers dependencies, finds anomalies, and says what they mean for the promised level and for the others. */
+import { freeMemoryBytes } from 'porcupine-wasm/files';
 import { type ConsistencyLevel, consistencyLevels, defined, type Verdict } from '../../src/core/index.ts';
 import { Anomalies, type Anomaly, forbiddenBy, nameOfAnomaly, withoutRepetitions } from './anomalies.ts';
 import type { Dependencies } from './causal-past.ts';
 import { NONE } from './columns.ts';
 import { findCycles } from './cycles.ts';
-import { type Explaining, findingOf, type TransactionFinding } from './explain.ts';
+import { type Explaining, findingOf, type Proof, type TransactionFinding } from './explain.ts';
 import { addDependency, addTimeEdges, Graph, WR } from './graph.ts';
 import type { TransactionHistory } from './history.ts';
 import { implies, impliesAny, strongest, weakest } from './levels.ts';
 import { addListDependencies } from './list-order.ts';
+import { completeProof } from './proof.ts';
 import { examineReads } from './reads.ts';
 import { RegisterOrder } from './register-order.ts';
 import { Decisions, isSearched, type Limit, type SearchLimits } from './search/index.ts';
@@ -63,6 +65,8 @@ export interface Inference extends Dependencies, Explaining {
 }
 
 const BUDGET_MS = 60_000;
+/** For each check of a proof by itself. It is counted in steps. */
+const PROOF_MS = 100;
 const MEMORY_BYTES = 2 ** 30;
 /** Converts a time budget to steps, for results that must not depend on time. */
 const STEPS_PER_MS = 50_000;
@@ -95,7 +99,8 @@ export function infer(
     undecided ??= checkVisibility(dependencies, level, (each) => decisions.isProven(each));
     return undecided;
   };
-  const decisions: Decisions = new Decisions(dependencies, limits, proven, checkVisibilityOnce);
+  const memoryBytes = Math.min(limits.memoryBytes, freeMemoryBytes());
+  const decisions: Decisions = new Decisions(dependencies, { ...limits, memoryBytes }, proven, checkVisibilityOnce);
   if (isSearched(level)) decisions.decide(level);
   decisions.survey();
   undecided = checkVisibilityOnce();
@@ -135,7 +140,7 @@ export function conclude(inference: Inference): TransactionCheck {
     notRefuted,
     isComplete: gap === undefined,
     notes: gap === undefined ? notesOf(inference, notRefuted) : [`Not proven: ${gap}.`],
-    findings: forbidden.map((anomaly) => findingOf(inference, anomaly, level)),
+    findings: forbidden.map((anomaly) => findingOf(inference, anomaly, level, proofFor(inference, anomaly))),
     counts: { transactions: history.size, ...reads.counts },
   };
   if (forbidden.length > 0) return { verdict: 'invalid', reason: `not ${level}: ${names.join(', ')}`, ...result };
@@ -151,6 +156,12 @@ export function conclude(inference: Inference): TransactionCheck {
     reason: `${gap}; raise ${flag} (in a suite, limits.${key}), or give a history file --accept-undecided`,
     ...result,
   };
+}
+
+/** The proof is one for the weakest level that the finding names, and so also for the promised one. */
+export function proofFor(inference: Inference, anomaly: Anomaly): Proof {
+  const level = forbiddenBy(anomaly).find((each) => implies(inference.level, each)) ?? inference.level;
+  return completeProof(inference, anomaly, (part) => infer(part, level, { budgetMs: PROOF_MS }, true).forbidden.length > 0);
 }
 
 function describeGap(level: ConsistencyLevel, limit: Limit): string {

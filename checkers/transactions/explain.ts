@@ -33,20 +33,32 @@ export interface Explaining extends Analysis {
   readonly registers: RegisterOrder | undefined;
 }
 
-export function findingOf(explaining: Explaining, anomaly: Anomaly, level: ConsistencyLevel): TransactionFinding {
+/** What a finding lists. */
+export interface Proof {
+  /** Those of the witness come first. */
+  readonly transactions: readonly number[];
+  readonly witnessCount: number;
+  readonly cited: ReadonlySet<number>;
+  /** Steps that the proof needs, although no sentence of the witness names them. */
+  readonly premises: readonly number[];
+}
+
+export function findingOf(explaining: Explaining, anomaly: Anomaly, level: ConsistencyLevel, whole: Proof): TransactionFinding {
   const { rule, order } = anomaly;
   const kind = anomalyKinds[rule];
   const commonName = order === 'data' ? kind.commonName : (kind.commonNameWithOrder ?? kind.commonName);
   const name = nameOfAnomaly(anomaly);
   const levels = forbiddenBy(anomaly);
-  const proof = proofOf(explaining, anomaly);
+  const proof = viewOfProof(explaining, anomaly, whole);
   const evidence: TransactionsEvidence = { type: 'transactions', kind: name, commonName, level, forbiddenBy: levels, ...proof };
   const names = name === commonName.replaceAll(' ', '-') ? commonName : `${name}, ${commonName}`;
   const from = levels.find((each) => implies(level, each));
   const verdict = from === 'read-uncommitted' ? 'No level allows this.' : `The level ${level} forbids this.`;
   const whichever = anomaly.cases === undefined ? '' : ', whatever the order of their writes';
   const hasCycle = anomaly.isCycle === true || anomaly.cases !== undefined;
-  const what = hasCycle ? `${listed(proof.transactions)} form a cycle of dependencies${whichever}.` : proof.conclusion;
+  const what = hasCycle
+    ? `${listed(proof.transactions.slice(0, whole.witnessCount))} form a cycle of dependencies${whichever}.`
+    : proof.conclusion;
   const events = proof.transactions.flatMap(({ invoke, complete }) => (complete === null ? [invoke] : [invoke, complete]));
   return {
     rule,
@@ -63,24 +75,30 @@ export function citedSteps({ steps = [], links = [] }: Pick<Anomaly, 'steps' | '
   return [...links.flatMap(({ fromStep, toStep }) => [fromStep, toStep]), ...steps].filter((step) => step !== NONE);
 }
 
-function proofOf(
+/** `isWhole`: no link was left out. */
+export function shownPartOf({ steps = [], links = [], cases }: Anomaly): Required<Pick<Anomaly, 'steps' | 'links'>> & {
+  readonly cases: Anomaly['cases'];
+  readonly isWhole: boolean;
+} {
+  const isWhole = links.length <= LINKS_SHOWN;
+  return { steps: steps.slice(0, 2 * LINKS_SHOWN), links: links.slice(0, LINKS_SHOWN), cases: cases?.slice(0, CASES_SHOWN), isWhole };
+}
+
+function viewOfProof(
   explaining: Explaining,
   anomaly: Anomaly,
+  { transactions: all, witnessCount, cited, premises }: Proof,
 ): Pick<TransactionsEvidence, 'transactions' | 'edges' | 'cases' | 'isCycle' | 'conclusion'> {
   const { history, words } = explaining;
-  const { steps = [], links: all = [] } = anomaly;
-  const links = all.slice(0, LINKS_SHOWN);
-  const cases = anomaly.cases?.slice(0, CASES_SHOWN);
-  const inCases = cases?.flatMap((each) => each.links) ?? [];
-  const assumed = cases?.flatMap(({ earlier, later }) => [earlier, later]) ?? [];
-  const cited = new Set(citedSteps({ steps: [...steps.slice(0, 2 * LINKS_SHOWN), ...assumed], links: [...links, ...inCases] }));
-  const transactions = [
-    ...new Set([
-      ...[...links, ...inCases].flatMap(({ from, to }) => [from, to]),
-      ...[...cited].map((step) => history.steps.transaction.get(step)),
-    ]),
-  ];
-  if (cases !== undefined) transactions.sort((a, b) => a - b);
+  const { links, cases } = shownPartOf(anomaly);
+  const witness = all.slice(0, witnessCount);
+  if (cases !== undefined) witness.sort((a, b) => a - b);
+  const transactions = [...witness, ...all.slice(witnessCount).sort((a, b) => a - b)];
+  const clauses = premises.slice(0, NAMES_SHOWN).map((step) => words.clause(step));
+  const also =
+    clauses.length === 0
+      ? ''
+      : `This rests on further steps: ${clauses.join('; ')}${premises.length > clauses.length ? '; and others' : ''}. `;
   const shown = transactions.map((transaction) => history.stepsOf(transaction).filter((step, i) => i < STEPS_SHOWN || cited.has(step)));
   const endOf = (transaction: number, step: number): DependencyView['from'] => {
     const position = transactions.indexOf(transaction);
@@ -109,17 +127,18 @@ function proofOf(
         }),
       ),
       isCycle: false,
-      conclusion: `${omitted > 0 ? `${omitted} more cases are not shown. ` : ''}Every order of these writes gives a cycle that the level forbids.`,
+      conclusion: `${also}${omitted > 0 ? `${omitted} more cases are not shown. ` : ''}Every order of these writes gives a cycle that the level forbids.`,
     };
   }
   const first = words.transaction(transactions[0] ?? 0);
-  const rest = all.length > links.length ? `${all.length - links.length} more dependencies are not shown. ` : '';
+  const omitted = (anomaly.links?.length ?? 0) - links.length;
+  const rest = omitted > 0 ? `${omitted} more dependencies are not shown. ` : '';
   return {
     transactions: views,
     edges: links.map(edgeOf),
     isCycle: anomaly.isCycle === true && rest === '',
     conclusion:
-      rest + (anomaly.conclusion ?? `Each of these transactions must come before the next, so ${first} would come before itself.`),
+      also + rest + (anomaly.conclusion ?? `Each of these transactions must come before the next, so ${first} would come before itself.`),
   };
 }
 

@@ -1,8 +1,9 @@
 /** Checks transactions that were recorded elsewhere: a history file in any format that `faultline check` reads, or records in memory. */
 import type { ParsedEvent } from 'porcupine-wasm';
+import { mustFitMemory } from 'porcupine-wasm/files';
 import { badInput, defaultConsistency, defined, type Json, parseConsistency, type Verdict } from '../../src/core/index.ts';
 import { checkSource, type HistoryChecker, type HistoryOptions, RefusedEvent, type Session, sessionChecker } from '../recorded/index.ts';
-import { Bank, totalOf } from './bank.ts';
+import { accountsOf, Bank, bankVocabulary, totalOf } from './bank.ts';
 import { conclude, type Isolation, infer, isolationOf, type SearchOptions } from './check.ts';
 import type { TransactionFinding } from './explain.ts';
 import { excerpt, RuleError, type TransactionEvent, TransactionHistory } from './history.ts';
@@ -10,7 +11,9 @@ import { type MinimalTransactions, minimize } from './minimize.ts';
 
 export const transactionModels = ['list-append', 'rw-register', 'long-fork', 'bank'] as const;
 
-export interface TransactionOptions extends SearchOptions, Pick<HistoryOptions, 'format' | 'fields' | 'order' | 'independent' | 'nil'> {
+export interface TransactionOptions
+  extends SearchOptions,
+    Pick<HistoryOptions, 'format' | 'fields' | 'operations' | 'skipFields' | 'order' | 'independent' | 'nil'> {
   /** `long-fork` is `rw-register` at snapshot isolation, and its history may lack the writes. */
   readonly model: (typeof transactionModels)[number];
   /** The promised level. Default: `strict-serializable`. */
@@ -43,6 +46,9 @@ type Checked = Omit<CheckedTransactions, 'model' | 'ms' | 'warnings'>;
 type Located = { readonly events: readonly ParsedEvent[]; readonly lines: readonly number[] };
 
 const MINIMIZE_MS = 60_000;
+/** The graphs and their components, estimated. */
+const BYTES_PER_STEP = 100;
+const BYTES_PER_TRANSACTION = 150;
 
 /** Checks events in Elle's form, or any records that `faultline check` understands. Throws FaultlineError for bad input. */
 export function checkTransactions(records: Iterable<object>, options: TransactionOptions): CheckedTransactions {
@@ -66,10 +72,11 @@ export function transactionChecker(
     throw badInput('unknown-model', `expected a model out of ${transactionModels.join(', ')}, got '${model}'`);
   const consistency = options.consistency === undefined ? undefined : parseConsistency(options.consistency, 'consistency');
   if (model === 'bank') {
-    const rules = defined({ total: init === undefined ? undefined : totalOf(init), allowNegativeBalances, consistency, refusesLists });
+    const start = init === undefined ? {} : { total: totalOf(init), accounts: accountsOf(init) };
+    const rules = { ...start, ...defined({ allowNegativeBalances, consistency, refusesLists }) };
     const uses = ['init', 'nil', 'consistency', 'allowNegativeBalances'] as const;
     const reading = { isBuiltIn: true, mayLackInvocations: true };
-    return sessionChecker({ name: model, uses, reading, open: () => bankSession(new Bank(rules)) }, options);
+    return sessionChecker({ name: model, uses, vocabulary: bankVocabulary, reading, open: () => bankSession(new Bank(rules)) }, options);
   }
   if (model === 'list-append' && (init ?? null) !== null && excerpt(init) !== '[]')
     throw badInput('bad-init', `expected no initial value, because lists start empty, got ${excerpt(init)}`);
@@ -79,6 +86,7 @@ export function transactionChecker(
     {
       name: model,
       uses: ['init', 'nil', 'consistency', 'acceptUndecided'],
+      vocabulary: {},
       // Elle's histories need not name the operation, and those of the long-fork test need no process.
       reading: { independent: false, mayLackInvocations: true, defaults: model === 'long-fork' ? { f: 'txn', process: 0 } : { f: 'txn' } },
       open: () => transactionSession(options, level),
@@ -113,6 +121,7 @@ function transactionSession(options: TransactionOptions, level: Isolation['consi
       history.add(key === undefined || key === '' ? event : withSeparateKeys(event, key), line);
     }),
     finish(limits) {
+      mustFitMemory(BYTES_PER_STEP * history.steps.key.length + BYTES_PER_TRANSACTION * history.size);
       const inference = infer(history, level, { ...options, ...limits });
       const checked = conclude(inference);
       const { verdict, reason, findings } = checked;

@@ -3,9 +3,7 @@ import { checkRecords, type FieldMap, type HistoryCheck } from '../registry/inde
 import { findingLines } from '../report/index.ts';
 import { parseDuration } from '../suite/index.ts';
 
-/** How many invalid keys `problem` explains; `findings` has the others. */
 const BUDGET = '60s';
-const MEMORY_BYTES = 2 ** 30;
 
 /**
  * What a test records: one event when a client starts an operation and one when the answer comes, in the order in which they happen. A
@@ -44,7 +42,7 @@ export interface CheckOptions {
   readonly minimize?: boolean;
   /** The longest time that the search may take. Default: `60s`. */
   readonly budget?: string | number;
-  /** The most memory that the check may take, beyond the history. Default: 1 GiB. */
+  /** The most memory that reading and checking may take. Default: 1 GiB for a search. */
   readonly memoryBytes?: number;
   /** For `total-queue`: whether a dequeue of unknown outcome can have taken an element. Default: `may-remove`. */
   readonly unansweredDequeue?: 'may-remove' | 'removes-nothing';
@@ -54,6 +52,12 @@ export interface CheckOptions {
   readonly format?: string;
   /** The names of fields that have no usual spelling, like `--field`: `{ value: 'payload' }`. */
   readonly fields?: FieldMap;
+  /** Operations that are read as others, like `--operation`: `{ 'final-read': 'read' }`. The empty name skips one. */
+  readonly operations?: Readonly<Record<string, string>>;
+  /** Fields that do not matter. */
+  readonly skipFields?: readonly string[];
+  /** For `total-queue`: further errors with which a failed dequeue says that the queue is empty. */
+  readonly emptyErrors?: readonly string[];
   /** What orders the events if their times contradict their positions. Default: both must give the same verdict. */
   readonly order?: 'lines' | 'time';
   /** Whether values are pairs `[key, value]`. Default: detected. */
@@ -74,7 +78,7 @@ export async function check(
   history: readonly (RecordedEvent | Readonly<Record<string, unknown>>)[] | string,
   options: CheckOptions,
 ): Promise<CheckedHistory> {
-  const { model, budget = BUDGET, memoryBytes = MEMORY_BYTES, ...others } = options;
+  const { model, budget = BUDGET, ...others } = options;
   const { order } = others;
   if (typeof history !== 'string' && !Array.isArray(history))
     throw badInput(
@@ -83,7 +87,7 @@ export async function check(
     );
   if (order !== undefined && order !== 'lines' && order !== 'time')
     throw badInput('bad-order', `check: order: expected lines or time, got "${order}"`);
-  const rules = { ...defined(others), budgetMs: parseDuration(budget, 'check: budget'), memoryBytes };
+  const rules = { ...defined(others), budgetMs: parseDuration(budget, 'check: budget') };
   const checked = checkRecords(history, model, rules);
   return { ...checked, outcome: outcomeOf([checked]), problem: checked.verdict === 'valid' ? undefined : explain(checked) };
 }

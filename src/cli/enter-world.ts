@@ -1,9 +1,9 @@
 /** A command whose runs need private namespaces starts again inside them. This process then only passes on signals and the exit code, and fetches images. */
 import { spawn } from 'node:child_process';
 import { canUseNamespaces, commandInNamespaces, isInNamespaces, namespacesUnavailable } from '../cluster/namespaces/index.ts';
-import { FaultlineError, type WorldName, worldNamed } from '../core/index.ts';
+import { type WorldName, worldNamed } from '../core/index.ts';
 import { fetchingFor } from '../images/index.ts';
-import { leave, signals } from './ending.ts';
+import { standInFor } from './start-again.ts';
 
 /** Returns only if this process can run these worlds itself. Call it before the command prints or writes anything. */
 export async function enterWorld(...worlds: readonly (WorldName | undefined)[]): Promise<void> {
@@ -15,13 +15,5 @@ export async function enterWorld(...worlds: readonly (WorldName | undefined)[]):
   const child = fetchingFor((variables) =>
     spawn(file, args, { stdio: ['inherit', 'inherit', 'inherit', 'ipc'], env: { ...process.env, ...variables } }),
   );
-  for (const signal of signals) process.on(signal, () => child.kill(signal));
-  const code = await new Promise<number>((resolve, reject) => {
-    child.once('error', reject);
-    child.once('exit', (exitCode, signal) => {
-      if (exitCode !== null) resolve(exitCode);
-      else reject(new FaultlineError('ended-early', `the command was ended by ${signal} before it had finished`));
-    });
-  });
-  leave(code);
+  await standInFor(child);
 }

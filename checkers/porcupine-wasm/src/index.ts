@@ -30,6 +30,7 @@ export {
   type NameEvent,
   NoContextError,
 } from './explain.ts';
+export { isMetadata, listed, plainName } from './formats/fields.ts';
 export {
   type FieldMap,
   type FormatName,
@@ -68,7 +69,7 @@ export {
   versionedRegister,
 } from './models/index.ts';
 export { withSeparateRegisters } from './models/multi-register.ts';
-export { type FailedCas, withFailedCas, withInit } from './models/operation.ts';
+export { type FailedCas, operationsOf, withFailedCas, withInit } from './models/operation.ts';
 export { statesLimit } from './reached.ts';
 export { checkReadings, type ReadingRules } from './readings.ts';
 export { checkRecorded, type NilReads, nilReadsOf, nilReadsWarning, type RecordedCheck } from './recorded.ts';

@@ -19,8 +19,16 @@ export type Visibility = 'cursor' | 'update' | 'parallel' | 'snapshot' | 'serial
 export interface Demands {
   readonly visibility: Visibility;
   readonly order: Order;
-  /** The writers of each client commit in its order, however stale their reads are. No level demands that, but most stores do it. */
-  readonly writersInOrder?: true;
+  /** Writers commit in this order, however stale reads are. No level demands that, but most stores do it. */
+  readonly guess?: Guess;
+}
+
+export interface Guess {
+  readonly order: Exclude<Order, 'data'>;
+  /** A writer may commit this many events after its completion. */
+  readonly slack: number;
+  /** Transactions for which an earlier guess was wrong. */
+  readonly exempt: ReadonlySet<number>;
 }
 
 const ACCESS_BYTES = 64;
@@ -36,7 +44,7 @@ export class Precedence {
   private vertexCount: number;
 
   /** Adds the edges that need no inference. */
-  constructor(accesses: Accesses, { visibility, order, writersInOrder }: Demands, effort: Effort) {
+  constructor(accesses: Accesses, { visibility, order, guess }: Demands, effort: Effort) {
     effort.allocate(accesses.weight * ACCESS_BYTES);
     effort.spend(accesses.weight * 8);
     this.accesses = accesses;
@@ -50,7 +58,7 @@ export class Precedence {
     };
     if (this.shift === 1) for (let each = 0; each < accesses.size; each += 1) connect(this.start(each), this.commit(each));
     if (order !== 'data') this.connectByTime(order, connect);
-    if (writersInOrder) this.connectWriters(connect);
+    if (guess !== undefined) this.connectByTime(guess.order, connect, guess);
     this.timeEdgeCount = ends.length / 2;
     this.connectByData(connect);
     this.graph = new OrderGraph(this.vertexCount, effort);
@@ -76,15 +84,16 @@ export class Precedence {
   }
 
   /** Only a transaction that ended `ok` precedes others. Real time is a chain of junctions, one for each series of completions. */
-  private connectByTime(order: Order, connect: Connect): void {
-    const { transactions, size, observed } = this.accesses;
+  private connectByTime(order: Order, connect: Connect, guess?: Guess): void {
+    const { transactions, size, writes, observed } = this.accesses;
     const { invocation, completion, outcome, client } = observed.history.transactions;
     const events = new Float64Array(2 * size);
     let count = 0;
     for (let each = 0; each < size; each += 1) {
       const transaction = transactions[each] as number;
+      if (guess !== undefined && (writes.first.get(each) === writes.first.get(each + 1) || guess.exempt.has(transaction))) continue;
       events[count++] = invocation.get(transaction) * size + each;
-      if (outcome.get(transaction) === OK) events[count++] = completion.get(transaction) * size + each;
+      if (outcome.get(transaction) === OK) events[count++] = (completion.get(transaction) + (guess?.slack ?? 0)) * size + each;
     }
     const lastOfClient = new Map<number, number>();
     let junction = NONE;
@@ -95,7 +104,7 @@ export class Precedence {
       const transaction = transactions[each] as number;
       if (position === invocation.get(transaction)) {
         const before = order === 'realtime' ? junction : (lastOfClient.get(client.get(transaction)) ?? NONE);
-        if (before !== NONE) connect(before, this.start(each));
+        if (before !== NONE) connect(before, guess === undefined ? this.start(each) : this.commit(each));
         hasSuccessor = true;
       } else if (order === 'realtime') {
         if (hasSuccessor && junction !== NONE) connect(junction, this.vertexCount);
@@ -103,19 +112,6 @@ export class Precedence {
         hasSuccessor = false;
         connect(this.commit(each), junction);
       } else lastOfClient.set(client.get(transaction), this.commit(each));
-    }
-  }
-
-  /** The transactions are in their likely order, which agrees with that of each client. */
-  private connectWriters(connect: Connect): void {
-    const { transactions, writes, observed } = this.accesses;
-    const { outcome, client } = observed.history.transactions;
-    const lastOfClient = new Map<number, number>();
-    for (const [each, transaction] of transactions.entries()) {
-      if (writes.first.get(each) === writes.first.get(each + 1)) continue;
-      const last = lastOfClient.get(client.get(transaction));
-      if (last !== undefined) connect(last, this.commit(each));
-      if (outcome.get(transaction) === OK) lastOfClient.set(client.get(transaction), this.commit(each));
     }
   }
 

@@ -3,6 +3,7 @@
  * created; all others are converted to events and checked as usual. Depends on models, events and tier 1.
  */
 
+import type { RecordOptions } from '../formats/records.ts';
 import { type ColumnHistory, ColumnReader, readJsonlColumns, scanJsonl } from './read-jsonl.ts';
 
 export { type ColumnHistory, ColumnReader, readJsonlColumns };
@@ -315,10 +316,15 @@ export const longFileBytes: number = 8 * 2 ** 20;
  *
  * The history as columns; undefined if it has another format, is not UTF-8, or is malformed or ambiguous.
  */
-export function readLongFile(chunks: Iterable<Uint8Array>, format?: FormatName): (ColumnHistory & DeprecatedColumnFields) | undefined {
+export function readLongFile(
+  chunks: Iterable<Uint8Array>,
+  format?: FormatName,
+  onField?: RecordOptions['onField'],
+): (ColumnHistory & DeprecatedColumnFields) | undefined {
   if (format !== undefined && format !== 'jsonl') return undefined;
   try {
-    const { history, isUnambiguous } = scanJsonl(onlyIfJsonl(chunks, format));
+    const { history, isUnambiguous, furtherFields } = scanJsonl(onlyIfJsonl(chunks, format));
+    if (isUnambiguous) for (const name of furtherFields) onField?.(name, undefined, undefined, 1);
     return isUnambiguous ? history : undefined;
   } catch (error) {
     if (error instanceof ParseError || error instanceof OtherReader) return undefined;

@@ -54,6 +54,8 @@ interface Scanned {
   readonly history: ColumnHistory & DeprecatedColumnFields;
   /** Whether `parseHistory` would find the same events, and nothing to doubt. */
   readonly isUnambiguous: boolean;
+  /** The fields of clients' events that have no role. */
+  readonly furtherFields: readonly string[];
 }
 
 export function scanJsonl(chunks: Iterable<Uint8Array>): Scanned {
@@ -173,6 +175,8 @@ export class ColumnReader {
   private readonly decoder = new TextDecoder('utf-8', { ignoreBOM: true });
   /** For each operation, whether its invoke (bit 0) or its ok (bit 1) has been without a value. */
   private readonly valueless = new Uint8Array(functionsLimit);
+  /** Positions in the scanner's `otherFields`. */
+  private readonly fieldsOfClients = new Set<number>();
   private hasUnclearResult = false;
   private readonly isJepsen: boolean;
   private readonly isEdn: boolean;
@@ -201,6 +205,7 @@ export class ColumnReader {
     if (time !== absent) this.times.add(time, lineNumber);
     builder.add(process, type, f, key === absent ? builder.keys.of('') : key, time === absent ? undefined : time, lineNumber);
     builder.setOrigin(node, index);
+    for (let i = 0; i < scanner.othersOfLine.length; i += 1) this.fieldsOfClients.add(scanner.othersOfLine[i] as number);
     if (!scanner.hasValue) this.noteValueless(f, type);
     if (scanner.valueIsString) builder.setString(scanner.value);
     else builder.setNumber(scanner.value);
@@ -223,7 +228,8 @@ export class ColumnReader {
     mustWriteInCalls(built.columns, built.lines);
     const warnings = [...(isTorn ? [tornLine(this.lineNumber)] : []), ...this.times.warnings];
     const history = { ...built, warnings };
-    return { history, isUnambiguous: this.isUnambiguous(history) };
+    const furtherFields = this.scanner.otherFields.strings.filter((name, i) => this.fieldsOfClients.has(i) && roleOf(name) !== 'final');
+    return { history, isUnambiguous: this.isUnambiguous(history), furtherFields };
   }
 
   private noteValueless(f: number, type: number): void {
@@ -306,7 +312,7 @@ export class ColumnReader {
     if (event.value === false && type === 'ok' && !needsValue(type, event.f)) this.hasUnclearResult = true;
     if (type === 'ok' && isRefusable(event.f) && (event.error ?? '') !== '') this.hasUnclearResult = true;
     if (type === 'ok' && event.seen !== undefined) this.scanner.otherFields.of('seen');
-    for (const name in record) if (!isStandardName(name)) this.scanner.otherFields.of(name);
+    for (const name in record) if (!isStandardName(name)) this.fieldsOfClients.add(this.scanner.otherFields.of(name));
     if (eventTypes[typeFail] !== type || (event.error === undefined && event.seen === undefined)) return;
     builder.setExtras({
       ...(event.error === undefined ? {} : { error: event.error }),

@@ -44,6 +44,8 @@ export class LineScanner {
   hasValue = false;
   /** The names of all unknown fields so far. */
   readonly otherFields: StringTable = new StringTable();
+  /** The positions in `otherFields` of those in the last line. */
+  readonly othersOfLine: number[] = [];
   time: number = absent;
   index: number = absent;
   /** A position in `nodes`. */
@@ -79,6 +81,7 @@ export class LineScanner {
     this.index = absent;
     this.node = absent;
     this.hasValue = false;
+    if (this.othersOfLine.length > 0) this.othersOfLine.length = 0;
     let hasDetails = false;
     let hasFilledDetails = false;
     if (!this.take(bytes, to, openBrace)) return false;
@@ -88,7 +91,7 @@ export class LineScanner {
       if (!this.skipString(bytes, to)) return false;
       const field = wordIn(fields, bytes, start, this.at - 1, this.hash);
       if (field === fieldValue) this.hasValue = true;
-      else if (field === absent) this.otherFields.ofBytes(bytes, start, this.at - 1, this.hash);
+      else if (field === absent) this.othersOfLine.push(this.otherFields.ofBytes(bytes, start, this.at - 1, this.hash));
       if (!this.take(bytes, to, colon)) return false;
       if (this.hasPairs && field === fieldKey) return false;
       if (!(this.hasPairs && field === fieldValue ? this.readPair(bytes, to) : this.readField(bytes, to, field))) return false;

@@ -3,6 +3,7 @@ import { isAscii } from 'node:buffer';
 import { closeSync, openSync, readSync, type Stats, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { mustFitMemory, OutOfMemory } from './memory-limit.ts';
 
 /** A file that cannot be read as text. */
 export class FileError extends Error {
@@ -75,10 +76,12 @@ export function* bytesOf(path: string, pieceBytes: number = chunkBytes): Generat
     if (path !== '-') descriptor = openSync(path, 'r');
     const bytes = new Uint8Array(pieceBytes);
     for (let count = pieceBytes; count === pieceBytes; ) {
+      mustFitMemory();
       count = fill(descriptor, bytes);
       if (count > 0) yield bytes.subarray(0, count);
     }
   } catch (error) {
+    if (error instanceof OutOfMemory) throw error;
     const { code, message } = error as NodeJS.ErrnoException;
     const folder = `this is a folder without any of ${storeFiles.join(', ')}`;
     const reason = code === 'ENOENT' ? 'there is no such file' : code === 'EISDIR' ? folder : message;
@@ -160,6 +163,7 @@ function decode(decoder: TextDecoder, chunk: Uint8Array | undefined): string {
 
 /** Node aborts when its heap is full, and the check needs about as much memory again as the events. */
 export function mustHaveMemory(): void {
+  mustFitMemory();
   const v8 = loadModule<typeof import('node:v8')>('node:v8');
   const limit = v8.getHeapStatistics().heap_size_limit;
   const fits = (): boolean => v8.getHeapStatistics().used_heap_size <= limit / 2;

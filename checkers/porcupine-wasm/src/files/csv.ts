@@ -58,7 +58,7 @@ export function readCsv(whole: string, options: RecordOptions, onRow: (line: num
       if (error !== undefined) throw new ParseError('malformed-csv', `expected a row of CSV: ${error.message}`, line, 1);
       for (let at = unit.text.indexOf('\n'); at !== -1; at = unit.text.indexOf('\n', at + 1)) line += 1;
       from = cursor;
-      if (table === undefined) table = new Table(cells, options.fields ?? {}, unit.line);
+      if (table === undefined) table = new Table(cells, options.fields ?? {}, unit.line, header.delimiter === ';');
       else if (table.isData(cells)) reader.add(table.recordOf(cells, unit), unit);
     },
   });
@@ -76,8 +76,11 @@ class Table {
   private readonly roles: readonly (Role | undefined)[];
   /** The names in their plain spelling, if the table is Faultline's own export. */
   private readonly exported: readonly string[] | undefined;
+  /** Spreadsheets separate cells by semicolons where the comma is the decimal sign. */
+  private readonly hasDecimalCommas: boolean;
 
-  constructor(header: readonly string[], fields: FieldMap, line: number) {
+  constructor(header: readonly string[], fields: FieldMap, line: number, hasDecimalCommas: boolean) {
+    this.hasDecimalCommas = hasDecimalCommas;
     const names = header.map((name) => name.trim());
     this.names = names.slice(0, names.findLastIndex((name) => name !== '') + 1);
     this.roles = this.names.map((name) => roleIn(fields, name));
@@ -106,7 +109,8 @@ class Table {
       throw new ParseError('malformed-csv', message, unit.line, 1);
     }
     if (exported !== undefined) return exportedRecord((name) => cells[exported.indexOf(name)] ?? '');
-    return Object.fromEntries(names.flatMap((name, i) => (name === '' ? [] : [[name, cellAs(this.roles[i], (cells[i] ?? '').trim())]])));
+    const valueAt = (i: number): unknown => cellAs(this.roles[i], (cells[i] ?? '').trim(), this.hasDecimalCommas);
+    return Object.fromEntries(names.flatMap((name, i) => (name === '' ? [] : [[name, valueAt(i)]])));
   }
 }
 
@@ -129,7 +133,10 @@ function exportedRecord(cell: (name: string) => string): Fields {
   };
 }
 
-function cellAs(role: Role | undefined, cell: string): unknown {
+/** Only times have decimal commas. Values are compared and not calculated with, and as numbers the texts `1,1` and `1,10` would be equal. */
+function cellAs(role: Role | undefined, cell: string, hasDecimalCommas: boolean): unknown {
+  const isTime = role === 'time' || role === 'call' || role === 'return';
+  if (isTime && hasDecimalCommas && /^-?\d+,\d+(?:e[-+]?\d+)?$/i.test(cell)) return Number(cell.replace(',', '.'));
   if (role === 'value' || role === 'input' || role === 'output') return valueIn(cell);
   if (cell === '') return undefined;
   return role === 'key' || role === 'process' || role === 'node' || role === 'f' ? cell : valueIn(cell);

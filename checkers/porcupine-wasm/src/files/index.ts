@@ -10,6 +10,7 @@ import { bytesOf, FileError, historyInStore, mustHaveMemory, sizeOf, textOf, who
 import { findHeader, readCsv } from './csv.ts';
 import { openLongEdn, readEdnColumns } from './long-edn.ts';
 
+export { freeMemoryBytes, mustFitMemory, OutOfMemory, withMemoryLimit } from './memory-limit.ts';
 export { type StreamedHistory, streamEvents, streamPlainLines } from './plain-lines.ts';
 export { FileError, historyInStore, textOf };
 
@@ -47,7 +48,7 @@ export function readHistoryFile(path: string, { format, ...options }: FileOption
 /** A long file of JSON lines or EDN as columns. Undefined if it is short, or needs `readHistoryFile`, also to report an error. */
 export function readLongHistory(path: string, options: FileOptions = {}): ColumnHistory | undefined {
   const edn = openLongEdn(path, options, longFileBytes);
-  return edn === undefined ? readLongFile(longFileChunks(path, options)) : readEdnColumns(edn, options);
+  return edn === undefined ? readLongFile(longFileChunks(path, options), undefined, options.onField) : readEdnColumns(edn, options);
 }
 
 /** The bytes for `readLongFile`. Empty if the file is short or can be read only once, or if the options need `readHistoryFile`. */

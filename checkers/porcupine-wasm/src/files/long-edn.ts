@@ -100,7 +100,7 @@ function asJsonText(unit: Unit): string {
 }
 
 /** Undefined if the file has an error, or anything to doubt. */
-export function readEdnColumns(edn: LongEdn, { independent }: RecordOptions): ColumnHistory | undefined {
+export function readEdnColumns(edn: LongEdn, { independent, onField }: RecordOptions): ColumnHistory | undefined {
   try {
     const isJepsen = edn.origin === 'jepsen';
     const hasPairs = isJepsen && (independent ?? isIndependent(edn.firstRecords() as ParsedEvent[], true));
@@ -110,8 +110,9 @@ export function readEdnColumns(edn: LongEdn, { independent }: RecordOptions): Co
       const text = setPlace === undefined ? bytes : withSortedSet(bytes.toString('utf8', 0, length), setPlace);
       reader.line(text, 0, setPlace === undefined ? length : text.length);
     });
-    const { history, isUnambiguous } = reader.finish(false);
+    const { history, isUnambiguous, furtherFields } = reader.finish(false);
     if (!isUnambiguous) return undefined;
+    for (const name of furtherFields) onField?.(name, undefined, undefined, 1);
     const warnings = [...remarks, ...history.warnings, ...(hasPairs && independent === undefined ? [pairsWarning] : [])];
     return { ...history, warnings, ...(!isJepsen && isOfPorcupine(history) ? { init: '' } : {}) };
   } catch (error) {

@@ -59,7 +59,7 @@ export class PlainEvents {
 
   add(event: EventFields, line: number, hasFurtherField: boolean): void {
     const { process, type, index, time, node, error } = event;
-    if (hasFurtherField) this.readFurtherFields(event);
+    if (hasFurtherField) this.readFurtherFields(event, line);
     if (index !== undefined && !(Number.isSafeInteger(index) && (index as number) > this.lastIndex)) throw new NotPlain();
     this.lastIndex = (index as number | undefined) ?? this.lastIndex;
     this.hasIndexes &&= index !== undefined;
@@ -93,12 +93,14 @@ export class PlainEvents {
     return { warnings, keyFields: (this.hasKeys === true ? undefined : this.keyFields?.found(warnings)) ?? [] };
   }
 
-  private readFurtherFields(event: EventFields): void {
+  private readFurtherFields(event: EventFields, line: number): void {
     for (const name in event) {
       if (isStandardName(name) && name !== 'seen') continue;
       // The nemesis has fields such as `clock-offsets`.
       if (typeof event.process === 'string' && roleOf(name) === undefined) continue;
       const meaning = this.furtherNames.get(name) ?? this.meaningOf(name);
+      if (meaning === 'ignored' && name !== 'seen')
+        this.options.onField?.(name, (event as object as Fields)[name], event as ParsedEvent, line);
       if (meaning !== 'final') continue;
       if (event.final !== undefined) throw new NotPlain();
       event.final = (event as object as Fields)[name];
@@ -107,8 +109,7 @@ export class PlainEvents {
 
   private meaningOf(name: string): 'final' | 'ignored' {
     const role = roleOf(name);
-    const isFlag = this.options.isBuiltIn === true && isSuccessFlag(name);
-    if ((role !== undefined && role !== 'final' && name !== 'seen') || isFlag || mayBeTime(name)) throw new NotPlain();
+    if ((role !== undefined && role !== 'final' && name !== 'seen') || isSuccessFlag(name) || mayBeTime(name)) throw new NotPlain();
     this.mayHaveResultField ||= mayBeResult(name);
     const meaning = role === 'final' ? role : 'ignored';
     if (this.furtherNames.size < namesLimit) this.furtherNames.set(name, meaning);

@@ -186,10 +186,13 @@ export class SequenceRules {
   private lastIndex: number | undefined;
   readonly times: TimeOrder = new TimeOrder();
 
-  check(event: ParsedEvent, unit: Unit): void {
+  check(event: ParsedEvent, unit: Unit, hasTime: boolean = event.time !== undefined): void {
     const { index } = event;
     if (index !== undefined && this.lastIndex !== undefined && index <= this.lastIndex) {
-      const message = `expected index to increase from line to line, got ${index} after ${this.lastIndex}; for joined logs, use --order time`;
+      const remedy = hasTime
+        ? 'for joined logs, use --order time'
+        : 'the events have no times, so use --order lines if the lines are in the order in which they happened';
+      const message = `expected index to increase from line to line, got ${index} after ${this.lastIndex}; ${remedy}`;
       throw errorAtField(unit, 'index', 'index-goes-back', message);
     }
     this.lastIndex = index ?? this.lastIndex;

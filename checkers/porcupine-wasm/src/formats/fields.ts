@@ -130,14 +130,17 @@ export function isStandardName(name: string): boolean {
 
 export class FieldMapper {
   private readonly given: FieldMap;
+  private readonly operations: ReadonlyMap<string, string>;
   private readonly hasGiven: boolean;
   private readonly layouts = new Map<string, Layout>();
   /** Names in the user's mapping that no record has had so far. */
   readonly unmatched: Set<string>;
 
-  constructor(given: FieldMap = {}) {
+  /** `operations`: see `RecordOptions`. */
+  constructor(given: FieldMap = {}, operations: Readonly<Record<string, string>> = {}) {
     this.given = given;
-    this.hasGiven = Object.keys(given).length > 0;
+    this.operations = new Map(Object.entries(operations).map(([name, other]) => [operationName(name), other]));
+    this.hasGiven = Object.keys(given).length > 0 || this.operations.size > 0;
     this.unmatched = new Set(Object.values(given).filter((name) => name !== ''));
   }
 
@@ -151,7 +154,7 @@ export class FieldMapper {
     for (const [role, name] of layout.names) {
       const value = Object.hasOwn(record, name) ? record[name] : name.split('.').reduce(child, record);
       if (value === undefined) continue;
-      fields[role] = value;
+      fields[role] = role === 'f' && this.operations.size > 0 ? (this.operations.get(operationName(value)) ?? value) : value;
       if (this.hasGiven) this.unmatched.delete(name);
     }
     return { record, fields, others: layout.others };
@@ -166,6 +169,10 @@ export class FieldMapper {
     });
     return { names, others: free.filter((name) => !names.some(([, used]) => used === name)) };
   }
+}
+
+function operationName(name: unknown): string {
+  return typeof name === 'object' ? '' : String(name).trim().replace(/^:/, '').toLowerCase();
 }
 
 function child(parent: unknown, name: string): unknown {

@@ -56,7 +56,7 @@ export function eventsOfOperation(mapped: Mapped, mapper: FieldMapper, unit: Uni
   const { record, others, fields } = flattened(mapped, mapper, unit);
   const { call, return: returned, type, value, input, output, error, seen, index: _, ...common } = fields;
   if (call === undefined) throw missingField('call', 'the call time of the operation', record, unit);
-  const hasReturned = returned !== undefined && returned !== null && returned !== -1;
+  const hasReturned = returned !== undefined && returned !== null && returned !== -1 && !isNever(returned);
   const outcome = typeOf(type ?? (hasReturned && (!error || wordOf(error) === 'ok') ? 'ok' : 'info'));
   const isKnown = outcome === 'ok' || outcome === 'fail';
   if (!hasReturned && (outcome === 'ok' || (returned === undefined && type === undefined && (output ?? '') !== '')))
@@ -79,6 +79,13 @@ export function eventsOfOperation(mapped: Mapped, mapper: FieldMapper, unit: Uni
     { record, others, fields: { ...common, type: 'invoke', value: argument, time: call } },
     { record, others, fields: { ...common, ...completion, error: error || undefined, seen } },
   ];
+}
+
+/** Porcupine's users give an operation that timed out the largest integer of their language as its return time, or infinity. */
+function isNever(returned: unknown): boolean {
+  if (typeof returned === 'string' && /^\+?inf(?:inity)?$/i.test(returned)) return true;
+  const time = Number(timeOf(returned));
+  return [Number.MAX_SAFE_INTEGER, 2 ** 63, 2 ** 64].includes(time) || time >= Number.MAX_VALUE;
 }
 
 function firstGiven(first: unknown, second: unknown): unknown {

@@ -41,6 +41,10 @@ export interface RecordOptions {
   readonly independent?: boolean;
   /** The fields whose names are not among the usual spellings. */
   readonly fields?: FieldMap;
+  /** For the name of an operation, the name under which it is read. The empty name skips its records. */
+  readonly operations?: Readonly<Record<string, string>>;
+  /** Called for each field of a client's event that has no role. The reader of columns knows only the name. May throw ParseError. */
+  readonly onField?: (name: string, value: unknown, event: ParsedEvent | undefined, line: number) => void;
   /** What orders the events if their times contradict their lines. Default: both orders must give the same verdict. */
   readonly order?: 'lines' | 'time';
   /** The model that will check the history. The operations of a built-in model may have any letter case, and the result false. */
@@ -102,7 +106,7 @@ export class RecordReader {
   private readonly keys = new KeyKinds();
   private readonly clients = new ClientNumbers();
   private readonly valuelessLines: number[] = [];
-  private readonly nestedMapper = new FieldMapper();
+  private readonly nestedMapper: FieldMapper;
   private readonly mapper: FieldMapper;
   private readonly options: RecordOptions;
   private readonly origin: Origin;
@@ -118,7 +122,8 @@ export class RecordReader {
   constructor(options: RecordOptions, origin: Origin) {
     this.options = options;
     this.origin = origin;
-    this.mapper = new FieldMapper(options.fields);
+    this.mapper = new FieldMapper(options.fields, options.operations);
+    this.nestedMapper = new FieldMapper({}, options.operations);
     this.isBuiltIn = options.isBuiltIn ?? (options.model !== undefined && isBuiltIn(options.model));
   }
 
@@ -128,6 +133,7 @@ export class RecordReader {
       throw errorAt(unit, 0, 'not-an-event', `expected a JSON object with process, type and f, got ${got}`);
     }
     const mapped = this.mapper.map(record, unit);
+    if (this.isSkipped(mapped)) return;
     const { process, type } = mapped.fields;
     const isFault = this.clients.isNemesis(process, this.hasOperationRecords || isOperationRecord(mapped) ? 'ok' : type);
     this.hasEnding ||= type !== undefined || mapped.fields.return !== undefined || mapped.fields.error !== undefined;
@@ -159,7 +165,8 @@ export class RecordReader {
     if (split !== undefined && options.independent === undefined) warnings.push(pairsWarning);
     if (valuelessLines.length > 0) warnings.push(`a missing value is read as null (${inLines(valuelessLines)})`);
     const keyFields = options.fields?.key === undefined && options.keysInValues !== true ? this.examineKeys(events, warnings) : [];
-    const ignored = this.hasOperationRecords ? (first?.others ?? []).filter((name) => !isMetadata(name) && !isSuccessFlag(name)) : [];
+    const namesIgnored = this.hasOperationRecords && options.onField === undefined;
+    const ignored = namesIgnored ? (first?.others ?? []).filter((name) => !isMetadata(name) && !isSuccessFlag(name)) : [];
     if (ignored.length > 0) warnings.push(`the fields ${listed(ignored)} are ignored; --field ROLE=NAME gives a field a role`);
     const { byTime, ...ordered } = this.ordered({ events, lines }, warnings);
     const isResultMapped = (options.fields?.value ?? options.fields?.output) !== undefined;
@@ -175,7 +182,12 @@ export class RecordReader {
     return { ...ordered, warnings, ...(isPorcupine ? { init: '' } : {}), ...(Object.keys(doubts).length === 0 ? {} : { doubts }) };
   }
 
+  private isSkipped({ fields }: Mapped): boolean {
+    return fields.f === '' && this.options.operations !== undefined;
+  }
+
   private addEvent(mapped: Mapped, isFault: boolean, unit: Unit): void {
+    if (this.isSkipped(mapped)) return;
     const { record, fields, others } = mapped;
     const event: Record<string, unknown> = { ...this.options.defaults, ...fields };
     // Times alone order whole operations, so Porcupine's client is optional. Each operation is then a client of its own.
@@ -202,9 +214,10 @@ export class RecordReader {
     // Each of several joined logs counts from 0, and a program's array is its own order.
     if (this.options.order !== undefined || this.origin === 'memory') delete event['index'];
     const parsed = asEvent(event, unit);
+    if (!isFault) for (const name of others) if (!isSuccessFlag(name)) this.options.onField?.(name, record[name], parsed, unit.line);
     if (parsed.f === 'drain' && this.origin === 'jepsen' && this.isBuiltIn && this.options.model !== undefined) mustBeOrdered(parsed, unit);
     if (this.firstCompletion !== undefined && !isFault) this.addInvocationOf(parsed, this.firstCompletion, unit, exactTime);
-    this.rules.check(parsed, unit);
+    this.rules.check(parsed, unit, exactTime !== undefined);
     this.rules.times.addField(time, unit.line, exactTime);
     this.events.push(this.firstCompletion === undefined ? parsed : { index: this.events.length >> 1, ...parsed });
     this.lines.push(unit.line);

@@ -29,7 +29,7 @@ export const bank: Model<readonly number[]> = {
       if (operation.outcome === 'ok') asArray(operation.value, 'the balances of a read');
       return asObservation(operation);
     }
-    if (operation.f !== 'transfer') throw unknownOperation('bank', operation.f, 'transfer, read');
+    if (operation.f !== 'transfer') throw unknownOperation('bank', operation.f);
     const transfer = operation.input as Partial<Transfer> | null;
     for (const name of ['from', 'to', 'amount'] as const) asWholeNumber(transfer?.[name], `"${name}" of a transfer`);
     return asEffect(operation);

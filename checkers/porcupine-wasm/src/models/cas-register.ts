@@ -24,7 +24,7 @@ export const casRegister: Model = {
       case 'cas':
         return interpretCas(operation);
       default:
-        throw unknownOperation('cas-register', operation.f, 'read, write, cas');
+        throw unknownOperation('cas-register', operation.f);
     }
   },
   observes: (operation) => operation.f === 'read' || operation.outcome === 'fail',
@@ -61,7 +61,7 @@ export const register: Model = {
   step: casRegister.step,
   interpret(operation: Operation): Operation | undefined {
     if (operation.f !== 'read' && operation.f !== 'write') {
-      throw unknownOperation('register', operation.f, 'read, write');
+      throw unknownOperation('register', operation.f);
     }
     return casRegister.interpret?.(operation);
   },

@@ -102,7 +102,7 @@ function container(discipline: Discipline): Model<readonly unknown[]> {
         accept(discipline, input);
         return outcome === 'fail' ? undefined : { f, input, value: input, outcome: 'ok' };
       }
-      if (f !== take) throw unknownOperation(name, f, `${put}, ${take}`);
+      if (f !== take) throw unknownOperation(name, f);
       return outcome === 'fail' ? undefined : { f, input: null, value: outcome === 'ok' ? value : null, outcome };
     },
     // A take from an empty container changes nothing.

@@ -23,7 +23,7 @@ export const counter: Model<number> = {
       asWholeNumber(operation.input, 'the value of an add');
       return asEffect(operation);
     }
-    if (operation.f !== 'read') throw unknownOperation('counter', operation.f, 'add, read');
+    if (operation.f !== 'read') throw unknownOperation('counter', operation.f);
     const read = asObservation(operation);
     return read === undefined ? undefined : { ...read, value: asWholeNumber(read.value ?? 0, 'the value of a read') + 0 };
   },

@@ -41,7 +41,7 @@ export const kv: Model = {
       case 'cas':
         return interpretCas(operation);
       default:
-        throw unknownOperation('kv', f, 'get, put, append, delete, cas');
+        throw unknownOperation('kv', f);
     }
   },
   observes: (operation) => operation.f === 'get' || operation.outcome === 'fail',

@@ -35,7 +35,7 @@ export const lease: Model<LeaseState> = {
       if (input !== null) asWholeNumber(input, 'the value of a release');
       return asEffect(operation);
     }
-    if (f !== 'acquire') throw unknownOperation('lease', f, 'acquire, release');
+    if (f !== 'acquire') throw unknownOperation('lease', f);
     if (outcome === 'fail') return undefined;
     const token = outcome === 'ok' ? asWholeNumber(value, 'the token of an acquire') : null;
     return { f, input: null, value: token, outcome };

@@ -27,7 +27,7 @@ export const log: Model<readonly unknown[]> = {
       // From here on, the value of an append is its offset.
       return effect === undefined ? undefined : { ...effect, value: outcome === 'ok' ? offsetOf(input, value) : null };
     }
-    if (f !== 'read') throw unknownOperation('log', f, 'append, read');
+    if (f !== 'read') throw unknownOperation('log', f);
     const from = asWholeNumber(input ?? 0, 'the value of a read, an offset,');
     if (from < 0) throw new TypeError(`expected the value of a read, an offset, to be at least 0, got ${from}`);
     return outcome === 'ok' ? { f, input: from, value: asArray(value ?? [], 'the value of a read'), outcome } : undefined;

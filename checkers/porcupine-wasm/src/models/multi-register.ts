@@ -87,7 +87,7 @@ function interpret(operation: Operation): Operation | undefined {
 
 function accessesOf({ f, key }: Operation, value: unknown): Access[] {
   if (f === 'txn') return asArray(value, 'the value of a txn').map(asAccess);
-  if (f !== 'read' && f !== 'write') throw unknownOperation('multi-register', f, 'txn, read, write');
+  if (f !== 'read' && f !== 'write') throw unknownOperation('multi-register', f);
   return [[f === 'read' ? 'r' : 'w', key ?? '', value]];
 }
 

@@ -22,7 +22,7 @@ export const mutex: Model<MutexState> = {
     return value === null || state.holder === null || equal(value, state.holder) ? null : undefined;
   },
   interpret(operation: Operation): Operation | undefined {
-    if (operation.f !== 'acquire' && operation.f !== 'release') throw unknownOperation('mutex', operation.f, 'acquire, release');
+    if (operation.f !== 'acquire' && operation.f !== 'release') throw unknownOperation('mutex', operation.f);
     return asEffect(operation);
   },
   classes,

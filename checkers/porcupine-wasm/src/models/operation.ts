@@ -61,10 +61,27 @@ export function asObservation({ f, value, outcome }: Operation): Operation | und
   return outcome === 'ok' ? { f, input: null, value, outcome } : undefined;
 }
 
-export function unknownOperation(model: string, f: string, known: string): TypeError {
-  return new TypeError(
-    `the ${model} model has no operation '${JSON.stringify(String(f).slice(0, 60)).slice(1, -1)}'; its operations are ${known}`,
-  );
+/** The operations of each built-in model. */
+export const operationsOf: Readonly<Record<string, readonly string[]>> = {
+  register: ['read', 'write'],
+  'cas-register': ['read', 'write', 'cas'],
+  'versioned-register': ['read', 'write', 'cas'],
+  kv: ['get', 'put', 'append', 'delete', 'cas'],
+  set: ['add', 'remove', 'read'],
+  counter: ['add', 'read'],
+  queue: ['enqueue', 'dequeue'],
+  stack: ['push', 'pop'],
+  'priority-queue': ['enqueue', 'dequeue'],
+  mutex: ['acquire', 'release'],
+  lease: ['acquire', 'release'],
+  'multi-register': ['txn', 'read', 'write'],
+  log: ['append', 'read'],
+  bank: ['transfer', 'read'],
+};
+
+export function unknownOperation(model: string, f: string): TypeError {
+  const name = JSON.stringify(String(f).slice(0, 60)).slice(1, -1);
+  return new TypeError(`the ${model} model has no operation '${name}'; its operations are ${operationsOf[model]?.join(', ')}`);
 }
 
 export function asArray(value: unknown, what: string): readonly unknown[] {

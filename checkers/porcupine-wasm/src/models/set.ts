@@ -23,7 +23,7 @@ export const set: Model<readonly unknown[]> = {
   },
   interpret(operation: Operation): Operation | undefined {
     if (operation.f === 'add' || operation.f === 'remove') return asEffect(operation);
-    if (operation.f !== 'read') throw unknownOperation('set', operation.f, 'add, remove, read');
+    if (operation.f !== 'read') throw unknownOperation('set', operation.f);
     const read = asObservation(operation);
     // The answer of a read is sorted once, like the states, so that a step compares position by position.
     return read === undefined ? undefined : { ...read, value: inOrder(asArray(read.value ?? [], 'the value of a read')) };

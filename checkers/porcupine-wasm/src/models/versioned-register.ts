@@ -42,7 +42,7 @@ export const versionedRegister: Model<Versioned> = {
       case 'cas':
         return interpretVersionedCas(operation);
       default:
-        throw unknownOperation('versioned-register', f, 'read, write, cas');
+        throw unknownOperation('versioned-register', f);
     }
   },
   observes: (operation) => operation.f === 'read' || operation.outcome === 'fail',

@@ -18,6 +18,7 @@ import {
   reporterOption,
   verboseOption,
 } from '../../output/reporters.ts';
+import { fitAddressSpace } from '../../start-again.ts';
 import { checkFiles, type FileFlags } from './histories.ts';
 import { checkTraces, type TraceFlags } from './traces.ts';
 
@@ -48,10 +49,17 @@ export function checkCommand(): Command {
       'a failed compare-and-swap in history files: observe (another value was found) or ignore (nothing was done)',
     )
     .option('--nil <how>', 'a read of nil in history files: value (nil was read) or nothing (the result is unknown)')
+    .option('--field <role=name>', 'the field of the history files that has a role, like value=payload; repeatable', collect)
     .option(
-      '--field <role=name>',
-      'the field of the history files that has a role, like value=payload; repeatable',
-      (text, all: string[] = []) => [...all, text],
+      '--operation <name=known>',
+      'read an operation of the history files as one that the model knows, like final-read=read; name= skips it; repeatable',
+      collect,
+    )
+    .option('--skip-field <name>', 'a field of the history files that does not matter; repeatable', collect)
+    .option(
+      '--empty-error <text>',
+      'an error with which a failed dequeue in total-queue histories says that the queue is empty; repeatable',
+      collect,
     )
     .option('--order <how>', 'what orders the events of history files: lines or time; default: both must give the same verdict')
     .option('--independent <how>', 'whether values in history files are pairs [key value]: yes or no; default: detected')
@@ -63,10 +71,14 @@ export function checkCommand(): Command {
       'module with the system of the run folders, to run its checkers again, or with the model of the history files',
     )
     .option('--budget <time>', 'time limit for each history, like 30s', '60s')
-    .option('--memory <size>', 'memory limit for each history file, or for the trace files, like 512m', '1g')
+    .option(
+      '--memory <size>',
+      'memory limit for reading and checking each history file, or for the trace files, like 512m; default: 1g for a search',
+    )
     .addOption(reporterOption('; for history files only text, json and html; for trace files text and json'))
     .addOption(verboseOption())
     .action(async (paths: string[], options: CheckOptions) => {
+      await fitAddressSpace();
       const folders = paths.filter((path) => isRunFolder(path, options));
       const missing = paths.find((path) => path !== '-' && !existsSync(path));
       // Among several history files, a missing one must not hide the verdicts of the others.
@@ -87,6 +99,10 @@ export function checkCommand(): Command {
     });
 }
 
+function collect(text: string, all: readonly string[] = []): string[] {
+  return [...all, text];
+}
+
 const onlyForHistories = [
   'acceptUndecided',
   'allowNegativeBalances',
@@ -96,6 +112,9 @@ const onlyForHistories = [
   'failedCas',
   'nil',
   'field',
+  'operation',
+  'skipField',
+  'emptyError',
   'order',
   'independent',
 ] as const;

@@ -44,17 +44,18 @@ export interface FileFlags {
   readonly system?: string;
   readonly budget: string;
   readonly init?: string;
-  readonly memory: string;
+  readonly memory?: string;
   readonly minimize?: boolean;
   readonly failedCas?: string;
   readonly nil?: string;
   readonly format?: string;
   readonly field?: readonly string[];
+  readonly operation?: readonly string[];
+  readonly skipField?: readonly string[];
+  readonly emptyError?: readonly string[];
   readonly order?: string;
   readonly independent?: string;
 }
-
-/** Maximum number of findings in the text about one history. The JSON document has all findings. */
 
 const outcomes: Readonly<Record<Verdict, Outcome>> = { valid: 'pass', invalid: 'violation', unknown: 'inconclusive' };
 
@@ -68,7 +69,8 @@ export async function checkFiles(paths: readonly string[], flags: FileFlags, rep
     try {
       const checked = checkHistoryFile(file, model, options);
       for (const warning of checked.warnings) warn(file, warning);
-      if (checked.operations === 0) warn(file, 'no client invokes an operation in it, so there was nothing to check');
+      if (checked.operations === 0 && checked.isCutShort !== true)
+        warn(file, 'no client invokes an operation in it, so there was nothing to check');
       histories.push({ file, checked });
     } catch (error) {
       // An error without a place is about an option, and so about all files.
@@ -137,6 +139,9 @@ function optionsOf({
   nil,
   format,
   field = [],
+  operation,
+  skipField,
+  emptyError,
   order,
   independent,
   consistency,
@@ -148,7 +153,7 @@ function optionsOf({
     throw badInput('unknown-format', `check: --format: expected ${fileFormats.join(', ')}, got "${format}"`);
   return defined({
     budgetMs: parseDuration(budget, 'check: --budget'),
-    memoryBytes: parseMemorySize(memory, 'check: --memory'),
+    memoryBytes: memory === undefined ? undefined : parseMemorySize(memory, 'check: --memory'),
     consistency: consistency === undefined ? undefined : parseConsistency(consistency, 'check: --consistency'),
     allowNegativeBalances,
     acceptUndecided,
@@ -159,6 +164,9 @@ function optionsOf({
     failedCas: oneOf('failed-cas', failedCas, ['observe', 'ignore']),
     nil: oneOf('nil', nil, ['value', 'nothing']),
     fields: parseFields(field),
+    operations: operation === undefined ? undefined : Object.fromEntries(operation.map(parseOperation)),
+    skipFields: skipField,
+    emptyErrors: emptyError,
     order: oneOf('order', order, ['lines', 'time']),
     independent: independent === undefined ? undefined : oneOf('independent', independent, ['yes', 'no']) === 'yes',
   });
@@ -176,6 +184,12 @@ function parseFields(texts: readonly string[]): FieldMap {
   } catch (error) {
     throw badInput('bad-field', `check: --field: ${messageOf(error)}`);
   }
+}
+
+function parseOperation(text: string): [name: string, known: string] {
+  const at = text.lastIndexOf('=');
+  if (at > 0) return [text.slice(0, at), text.slice(at + 1)];
+  throw badInput('bad-operation', `check: --operation: expected NAME=KNOWN, or NAME= to skip the operation, got "${text}"`);
 }
 
 function warn(at: string, message: string): void {

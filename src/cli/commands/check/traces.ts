@@ -24,7 +24,7 @@ import { openTraceFile, type TraceFile, type TraceLine } from './trace-files.ts'
 export interface TraceFlags {
   readonly checkers?: string;
   readonly contains?: string;
-  readonly memory: string;
+  readonly memory?: string;
 }
 
 /** Maximum number of findings in the text. The JSON document has all of them. */
@@ -39,7 +39,7 @@ export function checkTraces(paths: readonly string[], flags: TraceFlags, reporte
     requireDeclarations(contains, format.declarations, 'field "contains"', { file: names[at] ?? '', line: 1 });
   const traceContains = flags.contains?.split(',').map((word) => word.trim()) ?? declaredIn(files);
   requireDeclarations(traceContains, format.declarations, 'check: --contains');
-  const session = format.open({ traceContains, memoryBytes: parseMemorySize(flags.memory, 'check: --memory'), found: () => {} });
+  const session = format.open({ traceContains, memoryBytes: parseMemorySize(flags.memory ?? '1g', 'check: --memory'), found: () => {} });
   const assertions = new AssertionCheck([], () => {});
   const places = new Places();
   // A node may have a file for each boot, whose names need not be in order.
