@@ -1,10 +1,10 @@
 /**
- * The rows `eventual` of bench:checker: the CPU time and memory of `faultline check FILE` for sets, counters, ids, queues and logs, as a
+ * The rows `eventual` of bench:checker: the CPU time and memory of `faultline check FILE` for sets, counters, ids, queues, logs and watches, as a
  * whole process, against a process that only reads the same file and calls `JSON.parse` on each line.
  */
 import { closeSync, openSync, statSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { measure, megabytes, onlyParsing, program } from './checker-transactions.mjs';
+import { measure, megabytes, onlyParsing, program, withLimit } from './checker-transactions.mjs';
 
 const clients = 10;
 const nodes = 5;
@@ -21,21 +21,29 @@ export function printEventual(folder, count, isChosen) {
     ['ids', 'unique-ids', '64-bit integers', () => ids(count)],
     ['queue', 'total-queue', 'one queue', (draw) => queue(draw, count)],
     ['kafka', 'kafka', '32 sends a key', (draw) => logs(draw, count)],
+    ['watch', 'watch', '2 writes in 100 unknown, compactions', (draw) => watches(draw, count)],
+    ['watch-short', 'watch', 'the same, a tenth of the length', (draw) => watches(draw, Math.ceil(count / 10))],
   ].filter(([id]) => isChosen(`eventual-${id}`));
   if (rows.length === 0) return;
   console.log(`\n${count.toLocaleString('en')} operations from a file of JSON lines; CPU seconds\n`);
   console.log('| model | history | file | only parsing | check | ratio (goal: 3) | memory | verdict |\n|---|---|---|---|---|---|---|---|');
-  for (const [, model, what, operationsOf, expected = 'valid'] of rows) {
+  const [seconds, limited] = [{}, []];
+  for (const [id, model, what, operationsOf, expected = 'valid'] of rows) {
     const path = join(folder, 'eventual.jsonl');
     writeOperations(path, operationsOf(seededDraw()));
     const parsing = measure(['-e', onlyParsing, path]);
     const checking = measure([program, 'check', path, '--model', model, '--reporter', 'json']);
     const [{ verdict }] = JSON.parse(checking.stdout).histories;
     if (verdict !== expected) process.exitCode = 1;
+    seconds[id] = checking.seconds;
     const figures = [parsing.seconds, checking.seconds, checking.seconds / parsing.seconds].map((figure) => figure.toFixed(2));
     const cells = [model, what, megabytes(statSync(path).size), ...figures, megabytes(checking.bytes)];
     console.log(`| ${cells.join(' | ')} | ${verdict === expected ? verdict : 'wrong verdict'} |`);
+    if (isChosen('memory')) limited.push(withLimit(path, model, id, checking.bytes));
   }
+  const ratio = seconds.watch / seconds['watch-short'];
+  if (ratio > 0) console.log(`\nwatch, ten times the length: ${ratio.toFixed(1)} times the CPU time (goal: 12)`);
+  if (limited.length > 0) console.log(`\n${limited.join('\n')}`);
 }
 
 export function seededDraw() {
@@ -165,4 +173,35 @@ export function* logs(draw, count) {
     yield* onEveryNode(poll(log, 0));
     yield* onEveryNode({ f: 'list-committed-offsets', value: [log.key], answer: { [log.key]: log.committed } });
   }
+}
+
+/** One watcher reads 20 changes at a time. It falls behind each compaction, and resumes from a snapshot, so nobody sees some changes. */
+export function* watches(draw, count) {
+  const [changes, state] = [[], new Map()];
+  let [from, compacted] = [1, 0];
+  const watch = (most) => {
+    const [value, events] = [{ from }, changes.slice(from - 1, from - 1 + most)];
+    from += events.length;
+    return { f: 'watch', value, answer: { events } };
+  };
+  for (let i = 0; i < count; i += 1) {
+    if (from < compacted) {
+      yield { f: 'watch', value: { from }, answer: { compacted } };
+      yield { f: 'list', value: null, answer: { revision: changes.length, entries: [...state.values()] } };
+      from = changes.length + 1;
+    } else if (i % 500 === 250) {
+      compacted = changes.length;
+      yield { f: 'compact', value: compacted };
+    } else if (draw(40) === 0) yield watch(20);
+    else {
+      const [key, value, type] = [`k${draw(100)}`, draw(3) === 0 ? null : i, draw(50) === 0 ? 'info' : 'ok'];
+      const hasEffect = (type === 'ok' || draw(2) === 0) && (value !== null || state.has(key));
+      if (hasEffect) changes.push([changes.length + 1, key, value]);
+      if (hasEffect && value === null) state.delete(key);
+      else if (hasEffect) state.set(key, changes.at(-1));
+      yield { f: value === null ? 'delete' : 'put', key, value, type, answer: hasEffect && type === 'ok' ? changes.length : value };
+    }
+  }
+  from = Math.max(from, compacted);
+  yield { ...watch(count), final: true };
 }

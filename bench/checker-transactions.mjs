@@ -39,7 +39,7 @@ export function printTransactions(folder, count, isChosen) {
   console.log(
     '| history | file | only parsing | check | ratio (goal: 3) | memory (goal: 1000 MB) | first anomaly |\n|---|---|---|---|---|---|---|',
   );
-  const seconds = {};
+  const [seconds, limited] = [{}, []];
   for (const [id, what, shape] of rows) {
     const path = join(folder, 'transactions.jsonl');
     writeHistory(path, { count, clients: 10, store: 'serial', ...shape });
@@ -58,7 +58,9 @@ export function printTransactions(folder, count, isChosen) {
       isRight ? (anomalies[0] ?? 'none') : 'wrong verdict',
     ];
     console.log(`| ${cells.join(' | ')} |`);
+    if (isChosen('memory')) limited.push(withLimit(path, 'list-append', id, checking.bytes));
   }
+  if (limited.length > 0) console.log(`\n${limited.join('\n')}`);
   const { valid, short, clients } = seconds;
   if (valid && short) console.log(`\nTen times the length: ${(valid / short).toFixed(1)} times the CPU time (goal: 12)`);
   if (valid && clients) console.log(`1,000 clients instead of 10: ${(clients / valid).toFixed(2)} times the CPU time (goal: 2)`);
@@ -109,6 +111,16 @@ export function measure(args) {
   const { stdout, stderr } = spawnSync(process.execPath, ['--import', printUsage, ...args], { encoding: 'utf8', maxBuffer: 2 ** 28 });
   const { userCPUTime, systemCPUTime, maxRSS } = JSON.parse(stderr.trim().split('\n').at(-1));
   return { stdout, seconds: (userCPUTime + systemCPUTime) / 1e6, bytes: maxRSS * 1024 };
+}
+
+/** The rows `memory`: checks the file again with limits below the `bytes` that it needs. */
+export function withLimit(path, model, name, bytes) {
+  const results = [0.3, 0.55, 0.8].map((share) => {
+    const limit = Math.max(2 ** 27, Math.round(bytes * share));
+    const checking = measure([program, 'check', path, '--model', model, '--memory', String(limit), '--reporter', 'json']);
+    return `${(checking.bytes / limit).toFixed(2)} of ${megabytes(limit)} (${JSON.parse(checking.stdout).histories[0].verdict})`;
+  });
+  return `${name}, peak memory with --memory (goal: 1.5): ${results.join(', ')}`;
 }
 
 export function megabytes(bytes) {

@@ -437,7 +437,7 @@ function verdictOfWatches(calls: readonly Call[], revisionMax: number): Pick<Exa
     );
   const isDrained = (final: Call) =>
     succeeded(final) &&
-    Math.max(fromOf(final) - 1, ((final.answer as Watched).compacted ?? 0) - 1, ...revisionsOf(final)) >= newestFor(final);
+    Math.max(0, fromOf(final) - 1, ((final.answer as Watched).compacted ?? 0) - 1, ...revisionsOf(final)) >= newestFor(final);
   const hasEvents = reads.some(({ answer }) => ((answer as Watched).events ?? []).length > 0);
   return { verdict: verdictOf(true, hasEvents && calls.filter(({ final }) => final).every(isDrained)), orUnknown: !needsNoGuess };
 }

@@ -4,7 +4,7 @@
  * lie outside what the adds so far can reach.
  */
 import { addIntegers, firstIndex, getOrInsert, type Integer, integerAsJson, type Json } from '../../src/core/index.ts';
-import { aboutKey, type Citation, type Conclusion, citing, type Model, type Violations } from './model.ts';
+import { aboutKey, type Citation, COUNTED_MAX, type Conclusion, citing, type Model, type Violations } from './model.ts';
 import { gapInFinalReads, type Operation, type OperationLog } from './operations.ts';
 import { includesSum, type Range, subsetSums } from './subset-sums.ts';
 import { badValue, counted, requireInteger, shown } from './values.ts';
@@ -136,7 +136,11 @@ function checkBounds({ key, adds, deltas }: Counter, reads: readonly Operation[]
     if (lowest <= count && count <= highest) continue;
     violations.add('impossible-count', () => ({
       key,
-      operations: [citeRead(read), ...citeLastAdd(adds[begun - 1], 'the last add that began before the read ended')],
+      operations: [
+        citeRead(read),
+        ...citeLastAdd(adds[begun - 1], 'the last add that began before the read ended'),
+        ...citeFew(adds.slice(0, begun)),
+      ],
       conclusion: `The read returned ${count}, but the ${counted(begun, 'add')} that had begun and did not fail can only reach ${describeRanges([[BigInt(lowest), BigInt(highest)]])}.`,
     }));
   }
@@ -189,6 +193,7 @@ function checkEnd(
         operations: [
           citeRead(read),
           ...citeLastAdd(adds.findLast(isCertain), 'the last acknowledged add'),
+          ...citeFew(adds.filter(({ invoke }) => invoke < read.complete)),
           ...(other === undefined ? [] : [citeRead(other)]),
         ],
         conclusion: `The final read at ${read.finalAt} returned ${countOf(read)}, but the sum of ${counted(adds.filter(isCertain).length, 'acknowledged add')} is ${certain}${orElse}.`,
@@ -214,6 +219,11 @@ function citeRead(read: Operation): Citation {
 
 function citeLastAdd(add: Operation | undefined, role: string): Citation[] {
   return citing(add, ({ argument }) => `add ${shown(argument)}, ${role}`);
+}
+
+/** Many adds are only counted. */
+function citeFew(adds: readonly Operation[]): Citation[] {
+  return adds.length > COUNTED_MAX ? [] : adds.map((add) => [add, `add ${shown(add.argument)}`]);
 }
 
 function describeRanges(ranges: readonly Range[]): string {

@@ -116,7 +116,7 @@ class KafkaReader implements KafkaOperations {
       }
       const asked = argument === null ? undefined : pollMapOf(step, stepsExpected, invoke);
       // An unsuccessful completion may repeat the offsets of its call.
-      const isAnswered = result !== undefined && (outcome === 'ok' || asked === undefined);
+      const isAnswered = result !== undefined && (outcome === 'ok' || asked === undefined || hasMessages(result));
       const answered = (isAnswered ? pollMapOf(result, '[["poll", {key: [[offset, message], ...]}]]', complete) : undefined) ?? {};
       if (asked !== undefined) this.readPoll(operation, asked, answered);
       else {
@@ -196,7 +196,7 @@ class KafkaReader implements KafkaOperations {
     if (!Array.isArray(keys)) throw badValue('a list of keys as the argument of list-committed-offsets', argument, invoke);
     const answer = (outcome === 'ok' ? operation.answer : null) ?? {};
     if (!isJsonObject(answer)) throw badValue('{key: offset} as the result of list-committed-offsets', answer, complete);
-    for (const key of keys.map(String)) {
+    for (const key of new Set([...keys.map(String), ...Object.keys(answer)])) {
       const listed = (Object.hasOwn(answer, key) ? answer[key] : null) ?? null;
       this.of(key).listings.push({
         operation,
@@ -217,6 +217,10 @@ export function isEmptyPoll({ answer, complete }: Operation): boolean {
 /** Whether one poll in Jepsen's form was answered by several. */
 function isRepeatedPoll(argument: Json, answer: Json): boolean {
   return Array.isArray(answer) && answer.length > 1 && sameJson(argument, [['poll']]);
+}
+
+function hasMessages([, answered]: readonly Json[]): boolean {
+  return isJsonObject(answered) && Object.values(answered).every(Array.isArray);
 }
 
 function pollMapOf(step: readonly Json[], expected: string, position: number): JsonObject | undefined {

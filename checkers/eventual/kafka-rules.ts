@@ -13,13 +13,13 @@ export const kafkaRules = {
     why: 'Consumers see different logs, or one message has overwritten another.',
   },
   'lost-send': {
-    holds: 'An acknowledged message is polled if later ones are, and is in the final polls.',
+    holds: 'An acknowledged message is polled if later ones are. It is in the final polls, like every message that was polled before.',
     anomaly: 'lost write',
     title: 'an acknowledged message was lost',
     why: 'The producer was told that the message was stored, and consumers do not get it.',
   },
   'missing-send': {
-    holds: 'The final polls of every node return each acknowledged message.',
+    holds: 'The final polls of every node return each message that was acknowledged or polled before.',
     anomaly: 'divergence',
     title: 'a message never reached every node',
     why: 'After the faults have ended and the nodes have had time to recover, all of them must serve the same log.',
@@ -53,7 +53,7 @@ export const kafkaRules = {
     why: "Consumers see the producer's messages out of order.",
   },
   'committed-offset-ahead': {
-    holds: 'A listed offset does not lie beyond a message that no commit covers.',
+    holds: 'A listed offset does not lie beyond the first message that no commit covers, nor beyond the end of the log.',
     title: 'a committed offset was ahead of all commits',
     why: 'A consumer that resumes there skips messages that nobody has processed.',
   },

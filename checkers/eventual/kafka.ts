@@ -17,7 +17,7 @@ export const kafka: Model<KafkaRule> = {
   description: 'Append-only logs keep each message at one offset, and consumers get all messages in order.',
   about: {
     property:
-      'Each offset of a key has one message, and each message one offset. A poll returns consecutive messages from its offset on, and the final polls of every node return all acknowledged messages. A listed offset is not ahead of the commits, and a node keeps the commits that it acknowledged.',
+      'Each offset of a key has one message, and each message one offset. A poll returns consecutive messages from its offset on, and the final polls of every node return all messages that were acknowledged or polled before. A listed offset is not ahead of the commits, and a node keeps the commits that it acknowledged.',
     broken:
       'A message that is lost, duplicated, skipped or out of order; two messages at one offset; a committed offset that is lost or too high.',
     cannotSee:
@@ -215,10 +215,18 @@ class LogCheck {
           `One client got the offset ${last.offset} for ${shown(last.message)}, and for its next send the offset ${offset}.`,
           citeSend(send),
           citeSend(last),
+          ...[send, last].flatMap((each) => this.citePollOf(each)),
         ]);
       previous = send;
       if (operation.outcome === 'ok') lastSends.set(operation.process, send);
     }
+  }
+
+  /** The poll from which the offset of a send is known, unless the send itself got it. */
+  private citePollOf({ offset }: Send): Citation[] {
+    const entry = offset === undefined ? undefined : this.byOffset.get(offset);
+    if (entry?.poll === undefined || entry.send?.operation.outcome === 'ok') return [];
+    return [citeEntry({ ...entry, send: undefined, poll: entry.shownBy ?? entry.poll })];
   }
 
   private notePoll(poll: Poll): void {
@@ -315,6 +323,7 @@ class LogCheck {
       `The poll returned the offset ${returned.offset} and left out ${entry.offset}, which ${isLost ? 'was acknowledged and is in no poll' : 'another poll returned'}.`,
       ...cite(),
       citeEntry(entry),
+      ...(isLost ? [] : [citeEntry({ ...entry, send: undefined })]),
     ]);
   }
 

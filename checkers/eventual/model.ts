@@ -61,6 +61,9 @@ export interface Proof {
 
 export type Citation = readonly [operation: Operation, text: string];
 
+/** A proof that counts operations lists this many of them at most. */
+export const COUNTED_MAX = 12;
+
 /** A citation of an operation that may not exist. */
 export function citing(operation: Operation | undefined, text: (operation: Operation) => string): Citation[] {
   return operation === undefined ? [] : [[operation, text(operation)]];

@@ -2,9 +2,9 @@
  * Checks that what goes into a queue comes out, in any order, as Jepsen's `total-queue` does. Unlike Jepsen, it calls an element lost only
  * if the queue was drained, and if no dequeue with an unknown outcome can have taken the element. If one can, the verdict is unknown.
  */
-import type { Json } from '../../src/core/index.ts';
-import { aboutKey, type Citation, type Conclusion, citing, type Model, type Promises, type Violations } from './model.ts';
-import { gapInFinalReads, type Operation, type OperationLog } from './operations.ts';
+import { type Json, sameJson } from '../../src/core/index.ts';
+import { aboutKey, type Citation, COUNTED_MAX, type Conclusion, citing, type Model, type Promises, type Violations } from './model.ts';
+import { gapInFinalReads, NEVER, type Operation, type OperationLog } from './operations.ts';
 import { counted, elementIn, itemsOf, shown, ValueMap } from './values.ts';
 
 const atLeastOnce = {
@@ -215,9 +215,21 @@ class QueueCheck {
     const soFar = stocks.some((each) => element[each] !== END) ? ' so far' : '';
     violations.add('duplicate-dequeue', () => ({
       key,
-      operations: [citeTaker(taker, value), citeTaker(earlier, value), ...citeEnqueue(enqueue)],
+      operations: [citeTaker(taker, value), citeTaker(earlier, value), ...citeEnqueue(enqueue), ...this.citeEqual(value, taker.complete)],
       conclusion: `The element ${shown(value)} was enqueued ${counted(taken, 'time')}${soFar}, and dequeued ${counted(taken + 1, 'time')}.`,
     }));
+  }
+
+  /** If a value was enqueued several times, a proof counts all its enqueues and takers until a position. */
+  private citeEqual(value: Json, until: number): Citation[] {
+    const enqueues = this.enqueues.filter(
+      ({ argument, outcome, invoke }) => outcome !== 'fail' && invoke < until && sameJson(argument, value),
+    );
+    if (enqueues.length < 2) return [];
+    const takers = this.takers.filter((taker) => taker.complete <= until && takenBy(taker).some((each) => sameJson(each, value)));
+    return enqueues.length + takers.length > COUNTED_MAX
+      ? []
+      : [...enqueues.flatMap(citeEnqueue), ...takers.map((each) => citeTaker(each, value))];
   }
 
   private checkLosses(lacking: readonly Operation[]): string | undefined {
@@ -244,8 +256,12 @@ class QueueCheck {
     for (const enqueue of gone)
       violations.add('lost-enqueue', () => ({
         key,
-        operations: [[emptied, emptied.f === 'drain' ? `drain = ${shown(emptied.answer)}` : 'dequeue = nothing'], ...citeEnqueue(enqueue)],
-        conclusion: `The element ${shown(enqueue.argument)} was acknowledged and never dequeued, but the queue ended empty${others}.`,
+        operations: [
+          [emptied, emptied.f === 'drain' ? `drain = ${shown(emptied.answer)}` : 'dequeue = nothing'],
+          ...citeEnqueue(enqueue),
+          ...this.citeEqual(enqueue.argument, NEVER),
+        ],
+        conclusion: `The element ${shown(enqueue.argument)} was acknowledged ${this.elements.get(enqueue.argument)?.taken ? 'more often than it was' : 'and never'} dequeued, but the queue ended empty${others}.`,
       }));
     return undefined;
   }

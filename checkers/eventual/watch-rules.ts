@@ -28,12 +28,12 @@ export const watchRules = {
     why: 'The system applied it twice.',
   },
   'unexpected-event': {
-    holds: 'Each event comes from a write of its own, which did not fail.',
+    holds: 'Each event comes from a write of its own, which did not fail, and has a key that its watch asked for.',
     title: 'an event was never written',
     why: 'The system invented a change, or applied one that it had refused.',
   },
   'wrong-snapshot': {
-    holds: 'A snapshot has the last change of each key up to its revision.',
+    holds: 'A snapshot has the last change of each key up to its revision, once.',
     title: 'a snapshot differed from the changes up to its revision',
     why: 'A watcher that resumes from the snapshot never learns of the difference.',
   },

@@ -177,7 +177,7 @@ class WatchCheck {
         this.report('unexpected-event', () => [this.cite(change), ...citing(entry?.put, this.describe)], `${why} revision ${revision}.`);
       } else if (earlier !== undefined && earlier.revision !== revision) {
         const conclusion = `${shown(value)} was put once, but has the revisions ${earlier.revision} and ${revision}.`;
-        this.report('duplicate-event', () => [this.cite(change), this.cite(earlier)], conclusion);
+        this.report('duplicate-event', () => [this.cite(change), this.cite(earlier), [writer, this.describe(writer)]], conclusion);
       } else if (isLate) {
         const seen = (): Citation => [
           sight.by,

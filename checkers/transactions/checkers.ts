@@ -53,7 +53,8 @@ export const bank: Checker = {
   about: {
     property: 'Accounts start at 0 and may be overdrawn. Transfers only move money, so the balances of every read add up to 0.',
     broken: 'A read with another total: it saw a transfer in part, or an update was lost.',
-    cannotSee: 'Stale reads, write skew, and transfers that are lost as a whole. Below snapshot isolation, a wrong total is inconclusive.',
+    cannotSee:
+      'Stale reads, write skew, and transfers that are lost as a whole. Below snapshot isolation, a wrong total is inconclusive, and so is a run in which no transfer succeeded.',
     from: "Jepsen's bank workload.",
   },
   rules: Object.fromEntries(bankRulesOfRuns.map((rule) => [rule, { holds: bankRules[rule].holds, title: bankRules[rule].title }])),

@@ -1,0 +1,175 @@
+/** Histories that are not spelled as ours are. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { checkHistoryFile, checkRecords, type HistoryFileOptions } from './index.ts';
+
+type Call = readonly [f: string, argument: unknown, answer?: unknown, fields?: object, ending?: object];
+
+const eventsOf = (calls: readonly Call[]): object[] =>
+  calls.flatMap(([f, value, answer = value, fields, ending], process) => [
+    { process, type: 'invoke', f, value, ...fields },
+    { process, type: 'ok', f, value: answer, ...fields, ...ending },
+  ]);
+const check = (model: string, calls: readonly Call[], options?: HistoryFileOptions) => checkRecords(eventsOf(calls), model, options);
+const rulesOf = (...args: Parameters<typeof check>) => check(...args).findings.map(({ rule }) => rule);
+
+const folder = mkdtempSync(join(tmpdir(), 'faultline-vocabulary-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+function checkText(model: string, text: string, options?: HistoryFileOptions) {
+  writeFileSync(join(folder, 'history'), text);
+  return checkHistoryFile(join(folder, 'history'), model, options);
+}
+
+const final = { final: true };
+const transfer: Call = ['transfer', { from: 0, to: 1, amount: 5 }];
+const balances: Call = ['read', null, { 0: 45, 1: 55 }];
+
+describe('an unknown operation', () => {
+  const audit: Call[] = [transfer, balances, ['audit', null, { 0: 45, 1: 5 }]];
+
+  it('is refused if it carries data, until it is mapped or skipped', () => {
+    expect(() => check('bank', audit, { init: 100 })).toThrow(/transfer, read, got "audit"; --operation audit=NAME/);
+    expect(rulesOf('bank', audit, { init: 100, operations: { audit: 'read' } })).toEqual(['wrong-total']);
+    expect(check('bank', audit, { init: 100, operations: { audit: '' } })).toMatchObject({ verdict: 'valid', warnings: [] });
+  });
+
+  it('is skipped with a warning otherwise, unless it may explain a violation', () => {
+    const cleared = (answer: number[]): Call[] => [
+      ['add', 1],
+      ['clear', null],
+      ['read', null, answer],
+    ];
+    for (const model of ['set', 'set-full']) {
+      expect(check(model, cleared([1]))).toMatchObject({ verdict: 'valid', warnings: [expect.stringContaining('"clear"')] });
+      expect(() => check(model, cleared([]))).toThrow('the history is invalid without it');
+    }
+    expect(rulesOf('bank', [['setup', null], transfer, balances], { init: 99 })).toEqual(['wrong-total']);
+  });
+});
+
+describe('an unknown field', () => {
+  it('is refused if it looks as if it changes the meaning, until it has a role or is skipped', () => {
+    const calls: Call[] = [
+      ['put', 7, 7, { key: 'a' }, { revision: 2 }],
+      ['watch', { from: 1 }, { events: [[2, 'a', 7]] }, final],
+    ];
+    expect(() => check('watch', calls)).toThrow('does not read the field "revision"');
+    expect(check('watch', calls, { fields: { output: 'revision' } }).verdict).toBe('valid');
+    expect(check('watch', calls, { skipFields: ['revision'] }).verdict).toBe('invalid');
+    expect(() => check('watch', [['watch', { from: 1 }, { events: [], progress: 4 }]])).toThrow('"progress"');
+    expect(() => check('watch', [['delete', null, 3, { key: 'a', prefix: true }]])).toThrow('"prefix"');
+  });
+
+  it.each([
+    ['kv', 'put', 'get', 2 ** 23],
+    ['g-counter', 'add', 'read', 2 ** 20],
+  ])('is treated alike in a long file of %s', (model, write, read, bytes) => {
+    const textWith = (fields: object): string => {
+      const events = eventsOf([
+        [write, 1, 1, { key: 'k' }, fields],
+        [read, null, 1, { key: 'k' }],
+      ]);
+      const nemesis = { value: 'x'.repeat(bytes), clocks: 1, process: 'nemesis', type: 'info', f: 'start' };
+      return [...events, nemesis].map((event) => `${JSON.stringify(event)}\n`).join('');
+    };
+    expect(checkText(model, textWith({ zone: 'a' })).warnings).toEqual([expect.stringMatching(/^the fields "zone" are ignored/)]);
+    expect(() => checkText(model, textWith({ ttl: 5 }))).toThrow('"ttl"');
+  });
+});
+
+it('a queue is empty only by a documented error, or by one that the user names', () => {
+  const verdictWith = (error: string, options?: HistoryFileOptions) =>
+    check(
+      'total-queue',
+      [
+        ['enqueue', 1],
+        ['dequeue', null, null, {}, { type: 'fail', error }],
+      ],
+      options,
+    ).verdict;
+  expect(['exhausted', 'QUEUE_EMPTY', 'pool exhausted', 'empty reply'].map((error) => verdictWith(error))).toEqual([
+    'invalid',
+    'invalid',
+    'unknown',
+    'unknown',
+  ]);
+  expect(verdictWith('no jobs', { emptyErrors: ['no jobs'] })).toBe('invalid');
+});
+
+describe('a bank', () => {
+  it('has every account in a read that follows a transfer', () => {
+    const empty: Call = ['read', null, {}];
+    expect(check('bank', [empty, transfer, balances], { init: 100 }).verdict).toBe('valid');
+    expect(rulesOf('bank', [transfer, empty, balances], { init: 100 })).toEqual(['wrong-accounts']);
+    expect(rulesOf('bank', [transfer, ['read', null, { 0: 100 }]], { init: 100 })).toEqual(['wrong-accounts']);
+    expect(rulesOf('bank', [transfer, balances], { init: { 0: 50, 1: 50, 2: 0 } })).toEqual(['wrong-accounts']);
+    expect(check('bank', [transfer, ['read', null, { a0: 45, a1: 55 }]], { init: 100 }).verdict).toBe('valid');
+  });
+
+  it.each([[{ 0: 50, 1: 50 }], [[50, 50]]])('in which every transfer failed is unknown, with the reads %j', (init) => {
+    const failed: Call = ['transfer', transfer[1], transfer[1], {}, { type: 'fail' }];
+    expect(check('bank', [failed, ['read', null, init]], { init })).toMatchObject({
+      verdict: 'unknown',
+      reason: expect.stringContaining('no transfer'),
+    });
+  });
+});
+
+describe('a watch', () => {
+  const all = [
+    [2, 'a/1', 'x'],
+    [3, 'b', 'y'],
+    [4, 'a/2', 'z'],
+  ] as const;
+  const puts = all.map(([revision, key, value]): Call => ['put', value, revision, { key }]);
+
+  it.each([
+    [{ prefix: 'a/' }, {}],
+    [{}, { prefix: 'a/' }],
+    [{ prefix: true }, { key: 'a/' }],
+  ])('may be for a prefix: %j, beside it %j', (inside, beside) => {
+    const watch = (...events: unknown[]): Call[] => [...puts, ['watch', { from: 1, ...inside }, { events }, { ...beside, ...final }]];
+    expect(check('watch', watch(all[0], all[2]))).toMatchObject({ verdict: 'valid', warnings: [] });
+    expect(rulesOf('watch', watch(all[2]))).toEqual(['missed-event']);
+    expect(rulesOf('watch', watch(...all))).toEqual(['unexpected-event']);
+  });
+
+  it('may have keys that are numbers', () => {
+    const calls: Call[] = [
+      ['put', 'x', 2, { key: 1 }],
+      ['watch', { from: 1, key: 1 }, { events: [[2, 1, 'x']] }, final],
+    ];
+    expect(check('watch', calls).verdict).toBe('valid');
+  });
+});
+
+it('a listed offset of a log lies at most just behind the commits', () => {
+  const listing = (offset: number): Call[] => [
+    ['send', [['send', 'k', 'a']], [['send', 'k', [0, 'a']]]],
+    ['poll', [['poll', { k: 0 }]], [['poll', { k: [[0, 'a']] }]]],
+    ['commit-offsets', { k: 0 }],
+    ['list-committed-offsets', ['k'], { k: offset }],
+  ];
+  expect([0, 1, 2].map((offset) => check('kafka', listing(offset)).verdict)).toEqual(['valid', 'valid', 'invalid']);
+  const unseen: Call = ['send', [['send', 'k', 'b']], null, {}, { type: 'info' }];
+  expect(check('kafka', [unseen, ...listing(2)]).verdict).toBe('unknown');
+});
+
+it.each(['9223372036854775807', '18446744073709551615', '9007199254740991', '"Infinity"'])('a return at %s is a timeout', (never) => {
+  const text = `{"op":"write","value":1,"call":1,"return":2}\n{"op":"read","value":5,"call":3,"return":${never}}\n{"op":"read","value":1,"call":4,"return":5}\n`;
+  expect(checkText('register', text).verdict).toBe('valid');
+});
+
+it('times have decimal commas in a table with semicolons', () => {
+  const verdictAt = (start: string) => checkText('register', `op;value;start;end\nwrite;1;1;2,5\nread;;${start};3\n`).verdict;
+  expect(['2,25', '2,75'].map(verdictAt)).toEqual(['valid', 'invalid']);
+});
+
+it('repeated indexes without times are not to be ordered by time', () => {
+  expect(() =>
+    checkText('register', '{"process":0,"type":"invoke","f":"read","index":1}\n{"process":0,"type":"ok","f":"read","value":1,"index":1}\n'),
+  ).toThrow(/no times, so use --order lines/);
+});
