@@ -32,7 +32,7 @@ export function printEventual(folder, count, isChosen) {
     const path = join(folder, 'eventual.jsonl');
     writeOperations(path, operationsOf(seededDraw()));
     const parsing = measure(['-e', onlyParsing, path]);
-    const checking = measure([program, 'check', path, '--model', model, '--reporter', 'json']);
+    const checking = measure([program, 'check', path, '--model', model, '--budget', '10m', '--reporter', 'json']);
     const [{ verdict }] = JSON.parse(checking.stdout).histories;
     if (verdict !== expected) process.exitCode = 1;
     seconds[id] = checking.seconds;

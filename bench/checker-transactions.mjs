@@ -97,7 +97,19 @@ export function printRegisters(folder, count, isChosen) {
       const events = registerHistory({ count, hasSnapshots: level !== 'serializable', ...shape });
       writeFileSync(path, events.map((event, index) => `${JSON.stringify({ index, ...event })}\n`).join(''));
       const parsing = measure(['-e', onlyParsing, path]);
-      const checking = measure([program, 'check', path, '--model', 'rw-register', '--consistency', level, '--reporter', 'json']);
+      const checking = measure([
+        program,
+        'check',
+        path,
+        '--model',
+        'rw-register',
+        '--consistency',
+        level,
+        '--budget',
+        '10m',
+        '--reporter',
+        'json',
+      ]);
       const [{ verdict, anomalies }] = JSON.parse(checking.stdout).histories;
       const isRight = verdict === (shape.isPlanted ? 'invalid' : 'valid');
       if (!isRight) process.exitCode = 1;

@@ -40,7 +40,7 @@ export interface KafkaOperations {
 const repositioning = ['assign', 'subscribe', 'crash'];
 export const kafkaVocabulary: Model['vocabulary'] = {
   operations: ['send', 'poll', 'txn', 'commit-offsets', 'list-committed-offsets', ...repositioning, 'debug-topic-partitions'],
-  fields: { assign: /^seektobeginning$/, poll: /^rebalancelog$/, txn: /^rebalancelog$/ },
+  fields: { assign: /^seektobeginning$/, poll: /^(?:rebalancelog|pollms)$/, txn: /^rebalancelog$/ },
   misleading: /^(?:offsets?|from|seek|group(?:id)?|consumergroup)$/,
 };
 const none: readonly Polled[] = [];

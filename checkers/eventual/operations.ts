@@ -61,7 +61,8 @@ export class OperationLog {
   readonly finalNodes: Set<string> = new Set();
   /** Models spend it in their loops. */
   budget: Budget = new Budget();
-  /** Names of the fields within values that the model has not read. */
+  /** Names of fields within values: those that the user has declared irrelevant, and others that the model has not read. */
+  readonly skippedFields: Set<string> = new Set();
   readonly ignoredFields: Set<string> = new Set();
   /** Events of the operations of consumers and watchers, which may have further fields. */
   private readonly details = new Map<Operation, object>();

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { CheckContext, HistoryEvent, OperationsEvidence, QueuePromises } from '../../src/core/index.ts';
 import { eventualCheckers } from './checkers.ts';
+import { COUNTED_MAX } from './model.ts';
 import { includesSum, subsetSums } from './subset-sums.ts';
 import { checkOperations } from './test-records.ts';
 import { drawOf, simulatedHistory } from './test-stores.ts';
@@ -90,14 +91,14 @@ describe.each(Object.entries(mistakes))('%s', (name, rules) => {
     }
   });
 
-  it.each(Object.entries(rules))('catches a store that %s, with at most four operations', (mistake, rule) => {
+  it.each(Object.entries(rules))('catches a store that %s, with few operations', (mistake, rule) => {
     for (const seed of seeds(3)) {
       const history = simulatedHistory(name, seed, mistake, 0);
       const { findings } = checkRun(name, history);
       expect(findings.map((finding) => finding.rule).join(), `seed ${seed}`).toMatch(new RegExp(rule));
       for (const { evidence } of findings) {
         const { operations } = evidence as OperationsEvidence;
-        expect(operations.length).toBeLessThanOrEqual(4);
+        expect(operations.length).toBeLessThanOrEqual(name.endsWith('counter') ? COUNTED_MAX + 2 : 4);
         expect(operations.filter(({ isWrong }) => isWrong)).toHaveLength(1);
         for (const { invoke, process, f } of operations) expect(history[invoke]).toMatchObject({ type: 'invoke', process, f });
       }

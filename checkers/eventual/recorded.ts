@@ -40,6 +40,7 @@ export function eventualChecker(name: string, options: HistoryOptions): HistoryC
 
 function openSession(model: Model, { unansweredDequeue, emptyErrors, skipFields = [] }: HistoryOptions): Session<Result> {
   const log = new OperationLog();
+  for (const name of skipFields) log.skippedFields.add(name);
   const refusalOf = (error: unknown): unknown =>
     error instanceof HistoryError ? new RefusedEvent(error, log.lineAt(error.position), log.indexAt(error.position)) : error;
   return {
@@ -53,7 +54,7 @@ function openSession(model: Model, { unansweredDequeue, emptyErrors, skipFields 
     finish(limits) {
       try {
         const { verdict, reason, findings, data } = checkLog(model, log, defined({ unansweredDequeue, emptyErrors }), limits);
-        const ignored = [...log.ignoredFields].filter((name) => !skipFields.includes(name));
+        const ignored = [...log.ignoredFields];
         const warnings = ignored.length === 0 ? [] : [`the fields ${listed(ignored)} within values are ignored`];
         return { verdict, ...defined({ reason }), operations: log.count, findings, data, warnings };
       } catch (error) {

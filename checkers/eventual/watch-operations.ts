@@ -119,13 +119,18 @@ export function examineFields(log: OperationLog, { f, argument, answer, outcome,
   const examine = (value: Json, known: readonly string[], position: number): void => {
     if (!isJsonObject(value)) return;
     for (const name in value) {
+      if (log.skippedFields.has(name)) continue;
       // An answer may repeat its argument.
       if (known.includes(name) || (isJsonObject(argument) && value !== argument && value[name] === argument[name])) continue;
       if (!misleadingFields.test(name.toLowerCase().replace(/[^a-z]/g, '')) || (value[name] ?? false) === false)
         log.ignoredFields.add(name);
       else {
         const found = `the watch model does not read the field ${shown(name)}, which may change what ${f} means`;
-        throw new HistoryError('unknown-field', `${found}; it reads ${known.join(', ') || 'no field'} there`, position);
+        throw new HistoryError(
+          'unknown-field',
+          `${found}; it reads ${known.join(', ') || 'no field'} there, and --skip-field skips others`,
+          position,
+        );
       }
     }
   };

@@ -40,7 +40,7 @@ export class FurtherFields {
     const plain = this.plainNames.get(name) ?? plainName(name);
     if (this.plainNames.size < NAMES_MAX) this.plainNames.set(name, plain);
     if (this.skipped.includes(name) || (event !== undefined && Object.hasOwn(fields, event.f) && fields[event.f]?.test(plain))) return;
-    const saysNothing = event !== undefined && ((value ?? '') === '' || value === false || value === event.value);
+    const saysNothing = event !== undefined && ((value ?? '') === '' || value === false || value === 0 || value === event.value);
     if (!saysNothing && (misleadingEverywhere.test(plain) || misleading?.test(plain))) {
       const found = `the ${this.model} model does not read the field ${listed([name])}, which may change what ${event?.f} means`;
       const remedy = `give it a role, like --field output=${name}, or use --skip-field ${name} if it does not matter`;

@@ -1,10 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import type { ConsistencyLevel } from '../../../src/core/index.ts';
 import { conclude, infer, type SearchOptions } from '../check.ts';
+import type { TransactionEvent } from '../history.ts';
 import { drawsOf, eventsOf, flawsOf, stored } from '../test-histories.ts';
 import type { Step, Transaction } from '../test-oracle.ts';
 import { replays } from './replay.ts';
-import { concatenated, hasAcyclicChoice, openChoices, runStore, type Store } from './test-stores.ts';
+import { concatenated, hasAcyclicChoice, openChoices, runStore, type Store, staleSnapshots } from './test-stores.ts';
 
 const stores: readonly Store[] = ['serializable', 'snapshot-isolation', 'parallel-snapshot-isolation', 'cursor-stability'];
 
@@ -45,6 +46,23 @@ describe('the history of a store that keeps its level', () => {
         else if (outcome === 'ok') expect(value).toBe(values.get(key) ?? null);
       }
     expect(new Set(order.filter(({ outcome }) => outcome === 'ok'))).toEqual(new Set(history.filter(({ outcome }) => outcome === 'ok')));
+  });
+});
+
+describe('a store whose snapshots lag, with blind writes,', () => {
+  const history = staleSnapshots(drawsOf(1), 4000, 50);
+
+  it.each(['serializable', 'snapshot-isolation'] as const)('is proven %s in few steps', (level) => {
+    expect(check(history, level, { budgetMs: 40 }).verdict).toBe('valid');
+  });
+
+  it('is proven in few steps although a write takes effect long after its acknowledgement', () => {
+    const late = history.findIndex(({ steps }, i) => i > 2000 && steps.length > 2 && steps.every(([f]) => f === 'w'));
+    const events = eventsOf(history);
+    const { invoke, complete } = history[late] as Transaction;
+    const moved = [events[invoke], events[complete]].map((event) => ({ ...(event as TransactionEvent), process: 99 }));
+    const changed = events.filter((_, i) => i !== invoke && i !== complete).toSpliced(invoke - 600, 0, ...moved);
+    expect(conclude(infer(stored(changed, 'rw-register'), 'serializable', { budgetMs: 1000 }, true)).verdict).toBe('valid');
   });
 });
 

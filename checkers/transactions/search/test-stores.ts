@@ -1,4 +1,5 @@
 /** Long histories of stores that keep a level, and short ones in which the order of many writes is open, with an oracle for the latter. */
+import { addTo } from '../../../src/core/index.ts';
 import type { Draw } from '../test-histories.ts';
 import type { Step, Transaction } from '../test-oracle.ts';
 
@@ -76,6 +77,29 @@ export function runStore(draw: Draw, store: Store, { count, clients, keys, isLis
     }
   }
   return history;
+}
+
+/** Ten clients in turn, on 100 keys. A transaction without writes sees the store as it was up to `lag` commits ago. */
+export function staleSnapshots(draw: Draw, count: number, lag: number): Transaction[] {
+  const versions = new Map<string, { readonly commit: number; readonly value: number }[]>();
+  let value = 0;
+  return Array.from({ length: count }, (_, commit): Transaction => {
+    const keys = [...new Set(Array.from({ length: 1 + draw(4) }, () => `k${draw(100)}`))];
+    const writes = keys.map(() => draw(2) === 0);
+    const snapshot = commit - (writes.includes(true) ? 0 : draw(lag + 1));
+    const steps = keys.map((key, i): Step => {
+      if (!writes[i]) return ['r', key, versions.get(key)?.findLast((version) => version.commit < snapshot)?.value ?? null];
+      addTo(versions, key, { commit, value: ++value });
+      return ['w', key, value];
+    });
+    return {
+      process: commit % 10,
+      outcome: 'ok',
+      invoke: Math.max(commit, 2 * commit - 9),
+      complete: Math.min(2 * commit + 10, count + commit),
+      steps,
+    };
+  });
 }
 
 /** The same transactions as if each client's log followed that of the one before. */

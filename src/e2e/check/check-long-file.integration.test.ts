@@ -1,8 +1,10 @@
+import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { longFileBytes } from 'porcupine-wasm';
 import { afterAll, describe, expect, it } from 'vitest';
-import { makeFolder, runCli } from '../support/test-cli.ts';
+import { makeFolder, runBuilt, runCli } from '../support/test-cli.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
@@ -76,5 +78,23 @@ describe.each([
       expect.any(String),
     ]);
     expect(long).toEqual(short);
+  });
+});
+
+it('a history that does not fit into --memory is unknown', async () => {
+  const call = (i: number, type: string) => `{"process":0,"type":"${type}","f":"generate","value":${type === 'ok' ? i : null}}\n`;
+  const path = join(folder.path, 'ids.jsonl');
+  writeFileSync(path, Array.from({ length: 600_000 }, (_, i) => call(i, 'invoke') + call(i, 'ok')).join(''));
+  const result = await runBuilt(folder.path, 'check', path, '--model', 'unique-ids', '--memory', '64m');
+  expect(result).toMatchObject({ code: 2, stdout: expect.stringContaining('the history needs more memory'), stderr: '' });
+});
+
+it.runIf(process.platform === 'linux')('a short history needs little address space', () => {
+  const program = fileURLToPath(new URL('../../../dist/src/cli/main.js', import.meta.url));
+  const input = ['invoke', 'ok'].map((type) => `{"process":0,"type":"${type}","f":"read","value":1}\n`).join('');
+  const command = 'ulimit -v 3000000 && exec "$0" "$1" check - --model register';
+  expect(spawnSync('sh', ['-c', command, process.execPath, program], { input, encoding: 'utf8' })).toMatchObject({
+    status: 1,
+    stdout: expect.stringMatching(/^invalid/),
   });
 });

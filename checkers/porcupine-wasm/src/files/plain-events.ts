@@ -149,7 +149,7 @@ export class PlainEvents {
       this.hasKeys ??= hasKey;
       // A late read that is called with a pair may show that all values are pairs.
       const mayBePair = operation.isRead && !hasKey && this.options.independent === undefined && Array.isArray(event.value);
-      if (this.hasKeys !== hasKey || mayBePair) throw new NotPlain();
+      if ((this.hasKeys !== hasKey && this.options.keysInValues !== true) || mayBePair) throw new NotPlain();
       if (!hasKey) this.keyFields?.add(event);
     } else if (type === 'ok') {
       this.hasResult ||= operation.isRead && event.value !== null;
