@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
-import { afterAll, expect, it } from 'vitest';
+import { afterAll, expect, it, onTestFinished } from 'vitest';
 import { builtInSystems } from '../registry/index.ts';
 import { Check } from './check.ts';
 import { serviceNameOf, withCompose } from './from-compose.ts';
@@ -14,7 +14,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 function servicesOf(compose: string, system = '') {
   writeFileSync(join(folder, 'compose.yaml'), `name: shop\n${compose}`);
   writeFileSync(join(folder, 'system.yaml'), `name: shop\ncompose: compose.yaml\n${system}`);
-  return withCompose(readApplication(join(folder, 'system.yaml')), folder).services;
+  return withCompose(readApplication(join(folder, 'system.yaml')), folder, builtInSystems).services;
 }
 
 it('lets a service need what it dials, unless they dial each other', () => {
@@ -37,6 +37,23 @@ it('lets a service need the one that is queried about its actions', () => {
     db: { needs: [] },
   });
   expect(servicesOf('services: { web: { image: peer }, db: { image: peer } }', calls)['web']?.needs).toEqual([]);
+});
+
+it('reads the override file beside the usual file, unless the files are listed', () => {
+  writeFileSync(join(folder, 'compose.override.yaml'), 'services: { web: { image: other } }');
+  onTestFinished(() => rmSync(join(folder, 'compose.override.yaml')));
+  expect(servicesOf('services: { web: { image: w } }')['web']?.image).toBe('other');
+  writeFileSync(join(folder, 'system.yaml'), 'name: shop\ncompose: { file: [compose.yaml] }');
+  expect(withCompose(readApplication(join(folder, 'system.yaml')), folder, builtInSystems).services['web']?.image).toBe('w');
+});
+
+it.each([
+  ['postgres', 'environment: { POSTGRES_USER: shop, POSTGRES_PASSWORD: "a@b" }', 'postgres://shop:a%40b@{address}/shop'],
+  ['postgres', 'environment: { POSTGRES_HOST_AUTH_METHOD: trust, POSTGRES_PASSWORD: a }', undefined],
+  ['mariadb', 'environment: { MYSQL_ROOT_PASSWORD: a, MARIADB_DATABASE: shop }', 'mysql://root:a@{address}/shop'],
+  ['redis', 'command: redis-server --requirepass a', 'redis://default:a@{address}'],
+])('logs in to %s with %s', (speaks, keys, url) => {
+  expect(servicesOf(`services: { db: { image: d, ${keys} } }`, `services: { db: { speaks: ${speaks} } }`)['db']?.url).toBe(url);
 });
 
 it('runs a built service from the engine, from another image, or as a command', () => {

@@ -2,12 +2,13 @@
 
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { type ComposeService, readCompose } from '../compose/index.ts';
-import { defined, type Mount, mapValues } from '../core/index.ts';
-import { readInputFile, reservedNames } from '../suite/index.ts';
+import { type ComposeService, composeFilesAt, readCompose } from '../compose/index.ts';
+import { defined, type Mount, mapValues, type Systems } from '../core/index.ts';
+import { reservedNames } from '../suite/index.ts';
 import type { ApplicationDefinition, CallDefinition, InvariantDefinition, ServiceDefinition } from '../system/index.ts';
+import { driverOf } from './database.ts';
 import { mountsOf, queriesOf } from './images.ts';
-import { type ApplicationSource, warnOnce } from './source.ts';
+import type { ApplicationSource } from './source.ts';
 import { literally } from './templates.ts';
 
 type Project = Readonly<Record<string, ComposeService>>;
@@ -15,13 +16,14 @@ type Project = Readonly<Record<string, ComposeService>>;
 const NAME_CHARS_MAX = 28;
 
 /** The description with all its services, which have the names that `serviceNameOf` gives. */
-export function withCompose({ value, refuse }: ApplicationSource, folder: string): ApplicationDefinition {
+export function withCompose({ value, refuse }: ApplicationSource, folder: string, shipped: Systems): ApplicationDefinition {
   const { compose, services: given = {}, actions, invariants, ...others } = value as Partial<ApplicationDefinition>;
   if (compose === undefined) return { services: {}, ...(value as Omit<ApplicationDefinition, 'services'>) };
   const { file, ...options } = typeof compose === 'string' ? { file: compose } : compose;
+  const files = typeof file === 'string' ? composeFilesAt(resolve(folder, file)) : file.map((each) => resolve(folder, each));
+  const { services: read, written } = readCompose(files, options);
   // Which needs are added depends on the order of the services, so that of the file must not count.
-  const project = sortedByName(readCompose(resolve(folder, file), options).services);
-  const written = readInputFile(resolve(folder, file));
+  const project = sortedByName(read);
   const nameOf = (name: string): string => (Object.hasOwn(project, name) ? serviceNameOf(name) : name);
   const names = Object.keys(project);
   const twins = names.filter((name) => names.some((other) => other !== name && nameOf(other) === nameOf(name)));
@@ -33,7 +35,6 @@ export function withCompose({ value, refuse }: ApplicationSource, folder: string
   const withQueries = queriesOf(invariants).map(({ service }) => nameOf(service));
   const needs = needsOf(project, (name, other) => withActions.includes(nameOf(name)) && withQueries.includes(nameOf(other)));
   const variables = variablesTaken(written, project);
-  warnOfOverride(resolve(folder, file));
   const services = new Map(own);
   for (const [name, service] of Object.entries(project)) {
     const changes = own.get(nameOf(name)) ?? {};
@@ -42,6 +43,7 @@ export function withCompose({ value, refuse }: ApplicationSource, folder: string
     const base = { ...describe(name, project, changes), publicEnv: [...publicEnv, ...Object.keys(changes.env ?? {})], variables };
     const added = defined({
       env: { ...base.env, ...changes.env },
+      url: changes.url ?? urlWithPassword(service, changes, shipped),
       data: base.data && [...base.data, ...(changes.data ?? [])],
       mounts: base.mounts && [...mountsOf(base, folder), ...mountsOf(changes, folder)],
     });
@@ -73,10 +75,10 @@ function variablesTaken(written: string, project: Project): string[] {
   return [...new Set([...interpolated, ...passed])].filter((name) => process.env[name] !== undefined).sort();
 }
 
-/** `docker compose up` would read the override file, so the user may expect that it counts. */
-function warnOfOverride(file: string): void {
-  const override = ['yml', 'yaml'].map((ending) => file.replace(/(?:\.ya?ml)?$/, `.override.${ending}`)).find((path) => existsSync(path));
-  if (override !== undefined) warnOnce(`${override} is not read. To include it, name a file with the output of \`docker compose config\``);
+/** The default URL of a database has no password, so it cannot work if the project gives the server one. */
+function urlWithPassword({ environment, command = [] }: ComposeService, changes: ServiceDefinition, shipped: Systems): string | undefined {
+  const url = driverOf(changes, shipped)?.urlInImage?.(environment, command);
+  return url !== undefined && /:[^/]*@/.test(url.replace('://', '')) ? url : undefined;
 }
 
 /** Compose allows names that would be mistaken for a node or a role. They remain host names. */

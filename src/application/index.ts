@@ -33,7 +33,7 @@ export interface Application {
 /** Throws bad input for a mistake in the description. `shipped`: the systems that it may `use`. */
 export async function resolveApplication(source: ApplicationSource, from: string, shipped: Systems): Promise<Application> {
   const place = { folder: dirname(resolve(from)), shipped };
-  const given = withCompose(source, place.folder);
+  const given = withCompose(source, place.folder, place.shipped);
   const described = withFiles(given, place.folder, source.refuse);
   refusingInTemplates(given, place.folder, source.refuse)(new Check(described, place.folder, shipped).problems);
   const definition = await withImages(described, place.folder, source.refuse);

@@ -1,30 +1,58 @@
 /** A Compose file as a tree of fields. A field reads its value as the type that the caller expects, and throws bad input with its place. */
 import { homedir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { badInput, didYouMean, isJsonObject, messageOf } from '../core/index.ts';
-import { errorOf, nestingProblem, type Path, type Problem, placeProblems, readDocument, SUITE_DEPTH_MAX, show } from '../suite/index.ts';
+import {
+  errorOf,
+  nestingProblem,
+  type Path,
+  type PlacedProblem,
+  type Problem,
+  placeProblems,
+  readDocument,
+  SUITE_DEPTH_MAX,
+  show,
+} from '../suite/index.ts';
 import { goYaml } from './go-yaml.ts';
 import { harmlessValues, keys, type Section } from './keys.ts';
 import { interpolate, readText, type Variables } from './variables.ts';
 
-interface Source {
+/** The files that `extends` and `include` name count each time. */
+const FILES_MAX = 1000;
+
+/** What the files of one project share. An included project has another folder and other variables. */
+export interface Reading {
+  /** Paths are relative to it. */
   readonly folder: string;
   readonly variables: Variables;
+  /** Those of the outermost project. Compose takes from them what an env file or a map of `environment` leaves open. */
+  readonly outerVariables: Variables;
   /** Keys that are unknown or refused. Reading goes on after them, so that one message lists them all. */
-  readonly problems: Problem[];
-  /** The error that lists `problems`; undefined if there are none. */
-  error(): Error | undefined;
+  readonly problems: PlacedProblem[];
+  /** The text of each file that was read. */
+  readonly texts: string[];
 }
 
-/** The root of the file. Texts are interpolated when they are read, with the values that `variables` has then. */
-export function readFields(file: string, variables: Variables): Field {
-  const document = readDocument(readText(file).replace(/\r(?!\n)/g, '\n'), file, goYaml);
+interface Source extends Reading {
+  readonly file: string;
+  note(problem: Problem): void;
+  /** `!reset` or `!override`. */
+  tagOf(path: Path): string | undefined;
+}
+
+/** The root of the file. Texts are interpolated when they are read, with the values that the variables have then. */
+export function readFields(file: string, reading: Reading): Field {
+  const text = readText(file).replace(/\r(?!\n)/g, '\n');
+  if (reading.texts.push(text) > FILES_MAX) throw badInput('compose-too-large', `expected at most ${FILES_MAX} files, got more`, { file });
+  const document = readDocument(text, file, goYaml);
   const [syntax] = document.problems;
   if (syntax !== undefined) throw badInput('compose-syntax', syntax.message, syntax.place);
-  const problems = [nestingProblem(document.value, SUITE_DEPTH_MAX) ?? []].flat();
-  const error = (): Error | undefined => errorOf(placeProblems(problems, 'compose', document.placeOf));
-  if (problems.length > 0) throw error();
-  return new Field(document.value, [], { folder: dirname(resolve(file)), variables, problems, error });
+  const note = (problem: Problem): void => void reading.problems.push(...placeProblems([problem], 'compose', document.placeOf));
+  const tagOf = /!(?:reset|override)/.test(text) ? document.tagOf : () => undefined;
+  const tooDeep = nestingProblem(document.value, SUITE_DEPTH_MAX);
+  if (tooDeep === undefined) return new Field(document.value, [], { ...reading, file, note, tagOf });
+  note(tooDeep);
+  throw errorOf(reading.problems);
 }
 
 export class Field {
@@ -41,11 +69,22 @@ export class Field {
   /** The field under a key of this map. Its value is undefined if the key is missing or null. */
   at(key: string): Field {
     if (this.value !== undefined && !this.isMap) this.expected('a map');
-    return new Field(
-      isJsonObject(this.value) && Object.hasOwn(this.value, key) ? this.value[key] : undefined,
-      [...this.path, key],
-      this.source,
-    );
+    const isGiven = isJsonObject(this.value) && Object.hasOwn(this.value, key) && !this.#isReset(key);
+    return new Field(isGiven ? this.value[key] : undefined, [...this.path, key], this.source);
+  }
+
+  /** Another value with the place of this one. */
+  holding(value: unknown): Field {
+    return new Field(value, this.path, this.source);
+  }
+
+  /** Whether the value of this key is tagged to replace that of an earlier file, or to remove it. */
+  replaces(key: string): boolean {
+    return this.#isReset(key) || this.source.tagOf([...this.path, key]) === '!override';
+  }
+
+  #isReset(key: string): boolean {
+    return this.source.tagOf([...this.path, key]) === '!reset';
   }
 
   get isMap(): boolean {
@@ -57,9 +96,13 @@ export class Field {
     return this.value === undefined ? undefined : this;
   }
 
-  entries(): [key: string, field: Field][] {
+  keys(): string[] {
     if (this.value !== undefined && !this.isMap) this.expected('a map');
-    return Object.keys(this.value ?? {}).map((key) => [key, this.at(key)]);
+    return Object.keys(this.value ?? {}).filter((key) => !this.#isReset(key));
+  }
+
+  entries(): [key: string, field: Field][] {
+    return this.keys().map((key) => [key, this.at(key)]);
   }
 
   items(): Field[] {
@@ -113,7 +156,7 @@ export class Field {
     const known = `${used} ${ignored} ${refused}`.trim().split(/\s+/);
     for (const [key, field] of this.entries()) {
       if (!known.includes(key) && !key.startsWith('x-'))
-        this.source.problems.push({
+        field.source.note({
           code: 'unknown-key',
           path: field.path,
           at: 'key',
@@ -132,10 +175,8 @@ export class Field {
   /** Notes that Faultline cannot do what this field asks for. */
   refuse(what: string, at?: 'key'): void {
     const [top, service] = this.path;
-    const advice = /^"(?:extends|include)"$/.test(what)
-      ? 'use the output of `docker compose config`, which resolves it'
-      : `remove it, or leave the service out with \`compose: { file, without: [${top === 'services' ? service : 'NAME'}] }\` in the system file`;
-    this.source.problems.push({ code: 'unsupported', path: this.path, ...(at && { at }), message: `${what} is not supported; ${advice}` });
+    const advice = `remove it, or leave the service out with \`compose: { file, without: [${top === 'services' ? service : 'NAME'}] }\` in the system file`;
+    this.source.note({ code: 'unsupported', path: this.path, ...(at && { at }), message: `${what} is not supported; ${advice}` });
   }
 
   /** Gives a plain error of `act` the place of this field. */
@@ -152,7 +193,7 @@ export class Field {
   }
 
   fail(message: string): never {
-    this.source.problems.push({ code: this.value === undefined ? 'missing-key' : 'bad-value', path: this.path, message });
-    throw this.source.error();
+    this.source.note({ code: this.value === undefined ? 'missing-key' : 'bad-value', path: this.path, message });
+    throw errorOf(this.source.problems);
   }
 }

@@ -40,6 +40,10 @@ function goNumber(text: string): number | string {
 function adjust(document: Document, text: string): void {
   const refuse = (offset: number, what: string): void =>
     void document.errors.push(new YAMLParseError([offset, offset], 'UNEXPECTED_TOKEN', what));
+  // Fields ask for the tags `!reset` and `!override`, which the YAML library would take for mistakes.
+  document.warnings = document.warnings.filter(
+    ({ code, pos }) => code !== 'TAG_RESOLVE_FAILED' || !/^!(?:reset|override)$/.test(text.slice(...pos)),
+  );
   const separator = text.search(/[\u0085\u2028\u2029]/);
   if (separator >= 0) refuse(separator, 'an invisible line separator; remove it');
   const lastLine = text.slice(text.lastIndexOf('\n') + 1);

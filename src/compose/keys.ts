@@ -3,15 +3,17 @@
  * volumes start empty, and nothing is built, published or limited. A refused key would change what a service does.
  */
 export const keys: Readonly<Record<Section, { readonly used?: string; readonly ignored?: string; readonly refused?: string }>> = {
-  file: { used: 'name services networks volumes secrets configs', ignored: 'version models', refused: 'include' },
+  file: { used: 'name include services networks volumes secrets configs', ignored: 'version models' },
+  include: { used: 'path project_directory env_file' },
+  extends: { used: 'service file' },
   service: {
     used: `image build entrypoint command environment env_file working_dir user stop_signal hostname container_name networks links ports
-      expose depends_on healthcheck restart deploy scale profiles volumes tmpfs secrets configs`,
+      expose depends_on healthcheck restart deploy scale profiles volumes tmpfs secrets configs extends`,
     ignored: `annotations attach blkio_config cap_add cap_drop cgroup_parent cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period
       cpu_rt_runtime cpu_shares cpus cpuset develop group_add init isolation label_file labels logging mem_limit mem_reservation
       mem_swappiness memswap_limit oom_kill_disable oom_score_adj pids_limit platform pull_policy pull_refresh_after security_opt shm_size
       stdin_open stop_grace_period storage_opt tty ulimits`,
-    refused: `cgroup credential_spec device_cgroup_rules devices dns dns_opt dns_search domainname extends external_links extra_hosts gpus
+    refused: `cgroup credential_spec device_cgroup_rules devices dns dns_opt dns_search domainname external_links extra_hosts gpus
       ipc mac_address models network_mode pid post_start pre_start pre_stop privileged provider read_only runtime sysctls use_api_socket
       userns_mode uts volumes_from`,
   },
@@ -42,6 +44,8 @@ export const keys: Readonly<Record<Section, { readonly used?: string; readonly i
 
 export type Section =
   | 'file'
+  | 'include'
+  | 'extends'
   | 'service'
   | 'envFile'
   | 'attachment'

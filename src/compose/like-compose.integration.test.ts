@@ -5,9 +5,9 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { hasProgram } from '../../nodes/test-programs.ts';
 import { FaultlineError } from '../core/index.ts';
-import { type ComposeOptions, readCompose } from './index.ts';
+import { type ComposeOptions, composeFilesAt, readCompose } from './index.ts';
 import { randomEnv, randomTexts, shop, shopEnv, shopEnvFiles, writeProject } from './test-files.ts';
-import { comparable, composeConfig, referenceProject } from './test-reference.ts';
+import { comparable, referenceProject } from './test-reference.ts';
 
 const rounds = Math.ceil(Number(process.env['FUZZ_ROUNDS'] ?? 1));
 /** An absolute path, because the program runs without PATH. */
@@ -17,8 +17,8 @@ const program =
     .map((folder) => join(folder, 'docker-compose'))
     .find(existsSync) ?? 'docker-compose';
 
-function expectSame(file: string, options: ComposeOptions, reference = file): void {
-  expect(comparable(readCompose(file, options))).toEqual(referenceProject(program, reference, options));
+function expectSame(file: string, options: ComposeOptions): void {
+  expect(comparable(readCompose(file, options))).toEqual(referenceProject(program, file, options));
 }
 
 describe.skipIf(!hasProgram(program, ['version']))('readCompose and docker-compose config', () => {
@@ -26,12 +26,74 @@ describe.skipIf(!hasProgram(program, ['version']))('readCompose and docker-compo
     expectSame(writeProject(shop, shopEnvFiles), { env: { ...shopEnv, ...env } });
   });
 
-  it('agree on the output of config for a file with extends and include', () => {
-    const text = 'include: [shop.yaml]\nservices: { worker: { extends: { file: shop.yaml, service: app }, command: work $$A } }';
-    const file = writeProject(text, { ...shopEnvFiles, 'shop.yaml': shop });
-    const output = composeConfig(program, file, { env: shopEnv });
-    if (output instanceof Error) throw output;
-    expectSame(writeProject(output), { env: shopEnv }, file);
+  const worker = 'worker: { extends: { file: sub/shop.yaml, service: migrate }, command: work $$A, depends_on: !reset [] }';
+  const base = `services:
+  a:
+    build: ./a
+    command: [one, two]
+    entrypoint: run
+    environment: [A=1, B=$$2, C=3, TAG=old]
+    env_file: one.env
+    ports: ["80:80", "81:81"]
+    expose: [90]
+    volumes: [./x:/x, ./y:/y]
+    tmpfs: /t1
+    depends_on: [b]
+    networks: [back]
+    healthcheck: { test: [CMD, one], retries: 2 }
+    user: ann
+  b: { image: b, restart: always }
+  c: { image: c }
+networks: { back: }
+`;
+  const withOverride = (lines: string, name = 'compose.override.yaml') =>
+    [base, { [name]: lines, 'one.env': 'E=1\nF=1', 'two.env': 'F=2' }] as const;
+  const inA = (keys: string) => withOverride(`services:\n  a: { ${keys} }`);
+  const inSub = Object.fromEntries(Object.entries({ ...shopEnvFiles, 'shop.yaml': shop }).map(([name, text]) => [`sub/${name}`, text]));
+
+  it.each<readonly [string, string, Readonly<Record<string, string>>]>([
+    ['replaced lists', ...inA('command: [three], entrypoint: null, healthcheck: { test: two, interval: 1s }, user: null')],
+    ['appended lists', ...inA('ports: ["82:82", "80:80"], expose: [91], volumes: [./z:/x:ro, /w], tmpfs: [/t2], env_file: [two.env]')],
+    ['two forms', ...inA('environment: { A: 4, TAG: , C: , D: $$5 }, build: { target: t }, networks: { default: { aliases: [n] } }')],
+    ['dependencies', ...inA('depends_on: { c: { condition: service_healthy } }')],
+    ['!reset', ...inA('ports: !reset [], environment: { A: !reset null }, healthcheck: !reset null, user: !reset null')],
+    ['!override', ...inA('ports: !override ["83:83"], environment: !override { Z: 1 }, depends_on: !override [c]')],
+    [
+      'a removed service and a name',
+      ...withOverride('name: other\nservices: { c: !reset null, d: { image: d } }', 'docker-compose.override.yml'),
+    ],
+    [
+      'COMPOSE_FILE',
+      base,
+      {
+        '.env': 'COMPOSE_FILE=compose.yaml:sub/more.yaml',
+        'one.env': '',
+        'compose.override.yaml': 'no',
+        'sub/more.yaml': 'services: { c: { volumes: [./v:/v] } }',
+      },
+    ],
+    [
+      'extends in one file',
+      base.replace('c: { image: c }', 'c: { extends: d, ports: [1] }\n  d: { extends: { service: a }, environment: { A: 2 } }'),
+      { 'one.env': '' },
+    ],
+    ['extends from another folder', `services: { ${worker} }`, inSub],
+    ['include', `include: [sub/shop.yaml]\nservices: { e: { image: "e$LEVEL", depends_on: [db] } }`, inSub],
+    [
+      'include with options',
+      'include: [{ path: [sub/shop.yaml, more.yaml], project_directory: sub, env_file: other.env }]',
+      { ...inSub, 'more.yaml': 'services: { db: { volumes: [./m:/m] } }', 'other.env': 'LEVEL=other' },
+    ],
+    [
+      'an override of an included service',
+      'include: [sub/shop.yaml]',
+      { ...inSub, 'compose.override.yaml': 'services: { db: { volumes: [./m:/m] } }' },
+    ],
+  ])('agree on the files of a folder, with %s', (_, text, others) => {
+    const file = writeProject(text, others);
+    const options = { env: shopEnv };
+    expect(composeFilesAt(file, shopEnv)).toEqual(composeFilesAt(dirname(file), shopEnv));
+    expect(comparable(readCompose(composeFilesAt(file, shopEnv), options))).toEqual(referenceProject(program, dirname(file), options));
   });
 
   it.each([

@@ -85,7 +85,7 @@ function grantOf(item: Field, root: Field, kind: string): Mount {
   if (file !== undefined) return { type: 'bind', source: bindSource(file, file.text()), ...common };
   const mode = item.isMap ? item.at('mode').given : undefined;
   if (mode && Number.parseInt(mode.scalar(), typeof mode.value === 'string' ? 8 : 10) & 0o111) mode.refuse('an executable "mode"');
-  const text = variable === undefined ? definition.at('content').text() : root.source.variables.get(variable.text());
+  const text = variable === undefined ? definition.at('content').text() : variable.source.variables.get(variable.text());
   return {
     type: 'text',
     text: text || definition.fail(`expected a value for ${variable ? `the variable ${variable.text()}` : 'content'}`),

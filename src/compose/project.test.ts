@@ -31,6 +31,7 @@ describe('readCompose', () => {
     const none = { environment: {}, tcpPorts: [], dependsOn: {}, mounts: [] };
     expect(readCompose(file, { env: shopEnv })).toStrictEqual({
       name: 'myshop',
+      written: shop,
       services: {
         db: {
           ...none,
@@ -173,7 +174,7 @@ describe('a refusal', () => {
     ['depends_on: [b]', /^4:18 .*services, got "b"/],
     ['depends_on: [b]\n  b: { image: x, profiles: [p] }', /^4:18 .*profiles are not active/],
     ['depends_on: [b]\n  b: { image: x, links: [a] }', /^4:17 .*a -> b -> a/],
-    ['user: !reset x', /^4:11 compose-syntax/],
+    ['user: !other x', /^4:11 compose-syntax/],
     ['user: a\u2028b', /^4:12 compose-syntax .*line separator/],
     ['user: "a\\\n\n      b"', /^4:11 compose-syntax .*after a backslash/],
     ['labels: &l [*l]', /^4:17 compose-circular-alias/],
@@ -182,9 +183,16 @@ describe('a refusal', () => {
     expect(refusal(withService(lines))).toMatch(expected);
   });
 
-  it('points to `docker compose config` for extends and include', () => {
-    expect(refusal('services:\n  a: { extends: b }')).toMatch(/^2:8 .*"extends".*docker compose config[^\n]*$/);
-    expect(refusal('include: [other.yaml]')).toMatch(/^1:1 .*"include".*docker compose config/);
+  it.each([
+    ['services:\n  a: { extends: b }', {}, /^2:17 .*expected a service of .*got "b"/],
+    ['services:\n  a: { extends: b }\n  b: { extends: a }', {}, /expected no cycle, got a in .* -> b in .* -> a in/],
+    ['include: [other.yaml]', {}, /^1:11 .*other\.yaml, which does not exist/],
+    ['include: [oci://example.test/app]', {}, /^1:11 .*a file on this machine/],
+    ['include: [other.yaml]', { 'other.yaml': 'include: [compose.yaml]' }, /expected no cycle/],
+    ['include: [other.yaml]', { 'other.yaml': '\n\nservices: { a: { image: x, privileged: true } }' }, /^3:28 .*"privileged"/],
+    [withService('extends: { file: b.yaml, service: b }'), { 'b.yaml': '\nservices: { b: { ports: [x] } }' }, /^2:26 .*a port like/],
+  ])('refuses %j at the place in its own file', (text, others, expected) => {
+    expect(refusal(text, {}, others)).toMatch(expected);
   });
 
   it('finds a socket by its type', async () => {

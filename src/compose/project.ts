@@ -1,35 +1,41 @@
 /** Finds the variables, the name and the active services of a project, and connects the services. */
-import { statSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
-import { addTo, badInput, didYouMean, orUndefined } from '../core/index.ts';
-import { type Field, readFields } from './field.ts';
+import { basename, dirname, resolve } from 'node:path';
+import { addTo, badInput, didYouMean } from '../core/index.ts';
+import { errorOf } from '../suite/index.ts';
+import { type Field, type Reading, readFields } from './field.ts';
+import { combine, type Env, variablesIn } from './files.ts';
 import { declared } from './mounts.ts';
 import { type ComposeService, replicasOf, serviceOf } from './service.ts';
-import { readEnvFile } from './variables.ts';
 
 export interface ComposeProject {
   readonly name: string;
   /** Only the services of active profiles that have at least one replica. */
   readonly services: Readonly<Record<string, ComposeService>>;
+  /** The text of all its Compose files. A value that is not in there comes from a variable, and may be a secret. */
+  readonly written: string;
 }
 
 export interface ComposeOptions {
   /** The default is `process.env`. These variables take precedence over those of `.env`. */
-  readonly env?: Readonly<Record<string, string | undefined>>;
+  readonly env?: Env;
   /** The default is COMPOSE_PROFILES. */
   readonly profiles?: readonly string[];
   /** Services to leave out, with the dependencies on them. Their keys are not checked. */
   readonly without?: readonly string[];
 }
 
-/** As with `-f`, an override file beside it is not read. Throws bad input with file, line and column. */
-export function readCompose(file: string, options: ComposeOptions = {}): ComposeProject {
-  const variables = variablesOf(file, options.env ?? process.env);
-  const root = readFields(file, variables).checked('file');
-  const name = nameOf(root);
+/** Reads these files as with `-f`; `composeFilesAt` finds the usual ones. Throws bad input with file, line and column. */
+export function readCompose(files: string | readonly string[], options: ComposeOptions = {}): ComposeProject {
+  const [first = '', ...others] = [files].flat();
+  const variables = variablesOf(first, options.env ?? process.env);
+  const reading: Reading = { folder: dirname(resolve(first)), variables, outerVariables: variables, problems: [], texts: [] };
+  const read = (file: string): Field => readFields(file, reading).checked('file');
+  const roots = [read(first), ...others.map(read)] as const;
+  const name = nameOf(roots.findLast((each) => each.at('name').given !== undefined) ?? roots[0]);
   variables.set('COMPOSE_PROJECT_NAME', name);
-  const all = new Map(root.at('services').entries());
   const { without = [] } = options;
+  const root = combine(roots, without);
+  const all = new Map(root.at('services').entries());
   const unknown = without.find((service) => !all.has(service));
   if (unknown !== undefined)
     root.at('services').fail(`expected the service "${unknown}" that \`without\` names${didYouMean(unknown, [...all.keys()])}`);
@@ -59,18 +65,12 @@ export function readCompose(file: string, options: ComposeOptions = {}): Compose
     resolved.map(([key, service]) => [key, { ...service, aliases: [...new Set([...service.aliases, ...(linkAliases.get(key) ?? [])])] }]),
   );
   refuseCycles(services, root);
-  if (root.source.problems.length > 0) throw root.source.error();
-  return { name, services: Object.fromEntries(services) };
+  if (reading.problems.length > 0) throw errorOf(reading.problems);
+  return { name, services: Object.fromEntries(services), written: reading.texts.join('\n') };
 }
 
-function variablesOf(file: string, env: NonNullable<ComposeOptions['env']>): Map<string, string> {
-  const outer = new Map(
-    Object.entries({ ...env, PWD: env['PWD'] ?? process.cwd() }).filter((pair): pair is [string, string] => pair[1] !== undefined),
-  );
-  const dotEnv = join(dirname(file), '.env');
-  const inner = new Map<string, string>();
-  if (orUndefined(() => !statSync(dotEnv).isDirectory())) readEnvFile(dotEnv, inner, (name) => outer.get(name));
-  const variables = new Map([...inner, ...outer]);
+function variablesOf(file: string, env: Env): Map<string, string> {
+  const variables = variablesIn(dirname(file), env);
   for (const name of ['COMPOSE_ENV_FILES', 'COMPOSE_DISABLE_ENV_FILE', 'COMPOSE_COMPATIBILITY'])
     if (!/^(?:0|false|)$/i.test(variables.get(name) ?? ''))
       throw badInput('compose-unsupported', `the variable ${name} is not supported; unset it`, { file });

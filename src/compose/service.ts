@@ -5,6 +5,7 @@ import { constants } from 'node:os';
 import { defined, type Mount } from '../core/index.ts';
 import { splitCommand } from './command.ts';
 import type { Field } from './field.ts';
+import { variableIn } from './merge.ts';
 import { declared, mountsOf } from './mounts.ts';
 import { readEnvFile } from './variables.ts';
 
@@ -49,7 +50,7 @@ export function serviceOf(name: string, service: Field, root: Field, project: st
   deploy.at('resources').checked('resources').at('reservations').checked('reservations');
   const text = (key: string): string | undefined => service.at(key).optionalText();
   const buildContext = contextOf(service.at('build'));
-  // A refused key such as `extends` may be what supplies the image.
+  // A refused key such as `provider` may stand in place of the image.
   if ((buildContext ?? text('image')) === undefined && service.source.problems.length === 0)
     service.fail('expected "image" or "build", got neither');
   const { aliases, address } = networksOf(service.at('networks'), root);
@@ -114,11 +115,9 @@ function hostNameOf(field: Field): string[] {
 }
 
 function environmentOf(service: Field): Record<string, string> {
-  const { variables } = service.source;
+  const { outerVariables: variables } = service.source;
   const field = service.at('environment');
-  const pairs = field.isMap
-    ? field.entries().map(([name, value]) => [name, value.given?.scalar()])
-    : field.items().map((item) => item.match(/^([^=]*[^=\s])(?:=(.*))?$/s, 'NAME=value or NAME').slice(1));
+  const pairs = field.isMap ? field.entries().map(([name, value]) => [name, value.given?.scalar()]) : field.items().map(variableIn);
   const own = new Map(pairs.map(([name = '', value]) => [name, value ?? variables.get(name)]));
   const all = new Map<string, string>();
   // A file that is listed twice is read once, at its first position.
@@ -126,10 +125,9 @@ function environmentOf(service: Field): Record<string, string> {
     service
       .at('env_file')
       .oneOrMore()
-      .map((item) => [(item.isMap ? item.checked('envFile').at('path') : item).text(), item]),
+      .map((item) => [(item.isMap ? item.checked('envFile').at('path') : item).hostPath(), item]),
   );
-  for (const [path, item] of files) {
-    const file = item.hostPath(path);
+  for (const [file, item] of files) {
     if (existsSync(file)) readEnvFile(file, all, (name) => variables.get(name) ?? own.get(name));
     else if (!item.isMap || item.at('required').given?.flag() !== false) item.fail(`expected the file ${file}, which does not exist`);
   }

@@ -1,7 +1,7 @@
 /** Compose projects for tests: a way to write them, one that uses every supported key, and random texts. */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import fc from 'fast-check';
 import { onTestFinished } from 'vitest';
 
@@ -11,7 +11,10 @@ export function writeProject(compose: string | Buffer, others: Readonly<Record<s
   onTestFinished(() => rmSync(parent, { recursive: true }));
   const folder = join(parent, 'My Shop');
   mkdirSync(folder);
-  for (const [name, text] of Object.entries({ 'compose.yaml': compose, ...others })) writeFileSync(join(folder, name), text);
+  for (const [name, text] of Object.entries({ 'compose.yaml': compose, ...others })) {
+    mkdirSync(dirname(join(folder, name)), { recursive: true });
+    writeFileSync(join(folder, name), text);
+  }
   return join(folder, 'compose.yaml');
 }
 

@@ -1,8 +1,11 @@
 /** Runs `docker-compose config`, and translates its output to a `ComposeProject` without the code under test. */
 import { spawnSync } from 'node:child_process';
+import { statSync } from 'node:fs';
 import { constants } from 'node:os';
 import { posix } from 'node:path';
 import type { ComposeOptions, ComposeProject, ComposeService } from './index.ts';
+
+type Resolved = Omit<ComposeProject, 'written'>;
 
 type ByName<T> = Record<string, T>;
 type Grant = { source: string; target?: string };
@@ -42,17 +45,21 @@ interface Service {
   configs?: Grant[];
 }
 
-/** The output of `docker-compose config`, or its complaint. The program sees only the variables in `options.env`. */
+/** The output of `docker-compose config`, or its complaint. The program sees only the variables in `options.env`. It runs in a folder without `-f`. */
 export function composeConfig(program: string, file: string, options: ComposeOptions, ...args: string[]): string | Error {
   const profiles = (options.profiles ?? []).flatMap((profile) => ['--profile', profile]);
+  const isFolder = statSync(file).isDirectory();
   const settings = { env: options.env ?? {}, encoding: 'utf8', timeout: 60_000, maxBuffer: 2 ** 26 } as const;
-  const { status, stdout, stderr, error } = spawnSync(program, ['-f', file, ...profiles, 'config', ...args], settings);
+  const { status, stdout, stderr, error } = spawnSync(program, [...(isFolder ? [] : ['-f', file]), ...profiles, 'config', ...args], {
+    ...settings,
+    ...(isFolder && { cwd: file }),
+  });
   if (error !== undefined) throw error;
   return status === 0 ? stdout : new Error(stderr.trim());
 }
 
 /** What `readCompose` must return, or Compose's complaint. */
-export function referenceProject(program: string, file: string, options: ComposeOptions): ComposeProject | Error {
+export function referenceProject(program: string, file: string, options: ComposeOptions): Resolved | Error {
   const output = composeConfig(program, file, options, '--format', 'json');
   if (output instanceof Error) return output;
   const config: Config = JSON.parse(output.replaceAll('$$', '$'));
@@ -68,7 +75,7 @@ export function referenceProject(program: string, file: string, options: Compose
 }
 
 /** The project with sorted aliases, since Compose's output does not keep the order of maps. */
-export function comparable({ name, services }: ComposeProject): ComposeProject {
+export function comparable({ name, services }: ComposeProject): Resolved {
   const sorted = Object.entries(services).map(([key, service]) => [key, { ...service, aliases: [...service.aliases].sort() }]);
   return { name, services: Object.fromEntries(sorted) };
 }

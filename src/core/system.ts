@@ -239,6 +239,8 @@ export interface Driver {
     /** A query that lists a row if the database exists already. */
     readonly unless?: string;
   };
+  /** The URL, with `{address}`, of the database that the server's official image creates for these variables and this command. */
+  urlInImage?(env: Readonly<Record<string, string>>, command: readonly string[]): string;
   /** The statements in a text. A server takes parameters only for a single one. */
   split?(text: string): readonly string[];
   open(url: string): Promise<DriverSession>;

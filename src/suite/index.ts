@@ -13,6 +13,7 @@ export {
   errorOf,
   type FaultProblem,
   type Path,
+  type PlacedProblem,
   type Problem,
   placeProblems,
   readDocument,

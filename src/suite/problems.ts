@@ -127,6 +127,8 @@ export interface SourceDocument {
   readonly problems: readonly PlacedProblem[];
   /** The place of the value at this path, or of its key; if it does not exist, the place of the nearest parent that does. */
   placeOf(path: Path, at?: 'key'): SourceLocation;
+  /** The tag of the value at this path of maps, like `!reset`. */
+  tagOf(path: Path): string | undefined;
 }
 
 /** For files whose format another program defines: options of the YAML library, and a step that may change nodes or add errors. */
@@ -134,7 +136,7 @@ export type YamlDialect = ParseOptions & SchemaOptions & ToJSOptions & { readonl
 
 export function readDocument(text: string, file: string, dialect: YamlDialect = {}): SourceDocument {
   const excess = findExcess(text, file);
-  if (excess !== undefined) return { value: undefined, problems: [excess], placeOf: () => ({ file }) };
+  if (excess !== undefined) return { value: undefined, problems: [excess], placeOf: () => ({ file }), tagOf: () => undefined };
   const lines = new LineCounter();
   const document = parseDocument(text, { ...dialect, lineCounter: lines, prettyErrors: false });
   dialect.adjust?.(document, text);
@@ -153,6 +155,10 @@ export function readDocument(text: string, file: string, dialect: YamlDialect = 
     value: 'value' in plain ? plain.value : undefined,
     problems,
     placeOf: (path, at) => place(offsetOf(document, path, at)),
+    tagOf(path) {
+      const node = path.reduce<unknown>((map, key) => pairOf(document, map, key)?.value, document.contents);
+      return isNode(node) ? node.tag : undefined;
+    },
   };
 }
 

@@ -20,8 +20,10 @@ export interface ApplicationDefinition
   readonly description?: string;
   readonly config?: JsonObject;
   readonly services: Readonly<Record<string, ServiceDefinition>>;
-  /** A Compose file, whose services come before `services`. */
-  readonly compose?: string | { readonly file: string; readonly profiles?: readonly string[]; readonly without?: readonly string[] };
+  /** A Compose file or its folder, whose services come before `services`. A list of files is read as with `-f`, without override files. */
+  readonly compose?:
+    | string
+    | { readonly file: string | readonly string[]; readonly profiles?: readonly string[]; readonly without?: readonly string[] };
   readonly actions?: Readonly<Record<string, ActionDefinition>>;
   readonly invariants?: Readonly<Record<string, InvariantDefinition>>;
 }

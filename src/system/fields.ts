@@ -180,7 +180,11 @@ export const fieldGroups: Table = {
       schema: is.shape(
         'a driver',
         { language: aName, open: aFunction },
-        { create: is.shape('a database to create', { url: aString, statement: aString }, { unless: aString }), split: aFunction },
+        {
+          create: is.shape('a database to create', { url: aString, statement: aString }, { unless: aString }),
+          split: aFunction,
+          urlInImage: aFunction,
+        },
       ),
     },
     errors: { schema: is.errors },

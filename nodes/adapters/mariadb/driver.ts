@@ -12,6 +12,12 @@ export const asService: Required<Pick<System, 'url' | 'driver'>> = {
   url: 'mysql://root@{address}/faultline',
   driver: {
     language: 'sql',
+    urlInImage(env) {
+      const setting = (name: string): string | undefined => env[`MARIADB_${name}`] || env[`MYSQL_${name}`] || undefined;
+      const [user, password] = [setting('USER'), setting('PASSWORD')];
+      const login = user !== undefined && password !== undefined ? [user, password] : ['root', setting('ROOT_PASSWORD') ?? []].flat();
+      return `mysql://${login.map(encodeURIComponent).join(':')}@{address}/${encodeURIComponent(setting('DATABASE') ?? 'mysql')}`;
+    },
     split(text) {
       const statements = splitStatements(text, quoted, comment);
       const first = statements.findIndex((statement) => compound.test(statement));

@@ -14,6 +14,12 @@ export const driver: Driver = {
     statement: 'create database app',
     unless: "select 1 from pg_database where datname = 'app'",
   },
+  urlInImage(env) {
+    const user = env['POSTGRES_USER'] || 'postgres';
+    const password = env['POSTGRES_HOST_AUTH_METHOD'] === 'trust' ? '' : env['POSTGRES_PASSWORD'];
+    const login = [user, ...(password ? [password] : [])].map(encodeURIComponent).join(':');
+    return `postgres://${login}@{address}/${encodeURIComponent(env['POSTGRES_DB'] || user)}`;
+  },
   split: (text) => splitStatements(text, quoted, comment),
   async open(connectionString) {
     const { default: library } = await import('pg');

@@ -4,6 +4,10 @@ import type { Address, Driver } from '../../../src/core/index.ts';
 
 export const driver: Driver = {
   language: 'redis',
+  urlInImage(_env, command) {
+    const password = command.includes('--requirepass') ? command[command.indexOf('--requirepass') + 1] : undefined;
+    return password ? `redis://default:${encodeURIComponent(password)}@{address}` : 'redis://{address}';
+  },
   async open(url) {
     const { hostname, port, username, password, pathname } = new URL(url);
     const login = password === '' ? {} : { username: decodeURIComponent(username), password: decodeURIComponent(password) };

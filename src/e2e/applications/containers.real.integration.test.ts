@@ -1,4 +1,4 @@
-import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execaSync } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -215,14 +215,13 @@ networks: { inner: { ipam: { config: [{ subnet: 172.30.1.0/24 }] } } }
       expect(run?.note).toContain('caller-1 ended by itself once (exit code 3), and `restart` started it again');
     });
 
-    it('names a link that is not in `needs`, an override file, and variables that a plan cannot do without', async () => {
+    it('names a link that is not in `needs`, and variables that a plan cannot do without', async () => {
       const hidden = compose
         .replace('web_1:8080 front:8080', 'web_1 front')
         .replace('172.30.1.9:8080', '172.30.1.9')
         .replace('$$at', '$$$$at:8080');
-      project.write('app/compose.override.yaml', 'services: {}');
       project.env = { SECRET: 'from-the-shell' };
-      const { stdout, all } = await project.faultline(
+      const { stdout } = await project.faultline(
         'run',
         ...composed(hidden),
         '--nemesis',
@@ -233,12 +232,10 @@ networks: { inner: { ipam: { config: [{ subnet: 172.30.1.0/24 }] } } }
         'json',
       );
       project.env = {};
-      rmSync(join(project.folder, 'app/compose.override.yaml'));
       const [{ note, dir, goals }] = JSON.parse(stdout).runs;
       // The caller dials only at its start, so no reset can meet it.
       expect(describeUntested(goals)).toContain('the link caller > web1');
       expect(note).toContain('took SECRET from the environment');
-      expect(all.match(/compose\.override\.yaml is not read/g)).toHaveLength(1);
       expect(await project.faultline('run', `${dir}/plan.json`)).toMatchObject({
         exitCode: 254,
         all: expect.stringContaining('(SECRET), got none'),

@@ -8,7 +8,7 @@ import { quote } from '../../../report/index.ts';
 import { builtInSystems, defaultSystemName, packedFile, systemOf } from '../../../run/index.ts';
 import { standardOutput } from '../../ending.ts';
 import { writeFile } from '../../output/write-file.ts';
-import { composeFileIn, systemAround } from './compose.ts';
+import { systemAround } from './compose.ts';
 
 const SUITE = 'faultline.yaml';
 /** The folder for a project with its own system: it contains the suite and the description of the system. */
@@ -159,7 +159,7 @@ function appNext(folder: string): string[] {
 }
 
 function composeFiles(folder: string, given: string | true): NewFile[] {
-  const file = given === true ? composeFileIn(folder) : given;
+  const file = given === true ? folder : given;
   const name = projectName(folder)
     .replace(/^(?=\d)/, 's')
     .slice(0, NAME_CHARS_MAX);

@@ -1,23 +1,17 @@
 /** The system file that `faultline init --compose` writes around a Compose file. */
-import { existsSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { relative } from 'node:path';
 import { serviceNameOf } from '../../../application/index.ts';
-import { type ComposeService, readCompose } from '../../../compose/index.ts';
-import { badInput } from '../../../core/index.ts';
+import { type ComposeService, composeFilesAt, readCompose } from '../../../compose/index.ts';
 import { builtInSystems } from '../../../run/index.ts';
 
-/** In the order in which Compose looks for them. */
-const usualNames = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];
-
-export function composeFileIn(folder: string): string {
-  const file = usualNames.map((name) => join(folder, name)).find((path) => existsSync(path));
-  if (file === undefined) throw badInput('no-compose-file', `--compose: expected a file, or one of ${usualNames.join(', ')} in ${folder}`);
-  return file;
-}
-
-/** `folder`: where the text will be. Its action and its invariant are examples, which go to the likeliest services. */
-export function systemAround(file: string, folder: string, name: string, schema: string): string {
-  const services = Object.entries(readCompose(file).services);
+/** `path`: a Compose file, or its folder. `folder`: where the text will be. Its action and its invariant are examples, which go to the likeliest services. */
+export function systemAround(path: string, folder: string, name: string, schema: string): string {
+  const files = composeFilesAt(path);
+  const project = readCompose(files);
+  const services = Object.entries(project.services);
+  // The first file stands for all, unless COMPOSE_FILE has named one in another folder.
+  const [first = path] = files;
+  const file = composeFilesAt(first).length === files.length ? first : path;
   const isJob = (job: string): boolean => services.some(([, { dependsOn }]) => dependsOn[job] === 'completed');
   const lasting = services.filter(([each]) => !isJob(each));
   const databases = lasting.flatMap(([each, service]) => databaseOf(service).map((database) => ({ ...database, service: each })));
@@ -31,10 +25,7 @@ export function systemAround(file: string, folder: string, name: string, schema:
     `name: ${name}`,
     `compose: ${JSON.stringify(relative(folder, file))}`,
     databases.length === 0 ? '# services:' : 'services:',
-    ...databases.flatMap(({ service, speaks, url }) => [
-      `  # Put the user, password and database of ${service} into its URL.`,
-      `  ${serviceNameOf(service)}: { speaks: ${speaks}, url: '${url}' }`,
-    ]),
+    ...databases.flatMap((database) => linesOf(database, project.written)),
     ...services.flatMap(([each, { buildContext, image }]) =>
       buildContext === undefined
         ? []
@@ -52,9 +43,26 @@ export function systemAround(file: string, folder: string, name: string, schema:
   return `${lines.join('\n')}\n`;
 }
 
+interface Database {
+  readonly speaks: string;
+  readonly url: string;
+  readonly language: string;
+}
+
+/** A password that is not written in the Compose files may be a secret, so it stays out of this one too. */
+function linesOf({ service, speaks, url }: Database & { readonly service: string }, written: string): string[] {
+  const password = decodeURIComponent(/:([^/:]*)@/.exec(url)?.[1] ?? '');
+  if (written.includes(password)) return [`  ${serviceNameOf(service)}: { speaks: ${speaks}, url: '${url.replaceAll("'", '%27')}' }`];
+  return [
+    `  # Each run takes the user, password and database of ${service} from its variables.`,
+    `  ${serviceNameOf(service)}: { speaks: ${speaks} }`,
+  ];
+}
+
 /** The shipped database after which the image is named, if there is one. */
-function databaseOf({ image, buildContext }: ComposeService): { speaks: string; url: string; language: string }[] {
+function databaseOf({ image, buildContext, environment, command = [] }: ComposeService): Database[] {
   const speaks = /([^/:@]+)(?::[^/@]*)?(?:@.*)?$/.exec(image)?.[1] ?? '';
   const { driver, url } = builtInSystems.get(speaks)?.services[0].clients ?? {};
-  return buildContext !== undefined || driver === undefined || url === undefined ? [] : [{ speaks, url, language: driver.language }];
+  if (buildContext !== undefined || driver === undefined || url === undefined) return [];
+  return [{ speaks, url: driver.urlInImage?.(environment, command) ?? url, language: driver.language }];
 }
