@@ -7,6 +7,7 @@
 import {
   brokenLinksOf,
   type Clock,
+  drawInteger,
   drawnFaultsMax,
   type FaultSpec,
   type FaultStep,
@@ -28,8 +29,8 @@ export type Course<Result = void> = Generator<Wait, Result, void>;
 const POLL_MS: Ms = 50;
 /** How long a fault waits for all nodes to work. After that, probes and queries decide whether they have recovered. */
 const WORK_WAIT_MS: Ms = 3000;
-/** After a fault, the load goes on undisturbed for at least this long. */
-const REST_MS: Ms = 200;
+/** After a fault, the load goes on undisturbed for a time in this range. A fixed one would always strike the same phase of a worker's loop. */
+const REST_MS = [100, 300] as const;
 
 export interface StrikerOptions {
   /** The run's own copy. It gains each fault that is added. */
@@ -165,8 +166,11 @@ export class Striker {
     yield* this.awaitResets();
     const sinceMs = Math.max(this.#lastEndMs, activity.lastFaultEndMs, activity.loadFromMs);
     const idle = (): NodeId[] => plan.system.nodes.filter((node) => activity.workedAtMs(node) <= sinceMs);
-    yield* this.sleep(sinceMs + REST_MS - clock.now());
-    if (this.isStuck || (yield* this.until(() => idle().every((node) => this.#quiet.has(node)), WORK_WAIT_MS))) return;
+    const allWork = (): boolean => idle().every((node) => this.#quiet.has(node));
+    yield* this.sleep(sinceMs + this.#restMs('rest') - clock.now());
+    if (this.isStuck || allWork()) return;
+    // The first request of a node that has just started is only its greeting.
+    if (yield* this.until(allWork, WORK_WAIT_MS)) return yield* this.sleep(this.#restMs('start'));
     const idleBefore = idle();
     yield* this.#judgeRecovery();
     // A node that has only been slow, or has waited for a slow one, works again during the checks.
@@ -203,6 +207,11 @@ export class Striker {
     this.#restarted.clear();
     this.#hasBrokenLinks = false;
     // The next fault must meet work in progress.
-    yield* this.sleep(2 * REST_MS);
+    yield* this.sleep(REST_MS[1] + this.#restMs('judged'));
+  }
+
+  #restMs(purpose: string): Ms {
+    const { seed, faults } = this.#options.plan;
+    return drawInteger(...REST_MS, seed, purpose, faults.length);
   }
 }
