@@ -29,7 +29,10 @@ const RESET_GAP_MS = [60, 180] as const;
 const LATENCY = { latencyMs: 3, jitterMs: 4 } as const;
 /** A kill must often fall between two statements, so a service that starts quickly gets several. */
 const REPEATS_MAX = 5;
-/** In the first round, a service that dials others gets this many even on a slow machine, unless one takes longer than `SLOW_REPEAT_MS`. */
+/**
+ * In the first round, a service that dials others gets this many even on a slow machine, unless one takes longer than `SLOW_REPEAT_MS`. A
+ * worker gets the maximum, because no open call of a client shows that it is busy.
+ */
 const REPEATS_MIN = 3;
 const SLOW_REPEAT_MS: Ms = 5000;
 /** A pause that passes from replica to replica: its number of further steps, and their length in relation to the first. */
@@ -151,8 +154,8 @@ export class Rounds {
       const canRoll = isWhole && isDialler && spec.kind === 'pause' && service.nodes.length > 1 && !service.hasLeader;
       if (canRoll && !this.#drawn.isBurst(name)) yield* this.#rollPause(service, lastingMs);
       else yield* striker.strike(spec, isWhole ? lastingMs : Math.round(Math.min(lastingMs, Math.max(SHORT_MS, sliceMs / 2))));
-      if (this.#isRepeated(name, spec))
-        yield* this.#repeat(name, service, striker.elapsedMs + sliceMs / 2, isWhole && isDialler ? REPEATS_MIN : 1);
+      const countMin = !isWhole || !isDialler ? 1 : service.runs === 'worker' ? REPEATS_MAX : REPEATS_MIN;
+      if (this.#isRepeated(name, spec)) yield* this.#repeat(name, service, striker.elapsedMs + sliceMs / 2, countMin);
       yield* striker.sleep((striker.elapsedMs - fromMs) * (this.#pace - 1));
     }
   }
