@@ -1,12 +1,14 @@
 /**
- * The cache has a folder `sha256-HEX` for each image, a file in `names` for everything that once resolved to an image, and a folder in
- * `work` for each fetch in progress. Images and names appear and disappear by renaming, so processes need no locks.
+ * The cache has a folder `sha256-HEX` for each image, a folder `layer-HEX` with the files of each layer, of which images have hard links, a
+ * file in `names` for everything that once resolved to an image, and a folder in `work` for each fetch in progress. All of them appear and
+ * disappear by renaming, so processes need no locks.
  */
 import * as fs from 'node:fs';
 import { homedir, hostname } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import { badInput, type FaultlineError, messageOf, orUndefined } from '../core/index.ts';
 import type { Image } from './image.ts';
+import type { LayerStore } from './layers.ts';
 import { digestOf } from './manifests.ts';
 
 /** After this time, a work folder counts as abandoned even if its process cannot be looked up. */
@@ -33,6 +35,20 @@ export function storeImage(folder: string, image: Omit<Unpacked, 'root'>): Unpac
   }
   return { ...image, root: join(target, 'root') };
 }
+
+export const sharedLayers: LayerStore = {
+  folderOf: (diffId) => join(cacheFolder(), `layer-${digestOf(diffId).slice(7)}`),
+  store(diffId, folder) {
+    const target = sharedLayers.folderOf(diffId);
+    try {
+      fs.renameSync(folder, target);
+      return target;
+    } catch {
+      // Another process was faster, or the stored layer is damaged.
+      return folder;
+    }
+  },
+};
 
 /** The image that `name` last resolved to. */
 export function recall(name: string): Unpacked | undefined {
@@ -82,7 +98,8 @@ export function cleanImages(): { readonly count: number; readonly bytes: number 
   const work = makeWorkFolder();
   const images = namesIn(cacheFolder()).filter((name) => name.startsWith('sha256-'));
   // An interrupted removal must not leave half an image under its digest.
-  for (const name of images) fs.renameSync(join(cacheFolder(), name), join(work, name));
+  const layers = namesIn(cacheFolder()).filter((name) => name.startsWith('layer-'));
+  for (const name of [...images, ...layers]) fs.renameSync(join(cacheFolder(), name), join(work, name));
   const bytes = removeTree(work);
   removeTree(join(cacheFolder(), 'names'));
   for (const folder of ['work', '']) orUndefined(() => fs.rmdirSync(join(cacheFolder(), folder)));

@@ -10,6 +10,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { orUndefined } from '../core/index.ts';
 import { until } from '../test-wait.ts';
 import { fetchImage } from './index.ts';
+import { digestOf } from './manifests.ts';
 import { contentsOf, detailsOf, useScratch } from './test-cache.ts';
 import {
   buildImage,
@@ -151,24 +152,36 @@ describe.skipIf(!hasPrograms && process.env['FAULTLINE_REQUIRE_PROGRAMS'] !== '1
     expect(fs.readdirSync(scratch('cache/faultline'))).toEqual([]);
   });
 
-  it('prefers the image of the engine for a bare name', async () => {
-    execFileSync('skopeo', ['copy', '--quiet', await buildImage(scratch('oci'), 't', saying('engine')), `dir:${scratch('dir')}`]);
-    standIn(`for last; do :; done
-      case "$*" in *docker-daemon:*) cp -r ${scratch('dir')} "\${last#dir:}";; *) echo 'manifest unknown' >&2; exit 1;; esac`);
+  it.each(['a socket', 'TCP', 'a context'])('prefers the image of the engine for a bare name, through %s', async (way) => {
+    await buildImage(scratch('oci'), 't', saying('engine'));
+    const saved = execFileSync('tar', ['-c', '-C', scratch('oci'), '.']);
+    standIn(`echo 'manifest unknown' >&2; exit 1`);
     const Id = `sha256:${'1'.repeat(64)}`;
-    const engine = createServer(({ url }, response) =>
-      response.writeHead(url === '/images/app:1/json' ? 200 : 404).end(url?.includes('app') ? JSON.stringify({ Id }) : '{}'),
-    );
-    await once(engine.listen(scratch('engine.sock')), 'listening');
+    const answers: Record<string, string | Buffer> = { '/images/app:1/json': JSON.stringify({ Id }), [`/images/${Id}/get`]: saved };
+    const engine = createServer(({ url = '' }, response) => response.writeHead(url in answers ? 200 : 404).end(answers[url] ?? '{}'));
+    await once(way === 'TCP' ? engine.listen(0, '127.0.0.1') : engine.listen(scratch('other.sock')), 'listening');
     onTestFinished(() => void engine.close());
+    const Host = way === 'TCP' ? `tcp://127.0.0.1:${(engine.address() as AddressInfo).port}` : `unix://${scratch('other.sock')}`;
+    vi.stubEnv('DOCKER_HOST', way === 'a context' ? '' : Host);
+    vi.stubEnv('DOCKER_CONFIG', scratch());
+    const meta = scratch('contexts/meta', digestOf('desktop').slice(7));
+    fs.mkdirSync(meta, { recursive: true });
+    fs.writeFileSync(`${meta}/meta.json`, JSON.stringify({ Endpoints: { docker: { Host } } }));
+    fs.writeFileSync(scratch('config.json'), JSON.stringify({ currentContext: way === 'a context' ? 'desktop' : 'missing' }));
     expect((await fetched('app:1')).text).toBe('engine');
     expect(await fetched('docker-daemon:app:1')).toMatchObject({ text: 'engine', lines: [] });
     for (const name of ['other', 'docker-daemon:other']) await expect(fetched(name)).rejects.toMatchObject({ code: 'no-image' });
     for (const name of ['--help', 'app/', 'app 1']) await expect(fetched(name)).rejects.toMatchObject({ code: 'bad-image-name' });
-    expect(fs.readFileSync(scratch('calls'), 'utf8').trim().split('\n')).toEqual([
-      expect.stringContaining(`--src-daemon-host=unix://${scratch('engine.sock')} docker-daemon:${Id} dir:`),
-      'inspect --raw docker://docker.io/library/other:latest',
-    ]);
+    expect(fs.readFileSync(scratch('calls'), 'utf8').trim().split('\n')).toEqual(['inspect --raw docker://docker.io/library/other:latest']);
+  });
+
+  it.each(['unix:///no/such.sock', 'ssh://builder'])('says that the engine at %s was not asked before it asks a registry', async (host) => {
+    standIn(`echo 'manifest unknown' >&2; exit 1`);
+    vi.stubEnv('DOCKER_HOST', host);
+    const lines: string[] = [];
+    await expect(fetchImage('app:1', { progress: (line) => lines.push(line) })).rejects.toMatchObject({ code: 'no-image' });
+    expect(lines).toEqual([expect.stringContaining(`the engine cannot be asked (${host}`)]);
+    await expect(fetched('docker-daemon:app:1')).rejects.toMatchObject({ code: 'engine-unreachable' });
   });
 
   it('takes a registry that fails or limits requests for unreachable, but not one that refuses the user', async () => {

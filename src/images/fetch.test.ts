@@ -270,9 +270,26 @@ describe('the cache', () => {
     expect(await linesOf(reference)).toEqual([]);
     fs.rmSync(image.root, { recursive: true });
     expect(await linesOf(reference)).toHaveLength(1);
-    const bytes = 9000 + fs.statSync(join(image.root, '../image.json')).size;
+    const layer = fs.readdirSync(scratch('cache/faultline/images')).find((name) => name.startsWith('layer-')) ?? '';
+    const indexes = [join(image.root, '../image.json'), scratch('cache/faultline/images', layer, 'index.json')];
+    const bytes = indexes.reduce((sum, file) => sum + fs.statSync(file).size, 9000);
     expect(cleanImages()).toEqual({ count: 1, bytes });
     expect(fs.readdirSync(scratch('cache/faultline'))).toEqual([]);
+  });
+
+  it('has the files of a layer once for all its images, except those in /etc', async () => {
+    const base = [
+      { path: 'bin/tool', content: 'tool' },
+      { path: 'etc/crontab', content: 'jobs' },
+      { path: 'x', content: 'base' },
+    ];
+    const first = await fetchImage(await buildImage(scratch('one'), 't', { layers: [base] }));
+    const second = await fetchImage(await buildImage(scratch('two'), 't', { layers: [base, [{ path: 'x', content: 'own' }]] }));
+    const statOf = ({ root }: Image, path: string) => fs.statSync(join(root, path));
+    expect(statOf(second, 'bin/tool')).toMatchObject({ ino: statOf(first, 'bin/tool').ino, mtimeMs: statOf(first, 'x').mtimeMs });
+    expect(statOf(second, 'etc/crontab').nlink).toBe(1);
+    expect(contentsOf(second.root)).toEqual({ ...contentsOf(first.root), x: 'own' });
+    expect(contentsOf(first.root)['x']).toBe('base');
   });
 
   it('names XDG_CACHE_HOME if it cannot be written', async () => {

@@ -1,7 +1,7 @@
 import { mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { badInput, errorCode, FaultlineError, messageOf, readable, toError } from '../core/index.ts';
-import { cachedImage, inWorkFolder, isCacheError, recall, remember, storeImage, sweep, type Unpacked } from './cache.ts';
+import { cachedImage, inWorkFolder, isCacheError, recall, remember, sharedLayers, storeImage, sweep, type Unpacked } from './cache.ts';
 import { type Image, readConfig } from './image.ts';
 import { resolveInImage, Tree } from './layers.ts';
 import { type Parts, readJson, readLayout, verify } from './manifests.ts';
@@ -41,11 +41,15 @@ async function fromFile(path: string, tag: string, progress: Progress): Promise<
   const name = `archive ${stats.dev} ${stats.ino} ${stats.size} ${stats.mtimeNs} ${stats.ctimeNs} ${tag}`;
   const extract = async (work: string) => {
     progress(`reading ${megabytes(path)}`);
-    const tree = new Tree(join(work, 'archive'), work);
-    await apply(tree, path, 'the file');
-    return unpack(await readLayout((file) => join(tree.root, resolveInImage(tree.root, file)), tag), progress);
+    return unpack(await readArchive(path, tag, work), progress);
   };
   return recall(name) ?? remember(name, await inWorkFolder(extract));
+}
+
+async function readArchive(path: string, tag: string, work: string): Promise<Parts> {
+  const tree = new Tree(join(work, 'archive'), work);
+  await apply(tree, path, 'the file');
+  return readLayout((file) => join(tree.root, resolveInImage(tree.root, file)), tag);
 }
 
 async function fromRemote(reference: string, progress: Progress): Promise<Unpacked> {
@@ -60,7 +64,8 @@ async function fromRemote(reference: string, progress: Progress): Promise<Unpack
     const { digest, copy } = await remote.choose();
     const pull = async (work: string) => {
       progress(`fetching ${digest}`);
-      return unpack(await copy(work), progress);
+      const copied = await copy(work);
+      return unpack('archive' in copied ? await readArchive(copied.archive, '', work) : copied, progress);
     };
     return cachedImage(digest) ?? inWorkFolder(pull);
   };
@@ -76,7 +81,7 @@ async function unpack({ digest, config, layers }: Parts, progress: Progress): Pr
   if (diffIds.length !== layers.length) throw badImage(`expected ${diffIds.length} layers, as the config says, found ${layers.length}`);
   return inWorkFolder(async (work) => {
     mkdirSync(join(work, 'image'));
-    const tree = new Tree(join(work, 'image', 'root'), work);
+    const tree = new Tree(join(work, 'image', 'root'), work, sharedLayers);
     for (const [index, layer] of layers.entries()) {
       await verify(layer);
       progress(`unpacking layer ${index + 1} of ${layers.length}, ${megabytes(layer.file)}`);

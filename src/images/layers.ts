@@ -17,10 +17,28 @@ export const PATH_BYTES_MAX = 2048;
 /** As in Linux. */
 const LINK_COUNT_MAX = 40;
 const CHUNK = { highWaterMark: 256 * 1024 };
+const INDEX_FILE = 'index.json';
+/** cron and others refuse a file of their settings that has several names, so each image has its own copy of these. */
+const unshared = /^\/(?:etc|var\/spool)\//;
 
-/** `staged` is where the content of a file waits until the whole layer is read. */
+/** `staged` is the name of a file's content in the folder of its layer. */
 type Entry = Required<Pick<TarHeader, 'name' | 'type' | 'linkname' | 'mode' | 'uid' | 'gid' | 'mtime'>> & { staged: string };
 type Attributes = Pick<Entry, 'uid' | 'gid' | 'mtime'>;
+
+/** A layer that has been read and verified. */
+interface Staged {
+  readonly folder: string;
+  readonly entries: readonly Entry[];
+  /** Uncompressed. */
+  readonly bytes: number;
+}
+
+/** Keeps the folders of layers, so that all images with a layer have its files only once. */
+export interface LayerStore {
+  folderOf(diffId: string): string;
+  /** Returns where the folder is afterwards. */
+  store(diffId: string, folder: string): string;
+}
 
 /**
  * The path inside the image after following links as the container would. Components may not exist. The result is absolute, like `/run/x`,
@@ -48,29 +66,31 @@ export function resolveInImage(root: string, path: string): string {
  */
 export class Tree {
   readonly root: string;
-  readonly #staging: string;
+  readonly #work: string;
+  readonly #layers: LayerStore | undefined;
   /** By resolved path. Entries of removed files stay. */
   readonly #attributes = new Map<string, Attributes>();
   readonly #skipped = new Set<string>();
   #bytes = 0;
   #entryCount = 0;
 
-  /** Creates `root`, and a folder for staged files in `work`. */
-  constructor(root: string, work: string) {
+  /** Creates `root`. The files of each layer wait in `work` until it is read. */
+  constructor(root: string, work: string, layers?: LayerStore) {
     this.root = root;
-    this.#staging = fs.mkdtempSync(join(work, 'staged-'));
+    this.#work = work;
+    this.#layers = layers;
     fs.mkdirSync(root);
     fs.chmodSync(root, 0o755);
   }
 
   /** Applies a tar file, plain or compressed. The tree changes only if the uncompressed bytes have the digest `diffId`. */
   async apply(file: string, diffId?: string): Promise<void> {
-    const entries = await this.#stage(file, diffId);
+    const { folder, entries } = this.#stored(diffId) ?? this.#store(await this.#stage(file, diffId), diffId);
     const isWhiteout = ({ name }: Entry) => name.includes('/.wh.');
     // Whiteouts hide only lower layers, wherever they stand in their own. So all of them are resolved before anything changes.
     const names = new Set(entries.map(({ name }) => name));
     for (const path of entries.filter(isWhiteout).flatMap(({ name }) => this.#hiddenBy(name, names))) remove(path);
-    for (const entry of entries) if (!isWhiteout(entry)) this.#add(entry);
+    for (const entry of entries) if (!isWhiteout(entry)) this.#add(entry, folder);
   }
 
   /** Sets the times of folders, which every later entry in them has changed. */
@@ -88,8 +108,30 @@ export class Tree {
     return { uid, gid };
   }
 
-  async #stage(file: string, diffId: string | undefined): Promise<Entry[]> {
+  #stored(diffId: string | undefined): Staged | undefined {
+    const folder = diffId && this.#layers?.folderOf(diffId);
+    if (!folder) return undefined;
+    const revive = (key: string, value: unknown): unknown => (key === 'mtime' ? new Date(String(value)) : value);
+    const index = orUndefined(() => JSON.parse(fs.readFileSync(join(folder, INDEX_FILE), 'utf8'), revive) as Omit<Staged, 'folder'>);
+    if (index === undefined || index.entries.some(({ type, staged }) => type === 'file' && !fs.existsSync(join(folder, staged))))
+      return undefined;
+    this.#bytes += index.bytes;
+    checkLimit(this.#bytes, IMAGE_BYTES_MAX, 'bytes in an image');
+    this.#entryCount += index.entries.length;
+    checkLimit(this.#entryCount, ENTRY_COUNT_MAX, 'entries in an image');
+    return { ...index, folder };
+  }
+
+  #store({ folder, ...index }: Staged, diffId: string | undefined): Staged {
+    if (diffId === undefined || this.#layers === undefined) return { folder, ...index };
+    fs.writeFileSync(join(folder, INDEX_FILE), JSON.stringify(index));
+    return { ...index, folder: this.#layers.store(diffId, folder) };
+  }
+
+  async #stage(file: string, diffId: string | undefined): Promise<Staged> {
     const entries: Entry[] = [];
+    const folder = fs.mkdtempSync(join(this.#work, 'staged-'));
+    const bytesBefore = this.#bytes;
     const source = Readable.toWeb(Readable.from(this.#checked(file, diffId), { highWaterMark: 1 })) as ReadableStream<Uint8Array>;
     // The decoder's strict mode would refuse archives without an end marker, which umoci writes.
     for await (const { header, body } of source.pipeThrough(createTarDecoder())) {
@@ -98,13 +140,13 @@ export class Tree {
       checkLimit(header.size, IMAGE_BYTES_MAX, 'bytes in an image');
       checkLimit(Math.max(Buffer.byteLength(name), Buffer.byteLength(linkname)), PATH_BYTES_MAX, 'bytes in a path');
       if (Object.keys(header.pax ?? {}).some((key) => key.startsWith('GNU.sparse.'))) throw new Error(`${name} is a sparse file`);
-      const staged = join(this.#staging, String(this.#countEntry()));
+      const staged = String(this.#countEntry());
       entries.push({ name, type, linkname, mode: mode & 0o7777, uid, gid, mtime, staged });
       if (type !== 'file') {
         await body.cancel();
         continue;
       }
-      const fd = fs.openSync(staged, 'wx', 0o600);
+      const fd = fs.openSync(join(folder, staged), 'wx', 0o600);
       try {
         for await (const chunk of body) fs.writeFileSync(fd, chunk);
         if (fs.fstatSync(fd).size !== header.size) throw new Error(`the archive ends inside ${name}`);
@@ -112,7 +154,7 @@ export class Tree {
         fs.closeSync(fd);
       }
     }
-    return entries;
+    return { folder, entries, bytes: this.#bytes - bytesBefore };
   }
 
   async *#checked(file: string, diffId: string | undefined): AsyncGenerator<Buffer> {
@@ -155,7 +197,7 @@ export class Tree {
     return (hidden === '.wh..opq' ? fs.readdirSync(folder) : [hidden]).map((child) => join(folder, child));
   }
 
-  #add({ name, type, linkname, mode, uid, gid, mtime, staged }: Entry): void {
+  #add({ name, type, linkname, mode, uid, gid, mtime, staged }: Entry, layer: string): void {
     const place = this.#placeOf(name);
     checkLimit(Buffer.byteLength(place), PATH_BYTES_MAX, 'bytes in a path');
     const path = join(this.root, place);
@@ -170,18 +212,25 @@ export class Tree {
     if (linked !== undefined && !this.#skipped.has(linked))
       throw new Error(`${name} is a hard link to ${linkname}, which is no file in it`);
     if (type === 'directory') fs.mkdirSync(path);
-    else if (type === 'file') fs.renameSync(staged, path);
+    else if (type === 'file') this.#placeFile(join(layer, staged), path, place);
     else if (type === 'symlink') fs.symlinkSync(linkname, path);
     else return void this.#skipped.add(place);
     if (type !== 'symlink') fs.chmodSync(path, mode | (type === 'file' ? 0o400 : 0o700));
     fs.lutimesSync(path, mtime, mtime);
   }
 
+  /** A file system may have no hard links, or only so many for one file. */
+  #placeFile(staged: string, path: string, place: string): void {
+    if (this.#layers === undefined) return fs.renameSync(staged, path);
+    if (!unshared.test(place)) orUndefined(() => fs.linkSync(staged, path));
+    if (statOf(path) === undefined) fs.copyFileSync(staged, path);
+  }
+
   /** Creates the folders of a resolved path for which the layer has no entries. */
   #makeFolder(place: string): void {
     if (place === '/' || statOf(join(this.root, place))?.isDirectory()) return;
     this.#countEntry();
-    this.#add({ name: place, type: 'directory', linkname: '', mode: 0o755, uid: 0, gid: 0, mtime: new Date(0), staged: '' });
+    this.#add({ name: place, type: 'directory', linkname: '', mode: 0o755, uid: 0, gid: 0, mtime: new Date(0), staged: '' }, '');
   }
 }
 

@@ -1,12 +1,9 @@
-/** Registries and engines. skopeo reads them, with the user's credentials, mirrors and trust policy. */
+/** Registries and engines. skopeo reads registries and the storage of Podman, with the user's credentials, mirrors and trust policy. */
 import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { get } from 'node:http';
-import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { json } from 'node:stream/consumers';
-import { badInput, brief, errorCode, type FaultlineError, isJsonObject, messageOf } from '../core/index.ts';
+import { badInput, brief, errorCode, type FaultlineError, messageOf } from '../core/index.ts';
 import { inWorkFolder } from './cache.ts';
+import { enginesToAsk, idInEngine, saveFromEngine } from './engine.ts';
 import { chooseManifest, digestOf, JSON_BYTES_MAX, type Parts, partsOf, readJson } from './manifests.ts';
 import { fullName, noImage } from './references.ts';
 
@@ -19,12 +16,15 @@ const ABSENT =
 const UNREACHABLE = /pinging|dial tcp|timed out|timeout|connection reset|too ?many ?requests|status ?(code)?:? (429|5\d\d)/i;
 const NAME = /^(([a-z0-9][\w.-]*|\[[\da-f:]+\])(:\d+)?\/)?[a-z0-9]+([._/-]+[a-z0-9]+)*(:\w[\w.-]*)?(@sha256:[\da-f]{64})?$/i;
 
+/** Copies an image into a folder. An engine gives it as the output of `docker save`. */
+type Copy = (work: string) => Promise<Parts | { readonly archive: string }>;
+
 /** What a reference names at this moment. */
 export interface Remote {
   /** Changes whenever the image does. */
   readonly version: string;
   /** The digest of the image for this platform, as far as it is known without a copy, and a way to copy the image into a folder. */
-  choose(): Promise<{ digest: string; copy(work: string): Promise<Parts> }>;
+  choose(): Promise<{ digest: string; copy: Copy }>;
 }
 
 /** Throws an error with the code `registry-unreachable` if a registry gives no answer about the image. */
@@ -33,26 +33,37 @@ export async function findRemote(reference: string, progress: (line: string) => 
   if (transport !== 'containers-storage:' && !NAME.test(name)) {
     throw badInput('bad-image-name', 'expected a name like app:1.0, a path that begins with ./ or /, or a transport like oci:DIR:TAG');
   }
-  const socket = transport === undefined || transport === 'docker-daemon:' ? engineSocket() : undefined;
-  if (socket !== undefined) {
-    const id = await idInEngine(socket, name).catch((error: unknown) => {
-      if (transport !== undefined) throw badInput('engine-unreachable', `expected an engine, got ${messageOf(error)}. Start it`);
-      progress(`the engine cannot be asked (${messageOf(error)}), so the registry's image is used`);
-    });
-    if (id !== undefined) return local(`docker-daemon:${id}`, id, [`--src-daemon-host=unix://${socket}`]);
-    if (transport !== undefined) throw noImage(`expected ${name} in the engine at ${socket}, found no such image`);
+  if (transport === 'containers-storage:') {
+    const version = digestOf(await inWorkFolder((work) => skopeo(['--tmpdir', work, 'inspect', '--raw'], reference)));
+    return local(version, (work) => copy(reference, [], work));
   }
-  if (transport === undefined || transport === 'docker://') return inRegistry(fullName(name));
-  const host = transport === 'docker-daemon:' ? process.env['DOCKER_HOST'] : undefined;
-  const source = transport === 'docker-daemon:' && !name.startsWith('sha256:') ? `${transport}${fullName(name)}` : reference;
-  const raw = await inWorkFolder((work) =>
-    skopeo(['--tmpdir', work, 'inspect', '--raw', ...(host ? [`--daemon-host=${host}`] : [])], source),
-  );
-  return local(source, digestOf(raw), host ? [`--src-daemon-host=${host}`] : []);
+  const found = transport === 'docker://' ? undefined : await inEngines(name, transport !== undefined, progress);
+  return found ?? inRegistry(fullName(name));
 }
 
-function local(source: string, version: string, flags: string[]): Remote {
-  return { version, choose: async () => ({ digest: version, copy: (work) => copy(source, flags, work) }) };
+/** `isRequired`: no registry may stand in. Otherwise the user hears of each engine that was not asked, since it may have another image. */
+async function inEngines(name: string, isRequired: boolean, progress: (line: string) => void): Promise<Remote | undefined> {
+  const engines = enginesToAsk();
+  const troubles: string[] = [];
+  for (const engine of engines) {
+    const id = await idInEngine(engine, name).catch((error: unknown) => void troubles.push(`${engine.host}: ${messageOf(error)}`));
+    if (id === undefined) continue;
+    return local(id, async (work) => {
+      await saveFromEngine(engine, id, join(work, 'image.tar'));
+      return { archive: join(work, 'image.tar') };
+    });
+  }
+  if (!isRequired) {
+    for (const trouble of troubles) progress(`the engine cannot be asked (${trouble}), so the registry's image is used`);
+    return undefined;
+  }
+  if (troubles.length < engines.length)
+    throw noImage(`expected ${name} in the engine at ${engines.map(({ host }) => host).join(' or ')}, found no such image`);
+  throw badInput('engine-unreachable', `expected an engine, got ${troubles.join('; ') || 'none'}. Start it, or set DOCKER_HOST`);
+}
+
+function local(version: string, copy: Copy): Remote {
+  return { version, choose: async () => ({ digest: version, copy }) };
 }
 
 async function inRegistry(name: string): Promise<Remote> {
@@ -106,28 +117,4 @@ function failure(source: string, output: string): FaultlineError {
     return badInput('registry-unreachable', `expected an answer of the registry, got: ${said}. Check the network`);
   }
   return badInput('image-fetch', `expected skopeo to read the image, got: ${said}. Try \`skopeo inspect ${source}\``);
-}
-
-/** The socket of Docker, rootless Docker, Docker Desktop or Podman. */
-function engineSocket(): string | undefined {
-  const { DOCKER_HOST: host, XDG_RUNTIME_DIR: runtime = '/run' } = process.env;
-  const usual = [
-    '/var/run/docker.sock',
-    `${runtime}/docker.sock`,
-    `${homedir()}/.docker/desktop/docker.sock`,
-    `${runtime}/podman/podman.sock`,
-  ];
-  return (host ? [/^unix:\/\/(.*)/.exec(host)?.[1] ?? ''] : usual).find((path) => existsSync(path));
-}
-
-/** skopeo would export the whole image to tell this. */
-function idInEngine(socketPath: string, name: string): Promise<string | undefined> {
-  return new Promise((settle, reject) => {
-    get({ socketPath, path: `/images/${name}/json`, agent: false, signal: AbortSignal.timeout(INSPECT_TIMEOUT_MS) }, async (response) => {
-      const body = await json(response).catch(() => undefined);
-      const id = isJsonObject(body) ? /^(?:sha256:)?([\da-f]{64})$/.exec(String(body['Id']))?.[1] : undefined;
-      if (id !== undefined || response.statusCode === 404) settle(id && `sha256:${id}`);
-      else reject(new Error(`status ${response.statusCode} from ${socketPath}`));
-    }).on('error', reject);
-  });
 }

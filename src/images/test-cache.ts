@@ -1,19 +1,24 @@
+import { once } from 'node:events';
 import * as fs from 'node:fs';
+import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, vi } from 'vitest';
 import { digestOf } from './manifests.ts';
 
-/** Gives each test of a file an empty folder with its own cache, and keeps it away from the machine's engine. */
+/** Gives each test of a file an empty folder with its own cache, and an engine without images in place of the machine's. */
 export function useScratch(): (...names: string[]) => string {
   let folder = '';
-  beforeEach(() => {
+  const engine = createServer((_, response) => response.writeHead(404).end('{}'));
+  beforeEach(async () => {
     folder = fs.mkdtempSync(join(tmpdir(), 'faultline-images-'));
     vi.stubEnv('XDG_CACHE_HOME', join(folder, 'cache'));
     vi.stubEnv('DOCKER_HOST', `unix://${folder}/engine.sock`);
+    await once(engine.listen(`${folder}/engine.sock`), 'listening');
   });
   afterEach(() => {
     vi.unstubAllEnvs();
+    engine.close();
     fs.rmSync(folder, { recursive: true, force: true });
   });
   return (...names) => join(folder, ...names);
