@@ -1,11 +1,11 @@
 /** Turns the services of a Compose file into those of a description. What the description says about a service replaces Compose's value. */
 
-import { existsSync, readdirSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type ComposeService, composeFilesAt, readCompose } from '../compose/index.ts';
-import { defined, type Mount, mapValues, type Systems } from '../core/index.ts';
+import { defined, mapValues, type Systems } from '../core/index.ts';
 import { reservedNames } from '../suite/index.ts';
 import type { ApplicationDefinition, CallDefinition, InvariantDefinition, ServiceDefinition } from '../system/index.ts';
+import { mountsIn } from './compose-mounts.ts';
 import { driverOf } from './database.ts';
 import { mountsOf, queriesOf } from './images.ts';
 import type { ApplicationSource } from './source.ts';
@@ -108,7 +108,6 @@ function describe(name: string, project: Project, changes: ServiceDefinition): S
     job: awaited.includes('completed') || undefined,
   });
   if (buildContext !== undefined && changes.image === undefined && changes.command !== undefined) return { ...common, cwd: buildContext };
-  const mounts = service.mounts.map((mount) => resolveVolume(mount, project));
   return {
     ...common,
     ...defined({
@@ -123,32 +122,8 @@ function describe(name: string, project: Project, changes: ServiceDefinition): S
     ...(awaited.includes('started') && !awaited.includes('healthy') && { isAwaitedUnhealthy: true }),
     ...(buildContext !== undefined && { isBuilt: true }),
     image: buildContext === undefined ? image : `docker-daemon:${/:[^/]*$/.test(image) ? image : `${image}:latest`}`,
-    data: mounts.flatMap((mount) =>
-      mount.type === 'bind' && isEmptyFolder(mount.source) && !isShared(mount, project) ? mount.target : [],
-    ),
-    mounts,
+    ...mountsIn(project, name),
   };
-}
-
-/** Only a volume that one node has for itself can be on that node's disk. Docker creates the missing source of a bind mount. */
-function resolveVolume(mount: Mount, project: Project): Mount {
-  if (mount.type !== 'volume' && (mount.type !== 'bind' || existsSync(mount.source))) return mount;
-  const { target, isReadOnly } = mount;
-  return { type: 'volume', target, ...defined({ isReadOnly, name: isShared(mount, project) ? sourceOf(mount) : undefined }) };
-}
-
-function isShared(mount: Mount, project: Project): boolean {
-  const usesOf = ({ mounts, replicas = 1 }: ComposeService): number =>
-    replicas * mounts.filter((other) => sourceOf(other) === sourceOf(mount)).length;
-  return sourceOf(mount) !== undefined && Object.values(project).reduce((sum, service) => sum + usesOf(service), 0) > 1;
-}
-
-function sourceOf(mount: Mount): string | undefined {
-  return mount.type === 'bind' ? mount.source : mount.type === 'volume' ? mount.name : undefined;
-}
-
-function isEmptyFolder(path: string): boolean {
-  return statSync(path).isDirectory() && readdirSync(path).every((name) => name.startsWith('.git'));
 }
 
 /**

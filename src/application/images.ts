@@ -39,7 +39,7 @@ export async function withImages(
       ]);
     });
     for (const mount of mountsOf(service, folder))
-      if (mount.type === 'bind' && !existsSync(mount.source))
+      if (mount.type === 'bind' && !existsSync(mount.within ?? mount.source))
         fail(['mounts', mount.target], `expected a path that exists, got ${mount.source}`);
     const own = { ...service, ...(image && ofImage(service, image)) };
     if (service.use !== undefined || (image === undefined && service.exposed === undefined)) {

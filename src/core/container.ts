@@ -18,7 +18,14 @@ export interface ContainerOptions {
  */
 export type Mount = { readonly target: string; readonly isReadOnly?: true } & (
   | { readonly type: 'volume'; readonly name?: string }
-  | { readonly type: 'bind'; readonly source: string }
+  | {
+      readonly type: 'bind';
+      readonly source: string;
+      /** The outermost folder with the source that any node mounts. All that lies in it is one set of files. The source may be missing. */
+      readonly within?: string;
+      /** Another node mounts the same source, so it cannot be a copy on this node's disk. */
+      readonly isShared?: true;
+    }
   | { readonly type: 'tmpfs' }
   | { readonly type: 'text'; readonly text: string }
 );

@@ -5,7 +5,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { chmodSync, cpSync, existsSync, mkdirSync, realpathSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { badInput, getOrInsert, type Mount, type NodeCommand, orUndefined } from '../../core/index.ts';
 import { type Image, resolveInImage } from '../../images/index.ts';
 import type { Binding } from './container-root.ts';
@@ -88,12 +88,17 @@ export class ContainerFiles {
         return { source, isFile: true };
       }
       case 'bind': {
-        const from = orUndefined(() => realpathSync(mount.source));
+        const outer = mount.within ?? mount.source;
+        const from = orUndefined(() => realpathSync(outer));
         if (from === undefined)
-          throw badInput('mount-missing', `expected a file or folder to mount at ${target} of ${name}, but there is no ${mount.source}`);
+          throw badInput('mount-missing', `expected a file or folder to mount at ${target} of ${name}, but there is no ${outer}`);
         if (!statSync(from).isDirectory()) return { source: filled(this.#pathOf(`file ${from}`), from), isFile: true };
         const { merged, upper } = this.#overlay(`folder ${from}`, from, () => {});
-        return isData && mount.isReadOnly !== true ? onDisk(merged) : { source: merged, changes: mount.isReadOnly ? undefined : upper };
+        const inner = relative(outer, mount.source);
+        const source = filled(join(merged, inner));
+        if (!statSync(source).isDirectory()) return { source, isFile: true };
+        if (isData && mount.isReadOnly !== true && mount.isShared !== true) return onDisk(source);
+        return { source, changes: mount.isReadOnly ? undefined : join(upper, inner) };
       }
     }
   }

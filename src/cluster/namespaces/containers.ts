@@ -9,6 +9,7 @@ import type { Addresses } from './addresses.ts';
 import { ContainerFiles, type Overlay, type PlacedMount } from './container-files.ts';
 import { callsToEnter } from './container-root.ts';
 import { hostLines, hostnameOf } from './network.ts';
+import { RESOLVER } from './resolver.ts';
 import { type SystemCall, withSystemCalls } from './system-calls.ts';
 import { namespacesOf, pathOf, toolEnvironment } from './tools.ts';
 
@@ -62,7 +63,11 @@ export class Containers {
     if (isBoot) this.#files.emptyTmpfs(node);
     const dataFolder = dataFolderOf(node);
     const owner = { name: node, image, dataFolder };
-    const etc = { hosts: LOCALHOST + hostLines(system, this.#addresses), hostname: `${hostnameOf(system, node)}\n`, 'resolv.conf': '' };
+    const etc = {
+      hosts: LOCALHOST + hostLines(system, this.#addresses, node),
+      hostname: `${hostnameOf(system, node)}\n`,
+      'resolv.conf': `nameserver ${RESOLVER}\noptions ndots:0\n`,
+    };
     const texts = (command.mounts ?? []).flatMap((mount) => (mount.type === 'text' ? mount.text : []));
     const usesData = [command.cwd, ...command.args, ...Object.values(command.env ?? {}), ...texts].some((text) =>
       `${text}`.includes(dataFolder),

@@ -47,7 +47,7 @@ function createMachines(options: MachinesOptions, traffic: Traffic): Machines {
   const declaredBy = (node: NodeId) => serviceOf(system, node).nodes.ports;
   const failed = (error: unknown): void => void setImmediate(options.failed, toError(error));
   const addresses = new Addresses(nodes, fixedAddresses(options));
-  const network = createNetwork(options, addresses, traffic, failed);
+  const network = createNetwork({ ...options, isRunning: (node) => boots.has(node) }, addresses, traffic, failed);
   const clients = nodes.some(declaredBy) ? bindClients(addresses, traffic.proxiesClients, options.dialled) : undefined;
   const containers = new Containers(options, addresses, (node) => boots.get(node)?.holder.pid);
   const boots = new Map<NodeId, Boot>();

@@ -10,10 +10,11 @@
 import { chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { type Listening, type NodeId, type ResolvedSystem, serviceOf } from '../../core/index.ts';
+import { addTo, type Listening, type NodeId, type ResolvedSystem, serviceOf } from '../../core/index.ts';
 import type { MachinesOptions, Wiring } from '../local/index.ts';
 import type { Addresses } from './addresses.ts';
 import { cutChains, followCuts } from './cuts.ts';
+import { openResolver, RESOLVER } from './resolver.ts';
 import { awaitNft, type Holder, pathOf, runNft, runTool, startHolder } from './tools.ts';
 import type { Traffic } from './traffic.ts';
 
@@ -68,10 +69,16 @@ interface Layout extends Wiring, Pick<MachinesOptions, 'nodes' | 'system'> {
   readonly onLoopback: readonly NodeId[];
   readonly listening: ReadonlyMap<NodeId, Required<Listening>>;
   readonly clientPorts: ReadonlyMap<NodeId, number>;
+  /** Undefined if no node has a container. */
+  readonly resolverPort: number | undefined;
 }
 
-export function createNetwork(options: MachinesOptions, addresses: Addresses, traffic: Traffic, failed: (error: unknown) => void): Network {
-  const { nodes, system, table, folder } = options;
+interface NetworkOptions extends MachinesOptions {
+  isRunning(node: NodeId): boolean;
+}
+
+export function createNetwork(options: NetworkOptions, addresses: Addresses, traffic: Traffic, failed: (error: unknown) => void): Network {
+  const { nodes, system, table, folder, isRunning } = options;
   const onLoopback = nodes.filter((node) => serviceOf(system, node).nodes.ports === undefined);
   const rules = `faultline${addresses.id}`;
   const holders = new Map<NodeId, Holder>();
@@ -95,11 +102,12 @@ export function createNetwork(options: MachinesOptions, addresses: Addresses, tr
       await updates;
     },
     async build(wiring) {
-      const layout: Layout = { ...wiring, nodes, system, addresses, traffic, rules, onLoopback, listening, clientPorts };
-      wired = layout;
       if (onLoopback.length > 0) await reserveClientPorts(wiring);
       // The nodes' interfaces get the router's defaults when they are created.
       configure({ ...commonSettings, 'ipv4/ip_forward': 1, 'ipv4/ip_local_port_range': ROUTER_PORTS.join(' ') });
+      const resolverPort = nodes.some((node) => hasImage(system, node)) ? await startResolver() : undefined;
+      const layout: Layout = { ...wiring, nodes, system, addresses, traffic, rules, onLoopback, listening, clientPorts, resolverPort };
+      wired = layout;
       for (const node of nodes) holders.set(node, startNode(layout, node, failed));
       const started = Promise.all([...holders.values()].map(({ ready }) => ready));
       started.catch(() => {});
@@ -123,6 +131,13 @@ export function createNetwork(options: MachinesOptions, addresses: Addresses, tr
       await Promise.all([...holders.values()].map((holder) => holder.end()));
     },
   };
+
+  async function startResolver(): Promise<number> {
+    const names = { nodesByName: nodesByName(system, nodes), addressOf: (node: NodeId) => addresses.node(node), isRunning };
+    const resolver = await openResolver(names, failed);
+    undo.push(resolver.close);
+    return resolver.port;
+  }
 
   async function updateLoopback(): Promise<void> {
     const layout = wired;
@@ -168,12 +183,33 @@ export function createNetwork(options: MachinesOptions, addresses: Addresses, tr
   }
 }
 
-/** The nodes' part of /etc/hosts. */
-export function hostLines(system: ResolvedSystem, addresses: Addresses): string {
-  const namesOf = (node: NodeId): string[] => [
-    ...new Set([hostnameOf(system, node), node, ...(serviceOf(system, node).nodes.aliases ?? [])]),
-  ];
-  return `${addresses.nodes.map((node) => `${addresses.node(node)} ${namesOf(node).join(' ')}\n`).join('')}${addresses.router} faultline\n`;
+/** The nodes' part of /etc/hosts. In the container of a node, the names of several nodes are left to the resolver, which rotates them. */
+export function hostLines(system: ResolvedSystem, addresses: Addresses, container?: NodeId): string {
+  const byName = nodesByName(system, addresses.nodes);
+  const lines = addresses.nodes.map((node) => {
+    const isListed = (name: string): boolean =>
+      container === undefined ||
+      !hasImage(system, container) ||
+      byName.get(name.toLowerCase())?.length === 1 ||
+      (node === container && name === hostnameOf(system, node));
+    return `${addresses.node(node)} ${namesOf(system, node).filter(isListed).join(' ')}\n`;
+  });
+  return `${lines.join('')}${addresses.router} faultline\n`;
+}
+
+function namesOf(system: ResolvedSystem, node: NodeId): string[] {
+  return [...new Set([hostnameOf(system, node), node, ...(serviceOf(system, node).nodes.aliases ?? [])])];
+}
+
+function nodesByName(system: ResolvedSystem, nodes: readonly NodeId[]): Map<string, NodeId[]> {
+  const byName = new Map<string, NodeId[]>();
+  for (const node of nodes) for (const name of new Set(namesOf(system, node).map((each) => each.toLowerCase()))) addTo(byName, name, node);
+  return byName;
+}
+
+/** An image that only a module's `launch` names is not known when the network is built. */
+function hasImage(system: ResolvedSystem, node: NodeId): boolean {
+  return serviceOf(system, node).nodes.image !== undefined;
 }
 
 export function hostnameOf(system: ResolvedSystem, node: NodeId): string {
@@ -184,12 +220,16 @@ function startNode(layout: Layout, node: NodeId, failed: (error: unknown) => voi
   const { nodes, addresses, system } = layout;
   const sharesLoopback = layout.onLoopback.length > 0;
   const settings = { ...commonSettings, 'ipv4/ip_unprivileged_port_start': 0, ...(sharesLoopback ? ownPortRange(nodes, node) : {}) };
+  const rules = [
+    ...(sharesLoopback ? [nodeRules(layout, node)] : []),
+    ...(hasImage(system, node) ? [resolverRules(layout, node)] : []),
+  ].join('\n');
   const set = ([name, value]: [string, string | number]): string => `echo ${value} > /proc/sys/net/${name}`;
   const script = [
     'hostname "$NAME" 2> /dev/null || printf %s "$NAME" > /proc/sys/kernel/hostname',
     ...Object.entries(settings).map(set),
     'echo "$LINKS" | ip -batch -',
-    ...(sharesLoopback ? ['nft "$RULES"'] : []),
+    ...(rules === '' ? [] : ['nft "$RULES"']),
     ...Object.entries(optionalSettings).map((setting) => `{ ${set(setting)}; } 2> /dev/null || true`),
   ].join('\n');
   const links = [
@@ -198,7 +238,7 @@ function startNode(layout: Layout, node: NodeId, failed: (error: unknown) => voi
     `address add ${addresses.node(node)}/32 dev eth0`,
     'link set eth0 up',
     // Some programs find their own address by the default route.
-    ...(serviceOf(system, node).nodes.image === undefined ? addresses.subnets : ['default']).map(
+    ...(hasImage(system, node) ? ['default'] : addresses.subnets).map(
       (subnet) => `route add ${subnet} via ${addresses.router} dev eth0 onlink`,
     ),
   ];
@@ -207,7 +247,7 @@ function startNode(layout: Layout, node: NodeId, failed: (error: unknown) => voi
     prefix: [pathOf('unshare'), '--net', '--uts', '--'],
     script,
     failed,
-    variables: { NAME: hostnameOf(system, node), LINKS: links.join('\n'), RULES: sharesLoopback ? nodeRules(layout, node) : '' },
+    variables: { NAME: hostnameOf(system, node), LINKS: links.join('\n'), RULES: rules },
   });
 }
 
@@ -231,12 +271,19 @@ function nodeRules({ onLoopback, addresses, proxyPorts, reserved }: Layout, node
     }`;
 }
 
+function resolverRules({ addresses, resolverPort }: Layout, node: NodeId): string {
+  return `table ip resolver {
+      chain dialled { type nat hook output priority -100; ip daddr ${RESOLVER} udp dport 53 dnat to ${addresses.router}:${resolverPort}; }
+      chain leaving { type nat hook postrouting priority 100; oifname eth0 ip saddr 127.0.0.0/8 snat to ${addresses.node(node)}; }
+    }`;
+}
+
 function routerRules(layout: Layout): string {
   const { nodes, addresses, traffic, rules, onLoopback } = layout;
   const { router, clients } = addresses;
   const chains = [...onLoopback.map((node) => loopbackChain(layout, node)), `chain proxies {\n${proxyRules(layout)}\n}`];
   const toOwners = (address: string): string[] => onLoopback.map((node) => `ip daddr ${address} jump ${chainOf(nodes, node)}`);
-  const toProxies = onLoopback.length === 0 ? [] : [`ip daddr ${router} dnat to ${LOOPBACK}`];
+  const toProxies = onLoopback.length === 0 ? [] : [`ip daddr ${router} meta l4proto tcp dnat to ${LOOPBACK}`];
   const ofNodes = [...toOwners(router), ...toProxies, ...(traffic.proxiesPeers ? ['jump proxies'] : [])];
   const ofController = [...toOwners(LOOPBACK), ...(traffic.proxiesClients ? [`ip saddr ${clients} jump proxies`] : [])];
   return `table ip ${rules} {

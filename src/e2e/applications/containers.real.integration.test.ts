@@ -215,6 +215,39 @@ networks: { inner: { ipam: { config: [{ subnet: 172.30.1.0/24 }] } } }
       expect(run?.note).toContain('caller-1 ended by itself once (exit code 3), and `restart` started it again');
     });
 
+    it('shares nested folders, and rotates the replicas of a name', async () => {
+      project.write('app/site/media/old', 'old');
+      const text = `x-box: &box { image: 'oci:../images:bare' }
+services:
+  web_1: { <<: *box, command: httpd -f -p 8080, expose: [8080], volumes: ['notes:/notes'] }
+  writer:
+    <<: *box
+    command: [sh, -c, 'echo new > /site/media/old; mkdir -p /site/made; hostname > /site/made/$$HOSTNAME; httpd -f -p 80 -h /site/made']
+    expose: [80]
+    deploy: { replicas: 2 }
+    volumes: ['./site:/site']
+  reader:
+    <<: *box
+    command: [sh, -c, 'cat /media/old /one /made/*; for i in 1 2; do nslookup -type=a writer | grep -A1 -m1 ^Name | tail -1; done; nslookup -type=a other.test; sleep 99']
+    depends_on: [writer]
+    volumes: ['./site/media:/media:ro', './site/media/old:/one', './site/made:/made']
+volumes: { notes: {} }
+`;
+      const [run] = await project.run(
+        ...composed(text, 'services: { reader: { readyTimeout: 1s } }\n'),
+        '--nemesis',
+        'none',
+        '--time-limit',
+        '2s',
+      );
+      const log = run?.log('reader-1') ?? '';
+      expect(log).toContain('new\nnew\nwriter-1\nwriter-2\n');
+      expect(new Set(log.match(/Address: 10\.\S+/g)).size, log).toBe(2);
+      expect(log).toContain('NXDOMAIN');
+      expect(project.read('app/site/media/old')).toBe('old');
+      expect(existsSync(join(project.folder, 'app/site/made'))).toBe(false);
+    });
+
     it('names a link that is not in `needs`, and variables that a plan cannot do without', async () => {
       const hidden = compose
         .replace('web_1:8080 front:8080', 'web_1 front')

@@ -1,0 +1,61 @@
+/**
+ * The DNS server that containers find at 127.0.0.11, as under Docker. It knows the names of the nodes and services, and forwards nothing. It
+ * listens at the router, so no partition between nodes cuts it off.
+ */
+import { createSocket } from 'node:dgram';
+import { once } from 'node:events';
+import { AUTHORITATIVE_ANSWER, decode, encode, type Question, RECURSION_AVAILABLE, RECURSION_DESIRED } from 'dns-packet';
+import { type NodeId, orUndefined } from '../../core/index.ts';
+
+export const RESOLVER = '127.0.0.11';
+/** As in Docker's answers. */
+const TTL_SECONDS = 600;
+const NAME_ERROR = 3;
+/** More addresses would not fit the 512 bytes of an answer over UDP. */
+const ANSWER_BYTES_MAX = 512;
+
+export interface Names {
+  /** By a name in lower case. */
+  readonly nodesByName: ReadonlyMap<string, readonly NodeId[]>;
+  addressOf(node: NodeId): string;
+  isRunning(node: NodeId): boolean;
+}
+
+export interface Resolver {
+  readonly port: number;
+  close(): void;
+}
+
+export async function openResolver(names: Names, failed: (error: unknown) => void): Promise<Resolver> {
+  const turns = new Map<string, number>();
+  const socket = createSocket('udp4', (message, { address, port }) => {
+    const { id, questions = [] } = orUndefined(() => decode(message)) ?? {};
+    const [question] = questions;
+    // The caller may have ended meanwhile.
+    if (question !== undefined) socket.send(answerTo(id, question), port, address, () => {});
+  });
+  await once(socket.bind(), 'listening');
+  socket.on('error', failed);
+  return { port: socket.address().port, close: () => socket.close() };
+
+  function answerTo(id: number | undefined, question: Question): Buffer {
+    const name = question.name.toLowerCase();
+    const nodes = names.nodesByName.get(name);
+    const flags = AUTHORITATIVE_ANSWER | RECURSION_DESIRED | RECURSION_AVAILABLE | (nodes === undefined ? NAME_ERROR : 0);
+    const addresses = nodes !== undefined && question.type === 'A' ? inTurn(name, nodes).map(names.addressOf) : [];
+    const answers = addresses.map((data) => ({ type: 'A', name: question.name, ttl: TTL_SECONDS, data }) as const);
+    for (; ; answers.pop()) {
+      const packet = encode({ type: 'response', id, flags, questions: [question], answers });
+      if (packet.length <= ANSWER_BYTES_MAX || answers.length === 0) return packet;
+    }
+  }
+
+  /** Each answer begins with the next replica. Those that are down are left out, unless all are. */
+  function inTurn(name: string, nodes: readonly NodeId[]): NodeId[] {
+    const running = nodes.some(names.isRunning) ? nodes.filter(names.isRunning) : nodes;
+    const turn = turns.get(name) ?? 0;
+    turns.set(name, turn + 1);
+    const first = turn % running.length;
+    return [...running.slice(first), ...running.slice(0, first)];
+  }
+}
