@@ -68,6 +68,15 @@ export class ProcessTree {
     return this.members().map(({ pid }) => pid);
   }
 
+  /**
+   * Stops the first processes, or their groups, without the search for the others. On a busy machine that search takes long enough for a
+   * program to finish the work in which a fault was to strike it.
+   */
+  stopFirsts(reach: 'processes' | 'groups'): void {
+    for (const { pid, startTime } of this.#firsts)
+      if (startTime !== null && readStartTime(pid) === startTime) send(reach === 'groups' ? -pid : pid, 'SIGSTOP');
+  }
+
   /** Sends a signal to all members, and returns their pids. A child that is born meanwhile may miss it, so callers look again. */
   signal(name: NodeJS.Signals): number[] {
     // A parent that outlived its child for a moment could react: PostgreSQL would exit, which looks like a crash.
@@ -158,6 +167,7 @@ export function stopTrees(trees: readonly NamedTree[], clock: Clock, done: Done,
   /** The state alone does not show who needs the signal: under `strace`, a process also stops briefly at each system call. */
   const signalled = new Set<string>();
   let wasStill = false;
+  for (const { tree } of trees) tree.stopFirsts('processes');
   look();
 
   function look(): void {

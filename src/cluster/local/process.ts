@@ -144,6 +144,7 @@ export function spawnProcess(options: SpawnOptions): NodeProcess {
 
   const kill = (): void => {
     ending = 'SIGKILL';
+    tree.stopFirsts('groups');
     sharedMemory?.note(tree.pids());
     tree.signal('SIGKILL');
   };

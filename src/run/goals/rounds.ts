@@ -30,7 +30,7 @@ const LATENCY = { latencyMs: 3, jitterMs: 4 } as const;
 /** A kill must often fall between two statements, so a service that starts quickly gets several. */
 const REPEATS_MAX = 5;
 /**
- * In the first round, a service that dials others gets this many even on a slow machine, unless one takes longer than `SLOW_REPEAT_MS`. A
+ * In the first round, a service gets this many even on a slow machine, unless one takes longer than `SLOW_REPEAT_MS`. A
  * worker gets the maximum, because no open call of a client shows that it is busy.
  */
 const REPEATS_MIN = 3;
@@ -154,7 +154,7 @@ export class Rounds {
       const canRoll = isWhole && isDialler && spec.kind === 'pause' && service.nodes.length > 1 && !service.hasLeader;
       if (canRoll && !this.#drawn.isBurst(name)) yield* this.#rollPause(service, lastingMs);
       else yield* striker.strike(spec, isWhole ? lastingMs : Math.round(Math.min(lastingMs, Math.max(SHORT_MS, sliceMs / 2))));
-      const countMin = !isWhole || !isDialler ? 1 : service.runs === 'worker' ? REPEATS_MAX : REPEATS_MIN;
+      const countMin = !isWhole ? 1 : service.runs === 'worker' ? REPEATS_MAX : REPEATS_MIN;
       if (this.#isRepeated(name, spec)) yield* this.#repeat(name, service, striker.elapsedMs + sliceMs / 2, countMin);
       yield* striker.sleep((striker.elapsedMs - fromMs) * (this.#pace - 1));
     }
