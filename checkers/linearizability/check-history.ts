@@ -20,7 +20,7 @@ import {
   withFailedCas,
   withInit,
 } from 'porcupine-wasm';
-import { freeMemoryBytes, readLongHistory } from 'porcupine-wasm/files';
+import { freeMemoryBytes, mustFitMemory, readLongHistory } from 'porcupine-wasm/files';
 import {
   badInput,
   type ClientEvent,
@@ -143,7 +143,7 @@ function checkEvents(model: Model, read: RecordedHistory, options: HistoryCheckO
 }
 
 function rulesOf(options: HistoryCheckOptions): ParsedCheckOptions {
-  return { ...budgetsOf(options), init: options.init, nil: options.nil };
+  return { ...budgetsOf(options), reserve: mustFitMemory, init: options.init, nil: options.nil };
 }
 
 function asHistoryCheck(checked: ParsedCheck<unknown>, source: EventSource, options: HistoryCheckOptions, started: number): HistoryCheck {

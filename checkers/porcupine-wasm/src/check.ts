@@ -10,6 +10,7 @@ import { type Limits, type SearchResult, search } from './search.ts';
 import { decideWithoutSearch } from './tier1/index.ts';
 
 const defaultTimeMs = 60_000;
+const partitionBytesPerEvent = 200;
 export const defaultMemoryBytes: number = 2 ** 30;
 /** Limit for each partition until every other partition has had its turn. */
 const firstTurnConfigurations = 100_000;
@@ -43,6 +44,7 @@ function rememberColumns<State>(result: CheckResult, model: Model<State>, column
 
 /** `spentMs` of the time budget is spent already. */
 function checkEvents<State>(model: Model<State>, history: readonly HistoryEvent[], options: CheckOptions, spentMs = 0): CheckResult {
+  options.reserve?.(history.length * partitionBytesPerEvent);
   return remember(asResult(checkPartitions(model, partition(model, history), options, spentMs)), model, history);
 }
 

@@ -37,6 +37,8 @@ export interface CheckOptions {
   readonly timeMs?: number;
   /** For the search and its states. Default 1 GiB; at most 4 GiB can be used. */
   readonly memoryBytes?: number;
+  /** Called with an estimate before events are turned into objects, which `memoryBytes` does not count. It may throw to end the check. */
+  readonly reserve?: (bytes: number) => void;
   /** Configurations tried for each partition. Unlike a time limit, it gives the same verdict on every machine. Default: no limit. */
   readonly configurations?: number;
 }

@@ -35,6 +35,8 @@ export { type Columns, eventAt, eventTypes, isColumns, nothing } from './columns
 type CheckEvents<State> = (model: Model<State>, history: readonly HistoryEvent[], options: CheckOptions, spentMs: number) => CheckResult;
 
 const defaultMemoryBytes = 2 ** 30;
+/** Of an event as an object. */
+const objectBytes = 200;
 
 /**
  * The same result for each key as from `check`. An invalid key of more than `wholeKeyEvents` events is explained only by the operations on
@@ -58,12 +60,15 @@ export function checkColumns<State>(
   if (surveyed === undefined || values === undefined) {
     // Either the input is malformed, which `validate` or the pairing of events reports, or only objects can distinguish the values.
     validate(columns);
+    if (history === undefined) options.reserve?.(columns.process.length * objectBytes);
     return checkEvents(model, history ?? eventsOf(columns, 'all'), options, performance.now() - started).partitions;
   }
   const { undecided, refuted } = decidePlainKeys(columns, surveyed, values, options);
   const eventOf = history === undefined ? undefined : (event: number): HistoryEvent => history[event] as HistoryEvent;
   const results = new Map<string, PartitionResult>();
   if (undecided.size > 0) {
+    if (history === undefined)
+      options.reserve?.([...undecided].reduce((sum, key) => sum + (surveyed.events[key] as number), 0) * objectBytes);
     const events = history !== undefined && undecided.size === surveyed.order.length ? history : eventsOf(columns, undecided, eventOf);
     const spentMs = performance.now() - started;
     for (const result of checkEvents(model, events, options, spentMs).partitions) results.set(result.key, result);

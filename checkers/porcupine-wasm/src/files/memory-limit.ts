@@ -5,12 +5,15 @@ export class OutOfMemory extends Error {}
 /** Node itself grows by up to this much, so a lower limit cannot be measured. */
 const measurableBytes = 64 * 2 ** 20;
 
+/** The rest of a limit is for Node itself, and for the tables that double between two looks. */
+const growthShare = 0.75;
+
 let ceilingBytes = Number.POSITIVE_INFINITY;
 
-/** Throws OutOfMemory if `act` calls `mustFitMemory` after the process has grown by more than `bytes`. */
+/** Throws OutOfMemory if `act` calls `mustFitMemory` after the process has grown by most of `bytes`. */
 export function withMemoryLimit<Result>(bytes: number | undefined, act: () => Result): Result {
   const outer = ceilingBytes;
-  if (bytes !== undefined) ceilingBytes = process.memoryUsage.rss() + Math.max(bytes, measurableBytes);
+  if (bytes !== undefined) ceilingBytes = process.memoryUsage.rss() + Math.max(bytes * growthShare, measurableBytes);
   try {
     return act();
   } finally {
