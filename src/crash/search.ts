@@ -317,7 +317,9 @@ function orderTasks(record: CrashRecord, points: readonly number[], kinds: reado
     });
     const goalCount = ranked.filter(({ rank }) => rank < 0).length;
     const pace = kind === 'kill' ? 1 : KILLS_AHEAD;
-    return ranked.sort((a, b) => a.rank - b.rank).map((task, i) => ({ ...task, turn: task.rank < 0 ? task.rank : pace * (i - goalCount) }));
+    return ranked
+      .sort((a, b) => a.rank - b.rank)
+      .map((task, i) => ({ ...task, turn: task.rank < 0 ? task.rank + task.point / (record.end + 1) : pace * (i - goalCount) }));
   });
   const realKills = Array.from({ length: realKillCount }, (_, rank) => ({ point: 0, kind: 'real-kill', rank }) as const);
   return [...tasks, ...realKills.map((task) => ({ ...task, turn: task.rank < REAL_KILLS_MIN ? -1 : task.rank }))].sort(

@@ -31,7 +31,8 @@ export const etcd: System = defineSystem({
   config: defaultConfig,
   version: ({ binary }) => ({ file: binary, args: ['--version'] }),
   launch({ node, addresses, otherPorts, ports, dataFolder, config, args }) {
-    const { binary, heartbeatMs, electionMs, snapshotCount } = config;
+    const { binary, snapshotCount } = config;
+    const { heartbeatMs, electionMs } = timeoutsOf(config, Object.keys(addresses).length);
     const clientUrl = `http://127.0.0.1:${ports.client}`;
     // Clients in other services learn this address from the cluster, so faults must strike it.
     const announced = otherPorts === undefined ? clientUrl : `http://${otherPorts.clientAddresses[node]}`;
@@ -167,4 +168,10 @@ async function learnersOf(node: ProbedNode): Promise<Json[]> {
   const { members } = await post(node, '/v3/cluster/member/list');
   const known = Array.isArray(members) ? members : [];
   return known.flatMap((member) => (isJsonObject(member) && member['isLearner'] === true ? [member['ID'] ?? null] : []));
+}
+
+/** A lone member serves only after its election timeout, although it has nobody to wait for. So by default it gets a short one. */
+function timeoutsOf(config: EtcdConfig, nodeCount: number): Pick<EtcdConfig, 'heartbeatMs' | 'electionMs'> {
+  const isDefault = config.heartbeatMs === defaultConfig.heartbeatMs && config.electionMs === defaultConfig.electionMs;
+  return nodeCount === 1 && isDefault ? { heartbeatMs: 20, electionMs: 100 } : config;
 }
