@@ -174,8 +174,8 @@ export class CrashRecord {
     for (const step of replay.steps.slice(0, point)) {
       const volume = step && disks.get(step.disk)?.volume;
       if (step === undefined || volume === undefined) continue;
-      const { disk, inode, mark } = step;
-      const isDurable = inode === undefined ? volume.isDurable(mark + 1) : !volume.has(inode) || volume.inode(inode).file.isDurable(mark);
+      const { disk, inode, mark, lastMark = 0 } = step;
+      const isDurable = inode === undefined ? volume.isDurable(lastMark) : !volume.has(inode) || volume.inode(inode).file.isDurable(mark);
       if (!isDurable) addTo(lists, `${inode} ${disk}`, step);
     }
     return [...lists.values()].sort((a, b) => (b.at(-1)?.index ?? 0) - (a.at(-1)?.index ?? 0));

@@ -34,6 +34,8 @@ export interface Step {
   readonly inode: number | undefined;
   /** The `mark` that the file, or the journal of names, had just before this operation. */
   readonly mark: number;
+  /** Of a change of names: the mark just after it. A move can be two changes. */
+  readonly lastMark?: number;
   /** Whether it has emptied the file, or is a part of writes that overwrite much of it from its beginning. */
   readonly isInPlace: boolean;
   readonly needsSpace: boolean;
@@ -59,6 +61,7 @@ export class Replay {
   /** By the index of the operation, as far as the record has been replayed. */
   readonly steps: (Step | undefined)[] = [];
   readonly #recorded: Recorded;
+  readonly #model: Model;
   readonly #spacing: number;
   /** At each multiple of the spacing. */
   readonly #copies: Position[] = [];
@@ -74,6 +77,7 @@ export class Replay {
       return [path, disk];
     });
     this.#recorded = recorded;
+    this.#model = model;
     this.#spacing = Math.max(SPACING_MIN, Math.ceil(calls.length / COPIES_MAX));
     this.#position = { disks: new Map(disks), clock, callCount: 0, point: 0, markCount: 0 };
     this.#copies.push(copyOf(this.#position));
@@ -120,10 +124,13 @@ export class Replay {
       : this.#continues(callCount) && this.steps[index - 1]?.isInPlace === true && (operation.offset ?? 0) < length;
     const needsSpace =
       call.type === 'write' ? call.offset + call.bytes.length > length : call.type === 'create' || call.type === 'fallocate';
+    const namesBefore = disk.volume.names.mark;
     disk.apply(call, atMs, callCount);
+    const lastMark = disk.volume.names.mark;
     const step = { index, disk: recorded.disk, inode, isInPlace, needsSpace };
     if (file !== undefined && file.mark > mark) this.steps[index] = { ...step, mark };
-    else if ('at' in call) this.steps[index] = { ...step, mark: disk.volume.names.mark - 1 };
+    else if ('at' in call)
+      this.steps[index] = { ...step, lastMark, mark: fileSystemOf(this.#model, recorded.disk) === 'posix' ? namesBefore : lastMark - 1 };
   }
 
   /** Whether this write, or one of those that continue it, reaches the offset. */

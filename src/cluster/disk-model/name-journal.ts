@@ -85,8 +85,8 @@ export class NameJournal<Change> {
   }
 
   add(change: Change, entries: readonly NameEntry[] = []): void {
-    const directories = [...new Set(entries.map(({ directory }) => directory.number))];
-    this.#pending.push({ change, atMs: this.#now(), directories, ...orderOf(this.#isPosix ? entries : [], directories) });
+    const directories = entries.flatMap(({ directory, before, after }) => (before === after ? [] : directory.number));
+    this.#pending.push({ change, atMs: this.#now(), directories, ...orderOf(this.#isPosix ? entries : []) });
     this.#changeCount += 1;
     this.commit(this.#changeCount - NAME_CHANGES_MAX);
   }
@@ -152,15 +152,17 @@ export class NameJournal<Change> {
  * A name is taken only from the file that has got it, and is given again only when its file has moved away. A move to another directory
  * stays in order with the creation and the removal of both. So no power cut leaves a renamed file without a name.
  */
-function orderOf(entries: readonly NameEntry[], directories: readonly number[]): Order {
+function orderOf(entries: readonly NameEntry[]): Order {
+  const directories = [...new Set(entries.map(({ directory }) => directory.number))];
   const subdirectories = entries.flatMap(({ before, after }) => [before, after].flatMap((node) => (node?.isDirectory ? node.number : [])));
-  const ofMove = directories.length === 1 || entries.length === 0 ? [] : [...directories, ...(subdirectories.length > 0 ? ['tree'] : [])];
+  const ofMove = directories.length < 2 ? [] : [...directories, ...(subdirectories.length > 0 ? ['tree'] : [])];
   const shared = [...subdirectories, ...ofMove].map(String);
   const [needs, gives] = [[...shared], [...shared]];
   for (const { directory, name, before, after } of entries) {
     const [filled, vacated] = [`filled ${directory.number}/${name}`, `vacated ${directory.number}/${name}`];
     const isMoved = before !== undefined && entries.some((other) => other.after === before);
     if (isMoved || after === undefined) needs.push(filled);
+    if (before === after) continue;
     if (isMoved) gives.push(vacated);
     if (after === undefined) continue;
     needs.push(vacated);

@@ -30,7 +30,11 @@ async function onDisk<Result>(body: string, fileSystem?: 'ext4'): Promise<Result
     console.log(JSON.stringify(await (async () => { ${body} })()));
     await server.close();`;
   const user = process.getuid?.() === 0 ? [] : ['--map-current-user', '--keep-caps'];
-  const options = { cwd: mkdtempSync(join(parent, 'case-')), timeout: 300_000, killSignal: 'SIGKILL' } as const;
+  const options = {
+    cwd: mkdtempSync(join(parent, 'case-')),
+    timeout: 300_000 * Number(process.env['FUZZ_ROUNDS'] ?? 1),
+    killSignal: 'SIGKILL',
+  } as const;
   const { stdout } = await execa('unshare', [...user, '--mount', process.execPath, '--input-type=module', '-e', program], options);
   return JSON.parse(stdout);
 }

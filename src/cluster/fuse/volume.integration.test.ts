@@ -215,6 +215,26 @@ it('only on ext4, never replaces a file by an empty one, but perhaps by zeros', 
   expect(states()).toContain('old=');
 });
 
+it.each([
+  ['new', ['moved', 'moved old']],
+  ['old', ['moved']],
+])('under posix, a move whose %s directory is synced leaves the names %j', (synced, expected) => {
+  const states = new Set<string>();
+  for (let seed = 1; seed <= 30; seed += 1) {
+    const { volume, at, file, sync } = open(seed, 'posix');
+    const directory = volume.create(at('sub'), constants.S_IFDIR, owner);
+    file('old');
+    volume.syncAll();
+    // The first power cut never keeps everything.
+    volume.cutPower();
+    volume.rename(at('old'), { directory, name: 'moved' });
+    sync(synced === 'new' ? directory : volume.root);
+    volume.cutPower();
+    states.add([...directory.entries.keys(), ...volume.root.entries.keys()].filter((name) => name !== 'sub').join(' '));
+  }
+  expect([...states].sort()).toEqual(expected);
+});
+
 it('has room on a full disk in the blocks that a file has reserved, and in those that were freed since', () => {
   const { volume, file, at } = open(1);
   volume.allocate(file('log'), 0, 5000, { clears: false, frees: false, extend: false });

@@ -198,6 +198,9 @@ export class Volume {
   rename(from: Place, to: Place): void {
     const inode = this.find(from) ?? refuse('ENOENT');
     if ((this.find(to)?.entries.size ?? 0) > 0) refuse('ENOTEMPTY');
+    // On btrfs, the sync of the new directory stores the new name, and leaves the old one.
+    if (this.#options.fileSystem === 'posix' && from.directory !== to.directory && !inode.isDirectory)
+      this.#changeNames(`link ${pathOf(to)}`, [from, inode], [to, inode]);
     this.#changeNames(`rename ${pathOf(from)} to ${pathOf(to)}`, [from, undefined], [to, inode]);
   }
 
