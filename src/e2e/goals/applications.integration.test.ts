@@ -61,7 +61,7 @@ describe('the default run of an application', () => {
     const [first, second, third] = ofWorkers('pause');
     expect(second?.target).not.toEqual(first?.target);
     expect(third?.target).toEqual(first?.target);
-    expect(second?.beganAtMs).toBeCloseTo(first?.endedAtMs ?? 0, -1);
+    expect(second?.beganAtMs).toBeCloseTo((first?.endedAtMs ?? 0) - 100, -1);
     expect(ofWorkers('kill').length).toBeGreaterThanOrEqual(3);
   });
 

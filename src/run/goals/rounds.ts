@@ -35,8 +35,8 @@ const REPEATS_MAX = 5;
  */
 const REPEATS_MIN = 3;
 const SLOW_REPEAT_MS: Ms = 5000;
-/** A pause that passes from replica to replica: its number of further steps, and their length in relation to the first. */
-const ROLLING_PAUSE = { steps: 2, factor: 1.5 } as const;
+/** A pause that passes from replica to replica: its number of steps, and their length in relation to that of other faults. */
+const ROLLING_PAUSE = { steps: 3, factor: 1.5 } as const;
 const SHORT_MS: Ms = 100;
 /** A transaction has several round trips, and each must lose its reply now and then. */
 const SKIP_MAX = 4;
@@ -162,14 +162,14 @@ export class Rounds {
 
   /**
    * Only a pause of the replica that holds a lock or lease shows what happens when it expires, and nothing tells which replica that is. But
-   * one that has just worked alone most likely holds it, so it is paused as soon as the previous one resumes.
+   * one that has just worked alone most likely holds it, so it is paused just before the previous one resumes.
    */
-  *#rollPause({ name, nodes }: ServicePlan, firstMs: Ms): Course {
+  *#rollPause({ name, nodes }: ServicePlan, usualMs: Ms): Course {
     const first = drawInteger(0, nodes.length - 1, this.#drawn.plan.seed, 'rolling pause', name);
     const pauseOf = (step: number): FaultSpec => ({ kind: 'pause', target: nodes.filter((_, i) => i === (first + step) % nodes.length) });
-    yield* this.#striker.strike(pauseOf(0), firstMs);
-    for (let step = 1; step <= ROLLING_PAUSE.steps; step += 1)
-      yield* this.#striker.strike(pauseOf(step), Math.round(firstMs * ROLLING_PAUSE.factor), { isAtOnce: true });
+    const forMs = Math.round(usualMs * ROLLING_PAUSE.factor);
+    for (let step = 0; step < ROLLING_PAUSE.steps; step += 1)
+      yield* this.#striker.strike(pauseOf(step), forMs, { isAtOnce: step > 0, overlapMs: Math.min(SHORT_MS, forMs / 2) });
   }
 
   *#repeat(name: string, service: ServicePlan, endMs: Ms, countMin: number): Course {

@@ -76,7 +76,7 @@ function loadGoal({ okInSafety }: LoadCounts): Goal {
 }
 
 function serviceGoal({ limits: { minOkDuringFaults } }: Plan, { okDuringFaults }: LoadCounts): Goal {
-  const succeeded = `${okDuringFaults} ${okDuringFaults === 1 ? 'operation' : 'operations'}`;
+  const succeeded = plural(okDuringFaults, 'operation');
   const text = {
     what: 'enough operations succeed while faults are in force',
     test: 'load during faults',

@@ -47,6 +47,8 @@ interface StrikeOptions {
   readonly ended?: () => void;
   /** The fault does not wait for the nodes to work again. */
   readonly isAtOnce?: boolean;
+  /** The caller goes on this long before the fault ends. */
+  readonly overlapMs?: Ms;
 }
 
 export class Striker {
@@ -113,7 +115,7 @@ export class Striker {
   }
 
   /** Begins a fault, and waits for its end. A reset or a fault without a duration goes on beside the next ones instead. */
-  *strike(spec: FaultSpec, forMs: Ms | undefined, { ended = () => {}, isAtOnce = false }: StrikeOptions = {}): Course {
+  *strike(spec: FaultSpec, forMs: Ms | undefined, { ended = () => {}, isAtOnce = false, overlapMs = 0 }: StrikeOptions = {}): Course {
     const { plan } = this.#options;
     const { when: _, ...wanted } = this.#stored.shift() ?? { ...spec, id: this.nextId(spec.kind), when: {}, ...(forMs && { forMs }) };
     const isBeside = wanted.kind === 'reset' || wanted.forMs === undefined;
@@ -124,8 +126,9 @@ export class Striker {
     this.amend({ faults: [...plan.faults, step], aims: { ...plan.aims, added: [...plan.aims.added, step.id] } });
     if (restartsNodes(step.kind)) for (const service of this.#servicesOf(step)) this.#restarted.add(service);
     else if (step.forMs !== undefined) this.#hasBrokenLinks = true;
-    if (isBeside) this.#begin(step, ended);
-    else yield (done) => this.#begin(step, done);
+    if (!isBeside && overlapMs === 0) return yield (done) => this.#begin(step, done);
+    this.#begin(step, ended);
+    if (!isBeside) yield* this.sleep((step.forMs ?? 0) - overlapMs);
   }
 
   /** A reset that waits for requests ends as soon as it has made all its strikes. */
