@@ -133,7 +133,8 @@ class Search {
     const all = Array.from({ length: record.end === 0 ? 0 : record.end + 1 }, (_, point) => point);
     this.#points = all.filter((point) => record.isCrashPoint(point) && point % count === index - 1);
     this.#covered = new Map(kinds.map((kind) => [kind, new Set()]));
-    if (kinds.includes('kill') && index === 1 && record.hasWriteBackFrom(0)) this.#realKillCount = 0;
+    const writesMapping = all.some((point) => record.isMapped(point) && record.isCrashPoint(point));
+    if (kinds.includes('kill') && index === 1 && writesMapping) this.#realKillCount = 0;
     this.#causes = new Causes({
       ...{ checker: this.#checker, kinds, workloadLimitMs: this.#workloadLimitMs },
       isOver: () => performance.now() > this.#endMs && this.#findings.some(({ isConfirmed }) => isConfirmed !== false),
@@ -322,7 +323,7 @@ function orderTasks(record: CrashRecord, points: readonly number[], kinds: reado
       .map((task, i) => ({ ...task, turn: task.rank < 0 ? task.rank + task.point / (record.end + 1) : pace * (i - goalCount) }));
   });
   const realKills = Array.from({ length: realKillCount }, (_, rank) => ({ point: 0, kind: 'real-kill', rank }) as const);
-  return [...tasks, ...realKills.map((task) => ({ ...task, turn: task.rank < REAL_KILLS_MIN ? -1 : task.rank }))].sort(
+  return [...tasks, ...realKills.map((task) => ({ ...task, turn: task.rank < REAL_KILLS_MIN ? -Number.EPSILON : task.rank }))].sort(
     (a, b) => a.turn - b.turn,
   );
 }
