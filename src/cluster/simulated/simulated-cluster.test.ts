@@ -149,7 +149,10 @@ describe('a simulated cluster', () => {
       });
       kept.add(toy.log.at(-1)?.split('read ')[1] ?? '');
     }
-    expect([...kept].every((text) => 'durable unsynced'.startsWith(text) && text.startsWith('durable '))).toBe(true);
+    // The new length may survive without its bytes, which then read as zeros.
+    const written = [...kept].map((text) => text.replace(/\0+$/, ''));
+    expect(written.filter((text) => !'durable unsynced'.startsWith(text) || !text.startsWith('durable '))).toEqual([]);
+    expect([...kept].some((text) => text.endsWith('\0'))).toBe(true);
     expect(kept.has('durable ')).toBe(true);
     expect(kept.has('durable unsynced')).toBe(true);
     expect(kept.size).toBeGreaterThan(3);
