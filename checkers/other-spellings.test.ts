@@ -48,6 +48,13 @@ describe('an unknown operation', () => {
     }
     expect(rulesOf('bank', [['setup', null], transfer, balances], { init: 99 })).toEqual(['wrong-total']);
   });
+
+  it('carries data in the fields that only it has', () => {
+    const calls = (fields: object): Call[] => [['deposit', null, null, { amount: 5 }], ['transfer', transfer[1], true, fields], balances];
+    expect(() => check('bank', calls({}), { init: 100 })).toThrow('has no operation "deposit"');
+    expect(check('bank', calls({}), { init: 100, skipFields: ['amount'] }).verdict).toBe('valid');
+    expect(check('bank', calls({ amount: 5 }), { init: 100 }).verdict).toBe('valid');
+  });
 });
 
 describe('an unknown field', () => {
@@ -60,6 +67,7 @@ describe('an unknown field', () => {
     expect(check('watch', calls, { fields: { output: 'revision' } }).verdict).toBe('valid');
     expect(check('watch', calls, { skipFields: ['revision'] }).verdict).toBe('invalid');
     expect(() => check('watch', [['watch', { from: 1 }, { events: [], progress: 4 }]])).toThrow('"progress"');
+    expect(() => check('watch', [['watch', { from: 1 }, { events: [] }, { pattern: 'a*' }]])).toThrow('"pattern"');
     expect(() => check('watch', [['delete', null, 3, { key: 'a', prefix: true }]])).toThrow('"prefix"');
   });
 
@@ -78,6 +86,92 @@ describe('an unknown field', () => {
     expect(checkText(model, textWith({ zone: 'a' })).warnings).toEqual([expect.stringMatching(/^the fields "zone" are ignored/)]);
     expect(() => checkText(model, textWith({ ttl: 5 }))).toThrow('"ttl"');
   });
+});
+
+describe.each([
+  ['counter', 0],
+  ['counter', 2 ** 23],
+  ['g-counter', 2 ** 20],
+])('in a file of %s with %i further bytes', (model, bytes) => {
+  const checkWith = (ending: object, options?: HistoryFileOptions, read: object = {}) => {
+    const events = eventsOf([
+      ['add', 1, 1, { key: 'k' }, ending],
+      ['read', null, 1, { key: 'k' }],
+      ['read', null, 1, { key: 'k', ...final }, read],
+    ]);
+    const nemesis = { process: 'nemesis', type: 'info', f: 'start', value: 'x'.repeat(bytes) };
+    return checkText(model, [...events, nemesis].map((event) => `${JSON.stringify(event)}\n`).join(''), options);
+  };
+
+  it.each(Object.entries({ error: 'timeout', exception: 'Refused', success: false, committed: false, aborted: true }))(
+    'an ok with %s: %j is refused, until the field is skipped',
+    (name, value) => {
+      expect(() => checkWith({ [name]: value })).toThrow(`--skip-field ${name} if it did succeed`);
+      expect(checkWith({ [name]: value }, { skipFields: [name] })).toMatchObject({ verdict: 'valid', warnings: [] });
+    },
+  );
+
+  it('an ok may say that it has no error', () => {
+    expect(checkWith({ error: '', exception: null, success: true })).toMatchObject({ verdict: 'valid', warnings: [] });
+  });
+
+  it('the result of an add gets a warning', () => {
+    expect(checkWith({ value: 7 }).warnings).toEqual([expect.stringContaining('results of "add" are ignored, such as 7 in line 2')]);
+    expect(checkWith({ value: true }).warnings).toEqual([]);
+  });
+
+  it.runIf(model === 'counter')('a read that failed because it found nothing gets a warning', () => {
+    expect(checkWith({}, {}, { type: 'fail', error: 'key not found' }).warnings).toEqual([expect.stringContaining('"key not found"')]);
+  });
+});
+
+it.each(['set', 'set-full'])('an add with the result false proves no loss in %s', (model) => {
+  const calls = (...elements: number[]): Call[] => [
+    ['add', 1],
+    ['add', 2, false],
+    ['read', null, elements],
+  ];
+  expect([check(model, calls(1, 2)).verdict, check(model, calls(2)).verdict]).toEqual(['valid', 'invalid']);
+  expect(() => check(model, calls(1))).toThrow('event 3: the ok of add has the result false');
+});
+
+describe('a queue', () => {
+  const failed = (ending: object, fields: object = {}): Call => ['dequeue', null, null, fields, { type: 'fail', ...ending }];
+  const endingWith = (last: Call, options?: HistoryFileOptions) => check('total-queue', [['enqueue', 1], last], options);
+
+  it('is not empty if a dequeue has its error in another field', () => {
+    for (const name of ['exception', 'error_message', 'xyzzy']) {
+      expect(endingWith(failed({ [name]: 'refused' }))).toMatchObject({ verdict: 'unknown', reason: expect.stringContaining('"refused"') });
+      expect(endingWith(failed({ [name]: 'refused' }), { skipFields: [name] }).verdict).toBe('invalid');
+    }
+    expect(endingWith(failed({ reason: 'empty' }))).toMatchObject({ verdict: 'invalid', warnings: [] });
+    expect(endingWith(failed({ latency: 3 }, { zone: 'a' })).verdict).toBe('invalid');
+  });
+
+  it('that is checked for linearizability warns of a failure that says empty', () => {
+    const warningsWith = (error: string) => check('queue', [['enqueue', 1], failed({ error }), ['dequeue', null, 1]]).warnings;
+    expect(warningsWith('empty')).toEqual([expect.stringContaining('record it as an ok with the value null')]);
+    expect(warningsWith('refused')).toEqual([]);
+  });
+
+  it('says what to record, and calls no element lost that may be left', () => {
+    const left = endingWith(failed({ type: 'info', error: 'empty' }));
+    expect(left.reason).toContain('give it the type fail');
+    expect(left.data?.['summary']).toEqual([expect.stringContaining('0 lost, 1 not dequeued')]);
+    expect(endingWith(['dequeue', null, [1]]).findings[0]?.message).toContain('No enqueued element has this form');
+  });
+
+  it('lists the elements and dequeues that a loss counts', () => {
+    const calls: Call[] = [['enqueue', 1], ['enqueue', 2], failed({ type: 'info' }), ['dequeue', null]];
+    expect(check('total-queue', calls).findings[0]?.evidence).toMatchObject({ operations: [0, 2, 4, 6].map((invoke) => ({ invoke })) });
+  });
+});
+
+it('a log refuses partitions beside its keys, and the offset -1', () => {
+  const send = (offset: number, fields: object = {}): Call => ['send', [['send', 't', offset]], [['send', 't', [offset, offset]]], fields];
+  expect(() => check('kafka', [send(0, { partition: 0 }), send(1, { partition: 1 })])).toThrow('"partition", which is 1 here and 0 before');
+  expect(check('kafka', [send(0, { topic: 't' }), send(1, { topic: 't' })]).warnings).toEqual([expect.stringContaining('"topic"')]);
+  expect(() => check('kafka', [send(-1)])).toThrow('or null if it is not known');
 });
 
 it('a queue is empty only by a documented error, or by one that the user names', () => {
@@ -109,6 +203,22 @@ describe('a bank', () => {
     expect(check('bank', [transfer, ['read', null, { a0: 45, a1: 55 }]], { init: 100 }).verdict).toBe('valid');
   });
 
+  it.each([[{ 0: 50, 1: 50 }], [[50, 50]]])('without a read after a transfer is unknown, with the reads %j', (init) => {
+    const read: Call = ['read', null, init];
+    expect(check('bank', [read, read], { init }).reason).toContain('no transfer succeeded');
+    expect(check('bank', [read, read, transfer], { init }).reason).toContain('before a transfer began');
+  });
+
+  it('says if the balances changed although every transfer failed', () => {
+    const failed: Call = ['transfer', transfer[1], transfer[1], {}, { type: 'fail' }];
+    expect(check('bank', [['read', null, { 0: 50, 1: 50 }], failed, balances]).reason).toContain('yet the balances changed');
+  });
+
+  it('refuses a read that asks for some accounts', () => {
+    expect(() => check('bank', [['read', 0, { 0: 50 }], transfer, balances])).toThrow('a read of all accounts');
+    expect(check('bank', [transfer, ['read', 'all', balances[2]], balances]).verdict).toBe('valid');
+  });
+
   it.each([[{ 0: 50, 1: 50 }], [[50, 50]]])('in which every transfer failed is unknown, with the reads %j', (init) => {
     const failed: Call = ['transfer', transfer[1], transfer[1], {}, { type: 'fail' }];
     expect(check('bank', [failed, ['read', null, init]], { init })).toMatchObject({
@@ -135,6 +245,19 @@ describe('a watch', () => {
     expect(check('watch', watch(all[0], all[2]))).toMatchObject({ verdict: 'valid', warnings: [] });
     expect(rulesOf('watch', watch(all[2]))).toEqual(['missed-event']);
     expect(rulesOf('watch', watch(...all))).toEqual(['unexpected-event']);
+  });
+
+  it('says what its argument and its final mark are', () => {
+    expect(() => check('watch', [['watch', 1, { events: [] }]])).toThrow('{"from": revision}');
+    expect(check('watch', [...puts, ['watch', { from: 1 }, { events: all }]]).reason).toContain('no watch is marked as final');
+  });
+
+  it('lists the delete that denies an event', () => {
+    const calls: Call[] = [
+      ['delete', null, null, { key: 'a' }],
+      ['watch', { from: 1 }, { events: [[2, 'a', null]] }],
+    ];
+    expect(check('watch', calls).findings[0]?.message).toContain('delete a = null, so it changed nothing');
   });
 
   it('may have keys that are numbers', () => {

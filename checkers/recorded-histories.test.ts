@@ -31,6 +31,7 @@ const objects: Record<string, (n: number) => Call[]> = {
   ],
   bank: (n) => [
     ['read', null, { a: n }],
+    ['transfer', { from: 'a', to: 'a', amount: 1 }],
     ['read', null, { a: n }],
     ['read', null, { a: n }],
   ],
@@ -162,7 +163,13 @@ describe('bank', () => {
   });
 
   it('refuses rows that it cannot read', () => {
-    expect(reads([{ 'accounts/id': 1, 'accounts/balance': 5 }], [[1, 5]]).verdict).toBe('valid');
+    const rows = [5, 0].map((balance, id) => ({ 'accounts/id': id, 'accounts/balance': balance }));
+    expect(
+      reads(rows, [
+        [0, 2],
+        [1, 3],
+      ]).verdict,
+    ).toBe('valid');
     expect(() => reads([{ id: 1, cents: 5 }])).toThrow('or rows like');
   });
 });

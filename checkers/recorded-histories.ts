@@ -9,6 +9,7 @@ import {
   type CheckedTransactions,
   type Isolation,
   isListOfBalances,
+  noReadAfterTransfer,
   noTransferSucceeded,
   transactionChecker,
   transactionModels,
@@ -95,15 +96,23 @@ function bankByShape(options: HistoryFileOptions): HistoryChecker<HistoryCheck> 
       if (options.init === undefined) mustStartWith(init as readonly number[], read);
       const checked = linearizable.checkRead(read, unit);
       const which = `the reads return lists, so the history is checked for linearizability, from the balances ${JSON.stringify(init)}`;
-      const transfers = read.events.filter(({ process, f }) => typeof process === 'number' && f === 'transfer');
-      const isIdle =
-        checked.verdict === 'valid' &&
-        transfers.length > 0 &&
-        transfers.length === 2 * transfers.filter(({ type }) => type === 'fail').length;
-      const doubt = isIdle ? ({ verdict: 'unknown', reason: noTransferSucceeded } as const) : {};
+      const reason = checked.verdict === 'valid' ? whyIdle(read.events) : undefined;
+      const doubt = reason === undefined ? {} : ({ verdict: 'unknown', reason } as const);
       return { ...checked, ...doubt, warnings: [`${which}; --init TOTAL checks only the total`, ...checked.warnings] };
     },
   };
+}
+
+/** Why no read of a bank could have been wrong. */
+function whyIdle(events: readonly ParsedEvent[]): string | undefined {
+  let notFailed = 0;
+  let hasReadAfterTransfer = false;
+  for (const event of events) {
+    if (event.f === 'transfer' && typeof event.process === 'number')
+      notFailed += Number(event.type === 'invoke') - Number(event.type === 'fail');
+    hasReadAfterTransfer ||= notFailed > 0 && isAnsweredRead(event);
+  }
+  return notFailed === 0 ? noTransferSucceeded : hasReadAfterTransfer ? undefined : noReadAfterTransfer;
 }
 
 function isAnsweredRead({ process, type, f }: ParsedEvent): boolean {

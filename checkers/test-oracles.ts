@@ -223,7 +223,10 @@ export function bankExample(dice: Dice): Example {
   const options = { allowNegativeBalances, ...(isTotalGiven && { init: written(total) }) };
   const transfers = calls.filter(({ f }) => f === 'transfer');
   const haveReadsDiffered = new Set(states.map((state) => state.map(({ cents }) => cents).join())).size > 1;
-  const hasMoved = transfers.length === 0 || transfers.some(({ type }) => type === 'ok' || (type === 'info' && haveReadsDiffered));
+  const mayShow = ({ type, invoke, complete }: Call) =>
+    reads.some((read) => invoke < read.complete && (type !== 'fail' || read.complete < complete));
+  const hasEffect = ({ type }: Call) => type === 'ok' || (type === 'info' && haveReadsDiffered);
+  const hasMoved = transfers.length === 0 ? haveReadsDiffered : transfers.some(mayShow) && transfers.some(hasEffect);
   return { events: eventsOf(calls), options, verdict: verdictOf(isPossible, hasMoved && reads.length > (isTotalGiven ? 0 : 1)) };
 }
 

@@ -42,6 +42,7 @@ export const kafkaVocabulary: Model['vocabulary'] = {
   operations: ['send', 'poll', 'txn', 'commit-offsets', 'list-committed-offsets', ...repositioning, 'debug-topic-partitions'],
   fields: { assign: /^seektobeginning$/, poll: /^(?:rebalancelog|pollms)$/, txn: /^rebalancelog$/ },
   misleading: /^(?:offsets?|from|seek|group(?:id)?|consumergroup)$/,
+  separating: /^(?:topic(?:name)?|partition(?:id)?)$/,
 };
 const none: readonly Polled[] = [];
 const stepsExpected = 'steps like [["send", key, message]], [["poll"]] or [["poll", {key: offset}]]';
@@ -136,6 +137,7 @@ class KafkaReader implements KafkaOperations {
     if (outcome === 'ok' && !(isOfKey && (isPair || sameJson(got, sent))))
       throw badValue('[["send", key, [offset, message]]]', answer, complete);
     const offset = isPair && outcome !== 'fail' && got[0] !== null ? requireInteger(got[0], 'the offset of a send', complete) : undefined;
+    if (offset === -1 && outcome === 'ok') throw badValue('the offset of a send, or null if it is not known', offset, complete);
     const send = {
       operation,
       message: isPair && argument === null ? (got[1] ?? null) : sent,

@@ -1,5 +1,6 @@
 /** Pairs the events of a history into operations, and tells which of them are final reads. */
 import { addTo, integerOf, isJsonObject, type Json } from '../../src/core/index.ts';
+import { furtherData } from '../recorded/index.ts';
 import { Budget } from './budget.ts';
 
 /** An event of a run or of a file. */
@@ -51,6 +52,9 @@ export class HistoryError extends Error {
   }
 }
 
+/** A record of a whole operation has these fields in its call too. */
+const errorField = /err|exc|reason|cause|message|msg|code/i;
+
 export class OperationLog {
   /** The operations of each key, in order of invocation. */
   readonly byKey: Map<string | undefined, Operation[]> = new Map();
@@ -67,6 +71,8 @@ export class OperationLog {
   /** Events of the operations of consumers and watchers, which may have further fields. */
   private readonly details = new Map<Operation, object>();
   private readonly open = new Map<number, Operation>();
+  /** The last call of a dequeue by each process. */
+  private readonly dequeues = new Map<number, object>();
   private readonly indexes: number[] = [];
   private readonly lines: (number | undefined)[] = [];
   private readonly times: number[] = [];
@@ -129,6 +135,7 @@ export class OperationLog {
     };
     if (this.isFinalPhase || isMarkedFinal(event, position)) this.markFinal(operation);
     if (hasDetails(event)) this.details.set(operation, event);
+    if (f === 'dequeue') this.dequeues.set(process, event);
     this.open.set(process, operation);
     this.count += 1;
     addTo(this.byKey, key, operation);
@@ -143,11 +150,20 @@ export class OperationLog {
     operation.outcome = event.type === 'invoke' ? 'open' : event.type;
     operation.answer = (event.value ?? null) as Json;
     operation.node = event.node ?? operation.node;
-    operation.error = event.error;
+    operation.error = event.error ?? (event.type === 'fail' && event.f === 'dequeue' ? this.errorInFields(event, process) : undefined);
     // If another node has answered, the one that was asked has still not shown its state.
     if (operation.finalAt !== undefined && event.type === 'ok') operation.finalAt = event.node ?? operation.finalAt;
     if (operation.finalAt === undefined && isMarkedFinal(event, position)) this.markFinal(operation);
     if (hasDetails(event)) this.details.set(operation, { ...this.details.get(operation), ...event });
+  }
+
+  /** A failed dequeue without an error found the queue empty, so whatever else its completion says stands for the error. */
+  private errorInFields(event: OperationEvent, process: number): string | undefined {
+    const ofCall = furtherData(this.dequeues.get(process) ?? {}).map(([name]) => name);
+    const told = furtherData(event).filter(([name]) => !this.skippedFields.has(name) && (errorField.test(name) || !ofCall.includes(name)));
+    return told.length === 0
+      ? undefined
+      : told.map(([, value]) => (typeof value === 'object' ? JSON.stringify(value) : String(value))).join(', ');
   }
 
   private markFinal(operation: Operation): void {
@@ -175,6 +191,10 @@ function isMarkedFinal({ final: mark = null }: OperationEvent, position: number)
   throw new HistoryError('bad-field', `expected final to be true or false, got ${JSON.stringify(mark).slice(0, 60)}`, position);
 }
 
+export function noneIsFinal(f: string): string {
+  return `no ${f} is marked as final, with :final? true or "final": true`;
+}
+
 /**
  * Why the final reads of one key do not show the state of every node; undefined if they do. `isComplete`: whether a successful read ends
  * the reading at its node. A node that refers its readers to the leader has no state of its own to show.
@@ -185,8 +205,7 @@ export function gapInFinalReads(
   isComplete: (read: Operation) => boolean = () => true,
 ): string | undefined {
   const finals = reads.filter(({ finalAt }) => finalAt !== undefined);
-  if (finals.length === 0)
-    return log.declaresFinalReads ? 'there is no final read' : 'no read is marked as final, with :final? true or "final": true';
+  if (finals.length === 0) return log.declaresFinalReads ? 'there is no final read' : noneIsFinal('read');
   const silent = new Set([...log.finalNodes, ...finals.map(({ finalAt }) => finalAt)]);
   const complete = finals.filter((read) => read.outcome === 'ok' && isComplete(read));
   if (complete.length === 0) return 'no final read succeeded';

@@ -3,6 +3,7 @@
  * if the queue was drained, and if no dequeue with an unknown outcome can have taken the element. If one can, the verdict is unknown.
  */
 import { type Json, sameJson } from '../../src/core/index.ts';
+import { saysEmpty } from '../recorded/index.ts';
 import { aboutKey, type Citation, COUNTED_MAX, type Conclusion, citing, type Model, type Promises, type Violations } from './model.ts';
 import { gapInFinalReads, NEVER, type Operation, type OperationLog } from './operations.ts';
 import { counted, elementIn, itemsOf, shown, ValueMap } from './values.ts';
@@ -44,7 +45,7 @@ export const totalQueue: Model<Rule> = {
     from: "Jepsen's total-queue checker.",
   },
   rules,
-  vocabulary: { operations: ['enqueue', 'dequeue', 'drain'], misleading: /^(?:requeued?|nack|peek)$/ },
+  vocabulary: { operations: ['enqueue', 'dequeue', 'drain'], misleading: /^(?:requeued?|nack|peek)$/, failsInFields: 'dequeue' },
   detectsPairs: true,
   uses: ['nil', 'unansweredDequeue', 'emptyErrors'],
   check: checkQueues,
@@ -112,6 +113,8 @@ function checkQueues(log: OperationLog, violations: Violations<Rule>, promises: 
   const { acknowledgedCount, okCount, lostCount, recoveredCount, excusedCount, duplicatedCount } = tally;
   const unexpectedCount = violations.count('unexpected-dequeue');
   const excused = excusedCount === 0 ? '' : ` (${excusedCount} perhaps by a dequeue of unknown outcome)`;
+  const leftCount = lostCount - excusedCount - violations.count('lost-enqueue');
+  const lost = `${lostCount - leftCount} lost${excused}${leftCount === 0 ? '' : `, ${leftCount} not dequeued`}`;
   const takenCount = okCount + unexpectedCount + duplicatedCount;
   return {
     evaluated: {
@@ -122,7 +125,7 @@ function checkQueues(log: OperationLog, violations: Violations<Rule>, promises: 
     doubt: doubt ?? (okCount === 0 ? 'no element was dequeued' : undefined),
     data: { ...tally, unexpectedCount },
     summary: [
-      `${counted(acknowledgedCount, 'acknowledged enqueue')}: ${okCount} dequeued (${recoveredCount} without an acknowledgement), ${lostCount} lost${excused}, ${duplicatedCount} duplicated, ${unexpectedCount} unexpected.`,
+      `${counted(acknowledgedCount, 'acknowledged enqueue')}: ${okCount} dequeued (${recoveredCount} without an acknowledgement), ${lost}, ${duplicatedCount} duplicated, ${unexpectedCount} unexpected.`,
     ],
   };
 }
@@ -195,7 +198,7 @@ class QueueCheck {
       violations.add('unexpected-dequeue', () => ({
         key,
         operations: [citeTaker(taker, value), ...citeEnqueue(enqueue)],
-        conclusion: `The element ${shown(value)} was dequeued, although ${why}.`,
+        conclusion: `The element ${shown(value)} was dequeued, although ${why}.${enqueue === undefined ? this.aboutForm(value) : ''}`,
       }));
       return;
     }
@@ -220,6 +223,13 @@ class QueueCheck {
     }));
   }
 
+  /** A batch, an envelope or a word for an empty queue may be the recorder's form, and no fault of the system. */
+  private aboutForm(value: Json): string {
+    const formOf = (element: Json): string => (Array.isArray(element) ? 'list' : typeof element);
+    if (this.enqueues.length === 0 || this.enqueues.some(({ argument }) => formOf(argument) === formOf(value))) return '';
+    return ' No enqueued element has this form: a dequeue must answer with one element as it was enqueued, or with null if there is none.';
+  }
+
   /** If a value was enqueued several times, a proof counts all its enqueues and takers until a position. */
   private citeEqual(value: Json, until: number): Citation[] {
     const enqueues = this.enqueues.filter(
@@ -241,9 +251,7 @@ class QueueCheck {
     const unknown = this.takers.filter(({ outcome }) => mayRemove && (outcome === 'info' || outcome === 'open'));
     if (unknown.some(({ f }) => f === 'drain')) return `${counted(lacking.length, 'element')} may be in a drain of unknown outcome`;
     if (emptied === undefined || gone.length === 0) {
-      const { outcome, error } = this.takers.at(-1) ?? {};
-      const isUnclear = emptied === undefined && outcome === 'fail' && error !== undefined;
-      const remedy = isUnclear ? `; if the error ${shown(error)} means that it is empty, name it for a file with --empty-error` : '';
+      const remedy = emptied === undefined ? remedyForEnd(this.takers.at(-1), promises) : '';
       return `${counted(lacking.length, 'element')} may still be in the queue, because it was not drained at the end${remedy}`;
     }
     const missing = `${counted(gone.length, 'element')} ${gone.length === 1 ? 'is' : 'are'} missing`;
@@ -253,13 +261,14 @@ class QueueCheck {
       return `${missing}, which ${counted(unknown.length, 'dequeue')} of unknown outcome may have taken; if those remove nothing, ${remedy}`;
     }
     const others = unknown.length === 0 ? '' : `: ${missing}, and dequeues of unknown outcome can have taken only ${unknown.length}`;
+    const isListed = unknown.length > 0 && gone.length + unknown.length <= COUNTED_MAX;
     for (const enqueue of gone)
       violations.add('lost-enqueue', () => ({
         key,
         operations: [
           [emptied, emptied.f === 'drain' ? `drain = ${shown(emptied.answer)}` : 'dequeue = nothing'],
-          ...citeEnqueue(enqueue),
-          ...this.citeEqual(enqueue.argument, NEVER),
+          ...(isListed ? gone : [enqueue]).flatMap((each) => [...citeEnqueue(each), ...this.citeEqual(each.argument, NEVER)]),
+          ...(isListed ? unknown : []).map((taker): Citation => [taker, 'dequeue']),
         ],
         conclusion: `The element ${shown(enqueue.argument)} was acknowledged ${this.elements.get(enqueue.argument)?.taken ? 'more often than it was' : 'and never'} dequeued, but the queue ended empty${others}.`,
       }));
@@ -293,15 +302,20 @@ function isEmptying({ f, answer }: Operation): boolean {
   return f === 'drain' || answer === null;
 }
 
-/** Whole errors, in lower case and with blanks between their words. */
-const emptySpellings = ['empty', 'exhausted', 'empty queue', 'queue empty', 'queue is empty'];
-
 /** Jepsen's clients record a dequeue from an empty queue as a failure: without an error, or with one that says exactly that. */
 function isRefusedAsEmpty({ f, outcome, error, answer }: Operation, { emptyErrors = [] }: Promises): boolean {
   if (f !== 'dequeue' || outcome !== 'fail') return false;
   // Some of them put the reason in place of the value.
   const reason = error ?? (typeof answer === 'string' ? answer : 'empty');
-  return emptyErrors.includes(reason) || emptySpellings.includes(reason.toLowerCase().replace(/^:/, '').replace(/[-_]/g, ' '));
+  return emptyErrors.includes(reason) || saysEmpty(reason);
+}
+
+function remedyForEnd(last: Operation | undefined, promises: Promises): string {
+  if (last?.error === undefined) return '';
+  if (last.outcome === 'fail') return `; if the error ${shown(last.error)} means that it is empty, name it for a file with --empty-error`;
+  return last.outcome === 'info' && isRefusedAsEmpty({ ...last, outcome: 'fail' }, promises)
+    ? `; the last dequeue has the error ${shown(last.error)} but an unknown outcome, so give it the type fail if it took nothing`
+    : '';
 }
 
 function citeTaker(taker: Operation, value: Json): Citation {

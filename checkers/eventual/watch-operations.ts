@@ -30,7 +30,7 @@ export interface Reading {
 
 /** Names of fields that would change what an operation means, unless the model reads them at that place. */
 export const misleadingFields: RegExp =
-  /^(?:(?:mod|create|start|compact|from)?rev(?:ision)?|from|to|end|rangeend|keys?|(?:with)?prefix|filters?|no(?:put|delete)|events|entries|compacted|progress(?:notify)?|bookmark|(?:with)?prev(?:kv|value)|iscreate|limit|more)$/;
+  /^(?:(?:mod|create|start|compact|from)?rev(?:ision)?|from|to|end|rangeend|keys?|(?:with)?prefix|pattern|glob|regexp?|path|recursive|filters?|no(?:put|delete)|events|entries|compacted|progress(?:notify)?|bookmark|(?:with)?prev(?:kv|value)|iscreate|limit|more)$/;
 
 export class Scopes {
   readonly all: Scope = { text: '', isPrefix: true };
@@ -82,7 +82,9 @@ export function changeOfWrite(by: Operation): Change {
 export function readingOf(by: Operation, scope: Scope): Reading {
   const { f, argument, answer, invoke, complete } = by;
   const { events, entries, revision, compacted } = isJsonObject(answer) ? answer : {};
-  const from = f === 'list' ? 0 : revisionIn(isJsonObject(argument) ? argument['from'] : undefined, invoke);
+  const asked = isJsonObject(argument) ? argument['from'] : undefined;
+  if (f === 'watch' && asked === undefined) throw badValue('{"from": revision} as the argument of a watch', argument, invoke);
+  const from = f === 'list' ? 0 : revisionIn(asked, invoke);
   if (f === 'watch' && compacted !== undefined) {
     if (revisionIn(compacted, complete) <= from || events !== undefined) throw badValue(`only compacted, above ${from}`, answer, complete);
     return { by, scope, changes: [], from, next: Number(compacted), isCompacted: true };
@@ -151,6 +153,10 @@ export function isWrite({ f }: Operation): boolean {
   return f === 'put' || f === 'delete';
 }
 
+export function isIdleDelete({ f, outcome, answer }: Operation): boolean {
+  return f === 'delete' && outcome === 'ok' && answer === null;
+}
+
 export function cite({ revision, key, value, by }: Change, scopes: Scopes): Citation {
   const what = value === null ? `delete ${key}` : `put ${key} ${shown(value)}`;
   return [by, isWrite(by) ? describe(by, scopes) : `${describe(by, scopes)}, with ${what} at ${revision}`];
@@ -159,6 +165,7 @@ export function cite({ revision, key, value, by }: Change, scopes: Scopes): Cita
 export function describe(operation: Operation, scopes: Scopes): string {
   const { f, key, argument, answer, outcome } = operation;
   if (f === 'compact') return `compact the revisions before ${shown(argument)}`;
+  if (isIdleDelete(operation)) return `delete ${key} = null, so it changed nothing`;
   if (isWrite(operation)) return `${f} ${key}${f === 'put' ? ` ${shown(argument)}` : ''}${outcome === 'ok' ? ` = revision ${answer}` : ''}`;
   const { changes, scope, from, next, isCompacted } = readingOf(operation, scopes.of(operation));
   const call = scope === scopes.all ? f : `${f} of the ${scope.isPrefix ? 'prefix' : 'key'} ${scope.text}`;

@@ -4,7 +4,7 @@
  */
 import { addTo, firstIndex, isJsonObject, sameJson } from '../../src/core/index.ts';
 import { type Citation, type Conclusion, citing, type Model, Violations } from './model.ts';
-import { gapInFinalReads, NEVER, type Operation, type OperationLog } from './operations.ts';
+import { gapInFinalReads, NEVER, noneIsFinal, type Operation, type OperationLog } from './operations.ts';
 import { UnseenRevisions } from './unseen-revisions.ts';
 import { badValue, counted, elementIn, shown, ValueMap } from './values.ts';
 import {
@@ -14,6 +14,7 @@ import {
   describe,
   examineFields,
   includes,
+  isIdleDelete,
   isWrite,
   misleadingFields,
   type Reading,
@@ -174,7 +175,9 @@ class WatchCheck {
       const earlier = entry?.change;
       if (writer === undefined || writer.key !== key || writer.outcome === 'fail' || (isLate && value === null && writer !== by)) {
         const why = value === null ? `No delete of ${key} that had begun can have had` : 'No put that may have succeeded explains';
-        this.report('unexpected-event', () => [this.cite(change), ...citing(entry?.put, this.describe)], `${why} revision ${revision}.`);
+        const isIdle = (each: Operation): boolean => each.key === key && each.invoke < by.complete && isIdleDelete(each);
+        const suspect = (): Operation | undefined => (value === null ? this.operations.findLast(isIdle) : entry?.put);
+        this.report('unexpected-event', () => [this.cite(change), ...citing(suspect(), this.describe)], `${why} revision ${revision}.`);
       } else if (earlier !== undefined && earlier.revision !== revision) {
         const conclusion = `${shown(value)} was put once, but has the revisions ${earlier.revision} and ${revision}.`;
         this.report('duplicate-event', () => [this.cite(change), this.cite(earlier), [writer, this.describe(writer)]], conclusion);
@@ -328,7 +331,7 @@ class WatchCheck {
       if ((reached.get(final) ?? -1) < newest && (newest > 0 || !reached.has(final)))
         return `the final watch of process ${final.process} at index ${this.log.indexAt(final.invoke)} did not reach revision ${newest}`;
     }
-    return gapInFinalReads(this.log, finals);
+    return this.log.declaresFinalReads ? gapInFinalReads(this.log, finals) : noneIsFinal('watch');
   }
 }
 

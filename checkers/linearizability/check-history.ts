@@ -5,9 +5,11 @@ import {
   checkParsed,
   checkParsedColumns,
   describeMinimum,
+  eventTypes,
   type FailedCas,
   fileModels,
   hasSeveralLines,
+  listed,
   type Minimum,
   type Model,
   minimize,
@@ -32,7 +34,7 @@ import {
   type SmallestProof,
   type Verdict,
 } from '../../src/core/index.ts';
-import type { HistoryChecker, Vocabulary } from '../recorded/index.ts';
+import { type HistoryChecker, saysEmpty, type Vocabulary } from '../recorded/index.ts';
 import { type EventSource, numbered, sourceOf, sourceOfColumns } from './event-source.ts';
 import { asFinding, type ExplainedKey, explainWorst, worstKeys } from './finding.ts';
 
@@ -136,10 +138,26 @@ function checkEvents(model: Model, read: RecordedHistory, options: HistoryCheckO
   const numberAt = (position: number): number =>
     hasLines ? (lines[position] ?? 0) : unit === 'event' ? (lines[position] ?? 0) - 1 : position;
   const places = { unit: hasLines ? 'line' : 'event', of: (index: number) => numberAt(all.findIndex((event) => event.index === index)) };
-  const result = asHistoryCheck(checked, { ...sourceOf(events), ...(unit === undefined ? {} : { places }) }, options, started);
+  const warned = withFailedAnswer(checked, checked.history.events);
+  const result = asHistoryCheck(warned, { ...sourceOf(events), ...(unit === undefined ? {} : { places }) }, options, started);
   if (options.minimize !== true) return result;
   const name = (position: number): string => `${places.unit} ${numberAt(position)}`;
   return { ...result, ...defined({ minimum: minimumOf(checked.model, events, checked.result, { ...options, spentMs: result.ms }, name) }) };
+}
+
+type Failure = { readonly type: string; readonly f: string; readonly error?: string | undefined };
+
+/** A failed operation says nothing, but some clients record an empty queue or a missing key as a failure. */
+function withFailedAnswer<History>(checked: ParsedCheck<History>, events: Iterable<Failure>): ParsedCheck<History> {
+  if (checked.result.verdict !== 'valid') return checked;
+  for (const { type, f, error } of events) {
+    if (type !== 'fail') continue;
+    const isEmpty = (f === 'dequeue' || f === 'pop') && saysEmpty(error ?? 'empty');
+    if (!isEmpty && !((f === 'read' || f === 'get') && /not.?found|no.?such.?key|not.?exist/i.test(error ?? ''))) continue;
+    const found = `a ${f} that failed ${error === undefined ? 'without an error' : `with ${listed([error])}`} is ignored`;
+    return { ...checked, warnings: [...checked.warnings, `${found}; if it found nothing, record it as an ok with the value null`] };
+  }
+  return checked;
 }
 
 function rulesOf(options: HistoryCheckOptions): ParsedCheckOptions {
@@ -268,5 +286,12 @@ export function checkColumns(
   if (read === undefined) return undefined;
   const started = performance.now();
   const checked = checkParsedColumns(configured, read, rulesOf(options));
-  return checked === undefined ? undefined : asHistoryCheck(checked, sourceOfColumns(checked.history), options, started);
+  if (checked === undefined) return undefined;
+  return asHistoryCheck(withFailedAnswer(checked, failuresOf(read)), sourceOfColumns(checked.history), options, started);
+}
+
+function* failuresOf({ columns: { type, f, functions, extras } }: ColumnHistory): Generator<Failure> {
+  const fail = eventTypes.indexOf('fail');
+  for (let event = type.indexOf(fail); event !== -1; event = type.indexOf(fail, event + 1))
+    yield { type: 'fail', f: functions[f[event] ?? 0] ?? '', error: extras?.get(event)?.error };
 }

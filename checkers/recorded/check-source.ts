@@ -9,7 +9,7 @@ import {
 } from 'porcupine-wasm';
 import { FileError, type FileOptions, fileFormats, historyInStore, readHistoryFile } from 'porcupine-wasm/files';
 import { badInput, defined, type Json, type QueuePromises, type Verdict } from '../../src/core/index.ts';
-import { checkKnown, FurtherFields, type Vocabulary } from './vocabulary.ts';
+import { checkKnown, checkResults, FurtherFields, type Vocabulary } from './vocabulary.ts';
 
 /** The path of a file or a Jepsen store folder, `-` for standard input, or the records themselves. */
 export type Source = string | readonly unknown[];
@@ -77,10 +77,13 @@ export function checkSource<Result extends { readonly verdict: Verdict; readonly
     throw badInput('unknown-format', `expected a format out of ${fileFormats.join(', ')}, got '${options.format}'`);
   const { name, vocabulary } = checker;
   const further = new FurtherFields(name, vocabulary, options.skipFields);
-  const reading = { ...checker.reading, ...defined({ format, fields, operations, order, independent }), onField: further.note };
+  const hooks = { onField: further.note, onFailedOk: further.refuseFailedOk };
+  const reading = { ...checker.reading, ...defined({ format, fields, operations, order, independent }), ...hooks };
   const file = typeof source === 'string' ? (historyInStore(source) ?? source) : undefined;
   const checkWhole = (read: RecordedHistory, unit: 'line' | 'event'): Result =>
-    checkKnown(read, name, vocabulary, (known) => checker.checkRead(known, unit));
+    checkKnown(read, { model: name, vocabulary, skipped: options.skipFields }, (known) =>
+      checkResults(known, name, vocabulary, (answered) => checker.checkRead(answered, unit)),
+    );
   try {
     if (file === undefined) {
       const checked = checkWhole(readRecords(source as readonly unknown[], reading), 'event');

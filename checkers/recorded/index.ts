@@ -12,4 +12,4 @@ export {
   type Source,
 } from './check-source.ts';
 export { type Checked, type Limits, type Session, type SessionResult, sessionChecker } from './sessions.ts';
-export type { Vocabulary } from './vocabulary.ts';
+export { furtherData, saysEmpty, type Vocabulary } from './vocabulary.ts';

@@ -72,6 +72,7 @@ export const bankVocabulary: Vocabulary & { readonly operations: readonly string
 };
 
 export const noTransferSucceeded = 'no transfer succeeded, so no read could have been wrong';
+export const noReadAfterTransfer = 'every read ended before a transfer began, so none could have been wrong';
 
 const UNNAMED = '';
 
@@ -102,6 +103,7 @@ export class Bank {
   private readonly proven = new Map<string | undefined, Map<string, TransactionView>>();
   private readonly transfers = { invoked: 0, ok: 0, fail: 0, info: 0 };
   private haveReadsDiffered = false;
+  private hasReadAfterTransfer = false;
   private readonly firstReads = new Map<string | undefined, FirstRead>();
   private readonly wrong = new Map<BankRule, { count: number; readonly views: TransactionView[]; readonly sentence: string }>();
   private totals: { least: Sum; most: Sum } | undefined;
@@ -143,6 +145,10 @@ export class Bank {
       throw new RuleError('bad-operation', `${expected}, got ${excerpt(value)}`, { line, index });
     }
     const lacked = this.lackedAccount(call, balances, !isListOfBalances(value));
+    if (this.asksForPart(call, balances, lacked !== undefined)) {
+      const found = `expected a read of all accounts, got one that asks for ${excerpt(call.value)}`;
+      throw new RuleError('bad-operation', `${found}; a part has no known total, so leave such reads out`, { line, index });
+    }
     if (lacked !== undefined) {
       const [account, transfer] = lacked;
       const what = balances.accounts.length === 0 ? 'no account' : `no account ${excerpt(account)}`;
@@ -152,6 +158,17 @@ export class Bank {
     }
     // Before the first transfer and the first balances, the accounts may not have been created yet.
     else if (balances.accounts.length > 0 || this.firstReads.has(call.key)) this.checkRead(call.key, balances, () => viewOf(value));
+  }
+
+  /** Whether a read got the accounts that its argument names, and the bank has others. */
+  private asksForPart({ key, value }: Invocation, { accounts }: Balances, lacksOne: boolean): boolean {
+    if ((value ?? null) === null || accounts.length === 0) return false;
+    const asked = new Set(
+      (isJsonObject(value) ? Object.values(value) : [value]).flat().map((each) => (typeof each === 'string' ? each : JSON.stringify(each))),
+    );
+    const first = this.firstReads.get(key)?.accounts;
+    const isPart = lacksOne || accounts.length === 1 || [...(first ?? [])].some((account) => !asked.has(account));
+    return isPart && accounts.length === asked.size && accounts.every((account) => asked.has(account));
   }
 
   private noteAccounts({ key, value }: Invocation, viewOf: (shown: unknown) => TransactionView): void {
@@ -193,7 +210,10 @@ export class Bank {
     if (options.total === undefined && counts.reads === firstReads.size)
       return 'the only read of a bank defines its total, so nothing was compared; give the total with --init';
     const { invoked, ok, fail } = this.transfers;
-    if (invoked > 0 && ok === 0 && (fail === invoked || !this.haveReadsDiffered)) return noTransferSucceeded;
+    if (ok === 0 && !this.haveReadsDiffered) return noTransferSucceeded;
+    // A history may leave its transfers out. Then its reads show that money has moved.
+    if (invoked > 0 && fail === invoked) return 'no transfer succeeded, yet the balances changed; this model checks only their total';
+    if (invoked > 0 && !this.hasReadAfterTransfer) return noReadAfterTransfer;
     return rounded === undefined ? undefined : `${rounded}, which may be floating-point rounding; record balances as decimals or in cents`;
   }
 
@@ -201,6 +221,7 @@ export class Bank {
     const { options } = this;
     const { accounts, amounts } = balances;
     this.counts.reads += 1;
+    this.hasReadAfterTransfer ||= this.transfers.invoked > this.transfers.fail;
     if (amounts.includes(null)) return this.note('wrong-accounts', view, 'an account without a balance');
     const listed = new Set(accounts);
     if (listed.size < accounts.length) return this.note('wrong-accounts', view, 'an account twice');

@@ -4,7 +4,7 @@
  */
 
 export { isListOfBalances } from './balances.ts';
-export { noTransferSucceeded } from './bank.ts';
+export { noReadAfterTransfer, noTransferSucceeded } from './bank.ts';
 export type { Isolation } from './check.ts';
 export { bank, listAppend, rwRegister } from './checkers.ts';
 export { strongest as strongestLevels } from './levels.ts';

@@ -324,7 +324,7 @@ describe('in a run', () => {
   });
 
   it('expects a bank to hold nothing in all, if the level promises it', () => {
-    expect(run(bank, undefined, balances({ a: -4, b: 4 })).verdict).toBe('valid');
+    expect(run(bank, undefined, balances({ a: 0, b: 0 }, { a: -4, b: 4 })).verdict).toBe('valid');
     expect(run(bank, 'snapshot-isolation', balances({ a: 0, b: 4 })).findings).toMatchObject([{ rule: 'wrong-total' }]);
     expect(run(bank, 'read-committed', balances({ a: 0, b: 4 }))).toMatchObject({ verdict: 'unknown', findings: [] });
   });
@@ -355,7 +355,14 @@ it.each<[unknown[], string[], Partial<TransactionOptions>?]>([
   ],
   [[{ a: 6, b: 4 }], ['wrong-total'], { init: 100 }],
   [[{ a: 11, b: -1 }], ['negative-balance']],
-  [[{ a: 11, b: -1 }], [], { allowNegativeBalances: true, init: 10 }],
+  [
+    [
+      { a: 10, b: 0 },
+      { a: 11, b: -1 },
+    ],
+    [],
+    { allowNegativeBalances: true, init: 10 },
+  ],
   [[{ a: 10, b: 0 }, { a: 10 }], ['wrong-accounts']],
   [[{ a: 10, b: null }], ['wrong-accounts']],
 ])('a bank with the reads %j breaks %j', (reads, rules, options) => {

@@ -30,7 +30,8 @@ export {
   type NameEvent,
   NoContextError,
 } from './explain.ts';
-export { isMetadata, listed, plainName } from './formats/fields.ts';
+export { isUnreadResult } from './formats/answers.ts';
+export { isMetadata, isStandardName, listed, mayBeTime, plainName } from './formats/fields.ts';
 export {
   type FieldMap,
   type FormatName,

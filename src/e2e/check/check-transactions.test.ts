@@ -112,7 +112,7 @@ describe('check()', () => {
       warnings: [expect.stringContaining('checked for linearizability, from the balances [100,100,100,100]')],
     });
     await expect(check(read([60, 40]), { model: 'bank' })).rejects.toThrow('give the initial balances');
-    expect(await check(read([60, 40]), { model: 'bank', init: 100 })).toMatchObject({ outcome: 'pass' });
+    expect(await check([...read([50, 50]), ...read([60, 40])], { model: 'bank', init: 100 })).toMatchObject({ outcome: 'pass' });
     expect(await check(read({ a: 101, b: -1 }), { model: 'bank' })).toMatchObject({ findings: [{ rule: 'negative-balance' }] });
   });
 });

@@ -1,6 +1,6 @@
 import { identity } from '../canonical.ts';
 import type { DeprecatedColumnFields } from '../deprecated.ts';
-import { isRefusable } from '../formats/answers.ts';
+import { isEffect, isRefusable, isUnreadResult, mayReportFailure, reportsFailure } from '../formats/answers.ts';
 import {
   errorAtField,
   isReadOfKey,
@@ -155,6 +155,19 @@ function keysOfCalls({ process, type, f, functions, key, keys = [], value }: Col
   return keyed ? (keyless ? 'irregular' : 'all') : 'none';
 }
 
+function hasUnreadResults({ process, type, f, functions, value, values }: Columns): boolean {
+  if (!functions.some(isEffect)) return false;
+  const valueAt = (event: number): unknown =>
+    value[event] === nothing ? null : values === undefined ? value[event] : values[value[event] as number];
+  const calls: number[] = [];
+  return process.some((who, event) => {
+    if (who >= 0 && type[event] === typeInvoke) calls[who] = event;
+    return (
+      who >= 0 && type[event] === typeOk && isUnreadResult(functions[f[event] as number], valueAt(calls[who] as number), valueAt(event))
+    );
+  });
+}
+
 function readsOnlyNull({ type, f, functions, value }: Columns): boolean {
   const isRead = functions.map((name) => needsValue('ok', name));
   let hasRead = false;
@@ -247,11 +260,12 @@ export class ColumnReader {
     )
       return false;
     if (this.scanner.otherFields.strings.some(mayBeResult) && readsOnlyNull(columns)) return false;
+    if (hasUnreadResults(columns)) return false;
     const keys = keysOfCalls(columns);
     const matters = (name: string): boolean => {
       const role = roleOf(name);
       if (role === 'final') return false;
-      if (time === undefined && mayBeTime(name)) return true;
+      if ((time === undefined && mayBeTime(name)) || mayReportFailure(name, this.isJepsen)) return true;
       if (role === undefined) return isSuccessFlag(name) || (keys === 'none' && !isMetadata(name));
       if (role === 'type' && functions.some(isRefusable)) return true;
       // The standard name wins over another spelling, and every line has these.
@@ -311,6 +325,7 @@ export class ColumnReader {
     if (record['value'] === undefined) this.noteValueless(f, eventTypes.indexOf(type));
     if (event.value === false && type === 'ok' && !needsValue(type, event.f)) this.hasUnclearResult = true;
     if (type === 'ok' && isRefusable(event.f) && (event.error ?? '') !== '') this.hasUnclearResult = true;
+    if (type === 'ok' && reportsFailure('error', event.error, this.isJepsen)) this.hasUnclearResult = true;
     if (type === 'ok' && event.seen !== undefined) this.scanner.otherFields.of('seen');
     for (const name in record) if (!isStandardName(name)) this.fieldsOfClients.add(this.scanner.otherFields.of(name));
     if (eventTypes[typeFail] !== type || (event.error === undefined && event.seen === undefined)) return;

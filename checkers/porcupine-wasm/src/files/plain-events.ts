@@ -2,7 +2,7 @@
  * The rules of `RecordReader` for records that are passed on one at a time. They cover the usual history; for anything that needs the whole
  * history, or an error message, this throws NotPlain.
  */
-import { isRefusable } from '../formats/answers.ts';
+import { isRefusable, isUnreadResult, mayReportFailure, reportsFailure } from '../formats/answers.ts';
 import { asEvent, KeyKinds, pairsWarning, TimeOrder, unitAt } from '../formats/event.ts';
 import { type Fields, isFields, isStandardName, isSuccessFlag, mayBeResult, mayBeTime, roleOf } from '../formats/fields.ts';
 import { decidingEvents, isIndependent, pairOf } from '../formats/independent.ts';
@@ -15,6 +15,9 @@ import type { EventFields } from './line-parser.ts';
 import { NotPlain } from './long-edn.ts';
 
 type Take = (event: ParsedEvent, line: number) => void;
+
+/** `failure`: ignored, unless it contradicts an `ok`. */
+type Meaning = 'final' | 'failure' | 'ignored';
 
 /** Further fields, and names of operations, whose meaning is remembered. */
 const namesLimit = 1000;
@@ -31,7 +34,7 @@ export class PlainEvents {
   private readonly keys = new KeyKinds();
   /** The open call of each process. */
   private readonly calls: (EventFields | undefined)[] = [];
-  private readonly furtherNames = new Map<string, 'final' | 'ignored'>();
+  private readonly furtherNames = new Map<string, Meaning>();
   private readonly operations = new Map<unknown, { readonly isRead: boolean; readonly isRefusable: boolean }>();
   /** The first events, while it is not known whether values are pairs. */
   private readonly waiting: [EventFields, number][] = [];
@@ -74,6 +77,7 @@ export class PlainEvents {
     if (type !== 'invoke' && type !== 'ok' && type !== 'fail' && type !== 'info') throw new NotPlain();
     if (time !== undefined && typeof time !== 'number') event.time = String(time).endsWith('n') ? Number(exactTime) : undefined;
     if (node !== undefined && typeof node !== 'string') event.node = node === null ? undefined : JSON.stringify(node);
+    if (type === 'ok' && reportsFailure('error', error, this.origin === 'jepsen')) throw new NotPlain();
     if (error !== undefined && typeof error !== 'string') event.error = error === null ? undefined : JSON.stringify(error);
     if (event.f === undefined) event.f = this.options.defaults?.f;
     if (typeof event.f !== 'string') throw new NotPlain();
@@ -99,19 +103,20 @@ export class PlainEvents {
       // The nemesis has fields such as `clock-offsets`.
       if (typeof event.process === 'string' && roleOf(name) === undefined) continue;
       const meaning = this.furtherNames.get(name) ?? this.meaningOf(name);
-      if (meaning === 'ignored' && name !== 'seen')
-        this.options.onField?.(name, (event as object as Fields)[name], event as ParsedEvent, line);
+      const value = (event as object as Fields)[name];
+      if (meaning === 'failure' && event.type === 'ok' && reportsFailure(name, value, this.origin === 'jepsen')) throw new NotPlain();
+      if (meaning !== 'final' && name !== 'seen') this.options.onField?.(name, value, event as ParsedEvent, line);
       if (meaning !== 'final') continue;
       if (event.final !== undefined) throw new NotPlain();
-      event.final = (event as object as Fields)[name];
+      event.final = value;
     }
   }
 
-  private meaningOf(name: string): 'final' | 'ignored' {
+  private meaningOf(name: string): Meaning {
     const role = roleOf(name);
     if ((role !== undefined && role !== 'final' && name !== 'seen') || isSuccessFlag(name) || mayBeTime(name)) throw new NotPlain();
     this.mayHaveResultField ||= mayBeResult(name);
-    const meaning = role === 'final' ? role : 'ignored';
+    const meaning = role === 'final' ? role : mayReportFailure(name, this.origin === 'jepsen') ? 'failure' : 'ignored';
     if (this.furtherNames.size < namesLimit) this.furtherNames.set(name, meaning);
     return meaning;
   }
@@ -154,7 +159,8 @@ export class PlainEvents {
     } else if (type === 'ok') {
       this.hasResult ||= operation.isRead && event.value !== null;
       const mayBeRefused = event.value === false || (operation.isRefusable && event.error !== undefined && this.origin !== 'jepsen');
-      if (mayBeRefused && this.options.isBuiltIn === true && !operation.isRead) throw new NotPlain();
+      const isUnclear = mayBeRefused || isUnreadResult(f, call?.value, event.value);
+      if (isUnclear && this.options.isBuiltIn === true && !operation.isRead) throw new NotPlain();
     }
   }
 

@@ -2,7 +2,7 @@
 import { equal } from '../canonical.ts';
 import type { ParsedEvent } from '../history.ts';
 import { excerpt, isWrite, ParseError, valueAfterCall } from './event.ts';
-import { isFields, type Mapped, roleOf } from './fields.ts';
+import { isFields, type Mapped, plainName, roleOf } from './fields.ts';
 
 /** Operations that return false if they did nothing, like `compareAndSet`, `tryLock` and `offer`. */
 const refusable: ReadonlySet<string> = new Set(['cas', 'acquire', 'release', 'enqueue', 'push', 'transfer']);
@@ -25,6 +25,35 @@ export function denialIn({ record, fields, others }: Mapped): unknown {
   if (error && !noError.test(excerpt(error))) return error;
   const statuses = others.filter((name) => roleOf(name) === 'type').map((name) => record[name]);
   return [output, ...statuses].find((word) => typeof word === 'string' && word !== (input ?? value) && denial.test(word));
+}
+
+const errorField = /^(?:err(?:or)?(?:s|no|msg|message|code|text|type)?|exception|exc|failure)$/;
+const successField = /^(?:is)?(?:ok|success(?:ful)?|succeeded|committed)$/;
+const failureField = /^(?:is)?(?:failed|aborted|rolledback|timedout|timeout)$/;
+
+/** Jepsen's clients may add an error to an operation that took effect nevertheless. */
+export function mayReportFailure(name: string, isJepsen: boolean): boolean {
+  const plain = plainName(name);
+  return successField.test(plain) || failureField.test(plain) || (!isJepsen && errorField.test(plain));
+}
+
+/** Whether a field of an `ok` says that the operation failed. */
+export function reportsFailure(name: string, value: unknown, isJepsen: boolean): boolean {
+  if ((value ?? '') === '' || !mayReportFailure(name, isJepsen)) return false;
+  const plain = plainName(name);
+  if (successField.test(plain)) return isFalse(value);
+  return failureField.test(plain) ? value === true || value === 'true' : !isFalse(value) && !noError.test(excerpt(value));
+}
+
+/** The built-in models read only the argument of these operations. */
+export function isEffect(f: unknown): boolean {
+  return f === 'add' || f === 'remove' || f === 'broadcast';
+}
+
+/** Whether the result of such an operation says more than that it succeeded, like a counter's new total. */
+export function isUnreadResult(f: unknown, argument: unknown, result: unknown): boolean {
+  if (!isEffect(f) || result === argument || (result ?? null) === null || (result === true && f !== 'remove')) return false;
+  return result !== 'ok' && result !== 'OK' && !equal(result, argument ?? null);
 }
 
 /**

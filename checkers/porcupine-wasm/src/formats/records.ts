@@ -3,7 +3,7 @@
 import type { ParsedEvent } from '../history.ts';
 import type { Model } from '../model.ts';
 import { isBuiltIn } from '../models/index.ts';
-import { denialIn, inLines, isFalse, isRefusable, reconcileAnswers } from './answers.ts';
+import { denialIn, inLines, isFalse, isRefusable, reconcileAnswers, reportsFailure } from './answers.ts';
 import {
   asEvent,
   errorAt,
@@ -45,6 +45,8 @@ export interface RecordOptions {
   readonly operations?: Readonly<Record<string, string>>;
   /** Called for each field of a client's event that has no role. The reader of columns knows only the name. May throw ParseError. */
   readonly onField?: (name: string, value: unknown, event: ParsedEvent | undefined, line: number) => void;
+  /** Called for each field with which an `ok` says that it failed, unless the reader takes it as the result. May throw ParseError. */
+  readonly onFailedOk?: (name: string, value: unknown, line: number) => void;
   /** What orders the events if their times contradict their lines. Default: both orders must give the same verdict. */
   readonly order?: 'lines' | 'time';
   /** The model that will check the history. The operations of a built-in model may have any letter case, and the result false. */
@@ -93,6 +95,7 @@ export function readRecords(records: readonly unknown[], options: RecordOptions 
 export type Origin = 'jepsen' | 'porcupine' | 'memory' | 'other';
 
 const wholeOperations = ', or if a record is a whole operation, its times with --field call=NAME,return=NAME';
+const addOutcome = ', or if there is none, add a field type with ok, fail or info';
 const numberedOperation = (f: number): string =>
   `expected a record with call and return times to name its operation, got the number ${f}; replace each number by a name such as "get", "put" or "append"`;
 
@@ -214,6 +217,7 @@ export class RecordReader {
     // Each of several joined logs counts from 0, and a program's array is its own order.
     if (this.options.order !== undefined || this.origin === 'memory') delete event['index'];
     const parsed = asEvent(event, unit);
+    if (!isFault && parsed.type === 'ok') this.noteFailures(mapped, parsed.f, unit);
     if (!isFault) for (const name of others) if (!isSuccessFlag(name)) this.options.onField?.(name, record[name], parsed, unit.line);
     if (parsed.f === 'drain' && this.origin === 'jepsen' && this.isBuiltIn && this.options.model !== undefined) mustBeOrdered(parsed, unit);
     if (this.firstCompletion !== undefined && !isFault) this.addInvocationOf(parsed, this.firstCompletion, unit, exactTime);
@@ -245,6 +249,17 @@ export class RecordReader {
     throw errorAt(unit, 0, 'unclear-result', `expected an ok to report no failure, got ${excerpt(denial)}; ${remedy}`);
   }
 
+  private noteFailures({ record, fields, others }: Mapped, f: string, { line }: Unit): void {
+    const { onFailedOk } = this.options;
+    if (onFailedOk === undefined) return;
+    const isJepsen = this.origin === 'jepsen';
+    if (reportsFailure('error', fields.error, isJepsen)) onFailedOk('error', fields.error, line);
+    for (const name of others) {
+      const isResult = this.isBuiltIn && isRefusable(f) && isSuccessFlag(name);
+      if (!isResult && reportsFailure(name, record[name], isJepsen)) onFailedOk(name, record[name], line);
+    }
+  }
+
   /** The argument of a call, or the result of a completion. */
   private valueOf({ record, fields, others }: Mapped, type: unknown, f: unknown, unit: Unit): unknown {
     const role = type === 'ok' ? 'output' : 'input';
@@ -253,7 +268,13 @@ export class RecordReader {
     const flag = type === 'ok' && this.isBuiltIn ? others.find((name) => isFalse(record[name]) && isSuccessFlag(name)) : undefined;
     if (type === 'ok' && this.isBuiltIn && isRefusable(f) && (specific === false || flag !== undefined)) return false;
     if (flag !== undefined && this.hasOperationRecords && this.options.fields?.type === undefined)
-      throw missingField('type', `the outcome fail (no effect) or info (unknown) where ${excerpt(flag)} is false`, record, unit);
+      throw missingField(
+        'type',
+        `the outcome fail (no effect) or info (unknown) where ${excerpt(flag)} is false`,
+        record,
+        unit,
+        addOutcome,
+      );
     if (specific !== undefined && (value === undefined || isGiven)) return specific;
     if (!needsValue(type, f)) return value;
     if (value === null && (specific ?? null) !== null && this.options.fields?.value === undefined)

@@ -21,7 +21,9 @@ export const bank: Model<readonly number[]> = {
     }
     const { from, to, amount } = value as Transfer;
     if (state[from] === undefined || state[to] === undefined)
-      throw new RangeError(`expected accounts from 0 to ${state.length - 1}, got ${canonical(value)}; give all balances with --init`);
+      throw new RangeError(
+        `expected accounts from 0 to ${state.length - 1}, got ${canonical(value)}; give all balances with --init, and number the accounts from 0 in that order`,
+      );
     return state.map((balance, account) => balance + (account === to ? amount : 0) - (account === from ? amount : 0));
   },
   interpret(operation) {
