@@ -23,7 +23,7 @@ import {
 } from '../../core/index.ts';
 import { isQuery } from './application-goals.ts';
 
-/** Requests may still come from a process for this long after a fault has begun to stop it. */
+/** Requests may still come from a process for this long after a fault has begun to stop it, and before the end of its restart is noted. */
 const DYING_MS: Ms = 80;
 
 interface ActivityOptions {
@@ -154,16 +154,20 @@ export class Activity {
   }
 
   hasDialledSinceStart(node: NodeId): boolean {
+    const sinceMs = this.#restartedAtMs(node) ?? Number.NEGATIVE_INFINITY;
+    return this.links().some(({ from, lastRequestAtMs }) => from === node && lastRequestAtMs > sinceMs);
+  }
+
+  /** What a worker sends after this time comes from its new process. A kill can take long, so the time of its beginning is not enough. */
+  #restartedAtMs(node: NodeId): Ms | undefined {
     const stoppedAtMs = this.#stoppedAtMs.get(node);
-    return this.links().some(
-      ({ from, lastRequestAtMs }) => from === node && (stoppedAtMs === undefined || lastRequestAtMs > stoppedAtMs + DYING_MS),
-    );
+    return stoppedAtMs === undefined ? undefined : Math.max(stoppedAtMs + DYING_MS, (this.#startedAtMs.get(node) ?? 0) - DYING_MS);
   }
 
   /** When a fault has restarted the node, if no other node has answered it since. */
   unansweredSinceMs(node: NodeId): Ms | undefined {
-    const stoppedAtMs = this.#stoppedAtMs.get(node) ?? Number.POSITIVE_INFINITY;
-    const isAnswered = this.links().some(({ from, lastReplyAtMs = 0 }) => from === node && lastReplyAtMs > stoppedAtMs + DYING_MS);
+    const sinceMs = this.#restartedAtMs(node) ?? Number.POSITIVE_INFINITY;
+    const isAnswered = this.links().some(({ from, lastReplyAtMs = 0 }) => from === node && lastReplyAtMs > sinceMs);
     return isAnswered ? undefined : this.#startedAtMs.get(node);
   }
 
