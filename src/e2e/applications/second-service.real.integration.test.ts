@@ -93,14 +93,10 @@ describe('in the plan', () => {
 describe('in simulation', () => {
   itCovers('fileSystem', 'decides what a power cut of its nodes keeps', async () => {
     const suite = powerCutsOf('b');
-    const outcome = async (a: string, b: string) => (await tills.simulate({ a, b }, { suite })).verdict.outcome;
-    expect([await outcome("fileSystem: 'ext4'", ''), await outcome('', "fileSystem: 'ext4'")]).toEqual(['violation', 'pass']);
-  });
-
-  it('fileSystem: posix loses a name that only the sync of its file covers', async () => {
-    const outcome = async (more: string) =>
-      (await simulate(`env: { SYNCS: 'file' }, ${more}`, { suite: powerCutsOf('b') })).verdict.outcome;
-    expect([await outcome("fileSystem: 'posix'"), await outcome('')]).toEqual(['violation', 'pass']);
+    const outcome = async (a: string, b: string) =>
+      (await tills.simulate({ a, b: `env: { SYNCS: 'each' }, ${b}` }, { suite })).verdict.outcome;
+    const [ext4, posix] = ["fileSystem: 'ext4'", "fileSystem: 'posix'"];
+    expect([await outcome(ext4, posix), await outcome(posix, ext4), await outcome(posix, '')]).toEqual(['violation', 'pass', 'pass']);
   });
 
   it('restart: ends the simulation without blaming the node', async () => {
@@ -282,7 +278,7 @@ describe.skipIf(possible !== true)('in namespaces', () => {
   it('fileSystem: decides what a power cut keeps of its FUSE disk', async () => {
     const schedule = [{ kind: 'power-cut', target: 'b', at: '1500ms', for: '100ms' }];
     const exitCode = async (a: string, b: string) => {
-      const suite = tills.suite({ a, b }, { suite: { timeLimit: '2s', nemesis: { schedule } } });
+      const suite = tills.suite({ a, b: `env: { SYNCS: 'each' }, ${b}` }, { suite: { timeLimit: '2s', nemesis: { schedule } } });
       return (await runBuilt(tills.folder, 'run', suite, '--world', 'namespaces', '--seed', '1')).code;
     };
     expect([

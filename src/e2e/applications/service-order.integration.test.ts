@@ -12,7 +12,10 @@ afterAll(() => tills.remove());
 const fields = fc
   .tuple(
     fc.constantFrom('', "fileSystem: 'posix',", "fileSystem: 'ext4',"),
-    fc.constantFrom('', "access: () => ({ tokenFile: 'token' }), env: { TOKEN: 'open-sesame-0815' },"),
+    fc.constantFrom(
+      "env: { SYNCS: 'each' },",
+      "access: () => ({ tokenFile: 'token' }), env: { SYNCS: 'each', TOKEN: 'open-sesame-0815' },",
+    ),
     fc.constantFrom('', "readyTimeout: '3s',", "readyTimeout: '40s',"),
     fc.constantFrom('', 'timing: () => ({ roundMs: 10, failoverMs: [20, 40] }),'),
     fc.constantFrom('', '', '', '', '', "tolerates: (kind) => kind !== 'power-cut',"),
