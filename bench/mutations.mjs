@@ -21,7 +21,7 @@ const mutations = [
   ['src/network/link-table.ts', 'return links.some(({ from, to }) =>', 'return links.every(({ from, to }) =>'],
   ['src/network/client-connection.ts', 'if (decoded.response.status < 200) return;', ''],
   ['src/cluster/simulated/event-loop.ts', 'a.sequence < b.sequence', 'a.sequence > b.sequence'],
-  ['src/cluster/disk-model/file-model.ts', 'torn: tornBytes > 0', 'torn: tornBytes < 0'],
+  ['src/cluster/disk-model/file-model.ts', 'torn: lostFrom > offset', 'torn: lostFrom < offset'],
   ['src/cluster/local/local-node.ts', 'if (!byItself || neverUp) return;', 'if (!byItself) return;'],
   [
     'src/cluster/local/process-tree.ts',

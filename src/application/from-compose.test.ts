@@ -43,7 +43,7 @@ it('reads the override file beside the usual file, unless the files are listed',
   writeFileSync(join(folder, 'compose.override.yaml'), 'services: { web: { image: other } }');
   onTestFinished(() => rmSync(join(folder, 'compose.override.yaml')));
   expect(servicesOf('services: { web: { image: w } }')['web']?.image).toBe('other');
-  writeFileSync(join(folder, 'system.yaml'), 'name: shop\ncompose: { file: [compose.yaml] }');
+  writeFileSync(join(folder, 'system.yaml'), 'name: shop\ncompose: { file: compose.yaml, overrides: [] }');
   expect(withCompose(readApplication(join(folder, 'system.yaml')), folder, builtInSystems).services['web']?.image).toBe('w');
 });
 

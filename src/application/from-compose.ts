@@ -19,8 +19,8 @@ const NAME_CHARS_MAX = 28;
 export function withCompose({ value, refuse }: ApplicationSource, folder: string, shipped: Systems): ApplicationDefinition {
   const { compose, services: given = {}, actions, invariants, ...others } = value as Partial<ApplicationDefinition>;
   if (compose === undefined) return { services: {}, ...(value as Omit<ApplicationDefinition, 'services'>) };
-  const { file, ...options } = typeof compose === 'string' ? { file: compose } : compose;
-  const files = typeof file === 'string' ? composeFilesAt(resolve(folder, file)) : file.map((each) => resolve(folder, each));
+  const { file, overrides, ...options } = typeof compose === 'string' ? { file: compose } : compose;
+  const files = overrides === undefined ? composeFilesAt(resolve(folder, file)) : [file, ...overrides].map((each) => resolve(folder, each));
   const { services: read, written } = readCompose(files, options);
   // Which needs are added depends on the order of the services, so that of the file must not count.
   const project = sortedByName(read);

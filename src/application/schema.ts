@@ -30,8 +30,8 @@ const probe = z.union(
   'expected a path like /health, { command } or { exec }',
 );
 const compose = z.union(
-  [text, z.strictObject({ file: z.union([text, texts.min(1)]), profiles: texts.optional(), without: texts.optional() })],
-  'expected a file or folder, or { file, profiles, without }',
+  [text, z.strictObject({ file: text, overrides: texts.optional(), profiles: texts.optional(), without: texts.optional() })],
+  'expected a file or folder, or { file, overrides, profiles, without }',
 );
 
 export function applicationJsonSchema(): Record<string, unknown> {

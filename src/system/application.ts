@@ -20,10 +20,15 @@ export interface ApplicationDefinition
   readonly description?: string;
   readonly config?: JsonObject;
   readonly services: Readonly<Record<string, ServiceDefinition>>;
-  /** A Compose file or its folder, whose services come before `services`. A list of files is read as with `-f`, without override files. */
+  /** A Compose file or its folder, whose services come before `services`. `overrides` are read after it, as with `-f`, in place of the usual override file. */
   readonly compose?:
     | string
-    | { readonly file: string | readonly string[]; readonly profiles?: readonly string[]; readonly without?: readonly string[] };
+    | {
+        readonly file: string;
+        readonly overrides?: readonly string[];
+        readonly profiles?: readonly string[];
+        readonly without?: readonly string[];
+      };
   readonly actions?: Readonly<Record<string, ActionDefinition>>;
   readonly invariants?: Readonly<Record<string, InvariantDefinition>>;
 }

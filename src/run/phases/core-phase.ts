@@ -74,8 +74,10 @@ function hold(
     clock.timer(forMs, () => {
       const waitedMs = clock.now() - startedAt;
       const now = elections();
+      // A whole new wait finds more leaders that keep changing, and costs nothing in virtual time.
+      const nextMs = worldNamed(plan.world).virtualTime ? heldMs : Math.ceil(Math.max(0, now.lastAtMs + heldMs - clock.now()));
       if (now.count === count) done();
-      else if (waitedMs < plan.phases.coreMs * timeoutFactor) wait(Math.ceil(Math.max(0, now.lastAtMs + heldMs - clock.now())));
+      else if (waitedMs < plan.phases.coreMs * timeoutFactor) wait(nextMs);
       else done({ state: 'restless', waitedMs, elections: now.count - before });
     });
   };
