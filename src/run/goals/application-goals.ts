@@ -15,8 +15,6 @@ import { goal } from './goal.ts';
 /** Default faults leave about half of the calls unanswered. A run needs this many acknowledged calls, or this share. */
 const ACKNOWLEDGED_MIN = { count: 100, share: 0.05 } as const;
 const SLOW_ADVICE = 'Lower --rate or --concurrency, or raise attemptTimeout in a suite';
-/** Other errors may be the application's way to say no. */
-const unanswered = /^(?:timeout|reset|interrupted|http-5\d\d)$/;
 
 interface Call {
   readonly invocation: ClientEvent;
@@ -34,6 +32,11 @@ export function isQuery({ hasGoals, workload }: Plan, f: string): boolean {
   return hasGoals === true && workload.invariants?.some((invariant) => invariant.f === f) === true;
 }
 
+/** Whether a call got no answer, or a 5xx. Any other error may be the application's way to say no. */
+export function isUnanswered(error: string): boolean {
+  return /^(?:timeout|reset|refused|interrupted|http-5\d\d)$/.test(error);
+}
+
 function callsIn(history: readonly HistoryEvent[]): Call[] {
   const open = new Map<number, ClientEvent>();
   return history.filter(isClientEvent).flatMap((event) => {
@@ -47,7 +50,7 @@ function callsIn(history: readonly HistoryEvent[]): Call[] {
 function acknowledgedGoals(calls: readonly Call[]): Goal[] {
   const okCount = calls.filter(({ completion }) => completion.type === 'ok').length;
   if (okCount === 0) return noAcknowledgedGoals(calls);
-  const unansweredCount = calls.filter(({ completion }) => completion.type === 'info' && unanswered.test(completion.error ?? '')).length;
+  const unansweredCount = calls.filter(({ completion }) => completion.type === 'info' && isUnanswered(completion.error ?? '')).length;
   const text = {
     what: 'enough calls of actions are acknowledged',
     test: 'acknowledged calls',

@@ -18,6 +18,7 @@ import {
 import { formatDuration } from '../../report/index.ts';
 import type { ClientThread } from '../clients/client-thread.ts';
 import { type Activity, isAnswer } from '../goals/activity.ts';
+import { isUnanswered } from '../goals/application-goals.ts';
 import { goal } from '../goals/goal.ts';
 import { lastingServicesOf, nameOf } from '../goals/places.ts';
 
@@ -118,9 +119,6 @@ export class WriteProbes {
   }
 }
 
-/** Errors that the harness itself sees. Any other one is an answer, which may be the application's way to say no. */
-const unanswered: readonly string[] = ['timeout', 'reset', 'refused', 'interrupted'];
-
 /** A node is not blamed while one that it needs does not serve either. `doubt`: why it is unknown whether another node has recovered. */
 export function recoveryFindings(probed: readonly Probed[], plan: Plan): { findings: Finding[]; doubt: string | undefined } {
   const { system } = plan;
@@ -128,8 +126,7 @@ export function recoveryFindings(probed: readonly Probed[], plan: Plan): { findi
   const failed = probed.filter(({ state }) => state === 'failed');
   const isLeft = (node: NodeId): boolean => failed.some((each) => each.node === node);
   const blamed = failed.filter(({ node }) => !nodesNeededBy(system, node).flat().some(isLeft));
-  const isCertain = ({ errors }: Probed): boolean =>
-    !isApplication || errors.every((error) => unanswered.includes(error) || /^http-5/.test(error));
+  const isCertain = ({ errors }: Probed): boolean => !isApplication || errors.every(isUnanswered);
   const unasked = (node: NodeId): string => {
     const needed = nodesNeededBy(system, node)
       .flat()
