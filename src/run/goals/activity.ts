@@ -23,7 +23,7 @@ import {
 } from '../../core/index.ts';
 import { isQuery } from './application-goals.ts';
 
-/** Requests may still come from a process for this long after a fault has begun to stop it, and before the end of its restart is noted. */
+/** The time of a fault's event may differ by this much from the time at which its process really ends or starts. */
 const DYING_MS: Ms = 80;
 
 interface ActivityOptions {

@@ -17,6 +17,7 @@ import {
   restartsNodes,
   roundMs,
   type ServicePlan,
+  servicePlanOf,
 } from '../../core/index.ts';
 import type { Nemesis } from '../../nemesis/index.ts';
 import type { Activity } from './activity.ts';
@@ -177,8 +178,14 @@ export class Striker {
     const idleBefore = idle();
     yield* this.#judgeRecovery();
     // A node that has only been slow, or has waited for a slow one, works again during the checks.
-    if (this.isStuck) this.idleNodes = idle().filter((node) => idleBefore.includes(node));
+    if (this.isStuck) this.idleNodes = idle().filter((node) => idleBefore.includes(node) && this.#owesWork(node));
     for (const node of idle()) this.#quiet.add(node);
+  }
+
+  /** A node that only other nodes dial, like a database, is idle whenever they are. */
+  #owesWork(node: NodeId): boolean {
+    const { plan, activity } = this.#options;
+    return servicePlanOf(plan.system, node)?.takesClients === true || activity.links().some(({ from }) => from === node);
   }
 
   /** A restart of a service also breaks the links of those that dial it. */
