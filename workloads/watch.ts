@@ -1,6 +1,6 @@
 /**
  * Writers and watchers of one stream of changes. The workload remembers each watcher's position, so every `watch` says where it begins and
- * can be checked by itself. docs/eventual.md describes the operations.
+ * can be checked by itself. docs/reference/eventual.md describes the operations.
  */
 import { type Draw, isJsonObject, type Json, type Plan, type WatchRequest, type Workload } from '../src/core/index.ts';
 

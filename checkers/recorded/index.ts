@@ -1,7 +1,7 @@
 /**
  * The front end for all histories that were recorded elsewhere: a file, or records in memory. It refuses the options, operations and fields
  * that a model has no use for, chooses the reader, checks each reading of an unclear history, and turns errors into messages.
- * docs/histories.md has the rules.
+ * docs/reference/histories.md has the rules.
  */
 export {
   checkSource,

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=../../workloads/suites/schema.json
 #
 # Tests your system under faults. The second entry is a control: it has a planted bug, which must be found.
-# All keys: docs/suite.md. `npx faultline list faults` shows the faults.
+# All keys: docs/reference/suite.md. `npx faultline list faults` shows the faults.
 name: example
 
 # A run fails if it has a violation, or if it is slower or answers fewer operations than the runs in this baseline. To create the file, run

@@ -20,7 +20,7 @@ export const referencePages: Readonly<Record<string, () => string>> = {
   'module.md': modulePage,
 };
 
-/** docs/module.md: each group of fields with the comments of its type. */
+/** docs/reference/module.md: each group of fields with the comments of its type. */
 function modulePage(): string {
   const source = readFileSync(packageUrl('src/core/system-fields.ts'), 'utf8');
   const groups = [...source.matchAll(/^\/\*\* (.+) \*\/\nexport interface \w+ \{\n([\s\S]*?)^\}/gm)].flatMap(([, title, body = '']) => {
@@ -35,17 +35,17 @@ function modulePage(): string {
   });
   return page(
     'Fields of a module',
-    'What `defineSystem({ ... })` takes. [Test your own system](your-system.md) is the guide. Instead of `launch`, a module may give a [`protocol`](extending.md): a class over `Env` that runs as processes and in simulation.',
-    'Such a module is one service. In an [application](applications.md#in-a-module), a field applies to the `service` that has it, or to the whole `run`. With `both`, the run and each service have their own value.',
+    'What `defineSystem({ ... })` takes. [Test your own system](../guides/your-system.md) is the guide. Instead of `launch`, a module may give a [`protocol`](../guides/extending.md): a class over `Env` that runs as processes and in simulation.',
+    'Such a module is one service. In an [application](../guides/applications.md#in-a-module), a field applies to the `service` that has it, or to the whole `run`. With `both`, the run and each service have their own value.',
     ...groups,
   );
 }
 
-/** docs/bugs.md */
+/** docs/reference/bugs.md */
 function bugsPage(): string {
   return page(
     'Planted bugs',
-    'Each bug replaces one rule of a correct node. Most follow a mistake that was reported in a real system, the others a paper or published teaching code. `faultline sim --bug NAME` plants it in every node, and generates plans without knowledge of it until one finds it; `--bug NAME@n2` plants it in one node. Some bugs also have a plan of their own: `faultline run --bug NAME` runs it, and `--plan NAME` runs it without the bug, which passes. `npx faultline bugs run` measures [how fast each bug is found](simulation.md#how-fast-bugs-are-found).',
+    'Each bug replaces one rule of a correct node. Most follow a mistake that was reported in a real system, the others a paper or published teaching code. `faultline sim --bug NAME` plants it in every node, and generates plans without knowledge of it until one finds it; `--bug NAME@n2` plants it in one node. Some bugs also have a plan of their own: `faultline run --bug NAME` runs it, and `--plan NAME` runs it without the bug, which passes. `npx faultline bugs run` measures [how fast each bug is found](../guides/simulation.md#how-fast-bugs-are-found).',
     ...[...builtInSystems.values()].filter(({ catalog }) => catalog.variants.length > 0).map(describeBugs),
   );
 }
@@ -70,11 +70,11 @@ function describeBugs({ name, catalog: { variants, plans } }: ResolvedSystem): s
   return [`## In ${code(name)}`, ...bugs].join('\n\n');
 }
 
-/** docs/checkers.md */
+/** docs/reference/checkers.md */
 function checkersPage(): string {
   return page(
     'Checkers',
-    'A checker examines a recorded run and returns `valid`, `invalid` or `unknown`, with a reason and the evidence. If it reaches [a limit of time or memory](limits.md#verdicts), it returns `unknown`, never a wrong verdict. `npx faultline check results/latest` checks a recorded run again, and `npx faultline list linearizability` prints the section about `linearizability`.',
+    'A checker examines a recorded run and returns `valid`, `invalid` or `unknown`, with a reason and the evidence. If it reaches [a limit of time or memory](../limits.md#verdicts), it returns `unknown`, never a wrong verdict. `npx faultline check results/latest` checks a recorded run again, and `npx faultline list linearizability` prints the section about `linearizability`.',
     'A run uses the checkers of its workload and its system, or those in the suite (`checkers: [...]`) or in `--checkers`.',
     '## By name',
     ...[...checkers.values()].map(describeChecker),
@@ -108,11 +108,11 @@ function describeChecker({
   ].join('\n\n');
 }
 
-/** docs/faults.md */
+/** docs/reference/faults.md */
 function faultsPage(): string {
   return page(
     'Faults',
-    'A fault breaks one thing for an interval. A **kind** is used in a step of a `schedule`, with all its fields. A **name** is used in `nemesis: { faults: [...] }` and `--nemesis a,b,c`: it is a kind whose target and strength are sampled from the seed. `npx faultline list kill-leader` prints the section about `kill-leader`, `npx faultline doctor` shows which faults this machine supports, and [Testing your system](your-system.md#which-faults-work) explains what your own system must provide for each fault.',
+    'A fault breaks one thing for an interval. A **kind** is used in a step of a `schedule`, with all its fields. A **name** is used in `nemesis: { faults: [...] }` and `--nemesis a,b,c`: it is a kind whose target and strength are sampled from the seed. `npx faultline list kill-leader` prints the section about `kill-leader`, `npx faultline doctor` shows which faults this machine supports, and [Testing your system](../guides/your-system.md#which-faults-work) explains what your own system must provide for each fault.',
     'The weight of a name is its effect: with `soft`, the cluster keeps working; with `hard`, at most a minority of the nodes is lost; with `fatal`, nothing works until the fault ends. A soft fault may overlap a hard one.',
     "On real processes, random plans also aim at maintenance. If the faults include a task of the system that any node does at once, like etcd's `compaction`, half of the faults of one process or disk come with such a task on the same node. The task begins up to 200 ms after a disk has become full or slow, or up to 200 ms before any other fault.",
     ...[...new Set(faultsOf(builtInSystems).map(([kind]) => sectionOf(kind)))].map(describeFaults),
@@ -172,11 +172,11 @@ function worldOf(kind: string): string {
   return localCapabilities('darwin').can(kind) === true ? 'everywhere' : 'not on macOS';
 }
 
-/** docs/suite.md */
+/** docs/reference/suite.md */
 function suitePage(): string {
   return page(
     'Suites',
-    'A suite is a YAML file that defines what to run: `npx faultline run faultline.yaml`. `npx faultline init --only suite` creates one. A suite with one entry has its keys at the top level, beside `name`; a suite with several entries has `entries`, and `defaults` for common keys. [The README of the suites](../workloads/suites/README.md) shows both. Durations are `30s`, `500ms`, `2m`, `1h`; a bare number is seconds. Errors contain file, line and column.',
+    'A suite is a YAML file that defines what to run: `npx faultline run faultline.yaml`. `npx faultline init --only suite` creates one. A suite with one entry has its keys at the top level, beside `name`; a suite with several entries has `entries`, and `defaults` for common keys. [The README of the suites](../../workloads/suites/README.md) shows both. Durations are `30s`, `500ms`, `2m`, `1h`; a bare number is seconds. Errors contain file, line and column.',
     table(['key', 'value', 'meaning'], keyRows(suiteSchema())),
     '## Defaults',
     'These values are used if a suite does not set them:',
@@ -229,7 +229,7 @@ function defaultRows(): string[][] {
   });
 }
 
-/** docs/workloads.md */
+/** docs/reference/workloads.md */
 function workloadsPage(): string {
   return page(
     'Workloads',

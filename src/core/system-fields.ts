@@ -1,5 +1,5 @@
 /**
- * The fields that describe a system, in groups. docs/module.md is generated from this file, so each comment is written for users. A new field
+ * The fields that describe a system, in groups. docs/reference/module.md is generated from this file, so each comment is written for users. A new field
  * also needs a row in src/system/fields.ts, which says whether it applies to a service or to the run.
  */
 import type { Checker, Finding } from './checker.ts';
@@ -80,7 +80,7 @@ export interface ServiceNodes {
    * each with a separate IP address, and with its name as host name. Partitions cut all ports and UDP; other network faults strike these ports.
    */
   readonly ports?: DeclaredPorts;
-  /** The [image](images.md) in which the commands of `launch` and `setUp` run, unless they name their own. The run then uses the world `namespaces`. */
+  /** The [image](../guides/images.md) in which the commands of `launch` and `setUp` run, unless they name their own. The run then uses the world `namespaces`. */
   readonly image?: string;
   /** Further host names of its nodes, which then need `ports`. Every node knows them. */
   readonly aliases?: readonly string[];
@@ -149,7 +149,7 @@ export interface ServiceClient {
    * `asyncClient` set it; give it only if you wrap their function.
    */
   readonly transport?: 'http' | 'stream';
-  /** As a [service](applications.md): what others get as `{NAME.url}`, with `{address}` for its host and port. Default: `http://{address}`. */
+  /** As a [service](../guides/applications.md): what others get as `{NAME.url}`, with `{address}` for its host and port. Default: `http://{address}`. */
   readonly url?: string;
   /** As a service: carries out the `sql` or `redis` of actions and queries. */
   readonly driver?: Driver;

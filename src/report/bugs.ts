@@ -29,7 +29,7 @@ export function renderBugsMarkdown(table: BugTable): string {
   const heading = ['bug', 'what is wrong', ...columns.map(({ title }) => title)];
   const systems = [...groupBy(table.bugs, ({ system }) => system)];
   const rowsOf = (bug: MeasuredBug): string[][] => {
-    const name = bug.system.includes('/') ? `\`${bug.name}\`` : `[\`${bug.name}\`](docs/bugs.md#${bug.name})`;
+    const name = bug.system.includes('/') ? `\`${bug.name}\`` : `[\`${bug.name}\`](docs/reference/bugs.md#${bug.name})`;
     return cellsOf(bug, columns, table).map((cells, i) => [
       ...(i === 0 ? [name, escapeMarkdown(bug.description)] : ['', '']),
       ...cells.map(escapeMarkdown),

@@ -1,6 +1,6 @@
 /**
  * The fields of a system, one row for each. Validation, defaults, guards, the groups of a service and the schema of YAML systems come from
- * this table. The comment on a field's type is its documentation, in editors and in docs/module.md.
+ * this table. The comment on a field's type is its documentation, in editors and in docs/reference/module.md.
  */
 import { isIPv4 } from 'node:net';
 import { types } from 'node:util';

@@ -1,10 +1,10 @@
-/** The commands and examples of docs/maelstrom.md. Those on real processes and the simulated ones are tested in a file each. */
+/** The commands and examples of docs/guides/maelstrom.md. Those on real processes and the simulated ones are tested in a file each. */
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { makeFolder, patternOf, runBuilt, runCli } from '../../../src/e2e/support/test-cli.ts';
 
-export const page: string = readFileSync(new URL('../../../docs/maelstrom.md', import.meta.url), 'utf8');
+export const page: string = readFileSync(new URL('../../../docs/guides/maelstrom.md', import.meta.url), 'utf8');
 
 export const steps = [...page.matchAll(/```console\n\$ npx faultline (.+)\n([^`]+)```/g)].map(([, command = '', shown = '']) => ({
   command,

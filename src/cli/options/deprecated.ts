@@ -1,4 +1,4 @@
-/** Values of options that earlier releases had. docs/formats.md lists all deprecated spellings. */
+/** Values of options that earlier releases had. docs/reference/formats.md lists all deprecated spellings. */
 import type { Option } from 'commander';
 
 const replacements: ReadonlyMap<string, string> = new Map([['--explore guided', 'swarm']]);

@@ -108,7 +108,7 @@ export function addCampaignOptions(command: Command, defaultSeeds: string, failu
   return command
     .option('--grep <pattern>', 'select runs whose "ENTRY seed N" matches this regular expression')
     .option('--grep-invert <pattern>', 'skip runs whose "ENTRY seed N" matches this regular expression')
-    .option('--shard <i/n>', 'run one of n parts, like 2/5, or auto: the part that a scheduler names (docs/scale.md)', (text) =>
+    .option('--shard <i/n>', 'run one of n parts, like 2/5, or auto: the part that a scheduler names (docs/guides/scale.md)', (text) =>
       parseShard(text),
     )
     .option('--bail [n]', `stop after n ${failures}; default: 1`, wholeNumber(1, BAIL_MAX))

@@ -1,4 +1,4 @@
-/** The examples in docs/own-raft, built and run as docs/raft.md says. */
+/** The examples in docs/own-raft, built and run as docs/guides/raft.md says. */
 import { execFileSync } from 'node:child_process';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

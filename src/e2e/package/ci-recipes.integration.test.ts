@@ -12,7 +12,7 @@ import { known } from '../../suite/test-names.ts';
 import { main, makeFolder, optimizeLater, runCli } from '../support/test-cli.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
-const docs = readFileSync(join(root, 'docs', 'ci.md'), 'utf8');
+const docs = readFileSync(join(root, 'docs/guides/ci.md'), 'utf8');
 const folders: ReturnType<typeof makeFolder>[] = [];
 afterAll(() => {
   for (const folder of folders) folder.remove();
@@ -76,7 +76,7 @@ function commands(job: Job | undefined): string {
   return [...(job?.script ?? []), ...(job?.steps ?? []).flatMap(({ run }) => (run === undefined ? [] : [run]))].join('\n');
 }
 
-describe('the recipes of docs/ci.md', () => {
+describe('the recipes of docs/guides/ci.md', () => {
   it('work in a plain shell', async () => {
     const script = blocks('sh').at(-1) ?? '';
     const { status, output } = await shell(script);

@@ -8,7 +8,7 @@ import { createProgram } from '../../cli/program.ts';
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const pages = [
   'README.md',
-  ...['docs', 'docs/lessons'].flatMap((folder) =>
+  ...['docs', 'docs/walkthroughs', 'docs/guides', 'docs/reference', 'docs/lessons'].flatMap((folder) =>
     readdirSync(join(root, folder)).flatMap((name) => (name.endsWith('.md') ? [`${folder}/${name}`] : [])),
   ),
 ];

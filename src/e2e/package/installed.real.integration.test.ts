@@ -1,4 +1,4 @@
-/** The packed file in a project that installed nothing else: its files, links and types, and every command of the README and docs/commands.md. */
+/** The packed file in a project that installed nothing else: its files, links and types, and every command of the README and docs/reference/commands.md. */
 import { spawn, spawnSync } from 'node:child_process';
 import { chmodSync, cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
@@ -24,7 +24,7 @@ describe('the packed file', () => {
   });
 
   it('contains the program, the checker, the suites and all guides, but no tests or sources', () => {
-    const guides = readdirSync(join(repository, 'docs')).filter((name) => name.endsWith('.md'));
+    const guides = readdirSync(join(repository, 'docs'), { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.md'));
     expect(paths).toEqual(
       expect.arrayContaining([
         'dist/src/cli/main.js',
@@ -41,7 +41,7 @@ describe('the packed file', () => {
     );
     // No other files, and no tests or sources in dist.
     const shipped =
-      /^(package\.json|LICENSE|[^/]+\.md|docs\/[^/]+\.(md|png|schema\.json)|(bench|checkers\/porcupine-wasm)\/[^/]+\.md|(docs\/(application|crash|own-system|own-raft|lessons|maelstrom)|workloads\/suites|dist|node_modules\/porcupine-wasm)\/.+)$/;
+      /^(package\.json|LICENSE|[^/]+\.md|docs\/[^/]+\.(md|png|schema\.json)|(bench|checkers\/porcupine-wasm)\/[^/]+\.md|(docs\/(walkthroughs|guides|reference|application|crash|own-system|own-raft|lessons|maelstrom)|workloads\/suites|dist|node_modules\/porcupine-wasm)\/.+)$/;
     expect(paths.filter((path) => !shipped.test(path))).toEqual([]);
     expect(paths.filter((path) => /\.map$|\.test\.|\/test-|(?<!\.d)\.ts$/.test(path))).toEqual([]);
   });
@@ -166,7 +166,7 @@ describe('the test of the example', () => {
 });
 
 describe('the README and the page of commands', () => {
-  const pages = readText('README.md') + readText('docs/commands.md');
+  const pages = readText('README.md') + readText('docs/reference/commands.md');
   const commands = [...pages.matchAll(/^ {4}(npx faultline .+?)(?: {2,}.*)?$|`(npx faultline [^`]+)`/gm)].map(
     ([, line, inline]) => line ?? inline ?? '',
   );

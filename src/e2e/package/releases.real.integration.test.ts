@@ -1,4 +1,4 @@
-/** What each release stored, documented and exported works with this build. docs/formats.md describes the fixtures. */
+/** What each release stored, documented and exported works with this build. docs/reference/formats.md describes the fixtures. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';

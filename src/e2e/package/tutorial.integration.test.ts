@@ -4,7 +4,7 @@ import { afterAll, expect, it } from 'vitest';
 import { patternOf, runCli } from '../support/test-cli.ts';
 import { makeProject } from '../support/test-own-project.ts';
 
-const page = readFileSync(new URL('../../../docs/tutorial.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../../docs/walkthroughs/tutorial.md', import.meta.url), 'utf8');
 const steps = [...page.matchAll(/```console\n\$ npx faultline (.+)\n([^`]+)```/g)].map(([, command = '', shown = '']) => ({
   command,
   shown,

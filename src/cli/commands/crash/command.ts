@@ -28,7 +28,9 @@ export function crashCommand(): Command {
   return command
     .option('--seed <n>', 'seed of the load of a system; default: 1', wholeNumber(0, Number.MAX_SAFE_INTEGER))
     .option('--nemesis <crashes>', 'some of kill, power-cut and io-error, separated by commas; default: kill,power-cut')
-    .addOption(new Option('--file-system <model>', 'what a power cut can lose (docs/disks.md)').choices(['default', 'ext4', 'posix']))
+    .addOption(
+      new Option('--file-system <model>', 'what a power cut can lose (docs/reference/disks.md)').choices(['default', 'ext4', 'posix']),
+    )
     .option('--budget <time>', 'begin no trial after this time', '90s')
     .option('--timeout <time>', 'time that a check may take; default: three times that without a crash, and at least 10s')
     .addOption(realJobsOption('number of trials at one time').default('auto'))
@@ -41,7 +43,7 @@ export function crashCommand(): Command {
       `
 The options from --binary to --seed apply only to --system, which by default has one node and 1.5s of load.
 
-Examples (docs/crash.md):
+Examples (docs/guides/crash.md):
   faultline crash --run 'node work.mjs {dir}' --check 'node check.mjs {dir}'
   faultline crash --system etcd --budget 10m`,
     )

@@ -121,7 +121,7 @@ function init(folder: string, flags: InitFlags): number {
   const written = files.map(({ path }) => `wrote ${path}`);
   if (jobs !== undefined) {
     standardOutput.write(
-      `${[...written, '', 'The first lines of each file say how to use it. docs/scale.md explains more.'].join('\n')}\n`,
+      `${[...written, '', 'The first lines of each file say how to use it. docs/guides/scale.md explains more.'].join('\n')}\n`,
     );
     return 0;
   }
@@ -154,7 +154,7 @@ function appNext(folder: string): string[] {
     `  npx faultline run --system ${system}     real processes, about 25 seconds`,
     `  npx faultline sim --system ${system} --seeds 1..20     the same in the simulation`,
     '',
-    'Then describe your services in that file: docs/applications.md explains how.',
+    'Then describe your services in that file: docs/guides/applications.md explains how.',
   ];
 }
 
@@ -172,7 +172,7 @@ function composeFiles(folder: string, given: string | true): NewFile[] {
 function composeNext(folder: string): string[] {
   const system = systemArgument(folder, 'system.yaml');
   return [
-    'Put your own action and invariant into that file (docs/images.md), and then:',
+    'Put your own action and invariant into that file (docs/guides/images.md), and then:',
     '',
     `  npx faultline doctor --system ${system}     tries each service, action and query once`,
     `  npx faultline run --system ${system}`,
@@ -294,7 +294,7 @@ function ownSuite(name: string, schema: string, speaks: Speaks = 'http'): string
   return text
     .replace(/^# yaml-language-server: .*$/m, `# yaml-language-server: $schema=${schema}`)
     .replace(/^name: .*$/m, `name: ${name}`)
-    .replace('docs/suite.md', 'the schema above');
+    .replace('docs/reference/suite.md', 'the schema above');
 }
 
 /** Only the example server has a planted bug. */

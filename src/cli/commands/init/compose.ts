@@ -32,7 +32,7 @@ export function systemAround(path: string, folder: string, name: string, schema:
         : `  # ${serviceNameOf(each)} runs ${image}, which \`docker compose build\` makes. Without Docker, give it an \`image\` or a \`command\` here.`,
     ),
     '  # A service that runs once, and whose completion no other awaits, needs `job: true`.',
-    '# Replace this action and this invariant by your own: docs/applications.md explains them.',
+    '# Replace this action and this invariant by your own: docs/guides/applications.md explains them.',
     'actions:',
     `  create: { service: ${serviceNameOf(api)}, request: 'POST /items/{id}' }`,
     'invariants:',
