@@ -16,7 +16,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it } from 'vitest';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { packageUrl } from '../../core/index.ts';
 import { canMountImages, openDiskImage } from './disk-image.ts';
 import { removeInside } from './guard.ts';
@@ -28,9 +28,18 @@ describe.skipIf(canMountImages() !== true)('a disk of its own', () => {
   const folder = join(parent, 'work', 'data');
   afterAll(() => rmSync(parent, { recursive: true, force: true }));
 
-  it('loses the data of a file that was renamed without an fsync', async ({ onTestFinished }) => {
-    onTestFinished(() => void removeInside(parent, join(parent, 'work')));
+  /** A disk that is not closed goes on committing the journal of this folder, which keeps the next test's disk from being unmounted. */
+  async function openDisk() {
     const disk = await openDiskImage(folder, join(parent, 'work', 'disk'));
+    onTestFinished(async () => {
+      await disk.close();
+      removeInside(parent, join(parent, 'work'));
+    });
+    return disk;
+  }
+
+  it('loses the data of a file that was renamed without an fsync', async () => {
+    const disk = await openDisk();
     const [file, next] = [join(folder, 'state'), join(folder, 'next')];
     for (const isSynced of [true, false, true, false]) {
       writeFileSync(next, 'data');
@@ -43,10 +52,9 @@ describe.skipIf(canMountImages() !== true)('a disk of its own', () => {
     }
   });
 
-  it('stays empty and owned by another user after a power cut, and holds 128 MiB of that user', async ({ onTestFinished }) => {
-    onTestFinished(() => void removeInside(parent, join(parent, 'work')));
+  it('stays empty and owned by another user after a power cut, and holds 128 MiB of that user', async () => {
     const nobody = { uid: 65_534, gid: 65_534 };
-    const disk = await openDiskImage(folder, join(parent, 'work', 'disk'));
+    const disk = await openDisk();
     chownSync(folder, nobody.uid, nobody.gid);
     chmodSync(folder, 0o700);
     await disk.freeze();
@@ -66,7 +74,7 @@ describe.skipIf(canMountImages() !== true)('a disk of its own', () => {
   });
 
   it('keeps what was synced when the power fails, loses the rest, and can be full', async () => {
-    const disk = await openDiskImage(folder, join(parent, 'work', 'disk'));
+    const disk = await openDisk();
     for (let round = 1; round <= 3; round += 1) {
       const synced = join(folder, `synced-${round}`);
       writeFileSync(synced, 'a'.repeat(10_000));
@@ -86,6 +94,7 @@ describe.skipIf(canMountImages() !== true)('a disk of its own', () => {
     expect(() => writeFileSync(join(folder, 'more'), 'c'.repeat(10_000))).toThrow('ENOSPC');
     disk.empty();
     writeFileSync(join(folder, 'more'), 'c'.repeat(10_000));
+    await disk.close();
     expect(mountsBelow(parent)).toEqual([folder]);
     expect(removeInside(parent, join(parent, 'work'))).toBe(true);
     expect(mountsBelow(parent)).toEqual([]);
