@@ -1,11 +1,13 @@
 /** Every built-in system passes on real processes. */
-import { delimiter, dirname } from 'node:path';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { delimiter, dirname, join } from 'node:path';
 import { afterAll, it } from 'vitest';
+import { parse, stringify } from 'yaml';
 import { testNode } from '../../../nodes/adapters/maelstrom/test-runs.ts';
 import { systems } from '../../../nodes/index.ts';
 import { debianPython, reportMissing } from '../../../nodes/test-programs.ts';
 import { canUseNamespaces } from '../../cluster/namespaces/index.ts';
-import type { CampaignSummary } from '../../core/index.ts';
+import { type CampaignSummary, packageUrl } from '../../core/index.ts';
 import { makeFolder, startCli } from '../support/test-cli.ts';
 import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
@@ -16,7 +18,11 @@ repeatStarvedRuns(folder.path);
 /** How a run says that the program of a system is not installed. */
 const notInstalled = /is not an executable program|ModuleNotFoundError|spawnSync \S+ ENOENT|is not installed/;
 
-// Only the length of the load differs from the defaults.
+// If other tests stall the primary for two seconds, Sentinel replaces it, and Redis then really loses writes.
+const smoke = parse(readFileSync(packageUrl('workloads/suites/smoke.yaml'), 'utf8'));
+writeFileSync(join(folder.path, 'redis.yaml'), stringify({ ...smoke, system: 'redis', config: { downAfterMs: 60_000 } }));
+
+// Otherwise only the length of the load differs from the defaults.
 it.for([...systems.keys()])('%s passes with default options and no faults', async (name, { expect, skip }) => {
   const namespaces = systems.get(name)?.ports === undefined || canUseNamespaces();
   if (namespaces !== true) {
@@ -24,6 +30,7 @@ it.for([...systems.keys()])('%s passes with default options and no faults', asyn
     skip();
   }
   const args = ['--system', name, '--nemesis', 'none', '--time-limit', '3s', '--seed', '1', '--reporter', 'json'];
+  if (name === 'redis') args.push('redis.yaml');
   if (name === 'maelstrom') args.push('--binary', testNode);
   const env = name === 'pysyncobj' ? { PATH: dirname(debianPython) + delimiter + process.env['PATH'] } : {};
   const { stdout, stderr } = await startCli(folder.path, ['run', ...args], env).ended;
