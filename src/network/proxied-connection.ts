@@ -1,8 +1,8 @@
-import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
-import { type Address, type Endpoint, type Frame, type Link, orUndefined } from '../core/index.ts';
+import type { Address, Endpoint, Frame, Link } from '../core/index.ts';
 import type { Conversation, Strike } from './conversations.ts';
 import type { Framing } from './framings.ts';
+import { isHeldOpen, listSockets, lookUpLater } from './kernel-sockets.ts';
 import { Lane } from './lane.ts';
 import type { LinkTable } from './link-table.ts';
 
@@ -228,8 +228,14 @@ export class ProxiedConnection {
 
   #callerEnded(): void {
     this.#callerHasEnded = true;
+    // Nothing is dialled before the heal, which looks again. So until then, the answer only frees the socket.
+    if (this.#isCut && this.#target === undefined) lookUpLater(() => this.#dropIfGivenUp());
+    else this.#dropIfGivenUp();
+    if (!this.#caller.destroyed) this.#forward.end();
+  }
+
+  #dropIfGivenUp(): void {
     if (!this.#isOpen && this.#hasGivenUp()) this.#caller.destroy();
-    else this.#forward.end();
   }
 
   /**
@@ -322,44 +328,4 @@ export function reset(socket: Socket): void {
     socket.once('finish', () => reset(socket));
     socket.once('close', () => clearTimeout(timer));
   }
-}
-
-/**
- * Whether a process still has the other end of this connection open. A received end does not show this: a program may stop sending and wait
- * for the response. Undefined if the kernel has no list of sockets (macOS), or the other end is in another network namespace.
- */
-function isHeldOpen({ localPort, remotePort, remoteAddress = '127.0.0.1' }: Socket): boolean | undefined {
-  if (!remoteAddress.startsWith('127.')) return undefined;
-  const sockets = listSockets();
-  return sockets === undefined ? undefined : sockets.get(`${remotePort}>${localPort}`)?.isHeld === true;
-}
-
-interface SocketState {
-  /** Whether a process has the socket open. */
-  readonly isHeld: boolean;
-  /** Whether there are bytes that the other side has not acknowledged. */
-  readonly hasUnsent: boolean;
-}
-
-let sockets: ReadonlyMap<string, SocketState> | undefined;
-
-/** The kernel's sockets by `port>remote port`. The list is read once in each turn of the event loop, for all connections. */
-function listSockets(): ReadonlyMap<string, SocketState> | undefined {
-  if (sockets !== undefined) return sockets;
-  const lines = ['/proc/net/tcp', '/proc/net/tcp6'].flatMap((file) => {
-    return orUndefined(() => readFileSync(file, 'latin1').trim().split('\n').slice(1)) ?? [];
-  });
-  // The list always contains the connection that is looked up, so it is empty only if the kernel provides no list.
-  if (lines.length === 0) return undefined;
-  const portOf = (address = ''): number => Number.parseInt(address.slice(address.lastIndexOf(':') + 1), 16);
-  sockets = new Map(
-    lines.map((line) => {
-      const [, local, remote, , queues = '', , , , , inode] = line.trim().split(/\s+/);
-      return [`${portOf(local)}>${portOf(remote)}`, { isHeld: inode !== '0', hasUnsent: Number.parseInt(queues, 16) > 0 }];
-    }),
-  );
-  setImmediate(() => {
-    sockets = undefined;
-  });
-  return sockets;
 }
