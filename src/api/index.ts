@@ -107,7 +107,9 @@ export interface RunOptions extends CommonOptions {
 
 export interface SimulateOptions extends CommonOptions {
   /** Worker threads. Default: one for each core. */
-  readonly jobs?: number | 'max';
+  readonly jobs?: number | 'max' | 'auto';
+  /** Simulate new seeds until this time is over, like `10m`. */
+  readonly budget?: string;
 }
 
 type SystemOption = 'system' | 'binary' | 'isolation' | 'workload' | 'nodes' | 'concurrency' | 'rate' | 'timeLimit' | 'bug' | 'nodeArg';

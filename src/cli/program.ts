@@ -137,15 +137,15 @@ export async function createProgram(argv: readonly string[]): Promise<Command> {
 Exit codes: 0 pass, 1 violation, 2 inconclusive, 254 bad usage or input, 255 broken harness.
 
 Examples:
-  faultline run                                the smoke suite: five Raft nodes, partitions, kills, pauses, power cuts
-  faultline run --bug stale-read               plant a bug and find it
-  faultline run --reporter json                one JSON document on standard output
-  faultline sim --seeds 1..2000                thousands of simulated runs, each reproducible
-  faultline crash --system etcd                restart etcd on what a crash leaves at each file operation
-  faultline check results/latest               check a recorded run again
-  faultline init                               create a suite and a workflow
-  faultline maelstrom test --help              test a program that speaks Maelstrom's protocol
-  faultline raft --help                        show and change running Raft nodes`,
+  faultline run                               # the smoke suite: five Raft nodes, partitions, kills, pauses, power cuts
+  faultline run --bug stale-read              # plant a bug and find it
+  faultline run --reporter json               # one JSON document on standard output
+  faultline sim --seeds 1..2000               # thousands of simulated runs, each reproducible
+  faultline crash --system etcd               # restart etcd on what a crash leaves at each file operation
+  faultline check results/latest              # check a recorded run again
+  faultline init                              # create a suite and a workflow
+  faultline maelstrom test --help             # test a program that speaks Maelstrom's protocol
+  faultline raft --help                       # show and change running Raft nodes`,
     );
   for (const { name, arguments: args, description, load } of commands) {
     const command = argv.includes(name) ? (await load())() : new Command(name);

@@ -303,7 +303,7 @@ export interface CommandContext {
    * address and the reason if there is another response, or none within 5 s (60 s for other methods than GET).
    */
   ask(node: string, request: string | Request): Promise<Json>;
-  /** Prints a value: a list of objects as a table, an object as one line for each field. With `--json` it is printed as JSON. */
+  /** Prints a value: a list of objects as a table, an object as one line for each field. `--reporter json` prints it as JSON. */
   print(value: Json): void;
 }
 

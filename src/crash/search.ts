@@ -1,5 +1,4 @@
 /** Records the workload, and tries its points until the budget is used up: first those of its goals, and then the most different ones. */
-import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { schedule } from '../campaign/index.ts';
 import type { DiskError } from '../cluster/disk-model/index.ts';
@@ -15,7 +14,7 @@ import {
   messageOf,
   type Shard,
 } from '../core/index.ts';
-import { jobLimitOf } from '../run/index.ts';
+import { busyJobsOf, jobLimitOf } from '../run/index.ts';
 import { requireFlushedLines } from './buffering.ts';
 import { Causes } from './causes.ts';
 import { runControls } from './controls.ts';
@@ -49,7 +48,7 @@ export interface SearchOptions {
   readonly budgetMs: Ms;
   /** The limit of a check. Default: measured. */
   readonly limitMs: Ms | undefined;
-  readonly jobs: number | 'auto';
+  readonly jobs: number | 'max' | 'auto';
   readonly shard: Shard | undefined;
   /** Gets the folders of the findings. */
   readonly folder: string;
@@ -151,7 +150,8 @@ class Search {
     begun(() => ({ ...this.#progress(), leftMs: Math.max(0, Math.min(budgetMs, this.#endMs - performance.now())) }));
     const { record, trials, notes } = this.#checker;
     if (record.end === 0) return;
-    const [jobsMin, jobsMax] = jobs === 'auto' ? [availableParallelism(), JOBS_PER_CORE_MAX * availableParallelism()] : [jobs, jobs];
+    const jobsMin = busyJobsOf(jobs);
+    const jobsMax = jobs === 'auto' ? JOBS_PER_CORE_MAX * jobsMin : jobsMin;
     // Older kernels have no extended attributes on a tmpfs.
     if (!record.hasXattrs) trials.preferMemory(jobsMin * record.byteCount);
     const { isDisturbed, goals, lacksLines } = await runControls(this.#checker, jobsMin, limitMs !== undefined);

@@ -51,6 +51,6 @@ export { describeCpu, describeOthers, formatShare, formatTime, isBusy, isPartOf,
 export { environmentNamePattern, MASKED_CHARS_MIN, type NodeEnvironment, requireEnvironment, Secrets } from './record/secrets.ts';
 export { buildVerdict, summarize, summarizeAll } from './record/verdict.ts';
 export { exportRun, scriptOf, stepsOf } from './record/write-report.ts';
-export { type JobLimit, jobLimitOf, spawnController } from './shared-machine.ts';
+export { busyJobsOf, type JobLimit, jobLimitOf, spawnController } from './shared-machine.ts';
 export { type SimulatedRun, simulateRun } from './simulated-run.ts';
 export { catchingUncaught, hasOpenedModules } from './uncaught.ts';

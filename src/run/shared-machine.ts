@@ -1,7 +1,7 @@
 /** Runs that share a machine: a process for each, how many of them fit, and what a run still proves if the others have starved it. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { availableParallelism, freemem } from 'node:os';
-import { readTicksOfMachine } from '../cluster/local/index.ts';
+import { freemem } from 'node:os';
+import { readTicksOfMachine, usableCores } from '../cluster/local/index.ts';
 import { commandInNamespaces } from '../cluster/namespaces/index.ts';
 import { type CheckerResult, type CpuUse, type Finding, type HistoryEvent, type Ms, type WorldName, worldNamed } from '../core/index.ts';
 import { fetchingFor } from '../images/index.ts';
@@ -34,11 +34,17 @@ interface JobBounds {
 
 /** Undefined for one job: such runs need no worker processes. `bounds`: of `auto`. */
 export function jobLimitOf(
-  jobs: number | 'auto' = 1,
-  bounds: JobBounds = { least: 1, most: JOBS_PER_CORE_MAX * availableParallelism() },
+  jobs: number | 'max' | 'auto' = 1,
+  bounds: JobBounds = { least: 1, most: JOBS_PER_CORE_MAX * usableCores() },
 ): JobLimit | undefined {
   if (jobs === 'auto') return automaticLimit(bounds);
-  return jobs === 1 ? undefined : { now: jobs, observe: () => {} };
+  const now = busyJobsOf(jobs);
+  return now === 1 ? undefined : { now, observe: () => {} };
+}
+
+/** The number of jobs that never wait, like simulated runs. The machine has room for one on each core. */
+export function busyJobsOf(jobs: number | 'max' | 'auto'): number {
+  return typeof jobs === 'number' ? jobs : usableCores();
 }
 
 /** The use of the CPU is measured over this time. */
@@ -56,7 +62,7 @@ function automaticLimit({ least, most }: JobBounds): JobLimit {
   const read = (loadedCount: number) => ({ atMs: performance.now(), ticks: readTicksOfMachine(), loadedCount });
   let before = read(0);
   const limit = {
-    now: Math.max(least, before.ticks === undefined ? Math.ceil(availableParallelism() / 2) : 1),
+    now: Math.max(least, before.ticks === undefined ? Math.ceil(usableCores() / 2) : 1),
     observe(runCount: number, loadedCount: number): void {
       if (before.loadedCount > 0 && performance.now() - before.atMs < WINDOW_MS) return;
       const [first, last] = [before, read(loadedCount)];

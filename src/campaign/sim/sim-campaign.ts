@@ -1,5 +1,5 @@
 /** The campaign of `sim`. */
-import { consecutiveRanges, defined, FaultlineError, type RunName, type RunSummary, type Systems } from '../../core/index.ts';
+import { consecutiveRanges, defined, FaultlineError, type Ms, type RunName, type RunSummary, type Systems } from '../../core/index.ts';
 import { type CampaignReport, causeOfFailure, explainRun, type OtherViolation, RunList, type SimProgress } from '../../report/index.ts';
 import { inNewTask } from '../../run/index.ts';
 import { Campaign, type CampaignOptions, type CampaignResult } from '../campaign.ts';
@@ -15,6 +15,8 @@ const OTHERS_LISTED_MAX = 10;
 const SHARED_MAX = 1000;
 /** While a slow seed holds up the counting, each worker can run this many later ones. */
 const SEEDS_AHEAD_MAX = 1000;
+/** A seed that has been handed out is run to its end, so a campaign with a budget hands out few. */
+const BUDGET_SEEDS_AHEAD_MAX = 3;
 
 export interface SimCampaignOptions extends CampaignOptions {
   readonly subject: SimSubject;
@@ -22,6 +24,8 @@ export interface SimCampaignOptions extends CampaignOptions {
   readonly systems?: Systems;
   /** In ascending order, without duplicates. */
   readonly seeds: readonly number[];
+  /** The seeds after the last one are run too, until this time is over. */
+  readonly budgetMs?: Ms;
   /** The number of worker threads. */
   readonly jobs: number;
   /** The results folder. */
@@ -60,6 +64,7 @@ export async function runSimCampaign(options: SimCampaignOptions): Promise<SimCa
 /** For each seed, it has one run for each entry of the suite. */
 class SimCampaign extends Campaign {
   readonly #options: SimCampaignOptions;
+  readonly #seeds: number[];
   readonly #runner: SeedRunner;
   readonly #pool: Pool;
   readonly #tally = new CampaignTally();
@@ -81,12 +86,13 @@ class SimCampaign extends Campaign {
 
   constructor(options: SimCampaignOptions) {
     super(options);
-    const { subject, systems, seeds, jobs, listRuns, openPool = openWorkerPool } = options;
+    const { subject, systems, seeds, jobs, budgetMs, listRuns, openPool = openWorkerPool } = options;
     this.#options = options;
+    this.#seeds = [...seeds];
     this.#listed = new RunList({ keepsAll: listRuns });
     this.#runner = new SeedRunner(subject, systems);
     this.#runner.requireRunnable(seeds[0] ?? 1);
-    this.#pool = openPool({ jobs: Math.max(1, Math.min(jobs, this.plannedCount)), subject });
+    this.#pool = openPool({ jobs: budgetMs === undefined ? Math.max(1, Math.min(jobs, this.plannedCount)) : jobs, subject });
   }
 
   async run(): Promise<SimCampaignResult> {
@@ -100,11 +106,12 @@ class SimCampaign extends Campaign {
   }
 
   protected get plannedCount(): number {
-    return this.#options.seeds.length * this.#options.subject.entries.length;
+    return this.#seeds.length * this.#options.subject.entries.length;
   }
 
   protected get room(): number {
-    return this.#options.jobs * SEEDS_AHEAD_MAX;
+    const { jobs, budgetMs } = this.#options;
+    return jobs * (budgetMs === undefined ? SEEDS_AHEAD_MAX : BUDGET_SEEDS_AHEAD_MAX);
   }
 
   protected nameOf(position: number): RunName {
@@ -114,6 +121,8 @@ class SimCampaign extends Campaign {
 
   /** Runs end in any order, and are counted in their own. */
   protected carryOut(position: number): Promise<void> {
+    const hasTime = performance.now() - this.#startedAt < (this.#options.budgetMs ?? 0);
+    if (hasTime && position === this.plannedCount - 1) this.#seeds.push((this.#seeds.at(-1) ?? 0) + 1);
     this.#counted = Promise.all([this.#simulate(position), this.#counted]).then(async ([result]) => {
       if (result !== undefined && !this.#isOver) await this.#count(position, result);
     });
@@ -125,8 +134,8 @@ class SimCampaign extends Campaign {
   }
 
   #jobAt(position: number): SimJob {
-    const { seeds, subject } = this.#options;
-    return { seed: seeds[Math.floor(position / subject.entries.length)] ?? 0, entry: position % subject.entries.length };
+    const { subject } = this.#options;
+    return { seed: this.#seeds[Math.floor(position / subject.entries.length)] ?? 0, entry: position % subject.entries.length };
   }
 
   async #simulate(position: number): Promise<SeedResult | undefined> {
@@ -199,7 +208,7 @@ class SimCampaign extends Campaign {
   }
 
   #result(): SimCampaignResult {
-    const { seeds, signal, listRuns, violationsMax } = this.#options;
+    const { signal, listRuns, violationsMax } = this.#options;
     const tally = this.#tally;
     const { seedCount, violationCount, brokenCount, vacuousCount, vacuous } = tally;
     const stoppedAtViolation = violationCount >= violationsMax;
@@ -215,7 +224,7 @@ class SimCampaign extends Campaign {
       ...{ outcome, reasons, rates, elapsedMs, stoppedAtViolation },
       ...{ seedCount, violationCount, brokenCount, vacuousCount, vacuous },
       ...defined({ violated, gate, sometimes, first: this.#first }),
-      seedRanges: consecutiveRanges(seeds),
+      seedRanges: consecutiveRanges(this.#seeds),
       plannedCount: this.plannedCount,
       others: this.#others,
       unkeptCount: Math.max(0, violationCount + brokenCount - KEPT_RUNS_MAX),
@@ -233,6 +242,6 @@ class SimCampaign extends Campaign {
       simulatedSecondsPerSecond: perSecond(virtualMs / 1000),
       seedsPerSecond: perSecond(seeds),
     };
-    return { done: seeds, total: this.plannedCount, elapsedMs, failureCount: this.#failedCount, rates };
+    return { done: seeds, total: this.plannedCount, elapsedMs, budgetMs: this.#options.budgetMs, failureCount: this.#failedCount, rates };
   }
 }

@@ -39,7 +39,7 @@ export function doctorCommand(): Command {
   return new Command('doctor')
     .argument('[suite]', 'try the first entry of this suite, with its settings, like --system')
     .option(
-      '--system <name|./module.mjs>',
+      '--system <name|file>',
       'try this system step by step: does it start, answer, find its peers and come back after a kill, and do faults strike it?',
     )
     .option('--nodes <count>', 'number of nodes for --system (default: 3)', wholeNumber(1, MAX_NODES))

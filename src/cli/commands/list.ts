@@ -18,7 +18,7 @@ import { groupBy, quote } from '../../report/index.ts';
 import { builtInChecks, builtInSystems, checkerNames, checkersFor, defaultSystemName, openSystems, workloadsFor } from '../../run/index.ts';
 import { listRuns } from '../../store/index.ts';
 import { standardOutput } from '../ending.ts';
-import { type BugFlags, resultsOption } from '../options/options.ts';
+import { addFormatOption, type BugFlags, resultsOption } from '../options/options.ts';
 import { matching } from '../options/plan-runs.ts';
 import { systemNamed } from '../options/system-option.ts';
 
@@ -27,7 +27,7 @@ type Line = Pick<CatalogueItem, 'name' | 'description'>;
 interface ListFlags {
   readonly results: string;
   readonly system?: string;
-  readonly json?: boolean;
+  readonly reporter: 'text' | 'json';
 }
 
 /** Line width for continuous text. */
@@ -35,12 +35,12 @@ const TEXT_WIDTH = 100;
 
 /** `faultline list`: shows what can be run and the recorded runs, or all details of one name. */
 export function listCommand(): Command {
-  return new Command('list')
+  return addFormatOption(new Command('list'))
     .argument('[what]', 'systems, bugs, workloads, faults, checkers, runs, or one name for its details; default: all')
     .option('--system <path>', 'also list the system of a module, like ./mine.mjs')
     .addOption(resultsOption())
-    .option('--json', 'print JSON')
-    .action(async (what: string | undefined, { results, system, json = false }: ListFlags) => {
+    .action(async (what: string | undefined, { results, system, reporter }: ListFlags) => {
+      const json = reporter === 'json';
       const systems = await systemsWith(system);
       const lists: Record<string, (known: Systems) => Line[]> = { ...catalogue, runs: () => runLines(results) };
       // The planted bugs would fill most of the overview, so it has them only as JSON.
@@ -62,7 +62,7 @@ export interface SystemBug {
 /** `faultline bugs`: lists planted bugs by system, or shows the details of those that are named. */
 export async function listBugs(names: readonly string[], flags: BugFlags): Promise<void> {
   const bugs = await selectBugs(names, flags);
-  const { json = false } = flags;
+  const json = flags.reporter === 'json';
   const text =
     names.length === 0
       ? formatLists(Object.fromEntries([...groupBy(bugs, ({ key }) => key)].map(([key, ofSystem]) => [key, ofSystem.map(bugItem)])), json)

@@ -3,6 +3,7 @@ import { Command } from 'commander';
 import { chooseCampaigns, findCampaigns, keepCampaignPage, mergeCampaigns } from '../../campaign/index.ts';
 import { badInput } from '../../core/index.ts';
 import type { CampaignDocument } from '../../report/index.ts';
+import { addAlias } from '../options/deprecated.ts';
 import {
   campaignReporters,
   emitCampaign,
@@ -15,9 +16,9 @@ import {
 
 /** `faultline merge`: one verdict over the shards of a campaign, or over several campaigns. */
 export function mergeCommand(): Command {
-  return new Command('merge')
+  const command = new Command('merge')
     .argument('<folder...>', 'results folders, or a folder that contains them')
-    .option('--out <folder>', 'write a page with all runs (index.html) to this folder')
+    .option('--output <folder>', 'write a page with all runs (index.html) to this folder')
     .option('--open', 'open that page in a browser')
     .addOption(reporterOption())
     .addOption(verboseOption())
@@ -29,33 +30,35 @@ that need all shards. If a shard is missing, or planned runs were never carried 
 inconclusive (2), and the command that runs what is missing is printed. Shards of different campaigns are refused (254).
 
   faultline run nightly.yaml --shard 1/3 --results shard-1
-  faultline merge shard-1 shard-2 shard-3 --out merged --reporter text,junit=junit.xml`,
+  faultline merge shard-1 shard-2 shard-3 --output merged --reporter text,junit=junit.xml`,
     )
     .action(async (folders: string[], flags: MergeFlags) => {
       process.exitCode = await merge(folders, flags);
     });
+  return addAlias(command, '--out <folder>', '--output');
 }
 
 const OLDER_SHOWN_MAX = 5;
 
 interface MergeFlags {
   readonly reporter: string[];
-  readonly out?: string;
+  readonly output?: string;
   readonly open?: boolean;
   readonly verbose?: boolean;
 }
 
-async function merge(folders: readonly string[], { reporter, out, open, verbose }: MergeFlags): Promise<number> {
+async function merge(folders: readonly string[], { reporter, output, open, verbose }: MergeFlags): Promise<number> {
   const reporters = parseReporters(reporter, campaignReporters);
-  const page = out === undefined ? reporters.find(({ name }) => name === 'html')?.file : join(out, 'index.html');
-  if (open === true && page === undefined) throw badInput('nothing-to-open', 'merge: --open opens the page that --out writes; add --out');
+  const page = output === undefined ? reporters.find(({ name }) => name === 'html')?.file : join(output, 'index.html');
+  if (open === true && page === undefined)
+    throw badInput('nothing-to-open', 'merge: --open opens the page that --output writes; add --output');
   const chosen = chooseCampaigns(findCampaigns(folders));
   for (const { file, record } of chosen.older.slice(0, OLDER_SHOWN_MAX))
     process.stderr.write(`faultline: ${file} (${record.summary.outcome}) is older, and is ignored\n`);
   if (chosen.older.length > OLDER_SHOWN_MAX)
     process.stderr.write(`faultline: ${chosen.older.length - OLDER_SHOWN_MAX} more campaigns are older, and are ignored\n`);
   const merged: CampaignDocument = mergeCampaigns(chosen);
-  const document = out === undefined || page === undefined ? merged : keepCampaignPage(merged, page);
+  const document = output === undefined || page === undefined ? merged : keepCampaignPage(merged, page);
   const exitCode = emitCampaign(reporters, document, textsOfRuns(document, verbose));
   if (open === true && page !== undefined) await openBrowser(page);
   return exitCode;

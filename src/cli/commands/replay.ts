@@ -8,6 +8,7 @@ import { buildId, inNewTask, resolvePlan } from '../../run/index.ts';
 import { findRun, openRun } from '../../store/index.ts';
 import { isPlanFile, parsePlan } from '../../suite/index.ts';
 import { enterWorld } from '../enter-world.ts';
+import { addAlias } from '../options/deprecated.ts';
 import { resultsOption, wholeNumber, worldOption } from '../options/options.ts';
 import { readPlan } from '../options/subject.ts';
 import { standardError } from '../output/job-log.ts';
@@ -17,7 +18,7 @@ import { createRunView, listLeftOut, reportLeftOut } from '../output/run-view.ts
 
 interface ReplayFlags {
   readonly world?: WorldName;
-  readonly times?: number;
+  readonly repeat?: number;
   readonly strict?: boolean;
   readonly reporter: string[];
   readonly results: string;
@@ -28,11 +29,11 @@ const TIMES_MAX = 10_000;
 
 /** `faultline replay`: repeats the plan of a simulated run and compares event by event, or runs it several times on real processes. */
 export function replayCommand(): Command {
-  return new Command('replay')
+  const command = new Command('replay')
     .argument('<run>', 'run folder, run name (latest) or plan.json')
     .option('--strict', 'refuse a plan that was made by another build')
     .addOption(worldOption('local or namespaces: run the plan on real processes, and count how often it fails'))
-    .option('--times <n>', `number of runs on real processes; default: ${TIMES_DEFAULT}`, wholeNumber(1, TIMES_MAX))
+    .option('--repeat <n>', `number of runs on real processes; default: ${TIMES_DEFAULT}`, wholeNumber(1, TIMES_MAX))
     .addOption(plainReporterOption())
     .addOption(resultsOption())
     .addHelpText(
@@ -48,6 +49,7 @@ with. With --world local: as for faultline run, the worst of all runs.`,
     .action(async (run: string, flags: ReplayFlags) => {
       process.exitCode = await replay(run, flags);
     });
+  return addAlias(command, '--times <n>', '--repeat');
 }
 
 async function replay(run: string, flags: ReplayFlags): Promise<number> {
@@ -55,8 +57,8 @@ async function replay(run: string, flags: ReplayFlags): Promise<number> {
   const { recorded, systems, file } = await readRecorded(run, flags.results);
   if (flags.world !== undefined && worldNamed(flags.world).realProcesses)
     return replayLocally(recorded.plan, flags.world, systems, file, flags);
-  if (flags.times !== undefined)
-    throw badInput('times-simulated', '--times: a simulated run is the same every time; use it with --world local');
+  if (flags.repeat !== undefined)
+    throw badInput('times-simulated', '--repeat: a simulated run is the same every time; use it with --world local');
   if (!worldNamed(recorded.plan.world).deterministic)
     throw badInput(
       'not-simulated',
@@ -90,7 +92,7 @@ async function replay(run: string, flags: ReplayFlags): Promise<number> {
  */
 async function replayLocally(recorded: Plan, world: WorldName, systems: Systems, file: string, flags: ReplayFlags): Promise<number> {
   const reporters = parseReporters(flags.reporter);
-  const times = flags.times ?? TIMES_DEFAULT;
+  const times = flags.repeat ?? TIMES_DEFAULT;
   const { plan, left } = movePlan({ ...recorded, build: buildId() }, world, systems);
   reportLeftOut(left);
   const expansion = resolvePlan(plan, systems);

@@ -8,7 +8,7 @@ import { jobLimitOf } from '../../run/index.ts';
 import { findRun, openRun } from '../../store/index.ts';
 import { isPlanFile, parsePlan } from '../../suite/index.ts';
 import { enterWorld } from '../enter-world.ts';
-import { environmentOption, type Jobs, realJobsOption, resultsOption } from '../options/options.ts';
+import { environmentOption, type Jobs, jobsOption, resultsOption } from '../options/options.ts';
 import { readEnvironment } from '../options/plan-runs.ts';
 import { parsePositiveDuration, readPlan } from '../options/subject.ts';
 import { type Progress, withProgress } from '../output/progress.ts';
@@ -30,7 +30,7 @@ export function shrinkCommand(): Command {
   return new Command('shrink')
     .argument('<run>', 'run folder, run name (latest) or plan.json')
     .option('--budget <time>', `time limit, like 30s; default: ${SIMULATED_BUDGET_MS / 1000}s, on real processes ${REAL_BUDGET_MS / 1000}s`)
-    .addOption(realJobsOption('number of runs of a smaller plan at one time on real processes, by default 1'))
+    .addOption(jobsOption('number of runs of a smaller plan at one time on real processes, by default 1'))
     .addOption(environmentOption())
     .addOption(plainReporterOption())
     .addOption(resultsOption())

@@ -2,11 +2,10 @@
  * Options that several commands share, and how their values are parsed. This file is loaded even for `--version`, so it must stay small: it
  * may import no system, no zod and no yaml.
  */
-import { availableParallelism } from 'node:os';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { ExploreStrategy } from '../../campaign/index.ts';
 import { type ConsistencyLevel, parseConsistency, type Shard, type WorldName, worldNames } from '../../core/index.ts';
-import { withDeprecatedValues } from './deprecated.ts';
+import { addAlias, withDeprecatedValues } from './deprecated.ts';
 import { parseShard } from './shard.ts';
 
 export function resultsOption(): Option {
@@ -46,7 +45,10 @@ const BAIL_MAX = 1_000_000;
 
 /** One for each field of `SubjectFlags`. A command that repeats runs has them in this order. */
 export const subjectOptions: readonly Option[] = [
-  new Option('--system <name>', 'system to test: a name (faultline list systems) or a module, like ./mine.mjs'),
+  new Option(
+    '--system <name|file>',
+    'system to test: a name (faultline list systems), a YAML file like ./app.yaml, or a module like ./mine.mjs',
+  ),
   new Option('--binary <path>', 'the program to test, for a system with the setting `binary`, like postgres or etcd'),
   new Option('--upgrade-to <path>', 'restart the nodes on this other binary during the load, beside the other faults'),
   new Option('--isolation <level>', 'isolation level of the transactions of a SQL database, like repeatable-read; default: serializable'),
@@ -94,27 +96,28 @@ interface CampaignFlags extends SubjectFlags, SelectionFlags {
   readonly results: string;
 }
 
-/** Adds the options of `CampaignFlags` but those of the output. The two commands differ in their default seeds, and in what `--bail` counts. */
-export function addCampaignOptions(command: Command, defaultSeeds: string, failures: string): Command {
-  command.option(
-    '--seeds, --seed <range>',
-    `seeds to run, like 7, 1..5000 or 7,9..12; default: those of the suite, or ${defaultSeeds}`,
-    (range: string, earlier: string | undefined) => (earlier === undefined ? range : `${earlier},${range}`),
-  );
+/** Adds the command's `own` options, and those of `CampaignFlags` but the reporters. `failures`: what `--bail` counts. */
+export function addCampaignOptions(command: Command, defaultSeeds: string, failures: string, own: readonly Option[]): Command {
   // Commander would take the suite in `--bail s.yaml` for the number.
   const parse = command.parseOptions.bind(command);
   command.parseOptions = (args) => parse(args.map((arg, i) => (arg === '--bail' && Number.isNaN(Number(args[i + 1])) ? '--bail=1' : arg)));
-  for (const option of subjectOptions) command.addOption(option);
-  return command
-    .option('--grep <pattern>', 'select runs whose "ENTRY seed N" matches this regular expression')
-    .option('--grep-invert <pattern>', 'skip runs whose "ENTRY seed N" matches this regular expression')
-    .option('--shard <i/n>', 'run one of n parts, like 2/5, or auto: the part that a scheduler names (docs/guides/scale.md)', (text) =>
-      parseShard(text),
-    )
-    .option('--bail [n]', `stop after n ${failures}; default: 1`, wholeNumber(1, BAIL_MAX))
-    .addOption(new Option('--keep-going', 'run all seeds, even after a violation; the default of `run`').conflicts('bail'))
-    .option('--open', 'open the report in a browser')
-    .addOption(resultsOption());
+  return addInGroups(command, [
+    ...own,
+    ...subjectOptions,
+    new Option(
+      '--seeds, --seed <range>',
+      `seeds to run, like 7, 1..5000 or 7,9..12; default: those of the suite, or ${defaultSeeds}`,
+    ).argParser((range: string, earlier: string | undefined) => (earlier === undefined ? range : `${earlier},${range}`)),
+    new Option('--grep <pattern>', 'select runs whose "ENTRY seed N" matches this regular expression'),
+    new Option('--grep-invert <pattern>', 'skip runs whose "ENTRY seed N" matches this regular expression'),
+    new Option('--shard <i/n>', 'run one of n parts, like 2/5, or auto: the part that a scheduler names (docs/scale.md)').argParser(
+      (text) => parseShard(text),
+    ),
+    new Option('--bail [n]', `stop after n ${failures}; default: 1`).argParser(wholeNumber(1, BAIL_MAX)),
+    new Option('--keep-going', 'run all seeds, even after a violation; the default of `run`').conflicts('bail'),
+    new Option('--open', 'open the report in a browser'),
+    resultsOption(),
+  ]);
 }
 
 /** The options of `faultline run`. */
@@ -132,7 +135,8 @@ export interface RunFlags extends CampaignFlags {
 
 /** The options of `faultline sim`. */
 export interface SimFlags extends CampaignFlags {
-  readonly jobs: number;
+  readonly jobs: Jobs;
+  readonly budget?: string;
 }
 
 /** The options of `faultline crash`. */
@@ -156,7 +160,7 @@ export interface BugFlags {
   readonly system?: string;
   /** Matched with the name of a bug. */
   readonly grep?: string;
-  readonly json?: boolean;
+  readonly reporter?: 'text' | 'json';
 }
 
 /** The options of `faultline bugs run`. */
@@ -164,8 +168,8 @@ export interface BugSearchFlags extends BugFlags {
   readonly world: WorldName | 'both';
   readonly explore: readonly ExploreStrategy[];
   readonly seeds: number;
-  readonly seconds: number;
-  readonly trials: number;
+  readonly budget: string;
+  readonly repeat: number;
   readonly jobs: Jobs;
   readonly baseline?: string;
   readonly results: string;
@@ -176,22 +180,45 @@ export const DEFAULT_SEEDS = '1..100';
 
 const JOBS_MAX = 256;
 
-export function jobsOption(): Option {
-  return new Option('--jobs <n|max>', 'number of runs at one time').argParser(jobsFrom).default(availableParallelism());
-}
+/** `auto`: as many runs as the machine has room for. `max`: one for each core. */
+export type Jobs = number | 'max' | 'auto';
 
-/** `auto`: as many runs as the machine has room for. */
-export type Jobs = number | 'auto';
-
-/** For a command with runs on real processes. */
-export function realJobsOption(description: string): Option {
-  return new Option('--jobs <n|max|auto>', `${description}; auto: as many as the machine has room for`).argParser(
-    (text): Jobs => (text === 'auto' ? text : jobsFrom(text)),
+export function jobsOption(description: string): Option {
+  return new Option('--jobs <n|auto>', `${description}; auto: as many as the machine has room for`).argParser(
+    (text): Jobs => (text === 'auto' || text === 'max' ? text : wholeNumber(1, JOBS_MAX)(text)),
   );
 }
 
-function jobsFrom(text: string): number {
-  return text === 'max' ? availableParallelism() : wholeNumber(1, JOBS_MAX)(text);
+/** A campaign with a budget draws its own seeds. */
+export function budgetOption(): Option {
+  return new Option('--budget <time>', 'run new seeds until this time is over, like 10m').conflicts(['seed', 'shard']);
+}
+
+/** For a command that only prints. */
+export function addFormatOption(command: Command): Command {
+  command.addOption(new Option('--reporter <name>', 'output format').choices(['text', 'json']).default('text'));
+  return addAlias(command, '--json', '--reporter', () => 'json');
+}
+
+/** The headings of the help of `run` and `sim`, in their order. */
+const optionGroups: Readonly<Record<string, string>> = {
+  'What to test:': '--system --world --nodes --binary --upgrade-to --node-arg --env --bug',
+  'Load:': '--workload --isolation --concurrency --rate --time-limit',
+  'Faults:': '--nemesis --plan --explore',
+  'Checks:': '--consistency --checkers --update-baseline',
+  'Which runs:': '--seed --budget --repeat --jobs --grep --grep-invert --shard --last-failed',
+  'When to stop:': '--bail --keep-going --stop-on-violation --keep-running',
+  'Output:': '--reporter --verbose --results --open',
+};
+
+/** Adds the options under their headings. One without a heading is a mistake of ours. */
+function addInGroups(command: Command, options: readonly Option[]): Command {
+  for (const [heading, names] of Object.entries(optionGroups))
+    for (const name of names.split(' '))
+      for (const option of options.filter(({ long }) => long === name)) command.addOption(option.helpGroup(heading));
+  const missing = options.find((option) => !command.options.includes(option));
+  if (missing !== undefined) throw new Error(`${missing.long} is in no group of the help`);
+  return command;
 }
 
 export function environmentOption(): Option {

@@ -75,7 +75,7 @@ export interface PlannedCampaign
 }
 
 /** Random seeds are short, so that they are easy to type. */
-const DRAWN_SEED_MAX = 1_000_000;
+export const DRAWN_SEED_MAX = 1_000_000;
 /** `run`, and a shard of `sim`, keep the result of each run in memory until their end. */
 const RUNS_MAX = 50_000;
 /** `run` lists the runs of all shards before it selects its own. */

@@ -10,6 +10,7 @@ export {
   readServiceCredentials,
   type ServiceCredentials,
 } from '../../network/index.ts';
+export { usableCores } from './cores.ts';
 export { callBack } from './drive.ts';
 export { removeInside, startGuard } from './guard.ts';
 export { createLocalCluster, type LocalCluster } from './local-cluster.ts';

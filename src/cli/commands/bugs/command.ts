@@ -1,7 +1,15 @@
-import { availableParallelism } from 'node:os';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import type { ExploreStrategy } from '../../../campaign/index.ts';
-import { type BugFlags, type BugSearchFlags, realJobsOption, resultsOption, strategies, wholeNumber } from '../../options/options.ts';
+import { addAlias } from '../../options/deprecated.ts';
+import {
+  addFormatOption,
+  type BugFlags,
+  type BugSearchFlags,
+  jobsOption,
+  resultsOption,
+  strategies,
+  wholeNumber,
+} from '../../options/options.ts';
 
 const SEEDS_MAX = 10_000;
 const SECONDS_MAX = 86_400;
@@ -9,16 +17,15 @@ const TRIALS_MAX = 100;
 
 /** `faultline bugs`: lists the planted bugs; `faultline bugs run` measures how fast they are found. */
 export function bugsCommand(): Command {
-  return new Command('bugs')
+  return addFormatOption(new Command('bugs'))
     .argument('[name...]', 'bugs to describe; default: list all')
     .option('--system <name>', 'only the bugs of this system: a name, or a module, like ./mine.mjs')
     .option('--grep <pattern>', 'only bugs whose name matches this regular expression')
-    .option('--json', 'print JSON')
     .addHelpText(
       'after',
       `
-  faultline bugs stale-read            what this bug breaks, and how to try it
-  faultline bugs run stale-read        how fast it is found`,
+  faultline bugs stale-read           # what this bug breaks, and how to try it
+  faultline bugs run stale-read       # how fast it is found`,
     )
     .action(async (names: string[], flags: BugFlags) => {
       const { listBugs } = await import('../list.ts');
@@ -28,7 +35,7 @@ export function bugsCommand(): Command {
 }
 
 function runCommand(): Command {
-  return new Command('run')
+  const command = new Command('run')
     .description('plant each bug, search for it, and write a table of how long it took')
     .exitOverride()
     .configureHelp({ showGlobalOptions: true })
@@ -44,10 +51,10 @@ function runCommand(): Command {
         .argParser(strategiesFrom)
         .default(['swarm'], 'swarm'),
     )
-    .option('--seeds <n>', 'give up a trial after n seeds', wholeNumber(1, SEEDS_MAX), 500)
-    .option('--seconds <n>', 'give up a trial on real processes after n seconds', wholeNumber(1, SECONDS_MAX), 60)
-    .option('--trials <n>', 'search for each bug n times, each time with other seeds', wholeNumber(1, TRIALS_MAX), 1)
-    .addOption(realJobsOption('number of runs at one time').default(availableParallelism()))
+    .addOption(new Option('--seeds <range>', 'the seeds of the first trial, from 1').argParser(seedCountFrom).default(500, '1..500'))
+    .option('--budget <time>', 'give up a trial on real processes after this time', '60s')
+    .option('--repeat <n>', 'search for each bug n times, each time with the next seeds', wholeNumber(1, TRIALS_MAX), 1)
+    .addOption(jobsOption('number of runs at one time').default('max', 'one for each core'))
     .option('--baseline <file>', 'fail if a bug is found much later than in this earlier bugs.json, or no longer')
     .addOption(resultsOption())
     .addHelpText(
@@ -57,18 +64,27 @@ Plans are drawn as for \`faultline sim\`, without knowledge of the bug. The node
 first repeat the plan that shows the bug best in simulation; the time of that search does not count. The table is printed, and written to the
 folder bugs in the results folder: bugs.html, bugs.md and bugs.json.
 
-  faultline bugs run stale-read ack-before-fsync               two bugs
-  faultline bugs run --explore random,swarm,pct --trials 5     compare search strategies
-  faultline bugs run --system ./mine.mjs --world local         the bugs of your own system, on real processes
-  faultline bugs run --trials 5 --baseline bugs.json           in CI: fail if bugs are no longer found, or take ten times as many seeds
+  faultline bugs run stale-read ack-before-fsync              # two bugs
+  faultline bugs run --explore random,swarm,pct --repeat 5    # compare search strategies
+  faultline bugs run --system ./mine.mjs --world local        # the bugs of your own system, on real processes
+  faultline bugs run --repeat 5 --baseline bugs.json          # in CI: fail if bugs are no longer found, or take ten times as many seeds
 
 Exit codes: 0 done, 1 worse than the baseline, or a violation without a bug; 2 interrupted, 254 bad usage, 255 broken.`,
     )
-    .action(async (names: string[], _: object, command: Command) => {
+    .action(async (names: string[]) => {
       const { runBugs } = await import('./searches.ts');
       // The options of `faultline bugs` belong to both commands.
       process.exitCode = await runBugs(names, command.optsWithGlobals<BugSearchFlags>());
     });
+  addAlias(command, '--seconds <n>', '--budget', (text) => `${wholeNumber(1, SECONDS_MAX)(text)}s`);
+  return addAlias(command, '--trials <n>', '--repeat');
+}
+
+/** A bare number is the released spelling of the range that ends there. */
+function seedCountFrom(text: string): number {
+  const last = /^(?:1\.\.)?(\d+)$/.exec(text)?.[1];
+  if (last === undefined) throw new InvalidArgumentError(`Expected a range from 1, like 1..500, got "${text}".`);
+  return wholeNumber(1, SEEDS_MAX)(last);
 }
 
 function strategiesFrom(text: string): ExploreStrategy[] {

@@ -1,5 +1,4 @@
 /** The implementation of `faultline bugs run`, loaded only when the command runs. */
-import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import {
   type ExploreStrategy,
@@ -28,13 +27,13 @@ import {
   worldNamed,
 } from '../../../core/index.ts';
 import { explainRun, firstLine, formatBugs, nameSearch, plural, renderBugs, renderBugsMarkdown } from '../../../report/index.ts';
-import { buildId, builtInSystems, defaultSystemName, jobLimitOf, overrideEntry } from '../../../run/index.ts';
+import { buildId, builtInSystems, busyJobsOf, defaultSystemName, jobLimitOf, overrideEntry } from '../../../run/index.ts';
 import type { SuiteEntry } from '../../../suite/index.ts';
 import { readInputFile } from '../../../suite/index.ts';
 import { recordViolation, standardOutput } from '../../ending.ts';
 import { enterWorld } from '../../enter-world.ts';
 import type { BugSearchFlags, SubjectFlags } from '../../options/options.ts';
-import { subjectOf, worldOf } from '../../options/subject.ts';
+import { parsePositiveDuration, subjectOf, worldOf } from '../../options/subject.ts';
 import { escapeDocument, escapeForLog } from '../../output/job-log.ts';
 import { type Progress, withProgress } from '../../output/progress.ts';
 import { writeReport } from '../../output/reporters.ts';
@@ -53,7 +52,7 @@ export async function runBugs(names: readonly string[], flags: BugSearchFlags): 
     return progress.signal.aborted;
   });
   const table: BugTable = {
-    ...{ format: 1, build: buildId(), startedAt, seedsMax: flags.seeds, secondsMax: flags.seconds },
+    ...{ format: 1, build: buildId(), startedAt, seedsMax: flags.seeds, secondsMax: secondsOf(flags) },
     searches: measured.map(({ search }) => search),
     bugs: bugs.map(({ key, bug: { name, description, breaks, needs, source, foundBy } }, i) => ({
       ...{ system: key, name, description, source, foundBy },
@@ -67,7 +66,7 @@ export async function runBugs(names: readonly string[], flags: BugSearchFlags): 
   writeReport(join(folder, 'bugs.md'), renderBugsMarkdown(table));
   writeReport(join(folder, 'bugs.html'), renderBugs(table));
   const files = `\n${join(folder, 'bugs.html')}, also as bugs.md and bugs.json\n`;
-  standardOutput.write(flags.json === true ? escapeDocument('json', json) : escapeForLog(`${formatBugs(table)}${files}`));
+  standardOutput.write(flags.reporter === 'json' ? escapeDocument('json', json) : escapeForLog(`${formatBugs(table)}${files}`));
   if (baseline !== undefined) {
     const slower = findSlowerBugs(table, baseline);
     if (slower === undefined && !isInterrupted)
@@ -81,6 +80,10 @@ export async function runBugs(names: readonly string[], flags: BugSearchFlags): 
     }
   }
   return isInterrupted ? exitCodes.inconclusive : exitCodes.pass;
+}
+
+function secondsOf({ budget }: BugSearchFlags): number {
+  return parsePositiveDuration(budget, '--budget') / 1000;
 }
 
 type SearchKind = Pick<BugSearch, 'world'> & { readonly strategy?: ExploreStrategy };
@@ -106,7 +109,8 @@ interface MeasuredSearch {
 /** Searches for each bug in one way. Throws if the nodes fail without a bug: what was found may then have nothing to do with the bugs. */
 async function measure(kind: SearchKind, bugs: readonly SystemBug[], flags: BugSearchFlags, progress: Progress): Promise<MeasuredSearch> {
   const { strategy } = kind;
-  const { seeds: seedsMax, seconds: secondsMax, trials: trialCount, jobs, results: root } = flags;
+  const { seeds: seedsMax, repeat: trialCount, jobs, results: root } = flags;
+  const secondsMax = secondsOf(flags);
   const { keys, ...entries } = await entriesOf(bugs, kind.world);
   const trials: Trial[] = [];
   let runCount = 0;
@@ -121,7 +125,7 @@ async function measure(kind: SearchKind, bugs: readonly SystemBug[], flags: BugS
       runCount += 1;
     },
     ended: (trial: Trial) => void trials.push(trial),
-    jobs: jobs === 'auto' ? availableParallelism() : jobs,
+    jobs: busyJobsOf(jobs),
   };
   const { controlSeeds, failedControl } =
     strategy === undefined

@@ -1,5 +1,5 @@
 import { Command, Option } from 'commander';
-import { type CrashFlags, realJobsOption, resultsOption, subjectOptions, wholeNumber } from '../../options/options.ts';
+import { type CrashFlags, jobsOption, resultsOption, subjectOptions, wholeNumber } from '../../options/options.ts';
 import { parseShard } from '../../options/shard.ts';
 import { reporterOption } from '../../output/reporters.ts';
 
@@ -33,7 +33,7 @@ export function crashCommand(): Command {
     )
     .option('--budget <time>', 'begin no trial after this time', '90s')
     .option('--timeout <time>', 'time that a check may take; default: three times that without a crash, and at least 10s')
-    .addOption(realJobsOption('number of trials at one time').default('auto'))
+    .addOption(jobsOption('number of trials at one time').default('auto'))
     .option('--shard <i/n>', 'try one of n parts of the points, like 2/5, or auto', (text) => parseShard(text))
     .option('--open', 'open the report in a browser')
     .addOption(resultsOption())

@@ -3,23 +3,25 @@
 import { definitionOf, gatedEntries, runSimCampaign, type SimObserver, selectionOf } from '../../../campaign/index.ts';
 import { brief, defined } from '../../../core/index.ts';
 import { type CampaignReport, formatCampaign, oneLine, quote, readable, simProgressLine } from '../../../report/index.ts';
+import { busyJobsOf } from '../../../run/index.ts';
 import { countSeeds } from '../../../suite/index.ts';
 import type { SimFlags, SubjectFlags } from '../../options/options.ts';
 import { measureAnew, partOf, selectEntries, selectionArguments } from '../../options/plan-runs.ts';
 import { rerunTemplate } from '../../options/shard.ts';
-import { fixedBy, requirePossibleFaults, sameArguments, strategyOf, subjectOf } from '../../options/subject.ts';
+import { fixedBy, parsePositiveDuration, requirePossibleFaults, sameArguments, strategyOf, subjectOf } from '../../options/subject.ts';
 import { CampaignOutput } from '../../output/campaign-output.ts';
 import { withRelativeDir } from '../../output/job-log.ts';
 import { type Progress, withProgress } from '../../output/progress.ts';
 import { campaignReporters, parseReporters, textsOf } from '../../output/reporters.ts';
-import { campaignSeeds, seedsToRun } from './seeds.ts';
+import { campaignSeeds, drawFirstSeed, seedsToRun } from './seeds.ts';
 
 export async function sim(suite: string | undefined, flags: SimFlags): Promise<number> {
   const reporters = parseReporters(flags.reporter, campaignReporters);
   const subject = await subjectOf(suite, flags, 'simulated');
   const entries = selectEntries(subject.entries, flags);
   requirePossibleFaults(subject, entries, flags, 'simulated');
-  const allSeeds = campaignSeeds(entries, flags.seed);
+  const budgetMs = flags.budget === undefined ? undefined : parsePositiveDuration(flags.budget, '--budget');
+  const allSeeds = budgetMs === undefined ? campaignSeeds(entries, flags.seed) : drawFirstSeed();
   const { shard } = flags;
   const seeds = seedsToRun(allSeeds, entries.length, shard);
   const strategy = strategyOf(flags);
@@ -37,7 +39,7 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
   );
   const identity = {
     ...{ suite: subject.name, gated, definition, selection: selectionOf(definition, allSeeds) },
-    ...defined({ shard, file: subject.file, part: partOf(flags, '--seeds') }),
+    ...defined({ shard, file: subject.file, part: partOf(flags, '--seeds', [['--budget', flags.budget]]) }),
     rerun: rerunTemplate(`sim${ending} ${sameArguments(suite, flags, [['--seeds', flags.seed], ...selectionArguments(flags)])}`),
   };
   const output = new CampaignOutput({ kind: 'sim', ...identity }, flags, reporters);
@@ -49,7 +51,8 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
       systems: subject.systems,
       gated,
       seeds,
-      jobs: flags.jobs,
+      jobs: busyJobsOf(flags.jobs),
+      ...defined({ budgetMs }),
       root: flags.results,
       violationsMax,
       listRuns: shard !== undefined || reporters.some(({ name }) => name !== 'text'),

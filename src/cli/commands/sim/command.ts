@@ -1,14 +1,12 @@
 import { Command } from 'commander';
-import { addCampaignOptions, DEFAULT_SEEDS, jobsOption, type SimFlags } from '../../options/options.ts';
+import { addCampaignOptions, budgetOption, DEFAULT_SEEDS, jobsOption, type SimFlags } from '../../options/options.ts';
 import { reporterOption, verboseOption } from '../../output/reporters.ts';
 
 /** `faultline sim`: runs many seeds in the simulation, on all cores, and decides one outcome. */
 export function simCommand(): Command {
-  return addCampaignOptions(new Command('sim'), DEFAULT_SEEDS, 'violations')
+  const own = [jobsOption('number of runs at one time').default('auto'), budgetOption(), reporterOption(), verboseOption()];
+  return addCampaignOptions(new Command('sim'), DEFAULT_SEEDS, 'violations', own)
     .argument('[suite]', 'suite (YAML); default: the smoke suite')
-    .addOption(jobsOption())
-    .addOption(reporterOption())
-    .addOption(verboseOption())
     .addHelpText(
       'after',
       `
@@ -26,11 +24,11 @@ Strategies of --explore:
 States of a fault: in-force (an effect was seen), idle (it had no effect), merged (another fault had already stopped its target),
 missing (it could not be applied). A seed is vacuous, and proves nothing, if more than half of its faults are idle or one is missing.
 
-  faultline sim --seeds 1..2000                    the built-in Raft under all kinds of faults
-  faultline sim --bug commit-previous-term         plant a bug and find it
-  faultline run --world simulated --seed 42        run one seed, with a report
-  faultline replay results/latest                  repeat a run and compare every event
-  faultline shrink results/latest                  find the smallest plan that still fails
+  faultline sim --seeds 1..2000                   # the built-in Raft under all kinds of faults
+  faultline sim --bug commit-previous-term        # plant a bug and find it
+  faultline run --world simulated --seed 42       # run one seed, with a report
+  faultline replay results/latest                 # repeat a run and compare every event
+  faultline shrink results/latest                 # find the smallest plan that still fails
 
 Exit codes: 0 pass, 1 violation, 2 inconclusive (also: more than 5 % of the seeds proved nothing), 254 bad usage, 255 broken.`,
     )

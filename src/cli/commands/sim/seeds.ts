@@ -1,8 +1,9 @@
 /** The seeds of `faultline sim`. A campaign is kept as ranges, so a shard of millions of seeds lists only its own. */
+import { randomInt } from 'node:crypto';
 import { badInput, consecutiveRanges, type Shard } from '../../../core/index.ts';
 import { countSeeds, maxSeedCount, parseSeedRanges, type SeedRange, type SuiteEntry } from '../../../suite/index.ts';
 import { DEFAULT_SEEDS } from '../../options/options.ts';
-import { emptyShard, requireFewRuns } from '../../options/plan-runs.ts';
+import { DRAWN_SEED_MAX, emptyShard, requireFewRuns } from '../../options/plan-runs.ts';
 import { shareOf } from '../../options/shard.ts';
 
 /** The seeds of all shards, in ascending order without duplicates, so the lowest failing seed comes first. */
@@ -17,6 +18,12 @@ export function campaignSeeds(entries: readonly Pick<SuiteEntry, 'seeds'>[], opt
     else merged.push({ ...range });
   }
   return merged;
+}
+
+/** A campaign with a budget plans one new seed, and goes on with those that follow it. */
+export function drawFirstSeed(): SeedRange[] {
+  const first = randomInt(1, DRAWN_SEED_MAX);
+  return [{ first, last: first }];
 }
 
 /** Every n-th seed for a shard, otherwise all. Throws before listing them if they are too many for one process. */

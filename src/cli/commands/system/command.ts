@@ -22,6 +22,7 @@ import { readable } from '../../../report/index.ts';
 import { builtInSystems, openSystems, type SystemRef, systemOf } from '../../../run/index.ts';
 import { isModulePath, moduleFrom } from '../../../suite/index.ts';
 import { standardOutput } from '../../ending.ts';
+import { addFormatOption } from '../../options/options.ts';
 import { escapeDocument, escapeForLog } from '../../output/job-log.ts';
 import { addTestCommand } from './campaign.ts';
 
@@ -68,8 +69,11 @@ function addCommandsOf(program: Command, name: string, ref: SystemRef, systems: 
         .makeOptionMandatory(),
     )
     .option('--tls-ca <file>', 'use HTTPS: the authority that signed the certificates of the nodes')
-    .option('--client-token-file <file>', 'the token that the nodes want from clients')
-    .option('--json', 'print JSON');
+    .option('--client-token-file <file>', 'the token that the nodes want from clients');
+  // A module may have taken the name for an option of its own.
+  const forms = Object.values(commands).flatMap(({ options = {} }) => Object.keys(options));
+  if (forms.some((form) => form.split(' ').includes('--reporter'))) ofSystem.option('--json', 'print JSON');
+  else addFormatOption(ofSystem);
   program.addCommand(ofSystem);
   for (const [words, { description: what, options = {}, run }] of Object.entries(commands)) {
     // `members add` is a command of the command `members`.
@@ -81,7 +85,7 @@ function addCommandsOf(program: Command, name: string, ref: SystemRef, systems: 
       if (form.startsWith('-')) command.option(form, meaning);
       else command.argument(form, meaning);
     command.action(async () => {
-      const { nodes, tlsCa: caFile, clientTokenFile: tokenFile, json = false } = ofSystem.opts<SharedOptions>();
+      const { nodes, tlsCa: caFile, clientTokenFile: tokenFile, reporter, json = reporter === 'json' } = ofSystem.opts<SharedOptions>();
       const credentials = readCredentials(defined({ caFile, tokenFile }));
       const print = (value: Json) =>
         void standardOutput.write(`${json ? escapeDocument('json', JSON.stringify(value, null, 2)) : escapeForLog(formatValue(value))}\n`);
@@ -98,6 +102,7 @@ interface SharedOptions {
   readonly nodes: readonly string[];
   readonly tlsCa?: string;
   readonly clientTokenFile?: string;
+  readonly reporter?: string;
   readonly json?: boolean;
 }
 

@@ -19,7 +19,7 @@ spec:
       containers:
         - name: faultline
           image: REGISTRY/faultline
-          command: [npx, faultline, merge, /results, --out, /results/merged]
+          command: [npx, faultline, merge, /results, --output, /results/merged]
           volumeMounts:
             - { name: results, mountPath: /results }
       volumes:
