@@ -13,6 +13,7 @@ import {
   type Plan,
   parseLink,
   type QueryAnswer,
+  readableFields,
   restartsNodes,
 } from '../../src/core/index.ts';
 import { nodesOnPath } from './path.ts';
@@ -92,7 +93,7 @@ export class Explainer {
   }
 
   rows({ name, kind, withinMs }: InvariantPlan, { count, rows }: QueryAnswer, query: ClientEvent): Finding {
-    const shown = rows.slice(0, CITED_MAX).map((row) => brief(JSON.stringify(row), ROW_CHARS_MAX));
+    const shown = rows.slice(0, CITED_MAX).map((row) => brief(readableFields(row), ROW_CHARS_MAX));
     const listed = `${count} ${count === 1 ? 'row' : 'rows'}: ${shown.join(', ')}${count > shown.length ? ', ...' : ''}`;
     const earlier = this.#actions.filter(({ invocation }) => invocation.index < query.index);
     const makers = [...new Set(rows.slice(0, CITED_MAX).flatMap((row) => makersOf(row, earlier)))];
@@ -112,7 +113,7 @@ export class Explainer {
       { 'effect-missing': `${many} had no effect, though acknowledged`, 'effect-repeated': `${many} took effect more than once` }[rule] ??
       `${many} took effect, though refused`;
     const rows = [...found].slice(0, 20).map(([{ invocation }, { count }]) => ({ id: Object(invocation.value).id, effects: count }));
-    const counted = rows.slice(0, CITED_MAX).map(({ id, effects }) => `${effects} for ${id}`);
+    const counted = rows.slice(0, CITED_MAX).map(({ id, effects }) => `${effects} for id ${id}`);
     const waited =
       rule === 'effect-missing' ? `, also after ${withinMs / 1000} s without progress (for queued work, raise \`within\`)` : '';
     const query = cited[0]?.[1].query as ClientEvent;
@@ -169,7 +170,7 @@ export class Explainer {
     // Work may go on in the memory of a process after its call has been answered.
     const next = onPath.find(({ name, from }) => restartsNodes(name) && from > endedAt && from - endedAt <= FOLLOWING_NS);
     const before = next === undefined ? '' : `, ${Math.round((next.from - endedAt) / 1e6)} ms before ${next.text}`;
-    return `${JSON.stringify(invocation.value)} ${outcome}${during.length === 0 ? '' : `, during ${during.join(' and ')}`}${before}`;
+    return `${readableFields(invocation.value)} ${outcome}${during.length === 0 ? '' : `, during ${during.join(' and ')}`}${before}`;
   }
 }
 

@@ -38,6 +38,10 @@ export const invariants: Checker = {
       title: 'an acknowledged action had no effect',
       why: 'The client was told that it had succeeded.',
       rank: 1,
+      advice: {
+        cause: 'The service answers before the write is committed, ignores an error of the commit, or keeps pending work only in memory.',
+        fix: 'Answer only after the commit has succeeded. Store pending work, and remove it only when it is done.',
+      },
     },
     'effect-repeated': {
       holds: 'No action has more than one effect.',
@@ -59,13 +63,26 @@ export const invariants: Checker = {
       title: 'an action got a wrong answer',
       rank: 0,
     },
-    'rows-found': { holds: 'No query of `always` lists a row.', anomaly: 'broken invariant', title: 'a query listed rows', rank: 0 },
+    'rows-found': {
+      holds: 'No query of `always` lists a row.',
+      anomaly: 'broken invariant',
+      title: 'a query listed rows',
+      rank: 0,
+      advice: {
+        cause: 'Two requests read the same rows and then both write, or a fault stops a request between two writes that belong together.',
+        fix: 'Put the check and its writes into one serializable transaction, or enforce the rule with a constraint or a lock.',
+      },
+    },
     'rows-left': {
       holds: 'After the faults, no query of `eventually` lists a row.',
       anomaly: 'broken invariant',
       title: 'rows were left after the faults',
       isLiveness: true,
       rank: 4,
+      advice: {
+        cause: 'A worker never reconnects after its connection broke, or nobody takes up the work that a fault interrupted.',
+        fix: 'Reconnect and subscribe again after an error, give each call a timeout, and hand unfinished work out again.',
+      },
     },
   },
   open({ plan }) {

@@ -134,6 +134,12 @@ export interface Finding {
   readonly evidence?: JsonObject;
 }
 
+/** What usually causes a violation, and what usually fixes it, each in a sentence or two. */
+export interface Advice {
+  readonly cause: string;
+  readonly fix: string;
+}
+
 /** Explains a rule to people who do not know it. */
 export interface RuleExplanation {
   /** The standard name of the violation, which begins its headline: `lost write`. It must be true for every finding of the rule. */
@@ -142,6 +148,8 @@ export interface RuleExplanation {
   readonly title?: string;
   /** The consequence of the violation. */
   readonly why?: string;
+  /** Default: the advice for the `anomaly`, if that is a common one. */
+  readonly advice?: Advice;
   /** The finding whose rule has the lowest rank is shown first. Default: after all others. */
   readonly rank?: number;
   /** The anomaly that clients can see because of the violation. */

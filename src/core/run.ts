@@ -1,4 +1,4 @@
-import type { CheckerResult, Outcome, Verdict, Violated } from './checker.ts';
+import type { Advice, CheckerResult, Outcome, Verdict, Violated } from './checker.ts';
 import type { UsedImage } from './container.ts';
 import type { CrashResult } from './crash-search.ts';
 import type { FailedNode } from './failed-node.ts';
@@ -35,8 +35,8 @@ export interface RunSummary {
   readonly headline?: string;
   readonly explanation?: string;
   /**
-   * For a violation: the finding that the headline is about. `kind`: the anomaly, if the checker can determine it. `title` and `rank`:
-   * those of the rule.
+   * For a violation: the finding that the headline is about. `kind`: the anomaly, if the checker can determine it. `title`, `rank`
+   * and `advice`: those of the rule.
    */
   readonly leading?: {
     readonly checker: string;
@@ -45,6 +45,7 @@ export interface RunSummary {
     readonly anomaly?: string;
     readonly title?: string;
     readonly rank?: number;
+    readonly advice?: Advice;
   };
   /** Measurements for gates. Absent if the run did not come to its end; `sim` stores them only for a suite with a gate. */
   readonly figures?: RunFigures;

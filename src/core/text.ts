@@ -1,4 +1,4 @@
-import type { Json } from './json.ts';
+import { isJsonObject, type Json } from './json.ts';
 
 /**
  * Makes text safe to display. Text from clients can contain control characters that steer a terminal, marks that reverse the direction of
@@ -14,6 +14,13 @@ export function readable(text: string, options: { readonly lines?: boolean } = {
 /** A value as JSON text: strings in quotes, so that "1" and 1 differ. */
 export function readableJson(value: Json): string {
   return readable(JSON.stringify(value) ?? 'null');
+}
+
+/** `(id 7, room "b")`: a row, or the values of a call. Anything but an object is JSON text. */
+export function readableFields(value: Json): string {
+  if (!isJsonObject(value)) return readableJson(value);
+  const fields = Object.entries(value).map(([name, field]) => `${readable(name)} ${readableJson(field)}`);
+  return `(${fields.join(', ')})`;
 }
 
 /** The text, shortened to this many characters. */

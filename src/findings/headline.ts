@@ -54,7 +54,7 @@ export function titleOfFinding({ rule, title, about }: Pick<Finding, 'rule' | 't
 }
 
 /** The part of a finding that a campaign stores, converted to a finding so that it can be described. */
-export function leadAsFinding({ rule, kind, anomaly, title, rank }: NonNullable<RunSummary['leading']>): DescribedFinding {
-  const about = defined({ anomaly, title, rank });
+export function leadAsFinding({ rule, kind, anomaly, title, rank, advice }: NonNullable<RunSummary['leading']>): DescribedFinding {
+  const about = defined({ anomaly, title, rank, advice });
   return kind === undefined ? { rule, about } : { rule, about, evidence: { anomaly: { kind } } };
 }

@@ -10,15 +10,23 @@ describe.skipIf(!hasBrowser())('the report in a browser', () => {
   it('begins with the violation, its time and its effect on clients, and shows that moment', async () => {
     const { page, complaints } = await open({ operationCount: 2000, outcome: 'violation' });
     expect(await page.locator('h1').textContent()).toMatch(/^Stale read: n2 answered a read of k3 with an old value at \d\.\d\d s$/);
-    expect(await page.locator('.answers dt').allTextContents()).toEqual(['Which node did it', 'What clients lost', 'Planted bug']);
+    expect(await page.locator('.answers dt').allTextContents()).toEqual([
+      'What clients lost',
+      'Which node did it',
+      'Planted bug',
+      'Usual cause',
+      'Usual fix',
+    ]);
     expect(await page.locator('.answers dd').allTextContents()).toEqual([
-      'n2 gave the answer',
       'A client read "old" after "new" had been acknowledged.',
+      'n2 gave the answer',
       'stale-read, in n2',
+      expect.stringContaining('answered from its own copy'),
+      expect.stringContaining('confirm with a majority'),
     ]);
     expect(await page.locator('.facts li').first().textContent()).toMatch(/^Client \d wrote .*; this was acknowledged at [^.]*\.\d+ s\.$/);
     expect(await page.locator('.finding h3').allTextContents()).toEqual([
-      'Stale read: n2 answered a read of k3 with an old value',
+      'The evidence',
       expect.stringMatching(/^Log matching violated: n2 and n4 had two different entries of term 6 at index 2, at /),
     ]);
     expect(await page.locator('.command code').textContent()).toContain('--seed 7 --bug stale-read@n2');

@@ -1,4 +1,4 @@
-import { firstIndex, type Json, parseJson } from '../../core/index.ts';
+import { firstIndex, isJsonObject, type Json, parseJson, readableFields } from '../../core/index.ts';
 import { describeFinding, findingsInOrder, type ReportedFinding } from '../../findings/index.ts';
 import { absent, lowerBound, type NodeTimeline, outcomeCodes, type ReportData, type RoleChange } from '../data/index.ts';
 import { readable } from '../words/index.ts';
@@ -159,7 +159,7 @@ interface OperationText {
   readonly error: string | undefined;
 }
 
-function describeOperation({ operations }: ReportData, row: number, thread: number): OperationText {
+function describeOperation({ operations, plan }: ReportData, row: number, thread: number): OperationText {
   const at = (table: readonly string[], column: ArrayLike<number>) => {
     const text = table[column[row] ?? absent];
     return text === undefined ? undefined : readable(text);
@@ -169,6 +169,8 @@ function describeOperation({ operations }: ReportData, row: number, thread: numb
   const name = at(operations.names, operations.f) ?? '';
   const [input, output] = [operations.input, operations.output].map((column) => {
     const text = at(operations.values, column);
+    const fields = plan.workload.invariants === undefined || text === undefined ? undefined : parseJson(text);
+    if (isJsonObject(fields)) return readableFields(fields);
     return name === 'txn' && key === undefined && text !== undefined ? (stepsIn(text) ?? text) : text;
   });
   const node = at(operations.nodes, operations.node) ?? '';

@@ -521,7 +521,9 @@ export interface Anchor {
 /** The operation that fits into no order, else the last operation that the finding names, else its last trace event. */
 export function anchorOf(run: Run, finding: Finding): Anchor | undefined {
   const rows = (finding.events ?? []).flatMap((index) => run.rowOfEvent(index) ?? []);
-  const row = readExplanation(run, finding)?.stuck ?? rows.at(-1);
+  // The last event of a broken invariant is the query that noticed it, which may come long after the actions.
+  const isOfInvariant = run.data.plan.workload.invariants !== undefined && transactionsOf(finding)?.areOperations === true;
+  const row = readExplanation(run, finding)?.stuck ?? rows.at(isOfInvariant ? 0 : -1);
   if (row !== undefined) {
     const startMs = run.startMs(row);
     const endMs = run.endMs(row);

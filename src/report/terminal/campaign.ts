@@ -28,7 +28,7 @@ import {
   sumOfCounts,
   worstRun,
 } from '../words/index.ts';
-import { type Colors, charsShown, colorsOf, paintOutcome, stepLines, type TerminalOptions } from './progress.ts';
+import { type Colors, charsShown, colorsOf, helpLines, paintOutcome, stepLines, type TerminalOptions } from './progress.ts';
 
 /**
  * Limits of the summary. A CI system shows the end of a job's log first, so the whole summary stays within 40 lines, including the last log
@@ -77,6 +77,7 @@ export function formatRuns(document: CampaignDocument, options: TerminalOptions 
     `  runs        ${formatCount(sumOfCounts(counts))}${states.length === 0 ? '' : `: ${states.join(', ')}`}${shard === undefined ? '' : ` (shard ${shard})`}`,
     ...(untested === undefined ? [] : [`  not tested  ${brief(readable(untested), charsShown(SENTENCE_CHARS_MAX, options))}`]),
     ...sometimesLine(summary.sometimes, options),
+    ...helpLines(outcome),
     ...commandForLimit(document, colors),
     ...(document.rerun ?? []).map((command) => `  run missing ${colors.bold(readable(command))}`),
     ...(page === undefined ? [] : [pageLine(page, colors)]),

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { CrashResult, Ms, RunSummary } from '../../core/index.ts';
 import { describeCoverage, doubtsOf, factsOf, formatCount, formatDuration, goalFacts, plural, readable } from '../words/index.ts';
-import { colorsOf, fitLine, labeled, paintOutcome, type TerminalOptions } from './progress.ts';
+import { colorsOf, fitLine, helpLines, labeled, paintOutcome, type TerminalOptions } from './progress.ts';
 
 /** The result of `faultline crash`, with each finding in full. `shown` shortens a path. */
 export function formatCrashSearch(run: RunSummary, shown: (path: string) => string, options: TerminalOptions = {}): string {
@@ -28,6 +28,7 @@ export function formatCrashSearch(run: RunSummary, shown: (path: string) => stri
     ...facts('covered', crash === undefined ? [] : [`${describeCoverage(crash)}, in ${formatDuration(durationMs)}`]),
     ...(crash === undefined ? [] : goalFacts(crash, outcome)).flatMap(([label, text]) => facts(label, [text])),
     ...facts('note', notes),
+    ...helpLines(outcome),
     `  report      ${colors.underline(readable(shown(join(dir, 'report.html'))))}`,
   ];
   return `${lines.join('\n')}\n`;

@@ -1,6 +1,6 @@
 import picocolors from 'picocolors';
 import type { Finding, Ms, NodeId, Outcome, RunSummary, RunVerdict, SimulationRates } from '../../core/index.ts';
-import { describeFinding, oneOfEachKind, transactionsOf } from '../../findings/index.ts';
+import { adviceFor, describeFinding, oneOfEachKind, transactionsOf } from '../../findings/index.ts';
 import {
   brief,
   describeTarget,
@@ -61,6 +61,8 @@ export interface SimProgress {
   readonly done: number;
   readonly total: number;
   readonly elapsedMs: number;
+  /** With a budget, the total is not known yet. */
+  readonly budgetMs?: number | undefined;
   /** Number of seeds that are broken or have a violation. */
   readonly failureCount: number;
   readonly rates: SimulationRates;
@@ -69,11 +71,12 @@ export interface SimProgress {
 /** One line, without a line end: `1,234/5,000 seeds  82 seeds/s  640 simulated s/s  210,000 events/s  no finding  45.9 s left`. */
 export function simProgressLine(state: SimProgress, options: TerminalOptions = {}): string {
   const colors = colorsOf(options);
-  const { done, total, elapsedMs, failureCount, rates } = state;
-  const leftMs = done === 0 ? undefined : (elapsedMs / done) * (total - done);
+  const { done, total, elapsedMs, budgetMs, failureCount, rates } = state;
+  const estimateMs = done === 0 ? undefined : (elapsedMs / done) * (total - done);
+  const leftMs = budgetMs === undefined ? estimateMs : Math.max(0, budgetMs - elapsedMs);
   return fitLine(
     [
-      { text: `${formatCount(done)}/${formatCount(total)} seeds`, paint: colors.bold },
+      { text: budgetMs === undefined ? `${formatCount(done)}/${formatCount(total)} seeds` : plural(done, 'seed'), paint: colors.bold },
       ...describeRates(rates).map((text) => ({ text })),
       failureCount === 0 ? { text: 'no finding', paint: colors.dim } : { text: plural(failureCount, 'finding'), paint: colors.red },
       ...(leftMs === undefined ? [] : [{ text: `${formatDuration(leftMs)} left`, paint: colors.dim }]),
@@ -237,6 +240,17 @@ export function findingLines(findings: readonly Finding[]): string[] {
 
 export function describeRepetitions(count: number): string {
   return count === 0 ? '' : ` (and ${formatCount(count)} more of this kind)`;
+}
+
+/** What usually causes this kind of finding and what fixes it, after an empty line. */
+export function adviceLines(finding: Parameters<typeof adviceFor>[0] | undefined): string[] {
+  const advice = finding && adviceFor(finding);
+  return advice === undefined ? [] : ['', ...labeled('usual cause', [advice.cause]), ...labeled('usual fix', [advice.fix])];
+}
+
+/** The page of the manual for an outcome that decides nothing. */
+export function helpLines(outcome: Outcome): string[] {
+  return labeled('help', outcome === 'inconclusive' || outcome === 'broken' ? ['docs/troubleshooting.md in the package faultline'] : []);
 }
 
 /** Lines in the second column, with the label before the first of them. */

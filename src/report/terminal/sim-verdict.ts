@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { CampaignSummary, GateResult, RunSummary, SimulationRates } from '../../core/index.ts';
-import { describeFinding } from '../../findings/index.ts';
+import { describeFinding, leadAsFinding } from '../../findings/index.ts';
 import {
   brief,
   describeGate,
@@ -16,10 +16,12 @@ import {
 } from '../words/index.ts';
 import { limitLines, pageLine, sometimesLine } from './campaign.ts';
 import {
+  adviceLines,
   charsShown,
   colorsOf,
   describeFaultStates,
   describeRates,
+  helpLines,
   labeled,
   paintOutcome,
   realReplayLine,
@@ -97,6 +99,7 @@ export function formatCampaign(report: CampaignReport, options: TerminalOptions 
     ...vacuousLines(report, options),
     ...faultLines(report.faults, options),
     ...sometimesLine(report.sometimes, options),
+    ...helpLines(report.outcome),
     ...labeled('rates', options.verbose === true ? [describeRates(rates).join(', ')] : []),
   ];
   if (first !== undefined) {
@@ -109,6 +112,7 @@ export function formatCampaign(report: CampaignReport, options: TerminalOptions 
         (line) => `    ${line}`,
       ),
       ...failedNodeLines(first.run).map((line) => `    ${readable(line, { lines: true })}`),
+      ...adviceLines(first.run.leading && leadAsFinding(first.run.leading)),
       '',
       ...(first.run.dir === undefined || first.run.noReport === true
         ? []

@@ -61,7 +61,28 @@ describe('the verdict in the terminal', () => {
     const finding = { rule: 'x', message: 'This is wrong.' };
     const text = formatVerdict({ ...verdict, results: { a: { verdict: 'invalid', findings: Array(12).fill(finding) } } }, { color: false });
     expect(text.match(/This is wrong\./g)).toHaveLength(1);
-    expect(text).toContain('X (and 11 more of this kind)');
+    expect(text).toMatch(/^VIOLATION {2}X\n\n {4}This is wrong\.\n {4}\(and 11 more of this kind\)\n/);
+  });
+
+  it.each([
+    [{ anomaly: 'duplicate write' }, 'its reply was lost'],
+    [{ anomaly: 'lost write', advice: { cause: 'Its own cause.', fix: 'Its own fix.' } }, 'Its own fix.'],
+    [{ anomaly: 'lost update' }, 'SELECT FOR UPDATE'],
+    [{ anomaly: 'write skew (G2-item)' }, 'Snapshot isolation allows'],
+    [{ anomaly: 'stale read' }, 'still leads'],
+  ])('says once what went wrong, and what usually causes and fixes it: %j', (about, advice) => {
+    const title = '"paid" does not hold';
+    const findings = [{ rule: 'own', title, message: 'This happened.', about }];
+    const results = { a: { verdict: 'invalid', reason: title, findings } } as const;
+    const text = formatVerdict({ ...verdictOf('violation'), results }, { color: false });
+    expect(text.split(title)).toHaveLength(2);
+    expect(/This happened\.\n\n {2}usual cause .+\n {2}usual fix .+\n/.exec(text)?.[0]).toContain(advice);
+  });
+
+  it('points to the manual only if the run has decided nothing', () => {
+    const outcomes = ['pass', 'violation', 'inconclusive', 'broken'] as const;
+    const pointing = outcomes.filter((outcome) => formatVerdict(verdictOf(outcome)).includes('docs/troubleshooting.md'));
+    expect(pointing).toEqual(['inconclusive', 'broken']);
   });
 
   it('shows the finding of the headline first', () => {

@@ -26,17 +26,18 @@ import {
   plural,
   readable,
   reasonOf,
-  type Step,
   scheduledFaults,
   summaryLines,
   titleOfChecker,
 } from '../words/index.ts';
 import {
+  adviceLines,
   type Colors,
   charsShown,
   colorsOf,
   describeFaultStates,
   describeRepetitions,
+  helpLines,
   labeled,
   paintOutcome,
   realReplayLine,
@@ -88,6 +89,8 @@ export function formatRunDetails(verdict: RunVerdict, options: VerdictOptions = 
     ...(findings.length > 0 || outcome === 'pass' || reason === undefined
       ? []
       : [indented(readable(outcome === 'broken' ? explainOutcome(verdict).lede : reason, { lines: true }), '  ')]),
+    // The effects of a planted bug would look like bugs of the system, so only the report shows them.
+    ...(findings.length === 0 || verdict.expected === true ? [] : kindLines(verdict, findings, options)),
     ...failedNodeLines(verdict).map((line) => `  ${readable(line, { lines: true })}`),
     '',
     ...checkerLines(verdict, verbose, colors),
@@ -98,8 +101,7 @@ export function formatRunDetails(verdict: RunVerdict, options: VerdictOptions = 
     ...labeled('figures', describeFigures(results, verbose)),
     ...labeled('levels', Object.values(results).flatMap(levelLines)),
     ...labeled('note', note === undefined ? [] : readable(note, { lines: true }).split('\n')),
-    // The effects of a planted bug would look like bugs of the system, so only the report shows them.
-    ...(findings.length === 0 || verdict.expected === true ? [] : [...kindLines(findings, options.stepsOf?.(verdict), options), '']),
+    ...helpLines(outcome),
     ...reportLine(verdict.noReport === true ? undefined : verdict.dir, options.reportBy, colors),
     `  again       ${colors.bold(readable(verdict.reproduce))}`,
     ...realReplayLine(verdict, colors),
@@ -134,7 +136,13 @@ function checkerLines(verdict: RunVerdict, verbose: boolean, colors: Colors): st
   const quiet = all.filter((entry) => !told.includes(entry)).map(([name, result]) => `${titleOfChecker(name)}${ruleShare(result)}`);
   return [
     ...told.flatMap(([name, result]) => [
-      checkerLine(titleOfChecker(name).padEnd(width), result, reasonOf(verdict, name), verbose, colors),
+      checkerLine(
+        titleOfChecker(name).padEnd(width),
+        result,
+        onlyRepeatsTitles(result) ? undefined : reasonOf(verdict, name),
+        verbose,
+        colors,
+      ),
       ...summaryLines(result).map((line) => `      ${line}`),
       ...(verbose && result.verdict !== 'invalid' ? describeRules(result).map((line) => `      ${colors.dim(readable(line))}`) : []),
     ]),
@@ -143,23 +151,32 @@ function checkerLines(verdict: RunVerdict, verbose: boolean, colors: Colors): st
   ];
 }
 
+/** The findings stand above the checkers' lines, each with its title. */
+function onlyRepeatsTitles({ verdict, reason, findings }: CheckerResult): boolean {
+  return verdict === 'invalid' && reason === [...new Set(findings.map(({ title }) => title))].join('; ');
+}
+
 /** A rule that was never evaluated limits what a pass means. */
 function ruleShare(result: CheckerResult): string {
   return Object.keys(result.notEvaluated ?? {}).length === 0 ? '' : ` (${countRules(result)})`;
 }
 
 /** One finding of each kind in full, in the order of the findings, so the first is that of the headline. */
-function kindLines(findings: readonly Finding[], steps: readonly (readonly Step[])[] | undefined, options: TerminalOptions): string[] {
+function kindLines(verdict: RunVerdict, findings: readonly Finding[], options: TerminalOptions): string[] {
   const colors = colorsOf(options);
+  const { headline } = explainOutcome(verdict);
+  const steps = options.stepsOf?.(verdict);
   const kinds = oneOfEachKind(findings);
-  const lines = kinds
-    .slice(0, KINDS_SHOWN_MAX)
-    .flatMap(({ finding, position, repeats }) => [
-      '',
-      `  ${colors.red(readable(describeFinding(finding)))}${describeRepetitions(repeats)}`,
+  const lines = kinds.slice(0, KINDS_SHOWN_MAX).flatMap(({ finding, position, repeats }) => {
+    const title = describeFinding(finding);
+    const explanation = [
       indented((stepLines(steps?.[position]) ?? transactionLines(finding))?.join('\n') ?? messageOf(finding, options), '    '),
       ...(finding.note === undefined ? [] : [`    ${readable(finding.note)}`]),
-    ]);
+    ];
+    const repetitions = describeRepetitions(repeats);
+    if (position > 0 || title !== headline) return ['', `  ${colors.red(readable(title))}${repetitions}`, ...explanation];
+    return ['', ...explanation, ...(repeats === 0 ? [] : [`    ${repetitions.trim()}`]), ...adviceLines(finding)];
+  });
   return kinds.length > KINDS_SHOWN_MAX
     ? [...lines, '', `  and ${plural(kinds.length - KINDS_SHOWN_MAX, 'more kind')} in the report`]
     : lines;

@@ -147,7 +147,13 @@ export function recoveryFindings(probed: readonly Probed[], plan: Plan): { findi
         ...(!isAnyNode && { node }),
         title: isApplication ? `${node} did not serve again after the faults` : ofWrite,
         message: `With every fault ended and ${state}, ${describe(each, plan)}. The suite's \`convergence\` sets this bound.${unasked(node)}`,
-        about: { title: about },
+        about: {
+          title: about,
+          advice: {
+            cause: 'The process keeps a broken connection, or a lock or flag that an interrupted request never released.',
+            fix: 'Replace a connection after an error, give each call a timeout, and let locks expire.',
+          },
+        },
         evidence: { node, operation: f, errors: [...errors] },
       };
     });

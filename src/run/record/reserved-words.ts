@@ -26,7 +26,7 @@ const storedWords: readonly string[] = [
   'invalidKeys unknownKeys configurations okDuringFaults converged',
   'disk-loss kill violation partition fromIndex ordered missed-write weakened originalOperations forgotten unexplained stale-read',
   'total phases errors precondition-failed okInAll latency p50Ms p95Ms maxMs okPerSecond availability longestGap lengthMs lagMs',
-  'recoveryMs isTruncated evaluated blindSpots title about why rank explains isConsequence isLiveness harm topic split',
+  'recoveryMs isTruncated evaluated blindSpots title about why fix rank explains isConsequence isLiveness harm topic split',
   'blindSpotCount duplicate clock skewed offsetMs driftPpm reset timeout logs violations coreAfterMs coreAgainMs drop no-leader',
   'not-leader bit-rot power-cut lost-write recovered delay misdirected-write slow-disk failed-fsync full-disk failed delayed hold pause stopped reorder',
   'log-pattern failedNodes what lastLines logFile noReport systemVersion actions images reference user nodes',

@@ -164,12 +164,12 @@ function leadOf({ outcome, results }: RunVerdict): Pick<RunSummary, 'leading'> {
   if (lead === undefined) return {};
   const { checker, finding } = lead;
   const kind = anomalyKindOf(finding);
-  const { title, rank } = finding.about ?? {};
+  const { title, rank, advice } = finding.about ?? {};
   return {
     leading: {
       checker,
       rule: finding.rule,
-      ...defined({ kind, anomaly: kind === undefined ? nameOfAnomaly(finding) : undefined, title, rank }),
+      ...defined({ kind, anomaly: kind === undefined ? nameOfAnomaly(finding) : undefined, title, rank, advice }),
     },
   };
 }

@@ -52,8 +52,6 @@ const staleReads: Plan = {
   faults: [isolated('f0', 700), isolated('f1', 1900)],
 };
 
-const withoutRepetitions = (text: string): string => text.replace(/ \(and \d+ more of this kind\)$/gm, '');
-
 /** One node has the same bug. The others acknowledge writes before they are on disk, and all lose power: one of many wrong keys lost a write. */
 const lostWrite: Plan = {
   ...base,
@@ -109,7 +107,7 @@ describe.each([
 
   it('has the same headline in the terminal, Markdown, JUnit and annotations', () => {
     expect(formatVerdict(verdict, { color: false })).toMatch(new RegExp(`^VIOLATION {2}${headline}\n`));
-    expect(withoutRepetitions(formatVerdict(verdict, { color: false }))).toContain(`\n  ${headline}\n`);
+    expect(formatVerdict(verdict, { color: false }).split(headline)).toHaveLength(2);
     expect(renderMarkdown(campaign)).toContain(headline);
     expect(renderJunit(campaign)).toContain(`message="${headline}"`);
     expect(renderAnnotations(campaign).split('\n')[0]).toContain(headline);
@@ -145,7 +143,7 @@ describe.each([
     expect(sentences.length).toBeGreaterThan(2);
     const steps = sentences.map((sentence, i) => `    ${i + 1}. ${sentence}\n`).join('');
     const text = formatVerdict(verdict, { color: false, stepsOf });
-    expect(withoutRepetitions(text)).toContain(`\n  ${headline}\n${steps}`);
+    expect(text).toContain(`VIOLATION  ${headline}\n\n${steps}`);
     expect(text).not.toMatch(/process \d/i);
     expect(formatRuns(campaign, { color: false, stepsOf })).toContain(steps);
   });

@@ -20,7 +20,11 @@ const split: Finding = {
 const lost: Finding = { rule: 'not-linearizable', message: 'Lost.', cause: { clause: 'after term 4 had two leaders', faults: [] } };
 
 /** `asked`: the attempts of a write that was reported as failed. */
-function blame(finding: Finding, others: readonly Finding[] = [], asked: readonly (readonly [node: string, error: string])[] = []): string {
+function blame(
+  finding: Finding,
+  others: readonly Finding[] = [],
+  asked: readonly (readonly [node: string, error: string])[] = [],
+): string | undefined {
   const put = { process: 0, f: 'put', key: 'k', value: 'new' };
   const history: readonly HistoryEvent[] = [
     { index: 1, time: 0, type: 'invoke', ...put },
@@ -58,8 +62,8 @@ describe('the node to blame', () => {
   });
 
   it('is not claimed if the record does not prove it', () => {
-    expect(blame(split)).toBe('The record does not prove it.');
-    expect(blame({ ...voted, about: { isConsequence: true } })).toMatch(/^The record does not prove it. It showed at n\d.$/);
+    expect(blame(split)).toBeUndefined();
+    expect(blame({ ...voted, about: { isConsequence: true } })).toBeUndefined();
   });
 
   it('is the node that gave an old value, or acknowledged a write while it was cut off', () => {
@@ -110,6 +114,6 @@ describe('the node to blame', () => {
         ],
       ),
     ).toBe('One of n1 and n2, which reported the write as failed');
-    expect(blame(seen)).toBe('The record does not prove it.');
+    expect(blame(seen)).toBeUndefined();
   });
 });

@@ -1,5 +1,5 @@
 import type { Finding } from '../../../../core/index.ts';
-import { anomalyKindOf, nodeToBlame, titleOfFinding, transactionsOf, wrongAnswerOf } from '../../../../findings/index.ts';
+import { anomalyKindOf, nodeToBlame, titleOfFinding, wrongAnswerOf } from '../../../../findings/index.ts';
 import { rowOf } from '../../../story/explanation.ts';
 import type { Run } from '../../../story/run.ts';
 import { anchorOf, faultsDuring, isCutOff, list, storyOf } from '../../../story/story.ts';
@@ -8,8 +8,8 @@ import { capitalize, readable } from '../../../words/index.ts';
 /** A cause may itself have a cause: a lost write, two leaders, and the node that voted for both. */
 const CAUSES_MAX = 3;
 
-/** Which node caused the finding: its name, and its mistake if that is another finding. Otherwise what is known about the nodes. */
-export function describeBlame(run: Run, finding: Finding): string {
+/** Which node caused the finding: its name, and its mistake if that is another finding. Undefined if the record does not prove it. */
+export function describeBlame(run: Run, finding: Finding): string | undefined {
   const mistake = mistakeBehind(run, finding);
   if (mistake !== undefined && mistake !== finding) {
     const number = run.findings.findIndex((found) => found.finding === mistake) + 1;
@@ -28,9 +28,7 @@ export function describeBlame(run: Run, finding: Finding): string {
   const suspect = run.findings.find(({ checker, finding: other }) => checker !== 'linearizability' && isMistake(other));
   if (anomalyKindOf(finding) === undefined && finding.rule === 'not-linearizable' && suspect !== undefined)
     return `Probably: ${readable(titleOfFinding(suspect.finding))} (finding ${run.findings.indexOf(suspect) + 1})`;
-  const [first, ...further] = new Set((finding.trace ?? []).map((event) => event.node));
-  const where = first === undefined || further.length > 0 ? '' : ` It showed at ${readable(first)}.`;
-  return `The record does not prove it.${describeContradiction(run, finding) || describeServers(run, finding) || where}`;
+  return undefined;
 }
 
 /** `n1 lied (equivocation, silence) and n2 lied (silence)`: the nodes that a fault let lie before or during the finding, if any. */
@@ -86,25 +84,6 @@ function nodesThatRefused(run: Run, finding: Finding): string[] {
   return answers.every(([, error]) => error !== undefined) ? [...new Set(answers.map(([node = '']) => node))] : [];
 }
 
-/** ` n3 acknowledged the write, and n1 answered without it.` Empty if the finding is not about a missing write. */
-function describeContradiction(run: Run, finding: Finding): string {
-  const missed = rowIn(run, finding, 'missed');
-  const answer = rowIn(run, finding, 'answer');
-  if (missed === undefined || answer === undefined) return '';
-  const [by, later] = [run.describe(missed).node, run.describe(answer).node];
-  return by === '' || later === '' ? '' : ` ${by} acknowledged the write, and ${by === later ? 'later' : later} answered without it.`;
-}
-
-/** ` The transactions ran at n1 and n2.` Empty if the finding is not about transactions. */
-function describeServers(run: Run, finding: Finding): string {
-  const { transactions = [], areOperations } = transactionsOf(finding) ?? {};
-  const rows = transactions.flatMap(({ invoke }) => rowOf(run, invoke) ?? []);
-  const nodes = [...new Set(rows.map((row) => run.describe(row).node))].filter((node) => node !== '').sort();
-  return nodes.length === 0
-    ? ''
-    : ` ${areOperations ? 'The operation' : 'The transaction'}${rows.length === 1 ? '' : 's'} ran at ${list(nodes)}.`;
-}
-
-function rowIn(run: Run, finding: Finding, part: 'answer' | 'missed' | 'wrote'): number | undefined {
+function rowIn(run: Run, finding: Finding, part: 'missed' | 'wrote'): number | undefined {
   return rowOf(run, wrongAnswerOf(finding)?.events[part]);
 }

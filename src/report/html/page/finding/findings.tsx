@@ -63,6 +63,7 @@ function FindingPanel({ run, found, number, isOpen, show }: FindingPanelProps): 
   const anchor = anchorOf(run, finding);
   const story = storyOf(run, finding);
   const transactions = transactionsOf(finding);
+  const isHeadline = number === 0 && run.data.verdict.outcome === 'violation';
   const place = (transaction: TransactionView): Placement | undefined => {
     const row = run.rowOfEvent(transaction.invoke);
     if (row === undefined) return undefined;
@@ -74,7 +75,7 @@ function FindingPanel({ run, found, number, isOpen, show }: FindingPanelProps): 
     <details class="finding panel" open={isOpen} id={`finding-${number + 1}`}>
       <summary>
         <span class="flag">{number + 1}</span>
-        <h3>{number === 0 || story === undefined ? title : story.headline}</h3>
+        <h3>{isHeadline ? 'The evidence' : (story?.headline ?? title)}</h3>
         <span class="dim">{readable(checker)}</span>
       </summary>
       {anchor === undefined ? null : (
@@ -125,7 +126,7 @@ function Evidence({ run, found: { finding }, story, show }: EvidenceProps): VNod
         </details>
       )}
       {Object.keys(rest).length === 0 ? null : (
-        <details open={!isDrawn && finding.trace === undefined}>
+        <details open={!isDrawn && finding.trace === undefined && finding.about === undefined}>
           <summary>All evidence</summary>
           <div class="scroll">
             <Tree value={rest} />

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { type CheckerResult, describeImage, type Finding, type Verdict } from '../../../../core/index.ts';
-import { describeClientLoss } from '../../../../findings/index.ts';
+import { adviceFor, describeClientLoss, transactionsOf } from '../../../../findings/index.ts';
 import type { Run } from '../../../story/run.ts';
 import { storyOf } from '../../../story/story.ts';
 import {
@@ -71,7 +71,7 @@ export function Outcome({ run }: { readonly run: Run }): VNode {
   );
 }
 
-/** What a reader asks first about a violation. What went wrong is the headline. */
+/** What a reader asks first about a violation. What went wrong is the headline, and a question without an answer is left out. */
 function Answers({ run, finding }: { readonly run: Run; readonly finding: Finding }): VNode {
   const { plan, verdict, bugs } = run.data;
   const { nodes, variants } = plan.system;
@@ -82,12 +82,17 @@ function Answers({ run, finding }: { readonly run: Run; readonly finding: Findin
   });
   const levels = Object.values(verdict.results).flatMap(levelLines);
   const summary = Object.values(verdict.results).flatMap(summaryLines);
+  const loss = describeClientLoss(verdict);
+  const advice = adviceFor(finding);
   const rows = [
+    // The finding's own panel ends with its conclusion.
+    ['What clients lost', loss === transactionsOf(finding)?.conclusion ? undefined : loss],
     ['Which node did it', describeBlame(run, finding)],
-    ['What clients lost', describeClientLoss(verdict) ?? 'The record does not show it.'],
     ['Levels', levels.length === 0 ? undefined : levels.join(' ')],
     ['Summary', summary.length === 0 ? undefined : summary.join(' ')],
     ['Planted bug', planted.length === 0 ? undefined : planted.join('; ')],
+    ['Usual cause', advice?.cause],
+    ['Usual fix', advice?.fix],
   ] as const;
   return (
     <dl class="answers">
@@ -119,7 +124,9 @@ function coverage(run: Run): string[] {
     verdict.faults.length === 0 ? 'no faults planned' : `${inForce} of ${plural(verdict.faults.length, 'fault')} in force`,
     elections === 0 ? '' : plural(elections, 'election'),
     affected === 0 ? '' : `${plural(affected, 'message')} cut, delayed, doubled or held`,
-    rules.count === 0 ? '' : `${rules.exercised} of ${plural(rules.count, 'safety rule')} checked`,
+    rules.count === 0 || run.data.plan.workload.invariants !== undefined
+      ? ''
+      : `${rules.exercised} of ${plural(rules.count, 'safety rule')} checked`,
     operations.keys.length === 0 ? '' : plural(operations.keys.length, 'key'),
     ...describeFigures(verdict.results),
     operations.omitted === 0 ? '' : `${formatCount(operations.omitted)} operations are not drawn`,

@@ -38,14 +38,16 @@ export function Transactions({ evidence, place }: Props): VNode {
   const kinds = Object.entries(meanings).filter(([name]) => all.some((edge) => edge.kind === name));
   return (
     <figure class="transactions">
-      <figcaption>
-        <b class="anomaly">
-          {readable(kind)}
-          {commonName === '' || commonName === kind.replaceAll('-', ' ') ? '' : `, ${readable(commonName)}`}
-        </b>
-        {level === undefined ? null : <span>promised: {readable(level)}</span>}
-        {forbiddenBy.length === 0 ? null : <span>forbidden from {readable(forbiddenBy.join(' or '))} upwards</span>}
-      </figcaption>
+      {areOperations === true ? null : (
+        <figcaption>
+          <b class="anomaly">
+            {readable(kind)}
+            {commonName === '' || commonName === kind.replaceAll('-', ' ') ? '' : `, ${readable(commonName)}`}
+          </b>
+          {level === undefined ? null : <span>promised: {readable(level)}</span>}
+          {forbiddenBy.length === 0 ? null : <span>forbidden from {readable(forbiddenBy.join(' or '))} upwards</span>}
+        </figcaption>
+      )}
       {cases.length === 0 ? <Cycle evidence={evidence} place={place} firstNumber={1} /> : null}
       {cases.map((each) => (
         <section key={each.label} class="case">
