@@ -65,6 +65,14 @@ describe('the default run of an application', () => {
     expect(ofWorkers('kill').length).toBeGreaterThanOrEqual(3);
   });
 
+  it('lists a link that becomes busy only after the load as not tested', async () => {
+    const quiet = await systems.simulate(systems.shop({ BUSY_FROM_BOOT: '9' }));
+    const kills = quiet.verdict.faults.filter(({ kind, target }) => kind === 'kill' && target.includes('store-1'));
+    const { verdict, stdout } = await systems.simulate(systems.shop({ BUSY_FROM_BOOT: `${kills.length + 1}` }));
+    expect(verdict.outcome).toBe('pass');
+    expect(stdout).toMatch(/not tested .*worker > api/);
+  });
+
   it('waits for a worker that starts slowly, also after its kill', async () => {
     const { verdict, goal } = await systems.simulate(systems.shop({ START_MS: '9000' }));
     expect(verdict.outcome).toBe('pass');

@@ -29,7 +29,11 @@ export class GoalSystems {
       services: {
         store: role('store', server),
         api: { ...role('api', { ...server, STORE: '{store.url}' }), needs: ['store'] },
-        worker: { ...role('worker', { STORE: '{store.url}' }), needs: ['store'], replicas: workerCount },
+        worker: {
+          ...role('worker', { STORE: '{store.url}', ...('BUSY_FROM_BOOT' in env && { API: '{api.url}' }) }),
+          needs: 'BUSY_FROM_BOOT' in env ? ['store', 'api'] : ['store'],
+          replicas: workerCount,
+        },
       },
       actions: { order: { service: 'api', request: 'POST /order/{id}' }, look: { service: 'api', request: 'GET /look' } },
       invariants: {

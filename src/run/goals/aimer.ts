@@ -18,6 +18,7 @@ import {
 import { nodesIn } from './activity.ts';
 import { DrawnFaults } from './drawn-faults.ts';
 import { type Aim, type AimedGoal, faultGoals } from './fault-goals.ts';
+import { linksInUse, type ServiceLink } from './places.ts';
 import { Rounds } from './rounds.ts';
 import { type Course, Striker, type StrikerOptions } from './striker.ts';
 import { loadOwedMs, UPGRADE_OVERTIME_MAX_MS } from './upgrades.ts';
@@ -37,6 +38,10 @@ export class Aimer {
   readonly #options: AimerOptions;
   readonly #striker: Striker;
   readonly #drawn: DrawnFaults;
+  /** The number of faults that were aimed at each goal, by `keyOf`. */
+  readonly #attempts = new Map<string, number>();
+  /** The links when the last fault could have been aimed. Later traffic, like that of a queue that drains, makes no goal required. */
+  #aimedLinks: readonly ServiceLink[] | undefined;
   #isStopped = false;
   /** When the load ended. */
   #endedAtMs: Ms | undefined;
@@ -86,7 +91,12 @@ export class Aimer {
   #aimedGoals(faults: readonly FaultReport[] = this.#options.nemesis.reports()): AimedGoal[] {
     const { plan, system, activity, clock } = this.#options;
     const aimedKinds = this.#drawn.names.map((name) => this.#drawn.kindOf(name));
-    return faultGoals({ plan, system, activity, faults, aimedKinds, nowMs: this.#endedAtMs ?? clock.now() });
+    const nowMs = this.#endedAtMs ?? clock.now();
+    const links = linksInUse({ plan, activity, nowMs }).map((link) => {
+      if (this.#aimedLinks === undefined) return link;
+      return this.#aimedLinks.find(({ place }) => place === link.place) ?? { ...link, isBusy: false };
+    });
+    return faultGoals({ plan, system, activity, faults, links, aimedKinds, nowMs });
   }
 
   *#course(): Course {
@@ -96,9 +106,13 @@ export class Aimer {
     else {
       if (plan.system.services !== undefined) yield* this.#rounds();
       if (!striker.isStuck) yield* striker.sleep(plan.phases.safetyMs - striker.elapsedMs);
-      yield* this.#aimAtOpenGoals(plan.phases.safetyMs + plan.aims.overtimeMs);
-      yield* striker.strikeStored();
-      if (plan.aims.added.length > 0 && plan.aims.overtimeMs > 0) yield* striker.awaitWork();
+      // The last wait may show that a link is busy, which gives it required goals.
+      do {
+        yield* this.#aimAtOpenGoals();
+        yield* striker.strikeStored();
+        if (plan.aims.added.length > 0 && plan.aims.overtimeMs > 0) yield* striker.awaitWork();
+      } while (this.#nextOpenGoal() !== undefined);
+      this.#aimedLinks = striker.links();
       yield* this.#prepareCore();
     }
     yield* this.#loadUpgradedNodes();
@@ -115,25 +129,29 @@ export class Aimer {
   }
 
   /** The recovery of a node comes last, because the faults for other goals may restart it. */
-  *#aimAtOpenGoals(endMs: Ms): Course {
+  *#aimAtOpenGoals(): Course {
     const striker = this.#striker;
-    const attempts = new Map<string, number>();
-    const keyOf = ({ goal }: AimedGoal): string => `${goal.what} ${goal.test === 'recovery' ? '' : goal.lack}`;
-    const isOpen = (each: AimedGoal): boolean => {
-      if (each.aim === undefined || isMet(each.goal)) return false;
-      return (attempts.get(keyOf(each)) ?? 0) < (each.goal.required || 'link' in each.aim ? ATTEMPTS_MAX : 1);
-    };
-    while (striker.canStrike && striker.elapsedMs < endMs && !this.#options.isDecided()) {
-      const open = this.#aimedGoals().find(isOpen);
-      const fault = open?.aim && this.#faultFor(open.aim);
-      if (open === undefined) return;
-      attempts.set(keyOf(open), (attempts.get(keyOf(open)) ?? 0) + 1);
+    for (let open = this.#nextOpenGoal(); open !== undefined; open = this.#nextOpenGoal()) {
+      const key = keyOf(open.goal);
+      this.#attempts.set(key, (this.#attempts.get(key) ?? 0) + 1);
+      const fault = open.aim && this.#faultFor(open.aim);
       if (fault === undefined) continue;
       // A reset does not wait for the nodes by itself.
       if (fault.spec.kind === 'reset') yield* striker.awaitWork();
       yield* striker.strike(fault.spec, fault.forMs);
       yield* striker.awaitResets();
     }
+  }
+
+  /** Undefined if no goal deserves another fault, or if the run may add none. */
+  #nextOpenGoal(): AimedGoal | undefined {
+    const { plan } = this.#options;
+    const hasTime = this.#striker.elapsedMs < plan.phases.safetyMs + (plan.aims?.overtimeMs ?? 0);
+    if (!hasTime || !this.#striker.canStrike || this.#options.isDecided()) return undefined;
+    return this.#aimedGoals().find(({ goal, aim }) => {
+      if (aim === undefined || isMet(goal)) return false;
+      return (this.#attempts.get(keyOf(goal)) ?? 0) < (goal.required || 'link' in aim ? ATTEMPTS_MAX : 1);
+    });
   }
 
   #faultFor(aim: Aim): { spec: FaultSpec; forMs: Ms } | undefined {
@@ -192,6 +210,10 @@ export class Aimer {
       waitedMs += owedMs;
     }
   }
+}
+
+function keyOf({ what, test, lack }: Goal): string {
+  return `${what} ${test === 'recovery' ? '' : lack}`;
 }
 
 /** The drawn core already does without the nodes whose disks are damaged. */

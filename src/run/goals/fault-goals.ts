@@ -26,7 +26,7 @@ import {
 import { formatDuration, plural } from '../../report/index.ts';
 import type { Activity, Moment } from './activity.ts';
 import { goal, nameFault } from './goal.ts';
-import { isChatty, lastingServicesOf, linksInUse, nameOf, type ServiceLink } from './places.ts';
+import { isChatty, lastingServicesOf, nameOf, type ServiceLink } from './places.ts';
 
 /** With this many, the last round trip of a call is missed in about one run of thirty. */
 const LOST_REPLIES_PER_ROUND_TRIP = 6;
@@ -51,6 +51,7 @@ export interface RunSoFar {
   readonly system: ResolvedSystem;
   readonly activity: Activity;
   readonly faults: readonly FaultReport[];
+  readonly links: readonly ServiceLink[];
   /** The kinds that the run may add. */
   readonly aimedKinds: readonly string[];
   readonly nowMs: Ms;
@@ -71,8 +72,7 @@ interface KindInRun extends RunSoFar {
 }
 
 export function faultGoals(run: RunSoFar): AimedGoal[] {
-  const { plan, system, activity, faults, aimedKinds } = run;
-  const links = linksInUse(run);
+  const { plan, system, activity, faults, aimedKinds, links } = run;
   const kinds = new Set([...usualKinds, ...aimedKinds, ...plan.faults.map(({ kind }) => kind)]);
   const all = [...kinds].flatMap((kind) => {
     const strikes = faults.flatMap((report) => {
