@@ -17,6 +17,7 @@ import {
   type QueryAnswer,
 } from '../../src/core/index.ts';
 import { type Call, Explainer } from './explain.ts';
+import { findUnclearCalls } from './unclear-calls.ts';
 
 const about: About = {
   property:
@@ -225,6 +226,11 @@ function judgeOnce(
         : `it lists ${JSON.stringify(other)}, which no call has sent. The field \`id\`, or else the first column, must hold the {id}`;
     return { findings: [], doubt: `has a query that shows no id of ${invariant.action}: ${cause}` };
   }
+  const callsWith = (isWanted: (id: string) => boolean): Call[] => [...own].flatMap(([id, call]) => (isWanted(id) ? call : []));
+  const withEffect = callsWith((id) => seen.has(id));
+  const withoutEffect = callsWith((id) => !seen.has(id) && !undecided.has(id));
+  const unclear = findUnclearCalls(withoutEffect, withEffect);
+  for (const call of unclear?.calls ?? []) wrong['effect-missing'].delete(call);
   // No fault came after these effects were due, so more time might have brought them. Runs of earlier releases keep their verdict.
   const missing = [...wrong['effect-missing'].keys()];
   const missingIds = missing.map(({ invocation }) => Number(Object(invocation.value).id));
@@ -240,7 +246,7 @@ function judgeOnce(
     return { findings, doubt: `lacks the effects of the last ${missing.length} calls, which may only be late: raise \`within\`` };
   return {
     findings,
-    doubt: left === 0 ? undefined : `was not decided for ${left} ids when the time for final reads was over: raise \`within\``,
+    doubt: left === 0 ? unclear?.doubt : `was not decided for ${left} ids when the time for final reads was over: raise \`within\``,
   };
 }
 

@@ -13,12 +13,12 @@ import {
   FaultlineError,
   isOperationError,
   type Json,
-  jsonOrText,
   messageOf,
   type NodeId,
   operationErrors,
   orUndefined,
   type ProbeCommand,
+  parseJsonUnrounded,
   type RawResponse,
   type Request,
 } from '../core/index.ts';
@@ -262,7 +262,7 @@ export class Caller {
     if (program.inContainer === true && signal !== undefined && !isMaxBuffer) throw new CallFailure('reset');
     if (exitCode === undefined || isMaxBuffer)
       throw new CallFailure('internal', isMaxBuffer ? `${program.file} wrote more than ${OUTPUT_BYTES_MAX} bytes` : shortMessage);
-    const output = jsonOrText(stdout);
+    const output = parseJsonUnrounded(stdout);
     const lines = stdout.split('\n').flatMap((line) => line.trim() || []);
     const json = typeof output === 'object' && output !== null ? output : lines;
     const answer = { value: Array.isArray(json) ? json : lines, json, isEmpty: lines.length === 0, isQuiet: stderr.trim() === '' };

@@ -96,6 +96,7 @@ export function createClient({ actions, invariants, targets, mistakeAt }: Calls,
       const detail = {
         ...((action.steps !== undefined || call.log.length > 1) && { steps: [...call.log] }),
         ...(stepsOf(action).some(({ retry = 0 }) => retry > 0) && { retried: call.retriedCount }),
+        ...(call.redirects.length > 0 && { redirects: [...call.redirects] }),
         ...more,
       };
       return Object.keys(detail).length === 0 ? {} : { detail };
@@ -111,7 +112,8 @@ export function createClient({ actions, invariants, targets, mistakeAt }: Calls,
       if (cause.error === 'rejected' || cause.error === 'login-failed') return { ...error<string>(cause.error, { seen }), ...detailOf() };
       const isKnown = Object.hasOwn(callErrors, cause.error) || Object.hasOwn(operationErrors, cause.error);
       if (!signal.aborted && isLikelyMistake(cause)) warn?.(`${f}: ${seen}`);
-      return withThrown({ ...error<string>(isKnown ? cause.error : 'internal'), ...detailOf() }, `the action ${f}`, cause.thrown);
+      const detail = detailOf(call.isWritten ? { isWritten: true } : {});
+      return withThrown({ ...error<string>(isKnown ? cause.error : 'internal'), ...detail }, `the action ${f}`, cause.thrown);
     }
   }
 

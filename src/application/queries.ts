@@ -35,6 +35,7 @@ export class Query {
   #control: Control | undefined;
   /** Whether any answer was something else than `true`. Only a later `true` certainly means that the rule is broken. */
   #wasUntrue = false;
+  #hasCounted = false;
   /** By id: the integer that was the only cell of its only row. */
   readonly #cells = new Map<number, number>();
 
@@ -53,10 +54,17 @@ export class Query {
       const isAbsent = (error: unknown): boolean => error instanceof CallFailure && ['http-404', control.error].includes(error.error);
       const answer = await ask({ id }).catch((error: unknown) => (isAbsent(error) ? undefined : Promise.reject(error)));
       const count = answer === undefined ? 0 : this.#countOf(answer, id, control);
+      if (answer !== undefined && count > 0) this.#hasCounted ||= canCount(this.#select(answer, { id }), id);
       rows.push(...Array.from({ length: Math.min(EFFECTS_MAX, count) }, () => String(id)));
     }
     const doubt = this.#doubtAboutCells();
-    return { count: rows.length, rows, control: `${CONTROL_ID} was never sent, and gave ${control.shown}`, ...(doubt && { doubt }) };
+    return {
+      count: rows.length,
+      rows,
+      control: `${CONTROL_ID} was never sent, and gave ${control.shown}`,
+      ...(doubt && { doubt }),
+      ...(!this.#hasCounted && { isUncounted: true }),
+    };
   }
 
   /** Anything but a list is refused: taken for no rows, it would look like a pass. */
@@ -148,6 +156,13 @@ export class Query {
     const { select } = this.#invariant.query;
     return select === undefined ? answer.value : pick(answer.json, fill(select, values));
   }
+}
+
+/** Whether an answer that shows one effect has room for a second. One object, a truth value or an exit code has none. */
+function canCount(value: Json | undefined, id: number): boolean {
+  const part = onlyPartOf(value);
+  if (typeof part !== 'object' && Object.hasOwn(truthValues, String(part).trim().toLowerCase())) return false;
+  return Array.isArray(value) ? value.length > 0 : (integerIn(value) ?? id) !== id;
 }
 
 /** The answer, or its only cell or line. */

@@ -17,7 +17,7 @@ export interface RequestContext {
 /** `line`: the method and the path. A header of the call replaces one of the service, whatever the case of its name. */
 export function requestOf(line: string, call: Omit<CallDefinition, 'service'>, values: CallValues, context: RequestContext): Request {
   const [method = '', template = ''] = line.split(' ');
-  const path = fill(template, values, encodeURIComponent);
+  const path = template.startsWith('{') ? targetOf(fill(template, values)) : fill(template, values, encodeURIComponent);
   const given = Object.entries({ ...lowerCase(context.headers), ...lowerCase(call.headers ?? {}) });
   const headers = Object.fromEntries(given.map(([name, value]) => [name, headerValue(fill(value, values))]));
   const cookie = [headers['cookie'] ?? [], context.cookies.headerFor(path) ?? []].flat().join('; ');
@@ -27,6 +27,12 @@ export function requestOf(line: string, call: Omit<CallDefinition, 'service'>, v
     headers: { ...headers, ...(cookie !== '' && { cookie }), ...(type !== undefined && { 'content-type': type }) },
     ...bodyOf(call.form ?? call.body, type, values),
   };
+}
+
+/** The path and query of a captured link. The request goes to the step's service, whichever host the link names. */
+function targetOf(link: string): string {
+  const { pathname, search } = new URL(link, SITE);
+  return pathname + search;
 }
 
 /** A body is JSON, unless the call has its own `Content-Type`: then a text is sent as it is, and a map may be a form. */

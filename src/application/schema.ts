@@ -125,7 +125,11 @@ function callSchemas(isModule: boolean): Readonly<Record<'action' | 'invariant' 
   const call = {
     ...optional({
       request: [
-        computed(z.string().regex(/^[A-Z]+ \/[!-~]*$/, 'expected a method and a path, like POST /orders/{id}'), 'a request', isModule),
+        computed(
+          z.string().regex(/^[A-Z]+ (?:\/[!-~]*|\{[\w.-]+\})$/, 'expected a method and a path, like POST /orders/{id}'),
+          'a request',
+          isModule,
+        ),
         'A method and a path',
       ],
       body: [z.json(), 'The body of the request: JSON, unless `headers` have another Content-Type'],

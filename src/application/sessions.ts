@@ -33,6 +33,15 @@ export function showAnswer(value: unknown): string {
   return brief(JSON.stringify(value) ?? 'nothing', ANSWER_CHARS_MAX);
 }
 
+export function expectedLocationOf({ expect = {} }: StepDefinition): Json | undefined {
+  return Object.entries(expect).find(([source]) => /^header +location$/i.test(source))?.[1];
+}
+
+/** Without a slash at its end. */
+export function pathOf(url: string): string | undefined {
+  return URL.parse(url, 'http://service')?.pathname.replace(/\/$/, '');
+}
+
 export class Session {
   readonly target: Target;
   readonly #name: string;
@@ -165,14 +174,13 @@ export class Session {
     return this.#send(step, values, route, this.target.headers).catch((error: unknown) => {
       if (!(error instanceof CallFailure) || error.answer === undefined || !/^http-3/.test(error.error)) throw error;
       const location = String(this.find('header location', error.answer) ?? '');
-      const expected = Object.entries(step.expect ?? {}).find(([source]) => /^header +location$/i.test(source))?.[1];
+      const expected = expectedLocationOf(step);
       const isElsewhere = expected === undefined ? this.#isLoginPage(location) : location !== fill(String(expected), values);
       throw isElsewhere ? new CallFailure('redirected', `the request was redirected to ${location}`) : error;
     });
   }
 
   #isLoginPage(location: string): boolean {
-    const pathOf = (url: string): string | undefined => URL.parse(url, 'http://service')?.pathname.replace(/\/$/, '');
     const targets = [this.target.login ?? []]
       .flat()
       .flatMap(({ request }) => (typeof request === 'string' ? request.split(/ +/).at(-1) : []));

@@ -7,7 +7,7 @@ import type { Path } from '../suite/index.ts';
 import type { ActionDefinition, CallValues, StepDefinition } from '../system/index.ts';
 import { type Answer, CallFailure, codeIn, isDefinite, isMistake } from './calls.ts';
 import type { Mistakes } from './mistakes.ts';
-import { type Session, showAnswer } from './sessions.ts';
+import { expectedLocationOf, pathOf, type Session, showAnswer } from './sessions.ts';
 import { fill, fillJson } from './templates.ts';
 
 /** The share of the steps with `retry` whose second attempt does not wait for the first, like a double click. */
@@ -35,6 +35,9 @@ export class ActionCall {
   readonly log: string[] = [];
   /** The steps that were acknowledged after an attempt with an unknown outcome. */
   retriedCount = 0;
+  /** See `CallDetail`. */
+  isWritten = false;
+  readonly redirects: string[] = [];
   readonly #name: string;
   readonly #action: ActionDefinition;
   readonly #node: NodeId;
@@ -54,9 +57,22 @@ export class ActionCall {
       const session = this.#context.sessionOf(step.service ?? action.service);
       const answer = await this.#attempts(step, i, session).catch((error: unknown) => Promise.reject(this.#ofAction(error)));
       this.#mayHaveEffect ||= !isSafe(step);
+      this.isWritten =
+        this.#mayHaveEffect &&
+        stepsOf(action)
+          .slice(i + 1)
+          .every(isSafe);
+      this.#noteRedirect(step, answer);
       this.#expect(step, answer, at, session);
       Object.assign(this.#values, session.capture(step, answer, at));
     }
+  }
+
+  #noteRedirect(step: StepDefinition, { status = 0, headers }: Answer): void {
+    const [location] = headers?.['location'] ?? [];
+    if (status < 300 || location === undefined || expectedLocationOf(step) !== undefined) return;
+    const segments = (pathOf(location) ?? '').split('/');
+    this.redirects.push(segments.map((segment) => (/\d/.test(segment) ? '*' : segment)).join('/') || '/');
   }
 
   /** A step that is refused does not undo the steps before it. */

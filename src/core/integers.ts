@@ -1,5 +1,5 @@
 /** Integers of any size in JSON values. One beyond 2^53 is the text of a BigInt literal, `"4611686018427387905n"`, as history files are read. */
-import type { Json } from './json.ts';
+import { type Json, parseJson } from './json.ts';
 
 /** A number if that is exact, otherwise a bigint. So equal integers are identical, and `<` compares any two. */
 export type Integer = number | bigint;
@@ -18,6 +18,19 @@ export function integerAsJson(integer: Integer): number | string {
 export function addIntegers(a: Integer, b: Integer): Integer {
   if (typeof a === 'number' && typeof b === 'number' && Number.isSafeInteger(a + b)) return a + b;
   return narrowed(BigInt(a) + BigInt(b));
+}
+
+/** An integer that `JSON.parse` would round becomes a string of its digits, as in database drivers. Undefined if the text is not JSON. */
+export function parseJsonUnrounded(text: string): Json | undefined {
+  const value = parseJson(text);
+  const quoted = value === undefined ? text : quoteLargeIntegers(text);
+  return quoted === text ? value : parseJson(quoted);
+}
+
+function quoteLargeIntegers(json: string): string {
+  if (!/\d{16}/.test(json)) return json;
+  const isLarge = (token: string): boolean => /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token));
+  return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g, (token) => (isLarge(token) ? `"${token}"` : token));
 }
 
 function narrowed(integer: Integer): Integer {

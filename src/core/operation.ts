@@ -40,6 +40,10 @@ export type CallDetail = {
   readonly steps?: readonly string[];
   /** If a step has `retry`: how many steps were acknowledged after an attempt with an unknown outcome. */
   readonly retried?: number;
+  /** The step that failed only reads, and all steps that write were acknowledged. */
+  readonly isWritten?: true;
+  /** The paths to which acknowledged steps were redirected, unless they expect a path. `*` stands for each segment with a digit. */
+  readonly redirects?: readonly string[];
   /** Why an answer was wrong. */
   readonly violation?: string;
   /** The message of an assertion that has failed. */

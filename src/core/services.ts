@@ -86,6 +86,8 @@ export type QueryAnswer = {
   readonly rows: readonly Json[];
   /** For a query that is made for each id: what it gave for an id that was never sent. */
   readonly control?: string;
+  /** The answers only say whether an id has an effect, so they cannot show a duplicate. */
+  readonly isUncounted?: true;
   /** The answer has two readings with different verdicts. This is the end of a sentence about the query, which says how to settle it. */
   readonly doubt?: string;
 };

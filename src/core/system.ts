@@ -16,7 +16,7 @@ export interface Request {
   readonly acceptsText?: true;
   /** A body that is sent as it is, in place of `body`. */
   readonly text?: string;
-  /** Asks for `raw` in the response. */
+  /** Asks for `raw` in the response, and for integers beyond 2^53 as strings of their digits. */
   readonly wantsRaw?: true;
 }
 

@@ -1,4 +1,4 @@
-import { type Frame, type Json, type LinkRuleKind, parseJson, type Request, type Response } from '../core/index.ts';
+import { type Frame, type LinkRuleKind, parseJson, parseJsonUnrounded, type Request, type Response } from '../core/index.ts';
 import { FRAME_HEADER_BYTES, MAX_FRAME_BYTES } from '../runtime/index.ts';
 
 /** How a byte stream is split into messages, and which message faults the protocol allows. */
@@ -260,7 +260,7 @@ export function decodeResponse(bytes: Buffer, acceptsText = false, wantsRaw = fa
   if (head === undefined || head === 'more' || head.kind !== 'response') return undefined;
   const raw = bytes.subarray(head.headBytes);
   const whole = head.chunked ? joinChunks(raw) : raw;
-  const parsed = parseBody(whole);
+  const parsed = whole.length === 0 ? null : (wantsRaw ? parseJsonUnrounded : parseJson)(whole.toString());
   const body = parsed === undefined && acceptsText ? whole.toString() : parsed;
   if (body === undefined) return undefined;
   const response = { status: head.status, body };
@@ -292,10 +292,6 @@ export function decodeEndedResponse(bytes: Buffer, acceptsText = false, wantsRaw
   const text = bytes.toString('utf8', head.headBytes);
   // A number may continue with more digits, unless something follows it.
   return text === '' || /\d$/.test(text) ? undefined : decodeResponse(bytes);
-}
-
-function parseBody(bytes: Buffer): Json | undefined {
-  return bytes.length === 0 ? null : parseJson(bytes.toString());
 }
 
 /** The framing has already checked that the chunks are well formed. */

@@ -154,6 +154,36 @@ describe('an action with steps', () => {
   });
 });
 
+describe('an answer with two readings', () => {
+  const withSteps = (...steps: string[]) => bank.replace(/ {4}steps:.*invariants:/s, () => `    steps: [${steps.join()}]\ninvariants:`);
+  const form = withSteps("{ request: 'POST /form/{id}', expect: { status: 302 } }");
+  const tickets = withSteps(
+    "{ request: 'POST /tickets/{id}', capture: { link: header Location, serial: $.serial } }",
+    "{ request: 'GET {link}', expect: { $.serial: '{serial}' } }",
+  );
+  const kills = ['--explore', 'random', '--nemesis', 'kill', '--time-limit', '4s'];
+
+  it.each([
+    ['a 400 that comes only after a fault', 'dead-with-400', bank, kills, 2, /\(http-400\).*list it under `refused`/],
+    ['a redirect to another place', 'back-to-form', form, calm, 2, /redirected to \/form\/\*, unlike.*header Location/],
+    ['the usual redirect for a lost write', 'drops', form, calm, 1, /Lost write/],
+    ['a write that its read does not find', 'drops', tickets, calm, 2, /acknowledged, but then not found.*: 404/],
+    ['a captured link, and an integer beyond 2^53', 'good', tickets, calm, 0, /PASS/],
+  ])('is not guessed: %s', async (_, mode, text, options, code, message) => {
+    const result = await simulate(describedWith([['MODE: good', `MODE: ${mode}`]], text), ...options);
+    expect(result.stdout + result.stderr).toMatch(message);
+    expect(result.code).toBe(code);
+  });
+
+  it.each([
+    ["request: 'GET /tickets/{id}'", true],
+    ["request: 'GET /charges/{id}', select: $.count", false],
+  ])('says whether duplicates were tested with %s', async (query, isUntested) => {
+    const { code, stdout } = await simulate(describedWith([["request: GET /charges, select: '$.results[*].ref'", query]]), ...calm);
+    expect({ code, isUntested: /not tested .*duplicates/.test(stdout) }).toEqual({ code: 0, isUntested });
+  });
+});
+
 describe('a mistake in the description', () => {
   const perId = ["request: GET /charges, select: '$.results[*].ref'", "request: 'GET /charges/{id}'"] as const;
 

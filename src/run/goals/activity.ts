@@ -65,6 +65,8 @@ export function isAnswer(error: string, errors: Readonly<Record<string, ErrorMea
 export class Activity {
   /** By the fault's id. */
   readonly moments: Map<string, Moment> = new Map();
+  /** By kind of operation. */
+  readonly errorsBeforeFaults: Map<string, Set<string>> = new Map();
   /** For each node that has worked again after a broken link, without a restart in between: the fault that broke it. */
   readonly recovered: Map<NodeId, string> = new Map();
   /** For each node that was restarted before it had worked again: the fault that broke its link, and the one that restarted it. */
@@ -189,6 +191,8 @@ export class Activity {
     if (event.type === 'invoke') return void this.#open.set(event.process, event);
     const invocation = this.#open.get(event.process);
     this.#open.delete(event.process);
+    if (event.error !== undefined && this.moments.size === 0)
+      getOrInsert(this.errorsBeforeFaults, event.f, () => new Set()).add(event.error);
     if (event.type !== 'ok' || invocation === undefined) return;
     if (!isQuery(this.#options.plan, event.f)) this.#okCount += 1;
     for (const node of event.node === undefined ? nodesForClients(this.#options.plan.system) : [event.node]) this.#answered(node);

@@ -101,6 +101,14 @@ function queryGoals({ workload: { invariants = [] } }: Plan, history: readonly H
     const answer = kind === 'once' ? history.findLast((event) => event.f === f && event.type === 'ok')?.value : undefined;
     if (!isJsonObject(answer)) return [];
     const text = { what: `the query of "${name}" can show a lost effect`, test: `the query of "${name}"`, lack: '', advice: '' };
-    return goal(text, String(answer['control'] ?? `it lists ${plural(Number(answer['count']), 'id')}`));
+    const ofLosses = goal(text, String(answer['control'] ?? `it lists ${plural(Number(answer['count']), 'id')}`));
+    const ofDuplicates = {
+      what: `the query of "${name}" can show a duplicate`,
+      test: `duplicates, which the query of "${name}" cannot show`,
+      lack: 'it only says whether an id has an effect',
+      required: false,
+      advice: 'Let the query count or list the effects of an id',
+    };
+    return answer['isUncounted'] === true ? [ofLosses, goal(ofDuplicates, false)] : [ofLosses];
   });
 }

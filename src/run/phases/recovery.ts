@@ -108,7 +108,7 @@ export class WriteProbes {
       const waitedMs = clock.now() - fromMs;
       if (completion.type === 'ok') return done({ ...owed, state: 'acknowledged', waitedMs, errors });
       errors.push(completion.error);
-      const isDeclined = (error: string): boolean => isAnswer(error, this.#options.errors) && (owed.mustStay || error !== 'not-leader');
+      const isDeclined = (error: string): boolean => this.#isDeclined(owed, error);
       if (errors.filter(isDeclined).length >= ATTEMPTS) return done({ ...owed, state: 'declined', waitedMs, errors });
       if (isDeclined(completion.error)) return this.#write(thread, owed, tries, done);
       if (waitedMs < boundMs || errors.length < ATTEMPTS) return void clock.timer(RETRY_MS, () => this.#write(thread, owed, tries, done));
@@ -116,6 +116,14 @@ export class WriteProbes {
     };
     if (owed.mustStay) thread.performFinal(operation, owed.node, completed);
     else thread.perform(operation, owed.node, completed);
+  }
+
+  /** Many applications answer any exception with a 400. So a status counts as their own no only if it also came without a fault. */
+  #isDeclined({ f, mustStay }: Owed, error: string): boolean {
+    const { plan, activity, errors } = this.#options;
+    const isNewStatus = error.startsWith('http-') && activity.errorsBeforeFaults.get(f)?.has(error) !== true;
+    if (plan.workload.invariants !== undefined && isNewStatus) return false;
+    return isAnswer(error, errors) && (mustStay || error !== 'not-leader');
   }
 }
 
