@@ -15,7 +15,7 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
         with:
-          node-version: 20
+          node-version: 24
       - name: Allow --world namespaces
         if: runner.environment == 'github-hosted' && runner.os == 'Linux'
         run: |
