@@ -35,8 +35,8 @@ function modulePage(): string {
   });
   return page(
     'Fields of a module',
-    'What `defineSystem({ ... })` takes. [Test your own system](../guides/your-system.md) is the guide. Instead of `launch`, a module may give a [`protocol`](../guides/extending.md): a class over `Env` that runs as processes and in simulation.',
-    'Such a module is one service. In an [application](../guides/applications.md#in-a-module), a field applies to the `service` that has it, or to the whole `run`. With `both`, the run and each service have their own value.',
+    'What `defineSystem({ ... })` takes. [Test your own system](../guides/your-system.md) is the guide. Instead of `launch`, a module may give a [`protocol`](extending.md#protocols-over-env): a class over `Env` that runs as processes and in simulation.',
+    'Such a module is one service. In an [application](applications.md#in-a-module), a field applies to the `service` that has it, or to the whole `run`. With `both`, the run and each service have their own value.',
     ...groups,
   );
 }
@@ -45,7 +45,7 @@ function modulePage(): string {
 function bugsPage(): string {
   return page(
     'Planted bugs',
-    'Each bug replaces one rule of a correct node. Most follow a mistake that was reported in a real system, the others a paper or published teaching code. `faultline sim --bug NAME` plants it in every node, and generates plans without knowledge of it until one finds it; `--bug NAME@n2` plants it in one node. Some bugs also have a plan of their own: `faultline run --bug NAME` runs it, and `--plan NAME` runs it without the bug, which passes. `npx faultline bugs run` measures [how fast each bug is found](../guides/simulation.md#how-fast-bugs-are-found).',
+    'Each bug replaces one rule of a correct node. Most follow a mistake that was reported in a real system, the others a paper or published teaching code. `faultline sim --bug NAME` plants it in every node, and generates plans without knowledge of it until one finds it; `--bug NAME@n2` plants it in one node. Some bugs also have a plan of their own: `faultline run --bug NAME` runs it, and `--plan NAME` runs it without the bug, which passes. `npx faultline bugs run` measures [how fast each bug is found](simulation.md#how-fast-bugs-are-found).',
     ...[...builtInSystems.values()].filter(({ catalog }) => catalog.variants.length > 0).map(describeBugs),
   );
 }
@@ -112,7 +112,7 @@ function describeChecker({
 function faultsPage(): string {
   return page(
     'Faults',
-    'A fault breaks one thing for an interval. A **kind** is used in a step of a `schedule`, with all its fields. A **name** is used in `nemesis: { faults: [...] }` and `--nemesis a,b,c`: it is a kind whose target and strength are sampled from the seed. `npx faultline list kill-leader` prints the section about `kill-leader`, `npx faultline doctor` shows which faults this machine supports, and [Testing your system](../guides/your-system.md#which-faults-work) explains what your own system must provide for each fault.',
+    'A fault breaks one thing for an interval. A **kind** is used in a step of a `schedule`, with all its fields. A **name** is used in `nemesis: { faults: [...] }` and `--nemesis a,b,c`: it is a kind whose target and strength are sampled from the seed. `npx faultline list kill-leader` prints the section about `kill-leader`, `npx faultline doctor` shows which faults this machine supports, and [Testing your system](module-rules.md#which-faults-work) explains what your own system must provide for each fault.',
     'The weight of a name is its effect: with `soft`, the cluster keeps working; with `hard`, at most a minority of the nodes is lost; with `fatal`, nothing works until the fault ends. A soft fault may overlap a hard one.',
     "On real processes, random plans also aim at maintenance. If the faults include a task of the system that any node does at once, like etcd's `compaction`, half of the faults of one process or disk come with such a task on the same node. The task begins up to 200 ms after a disk has become full or slow, or up to 200 ms before any other fault.",
     ...[...new Set(faultsOf(builtInSystems).map(([kind]) => sectionOf(kind)))].map(describeFaults),

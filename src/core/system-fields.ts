@@ -186,8 +186,8 @@ export interface ServiceProbes {
   /** Describes the difference if `converged` returns false, as the end of a sentence. */
   describeApart?(bodies: ReadonlyMap<NodeId, Json>): string | undefined;
   /**
-   * How many steps of background work are left according to these statuses, such as moves of data. A liveness bound begins again if this
-   * number fell during it.
+   * How many steps of background work are left according to these statuses, such as moves of data. The time allowed for recovery is
+   * extended as long as this number keeps falling.
    */
   backlog?(bodies: ReadonlyMap<NodeId, Json>): number | undefined;
 }

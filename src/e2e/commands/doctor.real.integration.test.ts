@@ -114,7 +114,7 @@ describe.skipIf(!(hasProgram('redis-server') && hasProgram('redis-cli')))('the t
 
 it.skipIf(!hasProgram('etcd'))('the module for etcd in the guide works', async () => {
   const guide = readFileSync(join(repository, 'docs/guides/your-system.md'), 'utf8');
-  const [, module = ''] = /This is a whole module for etcd:\n\n```js\n([\s\S]*?)```/.exec(guide) ?? [];
+  const [, module = ''] = /This is a whole module for etcd:\n\n```js.*\n([\s\S]*?)```/.exec(guide) ?? [];
   mkdirSync(join(project, 'faultline'));
   writeFileSync(join(project, 'faultline', 'system.mjs'), module);
   const { code, stdout } = await doctor();
