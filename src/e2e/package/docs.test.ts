@@ -4,10 +4,15 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { addSystemCommands } from '../../cli/commands/system/command.ts';
 import { createProgram } from '../../cli/program.ts';
+import { packedFile } from '../../run/index.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const pages = [
   'README.md',
+  'CHANGELOG.md',
+  'nodes/README.md',
+  'workloads/suites/README.md',
+  'checkers/porcupine-wasm/README.md',
   ...['docs', 'docs/walkthroughs', 'docs/guides', 'docs/reference', 'docs/lessons'].flatMap((folder) =>
     readdirSync(join(root, folder)).flatMap((name) => (name.endsWith('.md') ? [`${folder}/${name}`] : [])),
   ),
@@ -18,6 +23,14 @@ describe.each(pages)('%s', (page) => {
 
   it('contains only existing commands and options', () => {
     expect(commandsOf(text).flatMap(unknownIn)).toEqual([]);
+  });
+
+  it('has no command line with a remark that a shell would take for arguments', () => {
+    expect(linesWithBareRemarks(text)).toEqual([]);
+  });
+
+  it('names no packed file of another version', () => {
+    expect((text.match(/faultline-[\d.]+\.tgz/g) ?? []).filter((name) => name !== packedFile() && page !== 'CHANGELOG.md')).toEqual([]);
   });
 
   it('links only to existing files and headings', () => {
@@ -32,6 +45,29 @@ it('the check finds commands, and detects unknown ones', () => {
   expect(unknownIn('npx faultline run --bugs stale-read')).toEqual(['run --bugs']);
   expect(unknownIn('npx faultline walk')).toEqual(['walk']);
 });
+
+it('the check tells a bare remark from a comment', () => {
+  const lines = ['    npm ci   install', 'npx faultline run  passes', '    npm ci   # install  it', '    npx faultline run'];
+  expect(linesWithBareRemarks(lines.join('\n'))).toEqual(lines.slice(0, 2));
+});
+
+it('the index lists every walkthrough, guide and reference page', () => {
+  const index = readFileSync(join(root, 'docs/README.md'), 'utf8');
+  const listed = pages.filter((page) => /^docs\/(walkthroughs|guides|reference)\//.test(page));
+  expect(listed.filter((page) => !index.includes(`(${page.slice('docs/'.length)})`))).toEqual([]);
+});
+
+it('the page on containers has the flags of the dev container', () => {
+  const { runArgs } = JSON.parse(readFileSync(join(root, '.devcontainer/devcontainer.json'), 'utf8')) as { runArgs: string[] };
+  expect(readFileSync(join(root, 'docs/guides/container.md'), 'utf8')).toContain(`docker run --rm -it ${runArgs.join(' ')} -v`);
+});
+
+/** A remark is what follows a command after two or more blanks. */
+function linesWithBareRemarks(text: string): string[] {
+  return (
+    text.match(/^(?: {4}|\$ )?(?:npx|npm|faultline|node|cp|cd|curl|sudo|docker|podman|[A-Z_]+=\S+) [^#\n]*[^#\s] {2,}[^#\s].*$/gm) ?? []
+  );
+}
 
 /** All commands with their options. */
 const program = await createProgram((await createProgram([])).commands.map((command) => command.name()));

@@ -1,0 +1,33 @@
+import { spawnSync } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { hasProgram } from '../../../nodes/test-programs.ts';
+import { makeFolder, runCli } from '../support/test-cli.ts';
+import { repository } from '../support/test-own-project.ts';
+
+describe.skipIf(!hasProgram('actionlint'))('actionlint accepts', () => {
+  it('the workflow that publishes the package', () => {
+    expectValid(readFileSync(join(repository, '.github/workflows/publish.yml'), 'utf8'));
+  });
+
+  it.each(['init', 'init --own --speaks http'])('the workflow of `%s`', async (command) => {
+    const folder = makeFolder();
+    onTestFinished(folder.remove);
+    await runCli(folder.path, ...command.split(' '));
+    expectValid(readFileSync(join(folder.path, '.github/workflows/faultline.yml'), 'utf8'));
+  });
+
+  const walkthroughs = readdirSync(join(repository, 'docs/walkthroughs')).map((name) => `walkthroughs/${name}`);
+  it.each(['guides/ci.md', ...walkthroughs])('the workflows of %s', (page) => {
+    const blocks = [...readFileSync(join(repository, 'docs', page), 'utf8').matchAll(/^```yaml.*\n([\s\S]*?)^```/gm)];
+    const workflows = blocks.map(([, text = '']) => text).filter((text) => /^jobs:/m.test(text));
+    expect(workflows).not.toEqual([]);
+    for (const workflow of workflows) expectValid(workflow);
+  });
+});
+
+function expectValid(workflow: string): void {
+  const { status, stdout, stderr } = spawnSync('actionlint', ['-'], { input: workflow, encoding: 'utf8' });
+  expect([status, stdout], stderr).toEqual([0, '']);
+}
