@@ -112,6 +112,7 @@ function describe(name: string, project: Project, changes: ServiceDefinition): S
     ...common,
     ...defined({
       user,
+      hasInit: service.hasInit,
       cwd: workingDir,
       entrypoint: entrypoint?.map(literally),
       command: command?.length ? command.map(literally) : undefined,

@@ -98,7 +98,12 @@ function commandFields(service: ServiceDefinition, database: Database | undefine
   const launch = (given: NodeLaunch): LaunchCommand => {
     const { client, peer, status } = given.ports;
     const listens = { client, peer: used.includes('peerPort') ? peer : client, status: used.includes('statusPort') ? status : client };
-    return { ...commandOf(command ?? [], service, given, place), ...(service.ports === undefined && { listens }) };
+    const pid1 = service.hasInit === true ? 'init' : 'program';
+    return {
+      ...commandOf(command ?? [], service, given, place),
+      ...(image !== undefined && { pid1 }),
+      ...(service.ports === undefined && { listens }),
+    };
   };
   return {
     ...((command ?? image) !== undefined && { launch }),

@@ -8,9 +8,9 @@ export const keys: Readonly<Record<Section, { readonly used?: string; readonly i
   extends: { used: 'service file' },
   service: {
     used: `image build entrypoint command environment env_file working_dir user stop_signal hostname container_name networks links ports
-      expose depends_on healthcheck restart deploy scale profiles volumes tmpfs secrets configs extends`,
+      expose depends_on healthcheck restart deploy scale profiles volumes tmpfs secrets configs extends init`,
     ignored: `annotations attach blkio_config cap_add cap_drop cgroup_parent cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period
-      cpu_rt_runtime cpu_shares cpus cpuset develop group_add init isolation label_file labels logging mem_limit mem_reservation
+      cpu_rt_runtime cpu_shares cpus cpuset develop group_add isolation label_file labels logging mem_limit mem_reservation
       mem_swappiness memswap_limit oom_kill_disable oom_score_adj pids_limit platform pull_policy pull_refresh_after security_opt shm_size
       stdin_open stop_grace_period storage_opt tty ulimits`,
     refused: `cgroup credential_spec device_cgroup_rules devices dns dns_opt dns_search domainname external_links extra_hosts gpus

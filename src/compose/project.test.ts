@@ -42,6 +42,7 @@ describe('readCompose', () => {
           aliases: ['db', 'shop-db', 'primary', 'sql', 'database'],
           address: '10.5.0.2',
           tcpPorts: [5432, 9187, 7000, 7001, 7002],
+          hasInit: true,
           healthCheck: { command: ['/bin/sh', '-c', 'pg_isready -U $USER'], withinMs: 66_000 },
           restart: 'always',
           mounts: [
@@ -69,6 +70,7 @@ describe('readCompose', () => {
         app: {
           ...none,
           image: 'myshop-app',
+          hasInit: true,
           buildContext: folder,
           workingDir: '/srv',
           command: ['serve', 'a b'],

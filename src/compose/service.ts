@@ -28,6 +28,8 @@ export interface ComposeService {
   readonly user?: string;
   /** A name like SIGINT. */
   readonly stopSignal?: string;
+  /** Whether an init is PID 1, in place of the program. */
+  readonly hasInit?: true;
   readonly hostname?: string;
   /** The names by which others dial it: its own, `container_name`, `hostname`, network aliases, and aliases in the `links` of others. */
   readonly aliases: readonly string[];
@@ -70,6 +72,7 @@ export function serviceOf(name: string, service: Field, root: Field, project: st
       workingDir: text('working_dir'),
       user: text('user'),
       stopSignal: signalOf(service.at('stop_signal')),
+      hasInit: service.at('init').given?.flag() || undefined,
       hostname: text('hostname'),
       address,
       healthCheck: service.at('healthcheck').given && healthCheckOf(service.at('healthcheck').checked('healthcheck')),

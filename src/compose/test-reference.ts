@@ -27,6 +27,7 @@ interface Service {
   environment?: ByName<string | null>;
   working_dir?: string;
   user?: string;
+  init?: boolean;
   stop_signal?: string;
   hostname?: string;
   container_name?: string;
@@ -98,6 +99,7 @@ function translate(name: string, service: Service, config: Config, variable: (na
     environment: Object.fromEntries(Object.entries(service.environment ?? {}).filter(([, value]) => value !== null)),
     workingDir: service.working_dir,
     user: service.user,
+    hasInit: service.init || undefined,
     stopSignal: signal && (Object.entries(constants.signals).find(([, n]) => `${n}` === signal)?.[0] ?? signal.replace(/^(SIG)?/, 'SIG')),
     hostname: service.hostname,
     aliases: [...new Set([...aliases, ...links.map(([target, alias]) => target === name && alias)].filter(Boolean))].sort(),

@@ -10,6 +10,11 @@ export interface ContainerOptions {
   /** Folders that are on the node's disk, besides the image's volumes. */
   readonly data?: readonly string[];
   readonly mounts?: readonly Mount[];
+  /**
+   * Gives the command a PID namespace of its own, which ends with it. Its first process is the `program`, or an `init` that passes signals
+   * on. Default: all commands of a node share one, so a command may leave a daemon running.
+   */
+  readonly pid1?: 'program' | 'init';
 }
 
 /**

@@ -102,6 +102,7 @@ const container = {
   user: aString,
   data: z.array(absolutePath, 'a list of folders'),
   mounts: z.array(z.object({ type: oneOf(['volume', 'bind', 'tmpfs', 'text']), target: absolutePath }), 'a list of mounts'),
+  pid1: oneOf(['program', 'init']),
 };
 
 /** A command with an image may leave its program and its arguments to the image. */

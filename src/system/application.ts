@@ -48,6 +48,7 @@ interface DerivedFields {
   /** Those that need it wait only for its port. */
   readonly isAwaitedUnhealthy?: boolean;
   readonly isDiskless?: true;
+  readonly hasInit?: boolean;
   readonly isBuilt?: boolean;
   readonly variables?: readonly string[];
 }

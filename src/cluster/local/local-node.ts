@@ -32,6 +32,8 @@ import { awaitReady, createRefusals } from './readiness.ts';
 
 /** A killed process ends within this time, unless it hangs in the kernel. */
 export const KILL_MAX_MS: Ms = 10_000;
+/** PID 1 ignores each signal that it does not handle. When the run is over, waiting for it any longer would show nothing. */
+const PID_1_LAST_GRACE_MS: Ms = 500;
 
 /** One node with all its boots, and at most one process at a time. Each callback is called once, and never before the call has returned. */
 export interface LocalNode {
@@ -128,7 +130,7 @@ export function createLocalNode(node: NodeId, context: NodeContext): LocalNode {
     stop: (graceMs, done) => stop(self, graceMs, done),
     close(graceMs, done) {
       self.closed = true;
-      stop(self, graceMs, done);
+      stop(self, self.current?.command.pid1 === 'program' ? Math.min(graceMs, PID_1_LAST_GRACE_MS) : graceMs, done);
     },
   };
 }

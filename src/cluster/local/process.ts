@@ -21,7 +21,7 @@ import { type LogLines, openLogPipe } from './log-pipe.ts';
 import { folderOf, type NodeUser } from './node-user.ts';
 import { openPipes, type Pipes } from './pipes.ts';
 import { hasMark, isOfRun, MARK_VARIABLE, NODE_VARIABLE, newMark, ProcessTree, RUN_VARIABLE, send, withLimitMark } from './process-tree.ts';
-import { isListening, readStartTime } from './procfs.ts';
+import { isListening, readChildren, readStartTime } from './procfs.ts';
 import type { SharedMemory } from './shared-memory.ts';
 
 const LEFTOVERS_POLL_MS: Ms = 5;
@@ -145,6 +145,9 @@ export function spawnProcess(options: SpawnOptions): NodeProcess {
   const kill = (): void => {
     ending = 'SIGKILL';
     tree.stopFirsts('groups');
+    // PID 1 of a container leads a group of its own, below `nsenter` and the process that waits for it.
+    if (command.pid1 !== undefined && readStartTime(pid) === startTime)
+      for (const leader of readChildren(pid).flatMap(readChildren)) send(-leader, 'SIGSTOP');
     sharedMemory?.note(tree.pids());
     tree.signal('SIGKILL');
   };

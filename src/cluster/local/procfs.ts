@@ -48,6 +48,11 @@ export function readVariable(pid: number, name: string): string | undefined {
   return entries?.find((entry) => entry.startsWith(`${name}=`))?.slice(name.length + 1);
 }
 
+/** The children of the process's first thread. Empty if the kernel does not list them. */
+export function readChildren(pid: number): number[] {
+  return (readQuietly(`/proc/${pid}/task/${pid}/children`)?.toString().match(/\d+/g) ?? []).map(Number);
+}
+
 export function readSession(pid: number): number {
   return Number(fieldsAfterName(`/proc/${pid}/stat`)?.[sessionField - firstFieldAfterName]);
 }

@@ -4,7 +4,7 @@
  * them, and also a folder inside the lower layer, as the results often are. So they also end with the controller, however it ends.
  */
 import { spawnSync } from 'node:child_process';
-import { chmodSync, cpSync, existsSync, mkdirSync, realpathSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, cpSync, existsSync, mkdirSync, readdirSync, realpathSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { badInput, getOrInsert, type Mount, type NodeCommand, orUndefined } from '../../core/index.ts';
 import { type Image, resolveInImage } from '../../images/index.ts';
@@ -59,9 +59,10 @@ export class ContainerFiles {
       .map(([target, mount]) => ({ ...this.#place(owner, mount, target, onDisk.has(target)), target, isReadOnly: mount.isReadOnly }));
   }
 
-  /** To be called when the node's machine starts. */
+  /** To be called when nothing runs in the node's container. */
   emptyTmpfs(name: string): void {
-    rmSync(this.#pathOf(`tmpfs ${name}`), { recursive: true, force: true });
+    const entriesOf = (folder: string): string[] => readdirSync(folder).map((entry) => join(folder, entry));
+    for (const path of entriesOf(filled(this.#pathOf(`tmpfs ${name}`))).flatMap(entriesOf)) rmSync(path, { recursive: true, force: true });
   }
 
   close(): void {

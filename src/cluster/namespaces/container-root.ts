@@ -5,7 +5,7 @@
  * An ordinary user has only one id. A nested user namespace shows it as the container's user, who therefore seems to own every file.
  */
 import { randomUUID } from 'node:crypto';
-import { AT_FDCWD, ignoringChangesOfIds, type SystemCall } from './system-calls.ts';
+import { AT_FDCWD, fork, ignoringChangesOfIds, type SystemCall } from './system-calls.ts';
 
 export interface Binding {
   /** A path of the controller, without symbolic links. */
@@ -24,12 +24,25 @@ export interface Entrance {
   readonly gid: number;
 }
 
-const [CLONE_NEWNS, CLONE_NEWUSER] = [0x2_0000, 0x1000_0000];
+const [CLONE_NEWNS, CLONE_NEWUSER, CLONE_NEWPID] = [0x2_0000, 0x1000_0000, 0x2000_0000];
 const [MS_RDONLY, MS_NOSUID_NODEV_NOEXEC, MS_REMOUNT, MS_BIND, MS_REC] = [1, 14, 32, 4096, 16_384];
 const [MNT_DETACH, AT_REMOVEDIR, S_IFREG] = [2, 0x200, 0o10_0000];
 
+export const BOOT_ID = '/proc/sys/kernel/random/boot_id';
+
 const devices = ['null', 'zero', 'full', 'random', 'urandom', 'tty'];
 const links = { fd: '/proc/self/fd', stdin: '/proc/self/fd/0', stdout: '/proc/self/fd/1', stderr: '/proc/self/fd/2', ptmx: 'pts/ptmx' };
+
+/** The new PID namespace lies in that of the machine, and so ends with it. It is mounted at `file`, where other commands find it. */
+export function callsToBecomePid1(file: string): SystemCall[] {
+  return [
+    ['unshare', CLONE_NEWPID],
+    fork,
+    ['mknodat?', AT_FDCWD, file, S_IFREG | 0o644, 0],
+    ['umount2?', file, MNT_DETACH],
+    ['mount', '/proc/self/ns/pid', file, 0, MS_BIND, 0],
+  ];
+}
 
 export function callsToEnter({ root, bindings, cwd, uid, gid }: Entrance): SystemCall[] {
   // No link in an image can lead to this name.
@@ -54,7 +67,8 @@ export function callsToEnter({ root, bindings, cwd, uid, gid }: Entrance): Syste
     ...foldersTo(cwd),
     ...bindings.flatMap(({ target, isReadOnly }): SystemCall[] => (isReadOnly === true ? [['mount', 0, target, 0, readOnly, 0]] : [])),
     ['mount?', 'sysfs', '/sys', 'sysfs', MS_RDONLY | MS_NOSUID_NODEV_NOEXEC, 0],
-    ['mount', `${host}/proc`, '/proc', 0, MS_BIND | MS_REC, 0],
+    ['mount', 'proc', '/proc', 'proc', MS_NOSUID_NODEV_NOEXEC, 0],
+    ['mount?', host + BOOT_ID, BOOT_ID, 0, MS_BIND, 0],
     // An entrypoint may tune the kernel, and under root it would be that of the user's machine.
     ['mount', '/proc/sys', '/proc/sys', 0, MS_BIND | MS_REC, 0],
     ['mount', 0, '/proc/sys', 0, readOnly | MS_NOSUID_NODEV_NOEXEC, 0],

@@ -7,10 +7,10 @@ import { type Image, openImage, userOf } from '../../images/index.ts';
 import type { Container, MachinesOptions } from '../local/index.ts';
 import type { Addresses } from './addresses.ts';
 import { ContainerFiles, type Overlay, type PlacedMount } from './container-files.ts';
-import { callsToEnter } from './container-root.ts';
+import { callsToBecomePid1, callsToEnter } from './container-root.ts';
 import { hostLines, hostnameOf } from './network.ts';
 import { RESOLVER } from './resolver.ts';
-import { type SystemCall, withSystemCalls } from './system-calls.ts';
+import { dropCapabilities, fork, forkInto, type SystemCall, withSystemCalls } from './system-calls.ts';
 import { namespacesOf, pathOf, toolEnvironment } from './tools.ts';
 
 const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
@@ -32,6 +32,12 @@ interface Prepared {
   readonly root: Overlay;
   readonly mounts: readonly PlacedMount[];
   readonly user: ReturnType<typeof userOf>;
+}
+
+/** The calls that a process makes before and after it enters the container's files. */
+interface Around {
+  readonly before: readonly SystemCall[];
+  readonly after: readonly SystemCall[];
 }
 
 export class Containers {
@@ -91,6 +97,9 @@ export class Containers {
     const used = { reference, digest, user: `${user.name === undefined ? `user ${user.uid}` : `${user.name} (${user.uid})`}, ${user.why}` };
     if (!described.has(JSON.stringify(used))) process.stderr.write(`faultline: ${describeImage({ ...used, nodes: [node] })}\n`);
     described.add(JSON.stringify(used));
+    const namespace = `${prepared.root.merged}.pid`;
+    const { pid1 } = command;
+    const beside = { before: pid1 === undefined ? [] : [endWithParent, forkInto(namespace)], after: [endWithParent] };
     // A command beside the program is no part of its process tree, and must not truncate its assertions.
     const { FAULTLINE_MARK: _mark, ANTITHESIS_SDK_LOCAL_OUTPUT: _output, ...shared } = command.env ?? {};
     this.#running.set(node, {
@@ -99,16 +108,16 @@ export class Containers {
       exec: (other) =>
         this.#holderOf(node) === undefined
           ? undefined
-          : this.#enter(
-              node,
-              prepared,
-              { ...command, file: other.file, args: other.args, env: { ...shared, ...other.env } },
-              endWithParent,
-            ),
+          : this.#enter(node, prepared, { ...command, file: other.file, args: other.args, env: { ...shared, ...other.env } }, beside),
       whyNoData: (heldFile) => this.#whyNoData(node, prepared, heldFile),
       unstruck: async () => (await this.#writtenBeside(prepared)).filter((folder) => !transient.test(folder)).slice(0, FOLDERS_NAMED_MAX),
     });
-    return this.#enter(node, prepared, { ...command, file, args });
+    // `restart` starts a container again on a machine that still runs.
+    if (pid1 !== undefined) this.#files?.emptyTmpfs(node);
+    const before = pid1 === undefined ? [] : callsToBecomePid1(namespace);
+    // An init with more capabilities than the program would keep it from opening /proc/1/fd/1.
+    const after = pid1 === 'init' ? [dropCapabilities, fork] : [];
+    return this.#enter(node, prepared, { ...command, file, args }, { before, after });
   }
 
   of(node: NodeId): Container | undefined {
@@ -120,7 +129,7 @@ export class Containers {
     this.#files?.close();
   }
 
-  #enter(node: NodeId, { image, root, mounts, user }: Prepared, command: ProgramCommand, ...last: SystemCall[]): ProgramCommand {
+  #enter(node: NodeId, { image, root, mounts, user }: Prepared, command: ProgramCommand, { before, after }: Around): ProgramCommand {
     const { system, assertionsFolderOf } = this.#options;
     const given = Object.entries(command.env ?? {}).map(([name, value]) => [
       name,
@@ -128,7 +137,10 @@ export class Containers {
     ]);
     const env = { PATH: DEFAULT_PATH, HOSTNAME: hostnameOf(system, node), HOME: user.home, ...image.env, ...Object.fromEntries(given) };
     const cwd = posix.resolve('/', image.workingDir ?? '', command.cwd ?? '');
-    const inside = withSystemCalls([...callsToEnter({ root: root.merged, bindings: mounts, cwd, ...user }), ...last], { ...command, env });
+    const inside = withSystemCalls([...before, ...callsToEnter({ root: root.merged, bindings: mounts, cwd, ...user }), ...after], {
+      ...command,
+      env,
+    });
     const args = [...namespacesOf(this.#holderOf(node)), '--', inside.file, ...inside.args];
     return { file: pathOf('nsenter'), args, env: { ...toolEnvironment(), ...inside.env } };
   }

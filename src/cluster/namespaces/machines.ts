@@ -10,6 +10,7 @@ import { badInput, FaultlineError, getOrInsert, type NodeId, orUndefined, servic
 import { callBack, type Machines, type MachinesOptions, readNamespace, readSession } from '../local/index.ts';
 import { Addresses, NODES_MAX } from './addresses.ts';
 import { bindClients } from './client-addresses.ts';
+import { BOOT_ID } from './container-root.ts';
 import { Containers } from './containers.ts';
 import { isInNamespaces } from './enter.ts';
 import { createNetwork, LOOPBACK } from './network.ts';
@@ -20,8 +21,6 @@ interface Boot {
   readonly holder: Holder;
   holdCount: number;
 }
-
-const BOOT_ID = '/proc/sys/kernel/random/boot_id';
 
 let isOpen = false;
 

@@ -22,11 +22,46 @@ sub write_file {
   return open(FILE, '>', $path) && syswrite(FILE, $text) && close(FILE);
 }
 
+# Returns in a child with a session of its own. The parent passes signals on, reaps orphans, and ends as that child does.
+sub fork_and_wait {
+  my ($setsid) = @_;
+  my $child = fork;
+  return 0 unless defined $child;
+  return syscall($setsid) >= 0 if $child == 0;
+  my @passed = grep { !/^(CHLD|CLD|CONT|KILL|STOP|__.*)$/ } keys %SIG;
+  $SIG{$_} = sub { kill $_[0], $child } for @passed;
+  1 until wait == $child;
+  my ($signal, $code) = ($? & 127, $? >> 8);
+  exit $code unless $signal;
+  $SIG{$_} = 'DEFAULT' for @passed;
+  kill $signal, $$;
+  # PID 1 survives its own signals.
+  exit 128 + $signal;
+}
+
+# Forks into the PID namespace that is mounted at this path. Waits for up to 10 s, because its first process may just be starting.
+sub join_namespace {
+  my ($setns, $setsid, $path) = @_;
+  for (1 .. 1000) {
+    return 1 if open(SPACE, '<', $path) && syscall($setns, fileno(SPACE), 0) == 0 && fork_and_wait($setsid);
+    select undef, undef, undef, 0.01;
+  }
+  return 0;
+}
+
+sub drop_capabilities {
+  my ($capset) = @_;
+  my ($header, $none) = (pack('L L', 0x20080522, 0), "\0" x 24);
+  return syscall($capset, $header, $none) == 0;
+}
+
+my %steps = (write => \&write_file, fork => \&fork_and_wait, join => \&join_namespace, drop => \&drop_capabilities);
+
 while ((my $name = shift) ne '--') {
   my ($number, $count) = splice @ARGV, 0, 2;
   my @given = splice @ARGV, 0, $count;
   my @args = map { decode($_) } @given;
-  my $ok = $name eq 'write' ? write_file(@args) : syscall($number, @args) >= 0;
+  my $ok = $steps{$name} ? $steps{$name}->(@args) : syscall($number, @args) >= 0;
   # A call whose name ends with a question mark may fail.
   next if $ok or $name =~ /\?$/;
   my @strings = map { /^s(.*)/s } @given;

@@ -9,12 +9,15 @@ import { findTool } from './tools.ts';
 
 /** The kernel's numbers on x86-64 and on 64-bit Arm. */
 const numbers = {
+  capset: [126, 91],
   chdir: [80, 49],
   mkdirat: [258, 34],
   mknodat: [259, 33],
   mount: [165, 40],
   pivot_root: [155, 41],
   prctl: [157, 167],
+  setns: [308, 268],
+  setsid: [112, 157],
   symlinkat: [266, 36],
   umount2: [166, 39],
   unlinkat: [263, 35],
@@ -33,8 +36,20 @@ export const auditArchitecture: number = cpu === 1 ? 0xc000_00b7 : 0xc000_003e;
 /** The folder against which the calls that end with `at` resolve a relative path: the working folder. */
 export const AT_FDCWD = -100;
 
-/** A call with its arguments, or the writing of a text to a file. A buffer is a BPF program. With `?`, it may fail. */
-export type SystemCall = readonly [name: `${keyof typeof numbers | 'write'}${'' | '?'}`, ...args: (string | number | Buffer)[]];
+/** A call with its arguments, or one of the script's `%steps`. A buffer is a BPF program. With `?`, it may fail. */
+export type SystemCall = readonly [
+  name: `${keyof typeof numbers | 'write' | 'fork' | 'join' | 'drop'}${'' | '?'}`,
+  ...args: (string | number | Buffer)[],
+];
+
+/** The following calls are made by a child. Its parent passes signals on to it, and ends as it does. */
+export const fork: SystemCall = ['fork', numbers.setsid[cpu]];
+export const dropCapabilities: SystemCall = ['drop', numbers.capset[cpu]];
+
+/** Like `fork`, with the child in the PID namespace that is mounted at this path. */
+export function forkInto(namespace: string): SystemCall {
+  return ['join', numbers.setns[cpu], numbers.setsid[cpu], namespace];
+}
 
 /** `program`: what the process then becomes, with exactly its variables. They are not in the command line, because they may be secret. */
 export function withSystemCalls(calls: readonly SystemCall[], program?: ProgramCommand): Required<Omit<ProgramCommand, 'cwd'>> {
