@@ -65,10 +65,10 @@ function withRealSource(mount: Mount): Mount {
   return mount.type === 'bind' ? { ...mount, source: real(mount.source) } : mount;
 }
 
-function sourceOf(mount: Mount): string | undefined {
+export function sourceOf(mount: Mount): string | undefined {
   return mount.type === 'bind' ? mount.source : mount.type === 'volume' ? mount.name : undefined;
 }
 
-function isEmptyFolder(path: string): boolean {
+export function isEmptyFolder(path: string): boolean {
   return existsSync(path) && statSync(path).isDirectory() && readdirSync(path).every((name) => name.startsWith('.git'));
 }

@@ -6,6 +6,7 @@ import { type ContainerOptions, type DeclaredPorts, defined, FaultlineError, typ
 import { type Image, openImage, referenceFrom, userOf } from '../images/index.ts';
 import type { Path } from '../suite/index.ts';
 import type { ApplicationDefinition, CallDefinition, ServiceDefinition } from '../system/index.ts';
+import { withSharedDisks } from './shared-disks.ts';
 import type { ApplicationSource } from './source.ts';
 import { literally, namesIn } from './templates.ts';
 
@@ -28,6 +29,7 @@ export async function withImages(
   );
   const needed = Object.values(services).flatMap(({ needs = [] }) => needs);
   const completed = { ...services };
+  const images = new Map<string, Image | undefined>();
   for (const [name, service] of Object.entries(services)) {
     const fail = (path: Path, message: string): undefined =>
       void refuse([{ code: 'bad-value', path: ['services', name, ...path], message }]);
@@ -41,6 +43,7 @@ export async function withImages(
     for (const mount of mountsOf(service, folder))
       if (mount.type === 'bind' && !existsSync(mount.within ?? mount.source))
         fail(['mounts', mount.target], `expected a path that exists, got ${mount.source}`);
+    images.set(name, image);
     const own = { ...service, ...(image && ofImage(service, image)) };
     if (service.use !== undefined || (image === undefined && service.exposed === undefined)) {
       completed[name] = own;
@@ -50,7 +53,7 @@ export async function withImages(
     if (network.worker && dialled.includes(name)) fail([], 'expected `ports`, because an action or a query dials it, and it exposes none');
     completed[name] = { aliases: [name], ...own, ...network };
   }
-  return { ...definition, services: completed };
+  return { ...definition, services: withSharedDisks(completed, (name) => images.get(name)?.volumes ?? []) };
 }
 
 export function queriesOf(invariants: ApplicationDefinition['invariants'] = {}): CallDefinition[] {

@@ -12,6 +12,7 @@ import type { MistakeAt } from './mistakes.ts';
 import { Scope } from './scope.ts';
 import { fieldsOf } from './service-fields.ts';
 import type { Target } from './sessions.ts';
+import { composedMounts } from './shared-disks.ts';
 import { settingsLike } from './spellings.ts';
 import { invariantsOf } from './workload.ts';
 
@@ -80,6 +81,7 @@ function layoutOf(name: string, service: ServiceDefinition, fields: System, { ac
     takesClients: actions === undefined ? clients : Object.values(actions).some((action) => action.service === name),
     hasLeader,
     ...defined({ isDiskless, variables: variables?.length === 0 ? undefined : variables }),
+    sharedDisks: composedMounts(service).flatMap(({ disk }) => disk?.node ?? []),
     // Placeholders give a node the addresses of all three.
     dialledPorts: ['peer', 'client', 'status'],
     targets: job ? [] : [name, ...roles.map((role) => `${name}.${role}`)],

@@ -69,6 +69,8 @@ export interface Cluster {
   readonly files?: FileWatches;
   /** Only for real processes: passes on each line of the nodes' logs, soon after it was written, until the returned function is called. */
   watchLogs?(listener: (node: NodeId, line: string) => void): () => void;
+  /** These nodes, and those that a power cut must strike with them because they share a disk. */
+  poweredWith?(nodes: readonly NodeId[]): readonly NodeId[];
   /** Deletes the disk of a node that is down. The node cannot start again. */
   wipe(node: NodeId, done: Done): void;
   /** Why this node must never start again: its disk is gone, or the node found it damaged and ended. Undefined if it can start. */

@@ -18,10 +18,10 @@ export interface ContainerOptions {
 }
 
 /**
- * A `volume` is on the node's disk, unless it has a `name`: then all nodes share it, and no fault strikes it. A `bind` shows a file or
- * folder of the user's, which never changes.
+ * A `volume` is on the node's disk, unless it has a `name`: then all nodes share it. A `bind` shows a file or
+ * folder of the user's, which never changes. No fault strikes shared files, unless they have a `disk`.
  */
-export type Mount = { readonly target: string; readonly isReadOnly?: true } & (
+export type Mount = { readonly target: string; readonly isReadOnly?: true; readonly disk?: SharedFolder } & (
   | { readonly type: 'volume'; readonly name?: string }
   | {
       readonly type: 'bind';
@@ -34,6 +34,13 @@ export type Mount = { readonly target: string; readonly isReadOnly?: true } & (
   | { readonly type: 'tmpfs' }
   | { readonly type: 'text'; readonly text: string }
 );
+
+/** Where a shared volume is, or the copy of the folder `within` of a bind. */
+export interface SharedFolder {
+  readonly node: NodeId;
+  /** Relative to the node's data folder. */
+  readonly path: string;
+}
 
 /** An image of a run, as its verdict stores it. */
 export interface UsedImage {

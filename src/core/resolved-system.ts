@@ -43,6 +43,8 @@ export interface ServiceLayout extends Omit<ServicePlan, 'name' | 'nodes'> {
   readonly dialledPorts: readonly ('peer' | 'client' | 'status')[];
   /** The names by which faults can target its nodes, besides the general roles: `coordinator`, or `db` and `db.leader`. */
   readonly targets: readonly string[];
+  /** The nodes on whose disks its shared volumes are. */
+  readonly sharedDisks?: readonly NodeId[];
 }
 
 type WithServices = Pick<ResolvedSystem, 'services'>;
@@ -54,6 +56,19 @@ export function serviceOf({ services }: WithServices, node: NodeId): ResolvedSer
 /** The services whose nodes run during the load: all but the jobs. */
 export function lastingServices({ services }: WithServices): ResolvedService[] {
   return services.filter(({ layout }) => layout.runs !== 'job');
+}
+
+/** The nodes whose disks this node uses, beginning with itself. */
+export function disksUsedBy(system: WithServices, node: NodeId): NodeId[] {
+  return [...new Set([node, ...(serviceOf(system, node).layout.sharedDisks ?? [])])];
+}
+
+/** These nodes, and all that lose power with them: containers that share a disk are on one host. */
+export function nodesPoweredWith(system: WithServices, nodes: readonly NodeId[]): NodeId[] {
+  const hosts = lastingServices(system).flatMap(({ layout }) => (layout.nodes ?? []).map((node) => disksUsedBy(system, node)));
+  const found = new Set(nodes);
+  for (const node of found) for (const other of hosts.filter((host) => host.includes(node)).flat()) found.add(other);
+  return [...found];
 }
 
 /** The services that get the load. A workload goes to one service; only actions can go to several. */

@@ -31,7 +31,7 @@ import { createServiceFault, type ServiceFaultContext } from './service-fault.ts
 import { readReference, resolveEnd, resolveReference, resolveTarget, type TargetContext } from './targets.ts';
 
 export interface ResolveContext extends TargetContext, ServiceFaultContext, ClusterFaultContext {
-  readonly cluster: ServiceFaultContext['cluster'] & ClusterFaultContext['cluster'] & Pick<Cluster, 'identifyProgram'>;
+  readonly cluster: ServiceFaultContext['cluster'] & ClusterFaultContext['cluster'] & Pick<Cluster, 'identifyProgram' | 'poweredWith'>;
   readonly clocks: ClockSkews;
   readonly disks: Disks;
   /** The kinds of faults that the system defines. */
@@ -61,7 +61,7 @@ export function resolveStep(step: FaultStep, order: number, context: ResolveCont
 function resolveNodeFault(step: NodeStep, order: number, context: ResolveContext): StepResolution {
   const resolution = resolveTarget(step.target, context, step.id);
   if ('waitsFor' in resolution) return resolution;
-  const struck = resolution.ends;
+  const struck = (step.kind === 'power-cut' ? context.cluster.poweredWith?.(resolution.ends) : undefined) ?? resolution.ends;
   if (struck.length === 0) return { impossible: `${describeTarget(step.target)} of ${context.nodes.length} nodes is nobody` };
   return { struck, target: struck, fault: createOnNodes(step, order, struck, context) };
 }

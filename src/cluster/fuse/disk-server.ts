@@ -101,9 +101,9 @@ export class DiskServer {
     await this.#ask(node, { type: 'mount', folder, storage, settings: { ...this.#settings, fileSystem }, content });
   }
 
-  /** To be called before each start of a node. Pages that a failed sync has dropped are then gone from the kernel's cache too. */
-  async boot(node: NodeId): Promise<void> {
-    await this.#ask(node, { type: 'boot' });
+  /** To be called before each start of a node. Pages that a failed sync has dropped are then gone from the kernel's cache too, unless it is kept. */
+  async boot(node: NodeId, { keepsCache = false }: { readonly keepsCache?: boolean } = {}): Promise<void> {
+    if (!keepsCache) await this.#ask(node, { type: 'boot' });
     this.#earlierFailures.set(node, this.#effectsOf(node).failureCount);
   }
 

@@ -4,6 +4,7 @@ import { performance } from 'node:perf_hooks';
 import {
   type Done,
   defined,
+  disksUsedBy,
   FaultlineError,
   forAll,
   isTraced,
@@ -36,6 +37,7 @@ import type { DiskMethod } from './platform.ts';
 import { createPortPool, type PortPool } from './ports.ts';
 import type { NodeProcess } from './process.ts';
 import type { Proxies } from './proxies.ts';
+import { withSharing } from './shared-disks.ts';
 import { SharedMemory } from './shared-memory.ts';
 import { StdioNodes } from './stdio-nodes.ts';
 
@@ -217,7 +219,10 @@ function openDisks({ diskMethod, runId, runFolder, seed, clock, nodes, localNode
   const fileSystemOf = (node: NodeId) => serviceOf(system, node).nodes.fileSystem;
   const pids = (node: NodeId): number[] => localNodes.get(node)?.pids() ?? [];
   const folders = createNodeDisks({ runId, runFolder, seed, fileSystemOf, clock, separateDisks: diskMethod === 'image', pids });
-  return diskMethod === 'fuse' ? withFuseDisks(folders, { runFolder, seed, fileSystemOf, nodes }) : folders;
+  const guestsOf = (node: NodeId): NodeId[] =>
+    nodes.filter((other) => other !== node && localNodes.get(other)?.state() !== 'down' && disksUsedBy(system, other).includes(node));
+  const disks = diskMethod === 'fuse' ? withFuseDisks(folders, { runFolder, seed, fileSystemOf, nodes, guestsOf }) : folders;
+  return withSharing(disks, system, localNodes);
 }
 
 /**

@@ -17,17 +17,20 @@ interface FuseDisksOptions {
   fileSystemOf(node: NodeId): DiskSettings['fileSystem'];
   readonly runFolder: string;
   readonly nodes: readonly NodeId[];
+  /** The other nodes that run with a volume on this node's disk. Emptying the kernel's cache would end their mounts. */
+  guestsOf(node: NodeId): readonly NodeId[];
 }
 
 /** By the id of the watch. */
 type WatchListeners = Map<string, (event: DiskEvent) => void>;
 
 /** `folders`: disks that are plain folders. They keep track of damage and lost nodes. */
-export function withFuseDisks(folders: NodeDisks, { runFolder, nodes, seed, fileSystemOf }: FuseDisksOptions): NodeDisks {
+export function withFuseDisks(folders: NodeDisks, { runFolder, nodes, seed, fileSystemOf, guestsOf }: FuseDisksOptions): NodeDisks {
   const listeners: WatchListeners = new Map();
   const notify = (event: DiskEvent): void => void ('id' in event && listeners.get(event.id)?.(event));
   const server = new DiskServer({ seed, holdMaxMs: HOLD_MAX_MS }, nodes.length, notify);
   const holds = new Map<string, HeldOperation>();
+  const losingPower = new Set<NodeId>();
   let lastChange = Promise.resolve();
 
   return {
@@ -35,7 +38,9 @@ export function withFuseDisks(folders: NodeDisks, { runFolder, nodes, seed, file
     files: watchesOf(server, listeners, holds),
     heldFile: (node) => [...holds.values()].find((hold) => hold.node === node && !hold.hasPassed)?.operation.file,
     changed(node, change) {
-      lastChange = server.change(node, change).catch(ignoreFailure);
+      // A kill makes a held disk refuse all operations, also those of its guests. After a stop, the held operation goes on instead.
+      const staysInUse = change === 'killed' && guestsOf(node).some((guest) => !losingPower.has(guest));
+      lastChange = server.change(node, staysInUse ? 'stopping' : change).catch(ignoreFailure);
     },
     whenSettled: (done) => void lastChange.then(() => setImmediate(done)),
     prepare(owner, done) {
@@ -43,7 +48,7 @@ export function withFuseDisks(folders: NodeDisks, { runFolder, nodes, seed, file
         if (error !== undefined) return done(error);
         callBack(done, async () => {
           await mount(owner);
-          await server.boot(owner.node);
+          await server.boot(owner.node, { keepsCache: guestsOf(owner.node).length > 0 });
         });
       });
     },
@@ -84,7 +89,9 @@ export function withFuseDisks(folders: NodeDisks, { runFolder, nodes, seed, file
     await delay(STALL_MS);
     for (const { tree } of victims.flatMap((victim) => victim.freeze())) tree.signal('SIGSTOP');
     for (const { node } of victims) events.lostPower(node);
+    for (const { node } of victims) losingPower.add(node);
     const ends = victims.map((victim) => new Promise<Error | undefined>((resolve) => killVictim(victim, events, resolve)));
+    losingPower.clear();
     await Promise.all(victims.map(({ node }) => server.switchOff(node)));
     const failure = (await Promise.all(ends)).find((error) => error !== undefined);
     if (failure !== undefined) throw new FaultlineError(notRestoredCode, `A power-cut could not end its nodes. ${failure.message}`);

@@ -9,6 +9,7 @@ import {
   type Listening,
   type Ms,
   type NodeId,
+  nodesPoweredWith,
   type RunningCluster,
   serviceOf,
   toError,
@@ -239,6 +240,7 @@ function clusterOf(open: OpenCluster): LocalCluster {
       const answer = drive.bound(done);
       callBack(programOf(open, node), (_, program) => answer(program));
     },
+    poweredWith: (victims) => nodesPoweredWith(open.system, victims),
     images: () => open.containers.images(),
     remarks: () => remarksOf(open),
     unstruckFolders: () => open.containers.unstruckFolders(),

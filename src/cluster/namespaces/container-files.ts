@@ -6,7 +6,7 @@
 import { spawnSync } from 'node:child_process';
 import { chmodSync, cpSync, existsSync, mkdirSync, readdirSync, realpathSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import { badInput, getOrInsert, type Mount, type NodeCommand, orUndefined } from '../../core/index.ts';
+import { badInput, getOrInsert, type Mount, type NodeCommand, type NodeId, orUndefined } from '../../core/index.ts';
 import { type Image, resolveInImage } from '../../images/index.ts';
 import type { Binding } from './container-root.ts';
 import { withSystemCalls } from './system-calls.ts';
@@ -25,12 +25,14 @@ export type PlacedMount = Binding & { readonly isOnDisk?: true; readonly changes
 export interface FileOwner {
   readonly name: string;
   readonly image: Image;
-  readonly dataFolder: string;
+  dataFolderOf(node: NodeId): string;
 }
 
 export class ContainerFiles {
   readonly #folder: string;
   readonly #overlays = new Map<string, Overlay>();
+  /** Each node with the target of a shared volume that it has mounted before. */
+  readonly #mounted = new Set<string>();
   readonly #paths = new Map<string, string>();
 
   constructor(scratch: string) {
@@ -69,13 +71,18 @@ export class ContainerFiles {
     orUndefined(() => runTool('umount', ['--lazy', this.#folder]));
   }
 
-  #place({ name, image, dataFolder }: FileOwner, mount: Mount, target: string, isData: boolean): Omit<PlacedMount, 'target'> {
+  #place({ name, image, dataFolderOf }: FileOwner, mount: Mount, target: string, isData: boolean): Omit<PlacedMount, 'target'> {
     const ofImage = join(image.root, target);
-    const onDisk = (from: string) => ({ source: filled(join(realpathSync(dataFolder), target), from), isOnDisk: true }) as const;
+    const onDisk = (from: string) => ({ source: filled(join(realpathSync(dataFolderOf(name)), target), from), isOnDisk: true }) as const;
+    const shared = mount.disk && join(realpathSync(filled(dataFolderOf(mount.disk.node))), mount.disk.path);
     switch (mount.type) {
       case 'volume': {
         if (mount.name === undefined) return onDisk(ofImage);
-        const source = filled(this.#pathOf(`volume ${mount.name}`), ofImage);
+        const source = filled(shared ?? this.#pathOf(`volume ${mount.name}`), ofImage);
+        // As under Docker, each new container fills a volume that is still empty.
+        if (!this.#mounted.has(`${name} ${target}`) && existsSync(ofImage) && readdirSync(source).length === 0) copy(ofImage, source);
+        this.#mounted.add(`${name} ${target}`);
+        if (shared !== undefined) return { source, isOnDisk: true };
         return { source, changes: mount.isReadOnly ? undefined : source };
       }
       case 'tmpfs': {
@@ -91,11 +98,15 @@ export class ContainerFiles {
       case 'bind': {
         const outer = mount.within ?? mount.source;
         const from = orUndefined(() => realpathSync(outer));
+        const inner = relative(outer, mount.source);
+        if (shared !== undefined) {
+          const source = filled(join(filled(shared, from), inner));
+          return { source, isFile: !statSync(source).isDirectory(), isOnDisk: true };
+        }
         if (from === undefined)
           throw badInput('mount-missing', `expected a file or folder to mount at ${target} of ${name}, but there is no ${outer}`);
         if (!statSync(from).isDirectory()) return { source: filled(this.#pathOf(`file ${from}`), from), isFile: true };
         const { merged, upper } = this.#overlay(`folder ${from}`, from, () => {});
-        const inner = relative(outer, mount.source);
         const source = filled(join(merged, inner));
         if (!statSync(source).isDirectory()) return { source, isFile: true };
         if (isData && mount.isReadOnly !== true && mount.isShared !== true) return onDisk(source);
@@ -129,6 +140,10 @@ function filled(path: string, from?: string): string {
   if (existsSync(path)) return path;
   mkdirSync(dirname(path), { recursive: true });
   if (from === undefined || !existsSync(from)) mkdirSync(path);
-  else cpSync(from, path, { recursive: true, verbatimSymlinks: true, preserveTimestamps: true });
+  else copy(from, path);
   return path;
+}
+
+function copy(from: string, to: string): void {
+  cpSync(from, to, { recursive: true, verbatimSymlinks: true, preserveTimestamps: true });
 }

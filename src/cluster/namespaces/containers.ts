@@ -68,7 +68,7 @@ export class Containers {
     this.#files ??= new ContainerFiles(scratch);
     if (isBoot) this.#files.emptyTmpfs(node);
     const dataFolder = dataFolderOf(node);
-    const owner = { name: node, image, dataFolder };
+    const owner = { name: node, image, dataFolderOf };
     const etc = {
       hosts: LOCALHOST + hostLines(system, this.#addresses, node),
       hostname: `${hostnameOf(system, node)}\n`,
@@ -157,7 +157,7 @@ export class Containers {
     if (volumes.length > 0 && lasting.length === 0) return undefined;
     const named = (lasting.length > 0 ? lasting : written.filter((folder) => folder !== '/etc')).slice(0, FOLDERS_NAMED_MAX);
     const has = volumes.length === 0 ? 'has no volume of its own' : `wrote no data to ${volumes.map(({ target }) => target).join(', ')}`;
-    const remedy = 'Name its folders in `data`; a volume that other nodes share is on no disk';
+    const remedy = 'Name its folders in `data`';
     return `a power cut would strike no data: it ${has}, ${named.length === 0 ? 'and wrote no file elsewhere' : `but wrote to ${named.join(', ')}. ${remedy}`}`;
   }
 

@@ -16,8 +16,9 @@ export const DEFAULT_READY_MS: Ms = 20_000;
 
 /** Undefined if a suite chooses the nodes: the plan then needs only those. */
 export function plannedServices({ services }: ResolvedSystem): ServicePlan[] | undefined {
-  const planned = services.flatMap(({ name, layout: { nodes, dialledPorts: _ports, targets: _targets, ...stored } }) =>
-    nodes === undefined ? [] : { name, nodes, ...stored },
+  const planned = services.flatMap(
+    ({ name, layout: { nodes, dialledPorts: _ports, targets: _targets, sharedDisks: _disks, ...stored } }) =>
+      nodes === undefined ? [] : { name, nodes, ...stored },
   );
   return planned.length === 0 ? undefined : planned;
 }
@@ -32,12 +33,7 @@ export function requireSameServices({ from, services: planned = [] }: SystemPlan
       `expected the variables that the plan's Compose file took from the environment (${before}), got ${now}`,
     );
   const byName = (services: readonly ServicePlan[]) =>
-    new Map(
-      services.map(({ name, nodes, needs, runs, takesClients, isDiskless }) => [
-        name,
-        [nodes, new Set(needs), runs, takesClients, isDiskless],
-      ]),
-    );
+    new Map(services.map(({ name, nodes, needs, runs, takesClients }) => [name, [nodes, new Set(needs), runs, takesClients]]));
   if (!isDeepStrictEqual(byName(planned), byName(present)))
     throw badInput('services-changed', `expected ${from ?? system.name} to have the services and replicas of the plan, got others`);
 }
