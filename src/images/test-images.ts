@@ -68,7 +68,9 @@ export async function writeManifest(folder: string, spec: ImageSpec): Promise<De
     writeBlob(folder, `${OCI}.layer.v1.tar${compression === 'none' ? '' : `+${compression}`}`, compress(tar)),
   );
   const rootfs = { type: 'layers', diff_ids: tars.map(digestOf) };
-  const configBlob = writeBlob(folder, `${OCI}.config.v1+json`, JSON.stringify({ os: 'linux', architecture, config, rootfs }));
+  // Podman builds only on an image with an entry for each layer.
+  const history = tars.map(() => ({}));
+  const configBlob = writeBlob(folder, `${OCI}.config.v1+json`, JSON.stringify({ os: 'linux', architecture, config, rootfs, history }));
   const mediaType = `${OCI}.manifest.v1+json`;
   return writeBlob(folder, mediaType, JSON.stringify({ schemaVersion: 2, mediaType, config: configBlob, layers }));
 }

@@ -36,11 +36,11 @@ export class Project {
 
   faultline(...args: string[]): Command {
     const env = {
-      ...this.env,
       HOME: this.folder,
       XDG_CACHE_HOME: join(this.folder, 'cache'),
       DOCKER_HOST: `unix://${this.folder}/no-engine`,
       LANG: 'xx_XX',
+      ...this.env,
     };
     return execa(process.execPath, [main, ...args], { ...user, cwd: this.folder, env, detached: true, reject: false, all: true });
   }
