@@ -121,7 +121,7 @@ function describe(name: string, project: Project, changes: ServiceDefinition): S
     ...(healthCheck && { healthyWithinMs: healthCheck.withinMs }),
     // The health of a cluster's first member may depend on those that wait only for its start.
     ...(awaited.includes('started') && !awaited.includes('healthy') && { isAwaitedUnhealthy: true }),
-    ...(buildContext !== undefined && { isBuilt: true }),
+    ...(buildContext !== undefined && { isBuilt: true, buildContext }),
     image: buildContext === undefined ? image : `docker-daemon:${/:[^/]*$/.test(image) ? image : `${image}:latest`}`,
     ...mountsIn(project, name),
   };

@@ -2,20 +2,17 @@
 
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { type ContainerOptions, type DeclaredPorts, defined, FaultlineError, type Mount, type Ms } from '../core/index.ts';
+import { type ContainerOptions, defined, FaultlineError, type Mount, type Ms } from '../core/index.ts';
 import { type Image, openImage, referenceFrom, userOf } from '../images/index.ts';
 import type { Path } from '../suite/index.ts';
 import type { ApplicationDefinition, CallDefinition, ServiceDefinition } from '../system/index.ts';
+import { isDialled, type Member, portsOf } from './container-ports.ts';
 import { withSharedDisks } from './shared-disks.ts';
 import type { ApplicationSource } from './source.ts';
 import { literally, namesIn } from './templates.ts';
 
 /** A first start may initialize a database. */
 const READY_MS: Ms = 60_000;
-/** The value of {port} if the image exposes none. Each node has its own address, so no other program uses this port. */
-const FREE_PORT = 8000;
-/** Each port needs a proxy for each pair of nodes. */
-const PORTS_MAX = 8;
 
 /** Fetches the images, one after the other. */
 export async function withImages(
@@ -24,36 +21,32 @@ export async function withImages(
   refuse: ApplicationSource['refuse'],
 ): Promise<ApplicationDefinition> {
   const { services, actions = {}, invariants = {} } = definition;
-  const dialled = [...Object.values<CallDefinition>(actions), ...queriesOf(invariants)].flatMap(({ service, exec }) =>
-    exec === undefined ? service : [],
-  );
-  const needed = Object.values(services).flatMap(({ needs = [] }) => needs);
-  const completed = { ...services };
-  const images = new Map<string, Image | undefined>();
+  const calls = [...Object.values<CallDefinition>(actions), ...queriesOf(invariants)];
+  const fail = (path: Path, message: string): undefined => void refuse([{ code: 'bad-value', path: ['services', ...path], message }]);
+  const members: Member[] = [];
   for (const [name, service] of Object.entries(services)) {
-    const fail = (path: Path, message: string): undefined =>
-      void refuse([{ code: 'bad-value', path: ['services', name, ...path], message }]);
     const image = await open(service, folder).catch((error: unknown) => {
       if (!(error instanceof FaultlineError)) throw error;
-      if (service.exposed === undefined) return fail(['image'], error.message);
+      if (service.exposed === undefined) return fail([name, 'image'], error.message);
       return void refuse([
         { code: 'bad-value', path: ['compose'], message: `the service ${name}: ${error.message}\n${adviceFor(service)}` },
       ]);
     });
     for (const mount of mountsOf(service, folder))
       if (mount.type === 'bind' && !existsSync(mount.within ?? mount.source))
-        fail(['mounts', mount.target], `expected a path that exists, got ${mount.source}`);
-    images.set(name, image);
-    const own = { ...service, ...(image && ofImage(service, image)) };
-    if (service.use !== undefined || (image === undefined && service.exposed === undefined)) {
-      completed[name] = own;
-      continue;
-    }
-    const network = portsOf(service, image, dialled.includes(name) || needed.includes(name));
-    if (network.worker && dialled.includes(name)) fail([], 'expected `ports`, because an action or a query dials it, and it exposes none');
-    completed[name] = { aliases: [name], ...own, ...network };
+        fail([name, 'mounts', mount.target], `expected a path that exists, got ${mount.source}`);
+    members.push({ name, service, image, calls: calls.filter((call) => call.service === name) });
   }
-  return { ...definition, services: withSharedDisks(completed, (name) => images.get(name)?.volumes ?? []) };
+  const completed = members.map((member): [string, ServiceDefinition] => {
+    const { name, service, image } = member;
+    const own = { ...service, ...(image && ofImage(service, image)) };
+    if (service.use !== undefined || (image === undefined && service.exposed === undefined)) return [name, own];
+    const network = portsOf(member, members);
+    if (network.worker && isDialled(member)) fail([name], 'expected `ports`, because an action or a query dials it, and it exposes none');
+    return [name, { aliases: [name], ...own, ...network }];
+  });
+  const volumesOf = (name: string) => members.find((member) => member.name === name)?.image?.volumes ?? [];
+  return { ...definition, services: withSharedDisks(Object.fromEntries(completed), volumesOf) };
 }
 
 export function queriesOf(invariants: ApplicationDefinition['invariants'] = {}): CallDefinition[] {
@@ -99,19 +92,4 @@ function ofImage(service: ServiceDefinition, image: Image): ServiceDefinition {
     status: status ?? (speaks === undefined ? (ready ?? health) : undefined),
     isDiskless: hasDisk || typeof command === 'function' ? undefined : (true as const),
   });
-}
-
-/** An image often exposes a port although the command of a worker does not listen on it. */
-function portsOf(service: ServiceDefinition, image: Image | undefined, isDialled: boolean): { ports: DeclaredPorts; worker: boolean } {
-  const { ports: given, exposed = [], command, entrypoint, env, ready, speaks } = service;
-  const used = namesIn([command, entrypoint, env, service.files]);
-  const known = [...new Set([...exposed, ...(image?.tcpPorts ?? [])])].slice(0, PORTS_MAX);
-  const client = typeof given === 'object' ? given.client : (given ?? known[0] ?? FREE_PORT);
-  const peer = used.includes('peerPort') ? (known.find((port) => port !== client) ?? FREE_PORT + 1) : client;
-  const status = used.includes('statusPort') && { status: FREE_PORT + 2 };
-  const others = Object.fromEntries(known.map((port) => [`port${port}`, port]));
-  const isServer =
-    isDialled || exposed.length > 0 || typeof ready === 'string' || speaks !== undefined || (command ?? entrypoint) === undefined;
-  const listens = given !== undefined || used.includes('port') || (known.length > 0 && isServer);
-  return { ports: { client, peer, ...status, ...(typeof given === 'object' && given), ...others }, worker: service.worker ?? !listens };
 }

@@ -56,7 +56,17 @@ export function applicationSchema(isModule: boolean): z.ZodType {
 }
 
 /** The keys that Faultline adds to a service from its Compose file and its image. */
-const derivedKeys = ['exposed', 'healthyWithinMs', 'isAwaitedUnhealthy', 'isDiskless', 'hasInit', 'isBuilt', 'variables'];
+const derivedKeys = [
+  'exposed',
+  'healthyWithinMs',
+  'isAwaitedUnhealthy',
+  'isDiskless',
+  'hasInit',
+  'isBuilt',
+  'buildContext',
+  'life',
+  'variables',
+];
 const keysOfServices = new Set([...Object.keys(serviceKeys(false)), ...derivedKeys]);
 
 /** Whether this key of a service describes it, and is not passed on as one of its fields. */

@@ -73,7 +73,7 @@ export interface Cluster {
   poweredWith?(nodes: readonly NodeId[]): readonly NodeId[];
   /** Deletes the disk of a node that is down. The node cannot start again. */
   wipe(node: NodeId, done: Done): void;
-  /** Why this node must never start again: its disk is gone, or the node found it damaged and ended. Undefined if it can start. */
+  /** Why this node must never start again: its disk is gone or damaged, or it was a one-shot script. Undefined if it can start. */
   lost(node: NodeId): string | undefined;
   /** Whether a fault has made the node's disk fail since its last start. */
   hasDiskFailed?(node: NodeId): boolean;
@@ -147,6 +147,8 @@ export interface ClusterObserver {
   ended?(read: (node: NodeId, file: string) => Uint8Array | undefined, dataFolder?: (node: NodeId) => string | undefined): void;
   /** A node ended although the harness did not end it. This is a finding, unless a fault made its disk fail. */
   died?(death: NodeDeath): void;
+  /** A node that may be a one-shot script has ended with exit code 0. It is `lost` from now on. */
+  finished?(node: NodeId): void;
   /** A restarted node was not ready in the allowed time. Either it was ready later, or its start failed with the code `notBack`. */
   late?(start: LateStart): void;
   /** The run cannot go on, because a node on standard streams does not speak its protocol, or floods the router. */

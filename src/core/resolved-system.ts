@@ -45,6 +45,17 @@ export interface ServiceLayout extends Omit<ServicePlan, 'name' | 'nodes'> {
   readonly targets: readonly string[];
   /** The nodes on whose disks its shared volumes are. */
   readonly sharedDisks?: readonly NodeId[];
+  readonly life?: ServiceLife;
+}
+
+/** What an image or a Compose file leaves open about a service, so that a run has to observe it. */
+export interface ServiceLife {
+  /** Nothing says whether it is meant to keep running. */
+  readonly mayFinish: boolean;
+  /** Nothing says that it opens the port for which its start waits. */
+  readonly assumesPort: boolean;
+  /** Each of these that was once open must be open after the faults. The ports of peers are left out, because only a leader may open one. */
+  readonly publishedPorts: readonly number[];
 }
 
 type WithServices = Pick<ResolvedSystem, 'services'>;
@@ -56,6 +67,14 @@ export function serviceOf({ services }: WithServices, node: NodeId): ResolvedSer
 /** The services whose nodes run during the load: all but the jobs. */
 export function lastingServices({ services }: WithServices): ResolvedService[] {
   return services.filter(({ layout }) => layout.runs !== 'job');
+}
+
+/** The system in which the service of this node is a job, so that the others must serve without it. */
+export function withJob(system: ResolvedSystem, node: NodeId): ResolvedSystem {
+  const changed = (service: ResolvedService): ResolvedService =>
+    service === serviceOf(system, node) ? { ...service, layout: { ...service.layout, runs: 'job' } } : service;
+  const [first, ...others] = system.services;
+  return { ...system, services: [changed(first), ...others.map(changed)] };
 }
 
 /** The nodes whose disks this node uses, beginning with itself. */

@@ -18,6 +18,8 @@ export interface RunSummary {
   /** What the tested program says about its version, if the system knows how to ask. */
   readonly systemVersion?: string;
   readonly images?: readonly UsedImage[];
+  /** By node: how often its program ended by itself, and `restart` started it again. */
+  readonly restarts?: Readonly<Record<string, number>>;
   readonly checkers: Readonly<Record<string, { readonly verdict: Verdict; readonly reason?: string }>>;
   readonly ops: { readonly ok: number; readonly fail: number; readonly info: number };
   readonly faults: readonly FaultReport[];

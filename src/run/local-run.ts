@@ -190,7 +190,7 @@ class LocalRun {
       reproduce: this.#options.reproduce(this.#writer.dir),
       isExpected: this.#options.isExpected,
       isBrief: this.#options.isBrief,
-      ...defined({ cpu: this.#cpu, systemVersion, images: cluster?.images() }),
+      ...defined({ cpu: this.#cpu, systemVersion, images: cluster?.images(), restarts: cluster?.restarts() }),
     });
   }
 

@@ -7,6 +7,7 @@ import type {
   NodeId,
   NodeLaunch,
   ServiceClient,
+  ServiceLife,
   ServiceNodes,
   ServiceObservation,
   ServiceProbes,
@@ -50,6 +51,8 @@ interface DerivedFields {
   readonly isDiskless?: true;
   readonly hasInit?: boolean;
   readonly isBuilt?: boolean;
+  readonly buildContext?: string;
+  readonly life?: ServiceLife;
   readonly variables?: readonly string[];
 }
 

@@ -57,6 +57,8 @@ export interface LocalCluster extends Cluster {
   images(): UsedImage[] | undefined;
   /** Sentences about what the verdict does not show: programs that were started again, and what faults have missed. */
   remarks(): string[];
+  /** See `RunSummary`. */
+  restarts(): Record<NodeId, number> | undefined;
   /** By node: the folders in which it wrote, and which its last power cut did not reach. */
   unstruckFolders(): ReadonlyMap<NodeId, readonly string[]>;
   /** A worker that has failed again and again up to now. No probe shows that, because a worker is ready at once. */
@@ -73,6 +75,8 @@ interface OpenCluster extends ClusterParts {
   readonly writtenData: WrittenData;
   /** How and when the programs of each node have ended, if `restart` has started them again. */
   readonly ends: Map<NodeId, { readonly how: string; readonly atMs: Ms }[]>;
+  /** The nodes that have turned out to be one-shot scripts. */
+  readonly finished: Set<NodeId>;
   /** Set by the first call of `close`: the callbacks that wait for its end, and then its result. */
   closing?: Done[];
   closed?: { readonly error: Error | undefined };
@@ -107,6 +111,7 @@ export function createLocalCluster(options: LocalClusterOptions, done: (error: E
         containers: new NodeContainers(parts),
         writtenData: new WrittenData(),
         ends: new Map(),
+        finished: new Set(),
       };
       for (const node of open.nodes) open.localNodes.set(node, createLocalNode(node, nodeContextOf(open, node)));
       const conclude: Done = (failure) => (failure === undefined ? done(undefined, clusterOf(open)) : close(open, () => done(failure)));
@@ -188,6 +193,7 @@ function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
     spawned() {
       open.outages.end(node);
       open.writtenData.spawned(node);
+      open.containers.explainWait(node);
       proxies.setRunning(node, true);
     },
     signalled: (change) => disks.changed?.(node, change),
@@ -197,8 +203,14 @@ function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
       open.follower.drain(node);
     },
     restarted: ({ how }) => getOrInsert(open.ends, node, () => []).push({ how, atMs: open.clock.now() }),
+    finished() {
+      open.finished.add(node);
+      // As with a job, what it has written to shared volumes is part of the set-up.
+      disks.sync(node).catch(open.drive.abandon);
+      for (const observer of [...observers]) observer.finished?.(node);
+    },
     died(death, isStarting) {
-      const noCrash = whyNoCrash(death, service);
+      const noCrash = whyNoCrash(death);
       if (noCrash !== undefined) return open.drive.abandon(noCrash);
       if (isStarting && disks.refused(node)) return;
       for (const observer of [...observers])
@@ -242,6 +254,7 @@ function clusterOf(open: OpenCluster): LocalCluster {
     },
     poweredWith: (victims) => nodesPoweredWith(open.system, victims),
     images: () => open.containers.images(),
+    restarts: () => (open.ends.size === 0 ? undefined : Object.fromEntries([...open.ends].map(([node, all]) => [node, all.length]))),
     remarks: () => remarksOf(open),
     unstruckFolders: () => open.containers.unstruckFolders(),
     workerInCrashLoop: () => nodes.find((node) => isInCrashLoop(open, node)),
@@ -322,7 +335,7 @@ function processCalls(open: OpenCluster): Pick<Cluster, 'start' | 'kill' | 'stop
         disks.prepare(localNode, (noDisk) => {
           if (noDisk !== undefined) return answer(noDisk);
           localNode.start(how, (error, started) => {
-            if (error !== undefined) return answer(error);
+            if (error !== undefined) return answer(open.finished.has(node) ? undefined : error);
             if (localNode.state() === 'up') disks.changed?.(node, 'up');
             open.containers.whenDurable(node, (unsynced) =>
               unsynced === undefined ? disks.calls.attach(node, (untraced) => answer(untraced, started)) : answer(unsynced),
@@ -395,7 +408,7 @@ function diskCalls(
       }),
     diskEffect: (fault) => disks.effect(fault),
     wipe: (node, done) => onNode(open, node, done, (localNode, answer) => disks.wipe(localNode, answer)),
-    lost: (node) => disks.lost(node),
+    lost: (node) => (open.finished.has(node) ? `${node} has finished` : disks.lost(node)),
     hasDiskFailed: (node) => disks.hasFailed(node),
     rebuild: (node, done) =>
       onNode(open, node, done, (localNode, answer) => {
@@ -451,6 +464,8 @@ function clientCalls(open: OpenCluster): Pick<Cluster, 'connect' | 'address' | '
       if (localNode instanceof Error) return void setImmediate(() => answer(localNode));
       const ports = localNode.ports();
       if (ports === undefined) return void setImmediate(() => answer(notAnswered('node-down', node, 'the node is down')));
+      const closed = open.containers.closedPort(node);
+      if (closed !== undefined) return void setImmediate(() => answer(notAnswered('node-silent', node, `its port ${closed} is closed`)));
       if (stdio !== undefined && 'path' in probe) return stdio.router.ask(node, probe, answer);
       const target = {
         node,
@@ -478,11 +493,12 @@ function isInCrashLoop({ ends, system, clock }: OpenCluster, node: NodeId): bool
   return serviceOf(system, node).layout.runs === 'worker' && failures.length >= CRASH_LOOP_FAILURES_MIN && !hasLasted;
 }
 
-function remarksOf({ ends }: OpenCluster): string[] {
-  return [...ends].map(
+function remarksOf({ ends, finished }: OpenCluster): string[] {
+  const restarted = [...ends].map(
     ([node, all]) =>
       `${node} ended by itself ${all.length === 1 ? 'once' : `${all.length} times`} (${[...new Set(all.map(({ how }) => how))].join(', ')}), and \`restart\` started it again`,
   );
+  return [...restarted, ...[...finished].map((node) => `${node} ended with exit code 0, and was not started again`)];
 }
 
 /** Nothing is found if any service has fixed ports: those are meant to be dialled, and the same numbers may occur on several nodes. */

@@ -332,6 +332,7 @@ function exited(self: NodeRecord, process: NodePrograms, exit: ProcessExit): voi
   self.ports = undefined;
   self.state = 'down';
   context.exited(node);
+  if (byItself && exit.how === 'exit code 0' && context.service.layout.life?.mayFinish === true) return context.finished?.();
   if (!byItself || neverUp) return;
   const death = { node, boot: self.boot, how: exit.how, lastLines: process.lastLines(), logFile: shownLogFile };
   if (isStarting && process.listens !== undefined) self.unreportedDeath = death;

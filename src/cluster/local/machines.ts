@@ -48,6 +48,8 @@ export interface Machines {
   readonly expose: (file: string) => string;
   /** Whether a command has started this process on the node's machine, directly or not. */
   runs(node: NodeId, pid: number): boolean;
+  /** The TCP ports on which the node's programs listen. */
+  openPorts(node: NodeId): number[];
   /** Called when a power cut has ended the node's processes. Its machine gets a new boot id. */
   lostPower(node: NodeId): void;
   close(done: () => void): void;

@@ -1,9 +1,14 @@
 /** What a cluster does differently for nodes that run an image. Callbacks for other nodes are called at once. */
-import { type Done, FaultlineError, getOrInsert, type NodeId, type ResolvedService, type UsedImage } from '../../core/index.ts';
+import { type Done, FaultlineError, getOrInsert, type Ms, type NodeId, serviceOf, type UsedImage } from '../../core/index.ts';
 import type { NodeDeath } from '../cluster.ts';
 import type { ClusterParts } from './cluster-parts.ts';
 import { callBack } from './drive.ts';
 import { CONTAINER_FAILED } from './machines.ts';
+
+/** Many images expose ports that they never open, so each pause between two looks is longer by this factor. */
+const PORTS_POLL = { firstMs: 100, factor: 1.1 } as const;
+/** After this time, a first start says for which port it waits. */
+const NOTICE_AFTER_MS: Ms = 3000;
 
 export class NodeContainers {
   readonly #parts: ClusterParts;
@@ -11,9 +16,34 @@ export class NodeContainers {
   readonly #initialized = new Set<NodeId>();
   /** The folders of each node that were out of the reach of its last power cut. */
   readonly #unstruck = new Map<NodeId, readonly string[]>();
+  /** The declared ports that each node has opened in its first start. */
+  readonly #opened = new Map<NodeId, Set<number>>();
 
   constructor(parts: ClusterParts) {
     this.#parts = parts;
+  }
+
+  /** To be called at each start of a node. A port that stays closed may be slow or wrong, and only the user knows which. */
+  explainWait(node: NodeId): void {
+    const { system, runClock, localNodes, machines } = this.#parts;
+    const { name, nodes, layout } = serviceOf(system, node);
+    const port = nodes.ports?.client;
+    if (layout.life?.assumesPort !== true || layout.runs !== 'server' || port === undefined) return;
+    runClock.timer(NOTICE_AFTER_MS, () => {
+      const localNode = localNodes.get(node);
+      if (localNode?.state() !== 'starting' || localNode.boot() > 1 || machines?.openPorts(node).includes(port)) return;
+      const advice = `If ${name} serves on another one, give it \`ports\`; if on none, \`worker: true\``;
+      process.stderr.write(`faultline: waiting for ${node} to open port ${port}. ${advice}\n`);
+    });
+  }
+
+  /** A port that a running server should have open, but has not. A watcher like nodemon outlives the program that it has started. */
+  closedPort(node: NodeId): number | undefined {
+    const { nodes, layout } = serviceOf(this.#parts.system, node);
+    if (layout.life === undefined || layout.runs !== 'server' || nodes.ports === undefined) return undefined;
+    const open = this.#parts.machines?.openPorts(node);
+    const published = layout.life.publishedPorts.filter((port) => this.#opened.get(node)?.has(port));
+    return [nodes.ports.client, ...published].find((port) => open?.includes(port) === false);
   }
 
   /** Syncs the disk of a node that is ready for the first time, because entrypoints fill a new volume without syncs. */
@@ -21,7 +51,27 @@ export class NodeContainers {
     const { machines, disks } = this.#parts;
     if (machines?.containerOf(node) === undefined || this.#initialized.has(node)) return done();
     this.#initialized.add(node);
+    this.#followPorts(node);
     callBack(disks.sync(node), done);
+  }
+
+  /** The port that made the node ready may be that of a side program. So its first start lasts until the last of its ports opens. */
+  #followPorts(node: NodeId): void {
+    const { system, runClock, localNodes, machines, disks, readyTimeoutMs } = this.#parts;
+    const { nodes, layout } = serviceOf(system, node);
+    if (layout.life === undefined || layout.runs !== 'server' || machines === undefined) return;
+    const opened = getOrInsert(this.#opened, node, () => new Set(machines.openPorts(node)));
+    const endMs = runClock.now() + readyTimeoutMs;
+    const look = (pauseMs: Ms): void => {
+      const awaited = Object.values(nodes.ports ?? {}).filter((port) => port !== undefined && !opened.has(port));
+      if (awaited.length === 0 || localNodes.get(node)?.boot() !== 1 || runClock.now() > endMs) return;
+      const found = machines.openPorts(node).filter((port) => awaited.includes(port));
+      for (const port of found) opened.add(port);
+      // The run learns from `failure` that the disks have failed.
+      if (found.length > 0) disks.sync(node).catch(() => {});
+      runClock.timer(pauseMs, () => look(pauseMs * PORTS_POLL.factor));
+    };
+    look(PORTS_POLL.firstMs);
   }
 
   /** To be called when a node's data is gone. */
@@ -57,10 +107,8 @@ export class NodeContainers {
   }
 }
 
-/** The error that breaks the run if this exit is no crash: the container was not set up, or a job is described as a worker. */
-export function whyNoCrash({ node, boot, how, lastLines }: NodeDeath, { name, nodes, layout }: ResolvedService): Error | undefined {
+/** The error that breaks the run if this exit is no crash, because the container was not set up. */
+export function whyNoCrash({ node, lastLines }: NodeDeath): Error | undefined {
   const ours = lastLines.find((line) => line.startsWith(CONTAINER_FAILED));
-  if (ours !== undefined) return new FaultlineError('namespaces-failed', `${node}: ${ours}`);
-  if (nodes.aliases === undefined || layout.runs !== 'worker' || boot > 1 || how !== 'exit code 0') return undefined;
-  return new FaultlineError('node-finished', `${node} ended with exit code 0. If it is meant to run once, give ${name} \`job: true\`.`);
+  return ours === undefined ? undefined : new FaultlineError('namespaces-failed', `${node}: ${ours}`);
 }

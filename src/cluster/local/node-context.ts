@@ -87,6 +87,8 @@ export interface NodeContext {
   readonly assertions?: AssertionFiles;
   /** Called when a program has ended by itself, and starts again as `restart` says. */
   restarted?(exit: ProcessExit): void;
+  /** Called in place of `died` if a node that may be a one-shot script has ended with exit code 0. */
+  finished?(): void;
   readonly clocks?: NodeClocks | undefined;
   readonly secrets?: NodeSecrets;
 }

@@ -202,6 +202,11 @@ export function listenersOf(pids: readonly number[]): { readonly port: number; r
   );
 }
 
+/** The ports on which anything listens in the network namespace of this process. */
+export function openPortsAround(pid: number): number[] {
+  return [...readConnections(`/proc/${pid}/net`).matchAll(/:([\dA-F]{4}) 0+:0000 0A /g)].map(([, port = '']) => Number.parseInt(port, 16));
+}
+
 function tcpSocketsOf(pids: readonly number[]): string[][] {
   const sockets = new Set(pids.flatMap(socketsOf));
   // The processes may be in another network namespace. One of them may have ended meanwhile.

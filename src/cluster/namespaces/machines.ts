@@ -7,7 +7,7 @@ import { randomUUID } from 'node:crypto';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { badInput, FaultlineError, getOrInsert, type NodeId, orUndefined, serviceOf, toError } from '../../core/index.ts';
-import { callBack, type Machines, type MachinesOptions, readNamespace, readSession } from '../local/index.ts';
+import { callBack, type Machines, type MachinesOptions, openPortsAround, readNamespace, readSession } from '../local/index.ts';
 import { Addresses, NODES_MAX } from './addresses.ts';
 import { bindClients } from './client-addresses.ts';
 import { BOOT_ID } from './container-root.ts';
@@ -118,6 +118,7 @@ function createMachines(options: MachinesOptions, traffic: Traffic): Machines {
       // The processes that keep the namespace are in the holder's session.
       return own !== undefined && readNamespace(pid, 'pid') === own && readSession(pid) !== holder;
     },
+    openPorts: (node) => openPortsAround(network.pidOf(node)),
     lostPower: (node) => bootIds?.renew(node),
     close(done) {
       isClosed = true;

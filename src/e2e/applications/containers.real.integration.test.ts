@@ -70,6 +70,12 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a container', () => {
       'chown works',
       'in the volume: seed',
     ]);
+  });
+
+  it('is stopped with the signal of its image', async () => {
+    const schedule = '[{ kind: restart, target: box, at: 0s, for: 100ms }]';
+    const suite = `name: stop\nsystem: ${system('image: oci:images:store')[1]}\nstopTimeout: 60s\ntimeLimit: 1s\nnemesis: { schedule: ${schedule} }`;
+    const [run] = await project.run(project.write('stop.yaml', suite));
     expect(run?.log('box-1')).toContain('stopped by USR1');
   });
 
@@ -212,6 +218,7 @@ networks: { inner: { ipam: { config: [{ subnet: 172.30.1.0/24 }] } } }
       expect(run?.log('caller-1')).toContain(`own-name\n${'served {port} *** well\n'.repeat(3)}`);
       expect(run?.outcome, run?.explanation).toBe('pass');
       expect(run?.checkers).toMatchObject({ invariants: { verdict: 'valid' }, crashes: { verdict: 'valid' } });
+      expect(run?.restarts).toEqual({ 'caller-1': 1 });
       expect(run?.note).toContain('caller-1 ended by itself once (exit code 3), and `restart` started it again');
     });
 
@@ -292,7 +299,7 @@ volumes: { notes: {} }
     it('is not blamed for running once, but for a crash', async () => {
       const ending = (code: number) => compose.replace('    restart: on-failure\n', '').replace('exit 3', `sleep 0.3; exit ${code}`);
       expect(await project.run(...composed(ending(0)), ...calm)).toMatchObject([
-        { outcome: 'broken', reason: expect.stringContaining('give caller `job: true`') },
+        { outcome: 'pass', note: expect.stringContaining('caller-1 ended with exit code 0') },
       ]);
       expect(await project.run(...composed(ending(3)), ...calm)).toMatchObject([{ outcome: 'violation' }]);
     });

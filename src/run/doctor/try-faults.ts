@@ -179,8 +179,8 @@ class FaultTrial {
   /** Waits until the nodes agree, and finds out which one leads. */
   async #settle(): Promise<void> {
     const { plan, system } = this.#expansion;
-    const { nodes } = plan.system;
     const cluster = this.#cluster;
+    const nodes = plan.system.nodes.filter((node) => cluster.lost(node) === undefined);
     await new Promise((resolve) =>
       awaitConvergence({ cluster, system, asked: () => nodes, boundMs: plan.phases.convergenceMs, timeoutFactor: 1 }, resolve),
     );

@@ -189,7 +189,6 @@ class Trial {
   readonly #warnings: string[] = [];
   /** How the attempts of the current operation have failed. */
   readonly #attempts = new Set<string>();
-  readonly #nodes: readonly NodeId[];
   /** Whether nodes can only dial their peers. Otherwise each is expected to dial the services that it needs. */
   readonly #dialsOnlyPeers: boolean;
   readonly #pairs: readonly Link[];
@@ -198,11 +197,15 @@ class Trial {
     this.#expansion = expansion;
     this.#cluster = cluster;
     this.#report = report;
-    this.#nodes = expansion.plan.system.nodes;
     this.#dialsOnlyPeers = expansion.system.services.every(({ layout }) => layout.dialledPorts.every((port) => port === 'peer'));
     const { system } = expansion.plan;
     const dialledBy = (node: NodeId): readonly NodeId[] => (this.#dialsOnlyPeers ? this.#nodes : nodesNeededBy(system, node).flat());
     this.#pairs = this.#nodes.flatMap((from) => dialledBy(from).flatMap((to) => (to === from ? [] : [{ from, to }])));
+  }
+
+  /** Without the one-shot scripts that have ended. */
+  get #nodes(): readonly NodeId[] {
+    return this.#expansion.plan.system.nodes.filter((node) => this.#cluster.lost(node) === undefined);
   }
 
   async tryWithoutFaults(): Promise<Written | undefined> {

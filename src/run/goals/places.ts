@@ -1,5 +1,5 @@
 /** The places that goals name: services, and the links between them that are seen in use. */
-import { type Ms, type Plan, placeOfLink, type ServicePlan, servicesOf } from '../../core/index.ts';
+import { type Ms, type NodeId, type Plan, placeOfLink, type ServicePlan, servicesOf } from '../../core/index.ts';
 import type { Activity } from './activity.ts';
 
 /** A reset waits for a request, so it can be aimed only at a link that has one this often. */
@@ -29,6 +29,14 @@ export function lastingServicesOf({ system }: Pick<Plan, 'system'>): readonly Se
   const services = lasting.get(system) ?? servicesOf(system).filter(({ runs }) => runs !== 'job');
   lasting.set(system, services);
   return services;
+}
+
+/** From now on, the service of this node gets neither goals nor faults, like a job. `plan` must be the run's own copy. */
+export function retireService(plan: Plan, node: NodeId): void {
+  const others = lastingServicesOf(plan).filter(({ nodes }) => !nodes.includes(node));
+  // Other runs may have the same `system`.
+  Object.assign(plan, { system: { ...plan.system } });
+  lasting.set(plan.system, others);
 }
 
 /** The nodes of a system without services are one service without a name. */

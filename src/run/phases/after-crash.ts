@@ -121,6 +121,8 @@ class Recovery {
     this.#threads = openThreads({ ...options, workload: continuing(workload, plan, before.events), firstProcess });
     cluster.observe({
       failed: (error) => this.end(error),
+      finished: (node) =>
+        this.end(new FaultlineError('node-finished', `${node} ended with exit code 0. If it runs once, give its service \`job: true\`.`)),
       died: (death) => {
         this.#deaths.push(death);
         recorder.nemesis('node-died', { node: death.node, boot: death.boot, how: death.how });

@@ -5,6 +5,7 @@ import {
   type Done,
   declaredTimingOf,
   defined,
+  descriptionMistake,
   epochNameOf,
   FaultlineError,
   type FaultReport,
@@ -21,8 +22,10 @@ import {
   type Plan,
   type ResolvedSystem,
   readsStatus,
+  serviceOf,
   type Workload,
   whoServesWith,
+  withJob,
 } from '../../core/index.ts';
 import { createNemesis, type Nemesis } from '../../nemesis/index.ts';
 import { oneLine, readable } from '../../report/index.ts';
@@ -33,6 +36,7 @@ import { clientRulesOf } from '../clients/service-clients.ts';
 import { Activity } from '../goals/activity.ts';
 import { Aimer } from '../goals/aimer.ts';
 import { coreGoals } from '../goals/cluster-goals.ts';
+import { retireService } from '../goals/places.ts';
 import { readOnlyOperations } from '../plan/systems.ts';
 import { catchingUncaught } from '../uncaught.ts';
 import { awaitConvergence, checkCoreAvailability, coreNodes, lostNodes, timeoutFactorOf, whyNoRecovery } from './core-phase.ts';
@@ -140,7 +144,7 @@ export function drivePhases(options: RunPhasesOptions, begun: (phases: RunPhases
 
 /** The phases of one run. They run in the same way in every world: without promises, and with no timer except the cluster's clock. */
 class Phases implements RunPhases {
-  readonly #options: RunPhasesOptions;
+  #options: RunPhasesOptions;
   readonly #done: (result: RunPhasesResult) => void;
   readonly #nemesis: Nemesis;
   readonly #threads: ReturnType<typeof openThreads>;
@@ -195,7 +199,7 @@ class Phases implements RunPhases {
       isDecided: () => options.violationFound() || this.#watch.deaths.length > 0,
       judgeRecovery: (judged) => this.#judgeRecovery(judged),
     });
-    cluster.observe({ ...this.#watch.observer(), failed: (error) => this.#finish(error) });
+    cluster.observe({ ...this.#watch.observer(), failed: (error) => this.#finish(error), finished: (node) => this.#nodeFinished(node) });
     startNodes(
       cluster,
       plan.system,
@@ -203,6 +207,17 @@ class Phases implements RunPhases {
       (error) => this.#bootstrapped(error),
       () => this.#over,
     );
+  }
+
+  /** A worker may also exit with 0 because a fault has closed its last connection, and that is a crash. */
+  #nodeFinished(node: NodeId): void {
+    const { plan, system } = this.#options;
+    if (this.isUndisturbed()) {
+      this.#options = { ...this.#options, system: withJob(system, node) };
+      return retireService(plan, node);
+    }
+    const advice = `Give ${serviceOf(system, node).name} \`job: true\` if it runs once, or \`job: false\` if it must keep running.`;
+    this.#finish(new FaultlineError(descriptionMistake, `${node} ended with exit code 0 during the faults. ${advice}`, { exitCode: 254 }));
   }
 
   #watchActivity(): Activity {

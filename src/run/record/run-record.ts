@@ -68,6 +68,7 @@ interface EndedRun {
   readonly digest?: string;
   readonly systemVersion?: string;
   readonly images?: RunSummary['images'];
+  readonly restarts?: RunSummary['restarts'];
   /** The command that repeats the run. */
   readonly reproduce: string;
   /** Whether the suite expects the violation of this run. */

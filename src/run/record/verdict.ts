@@ -57,6 +57,7 @@ interface VerdictInput {
   readonly digest?: string;
   readonly systemVersion?: string;
   readonly images?: RunSummary['images'];
+  readonly restarts?: RunSummary['restarts'];
   readonly sometimes?: RunSummary['sometimes'] | undefined;
 }
 
@@ -98,7 +99,13 @@ export function buildVerdict(input: VerdictInput): RunVerdict {
     ...(remarks.length === 0 ? {} : { note: remarks.join('; ') }),
     // An interrupted load is incomplete, so it has no figures.
     ...(reason === undefined ? { figures: figuresOf(input, results) } : {}),
-    ...defined({ digest: input.digest, systemVersion: input.systemVersion, images: input.images, sometimes: input.sometimes }),
+    ...defined({
+      digest: input.digest,
+      systemVersion: input.systemVersion,
+      images: input.images,
+      restarts: input.restarts,
+      sometimes: input.sometimes,
+    }),
   };
 }
 
@@ -134,7 +141,7 @@ export function summarize(verdict: RunVerdict): RunSummary {
     ...defined({ dir }),
     seed,
     outcome,
-    ...defined({ digest, systemVersion: verdict.systemVersion, images: verdict.images }),
+    ...defined({ digest, systemVersion: verdict.systemVersion, images: verdict.images, restarts: verdict.restarts }),
     checkers,
     ops,
     faults,

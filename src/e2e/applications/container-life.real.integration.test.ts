@@ -1,0 +1,114 @@
+/** What faults and verdicts make of Compose services that share a volume, run once, or open several ports or none. */
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { hasProgram } from '../../../nodes/test-programs.ts';
+import { buildImage } from '../../images/test-images.ts';
+import { Project } from '../support/test-containers.ts';
+import { repeatStarvedRuns } from '../support/test-starvation.ts';
+import { probeImages, sh } from './test-probes.ts';
+
+const project = new Project();
+afterAll(() => project.remove());
+repeatStarvedRuns(project.folder);
+
+/** On a busy machine, a command takes seconds to start in a container. */
+const patient = { concurrency: 2, attemptTimeout: '30s', operationTimeout: '30s' };
+
+interface Options {
+  readonly fault?: object;
+  /** The `services` of the system file. */
+  readonly changes?: object;
+  /** What the action does after it has written the file `$1`. */
+  readonly afterWrite?: string;
+  /** The service whose folder /data is queried. */
+  readonly reader?: string;
+  readonly convergence?: string;
+}
+
+/** The action writes files to /data of `db`. The image exposes the ports 79 and 80. */
+function suiteOf(
+  services: Record<string, object>,
+  { fault, changes, afterWrite = 'sync $1 .', reader = 'db', convergence = '60s' }: Options = {},
+): string {
+  const withImage = Object.entries(services).map(([name, service]) => [name, { image: 'oci:images:app', ...service }]);
+  project.write('compose.yaml', JSON.stringify({ services: Object.fromEntries(withImage), volumes: { data: {} } }));
+  const script = `cd /data && echo x > $1 && ${afterWrite}`;
+  const actions = { note: { service: 'db', exec: ['sh', '-c', script, 'sh', '{id}'] } };
+  const query = { service: reader, exec: ['sh', '-c', 'cd /data && (grep -ls x [0-9]* || true)'] };
+  const invariants = { kept: { once: 'note', query } };
+  project.write('system.yaml', JSON.stringify({ name: 'life', compose: 'compose.yaml', services: changes, actions, invariants }));
+  const nemesis = fault === undefined ? 'none' : { schedule: [{ at: '2s', for: '100ms', ...fault }] };
+  const times = { timeLimit: fault === undefined ? '2s' : '4s', convergence, limits: { minOkDuringFaults: 0, harnessLag: '60s' } };
+  return project.write('suite.yaml', JSON.stringify({ name: 'life', system: './system.yaml', rate: 10, nemesis, ...times, ...patient }));
+}
+
+describe.skipIf(!hasProgram('busybox', ['true']))('a Compose project', () => {
+  beforeAll(async () => {
+    const { layers, config } = probeImages().plain;
+    await buildImage(join(project.folder, 'images'), 'app', {
+      layers,
+      config: { ...config, ExposedPorts: { '79/tcp': {}, '80/tcp': {} } },
+    });
+  });
+  const db = { expose: [80], volumes: ['data:/data'] };
+  const cut = { kind: 'power-cut', target: 'db' };
+
+  it.each([
+    ['a volume', 'data:/data', 'data:/data:ro'],
+    ['a part of a folder', './site/db:/data', './site:/site'],
+  ])('loses unsynced writes to %s that another service sees', async (_, written, seen) => {
+    project.write('site/page', 'text');
+    const services = { db: { ...db, volumes: [written] }, backup: { ...sh('sleep 999'), volumes: [seen] } };
+    const [run] = await project.run(suiteOf(services, { fault: cut, afterWrite: 'true' }));
+    expect(run).toMatchObject({ headline: expect.stringMatching(/^Lost write/), faults: [{ target: ['db-1', 'backup-1'] }] });
+  });
+
+  it.each(['power-cut', 'kill'])('shows synced writes to a reader that started first, after a %s of the writer', async (kind) => {
+    const services = { db: { ...db, depends_on: ['backup'] }, backup: { ...sh('sleep 999'), volumes: ['data:/data:ro'] } };
+    const [run] = await project.run(suiteOf(services, { fault: { ...cut, kind }, reader: 'backup' }));
+    expect(run?.outcome, run?.explanation).toBe('pass');
+  });
+
+  it('waits for the port that its action names, and not for that of a side program', async () => {
+    const services = { db: { entrypoint: ['sh', '-c', 'httpd -p 79; sleep 999'] } };
+    const { all } = await project.faultline(
+      'run',
+      suiteOf(services, { afterWrite: 'nc localhost 80', changes: { db: { readyTimeout: '6s' } } }),
+    );
+    expect(all).toContain('waiting for db-1 to open port 80. If db serves on another one, give it `ports`; if on none, `worker: true`');
+  });
+
+  it.each([
+    ['first', [80, 79]],
+    ['second', [79, 80]],
+  ])('fails if its %s published port stays closed', async (_, ports) => {
+    const watcher = sh('httpd -p 80; own=$(pidof httpd); httpd -p 79; await "ls /data/[0-9]*"; kill $own; sleep 999');
+    const [run] = await project.run(
+      suiteOf({ db: { ...watcher, ports, healthcheck: { test: 'nc localhost 79' } } }, { convergence: '2s' }),
+    );
+    expect(run?.outcome, run?.explanation).toBe('violation');
+    expect(JSON.stringify(run?.checkers)).toContain('its port 80 is closed');
+  });
+
+  it('needs no field for a script that ends before the faults', async () => {
+    const [run] = await project.run(
+      suiteOf({ db: { ...db, depends_on: ['seed'] }, seed: sh('true') }, { changes: { seed: { ready: { exec: 'false' } } }, fault: cut }),
+    );
+    expect(run).toMatchObject({ outcome: 'pass', note: expect.stringContaining('seed-1 ended with exit code 0') });
+    expect(run?.goals?.filter(({ what }) => what.includes('seed'))).toEqual([]);
+  });
+
+  it.each([
+    [undefined, 254, 'Give seed `job: true` if it runs once'],
+    [false, 1, 'seed-1 exited'],
+  ])('does not guess why a worker ends with 0 after a fault (job: %s)', async (job, exitCode, text) => {
+    // The health check keeps each start waiting until the script has got as far as it will.
+    const seed = {
+      ...sh('test ! -e /again || exit 0; touch /again /run/up; sleep 999'),
+      tmpfs: '/run',
+      healthcheck: { test: 'ls /run/up' },
+    };
+    const suite = suiteOf({ db, seed }, { fault: { kind: 'kill', target: 'seed' }, changes: { seed: { job } } });
+    expect(await project.faultline('run', suite)).toMatchObject({ exitCode, all: expect.stringContaining(text) });
+  });
+});
