@@ -2,7 +2,8 @@
 /**
  * npm run bench:images [-- --rounds 9 --only etcd,busybox]: how long three nodes take to start from a cached image, and as the same program of this machine,
  * both in the world namespaces. The set-up is the run's time until its load begins; the command's time includes the start of Faultline
- * and the look-up of the image. Medians of alternating runs. Needs etcd, Redis and BusyBox. Build first (`npm run build`).
+ * and the look-up of the image. Medians of alternating runs. Then the space in the cache of ten images on one base, and of one.
+ * Needs etcd, Redis and BusyBox. Build first (`npm run build`).
  */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -36,8 +37,22 @@ try {
       echo(`${name}, ${what}: ${within.toFixed(0)} ms with an image, ${without.toFixed(0)} ms without: ${ratios}`);
     }
   }
+  await measureSpace();
 } finally {
   fs.rmSync(folder, { recursive: true, force: true });
+}
+
+async function measureSpace() {
+  fs.rmSync(env.XDG_CACHE_HOME, { recursive: true });
+  const base = programLayer(Object.keys(systems));
+  const sizesKiB = [];
+  for (let i = 0; i < 10; i += 1) {
+    const own = [{ path: 'app', content: `${i}`.repeat(100_000) }];
+    measure(systems.busybox(`image: '${await buildImage(path.join(folder, 'oci'), `app${i}`, { layers: [base, own] })}', `));
+    sizesKiB.push(Number.parseInt(spawnSync('du', ['-sk', env.XDG_CACHE_HOME]).stdout, 10));
+  }
+  const [one, ten] = [sizesKiB[0], sizesKiB[9]];
+  echo(`cache: ${ten} KiB for ten images on one base, ${one} KiB for one: ${(ten / one).toFixed(2)}`);
 }
 
 function measure(system) {
