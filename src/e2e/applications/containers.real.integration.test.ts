@@ -118,7 +118,7 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a container', () => {
   const cuts = (name: string) =>
     project.write(
       'cuts.yaml',
-      `name: cuts\nsystem: ${name}\nrate: 20\ntimeLimit: 2s\nlimits: { minOkDuringFaults: 0 }\nnemesis: { schedule: [{ kind: power-cut, target: box, at: 1s, for: 100ms }] }`,
+      `name: cuts\nsystem: ${name}\nrate: 20\nconcurrency: 2\nattemptTimeout: 30s\noperationTimeout: 30s\ntimeLimit: 2s\nlimits: { minOkDuringFaults: 0 }\nnemesis: { schedule: [{ kind: power-cut, target: box, at: 1s, for: 100ms }] }`,
     );
 
   it('keeps what it has synced and what its first start wrote, and loses the rest in a power cut', async () => {
