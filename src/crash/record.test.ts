@@ -1,5 +1,6 @@
 import {
   chmodSync,
+  existsSync,
   linkSync,
   mkdirSync,
   mkdtempSync,
@@ -10,14 +11,15 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, it } from 'vitest';
-import type { RecordedCall } from '../cluster/fuse/index.ts';
+import { afterAll, describe, expect, it } from 'vitest';
+import type { RecordedCall, VolumeCall } from '../cluster/fuse/index.ts';
 import { drawUnit, matchesOperation, patternOfFile } from '../core/index.ts';
 import { contentOf } from './disk-state.ts';
 import { PagedBytes } from './paged-bytes.ts';
 import { CrashRecord } from './record.ts';
+import type { Model } from './replay.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'faultline-record-'));
 afterAll(() => rmSync(root, { recursive: true }));
@@ -80,6 +82,43 @@ it('gives a state the complete lines that were printed before the next operation
   expect([0, 1, 2, 3].map((point) => `${record.stateAt(point).lines}`)).toEqual(['', 'a\n', 'a\nb c\n', 'a\nb c\nd\n']);
   expect(record.stateAt(3, [{ index: 1 }], undefined, record.linesAt(1)).key).toBe(record.stateAt(1).key);
   expect(record.stateAt(3, [{ index: 2 }], undefined, record.linesAt(1)).key).not.toBe(record.stateAt(1).key);
+});
+
+describe('a power cut that keeps the last of many unsynced changes', () => {
+  const earlier = [...'abcdefgh'];
+  const names = [...earlier, 'last'];
+  const when = { disk: '.', printed: 0, atMs: 0 };
+  const create = (name: string): VolumeCall => ({ type: 'create', at: { directory: 1, name }, mode: 0o100644, owner: userInfo() });
+  const write = (position: number, text: string): VolumeCall => ({
+    type: 'write',
+    inode: position + 2,
+    offset: 0,
+    bytes: Buffer.from(text),
+  });
+
+  /** The files whose change is lost by a power cut at the end that keeps the change of `last`. */
+  function lostFiles(content: VolumeCall[], calls: RecordedCall[], model: Model, isKept: (path: string) => boolean): string[] {
+    const record = new CrashRecord(new Map([['.', content]]), calls, Buffer.alloc(0), []);
+    const folders = record.cutsAt(record.end, model).map((losses) => {
+      const folder = mkdtempSync(join(root, 'cut-'));
+      record.stateAt(record.end, losses, model).writeTo(folder);
+      return folder;
+    });
+    return earlier.filter((name) => folders.some((folder) => isKept(join(folder, 'last')) && !isKept(join(folder, name))));
+  }
+
+  it.each([undefined, 'ext4', 'posix'] as const)('can lose each earlier write on the file system %s', (model) => {
+    const content = names.flatMap((name, i) => [create(name), write(i, 'old')]);
+    const calls = names.map(
+      (file, i): RecordedCall => ({ ...when, operation: { call: 'write', file, offset: 0, size: 3 }, call: write(i, 'new') }),
+    );
+    expect(lostFiles(content, calls, model, (path) => readFileSync(path, 'utf8') === 'new')).toEqual(earlier);
+  });
+
+  it('can lose each earlier name on the file system posix', () => {
+    const calls = names.map((file): RecordedCall => ({ ...when, operation: { call: 'create', file }, call: create(file) }));
+    expect(lostFiles([], calls, 'posix', existsSync)).toEqual(earlier);
+  });
 });
 
 it.each([

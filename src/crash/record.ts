@@ -7,7 +7,10 @@ import { addTo, type FileOperation, getOrInsert, type Ms, matchesOperation, patt
 import type { DiskState } from './disk-state.ts';
 import { type Contents, type DurableMark, fileSystemOf, type Model, Replay, type Step } from './replay.ts';
 
-/** For this many of the files that were changed last, a power cut is tried that loses only that file. Likewise for changes of names. */
+/**
+ * For this many of the files that were changed last, a power cut is tried that loses only that file. One more loses all the older files,
+ * because the latest write may refer to any of them. Likewise for changes of names.
+ */
 const SINGLES_MAX = 4;
 
 /** A power cut loses this operation and all later ones of its file. If it changes a name, all later changes of names are lost. */
@@ -182,9 +185,9 @@ export class CrashRecord {
   }
 
   /**
-   * The power cuts that are tried at this point: everything is lost; all bytes; all names; the last name; one file; all bytes, but no
-   * length; one name; and parts of the latest write. Those inside a write are left to the point after it. `isSpared`: operations whose loss
-   * is known to fail, which would hide other causes.
+   * The power cuts that are tried at this point: everything is lost; all bytes; all names; the last name; some files; all bytes, but no
+   * length; some names; and parts of the latest write. Those inside a write are left to the point after it. `isSpared`: operations whose
+   * loss is known to fail, which would hide other causes.
    */
   cutsAt(point: number, model: Model, isSpared: (step: Step) => boolean = () => false): Loss[][] {
     if (this.operations[point]?.isRest === true) return [];
@@ -196,13 +199,13 @@ export class CrashRecord {
     const from = (position: number, chosen: Step[][]): Loss[] => chosen.map((steps) => ({ index: steps.at(position)?.index ?? 0 }));
     const latest = files[0]?.at(-1)?.index === point - 1 ? files[0] : undefined;
     const alone = names.flatMap((steps) =>
-      fileSystemOf(model, steps[0]?.disk ?? '') === 'posix' ? steps.slice(-1 - SINGLES_MAX, -1) : [],
+      fileSystemOf(model, steps[0]?.disk ?? '') === 'posix' ? singlesAndRest(steps.slice(0, -1).reverse()) : [],
     );
     const cuts: Loss[][] = [
       ...[from(0, lists), from(0, files), from(0, names), from(-1, names)],
-      ...files.slice(0, SINGLES_MAX).map((steps) => from(0, [steps])),
+      ...singlesAndRest(files).map((chosen) => from(0, chosen)),
       from(0, files).map((loss) => ({ ...loss, hasZeros: true })),
-      ...alone.map(({ index }): Loss[] => [{ index, isAlone: true }]),
+      ...alone.map((steps) => steps.map(({ index }): Loss => ({ index, isAlone: true }))),
       ...(latest === undefined ? [] : this.#partsOf(latest).map((loss) => [loss])),
     ];
     return [...new Map(cuts.map((cut) => [JSON.stringify(cut), cut])).values()].filter((cut) => cut.length > 0);
@@ -264,4 +267,9 @@ export class CrashRecord {
     const recorded = { contents: this.#contents, calls: this.#calls, marks: this.#marks };
     return getOrInsert(this.#replays, JSON.stringify(model), () => new Replay(recorded, model));
   }
+}
+
+/** A group for each of the newest items, and one for all others. */
+function singlesAndRest<Item>(newestFirst: readonly Item[]): Item[][] {
+  return [...newestFirst.slice(0, SINGLES_MAX).map((item) => [item]), newestFirst.slice(SINGLES_MAX)];
 }
