@@ -84,6 +84,15 @@ it('gives a state the complete lines that were printed before the next operation
   expect(record.stateAt(3, [{ index: 2 }], undefined, record.linesAt(1)).key).not.toBe(record.stateAt(1).key);
 });
 
+it.each([{ modifiedNs: 1000n }, { uid: 7 }, { gid: 7 }])('tells the states before and after setting %o apart', (attributes) => {
+  const when = { disk: '.', printed: 0, atMs: 0 };
+  const sync: RecordedCall = { ...when, operation: { call: 'fsync', file: '.' }, call: { type: 'fsync', inode: 1 } };
+  const change: RecordedCall = { ...when, call: { type: 'attributes', inode: 1, attributes } };
+  const record = new CrashRecord(new Map([['.', []]]), [sync, change, sync], Buffer.alloc(0), []);
+  expect(record.stateAt(0).key).not.toBe(record.stateAt(1).key);
+  expect(record.stateAt(1).key).toBe(record.stateAt(2).key);
+});
+
 describe('a power cut that keeps the last of many unsynced changes', () => {
   const earlier = [...'abcdefgh'];
   const names = [...earlier, 'last'];

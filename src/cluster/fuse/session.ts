@@ -349,7 +349,8 @@ export class Session {
     if (has(setFlags.uid)) attributes.uid = request.u32(76);
     if (has(setFlags.gid)) attributes.gid = request.u32(80);
     if (has(setFlags.accessed)) attributes.accessedNs = request.timeNs(32, 56);
-    if (has(setFlags.modified)) attributes.modifiedNs = request.timeNs(40, 60);
+    // The time that comes with a length is not the program's choice, and the truncation has set it.
+    if (has(setFlags.modified) && !has(setFlags.size)) attributes.modifiedNs = request.timeNs(40, 60);
     this.#apply({ type: 'attributes', inode: inode.number, attributes });
   }
 
