@@ -1,5 +1,5 @@
 /** How a PostgreSQL server gets its data directory and starts. */
-import { existsSync, readdirSync, realpathSync, rmSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, realpathSync, rmSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { FaultlineError, type LaunchCommand, type NodeId, type NodeLaunch, type RunningCluster } from '../../../src/core/index.ts';
@@ -66,9 +66,9 @@ export async function setUp({ node, peers, dataFolder, config }: Launch, cluster
 export function launch({ node, peers, ports, dataFolder, config, args }: Launch): LaunchCommand {
   const { synchronousCommit, fsync } = config;
   const others = Object.keys(peers);
-  // A crash can leave an empty lock file. PostgreSQL then refuses to start until an operator removes it.
+  // A crash can leave the lock file empty or full of zeros. PostgreSQL then refuses to start until an operator removes it.
   const lockFile = join(directoryIn(dataFolder), 'postmaster.pid');
-  if (statSync(lockFile, { throwIfNoEntry: false })?.size === 0) rmSync(lockFile);
+  if (existsSync(lockFile) && readFileSync(lockFile).every((byte) => byte === 0)) rmSync(lockFile);
   const settings = {
     port: ports.client,
     listen_addresses: '127.0.0.1',
