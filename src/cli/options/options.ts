@@ -110,7 +110,7 @@ export function addCampaignOptions(command: Command, defaultSeeds: string, failu
     ).argParser((range: string, earlier: string | undefined) => (earlier === undefined ? range : `${earlier},${range}`)),
     new Option('--grep <pattern>', 'select runs whose "ENTRY seed N" matches this regular expression'),
     new Option('--grep-invert <pattern>', 'skip runs whose "ENTRY seed N" matches this regular expression'),
-    new Option('--shard <i/n>', 'run one of n parts, like 2/5, or auto: the part that a scheduler names (docs/scale.md)').argParser(
+    new Option('--shard <i/n>', 'run one of n parts, like 2/5, or auto: the part that a scheduler names (docs/guides/scale.md)').argParser(
       (text) => parseShard(text),
     ),
     new Option('--bail [n]', `stop after n ${failures}; default: 1`).argParser(wholeNumber(1, BAIL_MAX)),
