@@ -151,8 +151,8 @@ function appFiles(folder: string): NewFile[] {
 function appNext(folder: string): string[] {
   const system = systemArgument(folder, 'shop.yaml');
   return [
-    `  npx faultline run --system ${system}     real processes, about 25 seconds`,
-    `  npx faultline sim --system ${system} --seeds 1..20     the same in the simulation`,
+    `  npx faultline run --system ${system}    # real processes, under a minute`,
+    `  npx faultline sim --system ${system} --seeds 1..20    # the same in the simulation`,
     '',
     'Then describe your services in that file: docs/guides/applications.md explains how.',
   ];
@@ -174,7 +174,7 @@ function composeNext(folder: string): string[] {
   return [
     'Put your own action and invariant into that file (docs/guides/images.md), and then:',
     '',
-    `  npx faultline doctor --system ${system}     tries each service, action and query once`,
+    `  npx faultline doctor --system ${system}    # tries each service, action and query once`,
     `  npx faultline run --system ${system}`,
   ];
 }
@@ -186,8 +186,8 @@ function systemArgument(folder: string, name: string): string {
 
 function suiteNext(folder: string): string[] {
   return [
-    `  npx faultline run ${quoted(join(folder, SUITE))}                     real processes, about a minute`,
-    `  npx faultline run ${quoted(join(folder, SUITE))} --world simulated   the same in virtual time, in seconds`,
+    `  npx faultline run ${quoted(join(folder, SUITE))}                    # real processes, about a minute`,
+    `  npx faultline run ${quoted(join(folder, SUITE))} --world simulated  # the same in virtual time, in seconds`,
   ];
 }
 
@@ -203,11 +203,11 @@ function ownNext(folder: string, speaks: Speaks): string[] {
       `  npx faultline run ${quoted(join(folder, OWN_SUITE))}`,
     ];
   return [
-    `  npx faultline run ${quoted(join(folder, OWN_SUITE))}     the example server, real processes, about 30 seconds`,
-    `  npx faultline sim --system ${module} --seeds 1..20     the same server in the simulation`,
+    `  npx faultline run ${quoted(join(folder, OWN_SUITE))}    # the example server, real processes, about 30 seconds`,
+    `  npx faultline sim --system ${module} --seeds 1..20    # the same server in the simulation`,
     '',
     `Then replace the server with your program: ${system} explains how.`,
-    `  npx faultline doctor --system ${module}   tries it step by step, and says what is missing`,
+    `  npx faultline doctor --system ${module}  # tries it step by step, and says what is missing`,
   ];
 }
 
