@@ -32,8 +32,9 @@ export function requireSameServices({ from, services: planned = [] }: SystemPlan
       'services-changed',
       `expected the variables that the plan's Compose file took from the environment (${before}), got ${now}`,
     );
+  // Releases differ in which containers they take for workers, and their plans must still run.
   const byName = (services: readonly ServicePlan[]) =>
-    new Map(services.map(({ name, nodes, needs, runs, takesClients }) => [name, [nodes, new Set(needs), runs, takesClients]]));
+    new Map(services.map(({ name, nodes, needs, runs, takesClients }) => [name, [nodes, new Set(needs), runs === 'job', takesClients]]));
   if (!isDeepStrictEqual(byName(planned), byName(present)))
     throw badInput('services-changed', `expected ${from ?? system.name} to have the services and replicas of the plan, got others`);
 }
