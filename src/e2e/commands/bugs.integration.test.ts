@@ -46,7 +46,8 @@ describe('`bugs run`', () => {
     [['no-such-bug'], 'stale-read'],
     [['--grep', 'no-such-bug'], 'no-such-bug'],
     [['--explore', 'luck'], 'swarm'],
-    [['--seeds', '1..5'], 'whole number'],
+    [['--seeds', '2..5'], 'a range from 1'],
+    [['--seeds', '0'], 'whole number'],
     [['--baseline', 'no-such-file'], 'no-such-file'],
   ])('%j exits 254 with a clear message', async (args, word) => {
     expect(await runCli(folder.path, 'bugs', 'run', ...args)).toMatchObject({ code: 254, stderr: expect.stringContaining(word) });
