@@ -41,6 +41,7 @@ it.each([
   ['reset', 'db-1 -> mail-1', 150, 'during a reset between db-1 and mail-1 (f1)'],
   ['pause', 'mail-1', 150, 'during a pause of mail-1 (f1)'],
   ['kill', 'api-1', 500, '300 ms before a kill of api-1 (f1)'],
+  ['power-cut', 'db-1', 5000, '4800 ms before a power-cut of db-1 (f1)'],
 ])('names a %s of %s, through which the work has passed', (kind, target, fromMs, words) => {
   expect(explained(kind, target, fromMs)).toContain(words);
 });
@@ -52,6 +53,7 @@ it.each([
   ['reset', 'db-1 -> api-1', 150, 'idle'],
   ['reset', 'db-1 -> api-1', 500, 'in-force'],
   ['kill', 'api-1', 5000, 'in-force'],
+  ['power-cut', 'db-1', 40_000, 'in-force'],
 ])('does not name a %s of %s at %d ms that was %s', (kind, target, fromMs, state) => {
   expect(explained(kind, target, fromMs, state)).not.toContain('f1');
 });

@@ -22,6 +22,8 @@ import { nodesOnPath } from './path.ts';
 const CITED_MAX = 3;
 const ROW_CHARS_MAX = 120;
 const FOLLOWING_NS = 1e9;
+/** Linux writes unsynced data back after this time. */
+const UNSYNCED_NS = 30e9;
 
 export interface Call {
   readonly invocation: ClientEvent;
@@ -138,7 +140,8 @@ export class Explainer {
     rows: readonly Json[],
   ): Finding {
     const cited = calls.slice(0, CITED_MAX);
-    const operations = cited.map((call) => citation(call, this.#describe(call)));
+    const describe = (call: Call): string => this.#describe(call, rule === 'effect-missing');
+    const operations = cited.map((call) => citation(call, describe(call)));
     const conclusion = `The query of "${name}" on ${query.node} ${answer}.`;
     const evidence = {
       type: 'operations',
@@ -147,12 +150,12 @@ export class Explainer {
       operations,
       conclusion,
     } satisfies OperationsEvidence;
-    const message = [...cited.map((call) => `${call.invocation.f} ${this.#describe(call)}.`), conclusion].join(' ');
+    const message = [...cited.map((call) => `${call.invocation.f} ${describe(call)}.`), conclusion].join(' ');
     const events = [...cited.map(({ invocation }) => invocation.index), query.index];
     return { rule, title, message, events, evidence: operations.length === 0 ? { kind: evidence.kind, rows } : { ...evidence, rows } };
   }
 
-  #describe({ invocation, completion }: Call): string {
+  #describe({ invocation, completion }: Call, isLost = false): string {
     const node = completion?.node ?? invocation.node ?? '';
     const steps = completion?.detail?.steps;
     const outcome = `${outcomeOf(completion)}${steps === undefined ? '' : ` (${steps.join('; ')})`}`;
@@ -169,7 +172,11 @@ export class Explainer {
     const during = (sharp.length > 0 ? sharp : meanwhile).slice(0, CITED_MAX).map(({ text }) => text);
     // Work may go on in the memory of a process after its call has been answered.
     const next = onPath.find(({ name, from }) => restartsNodes(name) && from > endedAt && from - endedAt <= FOLLOWING_NS);
-    const before = next === undefined ? '' : `, ${Math.round((next.from - endedAt) / 1e6)} ms before ${next.text}`;
+    // Nothing shows which node on the path held the unsynced write, so the first power cut of each is named.
+    const cuts = onPath.filter(({ name, from }) => isLost && name === 'power-cut' && from > endedAt && from - endedAt <= UNSYNCED_NS);
+    const firstCuts = [...path].flatMap((each) => cuts.find(({ target }) => target.includes(each)) ?? []);
+    const later = onPath.filter((fault) => fault === next || firstCuts.includes(fault));
+    const before = later.map(({ from, text }) => `, ${Math.round((from - endedAt) / 1e6)} ms before ${text}`).join('');
     return `${readableFields(invocation.value)} ${outcome}${during.length === 0 ? '' : `, during ${during.join(' and ')}`}${before}`;
   }
 }
