@@ -47,6 +47,16 @@ describe('the outcome of an operation', () => {
     expect(perform(['silence', 'silence', 'silence', 'silence'], read).completion).toMatchObject({ type: 'fail', error: 'timeout' });
   });
 
+  it('keeps what the node has said if the deadline cuts the next attempt short', () => {
+    const said = error('temporarily-unavailable', { seen: 'no such table' });
+    expect(perform(['silence', 'silence', said, 'silence'], read).completion).toMatchObject({
+      error: 'temporarily-unavailable',
+      seen: 'no such table',
+    });
+    expect(perform([said, 'silence', 'silence', 'silence'], read).completion).toMatchObject({ error: 'timeout' });
+    expect(perform(['silence', 'silence', said, 'silence'], write).completion).toMatchObject({ type: 'info', error: 'timeout' });
+  });
+
   it('is known within the time-out of the operation, whatever the number of attempts', () => {
     const { system } = perform(
       Array.from({ length: 1000 }, () => error('no-leader')),

@@ -280,7 +280,7 @@ export class ClientThread {
     let indefinite = false;
     const tried: NodeId[] = [];
     let wasHinted = false;
-    const next = (node: NodeId) => {
+    const next = (node: NodeId, previous?: AttemptResult) => {
       attempt += 1;
       tried.push(node);
       const left = call.deadline - clock.now();
@@ -303,13 +303,16 @@ export class ClientThread {
         // If the operation must be answered by this node, `not-leader` is the node's final answer.
         const refusedForGood = call.stays && error === 'not-leader';
         if (retry && !singleAttempt && !refusedForGood && (!indefinite || repeatable) && clock.now() + backoff < call.deadline) {
-          clock.timer(backoff, () => next(withoutLoop(this.#nextNode(call, node, result), tried, call.nodes, wasHinted)));
+          clock.timer(backoff, () => next(withoutLoop(this.#nextNode(call, node, result), tried, call.nodes, wasHinted), result));
           return;
         }
-        const seen = result.seen === undefined ? {} : { seen: result.seen };
+        // The deadline may leave the last attempt no time. Its timeout must not hide what the node has said to the one before.
+        const isCutShort = error === 'timeout' && left < load.attemptTimeoutMs;
+        const last = isCutShort && previous?.type === 'error' && previous.seen !== undefined ? previous : result;
+        const seen = last.seen === undefined ? {} : { seen: last.seen };
         // A read has no effect, however it ended. Any other operation that may have had an effect stays unknown for good.
         if (indefinite && !call.operation.readOnly) done({ type: 'info', error }, answerer, result.detail);
-        else done({ type: 'fail', error, ...seen }, answerer, result.detail);
+        else done({ type: 'fail', error: last.error, ...seen }, answerer, result.detail);
       });
     };
     next(first);
