@@ -36,3 +36,9 @@ describe('the default run of a cluster', () => {
     expect(verdict.results['liveness']?.findings.map(({ title }) => title)).toContain('n1 took no write after the faults');
   });
 });
+
+it('probes each node with a client that belongs to it', async () => {
+  const { verdict } = await systems.run('--system', 'ricart-agrawala', '--world', 'simulated', '--seed', '14');
+  expect(verdict.outcome).toBe('pass');
+  expect(verdict.goals).toContainEqual(expect.objectContaining({ test: 'writes after the faults', evidence: expect.any(String) }));
+});

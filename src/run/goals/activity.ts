@@ -65,6 +65,8 @@ export function isAnswer(error: string, errors: Readonly<Record<string, ErrorMea
 export class Activity {
   /** By the fault's id. */
   readonly moments: Map<string, Moment> = new Map();
+  /** By node: the client thread whose write it has acknowledged last. */
+  readonly lastWriters: Map<NodeId, number> = new Map();
   /** By kind of operation. */
   readonly errorsBeforeFaults: Map<string, Set<string>> = new Map();
   /** For each node that has worked again after a broken link, without a restart in between: the fault that broke it. */
@@ -197,6 +199,7 @@ export class Activity {
     if (!isQuery(this.#options.plan, event.f)) this.#okCount += 1;
     for (const node of event.node === undefined ? nodesForClients(this.#options.plan.system) : [event.node]) this.#answered(node);
     if (this.#options.isReadOnly(invocation)) return;
+    if (event.node !== undefined) this.lastWriters.set(event.node, event.process % this.#options.plan.load.concurrency);
     const beganAtMs = invocation.time / 1e6;
     getOrInsert(this.writes, event.f, () => new Map()).set(event.node ?? '', beganAtMs);
     if (this.moments.size === 0 && event.node !== undefined) this.#writersBeforeFaults.add(event.node);

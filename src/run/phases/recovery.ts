@@ -69,7 +69,8 @@ export class WriteProbes {
     const probed: Probed[] = [];
     const fromMs = clock.now();
     const next = (thread: ClientThread, idle: () => void): void => {
-      const owed = waiting.shift();
+      const position = waiting.findIndex((each) => this.#maySend(thread, each));
+      const [owed] = position < 0 ? [] : waiting.splice(position, 1);
       if (owed === undefined) return idle();
       const goOn = (result?: Probed): void => {
         if (result !== undefined) probed.push(result);
@@ -80,6 +81,13 @@ export class WriteProbes {
       else this.#write(thread, owed, { fromMs, boundMs, errors: [] }, goOn);
     };
     forAll(threads, next, () => done(probed));
+  }
+
+  /** A client of a cluster may belong to one node, so each node is probed by a client that it has served. */
+  #maySend(thread: ClientThread, { node, mustStay }: Owed): boolean {
+    const { plan, threads, activity } = this.#options;
+    const writer = mustStay && plan.workload.invariants === undefined ? activity.lastWriters.get(node) : undefined;
+    return writer === undefined || (threads[writer] ?? thread) === thread;
   }
 
   #owed(nodes: readonly NodeId[]): Owed[] {
