@@ -43,9 +43,9 @@ export function drawsOfCut(seed: number, node: NodeId, cut: number, name: string
 /** Draws that lose nothing, except what the caller has chosen. */
 export const keepingAll: CutDraw = () => LOSE_TAIL_PROBABILITY;
 
-/** The same draws, except that they never keep all changes. */
+/** The same draws, except that they never keep all changes, as marks that are drawn for each page could. */
 export function alwaysLosing(draw: CutDraw): CutDraw {
-  return (what) => (what === 'tail' && fateOf(draw) === 'kept' ? 0 : draw(what));
+  return (what) => (what === 'one page' || (what === 'tail' && fateOf(draw) === 'kept') ? 0 : draw(what));
 }
 
 export function drawFileCut(file: UnsyncedFile, draw: CutDraw, tornProbability: number): FileCut {

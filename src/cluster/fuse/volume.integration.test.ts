@@ -258,6 +258,18 @@ it('bounds the memory for unsynced changes, however many files have some', () =>
   expect(most).toBeLessThanOrEqual(UNDO_BYTES_MAX);
 });
 
+it('never keeps an unsynced append in its first power cut', () => {
+  const states = Array.from({ length: 500 }, (_, seed) => {
+    const { volume, file, sync, text } = open(seed);
+    volume.write(file('log'), 0, Buffer.from('x'));
+    sync(file('log'));
+    volume.write(file('log'), 1, Buffer.from('y'));
+    volume.cutPower();
+    return text(file('log'));
+  });
+  expect(new Set(states)).toEqual(new Set(['x', 'x\0']));
+});
+
 /** What 1,000 power cuts leave of four synced pages `a`, after `b` was written to four pages from `firstPage` on: a letter for each page. */
 function pagesAfterCuts(fileSystem: 'ext4' | 'posix' | undefined, firstPage: number) {
   return Array.from({ length: 1000 }, (_, seed) => {

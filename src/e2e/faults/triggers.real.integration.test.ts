@@ -60,8 +60,12 @@ describe.skipIf(missing !== undefined)('a file trigger', () => {
     // Clients may play rounds before a restarted node counts as ready, so the later numbers vary.
     const [killed, cut] = moments.slice(1).map((moment) => /meta\.\d+/.exec(moment)?.[0]);
     expect(moments.slice(1)).toEqual([`in-force before write ${killed}, 1 byte at 1 on n1`, `in-force before fsync ${cut} on n1`]);
-    const unfinished = boots.map(({ files }) => new Set(Object.keys(files).filter((name) => files[name] === 'x')));
-    expect(unfinished.slice(2)).toEqual([new Set(['new.3', killed]), new Set(['new.3', killed, cut])]);
+    const unfinishedAmong = (files: Record<string, string>) => new Set(Object.keys(files).filter((name) => files[name] === 'x'));
+    expect(unfinishedAmong(boots[2].files)).toEqual(new Set(['new.3', killed]));
+    // The name of the file decides whether it keeps its new length without the appended byte.
+    const { [`${cut}`]: afterCut, ...others } = boots[3].files;
+    expect(['x', 'x\0']).toContain(afterCut);
+    expect(unfinishedAmong(others)).toEqual(new Set(['new.3', killed]));
     const own = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8');
     expect(boots.map(({ bootId }) => bootId === own)).toEqual([true, true, true, false]);
     expect(boots[3].bootId).toMatch(/^[\da-f-]{36}\n$/);
