@@ -70,6 +70,34 @@ describe('the core phase', () => {
     expect(new Set(values).size).toBe(2);
   });
 
+  it('in real time, counts the wait for the last operations of the load as held', () => {
+    // No answer reaches a client of the load in its last moments, so each waits for its timeout in the core phase.
+    const silent = (system: System): System => ({
+      ...system,
+      client(context) {
+        const client = system.client(context);
+        const isSilent = () => Math.abs(context.clock.now() - simulatedPlan.phases.safetyMs) < 300;
+        return {
+          ...client,
+          attempt: (node, operation, identity, done) => client.attempt(node, operation, identity, isSilent() ? () => {} : done),
+        };
+      },
+    });
+    const load = { ...simulatedPlan.load, attemptTimeoutMs: 2000, operationTimeoutMs: 2000 };
+    const coreMs = (world: Plan['world']) => {
+      const { history } = runPlan(withCore([], { load }), (expansion) => ({
+        ...expansion,
+        plan: { ...expansion.plan, world },
+        system: resolved(silent(flat(expansion.system))),
+      }));
+      const probes = clientEventsIn(history, 'core').filter(({ type }) => type === 'invoke');
+      expect(probes.length).toBeGreaterThanOrEqual(6);
+      return (Number(probes.at(-1)?.time) - Number(probes[0]?.time)) / 1e6;
+    };
+    expect(coreMs('simulated')).toBeGreaterThan(900);
+    expect(coreMs('local')).toBeLessThan(900);
+  });
+
   it('assumes a failover of one second if the settings have none', () => {
     const raft = builtInSystems.get('raft') ?? expect.fail();
     expect(holdMs(simulatedPlan, raft)).toBe(900);

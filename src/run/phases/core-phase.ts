@@ -46,11 +46,13 @@ export type CoreResult =
 /** Checks that the core serves, holds it, and checks again; each time within the bound. */
 export function checkCoreAvailability(options: CoreOptions, done: (result: CoreResult) => void): void {
   const { plan, system } = options;
-  const heldMs = holdMs(plan, system);
+  const { clock } = options.cluster;
   probeAvailability(options, 0, (first) => {
     if (first.state !== 'served') return done(first);
-    hold(options, heldMs, (restless) => {
+    const servedAt = clock.now();
+    hold(options, holdMs(plan, system), (restless) => {
       if (restless !== undefined) return done(restless);
+      const heldMs = Math.round(clock.now() - servedAt);
       probeAvailability(options, first.probeCount, (again) => {
         if (again.state === 'stuck') return done({ ...again, heldMs });
         if (again.state === 'unavailable') return done(again);
@@ -63,25 +65,29 @@ export function checkCoreAvailability(options: CoreOptions, done: (result: CoreR
 
 /** Waits until no leader was elected for `heldMs`, at most for the bound. */
 function hold(
-  { plan, cluster: { clock }, timeoutFactor, elections }: CoreOptions,
+  { plan, cluster: { clock }, timeoutFactor, elections, aloneMs }: CoreOptions,
   heldMs: Ms,
   done: (restless?: CoreResult) => void,
 ): void {
   const startedAt = clock.now();
   const before = elections().count;
+  const { virtualTime } = worldNamed(plan.world);
+  // A whole new wait finds more leaders that keep changing, and costs nothing in virtual time.
+  const leftMs = (): Ms => {
+    const calmSinceMs = Math.max(startedAt - aloneMs, elections().lastAtMs);
+    return virtualTime ? heldMs : Math.ceil(Math.max(0, calmSinceMs + heldMs - clock.now()));
+  };
   const wait = (forMs: Ms): void => {
     const { count } = elections();
     clock.timer(forMs, () => {
       const waitedMs = clock.now() - startedAt;
       const now = elections();
-      // A whole new wait finds more leaders that keep changing, and costs nothing in virtual time.
-      const nextMs = worldNamed(plan.world).virtualTime ? heldMs : Math.ceil(Math.max(0, now.lastAtMs + heldMs - clock.now()));
       if (now.count === count) done();
-      else if (waitedMs < plan.phases.coreMs * timeoutFactor) wait(nextMs);
+      else if (waitedMs < plan.phases.coreMs * timeoutFactor) wait(leftMs());
       else done({ state: 'restless', waitedMs, elections: now.count - before });
     });
   };
-  wait(heldMs);
+  wait(leftMs());
 }
 
 /** How long a core that served is held before it is checked again. */
@@ -97,6 +103,8 @@ interface CoreOptions {
   readonly workload: Workload;
   /** All of them idle. */
   readonly threads: readonly ClientThread[];
+  /** How long the core has been alone while the last operations of the load ended. In real time, this counts as held. */
+  readonly aloneMs: Ms;
   /** The key that probes use; undefined if no operation had a key. */
   readonly key: string | undefined;
   /** The core fails if it does not serve within this many times the bound, `plan.phases.coreMs`. */

@@ -326,13 +326,17 @@ class Phases implements RunPhases {
     this.#aimer.stop();
     if (core === undefined || phases.coreMs === 0 || this.#interrupted !== undefined || this.#aimer.isStuck) return this.#heal();
     this.#enter('core');
-    this.#whenIdleAnd(
-      (done) => this.#nemesis.beginCore(done, core),
-      () => this.#checkCore(core),
-    );
+    const { clock } = this.#options.cluster;
+    let aloneSinceMs = 0;
+    const isolate = (done: Done): void =>
+      this.#nemesis.beginCore((error) => {
+        aloneSinceMs = clock.now();
+        done(error);
+      }, core);
+    this.#whenIdleAnd(isolate, () => this.#checkCore(core, clock.now() - aloneSinceMs));
   }
 
-  #checkCore(core: CorePlan): void {
+  #checkCore(core: CorePlan, aloneMs: Ms): void {
     const { plan, cluster, recorder } = this.#options;
     // If a node is not ready yet, the core phase is skipped: the node is started again after every fault has ended, and only that start counts.
     const isWhole = coreNodes(plan.system.nodes, core).every((node) => cluster.state(node) === 'up' || cluster.lost(node) !== undefined);
@@ -341,6 +345,7 @@ class Phases implements RunPhases {
     const check = {
       ...this.#options,
       core,
+      aloneMs,
       threads: this.#threads,
       key: recorder.newestKey,
       timeoutFactor: this.#timeoutFactor(),
