@@ -216,6 +216,7 @@ class LocalRun {
       note: (note) => record.note(note),
       warn: (message) => printWarning(this.#secrets.mask(message)),
       hide: (secret) => this.#secrets.hide(secret),
+      counts: record.counts,
       violationFound: () => this.#findings > 0,
       hold: (release) => {
         if (keepRunning === undefined) release();

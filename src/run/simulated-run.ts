@@ -199,6 +199,7 @@ class Simulation {
       note: (note) => record.note(note),
       warn: (message) => void (this.#warnings.size < WARNINGS_MAX && this.#warnings.add(message)),
       hide: (secret) => this.#secrets?.hide(secret),
+      counts: record.counts,
       violationFound: () => this.#findingCount > 0,
       hold: (release) => release(),
     };

@@ -18,6 +18,7 @@ import {
 import { nodesIn } from './activity.ts';
 import { DrawnFaults } from './drawn-faults.ts';
 import { type Aim, type AimedGoal, faultGoals } from './fault-goals.ts';
+import type { LoadCounts } from './load-counts.ts';
 import { linksInUse, type ServiceLink } from './places.ts';
 import { Rounds } from './rounds.ts';
 import { type Course, Striker, type StrikerOptions } from './striker.ts';
@@ -30,6 +31,7 @@ const ATTEMPTS_MAX = 3;
 
 export interface AimerOptions extends StrikerOptions {
   readonly system: ResolvedSystem;
+  readonly counts: LoadCounts;
   /** Whether the outcome is certain, so that open goals no longer matter. */
   isDecided(): boolean;
 }
@@ -106,6 +108,7 @@ export class Aimer {
     else {
       if (plan.system.services !== undefined) yield* this.#rounds();
       if (!striker.isStuck) yield* striker.sleep(plan.phases.safetyMs - striker.elapsedMs);
+      yield* this.#repeatFaults();
       // The last wait may show that a link is busy, which gives it required goals.
       do {
         yield* this.#aimAtOpenGoals();
@@ -128,6 +131,26 @@ export class Aimer {
     yield* this.#striker.awaitResets();
   }
 
+  /** Few operations succeed during the faults of a single server. If as many again would be enough, its kills and pauses are repeated. */
+  *#repeatFaults(): Course {
+    const { plan, nemesis, counts } = this.#options;
+    const wanted = plan.limits.minOkDuringFaults;
+    if (plan.aims?.overtimeMs === 0 || 2 * counts.okDuringFaults < wanted) return;
+    for (const repeats of nemesis.reports().filter(({ kind }) => kind === 'kill' || kind === 'pause')) {
+      if (counts.okDuringFaults >= wanted || !this.#mayAddFault()) return;
+      const fault = repeats.state === 'in-force' ? this.#faultFor({ repeats }) : undefined;
+      if (fault === undefined) continue;
+      yield* this.#striker.strike(fault.spec, fault.forMs);
+      yield* this.#striker.awaitWork();
+    }
+  }
+
+  #mayAddFault(): boolean {
+    const { plan } = this.#options;
+    const hasTime = this.#striker.elapsedMs < plan.phases.safetyMs + (plan.aims?.overtimeMs ?? 0);
+    return hasTime && this.#striker.canStrike && !this.#options.isDecided();
+  }
+
   /** The recovery of a node comes last, because the faults for other goals may restart it. */
   *#aimAtOpenGoals(): Course {
     const striker = this.#striker;
@@ -145,9 +168,7 @@ export class Aimer {
 
   /** Undefined if no goal deserves another fault, or if the run may add none. */
   #nextOpenGoal(): AimedGoal | undefined {
-    const { plan } = this.#options;
-    const hasTime = this.#striker.elapsedMs < plan.phases.safetyMs + (plan.aims?.overtimeMs ?? 0);
-    if (!hasTime || !this.#striker.canStrike || this.#options.isDecided()) return undefined;
+    if (!this.#mayAddFault()) return undefined;
     return this.#aimedGoals().find(({ goal, aim }) => {
       if (aim === undefined || isMet(goal)) return false;
       return (this.#attempts.get(keyOf(goal)) ?? 0) < (goal.required || 'link' in aim ? ATTEMPTS_MAX : 1);

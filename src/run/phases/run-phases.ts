@@ -36,6 +36,7 @@ import { clientRulesOf } from '../clients/service-clients.ts';
 import { Activity } from '../goals/activity.ts';
 import { Aimer } from '../goals/aimer.ts';
 import { coreGoals } from '../goals/cluster-goals.ts';
+import type { LoadCounts } from '../goals/load-counts.ts';
 import { retireService } from '../goals/places.ts';
 import { readOnlyOperations } from '../plan/systems.ts';
 import { catchingUncaught } from '../uncaught.ts';
@@ -52,6 +53,7 @@ export interface RunPhasesOptions extends NodeWatchOptions {
   readonly hide?: (secret: string) => void;
   readonly workload: Workload;
   readonly note: (note: { readonly [field: string]: Json }) => void;
+  readonly counts: LoadCounts;
   readonly violationFound: () => boolean;
   /** Called after the final reads. The cluster is stopped once `release` is called. */
   readonly hold: (release: () => void) => void;
@@ -195,7 +197,7 @@ class Phases implements RunPhases {
       isOver: () => this.#over || this.#interrupted !== undefined,
     });
     this.#aimer = new Aimer({
-      ...{ plan, system, activity, clock: cluster.clock, nemesis: this.#nemesis },
+      ...{ plan, system, activity, clock: cluster.clock, nemesis: this.#nemesis, counts: options.counts },
       isDecided: () => options.violationFound() || this.#watch.deaths.length > 0,
       judgeRecovery: (judged) => this.#judgeRecovery(judged),
     });
