@@ -4,7 +4,8 @@
  * each step, and replaces a second file in every tenth. The check does nothing, so all time is Faultline's, with the start of `sh`. The time
  * of a state is the difference to a search of a single point, divided by that of their states. Medians. Build first (`npm run build`).
  *
- * With `--systems etcd,redis --beside OLD_BUILD`: how many points each build covers in the default budget.
+ * With `--systems etcd,redis --beside OLD_BUILD`: how many points each build covers in the default budget. `--time-limit` lengthens
+ * the record.
  */
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -30,8 +31,9 @@ try {
 }
 
 function compareCoverage(system, oldProgram) {
+  const load = argv['time-limit'] === undefined ? [] : ['--time-limit', argv['time-limit']];
   const [before, now] = [oldProgram, program].map((each) => {
-    const { stdout, stderr } = spawnSync('node', [each, 'crash', '--system', system, '--reporter', 'json'], {
+    const { stdout, stderr } = spawnSync('node', [each, 'crash', '--system', system, ...load, '--reporter', 'json'], {
       cwd: folder,
       encoding: 'utf8',
     });
