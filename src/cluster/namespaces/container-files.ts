@@ -4,13 +4,28 @@
  * them, and also a folder inside the lower layer, as the results often are. So they also end with the controller, however it ends.
  */
 import { spawnSync } from 'node:child_process';
-import { chmodSync, cpSync, existsSync, mkdirSync, readdirSync, realpathSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  realpathSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { badInput, getOrInsert, type Mount, type NodeCommand, type NodeId, orUndefined } from '../../core/index.ts';
 import { type Image, resolveInImage } from '../../images/index.ts';
 import type { Binding } from './container-root.ts';
 import { withSystemCalls } from './system-calls.ts';
-import { runTool, toolFailed } from './tools.ts';
+import { pathOf, runTool, TOOL_MAX_MS, toolEnvironment, toolFailed } from './tools.ts';
+
+/** Bounds on the files of other owners that are copied into memory from one folder. */
+const FOREIGN_MAX = { count: 10_000, bytes: 256 * 2 ** 20 } as const;
 
 /** A folder that shows another one, and takes the changes to it. */
 export interface Overlay {
@@ -106,7 +121,7 @@ export class ContainerFiles {
         if (from === undefined)
           throw badInput('mount-missing', `expected a file or folder to mount at ${target} of ${name}, but there is no ${outer}`);
         if (!statSync(from).isDirectory()) return { source: filled(this.#pathOf(`file ${from}`), from), isFile: true };
-        const { merged, upper } = this.#overlay(`folder ${from}`, from, () => {});
+        const { merged, upper } = this.#overlay(`folder ${from}`, from, (layer) => copyForeignFiles(from, layer));
         const source = filled(join(merged, inner));
         if (!statSync(source).isDirectory()) return { source, isFile: true };
         if (isData && mount.isReadOnly !== true && mount.isShared !== true) return onDisk(source);
@@ -133,6 +148,34 @@ export class ContainerFiles {
   #pathOf(key: string): string {
     return getOrInsert(this.#paths, key, () => join(this.#folder, `${this.#paths.size}`));
   }
+}
+
+/**
+ * An ordinary user's overlay cannot change a file whose owner or group is not that user's, nor anything in such a folder. So these are
+ * copied to the upper layer beforehand, the outermost first.
+ */
+function copyForeignFiles(lower: string, upper: string): void {
+  if (process.geteuid?.() === 0) return;
+  // All other ids look like that of `nobody`, who may be the user. In a nested namespace, the user's ids are 0.
+  const find = 'find . -xdev -mindepth 1 ( ! -uid 0 -o ! -gid 0 ) -readable -type d,f,l -print0'.split(' ');
+  const options = { cwd: lower, env: toolEnvironment(), timeout: TOOL_MAX_MS, maxBuffer: FOREIGN_MAX.bytes };
+  const { stdout } = spawnSync(pathOf('unshare'), ['--map-root-user', ...find], { ...options, encoding: 'utf8' });
+  const paths = (stdout ?? '').split('\0').slice(0, -1);
+  paths.sort((a, b) => a.split('/').length - b.split('/').length);
+  const left = paths.splice(FOREIGN_MAX.count);
+  let freeBytes: number = FOREIGN_MAX.bytes;
+  for (const path of paths) {
+    const stats = lstatSync(join(lower, path), { throwIfNoEntry: false });
+    if (stats === undefined || stats.size > freeBytes) left.push(path);
+    else if (stats.isDirectory()) chmodSync(filled(join(upper, path)), stats.mode);
+    else {
+      filled(join(upper, path), join(lower, path));
+      freeBytes -= stats.size;
+    }
+  }
+  if (left.length === 0) return;
+  const advice = 'Give them your user and group if a service writes to them';
+  process.stderr.write(`faultline: ${lower} has too many files of other owners, so some are read-only, such as ${left[0]}. ${advice}\n`);
 }
 
 /** Unless the path exists, it becomes a copy of `from`, or an empty folder. */
