@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { type ComposeService, composeFilesAt, readCompose } from '../compose/index.ts';
 import { defined, mapValues, type Systems } from '../core/index.ts';
 import { reservedNames } from '../suite/index.ts';
-import type { ApplicationDefinition, CallDefinition, InvariantDefinition, ServiceDefinition } from '../system/index.ts';
+import type { ActionDefinition, ApplicationDefinition, CallDefinition, InvariantDefinition, ServiceDefinition } from '../system/index.ts';
 import { mountsIn } from './compose-mounts.ts';
 import { driverOf } from './database.ts';
 import { mountsOf, queriesOf } from './images.ts';
@@ -51,6 +51,10 @@ export function withCompose({ value, refuse }: ApplicationSource, folder: string
     services.set(nameOf(name), changes.use === undefined ? { ...base, ...changes, ...added, ...needed } : { ...changes, ...needed });
   }
   const renamed = <Call extends CallDefinition>(call: Call): Call => ({ ...call, service: nameOf(call.service) });
+  const withRenamedSteps = ({ steps, ...action }: ActionDefinition): ActionDefinition => ({
+    ...renamed(action),
+    ...defined({ steps: steps?.map((step) => (step.service === undefined ? step : { ...step, service: nameOf(step.service) })) }),
+  });
   const withRenamed = ({ query, always, eventually, ...invariant }: InvariantDefinition): InvariantDefinition => ({
     ...invariant,
     ...mapValues(defined({ query, always, eventually }), renamed),
@@ -58,7 +62,7 @@ export function withCompose({ value, refuse }: ApplicationSource, folder: string
   return {
     ...(others as Pick<ApplicationDefinition, 'name'>),
     services: mapValues(Object.fromEntries(services), (service) => ({ ...service, needs: [...new Set(service.needs?.map(nameOf))] })),
-    ...defined({ actions: actions && mapValues(actions, renamed), invariants: invariants && mapValues(invariants, withRenamed) }),
+    ...defined({ actions: actions && mapValues(actions, withRenamedSteps), invariants: invariants && mapValues(invariants, withRenamed) }),
   };
 }
 

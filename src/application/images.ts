@@ -9,6 +9,7 @@ import type { ApplicationDefinition, CallDefinition, ServiceDefinition } from '.
 import { isDialled, type Member, portsOf } from './container-ports.ts';
 import { withSharedDisks } from './shared-disks.ts';
 import type { ApplicationSource } from './source.ts';
+import { stepsOf } from './steps.ts';
 import { literally, namesIn } from './templates.ts';
 
 /** A first start may initialize a database. */
@@ -21,7 +22,8 @@ export async function withImages(
   refuse: ApplicationSource['refuse'],
 ): Promise<ApplicationDefinition> {
   const { services, actions = {}, invariants = {} } = definition;
-  const calls = [...Object.values<CallDefinition>(actions), ...queriesOf(invariants)];
+  const steps = Object.values(actions).flatMap((action) => stepsOf(action).map((step) => ({ service: action.service, ...step })));
+  const calls = [...steps, ...queriesOf(invariants)];
   const fail = (path: Path, message: string): undefined => void refuse([{ code: 'bad-value', path: ['services', ...path], message }]);
   const members: Member[] = [];
   for (const [name, service] of Object.entries(services)) {
