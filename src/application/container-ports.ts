@@ -1,4 +1,7 @@
-/** Decides whether a service with an address of its own is a server, and which of its ports shows that it is ready. */
+/**
+ * Chooses the port for which the first start of a service with an address of its own waits, if any. No run can observe that a port will
+ * never open, so this follows from the description. `NodeContainers` then observes which ports are really opened and dialled.
+ */
 import type { DeclaredPorts, ServiceLife } from '../core/index.ts';
 import type { Image } from '../images/index.ts';
 import type { CallDefinition, ServiceDefinition } from '../system/index.ts';
@@ -45,7 +48,7 @@ export function portsOf(member: Member, all: readonly Member[]): { ports: Declar
   const worker = service.worker ?? !(hasOwnPort || (known.length > 0 && (isServer || mayServe)));
   const life = {
     mayFinish: !hasOwnPort && !isServer && calls.length === 0 && replicas === 1 && service.job === undefined,
-    assumesPort: !worker && !hasOwnPort && (!isServer || known.length > 1),
+    assumesPort: service.worker !== true && !hasOwnPort && (!isServer || known.length > 1),
     publishedPorts: replicas > 1 ? [] : exposed.filter((port) => !twins.some((twin) => twin.service.exposed?.includes(port))),
   };
   return { ports: { client, peer, ...status, ...(typeof given === 'object' && given), ...others }, worker, life };

@@ -52,7 +52,7 @@ export interface ServiceLayout extends Omit<ServicePlan, 'name' | 'nodes'> {
 export interface ServiceLife {
   /** Nothing says whether it is meant to keep running. */
   readonly mayFinish: boolean;
-  /** Nothing says that it opens the port for which its start waits. */
+  /** Nothing says whether it opens its client port. */
   readonly assumesPort: boolean;
   /** Each of these that was once open must be open after the faults. The ports of peers are left out, because only a leader may open one. */
   readonly publishedPorts: readonly number[];

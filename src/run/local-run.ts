@@ -16,6 +16,7 @@ import {
   type CpuUse,
   defined,
   type Finding,
+  type Goal,
   type HistoryEvent,
   isJsonObject,
   isTraced,
@@ -39,7 +40,8 @@ import { createRun, type RunWriter } from '../store/index.ts';
 import { ExhaustionWatch } from './checks/exhaustion.ts';
 import { FaultCheck } from './checks/fault-check.ts';
 import { Recorder } from './clients/recorder.ts';
-import { processGoals } from './goals/cluster-goals.ts';
+import { seesLinks } from './goals/activity.ts';
+import { processGoals, undeclaredPortGoal } from './goals/cluster-goals.ts';
 import { describeUpgrades } from './goals/upgrades.ts';
 import {
   brokenResult,
@@ -133,6 +135,8 @@ class LocalRun {
   #findings = 0;
   /** A connection between services that passes no proxy. */
   #bypass: Link | undefined;
+  /** By their `what`. */
+  readonly #portGoals = new Map<string, Goal>();
 
   constructor(options: LocalRunOptions, credentials: ServiceCredentials, writer: RunWriter) {
     const { plan, workload, system, checkers } = options;
@@ -168,7 +172,7 @@ class LocalRun {
     this.#secrets.maskLogs(this.#writer.dir);
     this.#record.assertions.logs(this.#writer.dir, nodesWithJobs(this.#options.plan.system));
     this.#record.logs.read(this.#writer.dir, this.#options.plan.system.nodes, (node, line) => cluster?.logTimeOf(node, line));
-    const outcome = this.#system.withFailure({ ...result, goals: [...(result.goals ?? []), ...ofProcesses] });
+    const outcome = this.#system.withFailure({ ...result, goals: [...(result.goals ?? []), ...ofProcesses, ...this.#portGoals.values()] });
     const { history } = this.#record;
     const { starved, remark } = this.#options;
     const starvation = starved === undefined ? undefined : starvationOf(this.#cpu, history);
@@ -255,6 +259,9 @@ class LocalRun {
   #findBypass(cluster: LocalCluster, { process: by, f }: HistoryEvent): void {
     if (by !== 'nemesis' || f !== 'phase') return;
     if (this.#options.system.services.some(({ layout }) => layout.dialledPorts.length > 1)) this.#bypass ??= cluster.bypasses()[0];
+    const { plan } = this.#options;
+    if (plan.hasGoals !== true || !seesLinks(plan)) return;
+    for (const goal of cluster.undeclaredLinks().map((link) => undeclaredPortGoal(plan, link))) this.#portGoals.set(goal.what, goal);
   }
 
   #found(checker: string, finding: Finding): void {

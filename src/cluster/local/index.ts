@@ -15,12 +15,13 @@ export { callBack } from './drive.ts';
 export { removeInside, startGuard } from './guard.ts';
 export { createLocalCluster, type LocalCluster } from './local-cluster.ts';
 export { readLastLines } from './log-file.ts';
+export type { PortLink } from './machines.ts';
 export { CONTAINER_FAILED, type Container, type Machines, type MachinesOptions, type Wiring } from './machines.ts';
 export { canSetClocks } from './node-clocks.ts';
 export type { KeptCluster, NodeSecrets } from './node-context.ts';
 export { chooseDiskMethod, type Lag, localCapabilities, measureCpu, needsFuseDisk, realCapabilities, watchLag } from './platform.ts';
 export { findProgram, readVersion } from './process.ts';
-export { openPortsAround, readNamespace, readQuietly, readSession, readTicksOfMachine } from './procfs.ts';
+export { connectionsAround, openPortsAround, readNamespace, readQuietly, readSession, readTicksOfMachine } from './procfs.ts';
 export {
   diskSpace,
   findFullImage,

@@ -20,6 +20,7 @@ import { type ClusterParts, closeParts, type LocalClusterOptions, openParts } fr
 import { callBack } from './drive.ts';
 import { noGuard, startGuard } from './guard.ts';
 import { createLocalNode, type LocalNode } from './local-node.ts';
+import type { PortLink } from './machines.ts';
 import { createModuleCalls, type ModuleCalls } from './module-calls.ts';
 import { NodeContainers, whyNoCrash } from './node-containers.ts';
 import { type NodeContext, prepareCommand, spawnOptionsOf } from './node-context.ts';
@@ -49,6 +50,8 @@ export interface LocalCluster extends Cluster {
   schemeOf(node: NodeId): 'http' | 'https';
   /** Connections that nodes have opened to each other without the proxies, so that no network fault strikes them. */
   bypasses(): Link[];
+  /** Connections to ports of containers that nothing declares. Only partitions strike them. */
+  undeclaredLinks(): PortLink[];
   /** Undefined while the node may run. */
   outageOf(node: NodeId): Outage | undefined;
   /** When this line of the node's log, counted from 1, was written. Undefined if that is not known. */
@@ -203,6 +206,7 @@ function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
       open.follower.drain(node);
     },
     restarted: ({ how }) => getOrInsert(open.ends, node, () => []).push({ how, atMs: open.clock.now() }),
+    isServer: () => open.containers.isServer(node),
     finished() {
       open.finished.add(node);
       // As with a job, what it has written to shared volumes is part of the set-up.
@@ -275,6 +279,7 @@ function clusterOf(open: OpenCluster): LocalCluster {
     state: (node) => localNodes.get(node)?.state() ?? 'down',
     boot: (node) => localNodes.get(node)?.boot() ?? 0,
     bypasses: () => nodes.flatMap((from) => bypassesOf(open, from)),
+    undeclaredLinks: () => open.containers.undeclaredLinks(),
     outageOf: (node) => open.outages.of(node),
     logTimeOf: (node, line) => open.outputs.of(node).lines?.timeOf(line),
     observe(observer) {

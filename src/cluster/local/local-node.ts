@@ -239,7 +239,7 @@ function startProcess(self: NodeRecord, command: LaunchCommand, { timeoutFactor 
   };
   const wait = { node, runId, credentials, runState, process, sidecarPorts, clock, timeoutMs, ready, refusals };
   const place = {
-    hasPorts: service.layout.runs !== 'worker',
+    hasPorts: service.layout.runs !== 'worker' || context.isServer?.() === true,
     host: context.hosts?.[node],
     listens: machines?.listens.bind(machines, node),
     container: machines?.containerOf(node),

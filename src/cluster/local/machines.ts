@@ -7,6 +7,7 @@ import type {
   Address,
   Done,
   Endpoint,
+  Link,
   Listening,
   NodeCommand,
   NodeId,
@@ -20,6 +21,9 @@ import type { LinkTable } from '../../network/index.ts';
 import type { Cluster } from '../cluster.ts';
 import type { NodeUser } from './node-user.ts';
 import type { PortPool } from './ports.ts';
+
+/** A link, with the port that `from` has dialled. */
+export type PortLink = Link & { readonly port: number };
 
 export interface Machines {
   /** Builds the network. Called once, when the proxies are open and before any node starts. */
@@ -50,6 +54,8 @@ export interface Machines {
   runs(node: NodeId, pid: number): boolean;
   /** The TCP ports on which the node's programs listen. */
   openPorts(node: NodeId): number[];
+  /** The connections between nodes that are open or were closed in the last minute, if their port is still open. */
+  connections(): PortLink[];
   /** Called when a power cut has ended the node's processes. Its machine gets a new boot id. */
   lostPower(node: NodeId): void;
   close(done: () => void): void;

@@ -3,7 +3,7 @@ import { type Done, FaultlineError, getOrInsert, type Ms, type NodeId, serviceOf
 import type { NodeDeath } from '../cluster.ts';
 import type { ClusterParts } from './cluster-parts.ts';
 import { callBack } from './drive.ts';
-import { CONTAINER_FAILED } from './machines.ts';
+import { CONTAINER_FAILED, type PortLink } from './machines.ts';
 
 /** Many images expose ports that they never open, so each pause between two looks is longer by this factor. */
 const PORTS_POLL = { firstMs: 100, factor: 1.1 } as const;
@@ -37,10 +37,27 @@ export class NodeContainers {
     });
   }
 
+  /** Whether the node must listen on its client port. A node that was taken for a worker must, once it has opened that port. */
+  isServer(node: NodeId): boolean {
+    const { nodes, layout } = serviceOf(this.#parts.system, node);
+    const hasOpened = nodes.ports !== undefined && this.#opened.get(node)?.has(nodes.ports.client) === true;
+    return layout.runs === 'server' || (layout.life?.assumesPort === true && hasOpened);
+  }
+
+  /** The links to ports that neither the image nor the description declares. No proxy carries them, so resets miss them. */
+  undeclaredLinks(): PortLink[] {
+    const { system, machines } = this.#parts;
+    if (machines === undefined || system.services.every(({ layout }) => layout.life === undefined)) return [];
+    return machines.connections().filter(({ to, port }) => {
+      const { nodes, layout } = serviceOf(system, to);
+      return layout.life !== undefined && !Object.values(nodes.ports ?? {}).includes(port);
+    });
+  }
+
   /** A port that a running server should have open, but has not. A watcher like nodemon outlives the program that it has started. */
   closedPort(node: NodeId): number | undefined {
     const { nodes, layout } = serviceOf(this.#parts.system, node);
-    if (layout.life === undefined || layout.runs !== 'server' || nodes.ports === undefined) return undefined;
+    if (layout.life === undefined || !this.isServer(node) || nodes.ports === undefined) return undefined;
     const open = this.#parts.machines?.openPorts(node);
     const published = layout.life.publishedPorts.filter((port) => this.#opened.get(node)?.has(port));
     return [nodes.ports.client, ...published].find((port) => open?.includes(port) === false);
@@ -59,7 +76,7 @@ export class NodeContainers {
   #followPorts(node: NodeId): void {
     const { system, runClock, localNodes, machines, disks, readyTimeoutMs } = this.#parts;
     const { nodes, layout } = serviceOf(system, node);
-    if (layout.life === undefined || layout.runs !== 'server' || machines === undefined) return;
+    if (layout.life === undefined || layout.runs === 'job' || machines === undefined) return;
     const opened = getOrInsert(this.#opened, node, () => new Set(machines.openPorts(node)));
     const endMs = runClock.now() + readyTimeoutMs;
     const look = (pauseMs: Ms): void => {

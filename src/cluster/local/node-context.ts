@@ -89,6 +89,8 @@ export interface NodeContext {
   restarted?(exit: ProcessExit): void;
   /** Called in place of `died` if a node that may be a one-shot script has ended with exit code 0. */
   finished?(): void;
+  /** Whether a node that was taken for a worker has turned out to listen. */
+  isServer?(): boolean;
   readonly clocks?: NodeClocks | undefined;
   readonly secrets?: NodeSecrets;
 }

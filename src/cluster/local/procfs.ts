@@ -207,6 +207,16 @@ export function openPortsAround(pid: number): number[] {
   return [...readConnections(`/proc/${pid}/net`).matchAll(/:([\dA-F]{4}) 0+:0000 0A /g)].map(([, port = '']) => Number.parseInt(port, 16));
 }
 
+/** The IPv4 connections in the network namespace of this process, also those in TIME_WAIT. */
+export function connectionsAround(pid: number): { readonly ownPort: number; readonly host: string; readonly port: number }[] {
+  const found = readConnections(`/proc/${pid}/net`).matchAll(/:(\w{4}) (?:0{16}FFFF0000)?(\w{8}):(\w{4}) /g);
+  return [...found].map(([, ownPort = '', host = '', port = '']) => ({
+    ownPort: Number.parseInt(ownPort, 16),
+    host: Buffer.from(host, 'hex').reverse().join('.'),
+    port: Number.parseInt(port, 16),
+  }));
+}
+
 function tcpSocketsOf(pids: readonly number[]): string[][] {
   const sockets = new Set(pids.flatMap(socketsOf));
   // The processes may be in another network namespace. One of them may have ended meanwhile.

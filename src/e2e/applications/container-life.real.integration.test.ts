@@ -1,4 +1,5 @@
 /** What faults and verdicts make of Compose services that share a volume, run once, or open several ports or none. */
+import { chownSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hasProgram } from '../../../nodes/test-programs.ts';
@@ -22,18 +23,20 @@ interface Options {
   readonly afterWrite?: string;
   /** The service whose folder /data is queried. */
   readonly reader?: string;
+  /** What the action does before it writes. */
+  readonly steps?: readonly object[];
   readonly convergence?: string;
 }
 
 /** The action writes files to /data of `db`. The image exposes the ports 79 and 80. */
 function suiteOf(
   services: Record<string, object>,
-  { fault, changes, afterWrite = 'sync $1 .', reader = 'db', convergence = '60s' }: Options = {},
+  { fault, changes, steps = [], afterWrite = 'sync $1 .', reader = 'db', convergence = '60s' }: Options = {},
 ): string {
   const withImage = Object.entries(services).map(([name, service]) => [name, { image: 'oci:images:app', ...service }]);
   project.write('compose.yaml', JSON.stringify({ services: Object.fromEntries(withImage), volumes: { data: {} } }));
   const script = `cd /data && echo x > $1 && ${afterWrite}`;
-  const actions = { note: { service: 'db', exec: ['sh', '-c', script, 'sh', '{id}'] } };
+  const actions = { note: { service: 'db', steps: [...steps, { exec: ['sh', '-c', script, 'sh', '{id}'] }] } };
   const query = { service: reader, exec: ['sh', '-c', 'cd /data && (grep -ls x [0-9]* || true)'] };
   const invariants = { kept: { once: 'note', query } };
   project.write('system.yaml', JSON.stringify({ name: 'life', compose: 'compose.yaml', services: changes, actions, invariants }));
@@ -69,6 +72,18 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a Compose project', () => {
     expect(run?.outcome, run?.explanation).toBe('pass');
   });
 
+  it.skipIf(process.getuid?.() !== 0).each([
+    ['owner', 70, -1],
+    ['group', -1, 70],
+  ])('writes to mounted files of another %s', async (name, uid, gid) => {
+    project.write(`${name}/app/logs/old`, 'old');
+    for (const path of ['logs', 'logs/old']) chownSync(join(project.folder, name, 'app', path), uid, gid);
+    const writer = { ...db, ...sh('cd /site/app/logs && echo er >> old && mv old new && cat new && serve'), volumes: [`./${name}:/site`] };
+    const [run] = await project.run(suiteOf({ db: writer }));
+    expect(run?.log('db-1')).toMatch(/^older$/m);
+    expect(project.read(`${name}/app/logs/old`)).toBe('old');
+  });
+
   it('waits for the port that its action names, and not for that of a side program', async () => {
     const services = { db: { entrypoint: ['sh', '-c', 'httpd -p 79; sleep 999'] } };
     const { all } = await project.faultline(
@@ -88,6 +103,35 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a Compose project', () => {
     );
     expect(run?.outcome, run?.explanation).toBe('violation');
     expect(JSON.stringify(run?.checkers)).toContain('its port 80 is closed');
+  });
+
+  it.each([
+    [undefined, 'violation'],
+    [true, 'pass'],
+  ])('takes a service that opens the port of its image for a server (worker: %s)', async (worker, outcome) => {
+    const watcher = { ...sh('httpd -p 79; touch /up; sleep 999'), healthcheck: { test: 'ls /up' } };
+    const options = { afterWrite: '(killall httpd; true)', changes: { db: { worker } }, convergence: worker ? '60s' : '2s' };
+    const [run] = await project.run(suiteOf({ db: watcher }, options));
+    expect(run?.outcome, run?.explanation).toBe(outcome);
+    expect(JSON.stringify(run?.checkers).includes('its port 79 is closed')).toBe(outcome === 'violation');
+  });
+
+  it.each([
+    [[80], ['resets reach port 3000 of api']],
+    [[80, 3000], []],
+  ])('names a dialled port that resets miss (expose: %j)', async (expose, open) => {
+    const api = { ...sh('httpd -p 3000 -h /etc; serve'), expose };
+    const dialler = { ...db, ...sh('await "wget -O- api:3000/passwd"; serve'), depends_on: ['api'] };
+    const [run] = await project.run(suiteOf({ db: dialler, api }, { fault: { kind: 'reset', between: ['db', 'api'] } }));
+    expect(run?.goals?.map(({ what }) => what).filter((what) => what.startsWith('resets reach'))).toEqual(open);
+  });
+
+  it('waits for a service that only a step dials, by its name in the Compose file', async () => {
+    const steps = [{ service: 'my_api', request: 'GET /passwd' }];
+    const [run] = await project.run(suiteOf({ db, my_api: sh('httpd -f -p 79 -h /etc') }, { steps }));
+    expect(run?.outcome, run?.explanation).toBe('pass');
+    const { services } = JSON.parse(project.read('results/latest/plan.json')).system;
+    expect(services).toContainEqual(expect.objectContaining({ name: 'my-api', runs: 'server' }));
   });
 
   it('needs no field for a script that ends before the faults', async () => {

@@ -1,10 +1,13 @@
 /** The goals for which only the cluster or the core phase has the evidence. */
-import type { LocalCluster } from '../../cluster/local/index.ts';
-import { declaresWhoServes, type Goal, type Link, type Plan, type ResolvedSystem } from '../../core/index.ts';
+import type { LocalCluster, PortLink } from '../../cluster/local/index.ts';
+import { declaresWhoServes, type Goal, type Link, type Plan, type ResolvedSystem, servicePlanOf } from '../../core/index.ts';
 import type { CoreResult } from '../phases/core-phase.ts';
 import { canSpareNode } from '../plan/draw-core.ts';
 import { goal } from './goal.ts';
 import { lastingServicesOf, nameOf } from './places.ts';
+
+/** From here on, Linux chooses ports itself, so no description can declare them. */
+const EPHEMERAL_PORT_MIN = 32_768;
 
 /** A system that promises to serve without some of its nodes must do so once. */
 export function coreGoals(plan: Plan, system: ResolvedSystem, result: CoreResult | undefined): Goal[] {
@@ -21,6 +24,20 @@ export function coreGoals(plan: Plan, system: ResolvedSystem, result: CoreResult
   };
   const hasServed = away.length > 0 && (result?.state === 'served' || result?.state === 'slow');
   return [goal(text, hasServed && `without ${away.join(', ')}`)];
+}
+
+/** This goal exists only while it is open. Like other goals of links, it is required only if the run chooses its faults. */
+export function undeclaredPortGoal(plan: Plan, { from, to, port }: PortLink): Goal {
+  const service = servicePlanOf(plan.system, to)?.name;
+  const advice = `Give ${service} \`ports: ${port}\`, or add that port to its \`expose\``;
+  const text = {
+    what: `resets reach port ${port} of ${service}`,
+    test: `resets at port ${port} of ${service}`,
+    lack: `${from} has dialled port ${port} of ${to}, which nothing declares, so resets miss that connection. ${advice}`,
+    required: port < EPHEMERAL_PORT_MIN && (plan.aims?.overtimeMs ?? 0) > 0,
+    advice,
+  };
+  return goal(text, false);
 }
 
 /** These goals exist only while they are open. `bypass`: a connection between services that passes no proxy. */
