@@ -31,6 +31,16 @@ test('a read of an older value is stale if the newer value is seen again', () =>
   expect(anomalyOf([put('a'), [0, 'append', 'b', 'ok'], get(1, 'a'), get(2, 'ab')])).toEqual(['stale-read', 1, 0, 3]);
 });
 
+test('another value that begins like the missed write does not show that the write has survived', () => {
+  const append = (text: string): Row => [0, 'append', text, 'ok'];
+  const start = [put('a'), append(' b')];
+  expect(anomalyOf([...start, put('c1'), get(1, 'a b'), put('c12'), get(2, 'c12')])[0]).toBe('missed-write');
+  expect(anomalyOf([...start, append(' c1'), get(1, 'a b'), append(' c12'), get(2, 'a b c12')])[0]).toBe('lost-write');
+  expect(anomalyOf([...start, put('c1'), get(1, 'a b'), append('2'), get(2, 'c12')])[0]).toBe('stale-read');
+  expect(anomalyOf([...start, [0, 'delete', null, 'ok'], get(1, 'a b'), get(2, 'a b')])[0]).toBe('missed-write');
+  expect(anomalyOf([...start, [0, 'delete', null, 'ok'], get(1, 'a b'), get(2, null)])[0]).toBe('stale-read');
+});
+
 test('a write is lost if a later write is based on the older value, or every node has the older value again', () => {
   expect(anomalyOf([put('a'), put('b'), get(1, 'a'), [1, 'cas', ['a', 'c'], 'ok']])).toEqual(['lost-write', 1, 0, 3]);
   expect(anomalyOf([put('a'), put('b'), [1, 'cas', ['a', 'c'], 'ok']])).toEqual(['lost-write', 1, 0, 2]);

@@ -3,6 +3,7 @@ import type { OperationView } from '../../src/core/index.ts';
 import { type Anomaly, type Json, sameJson } from '../../src/core/index.ts';
 import { type KeyOperations, never } from './key-operations.ts';
 import {
+  countOf,
   endOf,
   isShownBy,
   isShownIn,
@@ -10,6 +11,8 @@ import {
   lastAcknowledged,
   missedBy,
   TEXT_OPERATIONS_MAX,
+  textOf,
+  textsOf,
   type ValueOrigins,
 } from './lost-write.ts';
 
@@ -256,7 +259,10 @@ function whetherStale(operations: KeyOperations, answer: number, missed: number)
   // A text with a newer append is not out of date, it only lacks the write.
   if (uniqueWritesIn(operations, answer).some((write) => operations.invoke(write) > operations.complete(missed)))
     return { kind: 'missed-write' };
+  // A text may have been appended after a delete or before it, so only an absent key proves the delete.
+  const isDelete = operations.valueOf(operations.written[missed] as number) === null;
   for (let each = operations.at(after); each < operations.count; each += 1) {
+    if (isDelete && operations.seen[each] !== operations.written[missed]) continue;
     if (operations.sees(each) && isShownBy(operations, missed, each)) return { kind: 'stale-read', witness: each };
   }
   return { kind: 'missed-write' };
@@ -275,29 +281,4 @@ function appliedTwice({ states }: Evidence, operations: KeyOperations, value: Js
     if (countOf(value, text) > most) return each;
   }
   return undefined;
-}
-
-/** The texts that were appended, or those that were written as a whole; without empty texts. */
-function textsOf(operations: KeyOperations, isAppended: boolean): string[] {
-  const texts: string[] = [];
-  for (let each = 0; each < operations.count; each += 1) {
-    const text = textOf(operations, each);
-    if (text !== '' && (operations.effect(each) === 'append') === isAppended) texts.push(text);
-  }
-  return texts;
-}
-
-/** The text that the operation writes or appends; empty if it writes none. */
-function textOf(operations: KeyOperations, write: number): string {
-  const text = operations.writes(write) ? operations.valueOf(operations.written[write] as number) : null;
-  return typeof text === 'string' ? text : '';
-}
-
-/** Counts `part` only if no letter or digit follows it: `c1.1` does not occur in `c1.12`. */
-function countOf(text: string, part: string): number {
-  if (part === '') return 0;
-  let count = 0;
-  for (let at = text.indexOf(part); at >= 0; at = text.indexOf(part, at + part.length))
-    if (!/[\p{L}\p{N}]/u.test(text.charAt(at + part.length))) count += 1;
-  return count;
 }

@@ -294,11 +294,13 @@ function lastAppended(operations: KeyOperations, text: string): number | undefin
 /** Whether the value contains the write. If the key has appends, a text that begins with the written text counts too. */
 export function isShownIn(operations: KeyOperations, write: number, value: Json): boolean {
   const written = operations.valueOf(operations.written[write] as number);
-  if (operations.effect(write) === 'append') return typeof value === 'string' && typeof written === 'string' && value.includes(written);
   if (operations.numberOf(value) === operations.written[write]) return true;
-  return (
-    operations.hasAppends && typeof value === 'string' && (written === null || (typeof written === 'string' && value.startsWith(written)))
-  );
+  if (!operations.hasAppends || typeof value !== 'string') return false;
+  if (written === null || written === '') return true;
+  const has = (text: string): boolean => (operations.effect(write) === 'append' ? value.includes(text) : value.startsWith(text));
+  if (typeof written !== 'string' || !has(written)) return false;
+  // `c1.12` shows the write of `c1.1` only if `2` was appended.
+  return countOf(value, written) > 0 || textsOf(operations, true).some((next) => has(written + next));
 }
 
 /** Whether another write may have replaced this one before the event `before`, and the text begins with that other write. */
@@ -342,4 +344,29 @@ export function isShownBy(operations: KeyOperations, write: number, operation: n
   const seen = operations.seen[operation] as number;
   if (!operations.hasAppends) return seen === operations.written[write];
   return isShownIn(operations, write, operations.valueOf(seen));
+}
+
+/** The texts that were appended, or those that were written as a whole; without empty texts. */
+export function textsOf(operations: KeyOperations, isAppended: boolean): string[] {
+  const texts: string[] = [];
+  for (let each = 0; each < operations.count; each += 1) {
+    const text = textOf(operations, each);
+    if (text !== '' && (operations.effect(each) === 'append') === isAppended) texts.push(text);
+  }
+  return texts;
+}
+
+/** The text that the operation writes or appends; empty if it writes none. */
+export function textOf(operations: KeyOperations, write: number): string {
+  const text = operations.writes(write) ? operations.valueOf(operations.written[write] as number) : null;
+  return typeof text === 'string' ? text : '';
+}
+
+/** Counts `part` only if no letter or digit follows it: `c1.1` does not occur in `c1.12`. */
+export function countOf(text: string, part: string): number {
+  if (part === '') return 0;
+  let count = 0;
+  for (let at = text.indexOf(part); at >= 0; at = text.indexOf(part, at + part.length))
+    if (!/[\p{L}\p{N}]/u.test(text.charAt(at + part.length))) count += 1;
+  return count;
 }
