@@ -102,7 +102,7 @@ describe('an answer that misses a write', () => {
 it('a lost write is explained by the answer that misses it', () => {
   const event = (index: number, ms: number, fields: object): HistoryEvent => ({ index, time: ms * 1e6, ...fields }) as HistoryEvent;
   const call = (index: number, ms: number, fields: object): HistoryEvent[] => [
-    event(index, ms, { type: 'invoke', key: 'k', ...fields }),
+    event(index, ms, { type: 'invoke', key: 'k', ...fields, ...('f' in fields && fields.f === 'get' && { value: null }) }),
     event(index + 1, ms + 1, { type: 'ok', key: 'k', ...fields }),
   ];
   const data = collectReport({
@@ -124,6 +124,9 @@ it('a lost write is explained by the answer that misses it', () => {
   const story = storyOf(openRun(data), { rule: 'not-linearizable', message: 'Wrong.', key: 'k', events: [1, 2], evidence });
   expect(story?.headline).toMatch(/^Lost write: key k lost a write that was acknowledged at 0\.20 s/);
   expect(story?.sentences.join(' ')).toContain('called at 0.300 s, 99 ms after that write was done');
+  expect(story?.sentences).toContain(
+    'It did not come back: client 2 read k at n1, called at 0.400 s, and saw "older" at 0.401 s. The write is gone.',
+  );
   // A read that itself proves the loss did not change anything.
   const proof = { order: [], stuck: 1, anomaly: { ...anomaly, witness: { invoke: 5 } } };
   const shown = storyOf(openRun(data), { rule: 'not-linearizable', message: 'Wrong.', key: 'k', events: [1, 2], evidence: proof });
@@ -151,4 +154,12 @@ it('a failed write that was seen comes first, then the answer with its value', (
     'Client 0 wrote "new" to k at n1 at 0.100 s, and was told that it failed.',
     'Client 1 read k at n2 at 0.200 s and saw "new" at 0.201 s. Only a call that was reported as failed wrote that value.',
   ]);
+});
+
+it('a lost write without a known cause names a power cut in between as possible, and no other fault', () => {
+  const evidence = { order: [], stuck: 5, anomaly: { kind: 'lost-write', missed: { invoke: 1 }, wrote: null, witness: { invoke: 5 } } };
+  expect(missedWriteAfter('power-cut', { evidence })?.sentences[1]).toBe(
+    'Possible cause: all 5 nodes lost power, from 0.11 s to 0.12 s (f).',
+  );
+  expect(missedWriteAfter('pause', { evidence })?.sentences.join(' ')).not.toContain('(f)');
 });

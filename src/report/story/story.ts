@@ -106,54 +106,49 @@ function lossShownBy(run: Run, stuck: number): string {
 
 /** Sentences in the order of events: the write, the faults, the later answer. */
 function sentencesOf(run: Run, rows: FindingRows): string[] {
-  const { kind, stuck, missed, wrote, witness } = rows;
+  const { kind, stuck, missed, wrote } = rows;
   const origin = wrote === undefined ? [] : originSentences(run, rows, wrote);
-  const [written, older] =
-    kind === 'failed-write-seen'
-      ? [origin, []]
-      : missed === undefined
-        ? [[], origin]
-        : [
-            [
-              `${describeCall(run, missed)}, called at ${formatSeconds(run.startMs(missed), 3)}; this was acknowledged at ${formatSeconds(run.endMs(missed), 3)}.`,
-            ],
-            origin,
-          ];
+  const acknowledged = missed === undefined ? [] : [acknowledgedSentence(run, missed)];
+  const [written, older] = kind === 'failed-write-seen' ? [origin, []] : [acknowledged, origin];
   const seen = seenSentence(run, rows);
   const causes = faultSentences(run, rows);
-  const gone = kind === 'lost-write' && witness !== undefined && witness !== stuck;
-  const after = [
-    ...(gone
-      ? [
-          `It did not come back: ${lower(describeCall(run, witness))} at ${formatSeconds(run.startMs(witness), 3)} and ${describeAnswer(run, witness)}. ${run.describe(witness).f === 'cas' ? 'One of the two writes is lost.' : 'The write is gone.'}`,
-        ]
-      : []),
-    ...(kind === 'lost-write' && witness === stuck ? [lossShownBy(run, stuck)] : []),
-    ...(kind === 'stale-read' && witness !== undefined
-      ? [
-          `The write was not lost: ${lower(describeCall(run, witness))} at ${formatSeconds(run.startMs(witness), 3)} and ${describeAnswer(run, witness)}. Only the answer before was out of date.`,
-        ]
-      : []),
-    ...(kind === 'value-returned' && witness !== undefined
-      ? [
-          `It had been seen already, before a newer write was called: ${lower(describeCall(run, witness))} at ${formatSeconds(run.startMs(witness), 3)} and ${describeAnswer(run, witness)}. Either its write took effect twice, or one of the two answers is wrong.`,
-        ]
-      : []),
-    ...(kind === 'missed-write' && mistakeBehind(run, rows) === undefined
-      ? ['The history does not show whether the write was lost or the answer was only out of date.']
-      : []),
-  ];
   const { node } = run.describe(stuck);
   const atNode = node === '' || kind === 'lost-write' ? undefined : nodeSentence(run, node, momentOf(run, rows));
   return [
     ...(kind === 'lost-write' ? [...written, ...causes, seen] : [...written, seen]),
     ...older,
     ...furtherSentences(run, rows),
-    ...after,
+    ...witnessSentences(run, rows),
     ...(kind === 'lost-write' ? [] : causes),
     ...(atNode === undefined ? [] : [atNode]),
     ...ruleSentences(run, rows),
   ];
+}
+
+function acknowledgedSentence(run: Run, write: number): string {
+  return `${describeCall(run, write)}, called at ${formatSeconds(run.startMs(write), 3)}; this was acknowledged at ${formatSeconds(run.endMs(write), 3)}.`;
+}
+
+/** Tells what shows that the write was lost, late or repeated. */
+function witnessSentences(run: Run, rows: FindingRows): string[] {
+  const { kind, stuck, witness } = rows;
+  if (kind === 'missed-write' && mistakeBehind(run, rows) === undefined)
+    return ['The history does not show whether the write was lost or the answer was only out of date.'];
+  if (witness === undefined) return [];
+  const seen = lower(describeOperation(run, witness));
+  if (kind === 'stale-read') return [`The write was not lost: ${seen}. Only the answer before was out of date.`];
+  if (kind === 'value-returned')
+    return [
+      `It had been seen already, before a newer write was called: ${seen}. Either its write took effect twice, or one of the two answers is wrong.`,
+    ];
+  if (kind !== 'lost-write') return [];
+  const loss = run.describe(witness).f === 'cas' ? 'One of the two writes is lost.' : 'The write is gone.';
+  return [witness === stuck ? lossShownBy(run, stuck) : `It did not come back: ${seen}. ${loss}`];
+}
+
+/** A call and its answer, each with its time: seconds may lie between them. */
+function describeOperation(run: Run, row: number): string {
+  return `${describeCall(run, row)}, called at ${formatSeconds(run.startMs(row), 3)}, and ${describeAnswer(run, row)} at ${formatSeconds(run.endMs(row), 3)}`;
 }
 
 /** Tells who wrote what the answer shows, if that explains the answer. */
@@ -175,10 +170,7 @@ function furtherSentences(run: Run, { further }: FindingRows): string[] {
     return [
       "These operations alone could be put into an order. Together with the key's other operations they cannot; the checker's message says why.",
     ];
-  const sentences = further.map(
-    (row) =>
-      `${describeCall(run, row)}, called at ${formatSeconds(run.startMs(row), 3)}, and ${describeAnswer(run, row)} at ${formatSeconds(run.endMs(row), 3)}.`,
-  );
+  const sentences = further.map((row) => `${describeOperation(run, row)}.`);
   return sentences.map((sentence, i) =>
     i < further.length - 1 ? sentence : `${sentence} No order of these operations explains all their answers.`,
   );
@@ -201,14 +193,16 @@ function explainAnswer(kind: AnomalyKind): string {
 }
 
 function faultSentences(run: Run, rows: FindingRows): string[] {
-  const faults = causingFaults(run, rows);
-  // Faults that are not known as causes are not mentioned here: the facts below list all faults that were in force.
-  if (faults.length === 0)
-    return faultsDuring(run, ...affectedSpan(run, rows)).length === 0 ? ['No fault was in force at that moment.'] : [];
+  const known = causingFaults(run, rows);
+  const during = faultsDuring(run, ...affectedSpan(run, rows));
+  if (known.length + during.length === 0) return ['No fault was in force at that moment.'];
+  // The node that acknowledged a lost write may have passed it on, so the power cut of any node may have removed it.
+  const faults = known.length > 0 ? known : during.filter(({ kind }) => kind === 'power-cut' && rows.kind === 'lost-write');
+  const opening = known.length > 0 ? '' : 'possible cause: ';
   const sentences = faults.slice(0, FAULTS_DESCRIBED_MAX).map((fault) => {
     const { span, forGood, id } = fault;
     const when = span === undefined ? '' : `, from ${formatSeconds(span.fromMs)} ${forGood ? 'on' : `to ${formatSeconds(span.toMs)}`}`;
-    return `${capitalize(faultClause(run, fault, momentOf(run, rows))).replace(/,$/, '')}${when} (${readable(id)}).${removedBy(fault)}`;
+    return `${capitalize(opening + faultClause(run, fault, momentOf(run, rows))).replace(/,$/, '')}${when} (${readable(id)}).${removedBy(fault)}`;
   });
   return faults.length <= FAULTS_DESCRIBED_MAX
     ? sentences
