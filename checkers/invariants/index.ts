@@ -37,7 +37,7 @@ export const invariants: Checker = {
       holds: 'An acknowledged action has an effect.',
       anomaly: 'lost write',
       title: 'an acknowledged action had no effect',
-      why: 'The client was told that it had succeeded.',
+      why: 'A call that was acknowledged must have an effect.',
       rank: 1,
       advice: {
         cause: 'The service answers before the write is committed, ignores an error of the commit, or keeps pending work only in memory.',
@@ -48,14 +48,14 @@ export const invariants: Checker = {
       holds: 'No action has more than one effect.',
       anomaly: 'duplicate write',
       title: 'an action had more than one effect',
-      why: 'The client sent it only once.',
+      why: 'Each call has an id of its own, and may take effect only once.',
       rank: 2,
     },
     'effect-refused': {
       holds: 'A refused action has no effect.',
       anomaly: 'aborted write',
       title: 'a refused action had an effect',
-      why: 'The client was told that it had failed.',
+      why: 'A call that was refused must have no effect.',
       rank: 3,
     },
     'wrong-answer': {

@@ -76,7 +76,7 @@ export function moduleFailure(from: string, name: string, error: unknown, hint?:
   if (error instanceof FunctionFailure) return moduleFailure(from, error.function, error.thrown, hint);
   if (error instanceof FaultlineError && [code, descriptionMistake, 'platform-unsupported'].includes(error.code)) return error;
   const what = error instanceof Unexpected ? `${name} returned an invalid value: ${error.message}` : `${name} threw: ${whereOf(error)}`;
-  const message = `${from}: ${what}\nThis is a mistake in the description of the system, so the run proves nothing against the system.${hint === undefined ? '' : ` ${hint}`}`;
+  const message = `${from}: ${what}${hint === undefined ? '' : `\n${hint}`}`;
   return new FaultlineError(code, message, { cause: error });
 }
 

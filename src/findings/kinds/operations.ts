@@ -16,7 +16,9 @@ export const operations: EvidenceKind<OperationsEvidence> = {
   parse: (fields) => (isEvidence(fields) ? fields : undefined),
   // Clients saw it, so it comes before broken rules of nodes. The checker has put the worst one first.
   rank: () => anomalyKinds.length,
-  operations: (evidence) => evidence.operations.map(({ invoke, text }) => ({ event: invoke, role: text })),
+  // A label on the timeline covers other operations, and the timeline shows the faults anyway.
+  operations: (evidence) =>
+    evidence.operations.map(({ invoke, text }) => ({ event: invoke, role: text.replace(/, (?:during|\d+ ms before) .*/, '') })),
   effect: ({ conclusion }) => conclusion,
 };
 

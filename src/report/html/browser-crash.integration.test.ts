@@ -28,6 +28,8 @@ describe.skipIf(!hasBrowser())('the page of a crash search', () => {
     const run = { ...summarizeCrashSearch({ ...result, findings: [finding] }), seed: 1, reproduce: 'npx faultline crash' };
     const { page, complaints } = await open('crash.html', (template) => renderCrashSearch(run, { template }));
     expect(await page.locator('h1').textContent()).toBe(finding.headline);
+    expect(await page.locator('h3').textContent()).toBe('The evidence');
+    expect(await page.locator('dd p').allTextContents()).toContain('3  fsync .  (not reached)');
     expect(await page.locator('dd .invalid').allTextContents()).toEqual([
       expect.stringMatching(/^2 {2}write .*\(lost\)$/),
       '   --- power cut ---',

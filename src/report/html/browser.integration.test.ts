@@ -67,7 +67,7 @@ describe.skipIf(!hasBrowser())('the report in a browser', () => {
     const { page, complaints } = await open({ operationCount: 200, outcome });
     expect(await page.locator('.outcome .word').textContent()).toBe(outcome);
     expect(await page.locator('.outcome .log').allTextContents()).toEqual(
-      outcome === 'broken' ? ['n3 was not ready within 10000 ms. Its log ends:\n  Error: no quorum'] : [],
+      outcome === 'broken' ? ['n3 was not ready within 10000 ms. The log of n3 ends:\n  Error: no quorum'] : [],
     );
     expect(await shown(page)).toContain('0.000 s to');
     expect(complaints).toEqual([]);

@@ -26,6 +26,7 @@ import {
   runStates,
   stateOfRun,
   sumOfCounts,
+  withoutHeadline,
   worstRun,
 } from '../words/index.ts';
 import { type Colors, charsShown, colorsOf, helpLines, paintOutcome, stepLines, type TerminalOptions } from './progress.ts';
@@ -160,7 +161,8 @@ function findingLines(document: CampaignDocument, colors: Colors, options: Termi
 
 /** The reason for a run's outcome. The log lines of a node stay separate lines; if there are too many, those in the middle are left out. */
 function textLines({ title, state }: RunGroup, run: RunSummary, options: TerminalOptions): string[] {
-  const text = state === 'violation' ? (run.explanation ?? '') : textAfterTitle(title, run.explanation ?? explainRun(run));
+  const text =
+    state === 'violation' ? withoutHeadline(run.explanation ?? '', title) : textAfterTitle(title, run.explanation ?? explainRun(run));
   const log = failedNodeLines({ failedNodes: run.failedNodes?.slice(0, 1) ?? [] });
   const lines = readable([text, ...log].join('\n'), { lines: true })
     .split('\n')

@@ -13,6 +13,7 @@ import {
   outcomeTitle,
   plural,
   readable,
+  withoutHeadline,
 } from '../words/index.ts';
 import { limitLines, pageLine, sometimesLine } from './campaign.ts';
 import {
@@ -105,12 +106,11 @@ export function formatCampaign(report: CampaignReport, options: TerminalOptions 
   if (first !== undefined) {
     const by = first.finding === undefined ? 'broken' : `found by ${first.finding.checker}`;
     const steps = first.finding?.checker === first.run.leading?.checker ? stepLines(options.stepsOf?.(first.run)[0]) : undefined;
+    const message = readable(withoutHeadline(first.message, headline(report)), { lines: true });
     lines.push(
       '',
       `  ${colors.red(`seed ${first.run.seed}, ${readable(by)}`)}`,
-      ...(steps ?? brief(readable(first.message, { lines: true }), charsShown(MESSAGE_CHARS_MAX, options)).split('\n')).map(
-        (line) => `    ${line}`,
-      ),
+      ...(steps ?? brief(message, charsShown(MESSAGE_CHARS_MAX, options)).match(/.+/g) ?? []).map((line) => `    ${line}`),
       ...failedNodeLines(first.run).map((line) => `    ${readable(line, { lines: true })}`),
       ...adviceLines(first.run.leading && leadAsFinding(first.run.leading)),
       '',

@@ -79,6 +79,26 @@ describe('the verdict in the terminal', () => {
     expect(/This happened\.\n\n {2}usual cause .+\n {2}usual fix .+\n/.exec(text)?.[0]).toContain(advice);
   });
 
+  it.each([
+    ['the clock is wrong', 'The clock is wrong.', 'It matters.'],
+    ['the clock is wrong', 'The clock is wrong. It shows 1.5.', 'It shows 1.5.'],
+    ['no service: the clock is wrong', 'Nobody served in 1.5 s: the clock is wrong. n1 leads.', 'Nobody served in 1.5 s. n1 leads.'],
+  ])('does not repeat the headline "%s" in "%s"', (title, message, shown) => {
+    const findings = [{ rule: 'own', title, message, about: { why: 'It matters.' } }];
+    const results = { a: { verdict: 'invalid', reason: message, findings } } as const;
+    const text = formatVerdict({ ...verdictOf('violation'), results }, { color: false });
+    expect(text).toContain(`\n\n    ${shown}\n\n  ✗ a  invalid\n`);
+    const first = { run: { ...run, headline: title }, message, finding: { checker: 'a', rule: 'own' } };
+    for (const each of [text, formatCampaign({ ...report, first })]) expect(each.match(/clock is wrong/g)).toHaveLength(1);
+  });
+
+  it('says once that a service did not start, without the checkers that had nothing to check', () => {
+    const results = { liveness: { verdict: 'unknown', reason: 'it ended early', findings: [] } } as const;
+    const verdict = { ...verdictOf('broken'), results, ops: { ok: 0, fail: 0, info: 0 } };
+    expect(formatVerdict(verdict).match(/was not ready|ended early/g)).toEqual(['was not ready']);
+    expect(formatVerdict(verdict, { verbose: true })).toContain('ended early');
+  });
+
   it('points to the manual only if the run has decided nothing', () => {
     const outcomes = ['pass', 'violation', 'inconclusive', 'broken'] as const;
     const pointing = outcomes.filter((outcome) => formatVerdict(verdictOf(outcome)).includes('docs/troubleshooting.md'));

@@ -29,6 +29,7 @@ import {
   scheduledFaults,
   summaryLines,
   titleOfChecker,
+  withoutHeadline,
 } from '../words/index.ts';
 import {
   adviceLines,
@@ -84,14 +85,15 @@ export function formatRunDetails(verdict: RunVerdict, options: VerdictOptions = 
   const { outcome, reason, results, ops, note } = verdict;
   const { verbose = false } = options;
   const findings = findingsInOrder(results).map(({ finding }) => finding);
+  const { headline, lede } = explainOutcome(verdict);
   const reached = Object.values(verdict.sometimes ?? {});
   const lines = [
     ...(findings.length > 0 || outcome === 'pass' || reason === undefined
       ? []
-      : [indented(readable(outcome === 'broken' ? explainOutcome(verdict).lede : reason, { lines: true }), '  ')]),
+      : [indented(readable(outcome === 'broken' ? lede : reason, { lines: true }), '  ')]),
     // The effects of a planted bug would look like bugs of the system, so only the report shows them.
     ...(findings.length === 0 || verdict.expected === true ? [] : kindLines(verdict, findings, options)),
-    ...failedNodeLines(verdict).map((line) => `  ${readable(line, { lines: true })}`),
+    ...failedNodeLines(verdict).map((line, i) => `  ${readable(i === 0 ? withoutHeadline(line, headline) : line, { lines: true })}`),
     '',
     ...checkerLines(verdict, verbose, colors),
     `  operations  ${describeOps(ops)} in ${describeDuration(verdict)}`,
@@ -125,8 +127,9 @@ function goalLines({ outcome, goals }: RunVerdict): string[] {
 
 /** A line for each checker that has something to say, and one line for all others. */
 function checkerLines(verdict: RunVerdict, verbose: boolean, colors: Colors): string[] {
-  // After a mistake of the module, the checkers only say that the run ended early.
-  if (!verbose && verdict.outcome === 'broken' && ['module', 'description'].includes(causeOfFailure(verdict.code))) return [];
+  // After a mistake of the module or a failed start, the checkers only say that the run ended early.
+  const cause = verdict.outcome === 'broken' && !verbose ? causeOfFailure(verdict.code) : undefined;
+  if (cause === 'module' || cause === 'description' || (cause === 'service' && verdict.ops.ok === 0)) return [];
   // A run stops aiming at its goals once it has found a violation.
   const open = openGoals(verdict.goals);
   const isMoot = !verbose && verdict.outcome === 'violation' && open.length > 0 && open.every(({ place }) => place !== undefined);
@@ -136,13 +139,7 @@ function checkerLines(verdict: RunVerdict, verbose: boolean, colors: Colors): st
   const quiet = all.filter((entry) => !told.includes(entry)).map(([name, result]) => `${titleOfChecker(name)}${ruleShare(result)}`);
   return [
     ...told.flatMap(([name, result]) => [
-      checkerLine(
-        titleOfChecker(name).padEnd(width),
-        result,
-        onlyRepeatsTitles(result) ? undefined : reasonOf(verdict, name),
-        verbose,
-        colors,
-      ),
+      checkerLine(titleOfChecker(name).padEnd(width), result, onlyRepeats(result) ? undefined : reasonOf(verdict, name), verbose, colors),
       ...summaryLines(result).map((line) => `      ${line}`),
       ...(verbose && result.verdict !== 'invalid' ? describeRules(result).map((line) => `      ${colors.dim(readable(line))}`) : []),
     ]),
@@ -151,9 +148,10 @@ function checkerLines(verdict: RunVerdict, verbose: boolean, colors: Colors): st
   ];
 }
 
-/** The findings stand above the checkers' lines, each with its title. */
-function onlyRepeatsTitles({ verdict, reason, findings }: CheckerResult): boolean {
-  return verdict === 'invalid' && reason === [...new Set(findings.map(({ title }) => title))].join('; ');
+/** The findings stand above the checkers' lines, each with its title and message. */
+function onlyRepeats({ verdict, reason, findings }: CheckerResult): boolean {
+  const titles = [...new Set(findings.map(({ title }) => title))].join('; ');
+  return verdict === 'invalid' && (reason === titles || reason === findings.map(({ message }) => message).join(' '));
 }
 
 /** A rule that was never evaluated limits what a pass means. */
@@ -169,10 +167,8 @@ function kindLines(verdict: RunVerdict, findings: readonly Finding[], options: T
   const kinds = oneOfEachKind(findings);
   const lines = kinds.slice(0, KINDS_SHOWN_MAX).flatMap(({ finding, position, repeats }) => {
     const title = describeFinding(finding);
-    const explanation = [
-      indented((stepLines(steps?.[position]) ?? transactionLines(finding))?.join('\n') ?? messageOf(finding, options), '    '),
-      ...(finding.note === undefined ? [] : [`    ${readable(finding.note)}`]),
-    ];
+    const text = (stepLines(steps?.[position]) ?? transactionLines(finding))?.join('\n') ?? messageOf(finding, options);
+    const explanation = [text, readable(finding.note ?? '')].filter((part) => part !== '').map((part) => indented(part, '    '));
     const repetitions = describeRepetitions(repeats);
     if (position > 0 || title !== headline) return ['', `  ${colors.red(readable(title))}${repetitions}`, ...explanation];
     return ['', ...explanation, ...(repeats === 0 ? [] : [`    ${repetitions.trim()}`]), ...adviceLines(finding)];
@@ -182,8 +178,10 @@ function kindLines(verdict: RunVerdict, findings: readonly Finding[], options: T
     : lines;
 }
 
+/** If the headline has the whole message, this says why the rule matters. */
 function messageOf(finding: Finding, options: TerminalOptions): string {
-  return firstSentences(describeLoss(finding) + readable(finding.message, { lines: true }), charsShown(FINDING_CHARS_MAX, options));
+  const message = withoutHeadline(finding.message, describeFinding(finding)) || (finding.about?.why ?? '');
+  return firstSentences(describeLoss(finding) + readable(message, { lines: true }), charsShown(FINDING_CHARS_MAX, options));
 }
 
 function reportLine(dir: string | undefined, madeBy: string | undefined, colors: Colors): string[] {

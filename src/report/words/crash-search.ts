@@ -55,15 +55,15 @@ export function describeCoverage({ points, coveredPoints, coveredByKind, states 
 
 /** What a finding shows, by label. */
 export function factsOf(finding: CrashFinding): (readonly [label: string, lines: readonly string[]])[] {
-  const { lastLine, loss, models, isConfirmed, ending, output, fix, reproduce } = finding;
+  const { headline, lastLine, loss, models, isConfirmed, ending, output, fix, reproduce } = finding;
   const confirmation = isConfirmed ? 'by killing the program at this operation' : 'no: the check passed after real kills at this operation';
   const failing = (fails: boolean): string[] => Object.keys(models ?? {}).filter((name) => models?.[name] === fails);
   const passes = failing(false).length === 0 ? '' : `; passes at this point on ${failing(false).join(', ')}`;
   const facts: (readonly [string, readonly string[]])[] = [
     ['operations', operationLines(finding)],
-    ['last line', [lastLine ?? '(nothing was acknowledged)']],
-    ['least loss', loss.map((clause) => `the power cut ${clause}`)],
-    ['models', models === undefined ? [] : [`fails on ${failing(true).join(', ')}${passes}`]],
+    ['last ack', [lastLine ?? '(nothing was acknowledged)']],
+    ['least loss', loss.every((clause) => headline.includes(clause)) ? [] : loss.map((clause) => `the power cut ${clause}`)],
+    ['disk model', models === undefined ? [] : [`fails on ${failing(true).join(', ')}${passes}`]],
     ['confirmed', isConfirmed === undefined ? [] : [confirmation]],
     ['check', [`${ending}${output.length === 0 ? '' : ':'}`, ...output]],
     ['usual fix', fix === undefined ? [] : [fix]],
@@ -75,12 +75,10 @@ export function factsOf(finding: CrashFinding): (readonly [label: string, lines:
 function operationLines({ operations, point, kind, anomaly }: CrashFinding): string[] {
   const width = `${operations.at(-1)?.number}`.length;
   const lines = operations.map(({ number, text, isLost }) => {
-    const mark = isLost
-      ? `  (${anomaly.includes('missing') ? '' : 'partly '}lost)`
-      : kind === 'io-error' && number === point + 1
-        ? '  (fails)'
-        : '';
-    return `${`${number}`.padStart(width)}  ${text}${mark}`;
+    const line = `${`${number}`.padStart(width)}  ${text}`;
+    if (isLost) return `${line}  (${anomaly.includes('missing') ? '' : 'partly '}lost)`;
+    if (kind === 'io-error') return number === point + 1 ? `${line}  (fails)` : line;
+    return number > point ? `${line}  (not reached)` : line;
   });
   const crash = `${' '.repeat(width)}  --- ${kind.replace('-', ' ')} ---`;
   return kind === 'io-error' ? lines : lines.toSpliced(operations.filter(({ number }) => number <= point).length, 0, crash);

@@ -21,8 +21,7 @@ export function explainOutcome(verdict: RunVerdict): OutcomeText {
       return explainInconclusive(verdict);
     case 'broken': {
       const { headline, more } = explainFailure(verdict);
-      const noResult =
-        causeOfFailure(verdict.code) === 'service' ? 'Nothing was tested.' : 'What the checkers found does not count as a result.';
+      const noResult = causeOfFailure(verdict.code) === 'service' ? 'Nothing was tested.' : 'The run proves nothing about the system.';
       return { headline, lede: more === '' ? noResult : `${withFullStop(more)} ${noResult}` };
     }
     default:
@@ -61,7 +60,7 @@ function explainPass(verdict: RunVerdict): OutcomeText {
     verdict.note === undefined ? undefined : asSentence(verdict.note),
   ];
   const [levels] = Object.values(results).flatMap((result) => levelsOf(result) ?? []);
-  const plain = results['invariants']?.verdict === 'valid' ? 'The invariants hold' : 'Passed: no checker found anything wrong';
+  const plain = results['invariants']?.verdict === 'valid' ? 'The invariants hold' : 'No checker found anything wrong';
   const otherwise = levels === undefined ? plain : `No anomaly that ${levels.consistency} forbids`;
   const headline = linearizable ? (safe ? 'Linearizable and safe' : 'Linearizable') : otherwise;
   const { length: faultCount } = scheduledFaults(verdict.faults).filter(({ state }) => state !== 'idle');

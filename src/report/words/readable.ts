@@ -8,6 +8,15 @@ export function firstSentences(text: string, chars: number): string {
   return end < 0 ? brief(text, chars) : `${text.slice(0, end + 1)} …`;
 }
 
+/** A message for the place below its headline: without its first sentence, or that sentence's part after a colon, if the headline has it. */
+export function withoutHeadline(message: string, headline: string): string {
+  const [first = ''] = message.split(/\.(?: |$)/, 1);
+  const rest = message.slice(first.length);
+  if (headline.toLowerCase().includes(first.toLowerCase())) return rest.slice('. '.length);
+  const colon = first.indexOf(': ');
+  return colon >= 0 && headline.includes(first.slice(colon)) ? first.slice(0, colon) + rest : message;
+}
+
 /** Equal for texts that differ only in their nodes, keys and indexes. */
 export function withoutNumbers(text: string): string {
   return text.replace(/\d+/g, '#');
@@ -106,6 +115,6 @@ export function failedNodeLines({ failedNodes = [] }: { readonly failedNodes?: r
   return failedNodes.flatMap(({ node, what, lastLines, logFile }) => {
     if (lastLines.length === 0) return logFile === undefined ? [] : [`${node} ${what}, and wrote nothing to its log.`];
     const file = logFile === undefined || linesMax !== undefined ? '' : ` (full log: ${logFile})`;
-    return [`${node} ${what}. Its log ends${file}:`, ...lastLines.slice(0, linesMax).map((line) => `  ${line}`)];
+    return [`${node} ${what}. The log of ${node} ends${file}:`, ...lastLines.slice(0, linesMax).map((line) => `  ${line}`)];
   });
 }

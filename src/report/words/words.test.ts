@@ -216,7 +216,7 @@ describe('the explanation of an outcome', () => {
 
   it('does not claim a property that no checker checked', () => {
     const { headline, lede } = explainOutcome({ ...verdict, results: { statistics: { verdict: 'valid', findings: [] } } });
-    expect(headline).toBe('Passed: no checker found anything wrong under 1 fault');
+    expect(headline).toBe('No checker found anything wrong under 1 fault');
     expect(lede).not.toMatch(/linearizable|Raft/);
   });
 
@@ -233,7 +233,7 @@ describe('the explanation of an outcome', () => {
     expect(explainOutcome({ ...verdict, outcome: 'inconclusive', results }).lede).toBe('Linearizability: the budget was spent.');
     const broken = explainOutcome({ ...verdict, outcome: 'broken', reason: 'the disk is full\n    at write (a.js:1:1)\nFree some space' });
     expect(broken.headline).toBe('The harness itself failed: the disk is full');
-    expect(broken.lede).toMatch(/^ {4}at write \(a\.js:1:1\)\nFree some space\. What the checkers found/);
+    expect(broken.lede).toMatch(/^ {4}at write \(a\.js:1:1\)\nFree some space\. The run proves nothing about the system\.$/);
   });
 
   it('names the service, the module or the harness as the cause of a broken run', () => {

@@ -40,19 +40,19 @@ function Search({ run: { outcome, headline = '', crash, reproduce, durationMs = 
         </Banner>
         {findings.length === 0 ? null : <h2>What happened</h2>}
         {findings.map((finding, i) => (
-          <FindingPanel key={finding.folder} finding={finding} number={i + 1} />
+          <FindingPanel key={finding.folder} finding={finding} number={i + 1} isHeadline={finding.headline === headline} />
         ))}
       </main>
     </>
   );
 }
 
-function FindingPanel({ finding, number }: { readonly finding: CrashFinding; readonly number: number }): VNode {
+function FindingPanel({ finding, number, isHeadline }: Readonly<{ finding: CrashFinding; number: number; isHeadline: boolean }>): VNode {
   return (
     <details class="finding panel" open>
       <summary>
         <span class="flag">{number}</span>
-        <h3>{readable(finding.headline)}</h3>
+        <h3>{isHeadline ? 'The evidence' : readable(finding.headline)}</h3>
       </summary>
       <dl class="crash">
         {factsOf(finding).map(([label, lines]) => (

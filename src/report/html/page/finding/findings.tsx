@@ -5,7 +5,7 @@ import type { TraceLine } from '../../../data/index.ts';
 import { proofOf, sceneOf } from '../../../story/explanation.ts';
 import type { Run, TitledFinding } from '../../../story/run.ts';
 import { anchorOf, describeClient, linesOf, type Story, storyOf } from '../../../story/story.ts';
-import { formatSeconds, plural, readable, readableJson, withoutNumbers } from '../../../words/index.ts';
+import { formatSeconds, plural, readable, readableJson, withoutHeadline, withoutNumbers } from '../../../words/index.ts';
 import { Tree } from '../parts/tree.tsx';
 import { Contradiction, Operations } from './views/linearizability.tsx';
 import { Logs } from './views/logs.tsx';
@@ -87,7 +87,7 @@ function FindingPanel({ run, found, number, isOpen, show }: FindingPanelProps): 
       {story === undefined || story.sentences.length === 0 ? (
         <>
           <p>{readable(finding.about?.why ?? '')}</p>
-          {transactions === undefined ? <p class="message">{readable(finding.message, { lines: true })}</p> : null}
+          {transactions === undefined ? <p class="message">{readable(withoutHeadline(finding.message, title), { lines: true })}</p> : null}
         </>
       ) : null}
       {transactions === undefined ? (

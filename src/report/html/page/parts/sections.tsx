@@ -131,7 +131,6 @@ function coverage(run: Run): string[] {
     ...describeFigures(verdict.results),
     operations.omitted === 0 ? '' : `${formatCount(operations.omitted)} operations are not drawn`,
     lags.length === 0 ? '' : `the harness was late ${lags.length === 1 ? 'once' : plural(lags.length, 'time')}`,
-    verdict.digest === undefined ? '' : `digest ${readable(verdict.digest)}`,
   ].filter((chip) => chip !== '');
 }
 
