@@ -13,7 +13,7 @@ const isWriting = process.env['FAULTLINE_WRITE_OUTPUT'] === '1';
 const courses = ['docs/walkthroughs', 'docs/lessons'].flatMap((folder) =>
   readdirSync(join(repository, folder)).flatMap((name) => (name.endsWith('.md') && name !== 'README.md' ? [`${folder}/${name}`] : [])),
 );
-const guides = ['simulation', 'histories', 'assertions', 'gates'].map((name) => `docs/guides/${name}.md`);
+const guides = ['simulation', 'histories', 'assertions', 'gates', 'reports'].map((name) => `docs/guides/${name}.md`);
 
 describe.each(['README.md', 'docs/troubleshooting.md', ...courses, ...guides])('%s', (name) => {
   const page = readFileSync(join(repository, name), 'utf8');
