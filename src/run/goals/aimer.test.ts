@@ -19,6 +19,7 @@ function runOneServer(minOkDuringFaults: number, overtimeMs: number) {
 it('repeats the faults of a single server until enough operations have succeeded during them', () => {
   expect(runOneServer(16, 0)).toMatchObject({ outcome: 'inconclusive', faults: { length: 4 } });
   expect(runOneServer(16, 30_000)).toMatchObject({ outcome: 'pass', faults: { length: 6 } });
+  expect(runOneServer(40, 30_000).outcome).toBe('pass');
 });
 
 it('repeats none if that cannot be enough', () => {

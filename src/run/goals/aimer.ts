@@ -28,6 +28,8 @@ import { loadOwedMs, UPGRADE_OVERTIME_MAX_MS } from './upgrades.ts';
 const CALM_MS: Ms = 500;
 /** A required goal or one of a link gets this many faults, any other one a single fault. */
 const ATTEMPTS_MAX = 3;
+/** How often the kills and pauses of a plan are repeated, if too few operations have met them. */
+const REPEATS_MAX = 4;
 
 export interface AimerOptions extends StrikerOptions {
   readonly system: ResolvedSystem;
@@ -131,12 +133,13 @@ export class Aimer {
     yield* this.#striker.awaitResets();
   }
 
-  /** Few operations succeed during the faults of a single server. If as many again would be enough, its kills and pauses are repeated. */
+  /** Few operations succeed during the faults of a single server. If a few more rounds can be enough, its kills and pauses are repeated. */
   *#repeatFaults(): Course {
     const { plan, nemesis, counts } = this.#options;
     const wanted = plan.limits.minOkDuringFaults;
-    if (plan.aims?.overtimeMs === 0 || 2 * counts.okDuringFaults < wanted) return;
-    for (const repeats of nemesis.reports().filter(({ kind }) => kind === 'kill' || kind === 'pause')) {
+    if (plan.aims?.overtimeMs === 0 || (1 + REPEATS_MAX) * counts.okDuringFaults < wanted) return;
+    const round = nemesis.reports().filter(({ kind }) => kind === 'kill' || kind === 'pause');
+    for (const repeats of Array.from({ length: REPEATS_MAX }, () => round).flat()) {
       if (counts.okDuringFaults >= wanted || !this.#mayAddFault()) return;
       const fault = repeats.state === 'in-force' ? this.#faultFor({ repeats }) : undefined;
       if (fault === undefined) continue;
