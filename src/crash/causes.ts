@@ -135,7 +135,8 @@ export class Causes {
     const withFewerLines = record.stateAt(point, [], undefined, record.linesAt(point - 1));
     const isEarly = point < record.end && withFewerLines.key !== state.key && !(await checker.fails(crash, withFewerLines));
     const culprit = isEarly ? point : point - 1;
-    const signatures = [`range ${record.classOf(culprit)}`, ...this.#symptomOf('range', culprit, first)];
+    const how = nameRange(record, culprit) === 'interrupted write' ? 'inside' : 'range';
+    const signatures = [`${how} ${record.classOf(culprit)}`, ...this.#symptomOf('range', culprit, first)];
     if (signatures.some((each) => this.#known.has(each))) return true;
     const realKill = crash.losses === undefined ? await this.#confirmKill([point, lastPoint], first) : undefined;
     // The record sees a write to a mapping only when the kernel writes it back. A real kill keeps such a write, but a power cut may lose
