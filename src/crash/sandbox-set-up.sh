@@ -15,8 +15,10 @@ mkdir "$sandbox_folder"
 "$mount" --no-canonicalize --rbind /proc/self/fd/3 "$sandbox_folder"
 exec 3<&-
 
-: >"$boot_id_file"
-"$mount" --bind "$boot_id_file" /proc/sys/kernel/random/boot_id
+if [ -n "$boot_id_file" ]; then
+  : >"$boot_id_file"
+  "$mount" --bind "$boot_id_file" /proc/sys/kernel/random/boot_id
+fi
 "$mount" --make-rshared /
 
 {

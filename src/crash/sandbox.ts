@@ -29,6 +29,8 @@ export interface SandboxOptions {
   readonly disks: readonly string[];
   /** Whether commands keep the capabilities that an ordinary user has in the controller's user namespace. */
   readonly isPrivileged: boolean;
+  /** Whether commands see their `bootId` instead of the kernel's. */
+  readonly setsBootId: boolean;
 }
 
 export interface Command {
@@ -61,13 +63,13 @@ export class Sandbox {
   #isKilled = false;
   #hasResident = false;
 
-  constructor({ folder, isWorkload, disks, isPrivileged }: SandboxOptions) {
+  constructor({ folder, isWorkload, disks, isPrivileged, setsBootId }: SandboxOptions) {
     const namespaces = ['--net', '--ipc', '--mount', '--pid', '--fork', '--kill-child'];
     const drop = isPrivileged || process.getuid?.() === 0 ? [] : [pathOf('setpriv'), '--inh-caps=-all', '--'];
     const folders = disks.map((disk) => `${DATA_FOLDER}/${disk}`);
     const filter = disks.length + drop.length > 0 && canMakeSystemCalls() ? filterCommand(folders, drop.length > 0) : [];
     const firstPid = isWorkload ? WORKLOAD_PIDS_FROM : CHECK_PIDS_FROM;
-    const settings = [pathOf('mount'), pathOf('ip'), folder, SANDBOX_FOLDER, BOOT_ID_FILE, `${firstPid}`];
+    const settings = [pathOf('mount'), pathOf('ip'), folder, SANDBOX_FOLDER, setsBootId ? BOOT_ID_FILE : '', `${firstPid}`];
     const shell = ['/bin/sh', '-ec', readScript('sandbox-set-up.sh'), 'sh', ...settings];
     // Python would print its lines only when it exits.
     const env = { ...process.env, TMPDIR: '/dev/shm', PYTHONUNBUFFERED: '1' };

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { schedule } from '../campaign/index.ts';
 import type { DiskError } from '../cluster/disk-model/index.ts';
+import { hostBootId } from '../cluster/namespaces/index.ts';
 import {
   badInput,
   type CrashFinding,
@@ -75,7 +76,8 @@ interface Task {
 /** The caller must be in namespaces of its own. Throws bad input if the workload fails, or the check fails without a crash. */
 export async function searchCrashes(options: SearchOptions): Promise<CrashResult> {
   const { signal, budgetMs } = options;
-  const trials = new Trials(programOf(options.program), options.work, options.fileSystem);
+  const bootId = options.kinds.includes('power-cut') ? undefined : hostBootId();
+  const trials = new Trials(programOf(options.program), options.work, options.fileSystem, bootId);
   const close = (): void => void trials.close();
   let search: Search | undefined;
   signal.addEventListener('abort', close);

@@ -13,7 +13,7 @@ import {
   type Watch,
 } from '../cluster/fuse/index.ts';
 import { removeInside } from '../cluster/local/index.ts';
-import { runTool } from '../cluster/namespaces/index.ts';
+import { hostBootId, runTool } from '../cluster/namespaces/index.ts';
 import { badInput, type FaultlineError, type Ms, orUndefined, withoutColors } from '../core/index.ts';
 import { formatCount, formatDuration } from '../report/index.ts';
 import type { JobLimit } from '../run/index.ts';
@@ -263,7 +263,8 @@ export class Trials {
 
   #open(folder: string, isWorkload: boolean, disks: readonly string[] = []): Sandbox {
     if (this.#isClosed) throw new Interrupted();
-    const sandbox = new Sandbox({ folder, isWorkload, disks, isPrivileged: this.program.isPrivileged });
+    const setsBootId = this.bootId !== hostBootId();
+    const sandbox = new Sandbox({ folder, isWorkload, disks, isPrivileged: this.program.isPrivileged, setsBootId });
     this.#sandboxes.add(sandbox);
     return sandbox;
   }

@@ -291,7 +291,9 @@ class LocalRun {
       stopTimeoutMs: plan.phases.stopMs,
       credentials: this.#credentials,
       forStdio: { config: plan.system.config, workload: plan.workload.name },
-      machines: world.privateNamespaces ? namespaceMachines(trafficOf({ ...plan, faults }, system)) : undefined,
+      machines: world.privateNamespaces
+        ? namespaceMachines(trafficOf({ ...plan, faults }, system), kinds.includes('power-cut'))
+        : undefined,
       separateClocks: kinds.includes('clock'),
       diskMethod: chooseDiskMethod(world, system, kinds, plan.faults),
       secrets: this.#secrets.forNodes(this.#options.environment ?? {}),

@@ -11,7 +11,7 @@ export {
   shellInNamespaces,
   tryInNamespaces,
 } from './enter.ts';
-export { namespaceMachines } from './machines.ts';
+export { hostBootId, namespaceMachines } from './machines.ts';
 export { auditArchitecture, encodeFilter } from './system-calls.ts';
 export { findTool, pathOf, runTool, toolFailed } from './tools.ts';
 export { allProxied, type Traffic, trafficOf } from './traffic.ts';

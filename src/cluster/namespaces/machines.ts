@@ -33,7 +33,7 @@ interface Boot {
 let isOpen = false;
 
 /** The returned function throws unless this process runs in namespaces of its own. */
-export function namespaceMachines(traffic: Traffic): (options: MachinesOptions) => Machines {
+export function namespaceMachines(traffic: Traffic, mayLosePower = true): (options: MachinesOptions) => Machines {
   return (options) => {
     if (!isInNamespaces())
       throw new FaultlineError(
@@ -45,11 +45,11 @@ export function namespaceMachines(traffic: Traffic): (options: MachinesOptions) 
       throw new FaultlineError('too-many-nodes', `Expected at most ${NODES_MAX} nodes with own addresses, got ${length}.`);
     if (isOpen)
       throw new FaultlineError('namespaces-in-use', 'Expected one cluster at a time in namespaces, because host names must be unique.');
-    return createMachines(options, traffic);
+    return createMachines(options, traffic, mayLosePower);
   };
 }
 
-function createMachines(options: MachinesOptions, traffic: Traffic): Machines {
+function createMachines(options: MachinesOptions, traffic: Traffic, mayLosePower: boolean): Machines {
   const { nodes, system, userOf } = options;
   const declaredBy = (node: NodeId) => serviceOf(system, node).nodes.ports;
   const failed = (error: unknown): void => void setImmediate(options.failed, toError(error));
@@ -59,7 +59,7 @@ function createMachines(options: MachinesOptions, traffic: Traffic): Machines {
   const containers = new Containers(options, addresses, (node) => boots.get(node)?.holder.pid);
   const boots = new Map<NodeId, Boot>();
   const ending: Promise<void>[] = [];
-  const bootIds = createBootIds(options);
+  const bootIds = mayLosePower ? createBootIds(options) : undefined;
   let isClosed = false;
 
   return {
@@ -174,13 +174,18 @@ function fixedAddresses({ nodes, system }: MachinesOptions): Map<NodeId, string>
   return fixed;
 }
 
+/** lmdb-js believes a boot id only if it comes from procfs, and otherwise takes a kill for a reboot. So it is replaced only for power cuts. */
+export function hostBootId(): string | undefined {
+  return orUndefined(() => readFileSync(BOOT_ID, 'utf8').trim());
+}
+
 /** A file for each node, which its holder binds over the kernel's boot id. Undefined if the kernel has none. */
 function createBootIds({ nodes, folder }: MachinesOptions) {
-  const first = orUndefined(() => readFileSync(BOOT_ID));
+  const first = hostBootId();
   if (first === undefined) return undefined;
   const fileOf = (node: NodeId): string => join(folder, `${node}.boot-id`);
   for (const node of nodes) {
-    writeFileSync(fileOf(node), first);
+    writeFileSync(fileOf(node), `${first}\n`);
     chmodSync(fileOf(node), 0o644);
   }
   return {

@@ -221,6 +221,18 @@ else: assert page[0] - page[1] in (0, ${second}) and page[1] >= len(sys.stdin.re
     expect(await shell(run, check)).toMatchObject({ code: 1, findings: [{ kind: 'power-cut', loss: [] }] });
   });
 
+  it('leaves the boot id in procfs if no power is cut', async () => {
+    const check = 'test $(stat -f -c %T /proc/sys/kernel/random/boot_id) = proc && { ! read -r x || test -e {dir}/a; }';
+    expect(await shell('touch {dir}/a; echo done', check, '--nemesis', 'kill')).toMatchObject({ code: 0 });
+  });
+
+  it('does not let an interrupted write hide a later bug in the same file', async () => {
+    const run = 'dd if=/dev/zero of={dir}/a bs=8192 count=1; for x in a b c d; do echo $x >>{dir}/a; done; echo done';
+    const check = 'case $(stat -c %s {dir}/a) in 4096) echo short; exit 1;; 8198) echo odd; exit 1;; "") ! read -r x;; esac';
+    const { rules } = await shell(run, check, '--nemesis', 'kill');
+    expect(rules.toSorted()).toEqual(['interrupted-write kill', 'non-atomic-update kill']);
+  });
+
   it('lets a program stop at an I/O error, but not acknowledge and lose', async () => {
     expect(await search(prepare(), ...commands, '--nemesis', 'io-error')).toMatchObject({ code: 0, coveredPoints: 26 });
     const ignoring = counter.replace('os.fsync(file.fileno())', 'try: os.fsync(file.fileno())\n        except OSError: pass');
