@@ -48,8 +48,10 @@ export function describeUntested(goals: readonly Goal[] = []): string | undefine
   }
   const testsAtPlaces = new Map<string, string[]>();
   for (const [test, places] of placesOfTest) addTo(testsAtPlaces, [...new Set(places)].join(', '), test);
+  const hasOwnLink = links.delete(placeOfLink('node', 'node'));
   const parts = [
     ...[...testsAtPlaces].map(([places, tests]) => `${tests.join(', ')} of ${places}`),
+    ...(hasOwnLink ? ['resets between nodes'] : []),
     ...(links.size === 0 ? [] : [`the ${links.size === 1 ? 'link' : 'links'} ${[...links].join(', ')}`]),
     ...new Set(unmet.flatMap(({ test, place }) => (place === undefined ? [test] : []))),
   ];

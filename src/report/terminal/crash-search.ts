@@ -11,7 +11,7 @@ export function formatCrashSearch(run: RunSummary, shown: (path: string) => stri
   const facts = (label: string, lines: readonly string[]): string[] =>
     labeled(
       label,
-      lines.map((line) => readable(line)),
+      lines.map((line) => readable(line.replaceAll('\t', '  '))),
     );
   const [first] = findings;
   const lines = [

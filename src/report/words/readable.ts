@@ -47,6 +47,7 @@ export type FailureCause = 'service' | 'node' | 'module' | 'description' | 'simu
 /** The cause by error code. Every other code is a failure of Faultline or of the machine that it runs on. */
 const causes: Readonly<Record<string, FailureCause>> = {
   'node-not-ready': 'service',
+  'node-too-slow': 'service',
   'node-not-spawned': 'service',
   'node-failed-to-start': 'service',
   'node-keeps-dying': 'service',

@@ -61,7 +61,7 @@ function FindingPanel({ finding, number, isHeadline }: Readonly<{ finding: Crash
             <dd class="mono">
               {lines.map((line, i) => (
                 <p key={i} class={label === 'operations' && /(?:---|lost\)|\(fails\))$/.test(line) ? 'invalid' : ''}>
-                  {readable(line)}
+                  {readable(line, { lines: true })}
                 </p>
               ))}
             </dd>
