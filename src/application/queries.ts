@@ -63,7 +63,7 @@ export class Query {
       rows,
       control: `${CONTROL_ID} was never sent, and gave ${control.shown}`,
       ...(doubt && { doubt }),
-      ...(!this.#hasCounted && { isUncounted: true }),
+      ...((!this.#hasCounted || asksForPresence(this.#invariant)) && { isUncounted: true }),
     };
   }
 
@@ -81,7 +81,7 @@ export class Query {
       const isZero = rows.length === 1 && integerIn(rows) === 0;
       this.#wasUntrue ||= onlyPartOf(rows) !== true;
       // `exists` says that its subquery lists rows.
-      if (!this.#wasUntrue && !/^\s*select\s+exists\b/i.test(String([query.sql].flat().at(-1))))
+      if (!this.#wasUntrue && !asksForPresence(this.#invariant))
         return {
           count: 0,
           rows: [],
@@ -156,6 +156,11 @@ export class Query {
     const { select } = this.#invariant.query;
     return select === undefined ? answer.value : pick(answer.json, fill(select, values));
   }
+}
+
+/** Redis and MySQL say yes with a 1, which looks like a count. */
+function asksForPresence({ query: { redis, sql } }: Invariant): boolean {
+  return /^\s*(?:h?exists|sm?ismember|getbit|select\s+exists)\b/i.test(String(redis ?? [sql].flat().at(-1)));
 }
 
 /** Whether an answer that shows one effect has room for a second. One object, a truth value or an exit code has none. */

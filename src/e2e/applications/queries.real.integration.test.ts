@@ -9,7 +9,7 @@ import { invariants } from '../../../checkers/invariants/index.ts';
 import { defaultConfig as mariadbConfig, programOf as mariadbProgram } from '../../../nodes/adapters/mariadb/system.ts';
 import { defaultConfig as postgresConfig, programOf as postgresProgram } from '../../../nodes/adapters/postgres/server.ts';
 import { hasProgram } from '../../../nodes/test-programs.ts';
-import { type CheckContext, type HistoryEvent, orUndefined, type Plan } from '../../core/index.ts';
+import { type CheckContext, type Goal, type HistoryEvent, orUndefined, type Plan } from '../../core/index.ts';
 import { makeFolder, runBuilt } from '../support/test-cli.ts';
 
 const folder = makeFolder();
@@ -186,6 +186,16 @@ for (const [name, isInstalled, { service, actionOf, rows }] of backends)
         .split('\n')
         .map((line) => JSON.parse(line));
     }, 180_000);
+
+    it('says that a question about presence has not tested duplicates, and that a count has', () => {
+      const { goals } = JSON.parse(readFileSync(join(folder.path, 'results/latest/verdict.json'), 'utf8'));
+      for (const [i, [kind, query, verdicts]] of rows.entries()) {
+        const text = JSON.stringify(query);
+        if (kind !== 'once' || (verdicts !== exact && !/exists|ismember/i.test(text))) continue;
+        const isUntested = goals.some(({ test }: Goal) => test === `duplicates, which the query of "q${i}-duplicates" cannot show`);
+        expect(isUntested, text).toBe(verdicts === presence);
+      }
+    });
 
     it.each(rows.map(([kind, query, verdicts], i) => ({ kind, query: JSON.stringify(query), verdicts, i })))(
       '$kind: $query',
