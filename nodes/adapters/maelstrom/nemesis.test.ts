@@ -35,3 +35,8 @@ it('leaves out the partitions of a single node, with a warning', () => {
   expect(draw({ nodes: ['n0'], warn: (warning) => warnings.push(warning) })).toEqual([]);
   expect(warnings).toEqual(['--nemesis partition needs at least 2 nodes, so it is left out']);
 });
+
+it('the first partition splits the cluster, whatever the seed', () => {
+  const request = { names: ['partition'], nodes: ['n1', 'n2', 'n3', 'n4', 'n5'], intervalMs: 10_000, safetyMs: 20_000, warn() {} };
+  for (let seed = 1; seed <= 50; seed += 1) expect(drawFaults({ ...request, seed })[0]).toMatchObject({ shape: 'halves' });
+});

@@ -36,6 +36,12 @@ const partition: RandomFault = {
   },
 };
 
+/** In a ring, every message still has a path through other nodes. So the first partition of a run is never one. */
+function withoutRing(spec: FaultSpec, seed: number, id: string, nodes: readonly NodeId[]): FaultSpec {
+  if (spec.kind !== 'partition' || spec.shape !== 'ring') return spec;
+  return { kind: 'partition', shape: 'halves', target: drawOrder(nodes, seed, 'side', id).slice(0, Math.floor(nodes.length / 2)) };
+}
+
 /** Unlike in Maelstrom, every named fault comes at least once, however short the run is. */
 export function drawFaults(request: NemesisRequest): FaultStep[] {
   const { seed, nodes, safetyMs } = request;
@@ -52,7 +58,9 @@ export function drawFaults(request: NemesisRequest): FaultStep[] {
       if (atMs + meanMs / 4 > safetyMs || steps.length === drawnFaultsMax) return steps;
       const id = `f${steps.length + 1}`;
       const forMs = Math.min(drawMs('duration', id), safetyMs - atMs);
-      steps.push({ ...randomFault.draw(seed, id, nodes, false), id, when: { atMs }, forMs });
+      const drawn = randomFault.draw(seed, id, nodes, false);
+      const spec = round === 0 && randomFault === partition ? withoutRing(drawn, seed, id, nodes) : drawn;
+      steps.push({ ...spec, id, when: { atMs }, forMs });
       atMs += forMs + drawMs('rest', id);
     }
 }
