@@ -296,3 +296,21 @@ it('repeated indexes without times are not to be ordered by time', () => {
     checkText('register', '{"process":0,"type":"invoke","f":"read","index":1}\n{"process":0,"type":"ok","f":"read","value":1,"index":1}\n'),
   ).toThrow(/no times, so use --order lines/);
 });
+
+/** Whole operations, of which the last misses the second. */
+const missedWrite = (fields: object): object[] =>
+  [
+    { op: 'write', value: 1 },
+    { op: 'write', value: 2, ...fields },
+    { op: 'read', value: 1 },
+  ].map((record, i) => ({ start: 2 * i, end: 2 * i + 1, ...record }));
+
+it('a whole operation without an error succeeded, however that is spelled', () => {
+  for (const err of ['<nil>', 'None', 'OK', []]) expect(checkRecords(missedWrite({ err }), 'register').verdict).toBe('invalid');
+  expect(checkRecords(missedWrite({ err: 'timeout' }), 'register').verdict).toBe('valid');
+  expect(() => checkRecords(missedWrite({ err: {} }), 'register')).toThrow('with the error {}');
+});
+
+it('call and return times in different units are refused', () => {
+  expect(() => checkRecords([{ op: 'write', value: 1, startMs: 1, endNs: 2e6 }], 'register')).toThrow('in one unit');
+});

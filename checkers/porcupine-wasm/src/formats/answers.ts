@@ -19,10 +19,15 @@ export function isFalse(flag: unknown): boolean {
 const noError = /^(?:"(?:ok|none|nil|<nil>|null)"|\[\]|\{\})$/i;
 const denial = /^(?:fail|err|time[ d_-]*out|reject|refus|den[yi]|abort|conflict|mismatch|false$)/i;
 
+/** Whether the value of an error field is one, and not a language's way to write that there is none. */
+export function isError(error: unknown): boolean {
+  return Boolean(error) && !isFalse(error) && !noError.test(excerpt(error));
+}
+
 /** The error, result or status with which a record of the type `ok` says that its operation failed. */
 export function denialIn({ record, fields, others }: Mapped): unknown {
   const { error, output, input, value } = fields;
-  if (error && !noError.test(excerpt(error))) return error;
+  if (isError(error)) return error;
   const statuses = others.filter((name) => roleOf(name) === 'type').map((name) => record[name]);
   return [output, ...statuses].find((word) => typeof word === 'string' && word !== (input ?? value) && denial.test(word));
 }
@@ -42,7 +47,7 @@ export function reportsFailure(name: string, value: unknown, isJepsen: boolean):
   if ((value ?? '') === '' || !mayReportFailure(name, isJepsen)) return false;
   const plain = plainName(name);
   if (successField.test(plain)) return isFalse(value);
-  return failureField.test(plain) ? value === true || value === 'true' : !isFalse(value) && !noError.test(excerpt(value));
+  return failureField.test(plain) ? value === true || value === 'true' : isError(value);
 }
 
 /** The built-in models read only the argument of these operations. */

@@ -167,8 +167,19 @@ export class FieldMapper {
       const name = this.given[role] ?? nameFor(role, free, unit);
       return name === '' ? [] : [[role, name] as const];
     });
+    mustShareTimeUnit(
+      names.flatMap(([role, name]) => (role === 'call' || role === 'return' ? [name] : [])),
+      unit,
+    );
     return { names, others: free.filter((name) => !names.some(([, used]) => used === name)) };
   }
+}
+
+/** With a return time in a smaller unit than the call time, all operations overlap, and nearly every history is valid. */
+function mustShareTimeUnit(names: readonly string[], unit: Unit): void {
+  const timeUnits = new Set(names.flatMap((name) => /[mun]s$/.exec(plainName(name)) ?? []));
+  if (timeUnits.size > 1)
+    throw errorAt(unit, 0, 'bad-time', `expected call and return times in one unit, got ${listed(names)}; convert one of them`);
 }
 
 function operationName(name: unknown): string {

@@ -1,4 +1,5 @@
 /** The names of operations and outcomes, and records that hold a whole operation with its call and return times (Porcupine's shape). */
+import { isError } from './answers.ts';
 import { errorAt, excerpt, type Unit } from './event.ts';
 import { type FieldMapper, isFields, isSuccessFlag, listed, type Mapped, missingField, plainName } from './fields.ts';
 import { timeOf } from './times.ts';
@@ -57,7 +58,10 @@ export function eventsOfOperation(mapped: Mapped, mapper: FieldMapper, unit: Uni
   const { call, return: returned, type, value, input, output, error, seen, index: _, ...common } = fields;
   if (call === undefined) throw missingField('call', 'the call time of the operation', record, unit);
   const hasReturned = returned !== undefined && returned !== null && returned !== -1 && !isNever(returned);
-  const outcome = typeOf(type ?? (hasReturned && (!error || wordOf(error) === 'ok') ? 'ok' : 'info'));
+  // Go and JavaScript write an error object as `{}`, and other programs write that for no error.
+  if (type === undefined && isFields(error) && Object.keys(error).length === 0)
+    throw missingField('type', 'the outcome ok, fail or info for an operation with the error {}', record, unit);
+  const outcome = typeOf(type ?? (hasReturned && !isError(wordOf(error)) ? 'ok' : 'info'));
   const isKnown = outcome === 'ok' || outcome === 'fail';
   if (!hasReturned && (outcome === 'ok' || (returned === undefined && type === undefined && (output ?? '') !== '')))
     throw missingField('return', 'the return time of an operation that has a result', record, unit);
