@@ -314,3 +314,37 @@ it('a whole operation without an error succeeded, however that is spelled', () =
 it('call and return times in different units are refused', () => {
   expect(() => checkRecords([{ op: 'write', value: 1, startMs: 1, endNs: 2e6 }], 'register')).toThrow('in one unit');
 });
+
+describe('a violation in records without an outcome', () => {
+  it.each(Object.entries({ code: 503, acked: false, message: 'no quorum', rows: 0 }))(
+    'is refused if only one has %s: %j',
+    (name, value) => {
+      const records = missedWrite({ [name]: value });
+      expect(() => checkRecords(records, 'register')).toThrow(`--skip-field ${name}`);
+      expect(checkRecords(records, 'register', { skipFields: [name] }).verdict).toBe('invalid');
+      expect(
+        checkRecords(
+          records.map((record) => ({ ...record, type: 'ok' })),
+          'register',
+        ).verdict,
+      ).toBe('invalid');
+    },
+  );
+
+  it('is refused if a write has another kind of result', () => {
+    expect(() => checkRecords(missedWrite({ result: { refused: 'busy' } }), 'register')).toThrow('the result of write');
+  });
+
+  it('stands beside ids and constant fields', () => {
+    expect(
+      checkRecords(
+        missedWrite({}).map((record, id) => ({ ...record, id, code: 200 })),
+        'register',
+      ).verdict,
+    ).toBe('invalid');
+  });
+});
+
+it('a conditional write is not taken for a plain one', () => {
+  expect(() => check('kv', [['put', 1, 1, { nx: true }]])).toThrow('"nx"');
+});

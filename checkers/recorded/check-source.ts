@@ -9,7 +9,7 @@ import {
 } from 'porcupine-wasm';
 import { FileError, type FileOptions, fileFormats, historyInStore, readHistoryFile } from 'porcupine-wasm/files';
 import { badInput, defined, type Json, type QueuePromises, type Verdict } from '../../src/core/index.ts';
-import { checkKnown, checkResults, FurtherFields, type Vocabulary } from './vocabulary.ts';
+import { checkKnown, checkResults, FurtherFields, mustSucceedAlike, type Vocabulary } from './vocabulary.ts';
 
 /** The path of a file or a Jepsen store folder, `-` for standard input, or the records themselves. */
 export type Source = string | readonly unknown[];
@@ -80,10 +80,15 @@ export function checkSource<Result extends { readonly verdict: Verdict; readonly
   const hooks = { onField: further.note, onFailedOk: further.refuseFailedOk };
   const reading = { ...checker.reading, ...defined({ format, fields, operations, order, independent }), ...hooks };
   const file = typeof source === 'string' ? (historyInStore(source) ?? source) : undefined;
-  const checkWhole = (read: RecordedHistory, unit: 'line' | 'event'): Result =>
-    checkKnown(read, { model: name, vocabulary, skipped: options.skipFields }, (known) =>
+  const checkWhole = (read: RecordedHistory, unit: 'line' | 'event'): Result => {
+    const result = checkKnown(read, { model: name, vocabulary, skipped: options.skipFields }, (known) =>
       checkResults(known, name, vocabulary, (answered) => checker.checkRead(answered, unit)),
     );
+    const isUsersModel = checker.reading.model !== undefined && vocabulary.operations === undefined;
+    if (result.verdict !== 'invalid' || isUsersModel) return result;
+    if (read.assumesSuccess) mustSucceedAlike(read, vocabulary, options.skipFields);
+    return result;
+  };
   try {
     if (file === undefined) {
       const checked = checkWhole(readRecords(source as readonly unknown[], reading), 'event');

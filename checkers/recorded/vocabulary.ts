@@ -1,7 +1,10 @@
 /** What a model reads of a history. Every other operation and field is refused or named in a warning, so nothing is skipped in silence. */
 import {
+  equal,
+  isFields,
   isMetadata,
   isStandardName,
+  isSuccessFlag,
   isUnreadResult,
   listed,
   mayBeTime,
@@ -9,6 +12,7 @@ import {
   ParseError,
   plainName,
   type RecordedHistory,
+  roleOf,
 } from 'porcupine-wasm';
 
 /** Patterns are matched against the name of a field in lower case, without punctuation. */
@@ -32,7 +36,7 @@ interface Judged {
   readonly warnings: readonly string[];
 }
 
-const misleadingEverywhere = /^(?:(?:with|is|key)?prefix|range|rangeend|limit|ttl|expected|ifabsent|ifmatch)$/;
+const misleadingEverywhere = /^(?:(?:with|is|key)?prefix|range|rangeend|limit|ttl|expected|ifabsent|ifnotexists|ifmatch|nx|xx)$/;
 /** Faultline and Jepsen add these to describe a call or its error. */
 const descriptive = /^(?:detail|exception|opindex)$/;
 /** Different names that are remembered. */
@@ -163,6 +167,59 @@ export function checkResults<Result extends Judged>(
   const example = `${textOf(first.value)} in line ${read.lines[read.events.indexOf(first)]}`;
   const warning = `the results of ${listed([...names])} are ignored, such as ${example}; the ${model} model reads only the argument`;
   return { ...certain, warnings: [...certain.warnings, warning] };
+}
+
+/**
+ * For an invalid history whose records have no outcome: throws ParseError if something that no model reads tells its supposed successes
+ * apart, like a status code. A field with a new value in each operation is an id.
+ */
+export function mustSucceedAlike({ events, lines }: RecordedHistory, { fields = {} }: Vocabulary, skipped: readonly string[] = []): void {
+  const successes = events.filter(({ process, type }) => type === 'ok' && typeof process === 'number');
+  const refusal = (event: ParsedEvent, what: string, otherwise: string): ParseError => {
+    const found = `the records have no outcome, and the history is invalid if all without an error succeeded, but they differ in ${what}`;
+    return new ParseError(
+      'unclear-result',
+      `${found}; add a field type with ok, fail or info${otherwise}`,
+      lines[events.indexOf(event)] ?? 1,
+      1,
+    );
+  };
+  const isUnread = (name: string): boolean =>
+    roleOf(name) === undefined &&
+    !isMetadata(name) &&
+    !mayBeTime(name) &&
+    !isSuccessFlag(name) &&
+    !skipped.includes(name) &&
+    ![descriptive, ...Object.values(fields)].some((pattern) => pattern.test(plainName(name)));
+  for (const name of [...new Set(successes.flatMap(Object.keys))].filter(isUnread).slice(0, NAMES_MAX)) {
+    const values = successes.map((event) => textOf(Reflect.get(event, name)));
+    const other = successes.find((_, i) => values[i] !== values[0]);
+    const isId = new Set(values).size === values.length && !values.includes('null');
+    if (other !== undefined && !isId)
+      throw refusal(other, `the field ${listed([name])}`, `, or use --skip-field ${name} if it does not matter`);
+  }
+  const calls = new Map<number | string, unknown>();
+  const shapes = new Map<string, string>();
+  for (const event of events) {
+    const { process, type, f, value } = event;
+    if (type === 'invoke') calls.set(process, value);
+    if (type !== 'ok' || !confirmed.includes(f)) continue;
+    const shape = f === 'acquire' && value === null ? 'null' : shapeOf(value, calls.get(process));
+    if ((shapes.get(f) ?? shape) !== shape) throw refusal(event, `the result of ${f}, here ${textOf(value)}`, '');
+    shapes.set(f, shape);
+  }
+}
+
+/** The result of these operations only confirms them. */
+const confirmed = ['write', 'put', 'append', 'delete', 'add', 'remove', 'broadcast', 'enqueue', 'push', 'transfer', 'acquire', 'release'];
+
+/** The fields that are set in a result such as `{"Err": "Timeout"}`. */
+function shapeOf(result: unknown, argument: unknown): string {
+  if (!isFields(result) || equal(result, argument)) return '';
+  return Object.keys(result)
+    .filter((name) => result[name])
+    .sort()
+    .join();
 }
 
 /** The fields of an event that have no role, and that may say what happened. */

@@ -5,6 +5,7 @@
 
 export type { ModelSource } from './async/check-async.ts';
 export { type CheckAsyncOptions, checkAsync } from './async/check-async.ts';
+export { equal } from './canonical.ts';
 export { check } from './check.ts';
 export { checkParsed, checkParsedColumns, hasSeveralLines, type ParsedCheck, type ParsedCheckOptions } from './check-parsed.ts';
 export {
@@ -31,7 +32,7 @@ export {
   NoContextError,
 } from './explain.ts';
 export { isUnreadResult } from './formats/answers.ts';
-export { isMetadata, isStandardName, listed, mayBeTime, plainName } from './formats/fields.ts';
+export { isFields, isMetadata, isStandardName, isSuccessFlag, listed, mayBeTime, plainName, roleOf } from './formats/fields.ts';
 export {
   type FieldMap,
   type FormatName,

@@ -65,6 +65,8 @@ export interface RecordedHistory extends Located {
   readonly warnings: readonly string[];
   /** The initial value of every key, if the format defines it. */
   readonly init?: unknown;
+  /** The records have no outcome, so each that returned without an error counts as `ok`. */
+  readonly assumesSuccess?: true;
   /** What the file leaves open. `checkParsed` gives no verdict that depends on it. */
   readonly doubts?: Doubts;
 }
@@ -182,7 +184,14 @@ export class RecordReader {
       ...(this.firstCompletion === undefined ? {} : { lacksInvocations: true }),
     };
     const isPorcupine = (origin === 'porcupine' || (first !== undefined && isNested(first))) && events.every(isOfPorcupine);
-    return { ...ordered, warnings, ...(isPorcupine ? { init: '' } : {}), ...(Object.keys(doubts).length === 0 ? {} : { doubts }) };
+    const outcomes = this.hasOperationRecords && first?.fields.type === undefined ? { assumesSuccess: true as const } : {};
+    return {
+      ...ordered,
+      ...outcomes,
+      warnings,
+      ...(isPorcupine ? { init: '' } : {}),
+      ...(Object.keys(doubts).length === 0 ? {} : { doubts }),
+    };
   }
 
   private isSkipped({ fields }: Mapped): boolean {
