@@ -158,7 +158,8 @@ describe('a queue', () => {
     const left = endingWith(failed({ type: 'info', error: 'empty' }));
     expect(left.reason).toContain('give it the type fail');
     expect(left.data?.['summary']).toEqual([expect.stringContaining('0 lost, 1 not dequeued')]);
-    expect(endingWith(['dequeue', null, [1]]).findings[0]?.message).toContain('No enqueued element has this form');
+    expect(() => endingWith(['dequeue', null, [1]])).toThrow('as it was written');
+    expect(endingWith(['dequeue', null, [2]]).findings[0]?.message).toContain('No enqueued element has this form');
   });
 
   it('lists the elements and dequeues that a loss counts', () => {
@@ -347,4 +348,21 @@ describe('a violation in records without an outcome', () => {
 
 it('a conditional write is not taken for a plain one', () => {
   expect(() => check('kv', [['put', 1, 1, { nx: true }]])).toThrow('"nx"');
+});
+
+function checkPadded(model: string, calls: readonly Call[], bytes: number, options?: HistoryFileOptions) {
+  const nemesis = { process: 'nemesis', type: 'info', f: 'start', value: 'x'.repeat(bytes) };
+  return checkText(model, [...eventsOf(calls), nemesis].map((event) => `${JSON.stringify(event)}\n`).join(''), options);
+}
+
+describe.each([0, 2 ** 23])('reads in another form than writes, with %i further bytes', (bytes) => {
+  it.each<[string, Call, (seen: unknown) => Call]>([
+    ['register', ['write', 4], (seen) => ['read', null, seen]],
+    ['set-full', ['add', 4], (seen) => ['read', null, [seen]]],
+    ['rw-register', ['txn', [['w', 0, 4]]], (seen) => ['txn', [['r', 0, null]], [['r', 0, seen]]]],
+  ])('are refused by %s, unless some read has the written form', (model, write, read) => {
+    for (const seen of ['4', { value: 4 }]) expect(() => checkPadded(model, [write, read(seen)], bytes)).toThrow('as it was written');
+    expect(checkPadded(model, [write, read('4'), read(4)], bytes).verdict).toBe('invalid');
+    expect(checkPadded(model, [write, read('x')], bytes).verdict).toBe('invalid');
+  });
 });

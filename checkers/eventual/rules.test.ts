@@ -80,7 +80,7 @@ describe('set-full', () => {
 
   it('compares elements as JSON values', () => {
     expect(outcome('set-full', ['add', { a: 1, b: 2 }], final('n1', [{ b: 2, a: 1 }]))).toBe('valid');
-    expect(outcome('set-full', ['add', 1], final('n1', ['1']))).toBe('lost-element,unexpected-element');
+    expect(outcome('set-full', ['add', 1], ['add', 2], final('n1', ['1', 2]))).toBe('lost-element,unexpected-element');
   });
 });
 

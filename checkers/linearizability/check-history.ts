@@ -5,6 +5,7 @@ import {
   checkParsed,
   checkParsedColumns,
   describeMinimum,
+  eventAt,
   eventTypes,
   type FailedCas,
   fileModels,
@@ -34,7 +35,7 @@ import {
   type SmallestProof,
   type Verdict,
 } from '../../src/core/index.ts';
-import { type HistoryChecker, saysEmpty, type Vocabulary } from '../recorded/index.ts';
+import { type HistoryChecker, saysEmpty, ValueForms, type Vocabulary } from '../recorded/index.ts';
 import { type EventSource, numbered, sourceOf, sourceOfColumns } from './event-source.ts';
 import { asFinding, type ExplainedKey, explainWorst, worstKeys } from './finding.ts';
 
@@ -287,6 +288,12 @@ export function checkColumns(
   const started = performance.now();
   const checked = checkParsedColumns(configured, read, rulesOf(options));
   if (checked === undefined) return undefined;
+  if (checked.result.verdict === 'invalid') {
+    const forms = new ValueForms(configured.name);
+    for (let event = 0; event < read.lines.length && !forms.isSettled; event += 1)
+      forms.add(eventAt(read.columns, event), read.lines[event]);
+    forms.mustAgree();
+  }
   return asHistoryCheck(withFailedAnswer(checked, failuresOf(read)), sourceOfColumns(checked.history), options, started);
 }
 

@@ -9,6 +9,7 @@ import {
 } from 'porcupine-wasm';
 import { FileError, type FileOptions, fileFormats, historyInStore, readHistoryFile } from 'porcupine-wasm/files';
 import { badInput, defined, type Json, type QueuePromises, type Verdict } from '../../src/core/index.ts';
+import { ValueForms } from './value-forms.ts';
 import { checkKnown, checkResults, FurtherFields, mustSucceedAlike, type Vocabulary } from './vocabulary.ts';
 
 /** The path of a file or a Jepsen store folder, `-` for standard input, or the records themselves. */
@@ -86,6 +87,9 @@ export function checkSource<Result extends { readonly verdict: Verdict; readonly
     );
     const isUsersModel = checker.reading.model !== undefined && vocabulary.operations === undefined;
     if (result.verdict !== 'invalid' || isUsersModel) return result;
+    const forms = new ValueForms(name);
+    for (const [position, event] of read.events.entries()) forms.add(event, read.lines[position]);
+    forms.mustAgree();
     if (read.assumesSuccess) mustSucceedAlike(read, vocabulary, options.skipFields);
     return result;
   };

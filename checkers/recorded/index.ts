@@ -12,4 +12,5 @@ export {
   type Source,
 } from './check-source.ts';
 export { type Checked, type Limits, type Session, type SessionResult, sessionChecker } from './sessions.ts';
+export { ValueForms } from './value-forms.ts';
 export { furtherData, saysEmpty, type Vocabulary } from './vocabulary.ts';

@@ -5,6 +5,7 @@ import { freeMemoryBytes, streamEvents } from 'porcupine-wasm/files';
 import { defined, type Verdict } from '../../src/core/index.ts';
 import type { HistoryChecker, HistoryOptions } from './check-source.ts';
 import { RefusedEvent } from './check-source.ts';
+import { ValueForms } from './value-forms.ts';
 
 export type Limits = Pick<HistoryOptions, 'budgetMs' | 'memoryBytes'>;
 
@@ -64,15 +65,18 @@ export function sessionChecker<Result extends SessionResult>(
     checkLong(file, options) {
       if (prepare !== undefined || nil === 'nothing') return undefined;
       const session = open();
+      const forms = new ValueForms(name);
       try {
         const streamed = streamEvents(file, options, (event, line) => {
           const isUnknown = typeof event.process === 'number' && vocabulary.operations?.includes(event.f) === false;
           if (isUnknown) throw new RefusedEvent({ code: 'unknown-operation', message: event.f }, line, 0);
           session.add(event, line);
+          forms.add(event, line);
         });
         const keyFields = streamed?.keyFields ?? [];
         if (streamed === undefined || (keyFields.length > 0 && !trustsOneObject)) return undefined;
         const result = finish(session);
+        if (result.verdict === 'invalid') forms.mustAgree();
         return keyFields.length > 0 && result.verdict === 'invalid' ? undefined : checked(result, streamed.warnings);
       } catch (error) {
         // The other reader may know what the event means.

@@ -5,7 +5,7 @@
 
 export type { ModelSource } from './async/check-async.ts';
 export { type CheckAsyncOptions, checkAsync } from './async/check-async.ts';
-export { equal } from './canonical.ts';
+export { canonical, equal } from './canonical.ts';
 export { check } from './check.ts';
 export { checkParsed, checkParsedColumns, hasSeveralLines, type ParsedCheck, type ParsedCheckOptions } from './check-parsed.ts';
 export {
@@ -32,6 +32,7 @@ export {
   NoContextError,
 } from './explain.ts';
 export { isUnreadResult } from './formats/answers.ts';
+export { excerpt } from './formats/event.ts';
 export { isFields, isMetadata, isStandardName, isSuccessFlag, listed, mayBeTime, plainName, roleOf } from './formats/fields.ts';
 export {
   type FieldMap,
