@@ -366,3 +366,15 @@ describe.each([0, 2 ** 23])('reads in another form than writes, with %i further 
     expect(checkPadded(model, [write, read('x')], bytes).verdict).toBe('invalid');
   });
 });
+
+it.each([0, 2 ** 23])('a read that failed for a missing key may show a lost write, with %i further bytes', (bytes) => {
+  const stored: Call[] = [
+    ['write', 1],
+    ['read', null, 1],
+  ];
+  const missing: Call = ['read', null, null, {}, { type: 'fail', error: 'ErrNoKey' }];
+  expect(checkPadded('register', [missing, ...stored], bytes).verdict).toBe('valid');
+  expect(checkPadded('register', [...stored, missing], bytes).verdict).toBe('unknown');
+  expect(checkPadded('register', [...stored, missing], bytes, { nil: 'nothing' }).verdict).toBe('valid');
+  expect(checkRecords(missedWrite({ op: 'read', error: 'ErrNoKey' }), 'register').verdict).toBe('unknown');
+});

@@ -2,6 +2,7 @@ import {
   type CheckOptions,
   type CheckResult,
   type ColumnHistory,
+  check,
   checkParsed,
   checkParsedColumns,
   describeMinimum,
@@ -9,6 +10,7 @@ import {
   eventTypes,
   type FailedCas,
   fileModels,
+  HistoryError,
   hasSeveralLines,
   listed,
   type Minimum,
@@ -129,7 +131,7 @@ export function checkHistory(events: readonly HistoryEvent[], model: string, opt
 /** `unit`: how findings name an event; by its time if undefined. */
 function checkEvents(model: Model, read: RecordedHistory, options: HistoryCheckOptions, unit: 'line' | 'event' | undefined): HistoryCheck {
   const started = performance.now();
-  const checked = checkParsed(model, read, rulesOf(options));
+  const checked = withFailedAnswers(checkParsed(model, read, rulesOf(options)), read, options, started);
   const { lines } = checked.history;
   // Only a violation needs the events again. Events of the nemesis leave empty slots.
   const events: ClientEvent[] = [];
@@ -139,8 +141,7 @@ function checkEvents(model: Model, read: RecordedHistory, options: HistoryCheckO
   const numberAt = (position: number): number =>
     hasLines ? (lines[position] ?? 0) : unit === 'event' ? (lines[position] ?? 0) - 1 : position;
   const places = { unit: hasLines ? 'line' : 'event', of: (index: number) => numberAt(all.findIndex((event) => event.index === index)) };
-  const warned = withFailedAnswer(checked, checked.history.events);
-  const result = asHistoryCheck(warned, { ...sourceOf(events), ...(unit === undefined ? {} : { places }) }, options, started);
+  const result = asHistoryCheck(checked, { ...sourceOf(events), ...(unit === undefined ? {} : { places }) }, options, started);
   if (options.minimize !== true) return result;
   const name = (position: number): string => `${places.unit} ${numberAt(position)}`;
   return { ...result, ...defined({ minimum: minimumOf(checked.model, events, checked.result, { ...options, spentMs: result.ms }, name) }) };
@@ -148,17 +149,46 @@ function checkEvents(model: Model, read: RecordedHistory, options: HistoryCheckO
 
 type Failure = { readonly type: string; readonly f: string; readonly error?: string | undefined };
 
-/** A failed operation says nothing, but some clients record an empty queue or a missing key as a failure. */
-function withFailedAnswer<History>(checked: ParsedCheck<History>, events: Iterable<Failure>): ParsedCheck<History> {
-  if (checked.result.verdict !== 'valid') return checked;
-  for (const { type, f, error } of events) {
-    if (type !== 'fail') continue;
-    const isEmpty = (f === 'dequeue' || f === 'pop') && saysEmpty(error ?? 'empty');
-    if (!isEmpty && !((f === 'read' || f === 'get') && /not.?found|no.?such.?key|not.?exist/i.test(error ?? ''))) continue;
-    const found = `a ${f} that failed ${error === undefined ? 'without an error' : `with ${listed([error])}`} is ignored`;
-    return { ...checked, warnings: [...checked.warnings, `${found}; if it found nothing, record it as an ok with the value null`] };
-  }
-  return checked;
+type CheckedEvents = ReturnType<typeof checkParsed>;
+
+/** A failed operation says nothing, but some clients record an empty queue or a missing key as a failure. A pass must hold either way. */
+function withFailedAnswers(
+  checked: CheckedEvents,
+  { assumesSuccess }: RecordedHistory,
+  options: HistoryCheckOptions,
+  startedMs: number,
+): CheckedEvents {
+  const { model, history, result, warnings } = checked;
+  // In a record without an outcome, every error was read as `info`.
+  const isMiss = (event: Failure): boolean =>
+    (event.type === 'fail' || (assumesSuccess === true && event.type === 'info' && event.error !== undefined)) &&
+    mayHaveFoundNothing(event);
+  const first = result.verdict === 'valid' && options.nil !== 'nothing' ? history.events.find(isMiss) : undefined;
+  if (first === undefined) return checked;
+  const found = `a ${first.f} that failed ${first.error === undefined ? 'without an error' : `with ${listed([first.error])}`}`;
+  const remedy = 'record it as an ok with the value null';
+  const warned = { ...checked, warnings: [...warnings, `${found} is ignored; if it found nothing, ${remedy}`] };
+  const isValidWith = (value: unknown): boolean => {
+    const events = history.events.map((event) => (isMiss(event) ? { ...event, type: 'ok' as const, value } : event));
+    const budgetMs = options.budgetMs && Math.max(0, options.budgetMs - (performance.now() - startedMs));
+    try {
+      return check(model, events, budgetsOf({ ...options, ...defined({ budgetMs }) })).verdict === 'valid';
+    } catch (error) {
+      // The reads of this model cannot find nothing.
+      if (error instanceof HistoryError) return true;
+      throw error;
+    }
+  };
+  // A register that is missing may stand for its initial value.
+  if (isValidWith(null) || (model.plain !== undefined && model.init !== null && isValidWith(model.init))) return warned;
+  const reason = `the history is shown to be valid only if ${found} says nothing; if so, use --nil nothing, or else ${remedy}`;
+  return { ...warned, result: { ...result, verdict: 'unknown', reason } };
+}
+
+/** The text of an error can only put a pass in doubt. It never proves a violation. */
+function mayHaveFoundNothing({ f, error }: Failure): boolean {
+  if (f === 'dequeue' || f === 'pop') return saysEmpty(error ?? 'empty');
+  return (f === 'read' || f === 'get') && /not.?found|no.?(?:such.?)?key|not.?exist|^404$/i.test(error ?? '');
 }
 
 function rulesOf(options: HistoryCheckOptions): ParsedCheckOptions {
@@ -294,7 +324,9 @@ export function checkColumns(
       forms.add(eventAt(read.columns, event), read.lines[event]);
     forms.mustAgree();
   }
-  return asHistoryCheck(withFailedAnswer(checked, failuresOf(read)), sourceOfColumns(checked.history), options, started);
+  if (checked.result.verdict === 'valid' && options.nil !== 'nothing')
+    for (const failure of failuresOf(read)) if (mayHaveFoundNothing(failure)) return undefined;
+  return asHistoryCheck(checked, sourceOfColumns(checked.history), options, started);
 }
 
 function* failuresOf({ columns: { type, f, functions, extras } }: ColumnHistory): Generator<Failure> {
