@@ -378,3 +378,43 @@ it.each([0, 2 ** 23])('a read that failed for a missing key may show a lost writ
   expect(checkPadded('register', [...stored, missing], bytes, { nil: 'nothing' }).verdict).toBe('valid');
   expect(checkRecords(missedWrite({ op: 'read', error: 'ErrNoKey' }), 'register').verdict).toBe('unknown');
 });
+
+describe('a history in which no write was tested is unknown', () => {
+  const repeated = (round: (i: number) => Call[]): Call[] => Array.from({ length: 15 }, (_, i) => round(i + 1)).flat();
+
+  it.each([0, 2 ** 23])('for a register, with %i further bytes', (bytes) => {
+    const verdictOf = (calls: Call[]) => checkPadded('register', calls, bytes).verdict;
+    const [a, b] = [{ key: 'a' }, { key: 'b' }];
+    const rounds = (type: string, read: object) =>
+      repeated((i) => [
+        ['write', i, i, a, { type }],
+        ['read', null, null, read],
+      ]);
+    expect([rounds('fail', a), rounds('info', a), rounds('ok', b)].map(verdictOf)).toEqual(['unknown', 'unknown', 'unknown']);
+    expect(verdictOf([...rounds('info', a), ['read', null, 3, a]])).toBe('valid');
+  });
+
+  it('for transactions', () => {
+    const verdictOf = (calls: Call[]) => check('list-append', calls, { consistency: 'serializable' }).verdict;
+    const blank = repeated((i) => [
+      ['txn', [['append', 'x', i]]],
+      ['txn', [['r', 'x', null]]],
+    ]);
+    expect(verdictOf(blank)).toBe('unknown');
+    expect(verdictOf([...blank, ['txn', [['r', 'x', [1]]]]])).toBe('valid');
+  });
+
+  it('for a set whose last read failed', () => {
+    const calls: Call[] = [['add', 0], ['read', null, [0]], ...repeated((i) => [['add', i]]), ['read', null, null, {}, { type: 'fail' }]];
+    expect(check('set-full', calls)).toMatchObject({ verdict: 'unknown', reason: expect.stringContaining('never read') });
+  });
+
+  it('for ids that repeat their requests', () => {
+    expect(
+      check(
+        'unique-ids',
+        repeated((i) => [['generate', i, i, {}, { id: 7 }]]),
+      ).verdict,
+    ).toBe('unknown');
+  });
+});

@@ -108,6 +108,8 @@ class Tally {
   finalReads = 0;
   /** Elements that Jepsen counts as lost, because the last read lacks them, although another final read shows them. */
   keptCount = 0;
+  /** Acknowledged elements that no read shows. */
+  unreadCount = 0;
   readonly stableMs: number[] = [];
   readonly lostMs: number[] = [];
   readonly lost: Json[] = [];
@@ -163,6 +165,7 @@ class SetCheck {
     for (const element of this.elements) this.judge(element);
     tally.reads += this.reads.length;
     tally.finalReads += this.finals.length;
+    tally.unreadCount += this.elements.filter(({ known, lastShown }) => known !== undefined && lastShown === undefined).length;
     if (!log.declaresFinalReads || this.elements.length === 0) return;
     const reads = operations.filter(({ f }) => f === 'read');
     tally.doubt ??= aboutKey(this.key, gapInFinalReads(log, reads));
@@ -313,6 +316,11 @@ function showing(read: Operation, value: Json): Citation {
   return [read, `${describeRead(read)}, with ${shown(value)}`];
 }
 
+function whyTooFewRead({ stableMs, unreadCount }: Tally): string | undefined {
+  if (stableMs.length === 0) return 'no read shows an element, and no read began after an acknowledged add';
+  return unreadCount > stableMs.length ? 'most acknowledged elements were never read; end the history with a successful read' : undefined;
+}
+
 function conclude(tally: Tally, violations: Violations<Rule>): Conclusion<Rule> {
   const { attempts, reads, finalReads, lost, stale, neverRead, duplicated } = tally;
   const stableCount = tally.stableMs.length;
@@ -333,7 +341,7 @@ function conclude(tally: Tally, violations: Violations<Rule>): Conclusion<Rule> 
       'failed-element': reads,
       'duplicate-element': reads,
     },
-    doubt: tally.doubt ?? (stableCount === 0 ? 'no read shows an element, and no read began after an acknowledged add' : undefined),
+    doubt: tally.doubt ?? whyTooFewRead(tally),
     data: {
       attemptCount: attempts,
       stableCount,

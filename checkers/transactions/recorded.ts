@@ -1,10 +1,11 @@
 /** Checks transactions that were recorded elsewhere: a history file in any format that `faultline check` reads, or records in memory. */
-import type { ParsedEvent } from 'porcupine-wasm';
+import { exampleOperationsLimit, type ParsedEvent } from 'porcupine-wasm';
 import { mustFitMemory } from 'porcupine-wasm/files';
 import { badInput, defaultConsistency, defined, type Json, parseConsistency, type Verdict } from '../../src/core/index.ts';
 import { checkSource, type HistoryChecker, type HistoryOptions, RefusedEvent, type Session, sessionChecker } from '../recorded/index.ts';
 import { accountsOf, Bank, bankVocabulary, totalOf } from './bank.ts';
-import { conclude, type Isolation, infer, isolationOf, type SearchOptions } from './check.ts';
+import { conclude, type Inference, type Isolation, infer, isolationOf, type SearchOptions } from './check.ts';
+import { NONE } from './columns.ts';
 import type { TransactionFinding } from './explain.ts';
 import { excerpt, RuleError, type TransactionEvent, TransactionHistory } from './history.ts';
 import { type MinimalTransactions, minimize } from './minimize.ts';
@@ -125,10 +126,27 @@ function transactionSession(options: TransactionOptions, level: Isolation['consi
       const inference = infer(history, level, { ...options, ...limits });
       const checked = conclude(inference);
       const { verdict, reason, findings } = checked;
+      const doubt = verdict === 'valid' ? whyNoWriteTested(inference) : undefined;
+      if (doubt !== undefined)
+        return { verdict: 'unknown', reason: doubt, operations: history.size, ...isolationOf(checked), notRefuted: [], findings };
       const minimum = options.minimize === true ? minimize(inference, limits.budgetMs ?? MINIMIZE_MS) : undefined;
       return { verdict, ...defined({ reason }), operations: history.size, ...isolationOf(checked), findings, ...defined({ minimum }) };
     },
   };
+}
+
+/** A run has a goal for this. Below the levels with real time, a store that drops every write breaks no rule. */
+function whyNoWriteTested({ history: { steps, versions }, reads }: Inference): string | undefined {
+  const [readKeys, writtenKeys] = [new Set<number>(), new Set<number>()];
+  for (let step = 0; step < steps.key.length; step += 1) {
+    const version = steps.version.get(step);
+    if (version !== NONE && versions.parent.get(version) !== NONE) return undefined;
+    if (version !== NONE) readKeys.add(steps.key.get(step));
+    else if (steps.element.get(step) !== NONE && reads.isCommitted[steps.transaction.get(step)] === 1) writtenKeys.add(steps.key.get(step));
+  }
+  if (![...readKeys].some((key) => writtenKeys.has(key)))
+    return 'no key has both a committed write and a read, so there was nothing to check';
+  return reads.counts.committed > exampleOperationsLimit ? 'no read ever found anything but the initial value' : undefined;
 }
 
 function refusing(add: Session<Checked>['add']): Session<Checked>['add'] {

@@ -173,8 +173,11 @@ export function whyNothingProven(history: readonly HistoryEvent[] | Columns): st
   return 'no operation succeeded, so this history proves nothing';
 }
 
+/** A history of up to this many operations may be an example, like those of Knossos and Elle, that reads only initial values. */
+export const exampleOperationsLimit = 20;
+
 /**
- * Writes alone always have an order, so some result must depend on the state. Ignored reads of nil must not be all that was seen of a key
+ * Writes alone always have an order, so some result must show a write, or follow one. Ignored reads of nil must not be all that was seen of a key
  * after a write either: they may show that the write was lost. Where nothing was written, nil agrees with the initial state.
  */
 function whyNothingObserved(model: Model, { history, ignored }: WithoutNilReads<readonly HistoryEvent[] | Columns>): string | undefined {
@@ -182,6 +185,7 @@ function whyNothingObserved(model: Model, { history, ignored }: WithoutNilReads<
   const nilReads = new Set(ignored);
   const calls = new Map<number, { readonly invoke: number; readonly invocation: HistoryEvent }>();
   const keys = new Map<string | undefined, { readonly writtenAt: number; seen?: 'nil' | 'value' }>();
+  let hasTestedWrite = model.blind === undefined || length <= 2 * exampleOperationsLimit;
   let [hasObserved, hasChanged, hasFailedRead] = [false, false, false];
   for (let complete = 0; complete < length; complete += 1) {
     const event = isColumns(history) ? eventAt(history, complete) : history[complete];
@@ -194,17 +198,22 @@ function whyNothingObserved(model: Model, { history, ignored }: WithoutNilReads<
     const observes = candidate !== undefined && (model.blind === undefined ? candidate.observes : !model.blind(candidate.operation));
     hasChanged ||= candidate !== undefined;
     hasFailedRead ||= event.type !== 'ok' && event.f === 'read';
-    if (observes && ignored.length === 0) return undefined;
-    hasObserved ||= observes;
     const key = keys.get(open.invocation.key);
+    const followsWrite = key !== undefined && open.invoke > key.writtenAt;
+    hasTestedWrite ||= observes && (followsWrite || model.step(model.init, candidate.operation) === undefined);
+    if (observes && hasTestedWrite && ignored.length === 0) return undefined;
+    hasObserved ||= observes;
     if (key === undefined) {
       if (candidate?.observes === false) keys.set(open.invocation.key, { writtenAt: complete });
     } else if (observes && event.f !== 'cas') key.seen = 'value';
-    else if (nilReads.has(complete) && open.invoke > key.writtenAt) key.seen ??= 'nil';
+    else if (nilReads.has(complete) && followsWrite) key.seen ??= 'nil';
   }
   if ([...keys.values()].some(({ seen }) => seen === 'nil'))
     return 'after an acknowledged write, every read of its key returned nil and was ignored; if nil means that the key was missing, use --nil value';
-  if (hasObserved || (ignored.length > 0 && keys.size === 0)) return undefined;
+  if (hasObserved || (ignored.length > 0 && keys.size === 0))
+    return hasTestedWrite
+      ? undefined
+      : 'every result fits the initial state, and none follows an acknowledged write of its key, so no write was tested';
   // Without `blind`, any success may depend on the state, as that of an acquire does. Then only failed reads show that evidence is missing.
   if (model.blind === undefined && hasChanged && !hasFailedRead) return undefined;
   return 'no read succeeded and no other result depends on the state, so nothing was observed';

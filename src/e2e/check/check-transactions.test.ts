@@ -152,9 +152,10 @@ describe('a file that is long enough to be streamed', () => {
 
   it('may end without a newline, or with a torn line', () => {
     expect(checked(skew, '')).toMatchObject({ verdict: 'invalid', warnings: [] });
-    expect(checked([...skew.slice(0, 3), '{"process":1,"ty'], '')).toMatchObject({
+    const read = ['invoke', 'ok'].map((type) => JSON.stringify({ process: 2, type, value: [['r', 0, [1]]] }));
+    expect(checked([...read, ...skew.slice(0, 3), '{"process":1,"ty'], '')).toMatchObject({
       verdict: 'valid',
-      warnings: [expect.stringContaining('line 2204')],
+      warnings: [expect.stringContaining('line 2206')],
     });
   });
 
