@@ -418,3 +418,18 @@ describe('a history in which no write was tested is unknown', () => {
     ).toBe('unknown');
   });
 });
+
+it.each([0, 2 ** 23])('a deleted key may read like one that was never written, with %i further bytes', (bytes) => {
+  const verdictOf = (seen: unknown) =>
+    checkPadded(
+      'kv',
+      [
+        ['put', 'a'],
+        ['delete', null],
+        ['get', null, seen],
+      ],
+      bytes,
+      { init: '' },
+    ).verdict;
+  expect([null, '', 'a'].map(verdictOf)).toEqual(['valid', 'unknown', 'invalid']);
+});

@@ -61,6 +61,7 @@ export function checkParsed(given: Model, parsed: RecordedHistory, options: Pars
   };
   if (isBuiltIn(model) && (model.collection ?? 'set') !== 'set')
     check = withDrains(check, model.collection === 'stack' ? 'pop' : 'dequeue');
+  if (startsWithZeroValue(model)) check = withDeletesToZero(check, model.init);
   const rules = { check, verdictOf: (reading: Reading) => reading.result.verdict, undecided, nil, handlesNil: handlesNil(model) };
   const { result: reading, warnings: remarks } = checkReadings(parsed, rules);
   const { events, lines, result, ignored } = reading;
@@ -87,6 +88,7 @@ export function checkParsedColumns(
   try {
     const checked = checkRecorded(model, columns, { ...budgets, nil: nilReadsOf(init, nil) });
     if (checked === undefined) return undefined;
+    if (checked.result.verdict === 'invalid' && startsWithZeroValue(model) && columns.functions.includes('delete')) return undefined;
     let operations = 0;
     for (let i = 0; i < lines.length; i += 1) if ((columns.process[i] as number) >= 0 && columns.type[i] === 0) operations += 1;
     return {
@@ -141,6 +143,22 @@ function withDrains(check: Check, take: string): Check {
     const loose = check(withoutDrains(history, take, 'concurrent'));
     if (loose.result.verdict !== 'valid') return loose;
     return undecided(loose, `the verdict depends on when a drain took each element; record each ${take} as an operation`);
+  };
+}
+
+function startsWithZeroValue({ name, init }: Model): boolean {
+  return name === 'kv' && (init === '' || init === 0);
+}
+
+/** A delete leaves null. But a client that reads a key which was never written as "" or 0, as in Go, reads a deleted one like that too. */
+function withDeletesToZero(check: Check, zero: unknown): Check {
+  return ({ events, lines }) => {
+    const toNull = check({ events, lines });
+    if (toNull.result.verdict !== 'invalid' || !events.some(({ f }) => f === 'delete')) return toNull;
+    if (events.some(({ type, f, value }) => type === 'ok' && f === 'get' && value === null)) return toNull;
+    const toZero = check({ events: events.map((event) => (event.f === 'delete' ? { ...event, f: 'put', value: zero } : event)), lines });
+    if (toZero.result.verdict === 'invalid') return toZero;
+    return undecided(toNull, `the history is invalid unless a deleted key reads as ${canonical(zero)}; record a missing key as null`);
   };
 }
 
