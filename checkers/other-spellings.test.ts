@@ -433,3 +433,12 @@ it.each([0, 2 ** 23])('a deleted key may read like one that was never written, w
     ).verdict;
   expect([null, '', 'a'].map(verdictOf)).toEqual(['valid', 'unknown', 'invalid']);
 });
+
+it('a broadcast that changes the form of its messages is invalid', () => {
+  expect(
+    check('broadcast', [
+      ['broadcast', 4],
+      ['read', null, ['4']],
+    ]).verdict,
+  ).toBe('invalid');
+});

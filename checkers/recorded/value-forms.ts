@@ -1,13 +1,14 @@
 /**
  * Notices a client that records reads in another form than writes: `"4"`, `[[4]]` or `{"value": 4}` for 4. Every read then looks like
- * garbage, whatever the system did. One read that returns a value as it was written shows that the forms agree.
+ * garbage, whatever the system did. One read that returns a value as it was written shows that the forms agree. The model
+ * `broadcast` is left out: Maelstrom records its answers unchanged, so another form is the node's mistake.
  */
 import { canonical, excerpt, type HistoryEvent, ParseError } from 'porcupine-wasm';
 
-const writes = ['write', 'w', 'put', 'append', 'add', 'broadcast', 'enqueue', 'push'];
+const writes = ['write', 'w', 'put', 'append', 'add', 'enqueue', 'push'];
 const reads = ['read', 'r', 'get', 'dequeue', 'pop'];
 /** The models whose reads return a list of written values, and those whose reads return one. */
-const ofLists = ['set', 'set-full', 'broadcast', 'log', 'list-append'];
+const ofLists = ['set', 'set-full', 'log', 'list-append'];
 const ofValues = [
   'register',
   'cas-register',
