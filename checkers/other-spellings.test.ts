@@ -316,6 +316,15 @@ it('call and return times in different units are refused', () => {
   expect(() => checkRecords([{ op: 'write', value: 1, startMs: 1, endNs: 2e6 }], 'register')).toThrow('in one unit');
 });
 
+it('times that never change are refused', () => {
+  const writes = Array.from({ length: 21 }, (_, client) => ({ client, op: 'write', value: client, start: 0, end: 0 }));
+  expect(() => checkRecords([...writes, { ...writes[0], client: 21, op: 'read' }], 'register')).toThrow('all are 0');
+});
+
+it('the outcome error is refused with the two that it may mean', () => {
+  expect(() => checkRecords([{ op: 'write', value: 1, start: 1, end: 2, status: 'error' }], 'register')).toThrow('or else "info"');
+});
+
 describe('a violation in records without an outcome', () => {
   it.each(Object.entries({ code: 503, acked: false, message: 'no quorum', rows: 0 }))(
     'is refused if only one has %s: %j',

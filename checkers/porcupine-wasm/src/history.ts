@@ -204,3 +204,6 @@ function interpret<State>(model: Model<State>, call: Call, recorded: Operation):
     throw new HistoryError('bad-operation', `event ${call.invoke}: ${error.message}`, call.invoke);
   }
 }
+
+/** A history of up to this many operations may be an example, like those of Knossos and Elle, that reads only initial values. */
+export const exampleOperationsLimit = 20;

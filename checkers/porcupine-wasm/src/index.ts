@@ -50,7 +50,7 @@ export {
   type RecordOptions,
   readRecords,
 } from './formats/index.ts';
-export { HistoryError, type HistoryEvent, type OperationReference } from './history.ts';
+export { exampleOperationsLimit, HistoryError, type HistoryEvent, type OperationReference } from './history.ts';
 export { load, NotLoadedError } from './kernel.ts';
 export { describeMinimum, type MinimizedOperation, type MinimizeOptions, type Minimum, minimize } from './minimize/index.ts';
 export type { Model, Operation } from './model.ts';
@@ -75,7 +75,7 @@ export { withSeparateRegisters } from './models/multi-register.ts';
 export { type FailedCas, operationsOf, withFailedCas, withInit } from './models/operation.ts';
 export { statesLimit } from './reached.ts';
 export { checkReadings, type ReadingRules } from './readings.ts';
-export { checkRecorded, exampleOperationsLimit, type NilReads, nilReadsOf, nilReadsWarning, type RecordedCheck } from './recorded.ts';
+export { checkRecorded, type NilReads, nilReadsOf, nilReadsWarning, type RecordedCheck } from './recorded.ts';
 export { Checker, type StreamFailure } from './stream.ts';
 export type { Contradiction } from './tier1/first-conflict.ts';
 export type { Effect } from './tier1/index.ts';

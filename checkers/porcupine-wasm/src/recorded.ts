@@ -5,7 +5,7 @@
 import { check } from './check.ts';
 import { type Columns, eventAt, eventTypes, isColumns, isNothing, typeOk } from './columns/columns.ts';
 import type { CheckOptions, CheckResult } from './evidence.ts';
-import { asCandidate, asOperation, type HistoryEvent } from './history.ts';
+import { asCandidate, asOperation, exampleOperationsLimit, type HistoryEvent } from './history.ts';
 import type { Model } from './model.ts';
 
 /** `value`: a read of nil saw nil. `nothing`: it carries no information. */
@@ -172,9 +172,6 @@ export function whyNothingProven(history: readonly HistoryEvent[] | Columns): st
   if (!hasOperation) return 'no operations: nothing was checked';
   return 'no operation succeeded, so this history proves nothing';
 }
-
-/** A history of up to this many operations may be an example, like those of Knossos and Elle, that reads only initial values. */
-export const exampleOperationsLimit = 20;
 
 /**
  * Writes alone always have an order, so some result must show a write, or follow one. Ignored reads of nil must not be all that was seen of a key

@@ -20,6 +20,8 @@ export function asEvent(parsed: Readonly<Record<string, unknown>>, unit: Unit): 
   // Clients with names would be ignored like the nemesis. Jepsen gives events of the nemesis the type `info`.
   if (typeof process === 'string' && type !== 'info' && !/nemesis/i.test(process))
     wrong('process', 'a whole number for a client; only a nemesis has a name');
+  if (/^(?:err|fail.)/i.test(typeof type === 'string' ? type : ''))
+    wrong('type', '"fail" if the operation certainly had no effect, or else "info"');
   if (!types.some((known) => known === type)) wrong('type', types.map((known) => `"${known}"`).join(', '));
   if (typeof f !== 'string') wrong('f', 'the name of an operation, such as "read"');
   if (key !== undefined && typeof key !== 'string') wrong('key', 'a string');

@@ -1,6 +1,7 @@
 /** Turns records into a history. A record is a JSON object, an EDN map, a row of a table or a line of a log: all formats end here. */
 
 import type { ParsedEvent } from '../history.ts';
+import { exampleOperationsLimit } from '../history.ts';
 import type { Model } from '../model.ts';
 import { isBuiltIn } from '../models/index.ts';
 import { denialIn, inLines, isFalse, isRefusable, reconcileAnswers, reportsFailure } from './answers.ts';
@@ -343,6 +344,10 @@ export class RecordReader {
       const why = order === 'time' ? 'to order the events by time' : 'because the times seem to contradict the order of lines';
       const message = `expected a time as a number or in ISO 8601, ${why}; name its field with --field time=NAME, or use --order lines`;
       throw new ParseError('bad-time', message, lines[timeless] ?? 1, 1);
+    }
+    if (events.length > 2 * exampleOperationsLimit && times.every((time) => time === times[0])) {
+      const message = `expected times that order the operations, but all are ${times[0]}; record them with a finer clock`;
+      throw new ParseError('bad-time', message, lines[0] ?? 1, 1);
     }
     const { lostTies, ...byTime } = sortByTime(history, times);
     if (order === undefined) warnings.unshift(...rules.times.warnings);
