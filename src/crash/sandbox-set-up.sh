@@ -11,7 +11,7 @@ exec 3<"$folder"
 "$mount" -t tmpfs tmpfs /dev/shm
 "$ip" link set lo up
 
-mkdir "$sandbox_folder"
+mkdir -m 1777 "$sandbox_folder" "$TMPDIR"
 "$mount" --no-canonicalize --rbind /proc/self/fd/3 "$sandbox_folder"
 exec 3<&-
 

@@ -13,6 +13,8 @@ import { canMakeSystemCalls, filterCommand } from './system-calls.ts';
 /** Programs store absolute paths, so every command sees its folder here. This tmpfs is private, so nothing is left behind on the host. */
 export const SANDBOX_FOLDER = '/dev/shm/faultline';
 export const DATA_FOLDER: string = `${SANDBOX_FOLDER}/data`;
+/** It must not contain the data folder: programs empty it, and take less care of the files in it. The scripts name it `$TMPDIR`. */
+export const TEMPORARY_FOLDER = '/dev/shm/tmp';
 const BOOT_ID_FILE = '/dev/shm/.boot_id';
 
 /** The processes of a workload and of a check get different ids, so a stale pid file names no process of a check. */
@@ -72,7 +74,7 @@ export class Sandbox {
     const settings = [pathOf('mount'), pathOf('ip'), folder, SANDBOX_FOLDER, setsBootId ? BOOT_ID_FILE : '', `${firstPid}`];
     const shell = ['/bin/sh', '-ec', readScript('sandbox-set-up.sh'), 'sh', ...settings];
     // Python would print its lines only when it exits.
-    const env = { ...process.env, TMPDIR: '/dev/shm', PYTHONUNBUFFERED: '1' };
+    const env = { ...process.env, TMPDIR: TEMPORARY_FOLDER, PYTHONUNBUFFERED: '1' };
     const args = ['--pdeathsig=KILL', '--', pathOf('unshare'), ...namespaces, '--', ...shell, ...filter, ...drop];
     const child = spawn(pathOf('setpriv'), args, { detached: true, env });
     let errors = '';

@@ -24,7 +24,7 @@ import {
 import { explainOutcome, failedNodeLines, stepLines } from '../report/index.ts';
 import { NO_SERVICE_RULE, NOT_REPEATABLE_CODE, openSystems, phasesAfterCrash, resolvePlan, runLocally, stepsOf } from '../run/index.ts';
 import { checkExitCodes } from './program.ts';
-import { CHECK_PID_MAX, DATA_FOLDER, SANDBOX_FOLDER } from './sandbox.ts';
+import { CHECK_PID_MAX, DATA_FOLDER, SANDBOX_FOLDER, TEMPORARY_FOLDER } from './sandbox.ts';
 
 /** A line of the workload: an event of a client, or one of the other fields. */
 type Line = Partial<ClientEvent> & {
@@ -73,9 +73,10 @@ function nextRequest(): string[] {
 function isSandboxEmpty(): boolean {
   const processCount = readdirSync('/proc').filter((name) => /^\d+$/.test(name)).length;
   const fileCount = readdirSync('/dev/shm').filter((name) => !name.startsWith('.')).length;
+  const hasFiles = fileCount !== 2 || orUndefined(() => readdirSync(TEMPORARY_FOLDER).length) !== 0;
   const hasSharedMemory = orUndefined(() => readFileSync('/proc/sysvipc/shm', 'utf8').trim().includes('\n')) === true;
   const lastPid = Number(readFileSync('/proc/loadavg', 'utf8').split(' ')[4]);
-  return processCount === 2 && fileCount === 1 && !hasSharedMemory && lastPid <= CHECK_PID_MAX;
+  return processCount === 2 && !hasFiles && !hasSharedMemory && lastPid <= CHECK_PID_MAX;
 }
 
 function explain(verdict: RunVerdict): void {

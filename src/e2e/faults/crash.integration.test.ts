@@ -259,6 +259,12 @@ else: assert page[0] >= len(sys.stdin.readlines())`;
     expect(processesIn(cwd)).toEqual([]);
   });
 
+  it('gives each command an empty TMPDIR, which does not contain the data', async () => {
+    const useFolder = 'test -z "$(ls -A $TMPDIR)" && touch $TMPDIR/.used || exit';
+    const result = await shell(`${useFolder}; mkdir {dir}/a; sync; echo done`, `${useFolder}; ! read -r x || test -d {dir}/a`);
+    expect(result, result.stderr).toMatchObject({ code: 0 });
+  });
+
   it('calls a check a hang only after a longer limit', async () => {
     const [run, check] = ['echo x >{dir}/a; echo done', 'if test -e {dir}/a; then test -s {dir}/a || sleep 900; else ! read -r x; fi'];
     const result = await shell(run, check, '--timeout', '1s', '--nemesis', 'kill');
