@@ -159,7 +159,9 @@ export class Trials {
     let sandbox: Sandbox | undefined;
     let killed: Promise<unknown> | undefined;
     const tellDisks = (change: NodeChange): Promise<unknown> => Promise.all(disks.map((disk) => server.change(disk, change)));
-    const server: DiskServer = new DiskServer({ seed: 0, output: outputFile }, disks.length, ({ event }) => {
+    // The clients of a system never rest, and its timeouts assume a quick disk.
+    const settings = { seed: 0, output: outputFile, awaitsQuiescence: !this.program.isSystem };
+    const server: DiskServer = new DiskServer(settings, disks.length, ({ event }) => {
       events.add(event);
       if (event === 'reached' && watch?.effect !== 'hold') return;
       void sandbox?.kill();

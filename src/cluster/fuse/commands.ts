@@ -13,6 +13,8 @@ export interface DiskSettings {
   readonly holdMaxMs?: Ms;
   /** Given if the calls are recorded: the file with the program's standard output, whose length is noted at each. */
   readonly output?: string;
+  /** With `output`: whether changes wait while other threads of the program run. */
+  readonly awaitsQuiescence?: boolean;
 }
 
 export type DiskCommand =

@@ -6,6 +6,7 @@ import { applyCall } from './calls.ts';
 import { type AnswerMessage, type CommandMessage, type DiskCommand, type DiskEvent, effectsFileIn } from './commands.ts';
 import { FaultyDisk } from './faulty-disk.ts';
 import { mountFuse } from './mount.ts';
+import { Quiescence } from './quiescence.ts';
 import { Recording } from './recording.ts';
 import { Session } from './session.ts';
 import { Volume } from './volume.ts';
@@ -122,6 +123,7 @@ function mount(node: NodeId, { folder, storage, settings, content }: Extract<Dis
   });
   const session: Session = new Session(mountFuse(folder), volume, disk, storage, {
     watched,
+    quiescence: settings.awaitsQuiescence && settings.output !== undefined ? new Quiescence(settings.output) : undefined,
     splitsWrites: recording !== undefined,
     carriedOut: (call, operation, atMs) => recording?.add(node, call, operation, atMs),
   });

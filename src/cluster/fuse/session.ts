@@ -31,6 +31,7 @@ import {
   Request,
   ROOT_ID,
 } from './protocol.ts';
+import type { Quiescence } from './quiescence.ts';
 import { INODES_MAX, NAME_BYTES_MAX, type Volume } from './volume.ts';
 import type { WatchedDisk } from './watches.ts';
 import { changeXattrs, readXattrs, SYNC_XATTR } from './xattrs.ts';
@@ -45,6 +46,13 @@ const SYNC_DATA_ONLY = 1;
 /** How long the reply to a failed write waits for the kernel to drop a page that the writer may have locked. */
 const LOCKED_PAGE_MS: Ms = 250;
 
+/** The requests that can complete a step of a workload. */
+const completing = new Set<number>(
+  (['write', 'fsync', 'fsyncdir', 'create', 'mkdir', 'link', 'unlink', 'rename', 'rename2', 'removexattr'] as const).map(
+    (name) => opcodes[name],
+  ),
+);
+
 /** Thrown for a request that a watch holds. */
 const held = Symbol('held');
 
@@ -52,6 +60,8 @@ interface Watchers {
   readonly watched: WatchedDisk;
   /** Linux checks for SIGKILL after each page of a write. If this is set, each page is an operation. */
   readonly splitsWrites: boolean;
+  /** Given if changes wait for the other threads of the workload. */
+  readonly quiescence: Quiescence | undefined;
   /** Gets each call that was carried out, before the program gets its reply. */
   carriedOut(call: VolumeCall, operation: FileOperation | undefined, atMs: Ms): void;
 }
@@ -89,7 +99,7 @@ export class Session {
     const next = (): void =>
       read(this.#device, buffer, 0, buffer.length, null, (error, size) => {
         if (error?.code === 'ENODEV') return;
-        if (error === null) this.#receive(buffer.subarray(0, size));
+        if (error === null) this.#receiveInTurn(buffer.subarray(0, size));
         else if (!['ENOENT', 'EINTR', 'EAGAIN'].includes(error.code ?? '')) throw error;
         next();
       });
@@ -111,6 +121,14 @@ export class Session {
   /** Receives the requests again that a watch has held. */
   retryHeld(): void {
     for (const bytes of this.#held.splice(0)) this.#receive(bytes);
+  }
+
+  #receiveInTurn(bytes: Buffer): void {
+    const { quiescence } = this.#watchers;
+    const { opcode, thread } = new Request(bytes);
+    if (quiescence === undefined || !completing.has(opcode)) return this.#receive(bytes);
+    const copy = Buffer.from(bytes);
+    void quiescence.reached(thread).then(() => this.#receive(copy));
   }
 
   #receive(bytes: Buffer): void {

@@ -265,6 +265,25 @@ else: assert page[0] >= len(sys.stdin.readlines())`;
     expect(result, result.stderr).toMatchObject({ code: 0 });
   });
 
+  it.each([
+    ['store(); sync(); answer()', 0, []],
+    ['store(); answer(); sync()', 1, ['missing-fsync power-cut']],
+    ['answer(); store(); sync()', 1, expect.arrayContaining(['early-acknowledgement kill'])],
+  ])('waits for the line of a slow client whose server does %s', async (steps, code, rules) => {
+    const program = `import os, socket, sys
+file = os.open(sys.argv[2] + '/count', os.O_RDWR)
+client, server = socket.socketpair()
+store, sync, answer = lambda: os.pwrite(file, value, 0), lambda: os.fsync(file), lambda: server.send(value)
+if sys.argv[1] == 'check': assert int(os.read(file, 1)) >= len(sys.stdin.readlines())
+elif os.fork() == 0:
+    for _ in range(3): value = server.recv(1); ${steps}
+else:
+    for value in b'1', b'2', b'3': client.send(value); client.recv(1); sum(range(1000000)); os.write(1, value + b'\\n')
+    os.wait()`;
+    const result = await search(prepare(program), ...commands, '--set-up', 'echo 0 >{dir}/count');
+    expect(result, result.stderr).toMatchObject({ code, rules });
+  });
+
   it('calls a check a hang only after a longer limit', async () => {
     const [run, check] = ['echo x >{dir}/a; echo done', 'if test -e {dir}/a; then test -s {dir}/a || sleep 900; else ! read -r x; fi'];
     const result = await shell(run, check, '--timeout', '1s', '--nemesis', 'kill');
