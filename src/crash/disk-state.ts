@@ -21,7 +21,7 @@ export class DiskState {
   /** `lastUses`: by inode, the index of the last call that needs it. A program may write to a file that has lost its name. */
   constructor(fileSystem: System['fileSystem'], now: () => Ms, lastUses: ReadonlyMap<number, number> = new Map()) {
     const storage = { bytesOf: (number: number) => this.#bytesOf(number), remove: (number: number) => void this.#files.delete(number) };
-    this.volume = new Volume({ seed: 0, node: '', storage, fileSystem, now, mode: FOLDER_MODE, ...self });
+    this.volume = new Volume({ seed: 0, node: '', storage, fileSystem, now, isReplay: true, mode: FOLDER_MODE, ...self });
     [this.#fileSystem, this.#lastUses] = [fileSystem, lastUses];
   }
 

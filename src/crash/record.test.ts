@@ -124,6 +124,17 @@ describe('a power cut that keeps the last of many unsynced changes', () => {
     expect(lostFiles(content, calls, model, (path) => readFileSync(path, 'utf8') === 'new')).toEqual(earlier);
   });
 
+  const large = 40 * 2 ** 20;
+  it.each<[string, VolumeCall[]]>([
+    ['a large truncation', [{ type: 'truncate', inode: 2, length: 0 }]],
+    ['a large overwrite', [write(0, 'n'.repeat(large)), write(0, 'new')]],
+    ['many names', Array.from({ length: 300 }, (_, i) => create(`${i}`))],
+  ])('can also lose all of %s', (_, changes) => {
+    const calls = changes.map((call): RecordedCall => ({ ...when, operation: { call: 'write', file: 'a' }, call }));
+    const record = new CrashRecord(new Map([['.', [create('a'), write(0, 'o'.repeat(large))]]]), calls, Buffer.alloc(0), []);
+    expect(record.stateAt(record.end, [{ index: 0 }]).key).toBe(record.stateAt(0).key);
+  });
+
   it('can lose each earlier name on the file system posix', () => {
     const calls = names.map((file): RecordedCall => ({ ...when, operation: { call: 'create', file }, call: create(file) }));
     expect(lostFiles([], calls, 'posix', existsSync)).toEqual(earlier);

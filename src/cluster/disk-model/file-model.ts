@@ -42,6 +42,8 @@ export interface Device {
   readonly reorders?: true;
   /** Whether the rest of the page in which a truncation ends can come back if the file grows again, as on XFS. */
   readonly keepsCutBytes?: boolean;
+  /** Default: `REPLACED_BYTES_MAX`. */
+  readonly replacedBytesMax?: number;
   now(): Ms;
 }
 
@@ -382,7 +384,7 @@ export class FileModel {
   #remember(type: Change['type'], offset: number, size: number): void {
     const replaced = offset < this.length ? this.content(offset, offset + size) : noBytes;
     const newPages = type === 'write' ? pagesOf(offset, offset + size).filter((page) => this.#written.endFrom(page) === page) : [];
-    while (this.#replacedBytes > REPLACED_BYTES_MAX) this.#forget(1);
+    while (this.#replacedBytes > (this.#device.replacedBytesMax ?? REPLACED_BYTES_MAX)) this.#forget(1);
     this.#changes.push({ type, atMs: this.#device.now(), offset, size, lengthBefore: this.length, replaced, newPages });
     this.#changeCount += 1;
     this.#replacedBytes += replaced.length;

@@ -42,13 +42,15 @@ export class NameJournal<Change> {
   readonly #committed: (change: Change) => void;
   readonly #now: () => Ms;
   readonly #isPosix: boolean;
+  readonly #pendingMax: number;
   #pending: Pending<Change>[] = [];
   #changeCount = 0;
   #keptMarkMax = Number.POSITIVE_INFINITY;
   readonly #chosen = new Set<number>();
 
   /** `committed` is called for each change that has become durable. */
-  constructor(committed: (change: Change) => void, now: () => Ms, fileSystem: System['fileSystem']) {
+  constructor(committed: (change: Change) => void, now: () => Ms, fileSystem: System['fileSystem'], pendingMax: number = NAME_CHANGES_MAX) {
+    this.#pendingMax = pendingMax;
     this.#now = now;
     this.#isPosix = fileSystem === 'posix';
     this.#committed = committed;
@@ -88,7 +90,7 @@ export class NameJournal<Change> {
     const directories = entries.flatMap(({ directory, before, after }) => (before === after ? [] : directory.number));
     this.#pending.push({ change, atMs: this.#now(), directories, ...orderOf(this.#isPosix ? entries : []) });
     this.#changeCount += 1;
-    this.commit(this.#changeCount - NAME_CHANGES_MAX);
+    this.commit(this.#changeCount - this.#pendingMax);
   }
 
   /** Makes the changes durable, up to the one with this number. */
@@ -137,7 +139,8 @@ export class NameJournal<Change> {
       for (const key of gives) lostKeys[isLost ? 'add' : 'delete'](key);
       return isLost;
     });
-    this.#pending = this.#pending.filter((each) => !lost.includes(each));
+    const lostSet = new Set(lost);
+    this.#pending = this.#pending.filter((each) => !lostSet.has(each));
     this.#keptMarkMax = Number.POSITIVE_INFINITY;
     this.#chosen.clear();
     return lost.map(({ change }) => change);

@@ -31,6 +31,9 @@ export const SECTOR_BYTES = 512;
 const TORN_PROBABILITY = 0.5;
 /** If undoing the unsynced changes needs more memory than this, the files that were changed first become durable. */
 export const UNDO_BYTES_MAX: number = 32 * 1024 * 1024;
+const liveLimits = { fileBytes: REPLACED_BYTES_MAX, diskBytes: UNDO_BYTES_MAX, nameCount: undefined };
+/** A record has limits of its own, so only the truncation of a huge sparse file reaches these. */
+const replayLimits = { fileBytes: 2 ** 29, diskBytes: 2 ** 30, nameCount: Number.POSITIVE_INFINITY };
 /** The memory for one change, without the bytes that it replaced. */
 const CHANGE_BYTES = 256;
 export const INODES_MAX = 100_000;
@@ -47,6 +50,8 @@ export interface VolumeOptions extends Owner {
   /** The folder of the backing files, or another store. */
   readonly storage: string | FileStore;
   readonly fileSystem?: System['fileSystem'] | undefined;
+  /** Set if the volume repeats a record. A power cut can then undo any amount of changes. */
+  readonly isReplay?: true;
   /** Of the root. */
   readonly mode: number;
   readonly now: () => Ms;
@@ -85,6 +90,7 @@ export class Volume {
   /** The time that changes give to files, since 1970. */
   wallNs: bigint = BigInt(Date.now()) * 1_000_000n;
   readonly #options: VolumeOptions;
+  readonly #limits: typeof liveLimits | typeof replayLimits;
   readonly #backing: FileStore;
   /** By number. */
   readonly #inodes = new Map<number, Inode>();
@@ -100,7 +106,8 @@ export class Volume {
 
   constructor(options: VolumeOptions) {
     this.#options = options;
-    this.#names = new NameJournal((change) => this.#letGo(change), options.now, options.fileSystem);
+    this.#limits = options.isReplay ? replayLimits : liveLimits;
+    this.#names = new NameJournal((change) => this.#letGo(change), options.now, options.fileSystem, this.#limits.nameCount);
     this.#ext4 = options.fileSystem === 'ext4' ? new Ext4Journal(this.#names, blank) : undefined;
     this.#backing = typeof options.storage === 'string' ? new BackingFiles(options.storage) : options.storage;
     this.root = this.#newInode(constants.S_IFDIR | (options.mode & 0o7777), options);
@@ -227,7 +234,7 @@ export class Volume {
   resize(inode: Inode, length: number): void {
     if (length > FILE_BYTES_MAX) refuse('EFBIG');
     const { file } = inode;
-    this.#changeBlocks(inode, () => (file.length - length > REPLACED_BYTES_MAX ? file.truncate(length) : file.resize(length)));
+    this.#changeBlocks(inode, () => (file.length - length > this.#limits.fileBytes ? file.truncate(length) : file.resize(length)));
     inode.cachedLength = 0;
   }
 
@@ -342,6 +349,7 @@ export class Volume {
     const file = new FileModel(this.#backing.bytesOf(this.#lastNumber), SECTOR_BYTES, {
       space: this.space,
       reorders: true,
+      replacedBytesMax: this.#limits.fileBytes,
       keepsCutBytes: this.#options.fileSystem === 'posix',
       now: this.#options.now,
     });
@@ -396,7 +404,7 @@ export class Volume {
     inode.modified(this.wallNs);
     this.#account(inode);
     for (const oldest of this.#dirty.keys()) {
-      if (this.#undoBytes <= UNDO_BYTES_MAX) return;
+      if (this.#undoBytes <= this.#limits.diskBytes) return;
       this.#writeBack(oldest);
     }
   }
