@@ -52,8 +52,9 @@ export function isPartial({ tornBytes, hasZeros, kept, page }: Loss): boolean {
 
 /** Continues "a power cut that". */
 export function describeLoss(record: CrashRecord, loss: Loss, unsynced: UnsyncedSteps): string {
-  const { index, tornBytes, hasZeros, kept, page } = loss;
-  if (page !== undefined) return `loses the page at ${page} of ${record.operations[index]?.file} and keeps a later one`;
+  const { index, tornBytes, hasZeros, kept, page, morePages } = loss;
+  const more = morePages === undefined ? '' : ` and ${formatCount(morePages.length)} more`;
+  if (page !== undefined) return `loses the page at ${page}${more} of ${record.operations[index]?.file} and keeps a later one`;
   if (kept !== undefined) return `loses ${quote(record, index)} and keeps ${quote(record, kept)}`;
   if (tornBytes !== undefined) return `keeps only ${tornBytes} bytes of ${quote(record, index)}${hasZeros ? ' and then zeros' : ''}`;
   if (hasZeros) return `keeps the new length without the bytes of ${quote(record, index)}`;

@@ -24,6 +24,8 @@ export interface Loss {
   readonly kept?: number;
   /** Only the page at this offset is lost. */
   readonly page?: number;
+  /** With `page`: these pages are lost too. */
+  readonly morePages?: readonly number[];
   /** Later changes of names are kept, if the model allows it. */
   readonly isAlone?: true;
 }
@@ -213,7 +215,7 @@ export class CrashRecord {
 
   /**
    * Tears the file's last write after its first sector and in its middle. Keeps its length without its bytes, and its bytes without the
-   * earlier changes. Loses the oldest and the newest page that a later one follows.
+   * earlier changes. Loses the oldest and the newest page that a later one follows, and all pages between the first and the last.
    */
   #partsOf(steps: readonly Step[]): Loss[] {
     const writes = steps.flatMap(({ index }) => {
@@ -242,19 +244,29 @@ export class CrashRecord {
       }
     const pages = [...lastWrites].slice(0, -1).map(([page, index]) => ({ index, page }));
     const [oldestPage, newestPage] = [pages.slice(0, 1), pages.slice(-1)];
+    const morePages = pages.slice(2).map(({ page }) => page);
+    const middle = morePages.length === 0 ? [] : pages.slice(1, 2).map((loss) => ({ ...loss, morePages }));
     const zeros = [{ index: first.index }, ...tears.slice(-1)].map((loss): Loss => ({ ...loss, hasZeros: true }));
-    return [...tears, ...zeros, ...oldestPage, ...newestPage, ...(oldest < first.index ? [{ index: oldest, kept: first.index }] : [])];
+    return [
+      ...tears,
+      ...zeros,
+      ...oldestPage,
+      ...newestPage,
+      ...middle,
+      ...(oldest < first.index ? [{ index: oldest, kept: first.index }] : []),
+    ];
   }
 
   /** Tells the disk model what its next power cut loses. */
-  #choose(disks: ReadonlyMap<string, DiskState>, step: Step | undefined, { tornBytes = 0, hasZeros, kept, page, isAlone }: Loss): void {
+  #choose(disks: ReadonlyMap<string, DiskState>, step: Step | undefined, loss: Loss): void {
+    const { tornBytes = 0, hasZeros, kept, page, morePages = [], isAlone } = loss;
     const volume = disks.get(step?.disk ?? '')?.volume;
     if (step === undefined || volume === undefined) return;
     const { inode, mark } = step;
     if (inode === undefined) return isAlone ? volume.names.lose(mark + 1) : volume.names.keepAtMost(mark);
     if (!volume.has(inode)) return;
     const { file } = volume.inode(inode);
-    if (page !== undefined) return file.choose({ mark: file.mark, pageMarks: new Map([[page, 0]]) });
+    if (page !== undefined) return file.choose({ mark: file.mark, pageMarks: new Map([page, ...morePages].map((each) => [each, 0])) });
     const pageMarks = new Map<number, number>();
     for (let at = kept; at !== undefined && (at === kept || this.operations[at]?.isRest); at += 1) {
       const { offset = 0, size = 0 } = this.operations[at] ?? {};

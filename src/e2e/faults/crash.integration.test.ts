@@ -284,6 +284,13 @@ else:
     expect(result, result.stderr).toMatchObject({ code, rules });
   });
 
+  it('loses the middle of a write, and keeps both of its ends', async () => {
+    const run = 'yes | dd of={dir}/a bs=20k count=1 iflag=fullblock conv=notrunc,fsync';
+    const check = 'has() { dd if={dir}/a bs=4k count=1 skip=$1 | grep -q y; }; ! has 0 || ! has 4 || has 2';
+    const result = await shell(run, check, '--set-up', 'head -c 20k /dev/zero >{dir}/a');
+    expect(result, result.stderr).toMatchObject({ code: 1, rules: ['reordered-writes power-cut'] });
+  });
+
   it('calls a check a hang only after a longer limit', async () => {
     const [run, check] = ['echo x >{dir}/a; echo done', 'if test -e {dir}/a; then test -s {dir}/a || sleep 900; else ! read -r x; fi'];
     const result = await shell(run, check, '--timeout', '1s', '--nemesis', 'kill');
