@@ -38,7 +38,8 @@ export function nameRange(record: CrashRecord, index: number): Anomaly {
   return [index, index - 1, index - 2].some(createsFile) ? 'non-atomic creation' : 'non-atomic update';
 }
 
-export function nameLoss(loss: Loss, unsynced: UnsyncedSteps): Anomaly {
+export function nameLoss(record: CrashRecord, loss: Loss, unsynced: UnsyncedSteps): Anomaly {
+  if (['chmod', 'setxattr'].includes(record.operations[loss.index]?.call ?? '')) return 'missing fsync';
   if (!isPartial(loss)) return unsynced.inodeOf(loss) === undefined ? 'missing directory sync' : 'missing fsync';
   if (unsynced.isInPlace(loss)) return 'file rewritten in place';
   if ((loss.page ?? loss.kept) !== undefined) return 'reordered writes';

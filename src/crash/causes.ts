@@ -197,7 +197,7 @@ export class Causes {
     if (failure === undefined) return false;
     const loss = losses.map((each) => describeLoss(record, each, unsynced));
     const lost = losses.flatMap((each) => (each.page === undefined ? unsynced.lostBy(each) : []));
-    const anomaly = nameLoss(leading, unsynced);
+    const anomaly = nameLoss(record, leading, unsynced);
     const models = await this.#tryModels(crash);
     this.#add(signatures);
     this.#options.found({ ...crash, kind: 'power-cut', anomaly, what: `a power cut that ${loss[0]}`, state, failure, loss, lost, models });

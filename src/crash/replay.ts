@@ -30,7 +30,7 @@ export function fileSystemOf(model: Model, disk: string): System['fileSystem'] {
 export interface Step {
   readonly index: number;
   readonly disk: string;
-  /** The number of the file whose bytes or length it has changed. Undefined if it has changed a name. */
+  /** The number of the file whose bytes or length it has changed. Undefined if it has changed a name or an attribute. */
   readonly inode: number | undefined;
   /** The `mark` that the file, or the journal of names, had just before this operation. */
   readonly mark: number;
@@ -129,7 +129,7 @@ export class Replay {
     const lastMark = disk.volume.names.mark;
     const step = { index, disk: recorded.disk, inode, isInPlace, needsSpace };
     if (file !== undefined && file.mark > mark) this.steps[index] = { ...step, mark };
-    else if ('at' in call)
+    else if ('at' in call || call.type === 'attributes')
       this.steps[index] = { ...step, lastMark, mark: fileSystemOf(this.#model, recorded.disk) === 'posix' ? namesBefore : lastMark - 1 };
   }
 

@@ -2,7 +2,7 @@
 import { constants } from 'node:fs';
 import type { FileOperation, Ms } from '../../core/index.ts';
 import { needsBlock, type Range } from '../disk-model/index.ts';
-import { type Inode, type Owner, type Place, pathOf } from './inode.ts';
+import { type Attributes, type Inode, type Owner, type Place, pathOf } from './inode.ts';
 import type { Allocation, Volume } from './volume.ts';
 
 /** A name in the directory with this number. */
@@ -10,8 +10,6 @@ export interface Name {
   readonly directory: number;
   readonly name: string;
 }
-
-export type Attributes = Partial<Pick<Inode, 'mode' | 'uid' | 'gid' | 'accessedNs' | 'modifiedNs' | 'xattrs'>>;
 
 /** `inode` is a number of `Volume.inode`. */
 export type VolumeCall =
@@ -69,7 +67,7 @@ export function applyCall(volume: Volume, call: VolumeCall, atMs: Ms): Inode {
       volume.allocate(inode, call.from, call.to, call.how);
       break;
     case 'attributes':
-      volume.touch(Object.assign(inode, call.attributes));
+      volume.setAttributes(inode, call.attributes);
       break;
     case 'fsync':
     case 'fdatasync':

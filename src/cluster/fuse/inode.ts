@@ -45,14 +45,14 @@ export class Inode {
   subdirectoryCount = 0;
   /** Of a symbolic link. */
   target = '';
-  /** The type and the permissions. Like the owner and the times, they are durable at once. */
+  /** The type and the permissions. */
   mode: number;
   uid: number;
   gid: number;
   accessedNs: bigint;
   modifiedNs: bigint;
   changedNs: bigint;
-  /** The extended attributes. They too are durable at once. */
+  /** The extended attributes. */
   xattrs: ReadonlyMap<string, Uint8Array> = noXattrs;
   /** Number of its names. */
   links = 0;
@@ -103,6 +103,8 @@ export class Inode {
     this.changedNs = this.modifiedNs;
   }
 }
+
+export type Attributes = Partial<Pick<Inode, 'mode' | 'uid' | 'gid' | 'accessedNs' | 'modifiedNs' | 'xattrs'>>;
 
 export interface Place {
   readonly directory: Inode;

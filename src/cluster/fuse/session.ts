@@ -8,9 +8,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { type FileOperation, getOrInsert, type Ms } from '../../core/index.ts';
 import { BLOCK_BYTES, Blocks, type DiskError, needsBlock, pagesOf, type Range } from '../disk-model/index.ts';
-import { type Attributes, applyCall, type Name, operationOf, type VolumeCall } from './calls.ts';
+import { applyCall, type Name, operationOf, type VolumeCall } from './calls.ts';
 import type { FaultyDisk } from './faulty-disk.ts';
-import { type Inode, Refusal, refuse } from './inode.ts';
+import { type Attributes, type Inode, Refusal, refuse } from './inode.ts';
 import { NodeIds } from './node-ids.ts';
 import {
   encodeAttributes,

@@ -23,7 +23,7 @@ import {
   Space,
 } from '../disk-model/index.ts';
 import { BackingFiles, type FileStore } from './backing-files.ts';
-import { Inode, type Owner, type Place, pathOf, refuse } from './inode.ts';
+import { type Attributes, Inode, type Owner, type Place, pathOf, refuse } from './inode.ts';
 
 /** Real programs rely on a sector being written whole or not at all, as PostgreSQL does for its control file. */
 export const SECTOR_BYTES = 512;
@@ -50,7 +50,7 @@ export interface VolumeOptions extends Owner {
   /** The folder of the backing files, or another store. */
   readonly storage: string | FileStore;
   readonly fileSystem?: System['fileSystem'] | undefined;
-  /** Set if the volume repeats a record. A power cut can then undo any amount of changes. */
+  /** Set if the volume repeats a record. A power cut can then undo any amount of changes, and those of permissions and extended attributes. */
   readonly isReplay?: true;
   /** Of the root. */
   readonly mode: number;
@@ -80,6 +80,8 @@ interface NameChange {
   /** Whether the sync of an unrelated file leaves it unsynced. */
   readonly needsOwnSync: boolean;
   readonly entries: readonly { readonly place: Place; readonly before: Inode | undefined; readonly after: Inode | undefined }[];
+  /** Given instead of entries: what the inode with this number had before. */
+  readonly attributes?: Pick<Inode, 'number' | 'mode' | 'xattrs'>;
 }
 
 const blank: NameChange = { description: '', mark: 0, needsOwnSync: false, entries: [] };
@@ -259,8 +261,15 @@ export class Volume {
     });
   }
 
-  /** The file's permissions, owner or times were changed. */
-  touch(inode: Inode): void {
+  /** Permissions and extended attributes are in the journal of names. For `posix`, they count as a name in the file itself. */
+  setAttributes(inode: Inode, attributes: Attributes): void {
+    const { number, mode, xattrs } = inode;
+    Object.assign(inode, attributes);
+    if (this.#options.isReplay && (inode.mode !== mode || inode.xattrs !== xattrs)) {
+      inode.nameMark = this.#names.mark + 1;
+      const change = { ...blank, mark: inode.nameMark, attributes: { number, mode, xattrs } };
+      this.#names.add(change, [{ directory: inode, name: '', before: undefined, after: inode }]);
+    }
     inode.changedNs = this.wallNs;
     this.#ext4?.touch(inode.file);
   }
@@ -282,8 +291,7 @@ export class Volume {
     inode.file.synced(mark.bytes, mark.range);
     this.#ext4?.synced();
     this.#account(inode);
-    if (inode.isDirectory) return this.#names.commitDirectory(inode.number, mark.names);
-    if (this.#options.fileSystem === 'posix') return;
+    if (inode.isDirectory || this.#options.fileSystem === 'posix') return this.#names.commitDirectory(inode.number, mark.names);
     const unsynced = this.#names.pending.filter(({ needsOwnSync }) => needsOwnSync);
     const own = unsynced.findLast((change) => change.mark <= mark.names && change.entries.some(({ after }) => after === inode));
     this.#syncedMark = Math.max(this.#syncedMark, mark.names);
@@ -313,6 +321,9 @@ export class Volume {
     for (const { entries } of late.toReversed())
       for (const { place, before, after } of entries.toReversed()) if (this.find(place) === after) setEntry(place, before);
     for (const { entries } of late.filter(isSynced)) for (const { place, after } of entries) setEntry(place, after);
+    const undone = late.filter((change) => !isSynced(change));
+    for (const { attributes } of undone.toReversed())
+      if (attributes !== undefined && this.has(attributes.number)) Object.assign(this.inode(attributes.number), attributes);
     for (const inode of renamed) if (inode.links === 0) empty(inode);
     const files = before.flatMap(({ inode, file, wasNamed }) => {
       const { length } = inode.file;
@@ -323,10 +334,7 @@ export class Volume {
     this.syncAll();
     for (const change of late) this.#letGo(change);
     for (const inode of this.#inodes.values()) this.#freeIfUnused(inode);
-    return describeLoss(
-      files,
-      late.filter((change) => !isSynced(change)),
-    );
+    return describeLoss(files, undone);
   }
 
   hold(inode: Inode): void {

@@ -291,6 +291,16 @@ else:
     expect(result, result.stderr).toMatchObject({ code: 1, rules: ['reordered-writes power-cut'] });
   });
 
+  it.each(['default', 'ext4', 'posix'])('undoes permissions and extended attributes until their fsync, on %s', async (model) => {
+    const program = (sync: string) => `import os, sys
+file = os.open(sys.argv[2] + '/a', os.O_RDWR)
+if sys.argv[1] == 'run': os.chmod(file, 0o700); os.setxattr(file, 'user.a', b'1'); ${sync}; print('done')
+elif sys.stdin.read(): assert os.stat(file).st_mode & 0o100 or 'user.a' in os.listxattr(file)`;
+    const args = [...commands, '--set-up', 'touch {dir}/a', '--file-system', model];
+    expect(await search(prepare(program('pass')), ...args)).toMatchObject({ code: 1, rules: ['missing-fsync power-cut'] });
+    expect(await search(prepare(program('os.fsync(file)').replace(' or ', ' and ')), ...args)).toMatchObject({ code: 0 });
+  });
+
   it('calls a check a hang only after a longer limit', async () => {
     const [run, check] = ['echo x >{dir}/a; echo done', 'if test -e {dir}/a; then test -s {dir}/a || sleep 900; else ! read -r x; fi'];
     const result = await shell(run, check, '--timeout', '1s', '--nemesis', 'kill');
