@@ -2,12 +2,14 @@
 import { badInput, FaultlineError, type Goal } from '../core/index.ts';
 import { formatDuration, quote } from '../report/index.ts';
 import { checkGoals, loadGoals } from './goals.ts';
-import type { State } from './record.ts';
+import type { CrashRecord, State } from './record.ts';
 import type { StateChecker } from './state-checker.ts';
 import { type CheckResult, excerptOf } from './trials.ts';
 
 /** At most this many checks run at one time, to see whether they disturb each other. */
 const TOGETHER_MAX = 4;
+/** A check that misses the loss of all writes at the end gets the lines of this many earlier points. */
+const EARLIER_LINES_MAX = 8;
 
 export interface Controls {
   /** Whether checks must run one at a time. */
@@ -43,13 +45,28 @@ async function tryUsersCheck(checker: StateChecker, finalState: State): Promise<
   const result = await checker.check({ point: 0 }, initialState);
   if (result.verdict !== 'valid' && !(await passes(initialState, checker.longLimitMs))) throw failedCheck(result, 'before the workload');
   const damaged: State = { ...finalState, writeTo: (folder) => finalState.writeTo(folder, (page) => page.map((byte) => ~byte)) };
-  const findsLoss = !(await passes({ ...initialState, lines: finalState.lines }));
-  // A line is left in the pipe unless the check reads its input.
-  const wrap = (command: string): string => `echo 1 | { /bin/sh -c ${quote(command)} && read -r line; }`;
-  const lacksLines =
-    `${finalState.lines}`.trim() === '' && (await trials.check(finalState, { limitMs: checker.longLimitMs, wrap })).verdict !== 'valid';
+  const hasLines = `${finalState.lines}`.trim() !== '';
+  let findsLoss = !(await passes({ ...initialState, lines: finalState.lines }));
+  const needsLines =
+    !(findsLoss && hasLines) && (await readsInput(checker, hasLines ? finalState : { ...finalState, lines: Buffer.from('1\n') }));
+  const lacksLines = needsLines && !hasLines;
+  // The workload may have removed in the end all that it had stored.
+  if (needsLines) for (const lines of earlierLines(record)) findsLoss ||= !(await passes({ ...initialState, lines }));
   const findsDamage = findsLoss || !(await passes(damaged));
-  return { lacksLines, goals: checkGoals({ findsLoss, findsDamage, lacksLines }) };
+  return { lacksLines, goals: checkGoals({ findsLoss, findsDamage, needsLines, lacksLines }) };
+}
+
+/** All bytes are left in a pipe unless the check reads its input. */
+async function readsInput({ trials, longLimitMs }: StateChecker, state: State): Promise<boolean> {
+  const wrap = (command: string): string => `cat | { /bin/sh -c ${quote(command)} && test $(wc -c) = ${state.lines.length}; }`;
+  return (await trials.check(state, { limitMs: longLimitMs, wrap })).verdict !== 'valid';
+}
+
+/** The lines that had been printed at some points, which are spread over the record. */
+function earlierLines(record: CrashRecord): Buffer[] {
+  const all = record.operations.map((_, point) => record.linesAt(point));
+  const different = all.filter(({ length }, point) => length > (all[point - 1]?.length ?? 0));
+  return different.filter((_, i) => i % Math.ceil(different.length / EARLIER_LINES_MAX) === 0);
 }
 
 function failedSystem({ longLimitMs }: StateChecker, result: CheckResult): FaultlineError {

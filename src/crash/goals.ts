@@ -58,8 +58,9 @@ export function mappingGoal(killCount: number): Goal {
   };
 }
 
-/** What the controls have shown of the user's check. `lacksLines`: it reads its input, and the workload has printed nothing. */
-export function checkGoals({ findsLoss, findsDamage, lacksLines }: Record<'findsLoss' | 'findsDamage' | 'lacksLines', boolean>): Goal[] {
+/** What the controls have shown of the user's check. `needsLines`: it was seen to read its input. `lacksLines`: that input is empty. */
+export function checkGoals(shown: Record<'findsLoss' | 'findsDamage' | 'needsLines' | 'lacksLines', boolean>): Goal[] {
+  const { findsLoss, findsDamage, needsLines, lacksLines } = shown;
   const ofLoss = {
     what: 'the check finds a lost write',
     test: 'durability: the check passes if all writes are lost',
@@ -71,14 +72,15 @@ export function checkGoals({ findsLoss, findsDamage, lacksLines }: Record<'finds
     ...{ what: 'the check can fail', test: 'the check', required: true },
     ...outcome(
       findsDamage && `it fails if all ${findsLoss ? 'writes are lost' : 'bytes are changed'}`,
-      'The check cannot fail: it passes without the files, and with every byte of them changed.',
+      'The check cannot fail: it passes if all writes are lost, and with every byte of the files changed.',
     ),
     advice: 'Let the check read the files, and exit with 1 if they are wrong.',
   };
-  return [
-    canFail,
-    { ...ofLoss, required: false, ...outcome(findsLoss && 'it fails if all writes are lost', 'It passes if all writes are lost.') },
-  ];
+  const lack = needsLines
+    ? 'The check reads the lines of the workload, but passes if all writes are lost.'
+    : 'It passes if all writes are lost.';
+  const advice = needsLines ? `${ofLoss.advice} To test only integrity, run the check with </dev/null.` : ofLoss.advice;
+  return [canFail, { ...ofLoss, advice, required: needsLines, ...outcome(findsLoss && 'it fails if all writes are lost', lack) }];
 }
 
 /** What the recorded run of a system must have done. An application may turn an action down for reasons of its own. */

@@ -301,6 +301,14 @@ elif sys.stdin.read(): assert os.stat(file).st_mode & 0o100 or 'user.a' in os.li
     expect(await search(prepare(program('os.fsync(file)').replace(' or ', ' and ')), ...args)).toMatchObject({ code: 0 });
   });
 
+  it('requires a check that reads the lines to find a lost write, at the end or earlier', async () => {
+    const run = 'cd {dir}; mkdir a; sync; echo stored; sync; echo removing; rmdir a; sync; echo removed';
+    const check = (line: string) => `grep x {dir}/old && { test "$(tail -1)" != ${line} || test -d {dir}/a; }`;
+    const setUp = ['--set-up', 'echo x >{dir}/old'];
+    expect(await shell(run, check('Stored'), ...setUp)).toMatchObject({ code: 2, stderr: expect.stringContaining('reads the lines') });
+    expect(await shell(run, check('stored'), ...setUp)).toMatchObject({ code: 0, stderr: expect.not.stringContaining('not tested') });
+  });
+
   it('calls a check a hang only after a longer limit', async () => {
     const [run, check] = ['echo x >{dir}/a; echo done', 'if test -e {dir}/a; then test -s {dir}/a || sleep 900; else ! read -r x; fi'];
     const result = await shell(run, check, '--timeout', '1s', '--nemesis', 'kill');
