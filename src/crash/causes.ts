@@ -69,16 +69,17 @@ export class Causes {
     });
   }
 
-  /** `state`: what the workload has left, after the operation at this point had failed. */
-  explainError(point: number, error: string, state: State, first: CheckResult): Promise<boolean> {
+  /** `state`: what the workload has left, after the operation at this point had failed. With `losses`, a power cut has followed. */
+  explainError(crash: Crash, error: string, state: State, first: CheckResult): Promise<boolean> {
+    const { point, losses } = crash;
     return this.#inTurn(async () => {
       const signature = `error ${this.#checker.record.classOf(point)}`;
       if (this.#known.has(signature) || this.#explained.has(point)) return true;
-      const failure = await this.#checker.confirm({ point }, first, state);
+      const failure = await this.#checker.confirm(crash, first, state);
       if (failure === undefined) return false;
-      const what = `${error} from ${quote(this.#checker.record, point)}`;
+      const what = `${error} from ${quote(this.#checker.record, point)}${losses ? ', with a power cut after the next line,' : ''}`;
       this.#add([signature]);
-      this.#options.found({ kind: 'io-error', anomaly: 'unhandled I/O error', what, point, state, failure });
+      this.#options.found({ kind: 'io-error', anomaly: 'unhandled I/O error', what, ...crash, state, failure });
       return true;
     });
   }

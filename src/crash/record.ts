@@ -138,6 +138,17 @@ export class CrashRecord {
     return printed.subarray(0, printed.lastIndexOf('\n') + 1);
   }
 
+  /** The first point at which the complete lines have more than so many bytes, or else the end. */
+  pointAfter(printed: number): number {
+    const point = this.#points.findIndex((_, each) => this.linesAt(each).length > printed);
+    return point < 0 ? this.end : point;
+  }
+
+  /** The power cut at this point that loses all that is not durable. */
+  fullCutAt(point: number, model: Model): { point: number; losses: Loss[]; model: Model } {
+    return { point, model, losses: this.unsyncedAt(point, model).map(([first]) => ({ index: first?.index ?? 0 })) };
+  }
+
   /** A watch that finds this operation in another run. `byName`: the file's pattern must match too. Undefined if the program has no such call. */
   watchFor(index: number, effect: Watch['effect'], byName = true): Watch | undefined {
     const wanted = this.#points[index];

@@ -22,7 +22,7 @@ import { runControls } from './controls.ts';
 import { changeGoal, classAt, mappingGoal, pointGoals, REAL_KILLS_MIN } from './goals.ts';
 import { keepFinding } from './kept-finding.ts';
 import { type ProgramSpec, programOf } from './program.ts';
-import type { CrashRecord } from './record.ts';
+import type { CrashRecord, State } from './record.ts';
 import type { Model } from './replay.ts';
 import { type Crash, StateChecker } from './state-checker.ts';
 import { canMakeSystemCalls } from './system-calls.ts';
@@ -269,12 +269,33 @@ class Search {
         this.#checker.doubts.add('Some operations could not be made to fail, because the workload did not repeat them.');
         return false;
       }
-      const state = run.record.stateAt(run.record.end);
-      const result = await this.#checker.check({ point }, state);
-      if (result.verdict === 'unknown') return false;
-      if (result.verdict === 'invalid' && !(await this.#causes.explainError(point, error, state, result))) return false;
+      if (!(await this.#tryAfterError({ point }, error, run.record.stateAt(run.record.end)))) return false;
+      const cut = await this.#cutAfterError(point, run.record);
+      if (cut !== undefined && !(await this.#tryAfterError({ point, losses: [] }, error, cut))) return false;
     }
     return true;
+  }
+
+  async #tryAfterError(crash: Crash, error: DiskError, state: State): Promise<boolean> {
+    const result = await this.#checker.check(crash, state);
+    return result.verdict === 'invalid' ? this.#causes.explainError(crash, error, state, result) : result.verdict === 'valid';
+  }
+
+  /**
+   * A step that is acknowledged after an error may be complete but not durable, which only a power cut after its line shows. Undefined if
+   * there is no such line, or if that power cut fails without the error too.
+   */
+  async #cutAfterError(point: number, failed: CrashRecord): Promise<State | undefined> {
+    const { kinds, fileSystem } = this.#options;
+    const { record, trials } = this.#checker;
+    // The lines of a system differ from run to run, so the same step cannot be found again.
+    if (trials.program.isSystem) return undefined;
+    const printed = this.#stepAt(point);
+    if (!kinds.includes('power-cut') || failed.output.length <= printed) return undefined;
+    const cut = failed.fullCutAt(failed.pointAfter(printed), fileSystem);
+    if (!failed.isCrashPoint(cut.point) || cut.losses.length === 0) return undefined;
+    if (await this.#checker.fails(record.fullCutAt(record.pointAfter(printed), fileSystem))) return undefined;
+    return failed.stateAt(cut.point, cut.losses, fileSystem);
   }
 
   async #tryRealKill(rank: number): Promise<void> {

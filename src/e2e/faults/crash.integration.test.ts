@@ -309,6 +309,16 @@ elif sys.stdin.read(): assert os.stat(file).st_mode & 0o100 or 'user.a' in os.li
     expect(await shell(run, check('stored'), ...setUp)).toMatchObject({ code: 0, stderr: expect.not.stringContaining('not tested') });
   });
 
+  it('cuts the power after a step that has ignored the error of a directory sync', async () => {
+    const rest = ['! read -r x || test -d {dir}/a', '--nemesis', 'io-error,power-cut'];
+    expect(await shell('mkdir {dir}/a && sync {dir} && echo done', ...rest)).toMatchObject({ code: 0 });
+    expect(await shell('mkdir {dir}/a || exit; sync {dir}; echo done', ...rest)).toMatchObject({
+      code: 1,
+      rules: ['unhandled-io-error io-error'],
+    });
+    expect(await shell('mkdir {dir}/a && echo done', ...rest)).toMatchObject({ code: 1, rules: ['missing-directory-sync power-cut'] });
+  });
+
   it('calls a check a hang only after a longer limit', async () => {
     const [run, check] = ['echo x >{dir}/a; echo done', 'if test -e {dir}/a; then test -s {dir}/a || sleep 900; else ! read -r x; fi'];
     const result = await shell(run, check, '--timeout', '1s', '--nemesis', 'kill');
