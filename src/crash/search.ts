@@ -91,7 +91,6 @@ export async function searchCrashes(options: SearchOptions): Promise<CrashResult
     const { isSystem } = trials.program;
     const what = isSystem ? 'expected the system to run without a fault, but the run' : '--run: expected exit code 0, but the workload';
     if (failure !== undefined) throw badInput('workload-failed', `${what} ${failure}`);
-    if (!isSystem && record.end > 0) await requireFlushedLines(record, trials, limitMs);
     search = new Search(options, trials, record, workloadMs);
     await search.run();
     return search.result();
@@ -160,6 +159,7 @@ class Search {
     if (!isDisturbed) trials.jobLimit = jobLimitOf(jobs, { least: jobsMin, most: jobsMax });
     this.#controlGoals = goals;
     if (lacksLines) return;
+    if (!trials.program.isSystem) await requireFlushedLines(this.#checker, this.#workloadLimitMs);
     this.#endMs = performance.now() + budgetMs;
     this.#queue = orderTasks(record, this.#points, kinds, this.#realKillCount === undefined ? 0 : REAL_KILLS);
     let begunCount = 0;

@@ -319,6 +319,11 @@ elif sys.stdin.read(): assert os.stat(file).st_mode & 0o100 or 'user.a' in os.li
     expect(await shell('mkdir {dir}/a && echo done', ...rest)).toMatchObject({ code: 1, rules: ['missing-directory-sync power-cut'] });
   });
 
+  it('does not take a program that buffers its data for one that buffers its lines', async () => {
+    const result = await shell('cd {dir}; mkdir log; echo a; echo b; mkdir a b', 'cd {dir}; ls $(cat)', '--nemesis', 'kill');
+    expect(result, result.stderr).toMatchObject({ code: 1, rules: ['early-acknowledgement kill'] });
+  });
+
   it('calls a check a hang only after a longer limit', async () => {
     const [run, check] = ['echo x >{dir}/a; echo done', 'if test -e {dir}/a; then test -s {dir}/a || sleep 900; else ! read -r x; fi'];
     const result = await shell(run, check, '--timeout', '1s', '--nemesis', 'kill');
