@@ -26,6 +26,8 @@ import { type Command, type Exit, Sandbox } from './sandbox.ts';
 /** Trials use a tmpfs if their files need at most this share of the free memory. */
 const MEMORY_SHARE = 1 / 8;
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
+/** The file with the workload's output begins with this blank line, which is gone if the workload has truncated the file. */
+const OUTPUT_HEAD = Buffer.from(' \t \n');
 /** If the output of a check is longer, only its beginning and its end are kept. */
 const KEPT_OUTPUT_BYTES = 64 * 1024;
 /** Killing a sandbox kills its first process. The kernel needs this time to kill the others. */
@@ -154,7 +156,7 @@ export class Trials {
     const { disks, workload } = this.program;
     const folder = this.#newFolder();
     const outputFile = join(folder, 'lines');
-    fs.writeFileSync(outputFile, '');
+    fs.writeFileSync(outputFile, OUTPUT_HEAD);
     const events = new Set<DiskEvent['event']>();
     let sandbox: Sandbox | undefined;
     let killed: Promise<unknown> | undefined;
@@ -183,7 +185,7 @@ export class Trials {
       await killed;
       const calls = await server.record();
       if (events.has('overflow') || fs.statSync(outputFile).size > OUTPUT_BYTES_MAX) throw tooLong();
-      const output = fs.readFileSync(outputFile);
+      const output = readLines(outputFile);
       const record = new CrashRecord(this.#contents, calls, output, this.program.marksIn(output), startMs);
       const run = { record, failure: code === 0 ? undefined : failureOf(folder, code, limitMs), isReached: events.has('reached') };
       if (check === undefined || !run.isReached) return run;
@@ -278,10 +280,17 @@ export class Trials {
 }
 
 async function killAt({ printed, delayMs }: Moment, outputFile: string, sandbox: Sandbox): Promise<void> {
-  while (sandbox.isUsable && fs.statSync(outputFile).size < printed) await delay(1);
+  while (sandbox.isUsable && fs.statSync(outputFile).size < OUTPUT_HEAD.length + printed) await delay(1);
   const endMs = performance.now() + delayMs;
   while (sandbox.isUsable && performance.now() < endMs) await delay(1);
   await sandbox.kill();
+}
+
+function readLines(outputFile: string): Buffer {
+  const bytes = fs.readFileSync(outputFile);
+  if (OUTPUT_HEAD.equals(bytes.subarray(0, OUTPUT_HEAD.length))) return bytes.subarray(OUTPUT_HEAD.length);
+  const advice = 'Standard output is a file here: write `>>/dev/stdout` or `tee -a /dev/stdout`';
+  throw badInput('workload-failed', `--run: expected the workload to append its lines, but it has overwritten them. ${advice}`);
 }
 
 const SHOWN_LINES_MAX = 12;

@@ -24,6 +24,8 @@ export interface RecordedCall {
 export class Recording {
   readonly calls: RecordedCall[] = [];
   readonly #output: number;
+  /** What the file had before the program began does not count as printed. */
+  readonly #headBytes: number;
   readonly #overflowed: () => void;
   #operationCount = 0;
   #byteCount = 0;
@@ -33,6 +35,7 @@ export class Recording {
   /** `output`: the file with the program's standard output. `overflowed` is called once, when a limit is exceeded and the record ends. */
   constructor(output: string, overflowed: () => void) {
     this.#output = openSync(output, 'r');
+    this.#headBytes = fstatSync(this.#output).size;
     this.#overflowed = overflowed;
     setInterval(() => this.look(), LOOK_EVERY_MS).unref();
   }
@@ -51,7 +54,7 @@ export class Recording {
 
   /** Changes become durable with age, so the moments before and after a long wait for a line are different points. */
   look(): void {
-    const [{ size }, atMs, last] = [fstatSync(this.#output), Date.now(), this.#lastOperation];
+    const [size, atMs, last] = [fstatSync(this.#output).size - this.#headBytes, Date.now(), this.#lastOperation];
     const call = { type: 'close', inode: 1 } as const;
     if (size > this.#printed && last !== undefined && atMs - last.atMs > WAIT_MS)
       this.#push({ disk: last.disk, call, operation: { call: 'wait', file: '.' }, atMs, printed: this.#printed });

@@ -344,6 +344,7 @@ elif sys.stdin.read(): assert os.stat(file).st_mode & 0o100 or 'user.a' in os.li
       ],
       /buffers its output/,
     ],
+    ['the lines are overwritten', ['touch {dir}/a; echo done >/dev/stdout', 'ls {dir}'], /has overwritten them/],
     ['a command has no folder', ['touch a', 'ls {dir}'], /--run: expected \{dir\}/],
     ['the set-up fails', ['touch {dir}/a', 'ls {dir}', '--set-up', 'ls {dir}/a'], /--set-up: expected exit code 0/],
     ['the kind is unknown', ['touch {dir}/a', 'ls {dir}', '--nemesis', 'powercut'], /power-cut/],
