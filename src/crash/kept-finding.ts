@@ -79,7 +79,7 @@ export function keepFinding(folder: string, spec: ProgramSpec, checker: StateChe
         : [];
     }),
     ending: trials.program.isSystem ? 'failed' : failure.ending,
-    output: excerptOf(failure.output).map((line) => brief(line, LINE_CHARS_MAX)),
+    output: excerptOf(failure.output).map((line) => brief(line.replaceAll('\t', '  '), LINE_CHARS_MAX)),
     ...defined({ lastLine: lastLine && brief(lastLine, LINE_CHARS_MAX), models, isConfirmed }),
     ...(run && { report: join(folder, 'run', runFiles.report) }),
     reproduce: `npx faultline crash ${quote(relative('', folder))}`,

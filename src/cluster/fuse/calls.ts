@@ -96,7 +96,8 @@ export function operationOf(volume: Volume, call: VolumeCall): FileOperation | u
   if ('from' in call && 'at' in call) return { call: 'rename', from: named(call.from), file: named(call.at) };
   if ('at' in call) return { call: call.type, file: named(call.at) };
   const inode = volume.inode(call.inode);
-  const file = inode === volume.root ? '.' : `${pathOf(inode.place)}${inode.links === 0 ? ' (deleted)' : ''}`;
+  const path = inode.place === undefined ? '(unnamed file)' : `${pathOf(inode.place)}${inode.links === 0 ? ' (deleted)' : ''}`;
+  const file = inode === volume.root ? '.' : path;
   switch (call.type) {
     case 'write':
       return { call: 'write', file, offset: call.offset, size: call.bytes.length };

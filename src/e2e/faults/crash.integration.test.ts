@@ -324,6 +324,16 @@ elif sys.stdin.read(): assert os.stat(file).st_mode & 0o100 or 'user.a' in os.li
     expect(result, result.stderr).toMatchObject({ code: 1, rules: ['early-acknowledgement kill'] });
   });
 
+  it('names a file from O_TMPFILE, and indents the output of a check without escapes', async () => {
+    const program = `import os, sys
+folder = os.open(sys.argv[2], os.O_RDONLY)
+if sys.argv[1] == 'run':
+    file = os.open(sys.argv[2], os.O_TMPFILE | os.O_RDWR); os.write(file, b'x'); os.link(f'/proc/self/fd/{file}', 'a', dst_dir_fd=folder)
+elif os.listdir(folder) and os.stat('a', dir_fd=folder).st_size == 0: sys.exit('\\tempty')`;
+    const { findings } = await search(prepare(program), ...commands);
+    expect(findings).toMatchObject([{ loss: ['loses "write (unnamed file), 1 byte at 0"'], output: ['  empty'] }]);
+  });
+
   it('calls a check a hang only after a longer limit', async () => {
     const [run, check] = ['echo x >{dir}/a; echo done', 'if test -e {dir}/a; then test -s {dir}/a || sleep 900; else ! read -r x; fi'];
     const result = await shell(run, check, '--timeout', '1s', '--nemesis', 'kill');
