@@ -3,7 +3,7 @@
  * quick check. A command that leaves a process or a temporary file behind ends its sandbox, so each command finds an empty one.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { pathOf, toolFailed } from '../cluster/namespaces/index.ts';
 import { type Ms, orUndefined } from '../core/index.ts';
@@ -55,6 +55,8 @@ export interface Exit {
   /** Undefined if the command was killed: by `kill`, or at its limit. */
   readonly code: number | undefined;
   readonly hasReadBootId: boolean;
+  /** Whether processes of the command were still running when it exited. */
+  readonly hasLeftProcesses?: boolean;
 }
 
 export class Sandbox {
@@ -62,6 +64,8 @@ export class Sandbox {
   readonly #lines: AsyncIterator<string>;
   readonly #ended: Promise<unknown>;
   readonly #pid: Promise<number>;
+  /** The shell, and perhaps the process that reports syncs. */
+  readonly #ownProcessCount: number;
   #isKilled = false;
   #hasResident = false;
 
@@ -84,6 +88,7 @@ export class Sandbox {
       errors ||= text;
     });
     this.#child = child;
+    this.#ownProcessCount = disks.length > 0 && filter.length > 0 ? 2 : 1;
     this.#ended = new Promise((resolve) => child.on('close', resolve).on('error', resolve));
     this.#lines = createInterface(child.stdout)[Symbol.asyncIterator]();
     this.#pid = this.#lines.next().then(async ({ done, value }) => {
@@ -115,8 +120,9 @@ export class Sandbox {
     if (done === true && !this.#isKilled) throw toolFailed('a sandbox', 'its shell has ended');
     const [code, used] = done === true ? [] : String(value).split(' ');
     const hasReadBootId = done !== true && (orUndefined(() => statSync(bootIdFile).atimeMs) ?? 0) > 0;
+    const hasLeftProcesses = used !== undefined && processCountOf(await this.#pid) > this.#ownProcessCount;
     if (code === undefined || used !== undefined) await this.kill();
-    return { code: code === undefined ? undefined : Number(code), hasReadBootId };
+    return { code: code === undefined ? undefined : Number(code), hasReadBootId, hasLeftProcesses };
   }
 
   /** Sends SIGKILL to all processes, by killing the first of the PID namespace. Resolves when they have ended. */
@@ -127,6 +133,13 @@ export class Sandbox {
     if (isFirst && pid !== undefined && this.#child.exitCode === null) orUndefined(() => process.kill(pid, 'SIGKILL'));
     await this.#ended;
   }
+}
+
+/** Counts the processes in the PID namespace of this one, without zombies. */
+function processCountOf(pid: number): number {
+  const folder = `/proc/${pid}/root/proc`;
+  const pids = (orUndefined(() => readdirSync(folder)) ?? []).filter((name) => /^\d+$/.test(name));
+  return pids.filter((each) => /^State:\t[^ZX]/m.test(orUndefined(() => readFileSync(`${folder}/${each}/status`, 'latin1')) ?? '')).length;
 }
 
 /** The shell gets the text, because the sandbox's mounts may hide the package's files. */

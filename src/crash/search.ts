@@ -86,11 +86,12 @@ export async function searchCrashes(options: SearchOptions): Promise<CrashResult
     if (signal.aborted) throw new Interrupted();
     await trials.setUp(limitMs);
     const startMs = performance.now();
-    const { record, failure } = await trials.runWorkload({ limitMs });
+    const { record, failure, hasLeftProcesses } = await trials.runWorkload({ limitMs });
     const workloadMs = performance.now() - startMs;
     const { isSystem } = trials.program;
     const what = isSystem ? 'expected the system to run without a fault, but the run' : '--run: expected exit code 0, but the workload';
     if (failure !== undefined) throw badInput('workload-failed', `${what} ${failure}`);
+    if (hasLeftProcesses && record.output.length === 0) throw unfinishedWorkload();
     search = new Search(options, trials, record, workloadMs);
     await search.run();
     return search.result();
@@ -104,6 +105,15 @@ export async function searchCrashes(options: SearchOptions): Promise<CrashResult
     signal.removeEventListener('abort', close);
     await trials.close();
   }
+}
+
+/** A workload may leave its server running. But without a line, nothing shows that the work was done when that was killed. */
+function unfinishedWorkload(): Error {
+  const advice = 'Wait for them, or print a line when their work is done';
+  return badInput(
+    'workload-failed',
+    `--run: expected the workload to finish, but it printed nothing and left processes running. ${advice}`,
+  );
 }
 
 const nothingTried = { operations: 0, points: 0, coveredPoints: 0, coveredByKind: {}, states: 0, findings: [], notes: [] };

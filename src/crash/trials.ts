@@ -62,7 +62,7 @@ export interface WorkloadOptions extends Pick<CheckOptions, 'wrap'> {
   readonly check?: CheckOptions;
 }
 
-export interface WorkloadRun {
+export interface WorkloadRun extends Pick<Exit, 'hasLeftProcesses'> {
   readonly record: CrashRecord;
   /** Undefined if it has exited with 0; otherwise how it ended, with its last errors. */
   readonly failure: string | undefined;
@@ -180,14 +180,18 @@ export class Trials {
       sandbox = this.#open(folder, true, disks);
       const startMs = Date.now();
       const command = { text: wrap(workload), output: 'lines', errors: 'errors', bootId: this.bootId, limitMs };
-      const [{ code }] = await Promise.all([this.#runOnce(folder, command, sandbox), moment && killAt(moment, outputFile, sandbox)]);
+      const [{ code, hasLeftProcesses = false }] = await Promise.all([
+        this.#runOnce(folder, command, sandbox),
+        moment && killAt(moment, outputFile, sandbox),
+      ]);
       if (moment !== undefined && code === undefined) events.add('reached');
       await killed;
       const calls = await server.record();
       if (events.has('overflow') || fs.statSync(outputFile).size > OUTPUT_BYTES_MAX) throw tooLong();
       const output = readLines(outputFile);
       const record = new CrashRecord(this.#contents, calls, output, this.program.marksIn(output), startMs);
-      const run = { record, failure: code === 0 ? undefined : failureOf(folder, code, limitMs), isReached: events.has('reached') };
+      const failure = code === 0 ? undefined : failureOf(folder, code, limitMs);
+      const run = { record, failure, hasLeftProcesses, isReached: events.has('reached') };
       if (check === undefined || !run.isReached) return run;
       await tellDisks('ended');
       fs.writeFileSync(outputFile, output.subarray(0, output.lastIndexOf('\n') + 1));
