@@ -58,6 +58,15 @@ export function mappingGoal(killCount: number): Goal {
   };
 }
 
+/** No search meets this goal, because the disk sees a mapped page only when it is written back. */
+export const writeBackGoal: Goal = {
+  what: 'a mapped page reaches the disk before its msync',
+  test: 'mapped pages that reach the disk before their msync',
+  required: false,
+  lack: 'The disk sees a write to a mapping only when it is synced or written back.',
+  advice: 'If the program can write without a mapping, test that too.',
+};
+
 /** What the controls have shown of the user's check. `needsLines`: it was seen to read its input. `lacksLines`: that input is empty. */
 export function checkGoals(shown: Record<'findsLoss' | 'findsDamage' | 'needsLines' | 'lacksLines', boolean>): Goal[] {
   const { findsLoss, findsDamage, needsLines, lacksLines } = shown;

@@ -19,7 +19,7 @@ import { busyJobsOf, jobLimitOf } from '../run/index.ts';
 import { requireFlushedLines } from './buffering.ts';
 import { Causes } from './causes.ts';
 import { runControls } from './controls.ts';
-import { changeGoal, classAt, mappingGoal, pointGoals, REAL_KILLS_MIN } from './goals.ts';
+import { changeGoal, classAt, mappingGoal, pointGoals, REAL_KILLS_MIN, writeBackGoal } from './goals.ts';
 import { keepFinding } from './kept-finding.ts';
 import { type ProgramSpec, programOf } from './program.ts';
 import type { CrashRecord, State } from './record.ts';
@@ -197,6 +197,7 @@ class Search {
     const { record } = this.#checker;
     const ofPoints = [...this.#covered].flatMap(([kind, covered]) => pointGoals(record, this.#points, kind, covered));
     const ofMapping = this.#realKillCount === undefined ? [] : [mappingGoal(this.#realKillCount)];
+    if (this.#covered.has('power-cut') && record.hasWriteBackFrom(0)) ofMapping.push(writeBackGoal);
     const goals = [changeGoal(record), ...this.#controlGoals, ...(Number.isFinite(this.#endMs) ? [...ofPoints, ...ofMapping] : [])];
     return { ...this.#progress(), goals };
   }

@@ -192,7 +192,10 @@ if sys.argv[1] == 'run':
 else: assert page[0] - page[1] in (0, ${second}) and page[1] >= len(sys.stdin.readlines())`;
     const args = [...commands, '--set-up', 'head -c 4096 /dev/zero >{dir}/page'];
     expect(await search(prepare(program('0')), ...args)).toMatchObject({ code: 1, rules: ['non-atomic-update kill'] });
-    expect(await search(prepare(program('1')), ...args)).toMatchObject({ code: 0 });
+    expect(await search(prepare(program('1')), ...args)).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining('not tested  mapped pages'),
+    });
   });
 
   it('says that nothing was lost if only the rebuilt folder fails', async () => {
