@@ -10,6 +10,7 @@ export const fileCalls = [
   'truncate',
   'fallocate',
   'chmod',
+  'utimes',
   'setxattr',
   'fsync',
   'fdatasync',

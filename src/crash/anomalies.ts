@@ -39,7 +39,7 @@ export function nameRange(record: CrashRecord, index: number): Anomaly {
 }
 
 export function nameLoss(record: CrashRecord, loss: Loss, unsynced: UnsyncedSteps): Anomaly {
-  if (['chmod', 'setxattr'].includes(record.operations[loss.index]?.call ?? '')) return 'missing fsync';
+  if (['chmod', 'utimes', 'setxattr'].includes(record.operations[loss.index]?.call ?? '')) return 'missing fsync';
   if (!isPartial(loss)) return unsynced.inodeOf(loss) === undefined ? 'missing directory sync' : 'missing fsync';
   if (unsynced.isInPlace(loss)) return 'file rewritten in place';
   if ((loss.page ?? loss.kept) !== undefined) return 'reordered writes';

@@ -107,6 +107,7 @@ export function operationOf(volume: Volume, call: VolumeCall): FileOperation | u
       return { call: 'fallocate', file, offset: call.from, size: call.to - call.from };
     case 'attributes':
       if (call.attributes.xattrs !== undefined) return { call: 'setxattr', file };
+      if (call.attributes.modifiedNs !== undefined) return { call: 'utimes', file };
       return (call.attributes.mode ?? inode.mode) === inode.mode ? undefined : { call: 'chmod', file };
     case 'fsync':
     case 'fdatasync':

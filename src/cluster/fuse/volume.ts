@@ -50,7 +50,7 @@ export interface VolumeOptions extends Owner {
   /** The folder of the backing files, or another store. */
   readonly storage: string | FileStore;
   readonly fileSystem?: System['fileSystem'] | undefined;
-  /** Set if the volume repeats a record. A power cut can then undo any amount of changes, and those of permissions and extended attributes. */
+  /** Set if the volume repeats a record. A power cut can then undo any amount of changes, and those of attributes. */
   readonly isReplay?: true;
   /** Of the root. */
   readonly mode: number;
@@ -81,7 +81,7 @@ interface NameChange {
   readonly needsOwnSync: boolean;
   readonly entries: readonly { readonly place: Place; readonly before: Inode | undefined; readonly after: Inode | undefined }[];
   /** Given instead of entries: what the inode with this number had before. */
-  readonly attributes?: Pick<Inode, 'number' | 'mode' | 'xattrs'>;
+  readonly attributes?: Pick<Inode, 'number'> & Attributes;
 }
 
 const blank: NameChange = { description: '', mark: 0, needsOwnSync: false, entries: [] };
@@ -261,13 +261,14 @@ export class Volume {
     });
   }
 
-  /** Permissions and extended attributes are in the journal of names. For `posix`, they count as a name in the file itself. */
+  /** Permissions, extended attributes and set times are in the journal of names. For `posix`, they count as a name in the file itself. */
   setAttributes(inode: Inode, attributes: Attributes): void {
-    const { number, mode, xattrs } = inode;
+    const { number, mode, xattrs, modifiedNs } = inode;
+    const time = attributes.modifiedNs === undefined ? undefined : { modifiedNs };
     Object.assign(inode, attributes);
-    if (this.#options.isReplay && (inode.mode !== mode || inode.xattrs !== xattrs)) {
+    if (this.#options.isReplay && (inode.mode !== mode || inode.xattrs !== xattrs || time !== undefined)) {
       inode.nameMark = this.#names.mark + 1;
-      const change = { ...blank, mark: inode.nameMark, attributes: { number, mode, xattrs } };
+      const change = { ...blank, mark: inode.nameMark, attributes: { number, mode, xattrs, ...time } };
       this.#names.add(change, [{ directory: inode, name: '', before: undefined, after: inode }]);
     }
     inode.changedNs = this.wallNs;

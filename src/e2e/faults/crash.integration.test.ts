@@ -304,6 +304,16 @@ elif sys.stdin.read(): assert os.stat(file).st_mode & 0o100 or 'user.a' in os.li
     expect(await search(prepare(program('os.fsync(file)').replace(' or ', ' and ')), ...args)).toMatchObject({ code: 0 });
   });
 
+  it('has a point before a time is set, and undoes that time until its fsync', async () => {
+    const check = 'grep x {dir}/a && test $(stat -c %Y {dir}/a) = 5';
+    const replace = (steps: string) =>
+      shell(`cd {dir}; echo x >new; sync new; ${steps}`, check, '--set-up', 'echo x >{dir}/a; touch -d @5 {dir}/a');
+    expect(await replace('touch -d @5 new; sync new; mv new a')).toMatchObject({ code: 0 });
+    expect((await replace('mv new a; touch -d @5 a')).rules).toContain('non-atomic-update kill');
+    const unsynced = await shell('touch -d @5 {dir}/a; echo set', `! read -r x || { ${check}; }`, '--set-up', 'echo x >{dir}/a');
+    expect(unsynced).toMatchObject({ code: 1, rules: ['missing-fsync power-cut'] });
+  });
+
   it('requires a check that reads the lines to find a lost write, at the end or earlier', async () => {
     const run = 'cd {dir}; mkdir a; sync; echo stored; sync; echo removing; rmdir a; sync; echo removed';
     const check = (line: string) => `grep x {dir}/old && { test "$(tail -1)" != ${line} || test -d {dir}/a; }`;
