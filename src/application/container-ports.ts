@@ -47,6 +47,7 @@ export function portsOf(member: Member, all: readonly Member[]): { ports: Declar
     (command ?? entrypoint) === undefined || (dependents.length + named.length > 0 && !isWorkerBeside(member, twins, dependents));
   const worker = service.worker ?? !(hasOwnPort || (known.length > 0 && (isServer || mayServe)));
   const life = {
+    ...service.ending,
     mayFinish: !hasOwnPort && !isServer && calls.length === 0 && replicas === 1 && service.job === undefined,
     assumesPort: service.worker !== true && !hasOwnPort && (!isServer || known.length > 1),
     publishedPorts: replicas > 1 ? [] : exposed.filter((port) => !twins.some((twin) => twin.service.exposed?.includes(port))),

@@ -98,7 +98,7 @@ export function serviceNameOf(name: string): string {
 /** The service of this name as a description would give it. `changes`: what the system's file says about it. */
 function describe(name: string, project: Project, changes: ServiceDefinition): ServiceDefinition {
   const { image, buildContext, entrypoint, command, environment, healthCheck, tcpPorts, ...service } = project[name] as ComposeService;
-  const { workingDir, user, stopSignal, hostname, aliases, address, restart, replicas } = service;
+  const { workingDir, user, stopSignal, hostname, aliases, address, restart, replicas, restartsMax, stopGraceMs, hasOpenInput } = service;
   const awaited = Object.values(project).flatMap(({ dependsOn }) => dependsOn[name] ?? []);
   const common = defined({
     aliases,
@@ -106,6 +106,7 @@ function describe(name: string, project: Project, changes: ServiceDefinition): S
     address,
     restart,
     replicas,
+    ending: defined({ stopGraceMs, hasOpenInput, restartsMax: changes.restart === undefined ? restartsMax : undefined }),
     exposed: tcpPorts,
     stopSignal: stopSignal as ServiceDefinition['stopSignal'],
     env: mapValues(environment, literally),

@@ -64,6 +64,7 @@ const derivedKeys = [
   'hasInit',
   'isBuilt',
   'buildContext',
+  'ending',
   'life',
   'variables',
 ];

@@ -8,11 +8,12 @@ export const keys: Readonly<Record<Section, { readonly used?: string; readonly i
   extends: { used: 'service file' },
   service: {
     used: `image build entrypoint command environment env_file working_dir user stop_signal hostname container_name networks links ports
-      expose depends_on healthcheck restart deploy scale profiles volumes tmpfs secrets configs extends init`,
+      expose depends_on healthcheck restart deploy scale profiles volumes tmpfs secrets configs extends init stdin_open tty
+      stop_grace_period`,
     ignored: `annotations attach blkio_config cap_add cap_drop cgroup_parent cpu_count cpu_percent cpu_period cpu_quota cpu_rt_period
       cpu_rt_runtime cpu_shares cpus cpuset develop group_add isolation label_file labels logging mem_limit mem_reservation
       mem_swappiness memswap_limit oom_kill_disable oom_score_adj pids_limit platform pull_policy pull_refresh_after security_opt shm_size
-      stdin_open stop_grace_period storage_opt tty ulimits`,
+      storage_opt ulimits`,
     refused: `cgroup credential_spec device_cgroup_rules devices dns dns_opt dns_search domainname external_links extra_hosts gpus
       ipc mac_address models network_mode pid post_start pre_start pre_stop privileged provider read_only runtime sysctls use_api_socket
       userns_mode uts volumes_from`,
@@ -32,7 +33,7 @@ export const keys: Readonly<Record<Section, { readonly used?: string; readonly i
     ignored: 'endpoint_mode labels placement rollback_config update_config',
     refused: 'mode',
   },
-  restartPolicy: { used: 'condition', ignored: 'delay max_attempts window' },
+  restartPolicy: { used: 'condition max_attempts', ignored: 'delay window' },
   resources: { used: 'reservations', ignored: 'limits' },
   reservations: { ignored: 'cpus memory', refused: 'devices generic_resources' },
   mount: { used: 'type source target read_only volume', ignored: 'bind tmpfs consistency', refused: 'image' },

@@ -103,6 +103,8 @@ networks: { back: }
     'ports: [9999-10000, "::1:80:80", "[::1]::81", 1-5:82, 83/TCP, 0125]',
     'volumes: [/a:/x, "~b:/y:ro,rw", ..:/x]',
     'user: c\n    <<: [{ user: a, hostname: a }, { hostname: b }]',
+    'restart: on-failure:3\n    stop_grace_period: 1m30s\n    stdin_open: true',
+    'deploy: { restart_policy: { condition: on-failure, max_attempts: 2 } }',
     'restart: always\n    deploy: { restart_policy: { delay: 1s } }',
   ])('agree on %j', (lines) => {
     expectSame(writeProject(`services:\n  a:\n    image: x\n    ${lines}`), { env: shopEnv });

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { isIPv4 } from 'node:net';
 import { constants } from 'node:os';
-import { defined, type Mount } from '../core/index.ts';
+import { type ContainerEnding, defined, type Mount } from '../core/index.ts';
 import { splitCommand } from './command.ts';
 import type { Field } from './field.ts';
 import { variableIn } from './merge.ts';
@@ -13,7 +13,7 @@ const RANGE_PORTS_MAX = 1024;
 const DOCKER_INTERVAL_MS = 30_000;
 const DOCKER_RETRIES = 3;
 
-export interface ComposeService {
+export interface ComposeService extends ContainerEnding {
   /** For `build` without `image`, the name that Compose gives the image: PROJECT-SERVICE. */
   readonly image: string;
   /** An absolute path, or the URL of a remote context. Present if the service has `build`. */
@@ -76,7 +76,9 @@ export function serviceOf(name: string, service: Field, root: Field, project: st
       hostname: text('hostname'),
       address,
       healthCheck: service.at('healthcheck').given && healthCheckOf(service.at('healthcheck').checked('healthcheck')),
-      restart: restartOf(deploy.at('restart_policy').given?.checked('restartPolicy').at('condition') ?? service.at('restart')),
+      stopGraceMs: service.at('stop_grace_period').given && Math.round(durationMs(service.at('stop_grace_period'))),
+      hasOpenInput: ['stdin_open', 'tty'].some((key) => service.at(key).given?.flag()) || undefined,
+      ...restartOf(service),
       replicas,
     }),
   };
@@ -184,8 +186,13 @@ function durationMs(field: Field): number {
   return [...text.matchAll(/([\d.]+)([^\d.]+)/g)].reduce((sum, [, count, unit = '']) => sum + Number(count) * (unitsMs[unit] ?? 0), 0);
 }
 
-function restartOf(field: Field): ComposeService['restart'] {
-  const form = /^(?:(always|unless-stopped|any)|(on-failure)(?::\d+)?|no|none|)$/;
-  const [, always, onFailure] = field.given?.match(form, 'no, always, unless-stopped or on-failure') ?? [];
-  return always ? 'always' : onFailure ? 'on-failure' : undefined;
+function restartOf(service: Field): Pick<ComposeService, 'restart' | 'restartsMax'> {
+  const policy = service.at('deploy').at('restart_policy').given?.checked('restartPolicy');
+  const field = policy?.at('condition') ?? service.at('restart');
+  const form = /^(?:(always|unless-stopped|any)|(on-failure)(?::(\d+))?|no|none|)$/;
+  const [, always, onFailure, count = 0] = field.given?.match(form, 'no, always, unless-stopped or on-failure') ?? [];
+  if (!onFailure) return always ? { restart: 'always' } : {};
+  // Docker takes 0 for no limit.
+  const restartsMax = policy?.at('max_attempts').given?.count() ?? Number(count);
+  return { restart: 'on-failure', ...(restartsMax > 0 && { restartsMax }) };
 }

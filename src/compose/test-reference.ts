@@ -28,6 +28,9 @@ interface Service {
   working_dir?: string;
   user?: string;
   init?: boolean;
+  stdin_open?: boolean;
+  tty?: boolean;
+  stop_grace_period?: string;
   stop_signal?: string;
   hostname?: string;
   container_name?: string;
@@ -39,7 +42,7 @@ interface Service {
   healthcheck?: { test?: string[]; disable?: boolean; interval?: string; retries?: number; start_period?: string };
   restart?: string;
   scale?: number;
-  deploy?: { replicas?: number; restart_policy?: { condition?: string } };
+  deploy?: { replicas?: number; restart_policy?: { condition?: string; max_attempts?: number } };
   volumes?: { type: string; source?: string; target: string; read_only?: boolean }[];
   tmpfs?: string[];
   secrets?: Grant[];
@@ -88,7 +91,7 @@ function translate(name: string, service: Service, config: Config, variable: (na
   const links = Object.values(config.services).flatMap((other) => (other.links ?? []).map((link) => link.split(':')));
   const aliases = [name, service.container_name, service.hostname, ...networks.flatMap((network) => network?.aliases)];
   const policy = service.deploy?.restart_policy;
-  const restart = (policy === undefined ? service.restart : policy.condition)?.split(':')[0] ?? '';
+  const [restart = '', attempts = policy?.max_attempts] = (policy === undefined ? service.restart : policy.condition)?.split(':') ?? [];
   const signal = service.stop_signal?.toUpperCase();
   const published = (service.ports ?? []).filter(({ protocol }) => protocol.toLowerCase() === 'tcp').map(({ target }) => target);
   return {
@@ -112,6 +115,9 @@ function translate(name: string, service: Service, config: Config, variable: (na
     ),
     healthCheck: service.healthcheck && healthCheck(service.healthcheck),
     restart: { always: 'always', any: 'always', 'unless-stopped': 'always', 'on-failure': 'on-failure' }[restart],
+    restartsMax: (restart === 'on-failure' && Number(attempts)) || undefined,
+    stopGraceMs: service.stop_grace_period && ms(service.stop_grace_period),
+    hasOpenInput: service.stdin_open || service.tty || undefined,
     replicas: service.deploy?.replicas ?? service.scale,
     mounts: mounts(service, config, variable),
   };
@@ -126,11 +132,12 @@ function exposed(text: string): number[] {
 function healthCheck({ test = [], disable, interval, retries, start_period }: NonNullable<Service['healthcheck']>): unknown {
   if (disable || test[0] === 'NONE') return false;
   const command = test.length === 0 ? undefined : [...(test[0] === 'CMD' ? [] : ['/bin/sh', '-c']), ...test.slice(1)];
-  const ms = (text = ''): number => {
-    const [, h = 0, m = 0, s = 0, milli = 0] = /^(?:(\d+)h)?(?:(\d+)m(?!s))?(?:([\d.]+)s)?(?:([\d.]+)ms)?$/.exec(text) ?? [];
-    return ((Number(h) * 60 + Number(m)) * 60 + Number(s)) * 1000 + Number(milli);
-  };
   return { command, withinMs: Math.round(ms(start_period) + (retries || 3) * (ms(interval) || 30_000)) };
+}
+
+function ms(text = ''): number {
+  const [, h = 0, m = 0, s = 0, milli = 0] = /^(?:(\d+)h)?(?:(\d+)m(?!s))?(?:([\d.]+)s)?(?:([\d.]+)ms)?$/.exec(text) ?? [];
+  return ((Number(h) * 60 + Number(m)) * 60 + Number(s)) * 1000 + Number(milli);
 }
 
 function mounts(service: Service, config: Config, variable: (name: string) => string | undefined): { type: string }[] {

@@ -48,8 +48,18 @@ export interface ServiceLayout extends Omit<ServicePlan, 'name' | 'nodes'> {
   readonly life?: ServiceLife;
 }
 
+/** What a Compose file says about when a container ends. */
+export interface ContainerEnding {
+  /** How often `restart` starts the program again in one boot of its node. Default: each time. */
+  readonly restartsMax?: number;
+  /** The time between the stop signal of a fault and SIGKILL. Default: the suite's `stopTimeout`. */
+  readonly stopGraceMs?: number;
+  /** Its standard input never ends. Shells and watchers exit when it does. */
+  readonly hasOpenInput?: true;
+}
+
 /** What an image or a Compose file leaves open about a service, so that a run has to observe it. */
-export interface ServiceLife {
+export interface ServiceLife extends ContainerEnding {
   /** Nothing says whether it is meant to keep running. */
   readonly mayFinish: boolean;
   /** Nothing says whether it opens its client port. */

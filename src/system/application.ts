@@ -1,5 +1,6 @@
 /** The description of a system with services, as a YAML file or a module gives it. docs/reference/applications.md explains each field. */
 import type {
+  ContainerEnding,
   Json,
   JsonObject,
   Mount,
@@ -52,6 +53,7 @@ interface DerivedFields {
   readonly hasInit?: boolean;
   readonly isBuilt?: boolean;
   readonly buildContext?: string;
+  readonly ending?: ContainerEnding;
   readonly life?: ServiceLife;
   readonly variables?: readonly string[];
 }

@@ -62,7 +62,7 @@ export interface LocalNode {
   thaw(): void;
   /** Its data is gone, so it is set up again before its next start. */
   forgetSetUp(): void;
-  /** Sends the stop signal, and SIGCONT in case the node is paused. Kills the node after `graceMs`. Calls back when it is down. */
+  /** Sends the stop signal, and SIGCONT in case the node is paused. Kills the node after its own grace period, or else `graceMs`. */
   stop(graceMs: Ms, done: Done): void;
   /** Like `stop`, and the node never starts again. */
   close(graceMs: Ms, done: Done): void;
@@ -127,7 +127,7 @@ export function createLocalNode(node: NodeId, context: NodeContext): LocalNode {
     forgetSetUp() {
       self.isSetUp = context.service.nodes.setUp === undefined;
     },
-    stop: (graceMs, done) => stop(self, graceMs, done),
+    stop: (graceMs, done) => stop(self, context.service.layout.life?.stopGraceMs ?? graceMs, done),
     close(graceMs, done) {
       self.closed = true;
       stop(self, self.current?.command.pid1 === 'program' ? Math.min(graceMs, PID_1_LAST_GRACE_MS) : graceMs, done);
@@ -298,6 +298,7 @@ function portsOf(self: NodeRecord, { client, peer, status = client }: Listening)
 function spawn(self: NodeRecord, command: LaunchCommand): NodePrograms {
   const { node, context } = self;
   const { service, guard, machines } = context;
+  let restartsLeft = service.layout.life?.restartsMax ?? Number.POSITIVE_INFINITY;
   const process = spawnPrograms({
     ...spawnOptionsOf(node, context),
     command,
@@ -310,9 +311,10 @@ function spawn(self: NodeRecord, command: LaunchCommand): NodePrograms {
     startsAgain(exit, lastLines) {
       const { restart = 'no' } = service.nodes;
       const hasFailed = exit.how !== 'exit code 0';
-      const starts = restart !== 'no' && (hasFailed || (restart === 'always' && service.layout.runs !== 'job'));
+      const starts = restart !== 'no' && restartsLeft > 0 && (hasFailed || (restart === 'always' && service.layout.runs !== 'job'));
       // A container that Faultline could not set up breaks the run.
       if (!starts || lastLines().some((line) => line.startsWith(CONTAINER_FAILED))) return false;
+      restartsLeft -= 1;
       context.restarted?.(exit);
       return true;
     },

@@ -2,7 +2,16 @@
 import { realpathSync } from 'node:fs';
 import { lstat, readdir } from 'node:fs/promises';
 import { join, posix } from 'node:path';
-import { badInput, describeImage, FaultlineError, type Ms, type NodeCommand, type NodeId, type ProgramCommand } from '../../core/index.ts';
+import {
+  badInput,
+  describeImage,
+  FaultlineError,
+  type Ms,
+  type NodeCommand,
+  type NodeId,
+  type ProgramCommand,
+  serviceOf,
+} from '../../core/index.ts';
 import { type Image, openImage, userOf } from '../../images/index.ts';
 import type { Container, MachinesOptions } from '../local/index.ts';
 import type { Addresses } from './addresses.ts';
@@ -10,7 +19,7 @@ import { ContainerFiles, type Overlay, type PlacedMount } from './container-file
 import { callsToBecomePid1, callsToEnter } from './container-root.ts';
 import { hostLines, hostnameOf } from './network.ts';
 import { RESOLVER } from './resolver.ts';
-import { dropCapabilities, fork, forkInto, type SystemCall, withSystemCalls } from './system-calls.ts';
+import { dropCapabilities, fork, forkInto, keepInputOpen, type SystemCall, withSystemCalls } from './system-calls.ts';
 import { namespacesOf, pathOf, toolEnvironment } from './tools.ts';
 
 const DEFAULT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
@@ -117,6 +126,7 @@ export class Containers {
     const before = pid1 === undefined ? [] : callsToBecomePid1(namespace);
     // An init with more capabilities than the program would keep it from opening /proc/1/fd/1.
     const after = pid1 === 'init' ? [dropCapabilities, fork] : [];
+    if (pid1 !== undefined && serviceOf(this.#options.system, node).layout.life?.hasOpenInput) after.unshift(keepInputOpen);
     return this.#enter(node, prepared, { ...command, file, args }, { before, after });
   }
 

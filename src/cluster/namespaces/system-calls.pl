@@ -55,7 +55,18 @@ sub drop_capabilities {
   return syscall($capset, $header, $none) == 0;
 }
 
-my %steps = (write => \&write_file, fork => \&fork_and_wait, join => \&join_namespace, drop => \&drop_capabilities);
+# The input becomes both ends of an empty pipe, so a read waits forever.
+sub keep_input_open {
+  return pipe(READER, WRITER) && open(STDIN, '+<', '/proc/self/fd/' . fileno(READER));
+}
+
+my %steps = (
+  write => \&write_file,
+  fork => \&fork_and_wait,
+  join => \&join_namespace,
+  drop => \&drop_capabilities,
+  input => \&keep_input_open,
+);
 
 while ((my $name = shift) ne '--') {
   my ($number, $count) = splice @ARGV, 0, 2;

@@ -38,13 +38,14 @@ export const AT_FDCWD = -100;
 
 /** A call with its arguments, or one of the script's `%steps`. A buffer is a BPF program. With `?`, it may fail. */
 export type SystemCall = readonly [
-  name: `${keyof typeof numbers | 'write' | 'fork' | 'join' | 'drop'}${'' | '?'}`,
+  name: `${keyof typeof numbers | 'write' | 'fork' | 'join' | 'drop' | 'input'}${'' | '?'}`,
   ...args: (string | number | Buffer)[],
 ];
 
 /** The following calls are made by a child. Its parent passes signals on to it, and ends as it does. */
 export const fork: SystemCall = ['fork', numbers.setsid[cpu]];
 export const dropCapabilities: SystemCall = ['drop', numbers.capset[cpu]];
+export const keepInputOpen: SystemCall = ['input'];
 
 /** Like `fork`, with the child in the PID namespace that is mounted at this path. */
 export function forkInto(namespace: string): SystemCall {

@@ -134,6 +134,21 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a Compose project', () => {
     expect(services).toContainEqual(expect.objectContaining({ name: 'my-api', runs: 'server' }));
   });
 
+  it.each([
+    ['on-failure:1', undefined, 255],
+    ['on-failure:2', undefined, 0],
+    ['on-failure:1', 'on-failure', 0],
+  ])('limits the restarts of a program that fails twice (%s, replaced by %s)', async (restart, own, exitCode) => {
+    const failing = { ...db, ...sh('echo >> /starts; test $(wc -l < /starts) = 3 && serve'), restart };
+    expect(await project.faultline('run', suiteOf({ db: failing }, { changes: { db: { restart: own } } }))).toMatchObject({ exitCode });
+  });
+
+  it('lets a program use its grace period, beyond the default `stopTimeout`', async () => {
+    const slow = { ...db, ...sh('trap "sleep 6; echo drained; exit" TERM; serve & wait'), stop_grace_period: '1m' };
+    const [run] = await project.run(suiteOf({ db: slow }, { fault: { kind: 'restart', target: 'db' } }));
+    expect(run?.log('db-1')).toMatch(/^drained$/m);
+  });
+
   it('needs no field for a script that ends before the faults', async () => {
     const [run] = await project.run(
       suiteOf({ db: { ...db, depends_on: ['seed'] }, seed: sh('true') }, { changes: { seed: { ready: { exec: 'false' } } }, fault: cut }),

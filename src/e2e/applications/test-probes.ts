@@ -77,6 +77,10 @@ export const probes: Readonly<Record<string, Probe>> = {
       can log-of-pid-1 'readlink /proc/1/fd/1'
       test -t 1; see terminal "echo $?"`,
   },
+  input: {
+    keys: { stdin_open: true, tty: true },
+    script: `can reach-end-of-input 'timeout 1 cat'`,
+  },
   user: {
     keys: { user: 'app' },
     script: `see ids 'id -u; id -g'
