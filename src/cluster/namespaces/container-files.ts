@@ -120,14 +120,20 @@ export class ContainerFiles {
         }
         if (from === undefined)
           throw badInput('mount-missing', `expected a file or folder to mount at ${target} of ${name}, but there is no ${outer}`);
-        if (!statSync(from).isDirectory()) return { source: filled(this.#pathOf(`file ${from}`), from), isFile: true };
-        const { merged, upper } = this.#overlay(`folder ${from}`, from, (layer) => copyForeignFiles(from, layer));
+        const { merged, upper } = this.#writableViewOf(from);
         const source = filled(join(merged, inner));
-        if (!statSync(source).isDirectory()) return { source, isFile: true };
-        if (isData && mount.isReadOnly !== true && mount.isShared !== true) return onDisk(source);
-        return { source, changes: mount.isReadOnly ? undefined : join(upper, inner) };
+        const isFile = !statSync(source).isDirectory();
+        if (isData && mount.isReadOnly !== true && mount.isShared !== true) return { ...onDisk(source), isFile };
+        return { source, isFile, changes: mount.isReadOnly ? undefined : join(upper, inner) };
       }
     }
+  }
+
+  /** An overlay needs a folder, so a single file is copied. */
+  #writableViewOf(path: string): Overlay {
+    if (statSync(path).isDirectory()) return this.#overlay(`folder ${path}`, path, (layer) => copyForeignFiles(path, layer));
+    const file = filled(this.#pathOf(`file ${path}`), path);
+    return { merged: file, upper: file };
   }
 
   #overlay(key: string, lower: string, fill: (upper: string) => void): Overlay {

@@ -184,22 +184,22 @@ function keyOf(node: NodeId, { image, user, data, mounts }: NodeCommand): string
 
 /** The outermost folders with a file that has changed since this time. `shown`: the path of `folder` in the container. */
 async function foldersWritten(folder: string, shown: string, sinceMs: Ms): Promise<string[]> {
+  // A mount may be a single file.
+  if (await isDataWritten(folder, posix.basename(shown), sinceMs)) return [shown];
   const entries = await readdir(folder, { withFileTypes: true }).catch(() => []);
   const below: string[] = [];
   for (const entry of entries) {
     const path = join(folder, entry.name);
     if (entry.isDirectory()) below.push(...(await foldersWritten(path, join(shown, entry.name), sinceMs)));
-    else if (
-      entry.isFile() &&
-      !noData.test(entry.name) &&
-      (await lstat(path).then(
-        ({ mtimeMs, size }) => size > 0 && mtimeMs >= sinceMs,
-        () => false,
-      ))
-    ) {
+    else if (await isDataWritten(path, entry.name, sinceMs)) {
       if (shown !== '/') return [shown];
       below.push(`/${entry.name}`);
     }
   }
   return below;
+}
+
+async function isDataWritten(path: string, name: string, sinceMs: Ms): Promise<boolean> {
+  const stats = noData.test(name) ? undefined : await lstat(path).catch(() => undefined);
+  return stats?.isFile() === true && stats.size > 0 && stats.mtimeMs >= sinceMs;
 }

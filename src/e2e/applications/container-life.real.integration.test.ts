@@ -149,6 +149,18 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a Compose project', () => {
     expect(run?.log('db-1')).toMatch(/^drained$/m);
   });
 
+  it.each([
+    [[], ['power cuts of what db-1 wrote to /srv/ids']],
+    [['/srv/ids'], []],
+  ])('names a mounted file that a power cut misses (data: %j)', async (data, missed) => {
+    project.write('ids', 'old');
+    const services = { db: { ...db, ...sh('echo new >> /srv/ids && serve'), volumes: ['data:/data', './ids:/srv/ids'] } };
+    const [run] = await project.run(suiteOf(services, { fault: cut, changes: { db: { data } } }));
+    expect(run?.outcome, run?.explanation).toBe('pass');
+    expect(run?.goals?.map(({ test }) => test).filter((test) => test.includes('wrote to'))).toEqual(missed);
+    expect(project.read('ids')).toBe('old');
+  });
+
   it('needs no field for a script that ends before the faults', async () => {
     const [run] = await project.run(
       suiteOf({ db: { ...db, depends_on: ['seed'] }, seed: sh('true') }, { changes: { seed: { ready: { exec: 'false' } } }, fault: cut }),
