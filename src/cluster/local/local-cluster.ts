@@ -111,7 +111,7 @@ export function createLocalCluster(options: LocalClusterOptions, done: (error: E
         ...parts,
         proxies,
         calls: moduleCallsOf(parts, proxies),
-        containers: new NodeContainers(parts),
+        containers: new NodeContainers(parts, proxies),
         writtenData: new WrittenData(),
         ends: new Map(),
         finished: new Set(),
@@ -198,14 +198,19 @@ function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
       open.writtenData.spawned(node);
       open.containers.explainWait(node);
       proxies.setRunning(node, true);
+      open.containers.refuseUntilOpen(node);
     },
     signalled: (change) => disks.changed?.(node, change),
     exited() {
       disks.changed?.(node, 'ended');
+      open.containers.endRefusal(node);
       proxies.setRunning(node, false);
       open.follower.drain(node);
     },
-    restarted: ({ how }) => getOrInsert(open.ends, node, () => []).push({ how, atMs: open.clock.now() }),
+    restarted({ how }) {
+      getOrInsert(open.ends, node, () => []).push({ how, atMs: open.clock.now() });
+      open.containers.refuseUntilOpen(node);
+    },
     isServer: () => open.containers.isServer(node),
     finished() {
       open.finished.add(node);
@@ -341,6 +346,7 @@ function processCalls(open: OpenCluster): Pick<Cluster, 'start' | 'kill' | 'stop
           if (noDisk !== undefined) return answer(noDisk);
           localNode.start(how, (error, started) => {
             if (error !== undefined) return answer(open.finished.has(node) ? undefined : error);
+            open.containers.endRefusal(node);
             if (localNode.state() === 'up') disks.changed?.(node, 'up');
             open.containers.whenDurable(node, (unsynced) =>
               unsynced === undefined ? disks.calls.attach(node, (untraced) => answer(untraced, started)) : answer(unsynced),

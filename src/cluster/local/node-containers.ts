@@ -1,17 +1,24 @@
 /** What a cluster does differently for nodes that run an image. Callbacks for other nodes are called at once. */
+import { connect } from 'node:net';
 import { type Done, FaultlineError, getOrInsert, type Ms, type NodeId, serviceOf, type UsedImage } from '../../core/index.ts';
 import type { NodeDeath } from '../cluster.ts';
 import type { ClusterParts } from './cluster-parts.ts';
 import { callBack } from './drive.ts';
 import { CONTAINER_FAILED, type PortLink } from './machines.ts';
+import type { Proxies } from './proxies.ts';
 
 /** Many images expose ports that they never open, so each pause between two looks is longer by this factor. */
 const PORTS_POLL = { firstMs: 100, factor: 1.1 } as const;
+/** Others find a port closed for about this long after it has opened. */
+const DIAL_AGAIN_MS: Ms = 10;
 /** After this time, a first start says for which port it waits. */
 const NOTICE_AFTER_MS: Ms = 3000;
 
 export class NodeContainers {
   readonly #parts: ClusterParts;
+  readonly #proxies: Proxies;
+  /** For each server whose port has not opened yet, the function that ends `refuseUntilOpen`. */
+  readonly #refusals = new Map<NodeId, () => void>();
   /** The nodes that have been ready with their present volumes. */
   readonly #initialized = new Set<NodeId>();
   /** The folders of each node that were out of the reach of its last power cut. */
@@ -19,8 +26,38 @@ export class NodeContainers {
   /** The declared ports that each node has opened in its first start. */
   readonly #opened = new Map<NodeId, Set<number>>();
 
-  constructor(parts: ClusterParts) {
+  constructor(parts: ClusterParts, proxies: Proxies) {
     this.#parts = parts;
+    this.#proxies = proxies;
+  }
+
+  /** A proxy accepts before it dials its target. Entrypoints that wait with `nc -z` would take that for a server that has started. */
+  refuseUntilOpen(node: NodeId): void {
+    const { system, clock, hosts } = this.#parts;
+    const { nodes, layout } = serviceOf(system, node);
+    const port = nodes.ports?.client;
+    if (layout.life === undefined || port === undefined || !this.isServer(node) || this.#refusals.has(node)) return;
+    let cancel: () => void;
+    const dial = (): void => {
+      const socket = connect({ host: hosts[node], port }, () => this.endRefusal(node));
+      cancel = () => socket.destroy();
+      socket.once('error', () => {
+        const timer = clock.timer(DIAL_AGAIN_MS, dial);
+        cancel = () => clock.cancel(timer);
+      });
+    };
+    this.#proxies.setListening(node, port, false);
+    this.#refusals.set(node, () => {
+      cancel();
+      this.#proxies.setListening(node, port, true);
+    });
+    dial();
+  }
+
+  /** To be called when the node is ready, and when it has ended. */
+  endRefusal(node: NodeId): void {
+    this.#refusals.get(node)?.();
+    this.#refusals.delete(node);
   }
 
   /** To be called at each start of a node. A port that stays closed may be slow or wrong, and only the user knows which. */

@@ -45,6 +45,8 @@ export interface Proxies {
   refusals(node: NodeId): readonly Refusals[];
   /** While a node has no process, the addresses at which programs dial it refuse connections. At first no node has one. */
   setRunning(node: NodeId, isRunning: boolean): void;
+  /** For a node with declared ports, until the next `setRunning`: whether others can connect to this one. */
+  setListening(node: NodeId, port: number, isListening: boolean): void;
   /** Called when a node loses power. Its messages that have not arrived yet never arrive. */
   losePower(node: NodeId): void;
   close(done: () => void): void;
@@ -117,6 +119,10 @@ export function openProxies(options: ProxiesOptions, done: (error: Error | undef
           return { dialler, target, count: statistics.refusedConnections, reason: statistics.lastRefusal };
         }),
     setRunning: listeners.setRunning,
+    setListening(target, port, isListening) {
+      for (const { node, sidecar = 'peer', listener } of sharedListeners)
+        if (node === target && options.sidecarPort(node, sidecar) === port) listener.setRefusing(!isListening);
+    },
     losePower(node) {
       for (const proxy of listeners.proxies) proxy.losePower(node);
     },

@@ -161,6 +161,13 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a Compose project', () => {
     expect(project.read('ids')).toBe('old');
   });
 
+  it('refuses connections to a server until it listens, though they pass a proxy', async () => {
+    const api = { ...db, ...sh('touch /data/started; await "ls /data/dialled"; serve') };
+    const script = 'await "ls /data/started"; nc api 80; touch /data/dialled; await "nc api 80"; serve';
+    const [run] = await project.run(suiteOf({ db: { ...db, ...sh(script) }, api }, { fault: { kind: 'reset', between: ['db', 'api'] } }));
+    expect(run?.log('db-1')).toMatch(/Connection refused\nserving/);
+  });
+
   it('needs no field for a script that ends before the faults', async () => {
     const [run] = await project.run(
       suiteOf({ db: { ...db, depends_on: ['seed'] }, seed: sh('true') }, { changes: { seed: { ready: { exec: 'false' } } }, fault: cut }),
