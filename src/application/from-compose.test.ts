@@ -50,10 +50,19 @@ it('reads the override file beside the usual file, unless the files are listed',
 it.each([
   ['postgres', 'environment: { POSTGRES_USER: shop, POSTGRES_PASSWORD: "a@b" }', 'postgres://shop:a%40b@{address}/shop'],
   ['postgres', 'environment: { POSTGRES_HOST_AUTH_METHOD: trust, POSTGRES_PASSWORD: a }', undefined],
+  ['postgres', 'environment: { POSTGRES_HOST_AUTH_METHOD: trust, POSTGRES_DB: shop }', 'postgres://postgres@{address}/shop'],
   ['mariadb', 'environment: { MYSQL_ROOT_PASSWORD: a, MARIADB_DATABASE: shop }', 'mysql://root:a@{address}/shop'],
   ['redis', 'command: redis-server --requirepass a', 'redis://default:a@{address}'],
 ])('logs in to %s with %s', (speaks, keys, url) => {
   expect(servicesOf(`services: { db: { image: d, ${keys} } }`, `services: { db: { speaks: ${speaks} } }`)['db']?.url).toBe(url);
+});
+
+it('logs in with a secret, and with the variables of the system file', () => {
+  writeFileSync(join(folder, 'word'), 'well\n');
+  const compose = `services: { db: { image: d, secrets: [word], environment: { POSTGRES_PASSWORD_FILE: /run/secrets/word } } }
+secrets: { word: { file: word } }`;
+  const { db } = servicesOf(compose, 'services: { db: { speaks: postgres, env: { POSTGRES_DB: shop } } }');
+  expect(db?.url).toBe('postgres://postgres:well@{address}/shop');
 });
 
 it('runs a built service from the engine, from another image, or as a command', () => {

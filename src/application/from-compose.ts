@@ -1,8 +1,9 @@
 /** Turns the services of a Compose file into those of a description. What the description says about a service replaces Compose's value. */
 
+import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type ComposeService, composeFilesAt, readCompose } from '../compose/index.ts';
-import { defined, mapValues, type Systems } from '../core/index.ts';
+import { defined, type Mount, mapValues, orUndefined, type Systems } from '../core/index.ts';
 import { reservedNames } from '../suite/index.ts';
 import type { ActionDefinition, ApplicationDefinition, CallDefinition, InvariantDefinition, ServiceDefinition } from '../system/index.ts';
 import { mountsIn } from './compose-mounts.ts';
@@ -43,7 +44,7 @@ export function withCompose({ value, refuse }: ApplicationSource, folder: string
     const base = { ...describe(name, project, changes), publicEnv: [...publicEnv, ...Object.keys(changes.env ?? {})], variables };
     const added = defined({
       env: { ...base.env, ...changes.env },
-      url: changes.url ?? urlWithPassword(service, changes, shipped),
+      url: changes.url ?? configuredUrl(service, changes, shipped),
       data: base.data && [...base.data, ...(changes.data ?? [])],
       mounts: base.mounts && [...mountsOf(base, folder), ...mountsOf(changes, folder)],
     });
@@ -79,10 +80,28 @@ function variablesTaken(written: string, project: Project): string[] {
   return [...new Set([...interpolated, ...passed])].filter((name) => process.env[name] !== undefined).sort();
 }
 
-/** The default URL of a database has no password, so it cannot work if the project gives the server one. */
-function urlWithPassword({ environment, command = [] }: ComposeService, changes: ServiceDefinition, shipped: Systems): string | undefined {
-  const url = driverOf(changes, shipped)?.urlInImage?.(environment, command);
-  return url !== undefined && /:[^/]*@/.test(url.replace('://', '')) ? url : undefined;
+/** The default URL of a database is wrong if the project gives the server a user, a password or a database. */
+function configuredUrl(service: ComposeService, changes: ServiceDefinition, shipped: Systems): string | undefined {
+  const driver = driverOf(changes, shipped);
+  const url = driver?.urlInImage?.(variablesOfEntrypoint(service, changes), service.command ?? []);
+  return url === driver?.urlInImage?.({}, []) ? undefined : url;
+}
+
+/** The entrypoints of official images read NAME from the file that NAME_FILE names. */
+function variablesOfEntrypoint({ environment, mounts }: ComposeService, { env = {} }: ServiceDefinition): Record<string, string> {
+  const variables = { ...environment };
+  for (const [name, value] of Object.entries(env)) if (typeof value === 'string' || typeof value === 'number') variables[name] = `${value}`;
+  for (const [name, path] of Object.entries(variables)) {
+    const mount = mounts.find(({ target }) => name.endsWith('_FILE') && target === path);
+    const text = mount && textOf(mount);
+    if (text !== undefined) variables[name.replace(/_FILE$/, '')] ||= text.replace(/\n+$/, '');
+  }
+  return variables;
+}
+
+function textOf(mount: Mount): string | undefined {
+  if (mount.type === 'bind') return orUndefined(() => readFileSync(mount.source, 'utf8'));
+  return mount.type === 'text' ? mount.text : undefined;
 }
 
 /** Compose allows names that would be mistaken for a node or a role. They remain host names. */
