@@ -140,11 +140,12 @@ export const probes: Readonly<Record<string, Probe>> = {
         volumes: ['./site/db:/data', './site/made:/made', './site/media:/media'],
       },
     },
-    files: { 'site/db/file': 'old', 'site/media/file': 'old' },
+    files: { 'site/old/file': 'old', 'site/db/file': 'old', 'site/media/file': 'old' },
     script: `await 'nc writer 80'
       see nested 'cat /site/media/file'
       see missing 'cat /site/made/file'
       see over-volume 'ls /site/db; cat /site/db/file'
+      can rename-in-place 'cd /site; ls -i old > /tmp/before; mv old new; ls -i new | cmp /tmp/before'
       see user-of-volume 'id -u'`,
   },
   names: {
