@@ -37,7 +37,7 @@ function system(service: string, rest = notes('box')): string[] {
 
 describe.skipIf(!hasProgram('busybox', ['true']))('a container', () => {
   beforeAll(async () => {
-    const applets = 'sh id hostname chown ls xargs touch sleep httpd test sync grep cat wget mkdir rm tee'.split(' ');
+    const applets = 'sh id hostname chown ls xargs echo touch sleep httpd test sync grep cat wget mkdir rm tee tail nslookup'.split(' ');
     const files = [
       { path: 'bin/busybox', from: execaSync('which', ['busybox']).stdout },
       ...applets.map((name) => ({ path: `bin/${name}`, symlink: 'busybox' })),
