@@ -13,8 +13,6 @@ const self = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
 export class DiskState {
   readonly volume: Volume;
   readonly #files = new Map<number, PagedBytes>();
-  /** By inode: the modification time that the program has last set. The times of writes would make nearly all states different. */
-  readonly #setTimesNs = new Map<number, bigint>();
   readonly #fileSystem: System['fileSystem'];
   readonly #lastUses: ReadonlyMap<number, number>;
 
@@ -33,8 +31,6 @@ export class DiskState {
 
   apply(call: VolumeCall, atMs: Ms, index: number): void {
     const inode = applyCall(this.volume, call, atMs);
-    if (call.type === 'attributes' && call.attributes.modifiedNs !== undefined)
-      this.#setTimesNs.set(inode.number, call.attributes.modifiedNs);
     if (call.type === 'create' && this.#lastUses.has(inode.number)) this.volume.hold(inode);
     if ('inode' in call && this.#lastUses.get(call.inode) === index) this.volume.release(inode);
   }
@@ -42,15 +38,14 @@ export class DiskState {
   copy(now: () => Ms): DiskState {
     const copy = new DiskState(this.#fileSystem, now, this.#lastUses);
     for (const [number, bytes] of this.#files) copy.#files.set(number, bytes.copy());
-    for (const [number, timeNs] of this.#setTimesNs) copy.#setTimesNs.set(number, timeNs);
     copy.volume.copyFrom(this.volume);
     return copy;
   }
 
   /** Equal for equal names, permissions, owners, times that were set, extended attributes and contents. */
   digest(): string {
-    const describe = ([path, { number, mode, uid, gid, links, target, xattrs }]: [string, Inode]): string => {
-      const attributes = `${mode} ${uid} ${gid} ${this.#setTimesNs.get(number)} ${links} ${target}`;
+    const describe = ([path, { number, mode, uid, gid, links, target, xattrs, setTimeNs }]: [string, Inode]): string => {
+      const attributes = `${mode} ${uid} ${gid} ${setTimeNs} ${links} ${target}`;
       const extended = JSON.stringify([...xattrs].map(([name, value]) => [name, ...value]));
       return `${path}\0${attributes}\0${extended}${this.#bytesOf(number).digest()}\n`;
     };

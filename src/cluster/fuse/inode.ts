@@ -51,6 +51,8 @@ export class Inode {
   gid: number;
   accessedNs: bigint;
   modifiedNs: bigint;
+  /** The last modification time that a program has chosen. Unlike the time of a write, it is data. */
+  setTimeNs: bigint | undefined;
   changedNs: bigint;
   /** The extended attributes. */
   xattrs: ReadonlyMap<string, Uint8Array> = noXattrs;

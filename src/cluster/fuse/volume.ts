@@ -263,8 +263,9 @@ export class Volume {
 
   /** Permissions, extended attributes and set times are in the journal of names. For `posix`, they count as a name in the file itself. */
   setAttributes(inode: Inode, attributes: Attributes): void {
-    const { number, mode, xattrs, modifiedNs } = inode;
-    const time = attributes.modifiedNs === undefined ? undefined : { modifiedNs };
+    const { number, mode, xattrs, modifiedNs, setTimeNs } = inode;
+    const time = attributes.modifiedNs === undefined ? undefined : { modifiedNs, setTimeNs };
+    inode.setTimeNs = attributes.modifiedNs ?? setTimeNs;
     Object.assign(inode, attributes);
     if (this.#options.isReplay && (inode.mode !== mode || inode.xattrs !== xattrs || time !== undefined)) {
       inode.nameMark = this.#names.mark + 1;
