@@ -81,7 +81,7 @@ describe('the default run of an application', () => {
   });
 });
 
-describe('a worker that exits because its store is down', () => {
+describe('a worker that exits', () => {
   function simulate(env: Record<string, string>, storeKilledAt: string) {
     const schedule = [
       { kind: 'kill', target: 'worker', at: '1s', for: '500ms' },
@@ -96,6 +96,11 @@ describe('a worker that exits because its store is down', () => {
     const { verdict } = await simulate({ BUG: 'exits' }, '2s');
     expect(verdict.outcome).toBe('pass');
     expect(verdict.note).toContain('worker-1 exited while it started');
+  });
+
+  it('has failed to start if the load has not begun', async () => {
+    const headline = 'BROKEN  Your service did not start: worker-1 exited with code 1: Error: a setting is missing';
+    await expect(simulate({ BUG: 'never-starts' }, '2s')).rejects.toThrow(headline);
   });
 
   it('has crashed once it has worked', async () => {

@@ -1,5 +1,9 @@
 import type { Cluster, ClusterObserver, NodeDeath } from '../../cluster/index.ts';
 import {
+  defined,
+  describeExit,
+  explainLog,
+  FaultlineError,
   leadingService,
   type Ms,
   type NodeId,
@@ -65,7 +69,7 @@ export class NodeWatch {
     return plan.system.nodes.filter((node) => cluster.lost(node) === undefined && !this.late.isGone(node));
   }
 
-  observer(): ClusterObserver {
+  observer(isSettingUp: () => boolean, failed: (error: Error) => void): ClusterObserver {
     const { plan, cluster, system, recorder, monotonicStartMs } = this.#options;
     return {
       trace: (item) => {
@@ -77,6 +81,7 @@ export class NodeWatch {
         this.#nemesis.trace(event);
       },
       died: (death) => {
+        if (isSettingUp() && servicePlanOf(plan.system, death.node)?.runs === 'worker') return failed(failedStart(death));
         // Many programs exit if they cannot connect at their start. The node must start once the faults have ended.
         const isStarting = death.isStarting === true || this.#isWorkerStarting(death.node);
         const lackedNeed = isStarting && nodesNeededBy(plan.system, death.node).length > 0 && !this.late.isHealed;
@@ -153,4 +158,10 @@ export class NodeWatch {
     this.#nemesis.observe(observation);
     this.#options.observed(observation);
   }
+}
+
+/** A worker counts as ready at once. If it exits before the load, it has failed to start, like a server that never listens. */
+function failedStart({ node, how, lastLines, logFile }: NodeDeath): FaultlineError {
+  const failedNode = { node, what: describeExit(how), ...explainLog(lastLines), ...defined({ logFile }) };
+  return new FaultlineError('node-failed-to-start', `The worker ${node} ${failedNode.what} before the load began.`, { failedNode });
 }

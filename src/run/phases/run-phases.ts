@@ -201,7 +201,12 @@ class Phases implements RunPhases {
       isDecided: () => options.violationFound() || this.#watch.deaths.length > 0,
       judgeRecovery: (judged) => this.#judgeRecovery(judged),
     });
-    cluster.observe({ ...this.#watch.observer(), failed: (error) => this.#finish(error), finished: (node) => this.#nodeFinished(node) });
+    const failed = (error: Error): void => this.#finish(error);
+    cluster.observe({
+      ...this.#watch.observer(() => this.#phase === 'set-up', failed),
+      failed,
+      finished: (node) => this.#nodeFinished(node),
+    });
     startNodes(
       cluster,
       plan.system,
