@@ -58,6 +58,9 @@ import { RunRecord } from './record/run-record.ts';
 import { type NodeEnvironment, Secrets } from './record/secrets.ts';
 import { isLivenessFinding, starvationOf, withoutLivenessFindings } from './shared-machine.ts';
 
+/** A connection to a Unix socket shows only while it is open, so the run looks this often. A look at TCP's table takes much longer. */
+const LOOK_GAP_MS = 100;
+
 export interface RunProgress extends PhaseProgress {
   readonly ok: number;
   readonly fail: number;
@@ -135,6 +138,7 @@ class LocalRun {
   #findings = 0;
   /** A connection between services that passes no proxy. */
   #bypass: Link | undefined;
+  #nextLookMs = 0;
   /** By their `what`. */
   readonly #portGoals = new Map<string, Goal>();
 
@@ -256,12 +260,16 @@ class LocalRun {
   }
 
   /** If nodes are dialled at several ports, faults may be proven on some connections while others, to a discovered address, escape them. */
-  #findBypass(cluster: LocalCluster, { process: by, f }: HistoryEvent): void {
-    if (by !== 'nemesis' || f !== 'phase') return;
-    if (this.#options.system.services.some(({ layout }) => layout.dialledPorts.length > 1)) this.#bypass ??= cluster.bypasses()[0];
+  #findBypass(cluster: LocalCluster, { process: by, f, time }: HistoryEvent): void {
+    const isNewPhase = by === 'nemesis' && f === 'phase';
+    if (!isNewPhase && time / 1e6 < this.#nextLookMs) return;
+    this.#nextLookMs = time / 1e6 + LOOK_GAP_MS;
+    if (isNewPhase && this.#options.system.services.some(({ layout }) => layout.dialledPorts.length > 1))
+      this.#bypass ??= cluster.bypasses()[0];
     const { plan } = this.#options;
     if (plan.hasGoals !== true || !seesLinks(plan)) return;
-    for (const goal of cluster.undeclaredLinks().map((link) => undeclaredPortGoal(plan, link))) this.#portGoals.set(goal.what, goal);
+    const links = cluster.undeclaredLinks(isNewPhase ? 'tcp' : 'unix');
+    for (const goal of links.map((link) => undeclaredPortGoal(plan, link))) this.#portGoals.set(goal.what, goal);
   }
 
   #found(checker: string, finding: Finding): void {

@@ -21,7 +21,15 @@ export { canSetClocks } from './node-clocks.ts';
 export type { KeptCluster, NodeSecrets } from './node-context.ts';
 export { chooseDiskMethod, type Lag, localCapabilities, measureCpu, needsFuseDisk, realCapabilities, watchLag } from './platform.ts';
 export { findProgram, readVersion } from './process.ts';
-export { connectionsAround, openPortsAround, readNamespace, readQuietly, readSession, readTicksOfMachine } from './procfs.ts';
+export {
+  connectionsAround,
+  openPortsAround,
+  readNamespace,
+  readQuietly,
+  readSession,
+  readTicksOfMachine,
+  unixSocketsAround,
+} from './procfs.ts';
 export {
   diskSpace,
   findFullImage,

@@ -51,7 +51,7 @@ export interface LocalCluster extends Cluster {
   /** Connections that nodes have opened to each other without the proxies, so that no network fault strikes them. */
   bypasses(): Link[];
   /** Connections to ports of containers that nothing declares. Only partitions strike them. */
-  undeclaredLinks(): PortLink[];
+  undeclaredLinks(protocol: 'tcp' | 'unix'): PortLink[];
   /** Undefined while the node may run. */
   outageOf(node: NodeId): Outage | undefined;
   /** When this line of the node's log, counted from 1, was written. Undefined if that is not known. */
@@ -284,7 +284,7 @@ function clusterOf(open: OpenCluster): LocalCluster {
     state: (node) => localNodes.get(node)?.state() ?? 'down',
     boot: (node) => localNodes.get(node)?.boot() ?? 0,
     bypasses: () => nodes.flatMap((from) => bypassesOf(open, from)),
-    undeclaredLinks: () => open.containers.undeclaredLinks(),
+    undeclaredLinks: (protocol) => open.containers.undeclaredLinks(protocol),
     outageOf: (node) => open.outages.of(node),
     logTimeOf: (node, line) => open.outputs.of(node).lines?.timeOf(line),
     observe(observer) {

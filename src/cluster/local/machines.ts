@@ -22,8 +22,8 @@ import type { Cluster } from '../cluster.ts';
 import type { NodeUser } from './node-user.ts';
 import type { PortPool } from './ports.ts';
 
-/** A link, with the port that `from` has dialled. */
-export type PortLink = Link & { readonly port: number };
+/** A link, with the port or the Unix socket that `from` has dialled. */
+export type PortLink = Link & { readonly port: number | string };
 
 export interface Machines {
   /** Builds the network. Called once, when the proxies are open and before any node starts. */
@@ -54,8 +54,8 @@ export interface Machines {
   runs(node: NodeId, pid: number): boolean;
   /** The TCP ports on which the node's programs listen. */
   openPorts(node: NodeId): number[];
-  /** The connections between nodes that are open or were closed in the last minute, if their port is still open. */
-  connections(): PortLink[];
+  /** The connections between nodes that are open, or for TCP were closed in the last minute, if their port is still open. */
+  connections(protocol: 'tcp' | 'unix'): PortLink[];
   /** Called when a power cut has ended the node's processes. Its machine gets a new boot id. */
   lostPower(node: NodeId): void;
   close(done: () => void): void;

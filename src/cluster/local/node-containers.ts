@@ -82,12 +82,12 @@ export class NodeContainers {
   }
 
   /** The links to ports that neither the image nor the description declares. No proxy carries them, so resets miss them. */
-  undeclaredLinks(): PortLink[] {
+  undeclaredLinks(protocol: 'tcp' | 'unix'): PortLink[] {
     const { system, machines } = this.#parts;
     if (machines === undefined || system.services.every(({ layout }) => layout.life === undefined)) return [];
-    return machines.connections().filter(({ to, port }) => {
+    return machines.connections(protocol).filter(({ to, port }) => {
       const { nodes, layout } = serviceOf(system, to);
-      return layout.life !== undefined && !Object.values(nodes.ports ?? {}).includes(port);
+      return layout.life !== undefined && !Object.values<number | string>(nodes.ports ?? {}).includes(port);
     });
   }
 

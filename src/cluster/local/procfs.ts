@@ -217,6 +217,13 @@ export function connectionsAround(pid: number): { readonly ownPort: number; read
   }));
 }
 
+/** The paths of Unix stream sockets in the network namespace of this process. An accepted socket is in that of the process that dialled. */
+export function unixSocketsAround(pid: number): { readonly listening: string[]; readonly dialled: string[] } {
+  const found = [...(readQuietly(`/proc/${pid}/net/unix`)?.toString() ?? '').matchAll(/ 0001 (0[123]) +\d+ (\/.*)/g)];
+  const pathsIn = (wanted: string): string[] => found.flatMap(([, state, path = '']) => (state === wanted ? path : []));
+  return { listening: pathsIn('01'), dialled: [...pathsIn('02'), ...pathsIn('03')] };
+}
+
 function tcpSocketsOf(pids: readonly number[]): string[][] {
   const sockets = new Set(pids.flatMap(socketsOf));
   // The processes may be in another network namespace. One of them may have ended meanwhile.

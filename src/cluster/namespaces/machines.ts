@@ -7,17 +7,10 @@ import { randomUUID } from 'node:crypto';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { badInput, FaultlineError, getOrInsert, type NodeId, orUndefined, serviceOf, toError } from '../../core/index.ts';
-import {
-  callBack,
-  connectionsAround,
-  type Machines,
-  type MachinesOptions,
-  openPortsAround,
-  readNamespace,
-  readSession,
-} from '../local/index.ts';
+import { callBack, type Machines, type MachinesOptions, openPortsAround, readNamespace, readSession } from '../local/index.ts';
 import { Addresses, NODES_MAX } from './addresses.ts';
 import { bindClients } from './client-addresses.ts';
+import { tcpLinks, unixLinks } from './connections.ts';
 import { BOOT_ID } from './container-root.ts';
 import { Containers } from './containers.ts';
 import { isInNamespaces } from './enter.ts';
@@ -127,16 +120,9 @@ function createMachines(options: MachinesOptions, traffic: Traffic, mayLosePower
       return own !== undefined && readNamespace(pid, 'pid') === own && readSession(pid) !== holder;
     },
     openPorts: (node) => openPortsAround(network.pidOf(node)),
-    connections() {
-      const open = new Map(nodes.map((node) => [node, openPortsAround(network.pidOf(node))]));
-      // Only the side that has closed a connection first remembers it, and that may be either one.
-      const candidates = nodes.flatMap((node) =>
-        connectionsAround(network.pidOf(node)).map(({ ownPort, host, port }) => {
-          const other = addresses.ownerOf(host) ?? '';
-          return open.get(node)?.includes(ownPort) ? { from: other, to: node, port: ownPort } : { from: node, to: other, port };
-        }),
-      );
-      return candidates.filter(({ from, to, port }) => from !== to && open.has(from) && open.get(to)?.includes(port));
+    connections(protocol) {
+      const pids = new Map(nodes.map((node) => [node, network.pidOf(node)]));
+      return protocol === 'tcp' ? tcpLinks(pids, addresses) : unixLinks(pids);
     },
     lostPower: (node) => bootIds?.renew(node),
     close(done) {

@@ -29,12 +29,16 @@ export function coreGoals(plan: Plan, system: ResolvedSystem, result: CoreResult
 /** This goal exists only while it is open. Like other goals of links, it is required only if the run chooses its faults. */
 export function undeclaredPortGoal(plan: Plan, { from, to, port }: PortLink): Goal {
   const service = servicePlanOf(plan.system, to)?.name;
-  const advice = `Give ${service} \`ports: ${port}\`, or add that port to its \`expose\``;
+  const isUnix = typeof port === 'string';
+  const place = isUnix ? `the Unix socket ${port}` : `port ${port}`;
+  const advice = isUnix
+    ? `Let it dial ${service} over TCP, or use --nemesis kill,pause`
+    : `Give ${service} \`ports: ${port}\`, or add that port to its \`expose\``;
   const text = {
-    what: `resets reach port ${port} of ${service}`,
-    test: `resets at port ${port} of ${service}`,
-    lack: `${from} has dialled port ${port} of ${to}, which nothing declares, so resets miss that connection. ${advice}`,
-    required: port < EPHEMERAL_PORT_MIN && (plan.aims?.overtimeMs ?? 0) > 0,
+    what: `resets reach ${place} of ${service}`,
+    test: `resets at ${place} of ${service}`,
+    lack: `${from} has dialled ${place} of ${to}${isUnix ? '' : ', which nothing declares'}, so resets miss that connection. ${advice}`,
+    required: (isUnix || port < EPHEMERAL_PORT_MIN) && (plan.aims?.overtimeMs ?? 0) > 0,
     advice,
   };
   return goal(text, false);
