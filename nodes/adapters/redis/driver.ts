@@ -9,15 +9,18 @@ export const driver: Driver = {
     return password ? `redis://default:${encodeURIComponent(password)}@{address}` : 'redis://{address}';
   },
   async open(url) {
-    const { hostname, port, username, password, pathname } = new URL(url);
+    const { hostname, port, username, password, pathname, searchParams } = new URL(url);
+    const db = searchParams.get('db') ?? pathname.replace(/^\/|\/$/g, '');
+    if (!/^\d*$/.test(db)) throw new Error(`expected the number of a database in the URL, got "${db}"`);
     const login = password === '' ? {} : { username: decodeURIComponent(username), password: decodeURIComponent(password) };
     // With protocol 3, the library takes the refusal of a server in protected mode for a harmless warning.
-    const connection = await connect({ host: hostname, port: Number(port) }, { ...login, db: Number(pathname.slice(1)), protocol: 2 });
+    const connection = await connect({ host: hostname, port: Number(port) }, { ...login, db: Number(db), protocol: 2 });
     return {
       // The library changes the replies to some commands, but only if their names are in lower case.
       query: ([name = '', ...args]) => replyTo(connection, name.toUpperCase(), args).catch((cause) => Promise.reject(withCode(cause))),
       isPrimary: async () => (await connection.role())[0] === 'master',
-      meaningOf: (cause) => (Object(cause).code === 'READONLY' ? 'not-leader' : undefined),
+      meaningOf: (cause) =>
+        Object(cause).code === 'READONLY' ? 'not-leader' : Object(cause).code === 'EXECABORT' ? 'rolled-back' : undefined,
       close: () => connection.disconnect(),
     };
   },
@@ -30,6 +33,7 @@ const cursorPlaces: Readonly<Record<string, number>> = { SCAN: 0, SSCAN: 1, HSCA
 async function replyTo(connection: Redis, name: string, args: readonly string[]): Promise<unknown> {
   const cursorPlace = cursorPlaces[name];
   const reply = cursorPlace === undefined ? await connection.call(name, ...args) : await allPages(connection, name, args, cursorPlace);
+  if (name === 'EXEC' && reply === null) throw Object.assign(new Error('a watched key has changed'), { code: 'EXECABORT' });
   if (!Array.isArray(reply)) return reply;
   // A script may return an error among its results.
   const failure = reply.flat(Number.POSITIVE_INFINITY).find((each) => each instanceof Error);
@@ -76,8 +80,13 @@ export async function connect(
     // Nothing is repeated: a repeated write would have a second effect.
     ...{ retryStrategy: () => null, maxRetriesPerRequest: 0, autoResendUnfulfilledCommands: false, enableOfflineQueue: false },
   });
-  // Each command reports its own error.
-  connection.on('error', () => {});
-  await connection.connect();
-  return connection;
+  // Only this event says why a login has failed, or that the library has stayed in database 0. Later, each command reports its own error.
+  let failure: unknown;
+  const note = (cause: unknown): void => {
+    failure ??= cause;
+  };
+  await connection.on('error', note).connect().catch(note);
+  if (failure === undefined) return connection;
+  if (connection.status !== 'end') connection.disconnect();
+  throw failure;
 }
