@@ -1,12 +1,22 @@
 /** For the actions and queries of an application. */
 import { isUtf8 } from 'node:buffer';
 import type { FieldPacket } from 'mysql2/promise';
-import { exactNumber, type Json, type JsonObject, namedRows, type System, splitStatements } from '../../../src/core/index.ts';
+import {
+  exactNumber,
+  type Json,
+  type JsonObject,
+  namedRows,
+  parseJsonUnrounded,
+  type System,
+  splitStatements,
+} from '../../../src/core/index.ts';
 
 const quoted = /'(?:[^'\\]|\\[\s\S])*'|"(?:[^"\\]|\\[\s\S])*"|`[^`]*`|\/\*M?![\s\S]*?\*\//;
 const comment = /(?:--(?!\S)|#).*|\/\*[\s\S]*?\*\//;
 /** The semicolons in a compound statement do not end it. */
 const compound = /^\s*(?:\w+:\s*)?(?:begin\s+not\s+atomic|if|case|loop|while|repeat|for)\b/i;
+/** MariaDB runs only the first comment, and MySQL only the second. */
+const resetIsolation = 'set session /*M! tx_isolation */ /*!50720 transaction_isolation */ = default';
 
 export const asService: Required<Pick<System, 'url' | 'driver'>> = {
   url: 'mysql://root@{address}/faultline',
@@ -25,26 +35,43 @@ export const asService: Required<Pick<System, 'url' | 'driver'>> = {
     },
     async open(uri) {
       const { default: library } = await import('mysql2/promise');
+      const exactCells = { supportBigNumbers: true, dateStrings: true, jsonStrings: true };
       // A schema has several statements. Values never become part of their text.
-      const connection = await library.createConnection({ uri, multipleStatements: true, supportBigNumbers: true, dateStrings: true });
+      const connection = await library.createConnection({ uri, multipleStatements: true, ...exactCells });
       // Each statement reports its own error.
       connection.on('error', () => {});
+      let hasOwnIsolation = false;
+
+      /** The library would send a number as a DOUBLE, which rounds every DECIMAL or BIGINT that it is added to. */
+      function parameterOf(value: Json): unknown {
+        if (typeof value !== 'number') return value;
+        return Number.isSafeInteger(value) ? library.TypedParameter.BIGINT(value) : library.TypedParameter.NEWDECIMAL(String(value));
+      }
 
       async function resultSets(words: readonly string[], values: readonly Json[] = []): Promise<JsonObject[][]> {
         const [rows, fields] = await (values.length === 0
           ? connection.query({ sql: withoutDelimiters(words.join('')), rowsAsArray: true })
-          : connection.execute({ sql: words.join('?'), rowsAsArray: true }, values as never));
+          : connection.execute({ sql: words.join('?'), rowsAsArray: true }, values.map(parameterOf) as never));
         return resultSetsOf(rows, fields);
       }
 
       return {
         resultSets,
-        query: async (words, values) => (await resultSets(words, values)).at(-1),
-        begin: (isolation) => [...(isolation === undefined ? [] : [`set transaction isolation level ${isolation}`]), 'start transaction'],
+        async query(words, values) {
+          const endsOwnIsolation = hasOwnIsolation && words[0] === 'COMMIT';
+          return (await resultSets(endsOwnIsolation ? [`COMMIT; ${resetIsolation}`] : words, values)).at(-1);
+        },
+        // The level of a single transaction would be lost when the statements, or a procedure, start their own.
+        begin(isolation) {
+          hasOwnIsolation = isolation !== undefined;
+          return [...(hasOwnIsolation ? [`set session transaction isolation level ${isolation}`] : []), 'start transaction'];
+        },
         // The setting is a number before MariaDB 12, and a name since.
         isPrimary: async () => [0, 'OFF'].includes(Object((await connection.query('select @@read_only as setting'))[0])[0].setting),
         meaningOf(error) {
           const { errno, sqlState } = Object(error);
+          // An ambiguous column is a mistake, but has the SQLSTATE of a violated constraint.
+          if (errno === 1052) return undefined;
           // A read-only server; a row that has changed since the snapshot, a deadlock, or a violated constraint.
           if (errno === 1290) return 'not-leader';
           return errno === 1020 || sqlState === '40001' || sqlState === '23000' ? 'rolled-back' : undefined;
@@ -76,17 +103,20 @@ function resultSetsOf(results: unknown, fields: readonly (FieldPacket | FieldPac
     const columns = fields[i];
     if (!Array.isArray(columns)) return [];
     const names = columns.map(({ name }) => name);
-    const cells = rows.map((row) => row.map((cell, column) => cellOf(cell, columns[column]?.columnType)));
+    const cells = rows.map((row) => row.map((cell, column) => cellOf(cell, columns[column])));
     return [namedRows(names, cells)];
   });
 }
 
 /** The types of columns in the protocol. */
-const [DECIMAL, FLOAT, BIGINT, BIT] = [246, 4, 8, 16];
+const [DECIMAL, FLOAT, BIGINT, BIT, JSON_TYPE] = [246, 4, 8, 16, 245];
 /** The server prints this many digits of a FLOAT, but sends all its bits for a statement with parameters. */
 const FLOAT_DIGITS = 6;
 
-function cellOf(cell: unknown, type: number | undefined): Json {
+function cellOf(cell: unknown, column: FieldPacket | undefined): Json {
+  const type = column?.columnType;
+  const json = typeof cell === 'string' && (type === JSON_TYPE || column?.extendedFormat === 'json') ? parseJsonUnrounded(cell) : undefined;
+  if (json !== undefined) return json;
   if (typeof cell === 'string' && (type === DECIMAL || type === BIGINT)) return exactNumber(cell);
   if (typeof cell === 'number' && type === FLOAT) return Number(cell.toPrecision(FLOAT_DIGITS));
   if (!Buffer.isBuffer(cell)) return cell as Json;
