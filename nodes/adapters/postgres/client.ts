@@ -5,6 +5,7 @@
 import type { Client as Driver } from 'pg';
 import type { Address, Json, JsonObject, Operation } from '../../../src/core/index.ts';
 import { type AttemptResult, attemptOnKey, error, type SqlDatabase, sqlDatabase, sqlDialects } from '../../../src/system/index.ts';
+import { disconnect, logIn } from './driver.ts';
 import { superuser } from './server.ts';
 
 export const schema: readonly string[] = [
@@ -95,16 +96,9 @@ async function connect({ host, port }: Address, signal?: AbortSignal): Promise<D
   signal?.throwIfAborted();
   // The driver takes what is left out here from the user's PG* variables.
   const driver = new library.Client({ host, port, user: superuser, database: 'postgres', ssl: false, options: '-c search_path=public' });
-  // Each statement reports its own error.
-  driver.on('error', () => {});
   const abort = (): void => disconnect(driver);
   signal?.addEventListener('abort', abort);
   driver.once('end', () => signal?.removeEventListener('abort', abort));
-  await driver.connect();
+  await logIn(driver);
   return driver;
-}
-
-/** Unlike `end`, this does not wait for the server. */
-function disconnect(driver: Driver): void {
-  driver.connection.stream.destroy();
 }

@@ -1,10 +1,22 @@
 /** For the actions and queries of an application. */
-import { type Driver, exactNumber, type Json, type JsonObject, namedRows, splitStatements } from '../../../src/core/index.ts';
+import type { Client } from 'pg';
+import {
+  type Driver,
+  exactNumber,
+  type Json,
+  type JsonObject,
+  namedRows,
+  parseJsonUnrounded,
+  splitStatements,
+} from '../../../src/core/index.ts';
 
 export const url = 'postgres://postgres@{address}/app';
 
 const quoted = /[eE]'(?:[^'\\]|\\[\s\S]|'')*'|'[^']*'|"[^"]*"|(?<tag>\$(?:[A-Za-z_]\w*)?\$)[\s\S]*?\k<tag>/;
 const comment = /--.*|\/\*[\s\S]*?\*\//;
+/** Each file of `pg_dump` has these two commands, which only concern `psql`. */
+const restriction = /^\\(?:un)?restrict \w+$/gm;
+const numericOperator = /^[\s)]*(?:[<>]=?|[-+*/%]|(?:not\s+)?between)[\s(]*$/i;
 
 export const driver: Driver = {
   language: 'sql',
@@ -26,15 +38,15 @@ export const driver: Driver = {
     const parseArray: ParseArray = library.types.getTypeParser(TEXT_ARRAY as number);
     const types = { getTypeParser: (type: number) => parserOf(type, parseArray) };
     const client = new library.Client({ connectionString, ssl: false, types });
-    // Each statement reports its own error.
-    client.on('error', () => {});
+    // PGOPTIONS of the user's shell could change the isolation level. The library has no setting for none, and poolers refuse any other.
+    if (!/[?&]options=/.test(connectionString)) Reflect.get(client, 'connectionParameters').options = undefined;
     // A result without columns looks the same for `select from t` and `create table t as`. Only the first is described.
     const described = new WeakSet<object>();
     client.connection.on('rowDescription', ({ fields }) => described.add(fields));
-    await client.connect();
+    await logIn(client);
 
     async function resultSets(words: readonly string[], values: readonly Json[] = []): Promise<JsonObject[][]> {
-      const text = words.map((word, i) => (i === 0 ? word : `$${i}${word}`)).join('');
+      const text = withParameters(words, values).replace(restriction, '');
       const results = [await client.query({ text, values: [...values], rowMode: 'array' })].flat();
       return results
         .filter(({ fields }) => described.has(fields))
@@ -54,16 +66,50 @@ export const driver: Driver = {
       // A standby, a serialization failure, a deadlock, or a violated constraint.
       meaningOf: (error) =>
         Object(error).code === '25006' ? 'not-leader' : /^(?:40001|40P01|23\w{3})$/.test(Object(error).code) ? 'rolled-back' : undefined,
-      close: () => void client.connection.stream.destroy(),
+      close: () => disconnect(client),
     };
   },
 };
+
+/** If the library gives up a login, as for lack of a password, it leaves the socket open, which takes one of the server's connections. */
+export async function logIn(client: Client): Promise<void> {
+  // Each statement reports its own error.
+  client.on('error', () => {});
+  try {
+    await client.connect();
+  } catch (error) {
+    disconnect(client);
+    throw error;
+  }
+}
+
+/** Unlike `end`, this does not wait for the server. */
+export function disconnect(client: Client): void {
+  client.connection.stream.destroy();
+}
+
+/**
+ * A parameter takes the type of what it meets, so that a number also fits a column of texts. Two parameters that meet each other would be
+ * texts, with 10 before 9. So two numbers get the types that they would have as literals.
+ */
+function withParameters([first = '', ...words]: readonly string[], values: readonly Json[]): string {
+  const meetsNext = (i: number): boolean =>
+    typeof values[i] === 'number' && typeof values[i + 1] === 'number' && numericOperator.test(words[i] ?? '');
+  const castOf = (i: number): string => (meetsNext(i - 1) || meetsNext(i) ? `::${typeOfLiteral(Number(values[i]))}` : '');
+  return first + words.map((word, i) => `$${i + 1}${castOf(i)}${word}`).join('');
+}
+
+function typeOfLiteral(value: number): string {
+  if (!Number.isSafeInteger(value)) return 'numeric';
+  return Math.abs(value) < 2 ** 31 ? 'int4' : 'int8';
+}
 
 type Parse = (text: string) => Json;
 type Elements = readonly (string | null | Elements)[];
 type ParseArray = (text: string) => Elements;
 
 const TEXT_ARRAY = 1009;
+const json: Parse = (text) => parseJsonUnrounded(text) ?? null;
 const float: Parse = (text) => (Number.isFinite(Number(text)) ? Number(text) : text);
 
 /** By the ids of a type and of its array in `pg_type`. Other types, like times and bytes, stay the text that the server sends. */
@@ -76,8 +122,8 @@ const parsers: Readonly<Record<string, readonly [type: number, array: number, pa
   numeric: [1700, 1231, exactNumber],
   float4: [700, 1021, float],
   float8: [701, 1022, float],
-  json: [114, 199, JSON.parse],
-  jsonb: [3802, 3807, JSON.parse],
+  json: [114, 199, json],
+  jsonb: [3802, 3807, json],
   text: [25, TEXT_ARRAY, String],
   bpchar: [1042, 1014, String],
   varchar: [1043, 1015, String],
