@@ -1,8 +1,10 @@
+import { once } from 'node:events';
 import { chownSync, mkdtempSync, rmSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { mariadb, defaultConfig as mariadbConfig, programOf as mariadbProgram } from '../../nodes/adapters/mariadb/system.ts';
 import { defaultConfig as postgresConfig, programOf as postgresProgram } from '../../nodes/adapters/postgres/server.ts';
 import { postgres } from '../../nodes/adapters/postgres/system.ts';
@@ -61,7 +63,14 @@ function useServer(system: System, url: string) {
   afterAll(async () => {
     for (const step of cleanUp) await step();
   });
-  return call;
+
+  /** A session for one test. `suffix` is added to the URL. */
+  async function open(suffix = '', template = url) {
+    const session = (await system.driver?.open(template.replace('{address}', `127.0.0.1:${port}`) + suffix)) ?? expect.fail();
+    onTestFinished(session.close);
+    return session;
+  }
+  return Object.assign(call, { open });
 }
 
 const ofEverySql: readonly (readonly [sql: string | string[], rows: unknown])[] = [
@@ -93,6 +102,14 @@ function testSql(call: ReturnType<typeof useServer>, schema: string, own: typeof
     expect(await call({ sql })).toEqual(rows);
   });
 
+  it('computes with parameters as with numbers', async () => {
+    const { query } = await call.open();
+    expect(await query(['select 1 as n where ', ' <= ', ''], [10, 9])).toEqual([]);
+    expect(await query(['select ', ' * ', ' as n'], [10, -9])).toEqual([{ n: -90 }]);
+    expect(await query(['select 1.000000000000000001 + ', ' + ', ' as n'], [7, 0.1])).toEqual([{ n: '8.100000000000000001' }]);
+    expect(await query(["select 1 as n where concat('7') = ", ''], [7])).toEqual([{ n: 1 }]);
+  });
+
   it('keeps the first column first', async () => {
     expect(JSON.stringify(await call({ sql: 'select id, 1 as "1" from orders' }))).toBe('[{"id":7,"_1":1}]');
   });
@@ -111,6 +128,8 @@ describe.skipIf(!hasProgram(orUndefined(() => postgresProgram(postgresConfig, 'p
   testSql(call, 'create procedure total(inout n bigint) language sql as $$ select count(*) from orders $$', [
     ['select exists (select from orders where id = {id})', [{ exists: true }]],
     ['select from orders', [{}]],
+    ['select jsonb_build_array(9007199254740993) as ids', [{ ids: ['9007199254740993'] }]],
+    ['\\restrict a1\nselect id from orders;\n\\unrestrict a1\n', [{ id: 7 }]],
     ['select from orders where id < 0', []],
     ['call total(null)', [{ n: 1 }]],
     [
@@ -119,6 +138,23 @@ describe.skipIf(!hasProgram(orUndefined(() => postgresProgram(postgresConfig, 'p
     ],
     ["set local jit = off; select $a$;'$a$ || E'\\';' as text where 7 = {id}", [{ text: ";'';" }]],
   ]);
+
+  it('takes options from the URL, and not from the shell', async () => {
+    const options = '-c default_transaction_isolation=serializable';
+    vi.stubEnv('PGOPTIONS', options);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const levelWith = async (suffix: string) => (await call.open(suffix)).query(['show transaction_isolation']);
+    expect(await levelWith('')).toEqual([{ transaction_isolation: 'read committed' }]);
+    expect(await levelWith(`?options=${encodeURIComponent(options)}`)).toEqual([{ transaction_isolation: 'serializable' }]);
+  });
+
+  it('closes the connection of a login that the library gives up', async () => {
+    const unknownMechanism = 'R\0\0\0\x0b\0\0\0\x0aX\0\0';
+    const server = createServer((socket) => socket.once('data', () => socket.write(unknownMechanism)));
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    await expect(call.open('', `postgres://postgres@127.0.0.1:${(server.address() as AddressInfo).port}`)).rejects.toThrow('SASL');
+    await once(server.close(), 'close');
+  });
 });
 
 describe.skipIf(!hasProgram(orUndefined(() => mariadbProgram(mariadbConfig)) ?? 'mariadbd'))('MariaDB', () => {
@@ -130,6 +166,7 @@ create function next_of(n int) returns int deterministic begin return n + 1; end
 DELIMITER ;
 create view ids as select id from orders;`;
   testSql(call, procedures, [
+    ['select json_array(9007199254740993) as ids', [{ ids: ['9007199254740993'] }]],
     ['call above(0)', [{ id: 7 }]],
     ['call above({id})', []],
     ['select next_of(id) as id from ids', [{ id: 8 }]],
@@ -141,6 +178,19 @@ create view ids as select id from orders;`;
 
   it('refuses a procedure with two result sets as a query', async () => {
     await expect(call({ sql: 'call twice()' })).rejects.toThrow('expected one result set, got 2');
+  });
+
+  it('keeps the isolation level if the statements start a transaction, and only until the commit', async () => {
+    const [writer, reader] = [await call.open(), await call.open()];
+    await writer.query(['create table drafts (id int); start transaction; insert into drafts values (1)']);
+    for (const statement of reader.begin?.('read uncommitted') ?? []) await reader.query([statement]);
+    expect(await reader.query(['start transaction; select id from drafts'])).toEqual([{ id: 1 }]);
+    await reader.query(['COMMIT']);
+    expect(await reader.query(['select id from drafts'])).toEqual([]);
+  });
+
+  it('does not take an ambiguous column for a violated constraint', async () => {
+    await expect(call({ sql: 'select id from orders, ids' })).rejects.toMatchObject({ error: 'internal' });
   });
 
   // This test comes last, because the server stays read-only.
@@ -176,6 +226,22 @@ describe.skipIf(!hasProgram('redis-server'))('Redis', () => {
     ['scan', '0 match n count 1', ['n']],
   ])('%s %s', async (name, rest, reply) => {
     for (const spelling of [name, name.toUpperCase()]) expect(await call({ redis: `${spelling} ${rest}` })).toEqual(reply);
+  });
+
+  it.each(['/1', '/1/', '?db=1'])('opens the database %s', async (suffix) => {
+    expect(await (await call.open(suffix)).query(['CLIENT', 'INFO'])).toContain(' db=1 ');
+  });
+
+  it('says why a URL cannot be opened', async () => {
+    await expect(call.open('/99')).rejects.toThrow('out of range');
+    await expect(call.open('/jobs')).rejects.toThrow('expected the number of a database');
+    await expect(call.open('', 'redis://who:what@{address}')).rejects.toThrow('WRONGPASS');
+  });
+
+  it('does not acknowledge a transaction whose watched key has changed', async () => {
+    const { query, meaningOf } = await call.open();
+    for (const command of ['WATCH w', 'INCR w', 'MULTI', 'INCR w']) await query(command.split(' '));
+    expect(await query(['exec']).catch(meaningOf)).toBe('rolled-back');
   });
 
   it('follows a cursor to its end', async () => {
