@@ -4,6 +4,7 @@ import { createServer as createHttpsServer } from 'node:https';
 import { createServer as createTcpServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { brotliCompressSync, deflateSync, gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { Connection, Reply, Request } from '../core/index.ts';
 import { createTestAuthority } from '../runtime/process/test-certificates.ts';
@@ -69,6 +70,20 @@ describe('requests', () => {
     expect(await ask(connection, put('/k', 'é'))).toEqual(answer('/k', { value: 'é' }));
     expect(requests.at(-1)).toBe('PUT /k {"value":"é"}');
     expect([connection.open, rig.proxy.statistics.acceptedConnections]).toEqual([true, 1]);
+  });
+
+  const list = { ok: true, response: { status: 200, body: [1, 1] } };
+  it.each([
+    ['gzip', gzipSync('[1,1]'), list],
+    ['Deflate', deflateSync('[1,1]'), list],
+    ['br', brotliCompressSync('[1,1]'), list],
+    ['identity', '\ufeff[1,1]', list],
+    ['gzip', '', { ok: true, response: { status: 200, body: null } }],
+    ['gzip', gzipSync('[1,1]').subarray(0, 14), { ok: false, error: 'malformed' }],
+    ['zstd', Buffer.from('28b52ffd', 'hex'), { ok: false, error: 'malformed' }],
+  ])('never take encoded JSON for a text: %s', async (encoding, body, reply) => {
+    server.removeAllListeners('request').on('request', (_request, response) => response.setHeader('content-encoding', encoding).end(body));
+    expect(await ask(client(), { ...get('/'), acceptsText: true })).toEqual(reply);
   });
 
   it('are refused during another request', () => {

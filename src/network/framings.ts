@@ -1,4 +1,5 @@
-import { type Frame, type LinkRuleKind, parseJson, parseJsonUnrounded, type Request, type Response } from '../core/index.ts';
+import { brotliDecompressSync, unzipSync } from 'node:zlib';
+import { type Frame, type LinkRuleKind, orUndefined, parseJson, parseJsonUnrounded, type Request, type Response } from '../core/index.ts';
 import { FRAME_HEADER_BYTES, MAX_FRAME_BYTES } from '../runtime/index.ts';
 
 /** How a byte stream is split into messages, and which message faults the protocol allows. */
@@ -169,6 +170,8 @@ interface Head {
   /** Undefined if there is no such header. */
   readonly contentLength: number | undefined;
   readonly chunked: boolean;
+  /** The Content-Encoding in lower case, or empty. */
+  readonly encoding: string;
   /** The sender closes the connection after this message. */
   readonly closes: boolean;
 }
@@ -185,10 +188,10 @@ function parseHead(bytes: Buffer): Head | 'more' | undefined {
   if (start === undefined || headers === undefined) return undefined;
   // No spread: V8 would give each head a hidden class of its own.
   const { kind, method, path, status } = start;
-  const { contentLength, chunked } = headers;
+  const { contentLength, chunked, encoding } = headers;
   // HTTP/1.0 keeps a connection only if it says so.
   const closes = headers.closes ?? (kind === 'request' ? startLine.endsWith('1.0') : startLine.startsWith('HTTP/1.0'));
-  return { kind, method, path, status, contentLength, chunked, closes, headBytes: end + 4 };
+  return { kind, method, path, status, contentLength, chunked, encoding, closes, headBytes: end + 4 };
 }
 
 /** Recognizes other data by its first bytes, so that it does not wait for the end of a head that never comes. */
@@ -206,9 +209,12 @@ function parseStartLine(line: string): Pick<Head, 'kind' | 'method' | 'path' | '
   return request === null ? undefined : { kind: 'request', method: request[1] ?? '', path: request[2] ?? '', status: 0 };
 }
 
-function parseHeaders(lines: readonly string[]): (Pick<Head, 'contentLength' | 'chunked'> & { closes: boolean | undefined }) | undefined {
+function parseHeaders(
+  lines: readonly string[],
+): (Pick<Head, 'contentLength' | 'chunked' | 'encoding'> & { closes: boolean | undefined }) | undefined {
   let contentLength: number | undefined;
   let chunked = false;
+  let encoding = '';
   let closes: boolean | undefined;
   for (const line of lines) {
     const colon = line.indexOf(':');
@@ -224,6 +230,9 @@ function parseHeaders(lines: readonly string[]): (Pick<Head, 'contentLength' | '
       case 'transfer-encoding':
         chunked = /(^|,)\s*chunked$/i.test(value);
         break;
+      case 'content-encoding':
+        encoding = value.toLowerCase();
+        break;
       case 'connection':
         if (/(^|,)\s*close\s*(,|$)/i.test(value)) closes = true;
         else if (/(^|,)\s*keep-alive\s*(,|$)/i.test(value)) closes ??= false;
@@ -231,7 +240,7 @@ function parseHeaders(lines: readonly string[]): (Pick<Head, 'contentLength' | '
       default:
     }
   }
-  return { contentLength, chunked, closes };
+  return { contentLength, chunked, encoding, closes };
 }
 
 /** Encodes a client's request to a node; a `body` is sent as JSON. Its own `Host` and `Content-Type` replace the defaults. */
@@ -259,13 +268,23 @@ export function decodeResponse(bytes: Buffer, acceptsText = false, wantsRaw = fa
   const head = parseHead(bytes);
   if (head === undefined || head === 'more' || head.kind !== 'response') return undefined;
   const raw = bytes.subarray(head.headBytes);
-  const whole = head.chunked ? joinChunks(raw) : raw;
-  const parsed = whole.length === 0 ? null : (wantsRaw ? parseJsonUnrounded : parseJson)(whole.toString());
-  const body = parsed === undefined && acceptsText ? whole.toString() : parsed;
+  const whole = textOf(head.chunked ? joinChunks(raw) : raw, head);
+  if (whole === undefined) return undefined;
+  const parsed = whole.length === 0 ? null : (wantsRaw ? parseJsonUnrounded : parseJson)(whole);
+  const body = parsed === undefined && acceptsText ? whole : parsed;
   if (body === undefined) return undefined;
   const response = { status: head.status, body };
   const withRaw = wantsRaw ? { ...response, raw: { headers: headersOf(bytes, head), isEmpty: whole.length === 0 } } : response;
   return { response: withRaw, keepAlive: !head.closes };
+}
+
+/** The body without its compression and byte order mark, which would make JSON look like a text. Undefined if it cannot be decompressed. */
+function textOf(body: Buffer, { encoding }: Head): string | undefined {
+  // Some servers name a character set in this header, which clients ignore.
+  const isCompressed = body.length > 0 && /\b(?:gzip|deflate|br|zstd|compress)\b/.test(encoding);
+  const decompress = encoding === 'br' ? brotliDecompressSync : unzipSync;
+  const plain = isCompressed ? orUndefined(() => decompress(body, { maxOutputLength: MAX_HTTP_MESSAGE_BYTES })) : body;
+  return plain?.toString().replace(/^\ufeff/, '');
 }
 
 function headersOf(bytes: Buffer, { headBytes }: Head): Record<string, string[]> {
