@@ -55,6 +55,12 @@ describe('the history as EDN', () => {
     expect(lines[1]).toBe('{:index 0, :time 0, :process 0, :type :invoke, :f :put, :value ["k\\n" "\\r\\n\\u0085"]}');
   });
 
+  it('preserves a transaction of two steps', () => {
+    const steps = ['x', 'y'].map((key) => ['append', key, 1]);
+    const events = pair(0, 0, undefined, steps).map((event) => ({ ...event, f: 'txn' }) as HistoryEvent);
+    expect(readBack(exported(events))).toEqual(events);
+  });
+
   it('refuses values that a reader would take for a key and a value', () => {
     const bare = pair(0, 0, undefined, ['a', 1]);
     expect(() => exported(bare)).toThrow(/which Jepsen takes for a key and a value/);

@@ -10,8 +10,8 @@ import type { ExportSource } from './export-source.ts';
  * `jepsen.independent` first turn the values into tuples, as with any history read from a file: `(update op :value #(apply
  * independent/tuple %))`. `faultline check FILE.edn --model NAME` gives the same verdict as the run itself.
  *
- * The format cannot carry observations of nodes, attempts, late replies and the plan. Elle checks transactions (`:f :txn`), which
- * Faultline's workloads do not have yet. Operations without a key are refused if their values look like pairs of key and value.
+ * The format cannot carry observations of nodes, attempts, late replies and the plan. The steps of a transaction are named by
+ * strings, where Elle expects keywords. Operations without a key are refused if their values look like pairs of key and value.
  */
 export function* writeJepsenEdn({ name, plan, history }: ExportSource): Generator<string> {
   yield `; ${plain(name)}: workload ${plain(plan.workload.name)}, seed ${plan.seed}\n`;
@@ -32,7 +32,8 @@ function requireUnambiguous({ index, key, value }: ClientEvent, keyed: boolean, 
       'export-mixed-keys',
       `jepsen-edn: expected every operation of ${name} to have a key or none, got both (event ${index}).`,
     );
-  if (!keyed && Array.isArray(value) && value.length === 2)
+  // Two lists are the steps of a transaction: no reader takes a list for a key.
+  if (!keyed && Array.isArray(value) && value.length === 2 && !value.every(Array.isArray))
     throw badInput(
       'export-pairs',
       `jepsen-edn: the operations of ${name} have no key and values of two items (event ${index}), which Jepsen takes for a key and a value.`,
