@@ -21,6 +21,12 @@ describe('the order of callbacks is as on real Node', () => {
   likeNode({
     'queues in an ES module': queues,
     'queues in CommonJS': { 'main.cjs': queues },
+    'the symbols of timers': `
+      setTimeout(console.log, 1, 'never')[Symbol.dispose]();
+      setImmediate(console.log, 'never')[Symbol.dispose]();
+      clearTimeout(setTimeout(console.log, 1, 'never')[Symbol.toPrimitive]());
+      clearTimeout(String(setTimeout(console.log, 1, 'never')));
+      console.log('cleared');`,
     timers: `
       import { setTimeout as sleep, setInterval as every } from 'node:timers/promises';
       import { promisify } from 'node:util';
@@ -190,6 +196,44 @@ describe('sockets behave as on real Node', () => {
       await fetch(base + '/silent', { signal: AbortSignal.timeout(20) }).catch(failure);
       server.closeAllConnections(); server.close(); await sleep(20);
       await fetch(base).catch(failure);`),
+    'fetch with redirects and forbidden headers': sockets(`
+      let count = 0;
+      const serve = async () => 'http://127.0.0.1:' + await listen(http.createServer(({ url, headers }, response) => {
+        count++;
+        if (url !== '/') return response.writeHead(Number(url.slice(1)), { location: leader }).end();
+        response.end(JSON.stringify([headers.authorization, headers.cookie, headers['content-type'], headers.host === 'other']));
+      }));
+      const [leader, follower] = [await serve(), await serve()];
+      const post = (url, init) => fetch(url, { method: 'POST', body: 'a', ...init })
+        .then((response) => response.text(), (error) => [error.message, error.cause.code]).then((result) => console.log(result, count));
+      for (const url of [leader + '/307', follower + '/307', follower + '/303', follower + '/421'])
+        await post(url, { headers: { authorization: 'token', cookie: 'a=b', host: 'other' } });
+      await post(follower + '/307', { body: new Blob(['a']).stream(), duplex: 'half' });
+      for (const name of ['transfer-encoding', 'keep-alive', 'upgrade', 'expect']) await post(leader, { headers: { [name]: '9' } });
+      await fetch(leader, { method: 'POST', body: 'a', headers: { 'content-length': '9' } }).catch((error) => console.log(error.cause.code));
+      process.exit();`),
+    'fetch with streams': sockets(`
+      const { gzipSync } = await import('node:zlib');
+      let closed;
+      const base = 'http://127.0.0.1:' + await listen(http.createServer(async (request, response) => {
+        if (request.url === '/first') return request.once('data', (chunk) => response.end(chunk));
+        if (request.url === '/proxy') return response.end(await send('/all', request));
+        if (request.url === '/all') return response.setHeader('content-encoding', 'gzip').end(gzipSync(Buffer.concat(await request.toArray())));
+        if (request.url === '/events') return response.setHeader('content-encoding', 'gzip').write(gzipSync('e', { finishFlush: 2 }));
+        closed = once(request.socket, 'end');
+        request.socket.write('HTTP/1.1 200 OK\\r\\nconnection: close\\r\\ncontent-length: 1\\r\\n\\r\\na');
+      }));
+      const send = async (path, body) => (await fetch(base + path, { method: 'POST', body, duplex: 'half' })).text();
+      console.log(await send('/first', new ReadableStream({ start: (controller) => controller.enqueue(Buffer.from('a')) })));
+      const long = Array.from({ length: 50000 }, (_, i) => i).join();
+      console.log(await send('/proxy', long) === long);
+      console.log((await (await fetch(base + '/events')).body.getReader().read()).value[0]);
+      const aborting = new AbortController();
+      const unread = await fetch(base, { signal: aborting.signal });
+      await closed;
+      aborting.abort();
+      console.log(await unread.text().catch(() => 'aborted'));
+      process.exit();`),
     'look-ups': `
       import dns from 'node:dns';
       console.log(await dns.promises.lookup('localhost', 4), await dns.promises.lookup('127.0.0.9', { all: true }));`,

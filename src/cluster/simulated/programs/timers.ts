@@ -103,10 +103,6 @@ export class Timeout extends Handle {
     this.#id ??= this.#boot.timers.register(this);
     return this.#id;
   }
-
-  override toString(): string {
-    return String(this.valueOf());
-  }
 }
 
 class Immediate extends Handle {
@@ -128,6 +124,10 @@ class Immediate extends Handle {
     this.setActive(false);
   }
 }
+
+// `using` clears a timer, and libraries ask for its number by the symbol.
+Object.assign(Timeout.prototype, { [Symbol.dispose]: Timeout.prototype.close, [Symbol.toPrimitive]: Timeout.prototype.valueOf });
+Object.assign(Immediate.prototype, { [Symbol.dispose]: Immediate.prototype.close });
 
 interface WaitOptions {
   readonly signal?: AbortSignal;
