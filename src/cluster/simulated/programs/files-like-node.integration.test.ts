@@ -40,6 +40,19 @@ function inEachForm(name: string, body: string): Record<string, string> {
   );
 }
 
+// On real Node the threads decide whether the pieces mix, so only the simulation runs this.
+it.each([
+  ['fsp.appendFile', 'true'],
+  ["(async (name, data) => (await fsp.open(name, 'a')).appendFile(data))", 'true'],
+  ['promisify(fs.appendFile)', 'false'],
+])('long appends with %s can interleave: %s', async (append, interleaves) => {
+  const body = `
+    await Promise.all([1, 2, 3].map((byte) => ${append}('log', Buffer.alloc(2e6, byte))));
+    const log = fs.readFileSync('log');
+    console.log(log.length, new Set(log.subarray(0, 2e6)).size > 1);`;
+  expect(await inSimulation(prelude + body)).toEqual([`6000000 ${interleaves}`]);
+});
+
 describe('files behave as on real Node', () => {
   likeNode({
     ...inEachForm(

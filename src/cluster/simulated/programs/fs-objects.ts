@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events';
 import realFs, { type Dirent } from 'node:fs';
 import { createInterface, type Interface } from 'node:readline';
 import type { Boot } from './boot.ts';
-import type { FileOperations } from './fs-operations.ts';
+import { type FileOperations, PIECE_BYTES } from './fs-operations.ts';
 import { expectNotAborted, type Options, optionsOf } from './fs-values.ts';
 import { nodeError } from './refusals.ts';
 
@@ -59,9 +59,9 @@ export class FileHandle extends EventEmitter {
   }
 
   async writeFile(data: unknown, given?: unknown): Promise<void> {
-    if (!FileHandle.isChunked(data)) return void (await this.#call('writeFile', [data, given]));
+    if (!FileHandle.isChunked(data)) return void (await this.#call('writeFile', [data, given, PIECE_BYTES]));
     const options = optionsOf(given);
-    for await (const chunk of data) await this.#call('writeFile', [chunk, { ...options, flush: false }]);
+    for await (const chunk of data) await this.#call('writeFile', [chunk, { ...options, flush: false }, PIECE_BYTES]);
     expectNotAborted(options);
     if (options['flush'] === true) await this.#call('fsync', []);
   }

@@ -34,6 +34,9 @@ const { O_CREAT, O_TRUNC, S_IFDIR, S_IFLNK, COPYFILE_EXCL } = constants;
 export type CallKind = 'look' | 'name' | 'write' | 'sync';
 export type Steps<Result> = Generator<CallKind, Result, void>;
 
+/** The promise forms of Node write a file in pieces of this length, so other writes and a kill can come between them. */
+export const PIECE_BYTES: number = 512 * 1024;
+
 const TEMPORARY_LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789';
 const FREE_BLOCKS = 2 ** 24;
 
@@ -132,12 +135,12 @@ export class FileOperations {
     return options.encoding ? buffer.toString(options.encoding as BufferEncoding) : buffer;
   }
 
-  writeFile(file: unknown, data: unknown, given?: unknown): Steps<void> {
-    return this.#writeFile(file, data, optionsOf(given), 'w');
+  writeFile(file: unknown, data: unknown, given?: unknown, pieceBytes?: number): Steps<void> {
+    return this.#writeFile(file, data, optionsOf(given), 'w', pieceBytes);
   }
 
-  appendFile(file: unknown, data: unknown, given?: unknown): Steps<void> {
-    return this.#writeFile(file, data, optionsOf(given), 'a');
+  appendFile(file: unknown, data: unknown, given?: unknown, pieceBytes?: number): Steps<void> {
+    return this.#writeFile(file, data, optionsOf(given), 'a', pieceBytes);
   }
 
   *copyFile(source: unknown, destination: unknown, mode?: unknown): Steps<void> {
@@ -339,16 +342,17 @@ export class FileOperations {
     return this.#call('look', syscall, [path], () => this.#calls.list(path));
   }
 
-  *#writeFile(file: unknown, data: unknown, options: Options, flag: string): Steps<void> {
+  *#writeFile(file: unknown, data: unknown, options: Options, flag: string, pieceBytes: unknown): Steps<void> {
     const bytes = bytesOf(data, options.encoding);
     if (options.signal?.aborted === true) yield 'look';
     expectNotAborted(options);
-    yield* this.#using(file, options['flag'] || flag, options['mode'], (descriptor) => this.#writeAll(descriptor, bytes, options));
+    const length = pieceBytes === PIECE_BYTES ? PIECE_BYTES : bytes.length;
+    yield* this.#using(file, options['flag'] || flag, options['mode'], (descriptor) => this.#writeAll(descriptor, bytes, length, options));
   }
 
-  *#writeAll(descriptor: number, bytes: Uint8Array, { flush }: Options): Steps<void> {
-    let count = yield* this.write(descriptor, bytes);
-    while (count < bytes.length) count += yield* this.write(descriptor, bytes.subarray(count));
+  *#writeAll(descriptor: number, bytes: Uint8Array, pieceBytes: number, { flush }: Options): Steps<void> {
+    let count = yield* this.write(descriptor, bytes.subarray(0, pieceBytes));
+    while (count < bytes.length) count += yield* this.write(descriptor, bytes.subarray(count, count + pieceBytes));
     if (flush === true) yield* this.fsync(descriptor);
   }
 

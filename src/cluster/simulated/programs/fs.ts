@@ -6,7 +6,7 @@ import realFs from 'node:fs';
 import { promisify } from 'node:util';
 import type { Boot } from './boot.ts';
 import { Dir, FileHandle, type FsForms, streamClasses } from './fs-objects.ts';
-import { type CallKind, FileOperations, type Steps } from './fs-operations.ts';
+import { type CallKind, FileOperations, PIECE_BYTES, type Steps } from './fs-operations.ts';
 import { optionsOf, Stats, wrongType } from './fs-values.ts';
 import { refusing } from './refusals.ts';
 import { SystemCalls } from './system-calls.ts';
@@ -68,7 +68,7 @@ function createPromises(boot: Boot, forms: Forms): object {
   const open = async (...args: unknown[]): Promise<FileHandle> => new FileHandle(forms, (await forms.promise('open', args)) as number);
   const writing = (name: 'writeFile' | 'appendFile', flag: string) => async (file: unknown, data: unknown, given: unknown) => {
     if (file instanceof FileHandle) return file.writeFile(data, given);
-    if (!FileHandle.isChunked(data)) return forms.promise(name, [file, data, given]);
+    if (!FileHandle.isChunked(data)) return forms.promise(name, [file, data, given, PIECE_BYTES]);
     const options = optionsOf(given);
     const handle = await open(file, options['flag'] ?? flag, options['mode']);
     return handle.writeFile(data, options).finally(() => handle.close());
