@@ -173,8 +173,9 @@ export class ActionCall {
         throw new CallFailure('unmatched', `expected ${message}`);
       }
       const expected = fillJson(template, this.#values);
-      if (found === undefined || !isExpected(found, expected))
-        throw new CallFailure('unexpected', `${titleOf(step)} answered ${showAnswer(found)} for ${source}, not ${showAnswer(expected)}`);
+      if (found !== undefined && isExpected(found, expected)) continue;
+      if (source.startsWith('$') && mayBeCutOff(answer, source === '$' ? expected : undefined)) throw new CallFailure('reset');
+      throw new CallFailure('unexpected', `${titleOf(step)} answered ${showAnswer(found)} for ${source}, not ${showAnswer(expected)}`);
     }
   }
 }
@@ -191,6 +192,13 @@ function isSafe({ request }: StepDefinition): boolean {
 /** The errors of `node:assert`, Chai and Vitest have this name, and those of Jest's matchers that field. */
 function isAssertion(error: unknown): boolean {
   return codeIn(error, 'name') === 'AssertionError' || (typeof error === 'object' && error !== null && 'matcherResult' in error);
+}
+
+/** A body without a length ends with its connection, so a kill leaves its beginning. `whole`: the expected body, if that is known. */
+function mayBeCutOff({ status, headers, json, isEmpty }: Answer, whole: Json | undefined): boolean {
+  if (headers === undefined || status === 204 || 'content-length' in headers || 'transfer-encoding' in headers) return false;
+  if (typeof json === 'object') return isEmpty === true;
+  return /^\s*[[{]/.test(`${json}`) || (whole !== undefined && `${whole}`.startsWith(`${json}`));
 }
 
 /** Databases and APIs often give a large integer as a text, so a number equals its digits. So does `true` its word. */
