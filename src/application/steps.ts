@@ -172,6 +172,9 @@ export class ActionCall {
         mistakes.failed(path, message);
         throw new CallFailure('unmatched', `expected ${message}`);
       }
+      // A form that has failed is shown again with a 200, and so is an error of PHP.
+      if (source === 'status' && found !== template && /^3/.test(String(template)) && !isSafe(step))
+        throw new CallFailure('unmatched', `expected the redirect ${template}, got ${found}`);
       const expected = fillJson(template, this.#values);
       if (found !== undefined && isExpected(found, expected)) continue;
       if (source.startsWith('$') && mayBeCutOff(answer, source === '$' ? expected : undefined)) throw new CallFailure('reset');

@@ -168,6 +168,7 @@ describe('an answer with two readings', () => {
     ['a redirect to another place', 'back-to-form', form, calm, 2, /redirected to \/form\/\*, unlike.*header Location/],
     ['the usual redirect for a lost write', 'drops', form, calm, 1, /Lost write/],
     ['a write that its read does not find', 'drops', tickets, calm, 2, /acknowledged, but then not found.*: 404/],
+    ['a form that is shown again instead of its redirect', 'declines', form, calm, 0, /PASS/],
     ['a captured link, and an integer beyond 2^53', 'good', tickets, calm, 0, /PASS/],
   ])('is not guessed: %s', async (_, mode, text, options, code, message) => {
     const result = await simulate(describedWith([['MODE: good', `MODE: ${mode}`]], text), ...options);
