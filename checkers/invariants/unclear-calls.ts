@@ -1,5 +1,9 @@
 /** Calls without an effect whose answers have two readings: the service has lost them, or it has turned them down. */
+import { getOrInsert } from '../../src/core/index.ts';
 import type { Call } from './explain.ts';
+
+/** An answer means success if this share of the calls that got it had an effect. An error may have one too, after a lost reply. */
+const SUCCESS_SHARE = 0.9;
 
 export interface UnclearCalls {
   readonly calls: readonly Call[];
@@ -8,7 +12,9 @@ export interface UnclearCalls {
 }
 
 export function findUnclearCalls(withoutEffect: readonly Call[], withEffect: readonly Call[]): UnclearCalls | undefined {
-  return redirectedElsewhere(withoutEffect, withEffect) ?? writtenButNotFound(withoutEffect);
+  return (
+    redirectedElsewhere(withoutEffect, withEffect) ?? answeredOtherwise(withoutEffect, withEffect) ?? writtenButNotFound(withoutEffect)
+  );
 }
 
 /** A form that has failed may redirect with the same status as one that has succeeded: to a login, or back to itself. */
@@ -24,6 +30,33 @@ function redirectedElsewhere(withoutEffect: readonly Call[], withEffect: readonl
     calls,
     doubt: `lacks the effects of calls that were redirected to ${targetOf(first)}, unlike all calls with an effect: ${advice}`,
   };
+}
+
+/** Many APIs report an error with a 200. A step's line names the shape of its answer if it differs from that of the first one. */
+function answeredOtherwise(withoutEffect: readonly Call[], withEffect: readonly Call[]): UnclearCalls | undefined {
+  const effective = byShape(withEffect);
+  const countOf = (shape: string): number => effective.get(shape)?.length ?? 0;
+  const [usual] = [...effective.keys()].sort((a, b) => countOf(b) - countOf(a));
+  const unclear = [...byShape(withoutEffect)].filter(
+    ([shape, calls]) => shape !== usual && countOf(shape) < SUCCESS_SHARE * (countOf(shape) + calls.length),
+  );
+  const [first] = unclear;
+  if (first === undefined || usual === undefined) return undefined;
+  const advice = '`capture` a field that only a success has, or `expect` one that every answer must have';
+  return {
+    calls: unclear.flatMap(([, calls]) => calls),
+    doubt: `lacks the effects of calls whose answer (${first[0] || `not ${usual}`}) was unlike that of most calls with an effect: ${advice}`,
+  };
+}
+
+/** Only acknowledged calls are kept. */
+function byShape(calls: readonly Call[]): Map<string, Call[]> {
+  const groups = new Map<string, Call[]>();
+  for (const call of calls.filter(({ completion }) => completion?.type === 'ok')) {
+    const shapes = call.completion?.detail?.steps?.flatMap((step) => /: (\d+ with [^:]*)$/.exec(step)?.[1] ?? []);
+    getOrInsert(groups, [...new Set(shapes)].join('; '), () => []).push(call);
+  }
+  return groups;
 }
 
 /** A read at the end of an action leaves its outcome unknown if it finds nothing, which would excuse just the writes that are lost. */

@@ -18,7 +18,7 @@ import { CallFailure, callErrors, isMistake } from './calls.ts';
 import { type MistakeAt, Mistakes } from './mistakes.ts';
 import { Query } from './queries.ts';
 import { Session, type Target } from './sessions.ts';
-import { ActionCall, stepsOf } from './steps.ts';
+import { ActionCall, type ActionContext, stepsOf } from './steps.ts';
 import { AGAIN_MS, type Invariant } from './workload.ts';
 
 const MESSAGE_CHARS_MAX = 400;
@@ -35,6 +35,7 @@ export interface Calls {
 interface Shared {
   readonly mistakes: Mistakes;
   readonly queries: Map<Invariant['f'], Query>;
+  readonly firstShapes: ActionContext['firstShapes'];
 }
 
 /** By the `state` of a run. */
@@ -42,9 +43,10 @@ const sharedOfRun = new WeakMap<object, Shared>();
 
 export function createClient({ actions, invariants, targets, mistakeAt }: Calls, context: ClientContext): Client {
   const { clock, warn } = context;
-  const { mistakes, queries } = getOrInsert(sharedOfRun, context.state ?? context, () => ({
+  const { mistakes, queries, firstShapes } = getOrInsert(sharedOfRun, context.state ?? context, () => ({
     mistakes: new Mistakes(mistakeAt),
     queries: new Map(),
+    firstShapes: new Map(),
   }));
   const sessions = new Map<string, Session>();
   let current: AbortController | undefined;
@@ -91,10 +93,10 @@ export function createClient({ actions, invariants, targets, mistakeAt }: Calls,
 
   async function act(f: string, node: NodeId, values: CallValues, signal: AbortSignal): Promise<AttemptResult> {
     const action = actions[f] ?? { service: '' };
-    const call = new ActionCall(f, action, node, values, { clock, mistakes, signal, sessionOf });
+    const call = new ActionCall(f, action, node, values, { clock, mistakes, signal, firstShapes, sessionOf });
     const detailOf = (more: CallDetail = {}): { detail?: CallDetail } => {
       const detail = {
-        ...((action.steps !== undefined || call.log.length > 1) && { steps: [...call.log] }),
+        ...((action.steps !== undefined || call.log.length > 1 || call.hasOtherShape) && { steps: [...call.log] }),
         ...(stepsOf(action).some(({ retry = 0 }) => retry > 0) && { retried: call.retriedCount }),
         ...(call.redirects.length > 0 && { redirects: [...call.redirects] }),
         ...more,

@@ -2,7 +2,18 @@
  * Carries out the steps of one action. The action is acknowledged when its last step is, and refused only if no step can have had an effect.
  * An answer that fails its `expect` is a violation. A step that gets no answer leaves the outcome unknown.
  */
-import { type Clock, drawInteger, drawItem, drawUnit, type Json, type Ms, type NodeId, sameJson } from '../core/index.ts';
+import {
+  type Clock,
+  drawInteger,
+  drawItem,
+  drawUnit,
+  getOrInsert,
+  isJsonObject,
+  type Json,
+  type Ms,
+  type NodeId,
+  sameJson,
+} from '../core/index.ts';
 import type { Path } from '../suite/index.ts';
 import type { ActionDefinition, CallValues, StepDefinition } from '../system/index.ts';
 import { type Answer, CallFailure, codeIn, isDefinite, isMistake } from './calls.ts';
@@ -22,6 +33,8 @@ export interface ActionContext {
   readonly clock: Clock;
   readonly mistakes: Mistakes;
   readonly signal: AbortSignal;
+  /** The shape of the first answer that each step got in this run. */
+  readonly firstShapes: Map<StepDefinition, string>;
   sessionOf(service: string): Session;
 }
 
@@ -35,6 +48,8 @@ export class ActionCall {
   readonly log: string[] = [];
   /** The steps that were acknowledged after an attempt with an unknown outcome. */
   retriedCount = 0;
+  /** Whether the log names the shape of an answer. */
+  hasOtherShape = false;
   /** See `CallDetail`. */
   isWritten = false;
   readonly redirects: string[] = [];
@@ -135,7 +150,10 @@ export class ActionCall {
     note('still open');
     try {
       const answer = await session.call(step, this.#values, { node, isDirect: false, signal: this.#context.signal });
-      note(answer.status ?? 'ok');
+      const shape = shapeOf(answer, step);
+      const isOther = shape !== undefined && shape !== getOrInsert(this.#context.firstShapes, step, () => shape);
+      this.hasOtherShape ||= isOther;
+      note(isOther ? `${answer.status} with ${shape}` : (answer.status ?? 'ok'));
       return answer;
     } catch (cause) {
       const failure = this.#failureOf(cause, step);
@@ -186,6 +204,23 @@ export class ActionCall {
 function titleOf({ request, sql, redis, command, exec }: StepDefinition): string {
   const [first] = [request ?? sql ?? redis ?? command ?? exec ?? 'call'].flat();
   return typeof first === 'string' ? first.slice(0, 60) : 'call';
+}
+
+/**
+ * What tells a success from an error if both come with a 2xx: the names of the fields, truth values, and a short status. Other values may be
+ * secrets. Undefined if the step itself says what the body of a success has.
+ */
+function shapeOf({ status, json, isEmpty }: Answer, { expect = {}, capture = {} }: StepDefinition): string | undefined {
+  const readsBody = [...Object.keys(expect), ...Object.values(capture)].some((source) => source.startsWith('$'));
+  if (status === undefined || readsBody) return undefined;
+  if (isEmpty === true) return 'no body';
+  if (!isJsonObject(json)) return /^[a-z]{1,7}$/i.exec(String(json).trim())?.[0] ?? 'a body';
+  const fields = Object.entries(json).flatMap(([name, value]) => {
+    if (value === null || !/^[a-z_]+$/i.test(name)) return [];
+    const isStatus = /^(?:status|code|result)$/i.test(name) && /^(?:[a-z]{1,7}|-?\d{1,3})$/i.test(String(value));
+    return isStatus || typeof value === 'boolean' ? `${name}=${value}` : name;
+  });
+  return `{${fields.sort().join(', ')}}`;
 }
 
 function isSafe({ request }: StepDefinition): boolean {

@@ -157,6 +157,8 @@ describe('an action with steps', () => {
 describe('an answer with two readings', () => {
   const withSteps = (...steps: string[]) => bank.replace(/ {4}steps:.*invariants:/s, () => `    steps: [${steps.join()}]\ninvariants:`);
   const form = withSteps("{ request: 'POST /form/{id}', expect: { status: 302 } }");
+  const rpc = withSteps("{ request: 'POST /rpc/{id}' }");
+  const receipts = withSteps("{ request: 'POST /rpc/{id}', capture: { receipt: $.receipt } }");
   const tickets = withSteps(
     "{ request: 'POST /tickets/{id}', capture: { link: header Location, serial: $.serial } }",
     "{ request: 'GET {link}', expect: { $.serial: '{serial}' } }",
@@ -169,6 +171,9 @@ describe('an answer with two readings', () => {
     ['the usual redirect for a lost write', 'drops', form, calm, 1, /Lost write/],
     ['a write that its read does not find', 'drops', tickets, calm, 2, /acknowledged, but then not found.*: 404/],
     ['a form that is shown again instead of its redirect', 'declines', form, calm, 0, /PASS/],
+    ['an error that comes with a 200', 'declines', rpc, calm, 2, /200 with \{error, ok=false\}.*`capture`/],
+    ['such an error, once a success is described', 'declines', receipts, calm, 0, /PASS/],
+    ['the usual body for a lost write', 'drops', rpc, calm, 1, /Lost write/],
     ['a captured link, and an integer beyond 2^53', 'good', tickets, calm, 0, /PASS/],
   ])('is not guessed: %s', async (_, mode, text, options, code, message) => {
     const result = await simulate(describedWith([['MODE: good', `MODE: ${mode}`]], text), ...options);
