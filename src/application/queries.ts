@@ -90,6 +90,9 @@ export class Query {
       const doubt = `gave only ${showAnswer(rows[0])}, which may be a row or a count of none: let it list the rows that break the rule`;
       return isZero ? { count: 0, rows: [], doubt } : { count: rows.length, rows: rows.slice(0, ROWS_MAX) };
     }
+    const more = signOfMorePages(answer);
+    if (more !== undefined)
+      throw this.#mistakeAt(this.#invariant.at, `all effects, got one page of them (${more}). Raise its size, or ask for one {id}`);
     const mayCount = hash?.some(([field, each]) => (integerIn(each) ?? 0) > 1 && String(each) !== field) === true;
     const doubt = 'gave a hash whose values may count the effects: use HKEYS if they do not, and HGET with {id} if they do';
     return { count: rows.length, rows: rows.map(idOf), ...(mayCount && { doubt }) };
@@ -156,6 +159,21 @@ export class Query {
     const { select } = this.#invariant.query;
     return select === undefined ? answer.value : pick(answer.json, fill(select, values));
   }
+}
+
+/** How an answer says that its list goes on: by a link (RFC 8288), or by the usual fields of an envelope. */
+function signOfMorePages({ headers, json }: Answer): string | undefined {
+  if (headers?.['link']?.some((link) => /\brel="?next\b/i.test(link))) return 'the header Link names a next one';
+  if (!isJsonObject(json)) return undefined;
+  const fields = [json, ...Object.values(json).filter(isJsonObject)].flatMap((part) => Object.entries(part));
+  const [name] = fields.find(([field, value]) => announcesPage(field, value)) ?? [];
+  return name && `the answer has \`${name}\``;
+}
+
+/** A cursor or a number is no proof, because the last page may have one too. */
+function announcesPage(field: string, value: Json | undefined): boolean {
+  if (/^has_?(?:more|next)/i.test(field)) return value === true;
+  return /^next/i.test(field) && typeof value === 'string' && /^(?:https?:|[/?])/.test(value);
 }
 
 /** Redis and MySQL say yes with a 1, which looks like a count. */

@@ -200,6 +200,8 @@ describe('a mistake in the description', () => {
     ['an expectation that never matches', ['$.paid', '$.payed'], /:16:\d+: .*to have \$\.payed/],
     ['a status that never comes', ['capture: { order', 'expect: { status: 200 }, capture: { order'], /:14:\d+: .*status 200, got 201/],
     ['a login that fails', ['a&b=c', 'guess'], /:8:\d+: .*a login that succeeds.*403/],
+    ['a list with a next page', ['MODE: good', 'MODE: next-field'], /:18:\d+: .*one page.*`next`/],
+    ['a list with a link to more', ['MODE: good', 'MODE: next-link'], /:18:\d+: .*one page.*header Link/],
     ['a query that answers every id', perId, /:18:\d+: .*never sent, got \{"count":0\}.*`select: \$\.count`/],
     [
       'a value in a script',
