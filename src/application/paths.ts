@@ -26,3 +26,20 @@ export function pick(value: Json, path: string): Json | undefined {
   const [found] = select(parent);
   return found === undefined || parent === path.trim() ? found : select(path);
 }
+
+/**
+ * The fields that the filters of a path compare, each with whether the filtered part of this value has it anywhere. A comparison with a
+ * misspelt field matches nothing. Empty if there is nothing to filter.
+ */
+export function comparedFields(value: Json, path: string): [name: string, isPresent: boolean][] {
+  const [parent = '$'] = singularPart.exec(path) ?? [];
+  const matches = (rest: string): boolean => query(value as Parameters<typeof query>[0], parent + rest).length > 0;
+  return matches('.*') ? comparedIn(parse(path), false).map((name) => [name, matches(`..[${JSON.stringify(name)}]`)]) : [];
+}
+
+function comparedIn(node: unknown, isCompared: boolean): string[] {
+  if (typeof node !== 'object' || node === null) return [];
+  const { type, value } = node as { type?: string; value?: unknown };
+  if (type === 'MemberNameShorthand' || type === 'NameSelector') return isCompared ? [String(value)] : [];
+  return Object.values(node).flatMap((child) => comparedIn(child, isCompared || type === 'RelSingularQuery'));
+}

@@ -6,7 +6,7 @@ import { type FinalQuery, isJsonObject, type Json, type QueryAnswer } from '../c
 import type { CallValues } from '../system/index.ts';
 import { type Answer, CallFailure } from './calls.ts';
 import type { MistakeAt } from './mistakes.ts';
-import { pick } from './paths.ts';
+import { comparedFields, pick } from './paths.ts';
 import { showAnswer } from './sessions.ts';
 import { fill } from './templates.ts';
 import { FIRST_ID, type Invariant } from './workload.ts';
@@ -38,6 +38,8 @@ export class Query {
   #hasCounted = false;
   /** By id: the integer that was the only cell of its only row. */
   readonly #cells = new Map<number, number>();
+  /** The fields that `select` compares, and that some answer had. */
+  readonly #presentFields = new Set<string>();
 
   constructor(invariant: Invariant, mistakeAt: MistakeAt) {
     this.#invariant = invariant;
@@ -46,7 +48,12 @@ export class Query {
 
   /** Rejects if the query has failed, or with a mistake of the description. */
   async run(ask: Ask, final: FinalQuery | null): Promise<QueryAnswer> {
-    if (final?.ids === undefined) return this.#list(await ask({}));
+    if (final?.ids === undefined) {
+      const answer = await ask({});
+      const listed = this.#list(answer);
+      const doubt = this.#doubtAboutFilter(answer);
+      return doubt !== undefined && final !== null && listed.count === 0 ? { ...listed, doubt } : listed;
+    }
     this.#control ??= await this.#askControl(ask);
     const control = this.#control;
     const rows: Json[] = [];
@@ -96,6 +103,13 @@ export class Query {
     const mayCount = hash?.some(([field, each]) => (integerIn(each) ?? 0) > 1 && String(each) !== field) === true;
     const doubt = 'gave a hash whose values may count the effects: use HKEYS if they do not, and HGET with {id} if they do';
     return { count: rows.length, rows: rows.map(idOf), ...(mayCount && { doubt }) };
+  }
+
+  #doubtAboutFilter({ json }: Answer): string | undefined {
+    const fields = comparedFields(json, fill(this.#invariant.query.select ?? '$', {}));
+    for (const [name, isPresent] of fields) if (isPresent) this.#presentFields.add(name);
+    const [absent] = fields.find(([name]) => !this.#presentFields.has(name)) ?? [];
+    return absent && `compares \`${absent}\`, which no row had: correct the name, or if only bad rows have it, filter with [?@.${absent}]`;
   }
 
   async #askControl(ask: Ask): Promise<Control> {

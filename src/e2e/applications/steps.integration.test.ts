@@ -159,6 +159,8 @@ describe('an answer with two readings', () => {
   const form = withSteps("{ request: 'POST /form/{id}', expect: { status: 302 } }");
   const rpc = withSteps("{ request: 'POST /rpc/{id}' }");
   const receipts = withSteps("{ request: 'POST /rpc/{id}', capture: { receipt: $.receipt } }");
+  const filtered = (filter: string) =>
+    `${bank}  rule: { always: { service: api, request: GET /charges, select: '$.results[?${filter}]' } }`;
   const tickets = withSteps(
     "{ request: 'POST /tickets/{id}', capture: { link: header Location, serial: $.serial } }",
     "{ request: 'GET {link}', expect: { $.serial: '{serial}' } }",
@@ -174,6 +176,8 @@ describe('an answer with two readings', () => {
     ['an error that comes with a 200', 'declines', rpc, calm, 2, /200 with \{error, ok=false\}.*`capture`/],
     ['such an error, once a success is described', 'declines', receipts, calm, 0, /PASS/],
     ['the usual body for a lost write', 'drops', rpc, calm, 1, /Lost write/],
+    ['a filter that compares a misspelt field', 'good', filtered('@.reff < 0'), calm, 2, /compares `reff`, which no row had/],
+    ['a filter that could match', 'good', filtered('@.ref < 0 || @.error'), calm, 0, /PASS/],
     ['a captured link, and an integer beyond 2^53', 'good', tickets, calm, 0, /PASS/],
   ])('is not guessed: %s', async (_, mode, text, options, code, message) => {
     const result = await simulate(describedWith([['MODE: good', `MODE: ${mode}`]], text), ...options);
