@@ -128,7 +128,8 @@ function judge(plan: Plan, history: readonly HistoryEvent[]): CheckerResult {
     const unasked = `was not evaluated after the faults${failure === undefined ? '' : `: ${failure.seen ?? failure.error}`}`;
     const unclear = queries.findLast(({ answer }) => answer.doubt !== undefined)?.answer.doubt;
     const why = queries.some(({ final }) => final !== null) ? (unclear === undefined ? doubt : `has a query that ${unclear}`) : unasked;
-    return { findings, doubt: why && `"${invariant.name}" ${why}` };
+    const reason = why ?? (plan.hasGoals === true ? unansweredReplica(own, actions, lastFaultAt) : undefined);
+    return { findings, doubt: reason && `"${invariant.name}" ${reason}` };
   });
   const found = [...answers.findings, ...results.flatMap((result) => result.findings)];
   // While work is still pending, a missing effect may yet come.
@@ -261,6 +262,16 @@ function lastQueries(queries: readonly Query[]): Query[] {
 
 function isExhausted({ withinMs }: InvariantPlan, { final }: Query): boolean {
   return (final?.waitedMs ?? 0) >= withinMs;
+}
+
+/** A replica that takes actions may have a state of its own, so the answers of the others do not speak for it. */
+function unansweredReplica(queries: readonly Call[], actions: readonly Call[], lastFaultAt: number): string | undefined {
+  const endsOf = (calls: readonly Call[]): ClientEvent[] =>
+    calls.flatMap(({ invocation, completion }) => (invocation.time > lastFaultAt && invocation.value !== null ? (completion ?? []) : []));
+  const answering = (calls: readonly Call[]) => new Set(endsOf(calls).flatMap(({ type, node }) => (type === 'ok' ? node : [])));
+  const [serving, evaluated] = [answering(actions), answering(queries)];
+  const failure = endsOf(queries).findLast(({ node, error }) => error !== 'not-leader' && serving.has(node) && !evaluated.has(node));
+  return failure && `was not evaluated on ${failure.node} after the faults: ${failure.seen ?? failure.error}`;
 }
 
 /** An invariant holds trivially if an action never worked. */

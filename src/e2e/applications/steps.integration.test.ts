@@ -161,6 +161,10 @@ describe('an answer with two readings', () => {
   const receipts = withSteps("{ request: 'POST /rpc/{id}', capture: { receipt: $.receipt } }");
   const filtered = (filter: string) =>
     `${bank}  rule: { always: { service: api, request: GET /charges, select: '$.results[?${filter}]' } }`;
+  const replicas = rpc
+    .replace('    login:', '    replicas: 2\n    login:')
+    .replace('once: buy, within: 500ms, query', 'always')
+    .replace('[*].ref', '[?@.ref < 0]');
   const tickets = withSteps(
     "{ request: 'POST /tickets/{id}', capture: { link: header Location, serial: $.serial } }",
     "{ request: 'GET {link}', expect: { $.serial: '{serial}' } }",
@@ -178,6 +182,8 @@ describe('an answer with two readings', () => {
     ['the usual body for a lost write', 'drops', rpc, calm, 1, /Lost write/],
     ['a filter that compares a misspelt field', 'good', filtered('@.reff < 0'), calm, 2, /compares `reff`, which no row had/],
     ['a filter that could match', 'good', filtered('@.ref < 0 || @.error'), calm, 0, /PASS/],
+    ['a query that one replica never answers', 'one-unreadable', replicas, calm, 2, /not evaluated on api-2/],
+    ['a query that both replicas answer', 'good', replicas, calm, 0, /PASS/],
     ['a captured link, and an integer beyond 2^53', 'good', tickets, calm, 0, /PASS/],
   ])('is not guessed: %s', async (_, mode, text, options, code, message) => {
     const result = await simulate(describedWith([['MODE: good', `MODE: ${mode}`]], text), ...options);
