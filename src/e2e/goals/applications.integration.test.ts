@@ -73,6 +73,14 @@ describe('the default run of an application', () => {
     expect(stdout).toMatch(/not tested .*worker > api/);
   });
 
+  it('strikes each request of a worker that runs on a timer', async () => {
+    const correct = await systems.simulate(systems.shop({ TIMER_MS: '5000' }), '--rate', '10');
+    expect(correct.code, correct.stdout).toBe(0);
+    expect(correct.stdout).not.toContain('not tested');
+    const wrong = await systems.simulate(systems.shop({ TIMER_MS: '5000', BUG: 'second-reply' }), '--rate', '10');
+    expect(wrong.verdict.results['crashes']?.verdict).toBe('invalid');
+  });
+
   it('waits for a worker that starts slowly, also after its kill', async () => {
     const { verdict, goal } = await systems.simulate(systems.shop({ START_MS: '9000' }));
     expect(verdict.outcome).toBe('pass');

@@ -38,7 +38,7 @@ export class GoalSystems {
       actions: { order: { service: 'api', request: 'POST /order/{id}' }, look: { service: 'api', request: 'GET /look' } },
       invariants: {
         'ordered once': { once: 'order', query: { service: 'store', request: 'GET /orders' } },
-        'all shipped': { eventually: { service: 'store', request: 'GET /open' }, within: '3s' },
+        'all shipped': { eventually: { service: 'store', request: 'GET /open' }, within: 'TIMER_MS' in env ? '15s' : '3s' },
       },
     };
     return this.#write('yaml', JSON.stringify(system));

@@ -41,6 +41,8 @@ const SHORT_MS: Ms = 100;
 /** A transaction has several round trips, and each must lose its reply now and then. */
 const SKIP_MAX = 4;
 const STRIKES_PER_RESET = 3;
+/** How long a reset waits for a worker that runs on a timer. */
+const TIMER_WAIT_MS: Ms = 12_000;
 
 /** Each link goes through these in turn. The first also reaches connections that only wait, like a subscription. */
 const endings: readonly ResetRule[] = [
@@ -60,6 +62,8 @@ export class Rounds {
   /** By the place of a link: how often it was reset, and its use when the last reset ended. */
   readonly #resets = new Map<string, { count: number; useCount: number }>();
   readonly #slowed = new Set<string>();
+  /** For each worker that runs on a timer: the longest time that a reset has waited for it. */
+  readonly #periodsMs = new Map<ServicePlan, Ms>();
   #pace = 1;
 
   constructor(striker: Striker, drawn: DrawnFaults) {
@@ -85,6 +89,7 @@ export class Rounds {
     do {
       const fromMs = this.#striker.elapsedMs;
       if (hasResets) yield* this.#breakLinks(unitMs * shares.resets);
+      if (hasResets && isWhole) yield* this.#awaitTimers();
       yield* this.#strikeServices(others, unitMs * shares.others, isWhole);
       yield* this.#strikeServices(restarts, unitMs * shares.restarts, isWhole);
       yield* this.#striker.sleep(fromMs + SHORT_MS - this.#striker.elapsedMs);
@@ -118,6 +123,24 @@ export class Rounds {
     }
   }
 
+  /** A worker that runs on a timer sleeps through short resets. These wait for it, and each takes a later reply than the one before. */
+  *#awaitTimers(): Course {
+    const striker = this.#striker;
+    const isMissed = ({ from, to, hasReplies }: ServiceLink): boolean =>
+      from.runs === 'worker' && from !== to && hasReplies && striker.repliesLostBy(from) <= SKIP_MAX;
+    for (const link of striker.links().filter(isMissed)) {
+      yield* striker.awaitResets();
+      for (let skip = 0; skip <= SKIP_MAX; skip += 1) {
+        const [fromMs, lostBefore] = [striker.elapsedMs, striker.repliesLostBy(link.from)];
+        const { spec } = this.#drawn.resetOf(link, { kind: 'reset', loses: 'reply', orderly: skip % 2 === 1, skip, count: 1 });
+        yield* striker.strike(spec, TIMER_WAIT_MS);
+        yield* striker.awaitResets();
+        if (striker.repliesLostBy(link.from) === lostBefore) break;
+        this.#periodsMs.set(link.from, Math.max(this.#periodsMs.get(link.from) ?? 0, Math.round(striker.elapsedMs - fromMs)));
+      }
+    }
+  }
+
   *#slowDown({ from, to, place }: ServiceLink): Course {
     if (this.#slowed.has(place)) return;
     this.#slowed.add(place);
@@ -148,8 +171,9 @@ export class Rounds {
     for (const [i, { name, service }] of turns.entries()) {
       if (!isWhole && i > 0 && striker.elapsedMs >= endMs) return;
       const fromMs = striker.elapsedMs;
-      const lastingMs = this.#drawn.durationOf(name, service);
       const spec = this.#drawn.draw(name, service);
+      const asleepMs = spec.kind === 'partition' ? (this.#periodsMs.get(service) ?? 0) : 0;
+      const lastingMs = this.#drawn.durationOf(name, service) + asleepMs;
       const isDialler = striker.links().some(({ from, to }) => from === service && to !== service);
       const canRoll = isWhole && isDialler && spec.kind === 'pause' && service.nodes.length > 1 && !service.hasLeader;
       if (canRoll && !this.#drawn.isBurst(name)) yield* this.#rollPause(service, lastingMs);

@@ -95,6 +95,12 @@ export class Striker {
     return linksInUse({ plan, activity, nowMs: clock.now() });
   }
 
+  /** The replies that resets have kept from this service so far. */
+  repliesLostBy({ nodes }: ServicePlan): number {
+    const broken = this.#options.nemesis.reports().flatMap(({ effect }) => brokenLinksOf(effect));
+    return broken.reduce((sum, { from, repliesLost }) => sum + (nodes.includes(from) ? repliesLost : 0), 0);
+  }
+
   /** An id that no fault of the plan has: `r3` for a reset, `f3` for others. */
   nextId(kind: string): string {
     const prefix = kind === 'reset' ? 'r' : 'f';
