@@ -34,6 +34,12 @@ describe('the default run of an application', () => {
     expect(Object.values(verdict.results).flatMap(({ findings }) => findings.map((finding) => finding.rule))).toContain(rule);
   });
 
+  it('does not take one success in four for a recovery', async () => {
+    const { verdict } = await systems.simulate(systems.shop({ BUG: 'dead-pool' }));
+    expect(verdict.outcome).toBe('inconclusive');
+    expect(verdict.results['liveness']?.reason).toMatch(/api-1 carried out only \d+ of \d+ actions order/);
+  });
+
   it('loses enough replies to strike a write that comes after 25 reads', async () => {
     const { verdict, goal } = await systems.simulate(systems.shop({ BUG: 'chatty' }), '--nemesis', 'reset');
     expect(verdict.results['invariants']?.findings.map(({ rule }) => rule)).toEqual(['effect-repeated']);

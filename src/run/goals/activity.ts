@@ -21,7 +21,7 @@ import {
   stateUnder,
   worldNamed,
 } from '../../core/index.ts';
-import { isQuery } from './application-goals.ts';
+import { isQuery, isUnanswered } from './application-goals.ts';
 
 /** The time of a fault's event may differ by this much from the time at which its process really ends or starts. */
 const DYING_MS: Ms = 80;
@@ -79,6 +79,8 @@ export class Activity {
   readonly spared: Set<NodeId> = new Set();
   /** For each kind of write: when the last one began that each node has acknowledged. A driver may not name the node: that is `''`. */
   readonly writes: Map<string, Map<NodeId, Ms>> = new Map();
+  /** Like `writes`: when the last call began that got no answer, or a 5xx. */
+  readonly unanswered: Map<string, Map<NodeId, Ms>> = new Map();
   lastFaultEndMs: Ms = 0;
   readonly #options: ActivityOptions;
   readonly #open = new Map<number, ClientEvent>();
@@ -195,6 +197,8 @@ export class Activity {
     this.#open.delete(event.process);
     if (event.error !== undefined && this.moments.size === 0)
       getOrInsert(this.errorsBeforeFaults, event.f, () => new Set()).add(event.error);
+    if (invocation !== undefined && event.error !== undefined && isUnanswered(event.error))
+      getOrInsert(this.unanswered, event.f, () => new Map()).set(event.node ?? '', invocation.time / 1e6);
     if (event.type !== 'ok' || invocation === undefined) return;
     if (!isQuery(this.#options.plan, event.f)) this.#okCount += 1;
     for (const node of event.node === undefined ? nodesForClients(this.#options.plan.system) : [event.node]) this.#answered(node);

@@ -25,6 +25,8 @@ import { lastingServicesOf, nameOf } from '../goals/places.ts';
 const RETRY_MS: Ms = 200;
 /** A write that the node turns down for a reason of its own is drawn anew this many times. Any other is tried at least as often. */
 const ATTEMPTS = 3;
+/** A replica that has still failed after the faults must answer this many calls in a row, since a part of its pool may be dead. */
+const STREAK = 8;
 /** The probes of the core phase have lower numbers. */
 const FIRST_PROBE = 5000;
 
@@ -42,6 +44,16 @@ export interface Probed extends Owed {
   readonly waitedMs: Ms;
   /** The error of each attempt. */
   readonly errors: readonly string[];
+  /** The successes between these errors. */
+  readonly okCount?: number;
+}
+
+interface Tries {
+  readonly fromMs: Ms;
+  readonly boundMs: Ms;
+  readonly errors: string[];
+  okCount: number;
+  streak: number;
 }
 
 interface ProbesOptions {
@@ -77,8 +89,9 @@ export class WriteProbes {
         next(thread, idle);
       };
       const times = [...(activity.writes.get(owed.f) ?? [])].flatMap(([node, atMs]) => (node === owed.node || !owed.mustStay ? atMs : []));
-      if (Math.max(0, ...times) > activity.lastFaultEndMs) goOn({ ...owed, state: 'acknowledged', waitedMs: 0, errors: [] });
-      else this.#write(thread, owed, { fromMs, boundMs, errors: [] }, goOn);
+      if (Math.max(0, ...times) > activity.lastFaultEndMs && !this.#needsStreak(owed))
+        goOn({ ...owed, state: 'acknowledged', waitedMs: 0, errors: [] });
+      else this.#write(thread, owed, { fromMs, boundMs, errors: [], okCount: 0, streak: 0 }, goOn);
     };
     forAll(threads, next, () => done(probed));
   }
@@ -105,7 +118,7 @@ export class WriteProbes {
   }
 
   /** Calls back without a result if the workload cannot draw this write by itself, like the release of a lock. */
-  #write(thread: ClientThread, owed: Owed, tries: { fromMs: Ms; boundMs: Ms; errors: string[] }, done: (result?: Probed) => void): void {
+  #write(thread: ClientThread, owed: Owed, tries: Tries, done: (result?: Probed) => void): void {
     const { clock } = this.#options;
     const { fromMs, boundMs, errors } = tries;
     if (this.#options.isOver()) return;
@@ -114,16 +127,31 @@ export class WriteProbes {
     this.sentCount += 1;
     const completed = (completion: Completion): void => {
       const waitedMs = clock.now() - fromMs;
-      if (completion.type === 'ok') return done({ ...owed, state: 'acknowledged', waitedMs, errors });
+      if (completion.type === 'ok') {
+        tries.okCount += 1;
+        tries.streak += 1;
+        if (tries.streak < STREAK && this.#needsStreak(owed)) return this.#write(thread, owed, tries, done);
+        return done({ ...owed, state: 'acknowledged', waitedMs, errors });
+      }
+      const { okCount } = tries;
+      // An action that is sometimes turned down may never have a streak.
+      if (okCount > 0 && !isUnanswered(completion.error)) return done({ ...owed, state: 'acknowledged', waitedMs, errors });
+      tries.streak = 0;
       errors.push(completion.error);
       const isDeclined = (error: string): boolean => this.#isDeclined(owed, error);
       if (errors.filter(isDeclined).length >= ATTEMPTS) return done({ ...owed, state: 'declined', waitedMs, errors });
       if (isDeclined(completion.error)) return this.#write(thread, owed, tries, done);
       if (waitedMs < boundMs || errors.length < ATTEMPTS) return void clock.timer(RETRY_MS, () => this.#write(thread, owed, tries, done));
-      done({ ...owed, state: errors.some(isDeclined) ? 'declined' : 'failed', waitedMs, errors });
+      done({ ...owed, state: errors.some(isDeclined) ? 'declined' : 'failed', waitedMs, errors, okCount });
     };
     if (owed.mustStay) thread.performFinal(operation, owed.node, completed);
     else thread.perform(operation, owed.node, completed);
+  }
+
+  #needsStreak({ f, node }: Owed): boolean {
+    const { plan, activity } = this.#options;
+    if (plan.workload.invariants === undefined || [...(activity.errorsBeforeFaults.get(f) ?? [])].some(isUnanswered)) return false;
+    return (activity.unanswered.get(f)?.get(node) ?? 0) > activity.lastFaultEndMs;
   }
 
   /** Many applications answer any exception with a 400. So a status counts as their own no only if it also came without a fault. */
@@ -142,7 +170,7 @@ export function recoveryFindings(probed: readonly Probed[], plan: Plan): { findi
   const failed = probed.filter(({ state }) => state === 'failed');
   const isLeft = (node: NodeId): boolean => failed.some((each) => each.node === node);
   const blamed = failed.filter(({ node }) => !nodesNeededBy(system, node).flat().some(isLeft));
-  const isCertain = ({ errors }: Probed): boolean => !isApplication || errors.every(isUnanswered);
+  const isCertain = ({ errors, okCount = 0 }: Probed): boolean => !isApplication || (okCount === 0 && errors.every(isUnanswered));
   const unasked = (node: NodeId): string => {
     const needed = nodesNeededBy(system, node)
       .flat()
@@ -180,10 +208,11 @@ export function recoveryFindings(probed: readonly Probed[], plan: Plan): { findi
   };
 }
 
-function describe({ node, f, mustStay, waitedMs, errors }: Probed, { system, workload }: Plan): string {
+function describe({ node, f, mustStay, waitedMs, errors, okCount = 0 }: Probed, { system, workload }: Plan): string {
   const who = mustStay || system.nodes.length === 1 ? node : 'the nodes';
   const what = workload.invariants === undefined ? `operations ${f}` : `actions ${f}`;
-  return `${who} carried out none of ${errors.length} ${what} in ${formatDuration(waitedMs)} (${[...new Set(errors)].join(', ')})`;
+  const share = `${okCount === 0 ? 'none' : `only ${okCount}`} of ${okCount + errors.length}`;
+  return `${who} carried out ${share} ${what} in ${formatDuration(waitedMs)} (${[...new Set(errors)].join(', ')})`;
 }
 
 /**
