@@ -4,7 +4,7 @@
 # promise to serve without all of their nodes are also tested with it. All of its faults are possible for every program, and none needs to
 # know which node leads.
 name: own
-description: Three nodes of a system of your own, cut off from each other, killed, paused and reset; about 15 seconds.
+description: Three nodes of a system of your own, cut off from each other, killed, paused and reset; about 30 seconds.
 
 system: raft
 nodes: 3

@@ -1,4 +1,5 @@
 import { afterAll, describe, expect, it } from 'vitest';
+import { brokenLinksOf } from '../../core/index.ts';
 import { GoalSystems } from './test-systems.ts';
 
 const systems = new GoalSystems();
@@ -29,6 +30,28 @@ describe('the default run of a cluster', () => {
   it.each(['1', '2', '3'])('does not let a kill hide a node that a partition has left stuck, with seed %s', async (seed) => {
     const { verdict } = await systems.simulate(systems.replicas('stuck'), '--seed', seed);
     expect(verdict.results['liveness']?.findings.map(({ rule }) => rule)).toContain('no-answer');
+  });
+
+  it.each(['1', '2', '3', '4', '5'])('kills the only node that has data, with seed %s', async (seed) => {
+    const { verdict } = await systems.simulate(systems.replicas('forgetful'), '--seed', seed);
+    expect(verdict.results['linearizability']?.verdict).toBe('invalid');
+  });
+
+  it('ends the kills with the primary, and then pauses and partitions it', async () => {
+    const { verdict } = await systems.simulate(systems.replicas('none'));
+    const last = verdict.faults.slice(verdict.faults.findLastIndex(({ kind }) => kind === 'kill'));
+    const kinds = last.filter(({ target }) => target.includes('n1')).map(({ kind }) => kind);
+    expect(kinds).toEqual(expect.arrayContaining(['kill', 'pause', 'partition']));
+  });
+
+  it('loses many replies between nodes', async () => {
+    const { verdict } = await systems.simulate(systems.replicas('none'));
+    const links = verdict.faults.flatMap(({ effect }) => brokenLinksOf(effect));
+    expect(links.reduce((sum, { repliesLost }) => sum + repliesLost, 0)).toBeGreaterThan(10);
+  });
+
+  it.each(["all.get('n2').keys === 0", '[...all.values()].every(Boolean)'])('passes if `converged` is %s', async (rule) => {
+    expect((await systems.simulate(systems.replicas('none', `converged: (all) => ${rule},`))).code).toBe(0);
   });
 
   it('finds a store that only reads after its restart', async () => {

@@ -13,10 +13,12 @@ import {
   type Ms,
   type NodeId,
   type ResolvedSystem,
+  restartsNodes,
   whoServesWith,
 } from '../../core/index.ts';
 import { nodesIn } from './activity.ts';
 import { DrawnFaults } from './drawn-faults.ts';
+import { eachNodeGoals, kindsForEachNode, targetsLeft } from './each-node.ts';
 import { type Aim, type AimedGoal, faultGoals } from './fault-goals.ts';
 import type { LoadCounts } from './load-counts.ts';
 import { linksInUse, type ServiceLink } from './places.ts';
@@ -46,6 +48,8 @@ export class Aimer {
   readonly #attempts = new Map<string, number>();
   /** The links when the last fault could have been aimed. Later traffic, like that of a queue that drains, makes no goal required. */
   #aimedLinks: readonly ServiceLink[] | undefined;
+  /** How long the faults for each node have taken. The required goals keep their whole overtime. */
+  #eachNodeMs: Ms = 0;
   #isStopped = false;
   /** When the load ended. */
   #endedAtMs: Ms | undefined;
@@ -89,7 +93,8 @@ export class Aimer {
   }
 
   goals(faults: readonly FaultReport[]): Goal[] {
-    return this.#aimedGoals(faults).map(({ goal }) => goal);
+    const { plan, activity } = this.#options;
+    return [...this.#aimedGoals(faults).map(({ goal }) => goal), ...eachNodeGoals(plan, activity)];
   }
 
   #aimedGoals(faults: readonly FaultReport[] = this.#options.nemesis.reports()): AimedGoal[] {
@@ -111,6 +116,7 @@ export class Aimer {
       if (plan.system.services !== undefined) yield* this.#rounds();
       if (!striker.isStuck) yield* striker.sleep(plan.phases.safetyMs - striker.elapsedMs);
       yield* this.#repeatFaults();
+      yield* this.#strikeEachNode(restartsNodes);
       // The last wait may show that a link is busy, which gives it required goals.
       do {
         yield* this.#aimAtOpenGoals();
@@ -118,6 +124,7 @@ export class Aimer {
         if (plan.aims.added.length > 0 && plan.aims.overtimeMs > 0) yield* striker.awaitWork();
       } while (this.#nextOpenGoal() !== undefined);
       this.#aimedLinks = striker.links();
+      yield* this.#strikeEachNode((kind) => !restartsNodes(kind));
       yield* this.#prepareCore();
     }
     yield* this.#loadUpgradedNodes();
@@ -148,9 +155,30 @@ export class Aimer {
     }
   }
 
+  *#strikeEachNode(isWanted: (kind: string) => boolean): Course {
+    const { plan, activity } = this.#options;
+    const { durationMs = 0, overtimeMs = 0 } = plan.aims ?? {};
+    const striker = this.#striker;
+    const fromMs = striker.elapsedMs;
+    const haveRecovered = (): boolean => ![...activity.owing.keys()].some((node) => activity.hasAnswered(node));
+    for (const kind of overtimeMs === 0 ? [] : kindsForEachNode(plan).filter(isWanted)) {
+      for (const name of targetsLeft(kind, plan, activity)) {
+        // A restart could hide that a node is stuck.
+        if (!this.#mayAddFault() || (restartsNodes(kind) && !(yield* striker.until(haveRecovered, plan.phases.convergenceMs)))) break;
+        const target = plan.system.nodes.includes(name) ? [name] : name;
+        const [spec] = this.#drawn.services.map((service) => this.#drawn.drawKind(kind, service, target));
+        if (spec !== undefined) yield* striker.strike(spec, durationMs);
+        // The node gets time to catch up before the next one goes down.
+        if (restartsNodes(kind)) yield* striker.sleep(durationMs);
+        yield* striker.awaitWork();
+      }
+    }
+    this.#eachNodeMs += striker.elapsedMs - fromMs;
+  }
+
   #mayAddFault(): boolean {
     const { plan } = this.#options;
-    const hasTime = this.#striker.elapsedMs < plan.phases.safetyMs + (plan.aims?.overtimeMs ?? 0);
+    const hasTime = this.#striker.elapsedMs - this.#eachNodeMs < plan.phases.safetyMs + (plan.aims?.overtimeMs ?? 0);
     return hasTime && this.#striker.canStrike && !this.#options.isDecided();
   }
 

@@ -30,6 +30,12 @@ import { isChatty, lastingServicesOf, nameOf, type ServiceLink } from './places.
 
 /** With this many, the last round trip of a call is missed in about one run of thirty. */
 const LOST_REPLIES_PER_ROUND_TRIP = 6;
+/**
+ * Most requests between the nodes of a cluster are heartbeats and reads, which may be repeated without harm. So a link with enough traffic
+ * loses many replies, and lets the repeated requests pass between them.
+ */
+const manyReplies = { count: 60, skip: 2 } as const;
+const MIXED_GAP_MAX_MS: Ms = 200;
 
 const usualKinds = ['kill', 'pause', 'partition', 'reset'];
 /** If the leader is unknown, each node must be away for long, but no more than this many. */
@@ -252,7 +258,9 @@ function linkGoals(declared: LinkGoal, link: ServiceLink, { strikes, plan, isPur
     advice: isPursued && !link.isBusy ? 'Add an action that uses the link more often' : advice,
   };
   const isAimed = isPursued && link.isBusy;
-  const once = { goal: goal(text, strike && nameFault(strike.report)), aim: isAimed ? { link, rule: declared.rule } : undefined };
+  const isMixed = declared.rule.loses === 'reply' && plan.system.services === undefined && link.gapMs <= MIXED_GAP_MAX_MS;
+  const rule = isMixed ? { ...declared.rule, ...manyReplies } : declared.rule;
+  const once = { goal: goal(text, strike && nameFault(strike.report)), aim: isAimed ? { link, rule } : undefined };
   if (declared.rule.loses !== 'reply' || !isAimed || !isChatty(link)) return [once];
   const lostCount = strikes.flatMap(brokenBy).reduce((sum, { repliesLost }) => sum + repliesLost, 0);
   return [once, roundTripsGoal(link, lostCount)];
