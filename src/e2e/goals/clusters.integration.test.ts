@@ -44,6 +44,23 @@ describe('the default run of a cluster', () => {
     expect(kinds).toEqual(expect.arrayContaining(['kill', 'pause', 'partition']));
   });
 
+  it.each([
+    ['a key stays unreadable', 'bad-key', '', 'answered no read of k1'],
+    ['a node never serves', 'witness', '', 'n3 answered no client in the whole run'],
+    ['no cas succeeds', 'none', "operations: ['read', 'write', 'cas'],", 'no cas succeeded'],
+    [
+      '`converged` misspells its field',
+      'none',
+      'converged: (all) => new Set([...all.values()].map((s) => s.kyes)).size === 1,',
+      'read none',
+    ],
+    ['`converged` expects an object', 'none', 'converged: (all) => Object.values(all).every((s) => s.keys === all.n1.keys),', 'read none'],
+  ])('is inconclusive if %s', async (_, bug, fields, reason) => {
+    const { code, stdout } = await systems.simulate(systems.replicas(bug, fields));
+    expect(stdout).toContain(reason);
+    expect(code).toBe(2);
+  });
+
   it('loses many replies between nodes', async () => {
     const { verdict } = await systems.simulate(systems.replicas('none'));
     const links = verdict.faults.flatMap(({ effect }) => brokenLinksOf(effect));

@@ -3,6 +3,7 @@ import type { LocalCluster, PortLink } from '../../cluster/local/index.ts';
 import { declaresWhoServes, type Goal, type Link, type Plan, type ResolvedSystem, servicePlanOf } from '../../core/index.ts';
 import type { CoreResult } from '../phases/core-phase.ts';
 import { canSpareNode } from '../plan/draw-core.ts';
+import { seesLinks } from './activity.ts';
 import { goal } from './goal.ts';
 import { lastingServicesOf, nameOf } from './places.ts';
 
@@ -24,6 +25,13 @@ export function coreGoals(plan: Plan, system: ResolvedSystem, result: CoreResult
   };
   const hasServed = away.length > 0 && (result?.state === 'served' || result?.state === 'slow');
   return [goal(text, hasServed && `without ${away.join(', ')}`)];
+}
+
+/** Links that pass no proxy are not seen, and so have no goals that could say that they were never reset. */
+export function unseenLinkGoals(plan: Plan): Goal[] {
+  if (seesLinks(plan) || plan.system.services !== undefined || plan.system.nodes.length === 1) return [];
+  const text = { what: 'connections between nodes are reset', test: 'resets between nodes', lack: 'the faults include no reset' };
+  return [goal({ ...text, required: false, advice: 'Add reset to the faults' }, false)];
 }
 
 /** This goal exists only while it is open. Like other goals of links, it is required only if the run chooses its faults. */

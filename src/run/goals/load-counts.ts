@@ -1,5 +1,6 @@
 /** Counts the operations of a history that the goals of its run ask for. */
 import {
+  addTo,
   type ClientEvent,
   type HistoryEvent,
   isClientEvent,
@@ -9,6 +10,9 @@ import {
   sameJson,
   type Workload,
 } from '../../core/index.ts';
+
+/** Unlike a failed precondition, these definite errors say nothing about the data. */
+const rejections: readonly string[] = ['bad-request', 'too-large', 'refused', 'not-leader', 'no-leader', 'temporarily-unavailable'];
 
 /** Counts of a run's operations that show whether anything was tested. */
 export interface LoadCounts {
@@ -25,6 +29,8 @@ export interface LoadCounts {
    * Default: true.
    */
   readonly canSee?: boolean;
+  /** For each kind of operation that was never carried out: the errors of those that began while no fault was in force. */
+  readonly neverDone?: ReadonlyMap<string, readonly string[]>;
 }
 
 /**
@@ -42,6 +48,8 @@ export class LoadCounter implements LoadCounts {
   #safetyOver = false;
   #isHealed = false;
   readonly #operations: Workload['operations'] | undefined;
+  readonly #done = new Set<string>();
+  readonly neverDone: Map<string, string[]> = new Map();
   readonly canSee: boolean;
   okDuringFaults = 0;
   okInSafety = 0;
@@ -81,6 +89,7 @@ export class LoadCounter implements LoadCounts {
     }
     const { value: argument = null, time = 0 } = this.#invocations.get(event.process) ?? {};
     this.#invocations.delete(event.process);
+    this.#noteKind(event);
     if (this.#shows(event, argument)) this.sights += 1;
     // If no operation returns a value, a refusal that names what was in the way counts as an answer.
     if (event.type !== 'ok' && (this.canSee || event.seen === undefined)) return;
@@ -91,6 +100,12 @@ export class LoadCounter implements LoadCounts {
     if (!this.#isLoad(event.f)) return;
     if (this.#ofSafety.has(event.process)) this.okInSafety += 1;
     if (this.#duringFault.has(event.process)) this.okDuringFaults += 1;
+  }
+
+  #noteKind({ type, f, error = '', process }: ClientEvent): void {
+    if (type === 'ok' || (type === 'fail' && !rejections.includes(error))) this.#done.add(f);
+    if (this.#done.has(f)) this.neverDone.delete(f);
+    else if (this.#ofSafety.has(process) && !this.#duringFault.has(process)) addTo(this.neverDone, f, error);
   }
 
   /**

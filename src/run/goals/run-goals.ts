@@ -11,6 +11,9 @@ import type { LoadCounts } from './load-counts.ts';
 import { reachGoals } from './reach.ts';
 import { upgradeGoals } from './upgrades.ts';
 
+/** So many failures without a fault, and no success, are not bad luck. */
+const FAILURES_MIN = 20;
+
 /** `unavailable`: service was impossible in theory, so the operations that this prevented are not required. */
 export function runGoals(
   plan: Plan,
@@ -26,7 +29,7 @@ export function runGoals(
     ...effectGoals(plan, counted),
     loadGoal(counts),
     ...(isServed && counted.length > 0 ? [serviceGoal(plan, counts)] : []),
-    ...(isServed ? [...dataGoals(counts), ...reachGoals(plan, faults, history)] : []),
+    ...(isServed ? [...dataGoals(counts), ...operationGoals(plan, counts), ...reachGoals(plan, faults, history)] : []),
     ...applicationGoals(plan, faults, history),
     ...upgradeGoals(faults, counts.lastChangeMs ?? 0),
   ];
@@ -84,6 +87,21 @@ function serviceGoal({ limits: { minOkDuringFaults } }: Plan, { okDuringFaults }
     advice: 'Raise the rate or the time limit, or lower limits.minOkDuringFaults',
   };
   return goal(text, okDuringFaults >= minOkDuringFaults && succeeded);
+}
+
+/** These goals exist only while they are open. Actions have their own, and `dataGoals` speaks if no change succeeds at all. */
+function operationGoals({ hasGoals, workload }: Plan, { neverDone, okChanges }: LoadCounts): Goal[] {
+  if (hasGoals !== true || workload.invariants !== undefined || okChanges === 0) return [];
+  return [...(neverDone ?? [])].map(([f, errors]) => {
+    const text = {
+      what: `an operation ${f} succeeds`,
+      test: `operations ${f}`,
+      lack: `no ${f} succeeded, and ${errors.length} failed while no fault was in force (${[...new Set(errors)].join(', ')})`,
+      required: errors.length >= FAILURES_MIN,
+      advice: `Let the client carry out ${f}, or name the others in \`operations\``,
+    };
+    return goal(text, false);
+  });
 }
 
 /** If each read finds nothing, nearly every order explains it. */

@@ -309,9 +309,9 @@ const POLL_MS = 100;
 export const REAL_TIME_FACTOR = 3;
 
 export type Convergence =
-  | { readonly state: 'converged'; readonly afterMs: Ms }
+  | { readonly state: 'converged'; readonly afterMs: Ms; readonly bodies?: StatusResponses }
   /** Converged only within the extended bound: the run passes, and the report says so. */
-  | { readonly state: 'slow'; readonly afterMs: Ms }
+  | { readonly state: 'slow'; readonly afterMs: Ms; readonly bodies?: StatusResponses }
   | { readonly state: 'apart'; readonly waitedMs: Ms; readonly bodies: StatusResponses };
 
 interface ConvergenceOptions {
@@ -333,7 +333,7 @@ export function awaitConvergence(options: ConvergenceOptions, done: (result: Con
     const nodes = options.asked();
     askNodes(cluster, system, nodes, (bodies) => {
       const afterMs = clock.now() - startedAt;
-      if (holdTheSame(system, nodes, bodies)) return done({ state: afterMs <= boundMs ? 'converged' : 'slow', afterMs });
+      if (holdTheSame(system, nodes, bodies)) return done({ state: afterMs <= boundMs ? 'converged' : 'slow', afterMs, bodies });
       backlog.note(bodies);
       if (afterMs > boundMs * timeoutFactor * backlog.bounds && !backlog.renewBound())
         return done({ state: 'apart', waitedMs: afterMs, bodies });

@@ -32,6 +32,8 @@ export interface NodeAnswers {
   readonly errors: readonly OperationError[];
   /** The last error of each read that was still owed at the end. */
   readonly unanswered: readonly OperationError[];
+  /** The keys of those that were tried again, and failed each time. */
+  readonly unreadable?: readonly string[];
 }
 
 export interface FinalReadsResult {
@@ -102,10 +104,10 @@ export function readEverywhere(reads: FinalReads, done: (result: FinalReadsResul
         // A replica that refuses a change, such as a dequeue, refers its client to another node, whichever error it uses for that.
         const error = isReferral(operation, completion) ? 'not-leader' : completion.error;
         counted?.errors.push(error);
-        tally?.failed.push({ ...read, error });
+        tally?.failed.push({ ...read, error, hasFailedAgain: read.error !== undefined });
       }
       const further = reads.again?.(operation, completion);
-      if (further !== undefined) queue.unshift({ ...read, operation: further });
+      if (further !== undefined) queue.unshift({ ...read, operation: further, hasFailedAgain: false });
       next(completion.type === 'ok');
     });
   }
@@ -138,10 +140,13 @@ export function readEverywhere(reads: FinalReads, done: (result: FinalReadsResul
   }
 
   function finish(): void {
-    const answers = [...tallies].map(([node, { okCount, errors, failed }]): [NodeId, NodeAnswers] => [
-      node,
-      { okCount, errors, unanswered: failed.filter(isOwed).flatMap(({ error }) => error ?? []) },
-    ]);
+    const answers = [...tallies].map(([node, { okCount, errors, failed }]): [NodeId, NodeAnswers] => {
+      const owed = failed.filter(isOwed);
+      const unreadable = owed.flatMap(({ operation: { key, readOnly }, hasFailedAgain }) =>
+        readOnly && hasFailedAgain ? (key ?? 'some keys') : [],
+      );
+      return [node, { okCount, errors, unanswered: owed.flatMap(({ error }) => error ?? []), unreadable }];
+    });
     done({ undone: queues.flat().length, answers: new Map(answers), bypassed: nodes.filter((node) => bypassed.has(node)) });
   }
 }
@@ -156,6 +161,7 @@ interface Read {
   readonly isOwn: boolean;
   /** Why it failed last time. */
   readonly error?: OperationError;
+  readonly hasFailedAgain?: boolean;
 }
 
 interface Tally {

@@ -46,6 +46,10 @@ export interface LivenessEvidence {
   bypassed?: readonly NodeId[];
   /** Whether all nodes held the same data before there was any load or fault. */
   togetherAtStart?: boolean;
+  /** How the last statuses differ, if `converged` has accepted them without reading a field. */
+  overlooked?: string | undefined;
+  /** Whether the node has answered a client at any time. Default: true. */
+  hasAnswered?: (node: NodeId) => boolean;
   /** The first mistake of the system's `status` during the load. */
   statusException?: string | undefined;
   /** Starts that took too long, and how they ended. */
@@ -95,7 +99,7 @@ export function livenessOf(evidence: LivenessEvidence, plan: Plan, system: Resol
   if (recovery.doubt !== undefined) return { verdict: 'unknown', reason: recovery.doubt, findings: [] };
   if (convergence === undefined) return { verdict: 'unknown', reason: 'the run ended before convergence was checked', findings: [] };
   if (convergence.state === 'unavailable') return unavailableResult(convergence.why);
-  if (neverConverged(evidence, plan)) {
+  if (neverConverged(evidence, plan) && !onlyDiffers(evidence, system)) {
     const reason = `the nodes did not converge even before the load and the faults: \`converged\` of ${plan.system.from} may compare values that differ from node to node`;
     return { verdict: 'unknown', reason, findings: [] };
   }
@@ -107,6 +111,8 @@ export function livenessOf(evidence: LivenessEvidence, plan: Plan, system: Resol
     const reason = `not one operation of the run was answered ok: nothing shows that the client of ${plan.system.from} can talk to the system`;
     return { verdict: 'unknown', reason, findings: [] };
   }
+  const doubt = describeUnreadable(evidence, plan) ?? describeBlindness(evidence, plan);
+  if (doubt !== undefined) return { verdict: 'unknown', reason: doubt, findings: [] };
   // Nodes that need time to settle may differ, and only their own final reads show that they no longer do.
   if (plan.phases.settleMs !== undefined && (evidence.bypassed ?? []).length > 0)
     return { verdict: 'unknown', reason: `${describeBypass(evidence)}, and this workload must read every node`, findings: [] };
@@ -136,6 +142,24 @@ function exceptionIn({ core, convergence, late = [] }: LivenessEvidence): string
   if (lastFailure !== undefined) return `after a restart of ${node}, ${quoteFailure(lastFailure)}`;
   const ofCore = core?.state === 'stuck' && core.waitedFor === 'agreement' ? describeException(core.bodies) : undefined;
   return ofCore ?? (convergence?.state === 'apart' ? describeException(convergence.bodies) : undefined);
+}
+
+/** A key that cannot be read may be lost, and no checker would see that. Queries have goals of their own. */
+function describeUnreadable({ answers, hasAnswered }: LivenessEvidence, { workload, phases }: Plan): string | undefined {
+  if (workload.invariants !== undefined) return undefined;
+  for (const [node, { unreadable = [], unanswered }] of answers ?? []) {
+    const errors = [...new Set(unanswered)].join(', ');
+    if (hasAnswered?.(node) === false && unanswered.length > 0)
+      return `${node} answered no client in the whole run (${errors}). If it is a witness or a standby, let the client return not-leader`;
+    if (unreadable.length > 0)
+      return `after the faults, ${node} answered no read of ${unreadable[0]} within ${formatDuration(phases.finalReadsMs)} (${errors}), so data may be lost. If it needs longer to recover, raise \`finalReads\` in the suite`;
+  }
+  return undefined;
+}
+
+function describeBlindness({ overlooked }: LivenessEvidence, { system }: Plan): string | undefined {
+  if (overlooked === undefined) return undefined;
+  return `the statuses differ at the end (${overlooked}), and \`converged\` of ${system.from} read none of their fields. It gets a Map from node to status; sameStatus('index') compares one field`;
 }
 
 function describeBypass({ bypassed = [] }: LivenessEvidence): string {
@@ -258,6 +282,8 @@ function answerFindings(evidence: LivenessEvidence, plan: Plan): Finding[] {
   const isServed = [...answers.values()].some(({ okCount }) => okCount > 0);
   return [...answers].flatMap(([node, { okCount, errors, unanswered }]): Finding[] => {
     if (okCount > 0 || errors.length < FAILED_READS_MIN || unanswered.length === 0) return [];
+    // The user's node may not be meant to serve.
+    if (plan.system.from !== undefined && evidence.hasAnswered?.(node) === false) return [];
     const isFailure = (error: string): boolean => error !== 'not-leader';
     // A node that failed at first may have come to refer its readers.
     if (isServed && (errors.filter(isFailure).length < FAILED_READS_MIN || !unanswered.some(isFailure))) return [];

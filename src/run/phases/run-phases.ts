@@ -35,7 +35,7 @@ import { openThreads } from '../clients/client-thread.ts';
 import { clientRulesOf } from '../clients/service-clients.ts';
 import { Activity } from '../goals/activity.ts';
 import { Aimer } from '../goals/aimer.ts';
-import { coreGoals } from '../goals/cluster-goals.ts';
+import { coreGoals, unseenLinkGoals } from '../goals/cluster-goals.ts';
 import type { LoadCounts } from '../goals/load-counts.ts';
 import { retireService } from '../goals/places.ts';
 import { readOnlyOperations } from '../plan/systems.ts';
@@ -46,6 +46,7 @@ import { type LivenessEvidence, livenessOf, livenessRemarks } from './liveness.t
 import { NodeWatch, type NodeWatchOptions } from './node-watch.ts';
 import { writeGoals } from './recovery.ts';
 import { startNodes } from './start-nodes.ts';
+import { describeOverlooked } from './statuses.ts';
 
 export interface RunPhasesOptions extends NodeWatchOptions {
   /** Receives messages from clients to the person who configured them. */
@@ -182,6 +183,7 @@ class Phases implements RunPhases {
       whoServes,
     });
     const activity = this.#watchActivity();
+    this.#evidence.hasAnswered = (node) => activity.hasAnswered(node);
     this.#threads = openThreads({
       ...options,
       note(note) {
@@ -390,8 +392,9 @@ class Phases implements RunPhases {
       if (this.#over) return;
       if (result.state === 'apart' && this.#foundUnavailable()) return this.#holdAndFinish();
       this.#evidence.convergence = result;
-      const { finalReadsMs } = this.#options.plan.phases;
-      if (finalReadsMs === 0 || this.#isJudged) this.#holdAndFinish();
+      const { plan, system } = this.#options;
+      if (plan.system.from !== undefined) this.#evidence.overlooked = describeOverlooked(system, result.bodies);
+      if (plan.phases.finalReadsMs === 0 || this.#isJudged) this.#holdAndFinish();
       else this.#checks.awaitWorkers(() => this.#finalChecks());
     });
   }
@@ -474,7 +477,12 @@ class Phases implements RunPhases {
     this.#done({
       faults,
       liveness: livenessOf(evidence, plan, system),
-      goals: [...this.#aimer.goals(faults), ...coreGoals(plan, system, evidence.core), ...writeGoals(evidence.writes ?? [], plan)],
+      goals: [
+        ...this.#aimer.goals(faults),
+        ...unseenLinkGoals(plan),
+        ...coreGoals(plan, system, evidence.core),
+        ...writeGoals(evidence.writes ?? [], plan),
+      ],
       deaths: this.#watch.deaths,
       remarks: [...livenessRemarks(evidence), ...remarks],
       ...defined({ broken, interrupted: this.#interrupted }),

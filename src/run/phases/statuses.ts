@@ -62,6 +62,49 @@ export function divergedServices(system: ResolvedSystem, statuses: Statuses): [R
   return byService(system, statuses).filter(([{ probes }, own]) => !probes.converged(own));
 }
 
+/**
+ * A difference that `converged` has accepted by mistake: it has looked only for fields that no status has, or has taken the Map for a plain
+ * object. A function that looks for nothing, like `() => true`, means to compare nothing.
+ */
+export function describeOverlooked(system: ResolvedSystem, bodies: StatusResponses = new Map()): string | undefined {
+  for (const [{ probes }, own] of byService(system, answersIn(bodies))) {
+    const difference = describeValues(own);
+    if (difference === undefined || ![...own.values()].every(isJsonObject)) continue;
+    let hasMissed = false;
+    let hasRead = false;
+    const missingFields = new Proxy(
+      {},
+      {
+        get(inherited, name) {
+          hasMissed ||= typeof name === 'string' && !(name in inherited);
+          return Reflect.get(inherited, name);
+        },
+      },
+    );
+    const watch = (value: Json): Json => {
+      if (!isJsonObject(value)) {
+        hasRead = true;
+        return value;
+      }
+      const getters = Object.entries(value).map(([name, item = null]) => [name, { enumerable: true, get: () => watch(item) }]);
+      return Object.create(missingFields, Object.fromEntries(getters));
+    };
+    const watched = new Proxy(new Map([...own].map(([node, body]) => [node, watch(body)])), {
+      get(map, name) {
+        hasMissed ||= !(name in map);
+        const member = Reflect.get(map, name);
+        return typeof member === 'function' ? member.bind(map) : member;
+      },
+      ownKeys() {
+        hasMissed = true;
+        return [];
+      },
+    });
+    if (probes.converged(watched) && hasMissed && !hasRead) return difference;
+  }
+  return undefined;
+}
+
 /** The nodes that gave no answer although the system's `status` worked. */
 export function silentNodes(bodies: StatusResponses): NodeId[] {
   return [...bodies].flatMap(([node, body]) => (body === undefined && bodies.failures?.get(node)?.isException !== true ? [node] : []));
