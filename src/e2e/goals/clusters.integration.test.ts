@@ -67,9 +67,12 @@ describe('the default run of a cluster', () => {
     expect(links.reduce((sum, { repliesLost }) => sum + repliesLost, 0)).toBeGreaterThan(10);
   });
 
-  it.each(["all.get('n2').keys === 0", '[...all.values()].every(Boolean)'])('passes if `converged` is %s', async (rule) => {
-    expect((await systems.simulate(systems.replicas('none', `converged: (all) => ${rule},`))).code).toBe(0);
-  });
+  it.each(["all.get('n2').keys === 0", '[...all.values()].every(Boolean)', '[...all.values()].every((s) => !s.error?.trim())'])(
+    'passes if `converged` is %s',
+    async (rule) => {
+      expect((await systems.simulate(systems.replicas('none', `converged: (all) => ${rule},`))).code).toBe(0);
+    },
+  );
 
   it('finds a store that only reads after its restart', async () => {
     const { verdict } = await systems.simulate(systems.replicas('read-only'), '--nodes', '1', '--nemesis', 'kill');

@@ -62,6 +62,11 @@ export function divergedServices(system: ResolvedSystem, statuses: Statuses): [R
   return byService(system, statuses).filter(([{ probes }, own]) => !probes.converged(own));
 }
 
+/** A truthy value that has every member, so that no use of it throws. */
+const anything: unknown = new Proxy(() => anything, {
+  get: (_, name) => (name === Symbol.toPrimitive ? () => 1 : name === Symbol.iterator ? () => [anything].values() : anything),
+});
+
 /**
  * A difference that `converged` has accepted by mistake: it has looked only for fields that no status has, or has taken the Map for a plain
  * object. A function that looks for nothing, like `() => true`, means to compare nothing.
@@ -72,12 +77,14 @@ export function describeOverlooked(system: ResolvedSystem, bodies: StatusRespons
     if (difference === undefined || ![...own.values()].every(isJsonObject)) continue;
     let hasMissed = false;
     let hasRead = false;
+    let valueOfMissing: unknown;
     const missingFields = new Proxy(
       {},
       {
         get(inherited, name) {
-          hasMissed ||= typeof name === 'string' && !(name in inherited);
-          return Reflect.get(inherited, name);
+          if (typeof name !== 'string' || name in inherited || name === 'toJSON') return Reflect.get(inherited, name);
+          hasMissed = true;
+          return valueOfMissing;
         },
       },
     );
@@ -100,7 +107,10 @@ export function describeOverlooked(system: ResolvedSystem, bodies: StatusRespons
         return [];
       },
     });
-    if (probes.converged(watched) && hasMissed && !hasRead) return difference;
+    if (!probes.converged(watched) || !hasMissed || hasRead) continue;
+    // A function that wants a field to be absent, like `!status.error`, objects if every node has it.
+    valueOfMissing = anything;
+    if (probes.converged(watched)) return difference;
   }
   return undefined;
 }
