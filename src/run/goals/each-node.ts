@@ -16,8 +16,9 @@ const kindsByName: Readonly<Record<string, string>> = {
   'partition-halves': 'partition',
 };
 
+/** The built-in systems are left out, because their default run is a smoke test that must stay short. */
 export function kindsForEachNode({ aims, system }: Plan): string[] {
-  if (aims === undefined || system.services !== undefined || system.nodes.length === 1) return [];
+  if (aims === undefined || system.from === undefined || system.services !== undefined || system.nodes.length === 1) return [];
   return [...new Set(aims.randomFaults.flatMap((name) => kindsByName[name] ?? []))];
 }
 
