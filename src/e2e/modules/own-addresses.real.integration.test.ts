@@ -60,7 +60,7 @@ describe.skipIf(!hasNamespaces)('a driver that sends everything to n2, which for
     return runSuite({
       system: './routed.mjs',
       workload: { name: 'register', keys: 1, operationsPerRotation: 9999 },
-      timeLimit: '1s',
+      timeLimit: '3s',
       // An attempt that times out is recorded at the node that was asked.
       attemptTimeout: '1m',
       operationTimeout: '1m',
