@@ -168,9 +168,14 @@ export class OperationLog {
 
   private markFinal(operation: Operation): void {
     this.declaresFinalReads = true;
-    operation.finalAt = operation.node ?? `process ${operation.process}`;
+    operation.finalAt = readerOf(operation);
     if (operation.node !== undefined) this.finalNodes.add(operation.node);
   }
+}
+
+/** In a history that names no nodes, each process stands for one. */
+export function readerOf({ node, process }: Operation): string {
+  return node ?? `process ${process}`;
 }
 
 function hasDetails(event: OperationEvent): boolean {

@@ -67,6 +67,14 @@ describe('set-full', () => {
     expect(outcome('set-full', ['add', 1], ['read', null, [], { node: 'n1' }], ['read', null, [1], { node: 'n1' }])).toBe('valid');
   });
 
+  it('takes each process for a node, also if no read is marked as final', () => {
+    const full: Call = ['read', null, [1]];
+    const failed: Call = ['read', null, null, { process: 1, type: 'fail' }];
+    expect(check('set-full', ['add', 1], ['read', null, [], { process: 1 }], full).reason).toContain('at process 1 lacks 1');
+    expect(check('set-full', ['add', 1], full, failed).reason).toBe('the last read at process 1 did not succeed');
+    expect(outcome('set-full', ['add', 1], failed, full)).toBe('valid');
+  });
+
   it('needs an add of unknown outcome only once it was read', () => {
     expect(outcome('set-full', ['add', 0], ['add', 1, 1, unknown], final('n1', [0]))).toBe('valid');
     expect(outcome('set-full', ['add', 1, 1, unknown], ['read', null, [1]], final('n1', []))).toBe('lost-element');

@@ -5,7 +5,7 @@
  */
 import type { Json } from '../../src/core/index.ts';
 import { aboutKey, type Citation, type Conclusion, citing, type Model, type Proof, type Violations } from './model.ts';
-import { gapInFinalReads, type Operation, type OperationLog } from './operations.ts';
+import { gapInFinalReads, type Operation, type OperationLog, readerOf } from './operations.ts';
 import { counted, elementIn, itemsOf, shown, ValueMap } from './values.ts';
 
 const rules = {
@@ -117,6 +117,8 @@ class Tally {
   readonly neverRead: Json[] = [];
   readonly duplicated: Json[] = [];
   doubt: string | undefined;
+  /** Without declared final reads: a read at the end of the history that did not succeed. */
+  unanswered: Operation | undefined;
 }
 
 function checkSets(log: OperationLog, violations: Violations<Rule>): Conclusion<Rule> {
@@ -157,7 +159,7 @@ class SetCheck {
     const finalReaders = new Set<string>();
     const lastAddAt = operations.findLast(({ f }) => f !== 'read')?.invoke ?? 0;
     for (const [rank, read] of this.reads.entries()) {
-      const reader = log.declaresFinalReads ? read.finalAt : read.invoke > lastAddAt ? read.node : undefined;
+      const reader = log.declaresFinalReads ? read.finalAt : read.invoke > lastAddAt ? readerOf(read) : undefined;
       const isLastFinal = reader !== undefined && !finalReaders.has(reader);
       if (reader !== undefined) finalReaders.add(reader);
       this.noteRead(read, rank, isLastFinal ? this.finals.push(read) - 1 : undefined);
@@ -166,9 +168,13 @@ class SetCheck {
     tally.reads += this.reads.length;
     tally.finalReads += this.finals.length;
     tally.unreadCount += this.elements.filter(({ known, lastShown }) => known !== undefined && lastShown === undefined).length;
-    if (!log.declaresFinalReads || this.elements.length === 0) return;
+    if (this.elements.length === 0) return;
     const reads = operations.filter(({ f }) => f === 'read');
-    tally.doubt ??= aboutKey(this.key, gapInFinalReads(log, reads));
+    const lastReadAt = this.reads[0]?.invoke ?? 0;
+    const isUnanswered = (read: Operation): boolean =>
+      read.invoke > lastAddAt && read.complete > lastReadAt && read.error !== 'not-leader' && !finalReaders.has(readerOf(read));
+    if (log.declaresFinalReads) tally.doubt ??= aboutKey(this.key, gapInFinalReads(log, reads));
+    else tally.unanswered ??= reads.find(isUnanswered);
   }
 
   private elementOf(value: Json): Element {
@@ -268,7 +274,7 @@ class SetCheck {
     const lacking = isLost && !this.log.declaresFinalReads ? this.reads[0] : this.finals[element.finalStreak];
     if (lacking === undefined || lacking.invoke < known.complete) return;
     if (!isLost && lacking.finalAt === undefined) {
-      this.tally.doubt ??= aboutKey(this.key, `the last read at ${lacking.node} lacks ${shown(value)}, but is not marked as final`);
+      this.tally.doubt ??= aboutKey(this.key, `the last read at ${readerOf(lacking)} lacks ${shown(value)}, but is not marked as final`);
       return;
     }
     this.violations.add(isLost ? 'lost-element' : 'missing-element', () => {
@@ -316,9 +322,10 @@ function showing(read: Operation, value: Json): Citation {
   return [read, `${describeRead(read)}, with ${shown(value)}`];
 }
 
-function whyTooFewRead({ stableMs, unreadCount }: Tally): string | undefined {
+function whyTooFewRead({ stableMs, unreadCount, unanswered }: Tally): string | undefined {
   if (stableMs.length === 0) return 'no read shows an element, and no read began after an acknowledged add';
-  return unreadCount > stableMs.length ? 'most acknowledged elements were never read; end the history with a successful read' : undefined;
+  if (unreadCount > stableMs.length) return 'most acknowledged elements were never read; end the history with a successful read';
+  return unanswered === undefined ? undefined : aboutKey(unanswered.key, `the last read at ${readerOf(unanswered)} did not succeed`);
 }
 
 function conclude(tally: Tally, violations: Violations<Rule>): Conclusion<Rule> {
