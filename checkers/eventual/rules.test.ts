@@ -92,6 +92,12 @@ describe('set-full', () => {
   });
 });
 
+it('a broadcast without final marks shows a loss only if it ends with a read by every client', () => {
+  const stale: Call = ['read', null, [], { process: 1 }];
+  expect(check('broadcast', ['broadcast', 1], stale).reason).toContain('is not marked as final');
+  expect(outcome('broadcast', ['broadcast', 1], ['read', null, [1]], stale)).toBe('lost-element');
+});
+
 describe('counters', () => {
   it('allow only sums of subsets, and not everything between the bounds', () => {
     const adds: Call[] = [

@@ -57,7 +57,7 @@ export const setFull: Model<Rule> = {
   rules,
   vocabulary: { operations: ['add', 'read'] },
   detectsPairs: true,
-  check: checkSets,
+  check: (log, violations) => checkSets(log, violations, () => true),
 };
 
 export const broadcast: Model<Rule> = {
@@ -72,7 +72,7 @@ export const broadcast: Model<Rule> = {
   rules,
   vocabulary: { operations: ['broadcast', 'add', 'read'] },
   detectsPairs: true,
-  check: checkSets,
+  check: (log, violations) => checkSets(log, violations, endsWithReadsOfAll),
 };
 
 /** Elements that the result lists for each outcome. */
@@ -121,13 +121,27 @@ class Tally {
   unanswered: Operation | undefined;
 }
 
-function checkSets(log: OperationLog, violations: Violations<Rule>): Conclusion<Rule> {
+/** `hasEnded`: whether the last read of a key can show a loss, although it is not marked as final. */
+function checkSets(
+  log: OperationLog,
+  violations: Violations<Rule>,
+  hasEnded: (operations: readonly Operation[]) => boolean,
+): Conclusion<Rule> {
   const tally = new Tally();
   for (const [key, operations] of log.byKey) {
     log.budget.spend(operations.length);
-    new SetCheck(log, key, operations, violations, tally).run();
+    new SetCheck(log, key, operations, violations, tally).run(hasEnded(operations));
   }
   return conclude(tally, violations);
+}
+
+/** Maelstrom ends a run with a read by every client. In a run that was interrupted, messages may still be on their way. */
+function endsWithReadsOfAll(operations: readonly Operation[]): boolean {
+  const lastAddAt = operations.findLast(({ f }) => f !== 'read')?.invoke ?? 0;
+  const lastOfProcess = new Map<number, Operation>();
+  for (const operation of operations) lastOfProcess.set(operation.process, operation);
+  // After an unknown outcome, a client continues as another process.
+  return [...lastOfProcess.values()].every(({ invoke, outcome }) => invoke > lastAddAt || outcome === 'info');
 }
 
 /** The check of one key. Its time is linear in the number of operations plus the lengths of the reads. */
@@ -153,7 +167,7 @@ class SetCheck {
     this.reads = operations.filter(({ f, outcome }) => f === 'read' && outcome === 'ok').reverse();
   }
 
-  run(): void {
+  run(hasEnded: boolean): void {
     const { log, operations, tally } = this;
     for (const operation of operations) if (operation.f !== 'read') this.noteAdd(operation);
     const finalReaders = new Set<string>();
@@ -164,7 +178,7 @@ class SetCheck {
       if (reader !== undefined) finalReaders.add(reader);
       this.noteRead(read, rank, isLastFinal ? this.finals.push(read) - 1 : undefined);
     }
-    for (const element of this.elements) this.judge(element);
+    for (const element of this.elements) this.judge(element, hasEnded);
     tally.reads += this.reads.length;
     tally.finalReads += this.finals.length;
     tally.unreadCount += this.elements.filter(({ known, lastShown }) => known !== undefined && lastShown === undefined).length;
@@ -233,7 +247,7 @@ class SetCheck {
     );
   }
 
-  private judge(element: Element): void {
+  private judge(element: Element, hasEnded: boolean): void {
     const { log, tally } = this;
     const { value, add, firstShown, lastShown } = element;
     if (firstShown !== undefined) this.checkOrigin(element, firstShown);
@@ -253,7 +267,7 @@ class SetCheck {
       if (log.declaresFinalReads && element.isInFinalRead) tally.keptCount += 1;
       tally.lostMs.push(latencyMs(log, known, lastShown));
     }
-    if (known !== undefined && add.outcome !== 'fail') this.checkEnd(element, known);
+    if (known !== undefined && add.outcome !== 'fail') this.checkEnd(element, known, hasEnded);
   }
 
   private checkOrigin(element: Element, read: Operation): void {
@@ -267,13 +281,13 @@ class SetCheck {
   }
 
   /** Where final reads are declared, the last read before them is merely stale. Elsewhere the last read takes their place, as in Jepsen. */
-  private checkEnd(element: Element, known: Operation): void {
+  private checkEnd(element: Element, known: Operation, hasEnded: boolean): void {
     const { value, lastShown } = element;
     // The order of the final reads means nothing: an element that one of them shows is not lost.
     const isLost = element.streak === 0 && !(this.log.declaresFinalReads && element.isInFinalRead);
     const lacking = isLost && !this.log.declaresFinalReads ? this.reads[0] : this.finals[element.finalStreak];
     if (lacking === undefined || lacking.invoke < known.complete) return;
-    if (!isLost && lacking.finalAt === undefined) {
+    if (!(isLost && hasEnded) && lacking.finalAt === undefined) {
       this.tally.doubt ??= aboutKey(this.key, `the last read at ${readerOf(lacking)} lacks ${shown(value)}, but is not marked as final`);
       return;
     }
