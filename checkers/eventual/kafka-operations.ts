@@ -34,6 +34,8 @@ export interface KafkaOperations {
   readonly byKey: ReadonlyMap<string, KeyOperations>;
   /** The final polls that name no offsets. */
   readonly finalsWithoutOffsets: readonly Operation[];
+  /** The first successful poll whose messages were not recorded. */
+  readonly withoutResult: Operation | undefined;
 }
 
 /** Jepsen's operations that move a consumer. */
@@ -63,6 +65,7 @@ export function readKafkaOperations(log: OperationLog): KafkaOperations {
 class KafkaReader implements KafkaOperations {
   readonly byKey = new Map<string, KeyOperations>();
   readonly finalsWithoutOffsets: Operation[] = [];
+  withoutResult: Operation | undefined;
   private readonly consumers: Consumers;
   /** The offsets that operations of unknown outcome had got. */
   private readonly unconfirmed = new Map<Send, Integer>();
@@ -113,6 +116,11 @@ class KafkaReader implements KafkaOperations {
       if (result === undefined && outcome === 'ok') throw badValue('the steps that were invoked, with their answers', answer, complete);
       if (step[0] === 'send') {
         this.readSend(operation, step, result);
+        continue;
+      }
+      if (outcome === 'ok' && result?.length === 1) {
+        this.withoutResult ??= operation;
+        (positions ?? this.consumers.positionsFor(operation)).clear();
         continue;
       }
       const asked = argument === null ? undefined : pollMapOf(step, stepsExpected, invoke);

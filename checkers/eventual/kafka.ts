@@ -73,8 +73,13 @@ class Tally {
 
 function check(log: OperationLog, violations: Violations<KafkaRule>): Conclusion<KafkaRule> {
   const tally = new Tally();
-  const { byKey, finalsWithoutOffsets } = readKafkaOperations(log);
-  for (const [key, operations] of byKey) new LogCheck(log, key, operations, violations, tally).run(finalsWithoutOffsets.length > 0);
+  const { byKey, finalsWithoutOffsets, withoutResult } = readKafkaOperations(log);
+  if (withoutResult !== undefined) {
+    const remedy = 'record an empty poll as [["poll", {}]]; for a Maelstrom run, check its history.txt, which has these results';
+    tally.doubt = `the successful poll at index ${log.indexAt(withoutResult.complete)} has no result; ${remedy}`;
+  }
+  for (const [key, operations] of byKey)
+    new LogCheck(log, key, operations, violations, tally).run(finalsWithoutOffsets.length > 0, withoutResult);
   checkDependencies(tally.dependencies, violations);
   if (finalsWithoutOffsets.length > 0) tally.doubt ??= gapInFinalReads(log, finalsWithoutOffsets);
   const { sendCount, pollCount, polledCount, unseenCount, finalPolls, listings, finalListings } = tally;
@@ -129,7 +134,7 @@ class LogCheck {
   }
 
   /** `sharesKeys`: the final polls name no offsets, so each may be for some of the keys only. */
-  run(sharesKeys: boolean): void {
+  run(sharesKeys: boolean, withoutResult: Operation | undefined): void {
     const { log, key, operations, entries, tally, violations } = this;
     const { sends, polls, listings } = operations;
     for (const send of sends) this.noteMessage(send);
@@ -139,7 +144,7 @@ class LogCheck {
     for (const [rank, entry] of entries.entries()) entry.rank = rank;
     for (const poll of polls) this.checkOrder(poll);
     this.checkSends();
-    this.checkUnpolled();
+    this.checkUnpolled(withoutResult);
     const ofFinals = log.declaresFinalReads ? this.checkFinalPolls() : undefined;
     const doubt = sharesKeys ? undefined : ofFinals;
     const commits = checkCommits(
@@ -331,9 +336,11 @@ class LogCheck {
    * Jepsen's polls begin at offsets that the history does not show. Its consumers resume at 0 or at a committed offset, so together they
    * must have read everything below the highest offset that such a poll began with.
    */
-  private checkUnpolled(): void {
+  private checkUnpolled(withoutResult: Operation | undefined): void {
     let highest: { readonly poll: Poll; readonly rank: number } | undefined;
     for (const poll of this.operations.polls) {
+      // A poll without a result may have returned what later ones leave out.
+      if (withoutResult !== undefined && poll.operation.complete > withoutResult.invoke) continue;
       const rank = poll.from === undefined && poll.operation.outcome === 'ok' ? this.rankFrom(poll.messages[0]?.[0] ?? 0) : 0;
       if (rank > (highest?.rank ?? 0)) highest = { poll, rank };
     }

@@ -213,6 +213,13 @@ describe('kafka', () => {
     expect(outcome('kafka', ...sends, poll(1), ['assign', ['k']], poll(7))).toBe('lost-send');
   });
 
+  it('does not take a poll without a result for an empty one', () => {
+    const blank: Call = ['poll', [['poll']]];
+    expect(outcome('kafka', ...sends, poll(1), blank, poll(7))).toBe('unknown');
+    expect(check('kafka', ...sends, poll(1, 3, 7), blank).reason).toContain('at index 9 has no result');
+    expect(outcome('kafka', ...sends, blank, poll(1, 3), poll(3))).toBe('nonmonotonic-poll');
+  });
+
   it('lets a poll with an offset begin anywhere', () => {
     expect(outcome('kafka', ...sends, pollFrom(4, 7), pollFrom(0, 1, 3))).toBe('valid');
     expect(outcome('kafka', ...sends, pollFrom(2, 7))).toBe('lost-send');
