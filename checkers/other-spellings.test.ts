@@ -451,3 +451,31 @@ it('a broadcast that changes the form of its messages is invalid', () => {
     ]).verdict,
   ).toBe('invalid');
 });
+
+describe.each([0, 2 ** 23])('an unclear answer, with %i further bytes', (bytes) => {
+  it.each<[string, unknown, Call, (seen: unknown) => Call]>([
+    ['register', 0, ['write', 4], (seen) => ['read', null, seen]],
+    ['total-queue', 'empty', ['enqueue', 4], (seen) => ['dequeue', null, seen]],
+    ['rw-register', -1, ['txn', [['w', 0, 4]]], (seen) => ['txn', [['r', 0, null]], [['r', 0, seen]]]],
+  ])('of %s, %j, may stand for no value', (model, placeholder, write, read) => {
+    expect(checkPadded(model, [read(placeholder), write, read(4)], bytes).reason).toContain('may stand for no value');
+    expect(checkPadded(model, [write, read(placeholder)], bytes).verdict).toBe('invalid');
+    expect(checkPadded(model, [read(null), read(placeholder), write, read(4)], bytes).verdict).toBe('invalid');
+  });
+
+  it.each([0, 'timeout', { Err: 'ErrWrongLeader' }])('of a write, %j, proves no loss', (result) => {
+    const calls = (seen: number): Call[] => [
+      ['write', 1],
+      ['write', 2, result],
+      ['read', null, seen],
+    ];
+    expect(() => checkPadded('register', calls(1), bytes)).toThrow('the ok of write has the result');
+    expect([2, 3].map((seen) => checkPadded('register', calls(seen), bytes).verdict)).toEqual(['valid', 'invalid']);
+  });
+});
+
+it('an acquire that answers null where another answered OK proves no second holder', () => {
+  const acquire = (result: unknown): Call => ['acquire', null, result];
+  expect(() => check('mutex', [acquire('OK'), acquire(null)])).toThrow('has the result null');
+  expect(check('mutex', [acquire(null), acquire(null)]).verdict).toBe('invalid');
+});

@@ -37,7 +37,7 @@ import {
   type SmallestProof,
   type Verdict,
 } from '../../src/core/index.ts';
-import { type HistoryChecker, saysEmpty, ValueForms, type Vocabulary } from '../recorded/index.ts';
+import { type HistoryChecker, saysEmpty, UnclearAnswers, ValueForms, type Vocabulary } from '../recorded/index.ts';
 import { type EventSource, numbered, sourceOf, sourceOfColumns } from './event-source.ts';
 import { asFinding, type ExplainedKey, explainWorst, worstKeys } from './finding.ts';
 
@@ -320,9 +320,14 @@ export function checkColumns(
   if (checked === undefined) return undefined;
   if (checked.result.verdict === 'invalid') {
     const forms = new ValueForms(configured.name);
-    for (let event = 0; event < read.lines.length && !forms.isSettled; event += 1)
-      forms.add(eventAt(read.columns, event), read.lines[event]);
+    const answers = new UnclearAnswers(configured.name, options.init === undefined ? read.init : options.init);
+    for (let position = 0; position < read.lines.length; position += 1) {
+      const event = eventAt(read.columns, position);
+      forms.add(event, read.lines[position]);
+      answers.add(event, read.lines[position]);
+    }
     forms.mustAgree();
+    if (!answers.isEmpty) return undefined;
   }
   if (checked.result.verdict === 'valid' && options.nil !== 'nothing')
     for (const failure of failuresOf(read)) if (mayHaveFoundNothing(failure)) return undefined;

@@ -9,6 +9,7 @@ import {
 } from 'porcupine-wasm';
 import { FileError, type FileOptions, fileFormats, historyInStore, readHistoryFile } from 'porcupine-wasm/files';
 import { badInput, defined, type Json, type QueuePromises, type Verdict } from '../../src/core/index.ts';
+import { UnclearAnswers } from './unclear-answers.ts';
 import { ValueForms } from './value-forms.ts';
 import { checkKnown, checkResults, FurtherFields, mustSucceedAlike, type Vocabulary } from './vocabulary.ts';
 
@@ -82,16 +83,22 @@ export function checkSource<Result extends { readonly verdict: Verdict; readonly
   const reading = { ...checker.reading, ...defined({ format, fields, operations, order, independent }), ...hooks };
   const file = typeof source === 'string' ? (historyInStore(source) ?? source) : undefined;
   const checkWhole = (read: RecordedHistory, unit: 'line' | 'event'): Result => {
-    const result = checkKnown(read, { model: name, vocabulary, skipped: options.skipFields }, (known) =>
-      checkResults(known, name, vocabulary, (answered) => checker.checkRead(answered, unit)),
-    );
+    const check = (history: RecordedHistory): Result =>
+      checkKnown(history, { model: name, vocabulary, skipped: options.skipFields }, (known) =>
+        checkResults(known, name, vocabulary, (answered) => checker.checkRead(answered, unit)),
+      );
+    const result = check(read);
     const isUsersModel = checker.reading.model !== undefined && vocabulary.operations === undefined;
     if (result.verdict !== 'invalid' || isUsersModel) return result;
     const forms = new ValueForms(name);
-    for (const [position, event] of read.events.entries()) forms.add(event, read.lines[position]);
+    const answers = new UnclearAnswers(name, options.init === undefined ? read.init : options.init);
+    for (const [position, event] of read.events.entries()) {
+      forms.add(event, read.lines[position]);
+      answers.add(event, read.lines[position]);
+    }
     forms.mustAgree();
     if (read.assumesSuccess) mustSucceedAlike(read, vocabulary, options.skipFields);
-    return result;
+    return answers.confirm(read, result, check);
   };
   try {
     if (file === undefined) {

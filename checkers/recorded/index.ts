@@ -12,5 +12,6 @@ export {
   type Source,
 } from './check-source.ts';
 export { type Checked, type Limits, type Session, type SessionResult, sessionChecker } from './sessions.ts';
+export { UnclearAnswers } from './unclear-answers.ts';
 export { ValueForms } from './value-forms.ts';
 export { furtherData, saysEmpty, type Vocabulary } from './vocabulary.ts';

@@ -5,6 +5,7 @@ import { freeMemoryBytes, streamEvents } from 'porcupine-wasm/files';
 import { defined, type Verdict } from '../../src/core/index.ts';
 import type { HistoryChecker, HistoryOptions } from './check-source.ts';
 import { RefusedEvent } from './check-source.ts';
+import { UnclearAnswers } from './unclear-answers.ts';
 import { ValueForms } from './value-forms.ts';
 
 export type Limits = Pick<HistoryOptions, 'budgetMs' | 'memoryBytes'>;
@@ -40,7 +41,7 @@ interface SessionModel<Result> extends Pick<HistoryChecker<unknown>, 'name' | 'u
 /** All readings of a history share the time budget. */
 export function sessionChecker<Result extends SessionResult>(
   model: SessionModel<Result>,
-  { budgetMs, memoryBytes, nil }: HistoryOptions,
+  { budgetMs, memoryBytes, nil, init }: HistoryOptions,
 ): HistoryChecker<Checked<Result>> {
   const { name, uses, vocabulary, reading, open, prepare, withoutVerdict = (result) => result, trustsOneObject = false } = model;
   let spentMs = 0;
@@ -66,18 +67,21 @@ export function sessionChecker<Result extends SessionResult>(
       if (prepare !== undefined || nil === 'nothing') return undefined;
       const session = open();
       const forms = new ValueForms(name);
+      const answers = new UnclearAnswers(name, init);
       try {
         const streamed = streamEvents(file, options, (event, line) => {
           const isUnknown = typeof event.process === 'number' && vocabulary.operations?.includes(event.f) === false;
           if (isUnknown) throw new RefusedEvent({ code: 'unknown-operation', message: event.f }, line, 0);
           session.add(event, line);
           forms.add(event, line);
+          answers.add(event, line);
         });
         const keyFields = streamed?.keyFields ?? [];
         if (streamed === undefined || (keyFields.length > 0 && !trustsOneObject)) return undefined;
         const result = finish(session);
         if (result.verdict === 'invalid') forms.mustAgree();
-        return keyFields.length > 0 && result.verdict === 'invalid' ? undefined : checked(result, streamed.warnings);
+        const isUnclear = keyFields.length > 0 || !answers.isEmpty;
+        return isUnclear && result.verdict === 'invalid' ? undefined : checked(result, streamed.warnings);
       } catch (error) {
         // The other reader may know what the event means.
         if (error instanceof RefusedEvent) return undefined;

@@ -5,11 +5,11 @@
  */
 import { canonical, excerpt, type HistoryEvent, ParseError } from 'porcupine-wasm';
 
-const writes = ['write', 'w', 'put', 'append', 'add', 'enqueue', 'push'];
-const reads = ['read', 'r', 'get', 'dequeue', 'pop'];
+export const writes: readonly string[] = ['write', 'w', 'put', 'append', 'add', 'enqueue', 'push'];
+export const reads: readonly string[] = ['read', 'r', 'get', 'dequeue', 'pop'];
 /** The models whose reads return a list of written values, and those whose reads return one. */
 const ofLists = ['set', 'set-full', 'log', 'list-append'];
-const ofValues = [
+export const ofValues: readonly string[] = [
   'register',
   'cas-register',
   'kv',
@@ -18,6 +18,7 @@ const ofValues = [
   'long-fork',
   'queue',
   'stack',
+  'priority-queue',
   'total-queue',
   'at-least-once-queue',
 ];

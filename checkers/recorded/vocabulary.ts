@@ -31,7 +31,7 @@ export interface Vocabulary {
   readonly isUnaffected?: boolean;
 }
 
-interface Judged {
+export interface Judged {
   readonly verdict: string;
   readonly warnings: readonly string[];
 }
@@ -138,7 +138,7 @@ export function checkKnown<Result extends Judged>(
   return { ...result, warnings: [...result.warnings, warning] };
 }
 
-/** Warns of results that the model does not read. Throws ParseError if a violation needs an operation that answered false to have taken effect. */
+/** Warns of results that the model does not read. */
 export function checkResults<Result extends Judged>(
   read: RecordedHistory,
   model: string,
@@ -154,19 +154,10 @@ export function checkResults<Result extends Judged>(
   });
   const [first] = unread;
   if (first === undefined) return result;
-  const denied = unread.find(({ value }) => value === false);
   const names = new Set(unread.map(({ f }) => f));
-  const inDoubt = (event: ParsedEvent): ParsedEvent =>
-    event.type === 'ok' && event.value === false && names.has(event.f) ? { ...event, type: 'info' } : event;
-  const certain = denied !== undefined && result.verdict === 'invalid' ? check(changed(read, inDoubt)) : result;
-  if (denied !== undefined && certain.verdict !== result.verdict) {
-    const found = `the ok of ${denied.f} has the result false, and the violation needs such operations to have taken effect`;
-    const remedy = 'record an operation without effect with the type fail, and repeat the argument in the ok of one that took effect';
-    throw new ParseError('unclear-result', `${found}; ${remedy}`, read.lines[read.events.indexOf(denied)] ?? 1, 1);
-  }
   const example = `${textOf(first.value)} in line ${read.lines[read.events.indexOf(first)]}`;
   const warning = `the results of ${listed([...names])} are ignored, such as ${example}; the ${model} model reads only the argument`;
-  return { ...certain, warnings: [...certain.warnings, warning] };
+  return { ...result, warnings: [...result.warnings, warning] };
 }
 
 /**
@@ -211,7 +202,20 @@ export function mustSucceedAlike({ events, lines }: RecordedHistory, { fields = 
 }
 
 /** The result of these operations only confirms them. */
-const confirmed = ['write', 'put', 'append', 'delete', 'add', 'remove', 'broadcast', 'enqueue', 'push', 'transfer', 'acquire', 'release'];
+export const confirmed: readonly string[] = [
+  'write',
+  'put',
+  'append',
+  'delete',
+  'add',
+  'remove',
+  'broadcast',
+  'enqueue',
+  'push',
+  'transfer',
+  'acquire',
+  'release',
+];
 
 /** The fields that are set in a result such as `{"Err": "Timeout"}`. */
 function shapeOf(result: unknown, argument: unknown): string {
@@ -236,7 +240,7 @@ export function saysEmpty(error: string): boolean {
   return emptySpellings.includes(error.toLowerCase().replace(/^:/, '').replace(/[-_]/g, ' '));
 }
 
-function changed(read: RecordedHistory, change: (event: ParsedEvent) => ParsedEvent): RecordedHistory {
+export function changed(read: RecordedHistory, change: (event: ParsedEvent) => ParsedEvent): RecordedHistory {
   const { byTime } = read.doubts ?? {};
   const doubts = { ...read.doubts, ...(byTime === undefined ? {} : { byTime: { ...byTime, events: byTime.events.map(change) } }) };
   return { ...read, events: read.events.map(change), doubts };
