@@ -479,3 +479,12 @@ it('an acquire that answers null where another answered OK proves no second hold
   expect(() => check('mutex', [acquire('OK'), acquire(null)])).toThrow('has the result null');
   expect(check('mutex', [acquire(null), acquire(null)]).verdict).toBe('invalid');
 });
+
+it.each(['x\n', '"x"', "b'x'", 'eA=='])('a read of %j is another form of x', (seen) => {
+  expect(() =>
+    check('kv', [
+      ['put', 'x'],
+      ['get', null, seen],
+    ]),
+  ).toThrow('as it was written');
+});

@@ -71,9 +71,20 @@ export class ValueForms {
   }
 
   private writtenIn(seen: unknown): unknown {
+    if (typeof seen === 'string')
+      return decodings(seen)
+        .map((text) => this.written.get(text))
+        .find((value) => value !== undefined);
     const parts = typeof seen === 'object' && seen !== null ? Object.values(seen) : [];
     return parts.reduce((found, part) => found ?? this.writtenIn(part), this.written.get(textOf(seen)));
   }
+}
+
+/** A shell leaves a newline, Python prints bytes as `b'x'`, and Go writes them in base64. */
+function decodings(text: string): string[] {
+  const bytes = Buffer.from(text, 'base64');
+  const unquoted = text.trim().replace(/^b?(['"])(.*)\1$/s, '$2');
+  return bytes.toString('base64') === text ? [text, bytes.toString()] : [text, unquoted];
 }
 
 function textOf(value: unknown): string {
