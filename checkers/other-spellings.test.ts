@@ -488,3 +488,7 @@ it.each(['x\n', '"x"', "b'x'", 'eA=='])('a read of %j is another form of x', (se
     ]),
   ).toThrow('as it was written');
 });
+
+it.each(['redis: nil', 'KeyError', 'sql: no rows in result set', 'ENOENT', 'NoNode'])('the error %j may show a lost write', (error) => {
+  expect(checkRecords(missedWrite({ op: 'read', error }), 'register').verdict).toBe('unknown');
+});

@@ -185,10 +185,13 @@ function withFailedAnswers(
   return { ...warned, result: { ...result, verdict: 'unknown', reason } };
 }
 
+const missingKey =
+  /not.?found|no.?(?:such.?)?(?:key|rows?\b|documents?\b)|not.?exist|^404$|\bnonode|keyerror|enoent|redis: nil|cache.?miss/i;
+
 /** The text of an error can only put a pass in doubt. It never proves a violation. */
 function mayHaveFoundNothing({ f, error }: Failure): boolean {
   if (f === 'dequeue' || f === 'pop') return saysEmpty(error ?? 'empty');
-  return (f === 'read' || f === 'get') && /not.?found|no.?(?:such.?)?key|not.?exist|^404$/i.test(error ?? '');
+  return (f === 'read' || f === 'get') && missingKey.test(error ?? '');
 }
 
 function rulesOf(options: HistoryCheckOptions): ParsedCheckOptions {
