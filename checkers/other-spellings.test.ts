@@ -492,3 +492,8 @@ it.each(['x\n', '"x"', "b'x'", 'eA=='])('a read of %j is another form of x', (se
 it.each(['redis: nil', 'KeyError', 'sql: no rows in result set', 'ENOENT', 'NoNode'])('the error %j may show a lost write', (error) => {
   expect(checkRecords(missedWrite({ op: 'read', error }), 'register').verdict).toBe('unknown');
 });
+
+it('a named client whose first transaction has an unknown outcome is no nemesis', () => {
+  const append = { process: 'alice', type: 'info', value: [['append', 'x', 1]] };
+  expect(checkRecords([append, { process: 'bob', type: 'ok', value: [['r', 'x', [1]]] }], 'list-append').verdict).toBe('valid');
+});

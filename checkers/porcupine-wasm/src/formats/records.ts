@@ -140,8 +140,9 @@ export class RecordReader {
     }
     const mapped = this.mapper.map(record, unit);
     if (this.isSkipped(mapped)) return;
-    const { process, type } = mapped.fields;
-    const isFault = this.clients.isNemesis(process, this.hasOperationRecords || isOperationRecord(mapped) ? 'ok' : type);
+    const { process, type, value, f = this.options.defaults?.f } = mapped.fields;
+    const isWhole = this.hasOperationRecords || isOperationRecord(mapped) || (f === 'txn' && Array.isArray(value));
+    const isFault = this.clients.isNemesis(process, isWhole ? 'ok' : type);
     this.hasEnding ||= type !== undefined || mapped.fields.return !== undefined || mapped.fields.error !== undefined;
     if (this.first === undefined && !isFault) {
       this.first = mapped;
