@@ -36,6 +36,8 @@ export interface HistoryOptions extends Pick<QueuePromises, 'unansweredDequeue'>
   readonly consistency?: string;
   readonly acceptUndecided?: boolean;
   readonly allowNegativeBalances?: boolean;
+  /** Called with a history before it is checked, unless it takes the path for long files. */
+  readonly onRead?: (history: RecordedHistory) => void;
 }
 
 /** The options that only some models have, each with its flag and with what it is for. */
@@ -87,6 +89,7 @@ export function checkSource<Result extends { readonly verdict: Verdict; readonly
       checkKnown(history, { model: name, vocabulary, skipped: options.skipFields }, (known) =>
         checkResults(known, name, vocabulary, (answered) => checker.checkRead(answered, unit)),
       );
+    options.onRead?.(read);
     const result = check(read);
     const isUsersModel = checker.reading.model !== undefined && vocabulary.operations === undefined;
     if (result.verdict !== 'invalid' || isUsersModel) return result;

@@ -80,6 +80,13 @@ describe('checking history files', () => {
     expect(stderr).toMatch(/^faultline: torn\.jsonl: line 4 has no newline at its end/);
   });
 
+  it('refuses one log for each client, which it would check apart', async () => {
+    writeFileSync(join(folder.path, 'writer.jsonl'), `${written[0]}\n${written[1]}\n`);
+    writeFileSync(join(folder.path, 'reader.jsonl'), `${written[2]}\n${saw(1)}\n`);
+    const refused = await runCli(folder.path, 'check', 'writer.jsonl', 'reader.jsonl', '--model', 'kv');
+    expect(refused).toMatchObject({ code: 254, stderr: expect.stringContaining('join the logs') });
+  });
+
   it('names lines, suggests --init, and does not call a failed cas a writer', async () => {
     const lines = ['4 :invoke :get nil', '4 :ok :get 8', '5 :invoke :cas [2 8]', '5 :fail :cas [2 8]'];
     const explain = async (order: readonly string[]) => {

@@ -65,9 +65,13 @@ export async function checkFiles(paths: readonly string[], flags: FileFlags, rep
   const options = optionsOf(flags);
   const histories: { file: string; checked: HistoryCheck }[] = [];
   const errors: { file: string; code: string; message: string; at: string }[] = [];
+  const clientsOfFiles: Set<unknown>[] = [];
+  const onRead: HistoryFileOptions['onRead'] = ({ events }) => {
+    clientsOfFiles.push(new Set(events.map(({ process }) => process).filter((process) => typeof process === 'number')));
+  };
   for (const file of paths.map((path) => historyInStore(path) ?? path)) {
     try {
-      const checked = checkHistoryFile(file, model, options);
+      const checked = checkHistoryFile(file, model, paths.length > 1 ? { ...options, onRead } : options);
       for (const warning of checked.warnings) warn(file, warning);
       if (checked.operations === 0 && checked.isCutShort !== true)
         warn(file, 'no client invokes an operation in it, so there was nothing to check');
@@ -80,6 +84,7 @@ export async function checkFiles(paths: readonly string[], flags: FileFlags, rep
       errors.push({ file, code: error.code, message: error.message, at });
     }
   }
+  if (clientsOfFiles.length === paths.length) refuseClientLogs(clientsOfFiles);
   const worst = worstOutcome(histories.map(({ checked }) => outcomes[checked.verdict]));
   const [error] = errors.map(({ code, message, at }) => ({ code, message, at }));
   const outcome = error === undefined || worst === 'violation' ? worst : 'broken';
@@ -103,6 +108,16 @@ export async function checkFiles(paths: readonly string[], flags: FileFlags, rep
   const results = histories.map(({ file, checked }) => ({ file, model: checked.model, result: asResult(checked) }));
   for (const { file } of page) if (file !== undefined) writeReport(file, renderHistories({ format: 1, histories: results }));
   return exitCode;
+}
+
+/** The log of one client lacks the writes of the others, so neither a pass nor a violation of it says anything about the system. */
+function refuseClientLogs(clientsOfFiles: readonly ReadonlySet<unknown>[]): void {
+  const all = new Set(clientsOfFiles.flatMap((clients) => [...clients]));
+  if (all.size < clientsOfFiles.length || clientsOfFiles.some(({ size }) => size !== 1)) return;
+  const found = 'check: expected a whole history in each file, but each has a single client, and no two have the same';
+  const remedy =
+    'join the logs of one test (with cat, or JSON arrays with jq -s add) and use --order time; check separate tests one by one';
+  throw badInput('bad-history', `${found}; ${remedy}`);
 }
 
 /** As the checker of a run would return it. */
