@@ -44,6 +44,9 @@ const optionalSettings = {
   // The times after which a connection gives up are then about this many seconds: as long as possible, and as usual once it is closed.
   'ipv4/tcp_retries2': 255,
   'ipv4/tcp_orphan_retries': 100,
+  // The same for the two sides of a handshake, as usual. With the default counts, a dial would give up after 7 s.
+  'ipv4/tcp_syn_retries': 127,
+  'ipv4/tcp_synack_retries': 63,
   // After a partition, NAT must not take the packets of a connection for invalid.
   'netfilter/nf_conntrack_tcp_be_liberal': 1,
 };

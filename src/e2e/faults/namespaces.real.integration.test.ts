@@ -75,6 +75,7 @@ describe.skipIf(possible !== true)('the world namespaces', () => {
         ...{ lostBeside: 0, lossyFromn1: ['n1'], lossyFromn2: ['n2'], countsPassedPackets: true },
         ...{ escapedWhilePaused: ['T'], escapedAfterKill: [], unreachables: 0 },
         ...{ countedAtFirst: 0, keptWhileCut: 'silence', keptAfterHeal: 'n1', killed: 'ECONNREFUSED', isRestored: true },
+        dialledWhileCut: 'n1',
         ...(traffic === 'direct' ? {} : { held: ['silence', 'silence'], undeclaredWhileHeld: 'n1', keptAfterReset: 'broken' }),
       });
       expect(readFileSync('/etc/hosts', 'utf8')).toBe(hostsBefore);
