@@ -1,56 +1,29 @@
-/** What each release stored, documented and exported works with this build. docs/reference/formats.md describes the fixtures. */
+/**
+ * What each release stored, documented and exported works with this build. docs/reference/formats.md describes the fixtures. Every run here
+ * is simulated with fixed seeds; real runs and long searches are in releases.real.full.test.ts.
+ */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, existsSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { gunzipSync } from 'node:zlib';
-import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { hasProgram } from '../../../nodes/test-programs.ts';
 import { addSystemCommands } from '../../cli/commands/system/command.ts';
 import { knownNames } from '../../cli/options/subject.ts';
 import { createProgram } from '../../cli/program.ts';
-import { findProgram } from '../../cluster/local/process.ts';
-import type { GateResult } from '../../core/index.ts';
-import { buildImage, programLayer } from '../../images/test-images.ts';
+import type { FaultReport, GateResult, Goal } from '../../core/index.ts';
 import { serveResults } from '../../serve/index.ts';
 import { loadSuite } from '../../suite/index.ts';
-import { runBuilt, runCli, startCli } from '../support/test-cli.ts';
-import { makeProject, repository } from '../support/test-own-project.ts';
+import { repository } from '../support/test-own-project.ts';
 import { type Surface, surfaceOf } from '../support/test-surface.ts';
+import { at, built, cli, edit, fixtures, readJson, runOf, unpack, useProject, useRelease } from './test-releases.ts';
 
-const fixtures = join(repository, 'src/run/fixtures/releases');
 const releases = readdirSync(fixtures);
 const simulated = ['--world', 'simulated', '--explore', 'random'];
-
-let project: ReturnType<typeof makeProject>;
-const at = (...path: string[]) => join(project.path, ...path);
-const cli = (...args: string[]) => runCli(project.path, ...args);
-const built = (...args: string[]) => runBuilt(project.path, ...args);
-const readJson = (file: string) => JSON.parse(readFileSync(at(file), 'utf8'));
-const edit = (file: string, from: string | RegExp, to: string) => writeFileSync(at(file), readFileSync(at(file), 'utf8').replace(from, to));
-const runOf = (plan: string, root = 'results') =>
-  join(root, plan, readdirSync(at(root, plan)).find((name) => !name.endsWith('.json')) ?? '');
 
 const pageOf = (plan: string) => runOf(plan).replace('results', '/runs');
 const filesOf = (release: string, folder: string) =>
   existsSync(join(fixtures, release, folder)) ? readdirSync(join(fixtures, release, folder)) : [];
-
-function useRelease(release: string): void {
-  beforeEach(() => {
-    project = makeProject();
-    unpack(release, project.path);
-  });
-  afterEach(() => project.remove());
-}
-
-function unpack(release: string, folder: string): void {
-  cpSync(join(fixtures, release), folder, { recursive: true });
-  for (const name of readdirSync(join(fixtures, release), { recursive: true, encoding: 'utf8' }).filter((each) => each.endsWith('.gz'))) {
-    const file = join(folder, name);
-    writeFileSync(file.slice(0, -'.gz'.length), gunzipSync(readFileSync(file)));
-    rmSync(file);
-  }
-}
 
 /** The pages that `faultline serve` has at these paths. */
 async function served(...paths: string[]): Promise<string[]> {
@@ -73,9 +46,18 @@ async function baselineStates(...args: string[]): Promise<Record<string, string>
   return Object.fromEntries(gate.filter(({ limit }) => limit.startsWith('baseline-')).map(({ limit, state }) => [limit.slice(9), state]));
 }
 
+/** What the verdict of a run says about the faults that the run added for its goals. */
+function addedFaultsOf(run: string): FaultReport[] {
+  const added: string[] = readJson(join(run, 'plan.json')).aims.added;
+  const faults: FaultReport[] = readJson(join(run, 'verdict.json')).faults;
+  return faults.filter(({ id }) => added.includes(id));
+}
+
 const allMet = { p99: 'met', recovery: 'met', ok: 'met', availability: 'met' };
 
 describe('the interfaces of all releases', () => {
+  useProject();
+
   it('have no export, flag, name or suite key that is gone', async () => {
     const program = await createProgram((await createProgram([])).commands.map((command) => command.name()));
     await addSystemCommands(program, '');
@@ -91,8 +73,6 @@ describe('the interfaces of all releases', () => {
   });
 
   it('have types, typed code and modules that still compile', () => {
-    project = makeProject();
-    onTestFinished(() => project.remove());
     for (const release of releases) unpack(release, at(release));
     symlinkSync(join(repository, 'checkers/porcupine-wasm'), at('node_modules/porcupine-wasm'));
     const compilerOptions = {
@@ -107,7 +87,7 @@ describe('the interfaces of all releases', () => {
       typeRoots: [join(repository, 'node_modules/@types')],
     };
     writeFileSync(at('tsconfig.json'), JSON.stringify({ compilerOptions, include: ['*/*.mts', '*/examples/**/system.mjs'] }));
-    const { status, stdout } = spawnSync(join(repository, 'node_modules/.bin/tsc'), ['-p', project.path], { encoding: 'utf8' });
+    const { status, stdout } = spawnSync(join(repository, 'node_modules/.bin/tsc'), ['-p', at()], { encoding: 'utf8' });
     expect({ status, stdout }).toEqual({ status: 0, stdout: '' });
   });
 });
@@ -183,18 +163,6 @@ describe.each(releases)('release %s', (release) => {
   });
 });
 
-// dd35473 has the module and the suite of ce345fe, and 093a4ed has all its examples.
-describe.each([
-  ['69bd3a9', 'local'],
-  ['ce345fe', 'simulated'],
-])('the module that %s documented', (release, world) => {
-  useRelease(release);
-
-  it(`passes in the world ${world}, and its bug is found`, async () => {
-    expect(await built('run', 'examples/suite.yaml', '--world', world)).toMatchObject({ code: 0 });
-  });
-});
-
 describe('the deprecated spellings of 69bd3a9', () => {
   useRelease('69bd3a9');
 
@@ -216,33 +184,6 @@ describe('the deprecated spellings of 69bd3a9', () => {
     });
   });
 
-  it('`leads` aims a fault at the leader, and `tell` reaches the user', async () => {
-    const module = `import { defineSystem } from 'faultline/system';
-      import { raft } from './node_modules/faultline/dist/nodes/raft/system.js';
-      const { launch, config, converged } = raft;
-      export default defineSystem({
-        name: 'mine', traced: true, framed: true, appliesOnce: true, launch, config, converged,
-        client: (context) => (context.tell?.('hello from the client'), raft.client(context)),
-        leads: (event) => (event.event === 'lead' ? event.term : undefined),
-      });`;
-    writeFileSync(at('mine.mjs'), module);
-    const nemesis = { schedule: [{ kind: 'power-cut', target: 'leader', at: '1s', for: '1s' }] };
-    const suite = {
-      name: 'mine',
-      system: './mine.mjs',
-      nodes: 3,
-      workload: 'kv',
-      timeLimit: '6s',
-      limits: { minOkDuringFaults: 0 },
-      nemesis,
-    };
-    writeFileSync(at('mine.yaml'), JSON.stringify(suite));
-    expect(await built('run', 'mine.yaml')).toMatchObject({ code: 0, stderr: expect.stringContaining('hello from the client') });
-    const [{ state, target }] = readJson('results/latest/verdict.json').faults;
-    expect(state).toBe('in-force');
-    expect(readFileSync(at(`results/latest/trace/${target[0]}.jsonl`), 'utf8')).toMatch(/"boot":1,.*"event":"lead"/);
-  });
-
   it('updating one entry of a baseline of format 1 keeps the others usable', async () => {
     cpSync(at('stored.yaml'), at('other.yaml'));
     edit('other.yaml', 'name: stored', 'name: other');
@@ -252,19 +193,7 @@ describe('the deprecated spellings of 69bd3a9', () => {
   });
 });
 
-describe('what dd35473 added', () => {
-  useRelease('dd35473');
-
-  it.each([
-    ['run examples/queue/suite.yaml', 0],
-    ['sim --system ./examples/protocol/system.mjs --nemesis kill,power-cut,pause --seeds 1..200 --bug early-answers --jobs 1', 1],
-    ['bugs run stale-read --jobs 1 --baseline bugs.json', 0],
-  ])('faultline %s', async (command, code) => {
-    expect(await built(...command.split(' '))).toMatchObject({ code });
-  });
-});
-
-describe.each(['ce345fe', '093a4ed'])("the transactions and Maelstrom's store of %s", (release) => {
+describe.each(['ce345fe', '093a4ed', '9c896c45'])("the transactions and Maelstrom's store of %s", (release) => {
   useRelease(release);
 
   it.each([
@@ -292,10 +221,6 @@ describe('what 093a4ed added', () => {
     expect(page).toContain('The invariants hold under 1 fault');
   });
 
-  it("the application's plan runs again on real processes", async () => {
-    expect(await built('run', join(runOf('application'), 'plan.json'))).toMatchObject({ code: 0 });
-  });
-
   it('the documented application passes, and its bug is found', async () => {
     const run = () => built('run', '--system', './application/shop.yaml', '--world', 'simulated', '--seed', '1', '--time-limit', '6s');
     expect(await run()).toMatchObject({ code: 0 });
@@ -306,23 +231,10 @@ describe('what 093a4ed added', () => {
   it.each(['booking', 'patroni'])('the documented system %s.yaml is accepted', async (name) => {
     expect(await cli('list', name, '--system', `./application/${name}.yaml`)).toMatchObject({ code: 0, stderr: '' });
   });
+});
 
-  it.skipIf(!hasProgram('psql'))('the documented system with PostgreSQL runs, and its bug is found', async () => {
-    expect(
-      await built('run', '--system', './application/booking.yaml', '--nemesis', 'none', '--time-limit', '2s', '--rate', '0'),
-    ).toMatchObject({
-      code: 1,
-      stdout: expect.stringContaining('"no double booking" does not hold'),
-    });
-  });
-
-  it.skipIf(!hasProgram('busybox', ['true']))('the plan of the Compose system runs again', async () => {
-    const applets = ['sh', 'httpd', 'sync', 'ls'].map((name) => ({ path: `bin/${name}`, symlink: 'busybox' }));
-    const busybox = { path: 'bin/busybox', from: findProgram('busybox') ?? '' };
-    await buildImage(at('images'), 'busybox', { layers: [programLayer(['busybox']), [busybox, ...applets]] });
-    const { ended } = startCli(project.path, ['run', join(runOf('compose'), 'plan.json')], { XDG_CACHE_HOME: at('cache') });
-    expect(await ended).toMatchObject({ code: 0 });
-  });
+describe.each(['093a4ed', '9c896c45'])('what crash stored in %s', (release) => {
+  useRelease(release);
 
   it('the search of crash points can be reported, merged and served', async () => {
     const [campaign = ''] = readdirSync(at('results/crash')).filter((name) => name.endsWith('.campaign.json'));
@@ -337,6 +249,46 @@ describe('what 093a4ed added', () => {
     const finding = join(runOf('crash'), 'finding-1');
     expect(await built('crash', finding)).toMatchObject({ code: 1, stdout: expect.stringContaining('ValueError') });
     expect(await built('crash', finding, '--check', 'test -e {dir}/counter')).toMatchObject({ code: 0 });
+  });
+});
+
+describe('what 9c896c45 added', () => {
+  useRelease('9c896c45');
+
+  describe.each(['application', 'cluster'])('the run of the %s with goals', (name) => {
+    it('has added faults, which are the evidence of goals', () => {
+      const run = runOf(name);
+      const added = addedFaultsOf(run).map(({ id }) => id);
+      const goals: Goal[] = readJson(join(run, 'verdict.json')).goals;
+      const metByAdded = goals.filter(({ evidence = '' }) => evidence.split(/\W+/).some((word) => added.includes(word)));
+      expect(metByAdded).not.toEqual([]);
+    });
+
+    it('keeps its verdict and its goals', async () => {
+      const run = runOf(name);
+      const { goals } = readJson(join(run, 'verdict.json'));
+      const { code, stdout } = await cli('check', run, '--reporter', 'json');
+      expect(code).toBe(0);
+      expect(JSON.parse(stdout)).toMatchObject({ outcome: 'pass', runs: [{ goals }] });
+    });
+
+    it('can be reported and served', async () => {
+      expect(await cli('report', runOf(name))).toMatchObject({ code: 0 });
+      const [page] = await served(pageOf(name), `${pageOf(name)}/report`);
+      expect(page).toContain(`${name}, seed 1`);
+    });
+
+    it('has a plan that runs again, and begins the added faults in the same order', async () => {
+      const run = runOf(name);
+      const stored = addedFaultsOf(run).map(({ id, kind, target }) => ({ id, kind, target }));
+      expect(await built('run', join(run, 'plan.json'))).toMatchObject({ code: 0 });
+      // A later build may have more goals, and add faults for them.
+      expect(addedFaultsOf('results/latest').slice(0, stored.length)).toMatchObject(stored);
+    });
+  });
+
+  it.each(['payments', 'pooled'])('the documented system %s.yaml is accepted', async (name) => {
+    expect(await cli('list', name, '--system', `./application/${name}.yaml`)).toMatchObject({ code: 0, stderr: '' });
   });
 });
 
