@@ -236,6 +236,8 @@ export interface PhasesPlan {
 }
 
 export interface LimitsPlan {
+  /** The load goes on after `safetyMs` until this many of its operations have ended `ok`. The run is vacuous if they do not. */
+  readonly minOk?: number;
   /** The run is vacuous if fewer operations than this end `ok` while faults are in force. */
   readonly minOkDuringFaults: number;
   /** The run is vacuous if a larger share of its faults has no effect. Default: 0.5. */

@@ -204,7 +204,7 @@ function positiveMs(
 function buildLimits(limits: FileLimits, path: Path, problems: Problem[]): SuiteEntry['limits'] {
   return {
     ...defined({ minOkDuringFaults: limits.minOkDuringFaults, maxIdleFaults: limits.maxIdleFaults }),
-    ...defined({ maxUnreachedNodes: limits.maxUnreachedNodes }),
+    ...defined({ minOk: limits.minOk, maxUnreachedNodes: limits.maxUnreachedNodes }),
     ...converted('checkerBudgetMs', limits.checkerBudget, (value) => toMs(value, [...path, 'checkerBudget'], problems)),
     ...converted('checkerMemoryBytes', limits.checkerMemoryMiB, (value) => value * BYTES_PER_MIB),
     ...converted('harnessLagMs', limits.harnessLag, (value) => toMs(value, [...path, 'harnessLag'], problems)),

@@ -273,6 +273,7 @@ const plan = z.strictObject({
   limits: z.strictObject({
     minOkDuringFaults: z.int().min(0),
     maxIdleFaults: z.exactOptional(z.number().min(0).max(1)),
+    minOk: z.exactOptional(z.int().min(1)),
     maxUnreachedNodes: z.exactOptional(z.int().min(0)),
     checkerBudgetMs: ms,
     checkerMemoryBytes: z.number().min(0),

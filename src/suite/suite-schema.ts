@@ -100,6 +100,9 @@ const knobs = {
   checkers: z.array(name).min(1).describe('Checkers, instead of those of the workload and the system'),
   limits: z
     .strictObject({
+      minOk: z.exactOptional(
+        z.int().min(1).describe('The load outlasts the time limit, by a minute at most, until this many operations have succeeded'),
+      ),
       minOkDuringFaults: z.exactOptional(
         z.int().min(0).describe('With fewer successful operations during faults, the run is inconclusive'),
       ),

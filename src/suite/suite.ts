@@ -200,6 +200,7 @@ interface FileWorkload {
 }
 
 export interface FileLimits {
+  readonly minOk?: number;
   readonly minOkDuringFaults?: number;
   readonly maxIdleFaults?: number;
   readonly maxUnreachedNodes?: number;

@@ -2,6 +2,7 @@ import {
   type CorePlan,
   defined,
   type FaultStep,
+  type HistoryEvent,
   type JsonObject,
   type NodeId,
   type Plan,
@@ -17,6 +18,14 @@ import { type Timeline, timelineOf } from './search.ts';
 /** The plan with another script. Clients without operations are kept, because a client is identified by its number. */
 export function withScript(plan: Plan, script: readonly ScriptedOperation[]): Plan {
   return { ...plan, load: { ...plan.load, script } };
+}
+
+/** The plan with a load as long as that of its run, in place of `limits.minOk`, which would lengthen each shorter load again. */
+export function withoutMinOk(plan: Plan, history: readonly HistoryEvent[]): Plan {
+  const { minOk, ...limits } = plan.limits;
+  if (minOk === undefined) return plan;
+  const safetyMs = Math.max(plan.phases.safetyMs, Math.ceil(timelineOf(history).lastInvokedMs) + 1);
+  return withPhases({ ...plan, limits }, { safetyMs });
 }
 
 export function withFaults(plan: Plan, faults: readonly FaultStep[]): Plan {

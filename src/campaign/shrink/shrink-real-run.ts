@@ -18,6 +18,7 @@ import { openRun, pointLatest, removeRuns } from '../../store/index.ts';
 import { parsePlan } from '../../suite/index.ts';
 import { runCampaign } from '../run-campaign.ts';
 import { classOfRun, describeClass, type FailureClass, findingsOf } from './failure-class.ts';
+import { withoutMinOk } from './plan-edits.ts';
 import { type Candidate, type FailedRun, RepeatedSearch } from './repeated-search.ts';
 import { describeShrink, describeSteps, type PlanSize, sizeOf } from './search.ts';
 import { noViolation, resolvable, type ShrinkResult, type ShrinkRunOptions, shrunkName } from './shrink-result.ts';
@@ -47,10 +48,11 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
   if (first === undefined) return { notReproduced: `the search ended before ${options.plan.name} had failed once` };
   // A run would put back each fault that the search removes. Its stored plan has those that it has added.
   const { dir: firstDir } = first.verdict;
-  const plan = withoutAims(recorded !== undefined || firstDir === undefined ? options.plan : openRun(firstDir, parsePlan).plan);
+  const stored = withoutAims(recorded !== undefined || firstDir === undefined ? options.plan : openRun(firstDir, parsePlan).plan);
   const failure = classOfRun(first.verdict);
-  const run = failure === undefined ? undefined : storedFailure(failure, first.verdict, plan);
-  if (failure === undefined || run === undefined) throw noViolation(plan, first.verdict);
+  const run = failure === undefined ? undefined : storedFailure(failure, first.verdict, stored);
+  if (failure === undefined || run === undefined) throw noViolation(stored, first.verdict);
+  const plan = withoutMinOk(stored, run.history);
 
   let failures = recorded === undefined ? 1 : 0;
   const runPlan = async (candidate: Plan, wantedMax: number): Promise<StoredFailure | 'missed' | 'not-run'> => {

@@ -23,7 +23,7 @@ import {
   simulateRun,
 } from '../../run/index.ts';
 import { classOfRun, describeClass, type FailureClass, findingOf } from './failure-class.ts';
-import { reduceRoles } from './plan-edits.ts';
+import { reduceRoles, withoutMinOk } from './plan-edits.ts';
 import {
   cutOperations,
   drawnSettings,
@@ -79,8 +79,9 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
   if (!worldNamed(options.plan.world).deterministic) return shrinkRealRun(options);
   const aimed = await simulate(resolvePlan(options.plan, systems));
   // A run would put back each fault that the search removes.
-  const plan = withoutAims(aimed.plan);
-  const first = aimed.plan.aims === undefined ? aimed : await simulate(resolvePlan(plan, systems));
+  const plan = withoutMinOk(withoutAims(aimed.plan), aimed.history);
+  const isUnchanged = aimed.plan.aims === undefined && aimed.plan.limits.minOk === undefined;
+  const first = isUnchanged ? aimed : await simulate(resolvePlan(plan, systems));
   const failure = recorded === undefined ? classOfRun(first.verdict) : classOfRun(recorded);
   if (failure === undefined) throw noViolation(plan, first.verdict);
   const found = findingOf(failure, first.verdict.results);

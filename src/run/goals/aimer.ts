@@ -32,6 +32,8 @@ const CALM_MS: Ms = 500;
 const ATTEMPTS_MAX = 3;
 /** How often the kills and pauses of a plan are repeated, if too few operations have met them. */
 const REPEATS_MAX = 4;
+/** How much longer the load may go on to reach `limits.minOk`. */
+const LOAD_OVERTIME_MAX_MS: Ms = 60_000;
 
 export interface AimerOptions extends StrikerOptions {
   readonly system: ResolvedSystem;
@@ -128,6 +130,7 @@ export class Aimer {
       yield* this.#prepareCore();
     }
     yield* this.#loadUpgradedNodes();
+    yield* this.#completeLoad();
   }
 
   /** Logins and first requests can take seconds, and faults that strike them would keep the load from ever beginning. */
@@ -261,6 +264,14 @@ export class Aimer {
       yield* this.#striker.sleep(owedMs);
       waitedMs += owedMs;
     }
+  }
+
+  /** On a slow machine, the time limit may pass before the wanted number of operations has succeeded. */
+  *#completeLoad(): Course {
+    const { plan, counts } = this.#options;
+    const { minOk = 0 } = plan.limits;
+    const mayEnd = (): boolean => counts.okInSafety >= minOk || this.isStuck || this.#options.isDecided();
+    yield* this.#striker.until(mayEnd, LOAD_OVERTIME_MAX_MS);
   }
 }
 

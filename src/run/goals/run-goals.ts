@@ -28,6 +28,7 @@ export function runGoals(
     ...inForceGoals(faults),
     ...effectGoals(plan, counted),
     loadGoal(counts),
+    ...loadSizeGoals(plan, counts),
     ...(isServed && counted.length > 0 ? [serviceGoal(plan, counts)] : []),
     ...(isServed ? [...dataGoals(counts), ...operationGoals(plan, counts), ...reachGoals(plan, faults, history)] : []),
     ...applicationGoals(plan, faults, history),
@@ -76,6 +77,19 @@ function loadGoal({ okInSafety }: LoadCounts): Goal {
     advice: 'Let `faultline doctor` try the client',
   };
   return goal(text, okInSafety > 0 && plural(okInSafety, 'operation'));
+}
+
+/** If no operation has succeeded, `loadGoal` says so. */
+function loadSizeGoals({ limits: { minOk } }: Plan, { okInSafety }: LoadCounts): Goal[] {
+  if (minOk === undefined || okInSafety === 0) return [];
+  const succeeded = plural(okInSafety, 'operation');
+  const text = {
+    what: 'enough operations of the load succeed',
+    test: 'size of the load',
+    lack: `only ${succeeded} of the load succeeded, and limits.minOk asks for ${minOk}`,
+    advice: 'Raise the rate or the time limit, or lower limits.minOk',
+  };
+  return [goal(text, okInSafety >= minOk && succeeded)];
 }
 
 function serviceGoal({ limits: { minOkDuringFaults } }: Plan, { okDuringFaults }: LoadCounts): Goal {
