@@ -1,11 +1,12 @@
 /**
  * The name of a test file says when it runs:
  *
- *     NAME.test.ts                     `npm test`
- *     NAME.real.test.ts                `npm test`; starts real clusters
- *     NAME.integration.test.ts         `npm run test:integration`: needs more than Node, or is slow
- *     NAME.real.integration.test.ts    `npm run test:integration`; starts real clusters
- *     NAME.random.test.ts              a tenth of its rounds in `npm test`, and all in `npm run test:integration`
+ *     NAME.test.ts               `npm test`, in the gate: quick, and needs only Node
+ *     NAME.integration.test.ts   `npm run test:integration`, in the gate: needs more than Node, or some seconds
+ *     NAME.full.test.ts          `npm run test:full`: slow, or depends on luck
+ *     NAME.random.test.ts        a tenth of its rounds in `npm test`, and all in `npm run test:full`
+ *
+ * A file that starts real clusters has `.real` after its NAME.
  */
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
@@ -17,22 +18,21 @@ delete process.env['NODE_EXTRA_CA_CERTS'];
 
 const cores = availableParallelism();
 
-const named = (suffix: string): string[] => [`{src,nodes,workloads,checkers,bench}/**/*${suffix}.test.ts`];
+const named = (suffix: string): string[] => [`{src,nodes,workloads,checkers,bench,.ci}/**/*${suffix}.test.ts`];
 
-const realClusters = {
-  // They run when the rest is through, because a fuzzer would starve them.
-  sequence: { groupOrder: 1 },
-  // A file has one cluster at a time, which waits for most of its run.
-  maxWorkers: 3 * cores,
-  // Only `repeatStarvedRuns` in src/e2e/support/test-starvation.ts begins a message with these words.
-  retry: { count: 2, condition: /^After a starved run/ },
-};
+/** Real clusters run when the rest is through, because a fuzzer would starve them. A file has one cluster at a time. */
+const realClusters = { sequence: { groupOrder: 1 }, maxWorkers: cores };
+
+/** The clusters of the full tier wait for most of their long runs, so two of them share a core. */
+const longClusters = { sequence: { groupOrder: 2 }, maxWorkers: 2 * cores };
 
 /** A file belongs to the first project that includes it. */
 const projects = [
+  { name: 'full-real', include: named('.real.full'), ...longClusters },
+  { name: 'full', include: [...named('.full'), ...named('.random')] },
   { name: 'integration-real', include: named('.real.integration'), ...realClusters },
-  { name: 'integration', include: [...named('.integration'), ...named('.random')] },
-  { name: 'real', include: named('.real'), ...realClusters },
+  { name: 'integration', include: named('.integration') },
+  { name: 'unit-real', include: named('.real'), ...realClusters },
   { name: 'unit', include: named('') },
 ].map((project, index, all): TestProjectInlineConfiguration => {
   const taken = all.slice(0, index).flatMap(({ include }) => include);
@@ -71,7 +71,8 @@ export default defineConfig({
     experimental: { fsModuleCache: true },
     // A worker keeps the modules that it has loaded: loading them anew for each file costs a minute. So no test may leave anything changed in one.
     isolate: false,
+    setupFiles: ['src/test-setup.ts'],
     exclude: ['**/node_modules/**', '**/dist/**'],
-    projects: [...projects, { extends: true, test: { name: 'sample', include: named('.random'), env: { FUZZ_ROUNDS: '0.1' } } }],
+    projects: [...projects, { extends: true, test: { name: 'unit-sample', include: named('.random'), env: { FUZZ_ROUNDS: '0.1' } } }],
   },
 });

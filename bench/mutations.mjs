@@ -1,8 +1,8 @@
 #!/usr/bin/env zx
 /**
- * npm run mutations [-- --all --from N]: whether the tests detect mistakes in the harness. Each mutation changes one line in a copy of the
+ * npm run mutations [-- --all --from N]: whether the gate detects mistakes in the harness. Each mutation changes one line in a copy of the
  * checkout. First the tests beside the changed file run, then all tests that import it. With --all, a mutation that survives is built, and
- * all tests run. The exit code is the number of survivors. With --check, nothing runs: it only checks that each mutation still applies.
+ * the gate runs. The exit code is the number of survivors. With --check, nothing runs: it only checks that each mutation still applies.
  */
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -74,6 +74,9 @@ symlinkSync(path.join(repository, 'node_modules'), path.join(copy, 'node_modules
 /** Short timeouts, because a mistake often makes a test wait for an event that never happens. */
 const shortTimeouts = ['--bail', '1', '--testTimeout', '40000', '--expect.poll.timeout', '15000'];
 
+/** A mistake that only the full tier notices could land. */
+const gateOnly = '--project=!full*';
+
 const survivors = [];
 let triedCount = 0;
 for (const [i, [file, from, to]] of mutations.entries()) {
@@ -86,10 +89,11 @@ for (const [i, [file, from, to]] of mutations.entries()) {
     text.replace(from, () => to),
   );
   // The tests beside the file catch most mutations within seconds.
-  const beside = ['vitest', 'run', '--passWithNoTests', ...shortTimeouts, `${path.dirname(file)}/`];
-  let caughtBy = (await firstFailure(...beside)) ?? (await firstFailure('vitest', 'related', file, '--run', ...shortTimeouts));
+  const beside = ['vitest', 'run', '--passWithNoTests', gateOnly, ...shortTimeouts, `${path.dirname(file)}/`];
+  let caughtBy = (await firstFailure(...beside)) ?? (await firstFailure('vitest', 'related', file, '--run', gateOnly, ...shortTimeouts));
   const isBuilt = caughtBy === undefined && argv.all === true;
-  if (isBuilt) caughtBy = (await firstFailure('tsc', '-p', 'tsconfig.json')) ?? (await firstFailure('vitest', 'run', '--bail', '1'));
+  if (isBuilt)
+    caughtBy = (await firstFailure('tsc', '-p', 'tsconfig.json')) ?? (await firstFailure('vitest', 'run', gateOnly, '--bail', '1'));
   writeFileSync(target, text);
   // Otherwise the next mutation would be tested with a program that still contains this one.
   if (isBuilt && (await firstFailure('tsc', '-p', 'tsconfig.json')) !== undefined) throw new Error('the unchanged code does not build');

@@ -1,4 +1,4 @@
-/** One simulated run of each of our protocols. Their searches over many seeds are integration tests. */
+/** One simulated run of each of our protocols. Their searches over many seeds are in the full tier. */
 import { expect, it } from 'vitest';
 import { explore } from '../src/campaign/explore/test-entry.ts';
 

@@ -8,8 +8,14 @@ permissions:
   contents: read
 
 jobs:
-  publish:
+  full:
     if: vars.PUBLISH_TO_NPM == 'true'
+    uses: ./.github/workflows/tests.yml
+    with:
+      full: true
+
+  publish:
+    needs: full
     runs-on: ubuntu-latest
     timeout-minutes: 60
     environment: npm

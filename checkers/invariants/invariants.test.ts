@@ -45,7 +45,7 @@ describe('once', () => {
         const { verdict } = check(once, ...calls.map(({ type }, i) => pay(i + 1, type)), query(rows));
         expect(verdict).toBe(calls.every(({ type, effects }) => allowed[type].includes(effects)) ? 'valid' : 'invalid');
       }),
-      { seed: 1, numRuns: 500 },
+      { numRuns: 500 },
     );
   });
 

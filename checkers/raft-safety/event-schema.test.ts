@@ -43,6 +43,6 @@ it('the fast reader and the validator accept the same events', () => {
       const event = { ...(damaged({ ...sample, group: 'g' }, path, by) as TraceEvent), event: sample.event };
       expect(problemIn(event) === undefined, JSON.stringify(event)).toBe(readEvent(event) !== 'malformed');
     }),
-    { numRuns: 2000, seed: 1 },
+    { numRuns: 2000 },
   );
 });

@@ -43,7 +43,7 @@ const seeds = fc.integer({ min: 0, max: 2 ** 31 });
 const correct = fc
   .tuple(seeds, fc.constantFrom(1, 3, 5))
   .map(([seed, nodeCount]) => modelTrace({ seed, nodeCount, steps: 400, rules: correctRules }));
-const runs = { numRuns: 60, seed: 1 };
+const runs = { numRuns: 60 };
 
 describe('a correct trace', () => {
   it('has no violation without any set of kinds of events, whatever is declared', () => {

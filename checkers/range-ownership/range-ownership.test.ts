@@ -88,7 +88,7 @@ describe('range-ownership', () => {
     const property = fc.property(fc.shuffledSubarray(all, { minLength: all.length }), (lines) => {
       expect(check(lines)).toEqual(check(correct));
     });
-    fc.assert(property, { seed: 1 });
+    fc.assert(property);
   });
 
   it('compares the times of groups only if they have one clock', () => {

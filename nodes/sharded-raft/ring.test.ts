@@ -29,7 +29,7 @@ it('knows both ends of the move of any position', () => {
     expect(change.movesOf(target).sources.includes(source)).toBe(source !== target);
     expect(next.reduce((sum, group) => sum + change.after.shareOf(group), 0)).toBeCloseTo(1);
   });
-  fc.assert(property, { seed: 1 });
+  fc.assert(property);
 });
 
 it('hashes only the part of a key in braces', () => {

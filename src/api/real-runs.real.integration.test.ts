@@ -17,7 +17,7 @@ writeFileSync(
   const listened = process.eventNames().length;
   const stop = new AbortController();
   process.stdin.once('data', () => stop.abort(new Error('stopped')));
-  const ended = await run({ nodes: 3, timeLimit: '10m', signal: stop.signal }).catch((error) => error);
+  const ended = await run({ nodes: 3, timeLimit: '10m', seed: 1, signal: stop.signal }).catch((error) => error);
   console.log(ended.message, process.eventNames().length - listened);
   process.exit();`,
 );
@@ -46,7 +46,7 @@ it('a test that is killed at once leaves no program running', async () => {
   writeFileSync(
     early,
     `import { run } from 'faultline';
-    void run({ timeLimit: '10m', results: ${JSON.stringify(folder.path)} });
+    void run({ timeLimit: '10m', seed: 1, results: ${JSON.stringify(folder.path)} });
     process.kill(process.pid, 'SIGKILL');`,
   );
   const test = spawn(process.execPath, [early], { cwd: folder.path, stdio: 'inherit' });

@@ -123,7 +123,6 @@ describe('a generated value', () => {
         expect(wordsOf('run "a b" --x={x} {x}').map((word) => fill(word, { x }))).toEqual(['run', 'a b', `--x=${x}`, x]);
         expect(parametersOf('select {x}, {{x}}, {x}', { x })).toEqual({ words: ['select ', ', {x}, ', ''], values: [x, x] });
       }),
-      { seed: 1 },
     );
   });
 });
@@ -132,6 +131,6 @@ it('a text of a Compose file has no placeholders', () => {
   const text = fc.array(fc.constantFrom('{', '}', '$', 'port', 'db.url', ' ')).map((parts) => parts.join(''));
   fc.assert(
     fc.property(text, (each) => fill(literally(each), {}) === each),
-    { seed: 1, numRuns: 2000 },
+    { numRuns: 2000 },
   );
 });

@@ -95,7 +95,7 @@ it('gives every name of Compose one that a service may have', () => {
     new Check({ name: 'x', services: { [name]: { use: 'etcd', clients: true } } }, folder, builtInSystems).problems.length === 0;
   fc.assert(
     fc.property(parts, (each) => isAllowed(serviceNameOf(each.join('')))),
-    { seed: 1, numRuns: 1000 },
+    { numRuns: 1000 },
   );
   expect(() => servicesOf('services: { a_b: { image: a }, a-b: { image: a } }')).toThrow('names differ more, got');
 });

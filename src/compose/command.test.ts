@@ -23,6 +23,6 @@ describe('splitCommand', () => {
     const property = fc.property(fc.array(fc.string({ unit: fc.constantFrom(...'an2 \n\\"\'`$();>é') })), (words) => {
       for (const quote of quotings) expect(splitCommand(words.map(quote).join(' '))).toEqual(words);
     });
-    fc.assert(property, { seed: 1, numRuns: 300 });
+    fc.assert(property, { numRuns: 300 });
   });
 });

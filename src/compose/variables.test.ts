@@ -32,7 +32,7 @@ describe('interpolate', () => {
     const property = fc.property(anyText, anyText, (text, value) => {
       expect(interpolate(`\${U:-\${V}}${text.replaceAll('$', '$$$$')}`, (name) => ({ V: value })[name])).toBe(value + text);
     });
-    fc.assert(property, { seed: 1, numRuns: 500 });
+    fc.assert(property, { numRuns: 500 });
   });
 });
 
@@ -68,6 +68,6 @@ describe('readEnvFile', () => {
       );
       expect(read(file)).toEqual(values);
     });
-    fc.assert(property, { seed: 1, numRuns: 100 });
+    fc.assert(property, { numRuns: 100 });
   });
 });

@@ -150,7 +150,7 @@ describe('layers', () => {
       expect(state()).toEqual(before);
       if (first !== 'refused') acceptedCount++;
     });
-    await fc.assert(property, { seed: 1, numRuns: 80 * Number(process.env['FUZZ_ROUNDS'] ?? 1) });
+    await fc.assert(property, { numRuns: 80 * Number(process.env['FUZZ_ROUNDS'] ?? 1) });
     expect(acceptedCount).toBeGreaterThan(20);
   });
 });

@@ -35,7 +35,7 @@ it('puts a task on the node of some faults, which end as they were drawn', () =>
       }
       expect(aimed.length).toBeGreaterThan(plain.length);
     }),
-    { seed: 1, numRuns: 30 },
+    { numRuns: 30 },
   );
 });
 

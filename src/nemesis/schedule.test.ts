@@ -69,7 +69,6 @@ describe('a drawn schedule', () => {
           expect(begin(step)).toBeGreaterThan(i === 0 ? 0 : end(steps[i - 1] as FaultStep));
         }
       }),
-      { seed: 1 },
     );
   });
 

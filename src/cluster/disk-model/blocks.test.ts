@@ -22,5 +22,5 @@ it('agrees with a plain set of blocks', () => {
       expect([blocks.count, blocks.endFrom(asked, moreCount)]).toEqual([set.size, Math.max(asked, block * BLOCK_BYTES)]);
     }
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  fc.assert(property, { numRuns: 300 });
 });

@@ -5,7 +5,7 @@
  * The kernel may write back and commit at any time. A sync then finds less to do, so it is only certain to commit the journal up to the
  * last change that it needs itself.
  *
- * Sources: fs/ext4/fsync.c and inode.c of Linux, and the states that `real-states.integration.test.ts` finds.
+ * Sources: fs/ext4/fsync.c and inode.c of Linux, and the states that `real-states.full.test.ts` finds.
  */
 import type { CutDraw } from './cut-draws.ts';
 import type { FileModel, Range } from './file-model.ts';

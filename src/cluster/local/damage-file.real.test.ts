@@ -23,7 +23,7 @@ it.each(['rot', 'truncate'] as const)('%s hits written bytes, wherever the preal
     expect(before.findIndex((byte, i) => byte !== after[i])).toBe(offset);
     expect(after.length).toBe(how === 'rot' ? before.length : offset);
   });
-  fc.assert(property, { seed: 1, numRuns: 40 });
+  fc.assert(property, { numRuns: 40 });
 });
 
 it('damages neither padding nor what a symbolic link points to', () => {

@@ -177,7 +177,8 @@ describe('a local cluster', () => {
     await start(cluster, 'n2', ['stubborn']);
     await completed((done) => cluster.pause('n2', done));
     const starting = start(cluster, 'n3', ['silent']);
-    expect(findProcessesOfRun(runId).length).toBe(4);
+    // A process shows no environment while it is inside `execve`.
+    await expect.poll(() => findProcessesOfRun(runId).length).toBe(4);
     expect(readThreadStates(Number((await status(cluster, 'n1'))['pid']))).not.toContain('T');
     const closings = [completed((done) => cluster.close(done)), completed((done) => cluster.close(done))];
     await expect(starting).rejects.toMatchObject({ code: 'node-not-ready' });

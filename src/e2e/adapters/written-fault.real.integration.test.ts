@@ -47,16 +47,16 @@ it.for(adapters)('%s passes with a written fault', async ([name, system], { skip
     workload: system.defaultWorkload ?? system.workloads?.[0]?.name ?? 'kv',
     concurrency: 6,
     rate: 60,
-    timeLimit: '4s',
+    timeLimit: '3s',
     ...timeouts,
-    nemesis: { schedule: [{ kind, target, at: '1500ms', for: '1s' }] },
+    nemesis: { schedule: [{ kind, target, at: '1s', for: '1s' }] },
     // How many operations fit into the fault depends on the machine.
-    limits: { minOkDuringFaults: 0 },
+    limits: { minOk: 100, minOkDuringFaults: 0 },
   };
   writeFileSync(join(folder.path, `${name}.yaml`), JSON.stringify(suite));
 
   const { outcome, runs, error, stderr } = await runSystem(folder.path, name, [`${name}.yaml`], skip);
   expect(outcome, stderr + JSON.stringify(error ?? runs[0]?.checkers)).toBe('pass');
   expect(runs).toMatchObject([{ outcome: 'pass', faults: [{ kind, state: 'in-force' }] }]);
-  expect(runs[0]?.ops.ok).toBeGreaterThan(0);
+  expect(runs[0]?.ops.ok).toBeGreaterThanOrEqual(100);
 });

@@ -6,13 +6,14 @@ import { latestRun, makeFolder, runCli } from '../support/test-cli.ts';
 const folder = makeFolder();
 afterAll(() => folder.remove());
 
-const tiny = ['--nodes', '1', '--nemesis', 'none', '--time-limit', '500ms'];
+const tiny = ['--nodes', '1', '--nemesis', 'none', '--time-limit', '500ms', '--seed', '1'];
 const runs = join(folder.path, 'results', 'smoke');
 let earlier: ReturnType<typeof filesBelow>;
 
 // An earlier run in the same results folder, which must stay unchanged.
 beforeAll(async () => {
-  expect((await runCli(folder.path, 'run', ...tiny)).code).toBe(0);
+  const suite = file('earlier.yaml', 'name: smoke\nsystem: raft\nworkload: kv\nnodes: 1\nlimits: { minOk: 50 }\n');
+  expect((await runCli(folder.path, 'run', suite, ...tiny)).code).toBe(0);
   earlier = filesBelow(runs);
   expect(earlier.size).toBeGreaterThan(5);
 });

@@ -18,6 +18,7 @@ system: raft
 nodes: 3
 workload: kv
 timeLimit: 10m
+seeds: 1
 nemesis:
   schedule:
     - { kind: pause, target: n1, at: 500ms, for: 9m }
@@ -80,7 +81,7 @@ describe('a run that is ended early', () => {
     writeFileSync(server, `${hangsInSecondBoot}\n${readFileSync(server, 'utf8')}`);
     const nemesis = { schedule: [{ kind: 'kill', target: 'n1', at: '100ms', for: '9m' }] };
     const settings = { system: './faultline/system.mjs', nodes: 1, workload: 'register', timeLimit: '10m', readyTimeout: '1h', nemesis };
-    writeFileSync(join(cwd, 'suite.yaml'), JSON.stringify({ name: 'unready', ...settings }));
+    writeFileSync(join(cwd, 'suite.yaml'), JSON.stringify({ name: 'unready', seeds: 1, ...settings }));
     const { child, ended } = startCli(cwd, ['run', 'suite.yaml']);
     await until(
       'the kill',

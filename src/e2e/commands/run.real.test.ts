@@ -3,11 +3,9 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { CampaignSummary } from '../../core/index.ts';
 import { latestRun, makeFolder, processesOf, runBuilt, runCli } from '../support/test-cli.ts';
-import { repeatStarvedRuns } from '../support/test-starvation.ts';
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
-repeatStarvedRuns(folder.path);
 
 // One successful operation during faults is enough, because the machine may be busy.
 writeFileSync(
@@ -20,7 +18,7 @@ workload: kv
 rate: 150
 timeLimit: 5s
 nemesis: { faults: [kill, partition-leader], interval: 2s, duration: 1500ms }
-limits: { minOkDuringFaults: 1 }
+limits: { minOk: 100, minOkDuringFaults: 1 }
 seeds: 7
 `,
 );
@@ -73,7 +71,21 @@ describe('a run of a correct system', () => {
     const cwd = mkdtempSync(join(folder.path, 'again-'));
     const [same, other] = await Promise.all([
       runCli(cwd, 'run', join(summary.runs[0]?.dir ?? '', 'plan.json'), '--reporter', 'json'),
-      runBuilt(cwd, 'run', '--nodes', '1', '--time-limit', '3', '--nemesis', 'none', '--reporter', 'json'),
+      runBuilt(
+        cwd,
+        'run',
+        join(folder.path, 'small.yaml'),
+        '--seed',
+        '1',
+        '--nodes',
+        '1',
+        '--time-limit',
+        '3',
+        '--nemesis',
+        'none',
+        '--reporter',
+        'json',
+      ),
     ]);
     expect([same.code, other.code]).toEqual([0, 0]);
     expect(JSON.parse(same.stdout)).toMatchObject({ outcome: 'pass', runs: [{ seed: 7 }] });

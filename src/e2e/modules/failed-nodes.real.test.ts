@@ -70,7 +70,7 @@ interface Reports extends CliResult {
 
 async function run(name: string, entry: string): Promise<Reports> {
   const at = (file: string): string => join(project, `${name}.${file}`);
-  const load = 'workload: { name: register, keys: 1, mix: { read: 1, write: 1 } }, nemesis: none, timeLimit: 1s';
+  const load = 'workload: { name: register, keys: 1, mix: { read: 1, write: 1 } }, nemesis: none, timeLimit: 1s, limits: { minOk: 100 }';
   writeFileSync(at('yaml'), `name: ${name}\ndefaults: { system: ./shop.mjs, nodes: 1, ${load} }\nentries:\n  - { ${entry} }\n`);
   writeFileSync(at('md'), '');
   const reporters = `text,github,json=${name}.json,junit=${name}.xml`;

@@ -7,8 +7,8 @@ import { makeFolder, runCli } from '../support/test-cli.ts';
 import { repository } from '../support/test-own-project.ts';
 
 describe.skipIf(!hasProgram('actionlint'))('actionlint accepts', () => {
-  it('the workflow that publishes the package', () => {
-    expectValid(readFileSync(join(repository, '.github/workflows/publish.yml'), 'utf8'));
+  it.each(readdirSync(join(repository, '.github/workflows')))('our own workflow %s', (name) => {
+    expectValid(readFileSync(join(repository, '.github/workflows', name), 'utf8'));
   });
 
   it.each(['init', 'init --own --speaks http'])('the workflow of `%s`', async (command) => {

@@ -1,12 +1,13 @@
 import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, vi } from 'vitest';
+import { vi } from 'vitest';
 import { standardOutput } from '../../cli/ending.ts';
 import { runCommandLine } from '../../cli/program.ts';
+import { killAfterFile } from '../../test-resources.ts';
 
+export { makeFolder } from '../../test-resources.ts';
 export { until } from '../../test-wait.ts';
 
 /** The built program. */
@@ -17,19 +18,6 @@ export interface CliResult {
   readonly stdout: string;
   readonly stderr: string;
 }
-
-/** A temporary folder with a blank in its name, as users have them. */
-export function makeFolder(): { readonly path: string; remove(): void } {
-  const path = mkdtempSync(join(tmpdir(), 'faultline test '));
-  return { path, remove: () => rmSync(path, { recursive: true, force: true }) };
-}
-
-const running = new Set<ChildProcess>();
-
-// A failed test may leave its program running, so it is killed here. The guard of its run then ends the nodes.
-afterAll(() => {
-  for (const { pid } of running) if (pid !== undefined) process.kill(-pid, 'SIGKILL');
-});
 
 /** These tests may run in a CI job. The programs that they start must not detect it, unless a test requires it. */
 const outsideOfCi = { CI: '', GITHUB_ACTIONS: '', GITLAB_CI: '', BUILDKITE: '' };
@@ -52,8 +40,7 @@ export function startCli(
     detached: true,
     env: { ...process.env, ...outsideOfCi, ...env },
   });
-  running.add(child);
-  child.on('exit', () => running.delete(child));
+  killAfterFile(child);
   let stdout = '';
   let stderr = '';
   child.stdout?.on('data', (bytes) => {

@@ -1,12 +1,11 @@
 /** A project folder with its own cache of images, in which the built program runs as an ordinary user if that is possible. */
 import { spawnSync } from 'node:child_process';
-import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { expect } from 'vitest';
 import type { RunVerdict } from '../../core/index.ts';
-import { main } from './test-cli.ts';
+import { main, makeFolder } from './test-cli.ts';
 
 const NOBODY = { uid: 65_534, gid: 65_534 };
 const user = spawnSync(process.execPath, [main, '--version'], { ...NOBODY, cwd: '/' }).status === 0 ? NOBODY : {};
@@ -14,7 +13,8 @@ const user = spawnSync(process.execPath, [main, '--version'], { ...NOBODY, cwd: 
 type Command = Promise<{ stdout: string; all: string; exitCode?: number }> & { readonly pid?: number | undefined };
 
 export class Project {
-  readonly folder: string = mkdtempSync(join(tmpdir(), 'faultline images '));
+  readonly #temporary = makeFolder('faultline images ');
+  readonly folder: string = this.#temporary.path;
 
   /** Further variables of the program. */
   env: Readonly<Record<string, string>> = {};
@@ -57,6 +57,6 @@ export class Project {
   }
 
   remove(): void {
-    rmSync(this.folder, { recursive: true, force: true });
+    this.#temporary.remove();
   }
 }

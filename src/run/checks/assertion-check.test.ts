@@ -74,7 +74,7 @@ it('says of every declared or written name whether it was ever true', () => {
       const expected = new Map(known.map((each) => [each, written.some(([other, condition]) => other === each && condition)]));
       expect(new Map(Object.entries(readLog(log, declared).sometimes() ?? {}))).toEqual(expected);
     }),
-    { seed: 1, numRuns: 50 },
+    { numRuns: 50 },
   );
 });
 

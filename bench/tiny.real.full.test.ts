@@ -1,0 +1,12 @@
+import { afterAll, it } from 'vitest';
+import { hasProgram } from '../nodes/test-programs.ts';
+import { makeFolder } from '../src/test-resources.ts';
+import { expectFigures, runsWithClusters } from './test-tiny-runs.ts';
+
+const { path: folder, remove } = makeFolder('faultline-tiny-');
+afterAll(remove);
+
+it.for(Object.entries(runsWithClusters))('npm run %s', async ([name, run], { skip }) => {
+  skip(name === 'bench:images' && !hasProgram('busybox', ['true']));
+  await expectFigures(folder, name, run);
+});

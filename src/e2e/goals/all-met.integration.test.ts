@@ -1,0 +1,16 @@
+import { afterAll, describe, expect, it } from 'vitest';
+import { GoalSystems } from './test-systems.ts';
+
+const systems = new GoalSystems();
+afterAll(() => systems.remove());
+const timing = 'timing: () => ({ roundMs: 200, failoverMs: [4000, 5000] }),';
+
+describe('the default run of a cluster', () => {
+  it('passes a correct one with every goal met', async () => {
+    const { code, stdout, goal } = await systems.simulate(systems.replicas('none', timing));
+    expect(code).toBe(0);
+    expect(stdout).not.toContain('not tested');
+    expect(goal('node > node is broken so that only the reply is lost')?.evidence).toBeDefined();
+    expect(goal('the cluster has a node that is partitioned for longer than a failover')?.evidence).toMatch(/each node/);
+  });
+});

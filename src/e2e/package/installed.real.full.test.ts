@@ -1,0 +1,122 @@
+/** In a project that installed only the packed file: the example's test, and every command of the README and docs/reference/commands.md. */
+import { spawn, spawnSync } from 'node:child_process';
+import { chmodSync, cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
+import { optimizeLater } from '../support/test-cli.ts';
+import { makeInstalledProject, repository } from '../support/test-own-project.ts';
+
+const folder = makeInstalledProject();
+const project = folder.path;
+const programs = join(project, 'node_modules', '.bin');
+afterAll(() => folder.remove());
+
+const readText = (path: string): string => readFileSync(join(repository, path), 'utf8');
+
+describe('the test of the example', () => {
+  const example = join(project, 'node_modules', 'faultline', 'docs', 'own-system');
+  const store = join(project, 'store');
+
+  it('passes, and its assertion explains the violation if the store has a bug', () => {
+    symlinkSync(join(repository, 'node_modules', 'vitest'), join(project, 'node_modules', 'vitest'));
+    cpSync(example, store, { recursive: true });
+    const text = readFileSync(join(store, 'faults.spec.mjs'), 'utf8');
+    writeFileSync(
+      join(store, 'bug.spec.mjs'),
+      text.replace('run({ ...store,', "run({ ...store, bug: 'local-reads', stopOnViolation: true,"),
+    );
+    const { status, stdout, stderr } = runVitest();
+    expect([status, stdout]).toEqual([1, expect.stringContaining('1 failed | 1 passed')]);
+    expect(stdout).toContain('✓ faults.spec.mjs');
+    expect(stderr).toContain('Your service gave wrong answers');
+    expect(stderr).toMatch(/ report +\/.+\/store\/results\/.+\/report\.html\n.* run again +npx faultline run .*--bug local-reads/);
+  });
+
+  function runVitest(): ReturnType<typeof spawnSync> {
+    // Without the environment of this test run, which would change Vitest's behaviour.
+    const env = { PATH: process.env['PATH'], HOME: process.env['HOME'], NO_COLOR: '1' };
+    return spawnSync(process.execPath, ['../node_modules/vitest/vitest.mjs', 'run', '--maxWorkers=1', '--no-isolate'], {
+      cwd: store,
+      env,
+      encoding: 'utf8',
+    });
+  }
+});
+
+describe('the README and the page of commands', () => {
+  const pages = readText('README.md') + readText('docs/reference/commands.md');
+  const commands = [...pages.matchAll(/^ {4}(npx faultline .+?)(?: {2,}.*)?$|`(npx faultline [^`]+)`/gm)].map(
+    ([, line, inline]) => line ?? inline ?? '',
+  );
+
+  it('has commands', () => {
+    expect(commands.length).toBeGreaterThan(20);
+    // `--open` starts this program instead of a browser.
+    writeFileSync(join(programs, 'xdg-open'), '#!/bin/sh\n');
+    chmodSync(join(programs, 'xdg-open'), 0o755);
+  });
+
+  // In the order of the pages, because most commands use the results of earlier ones.
+  it.each(commands)('%s', async (command) => {
+    if (command.endsWith(' run faultline/suite.yaml')) shorten(join(project, 'faultline', 'suite.yaml'));
+    if (command.includes(' counter.py '))
+      cpSync(join(project, 'node_modules/faultline/docs/crash/counter.py'), join(project, 'counter.py'));
+    const { code, output } = await enter(command, { npx: command === commands[0] });
+    expect(code, output).toBe(expectedCode(command));
+  });
+});
+
+/** Makes the suite of `init --own` faster: each entry runs once, for half the time. */
+function shorten(file: string): void {
+  const text = readFileSync(file, 'utf8');
+  expect(text).toContain('seeds: 1..3\n');
+  expect(text).toContain('timeLimit: 6s\n');
+  writeFileSync(file, text.replace('seeds: 1..3\n', 'seeds: 1\n').replace('timeLimit: 6s\n', 'timeLimit: 3s\n'));
+}
+
+function expectedCode(command: string): number {
+  return command.includes('--bug') || command.includes('plan.json') ? 1 : 0;
+}
+
+/** Options that make a command shorter, and change nothing that is tested here. */
+function faster(command: string): string {
+  // The first violation suffices, and real processes need not go on for ten seconds.
+  if (command.includes(' run --bug ') || command.endsWith(' run faultline/suite.yaml')) return ' --stop-on-violation';
+  // With a fixed seed, the run has the same faults each time.
+  if (command.includes(' run --nodes ')) return ' --rate 50 --seed 1';
+  // The tests of `ci-recipes` run the suite of `init` in full.
+  if (command.includes(' run faultline.yaml ')) return ' --time-limit 4s';
+  // The load under which each fault is tried grows with the number of nodes.
+  if (command.includes(' doctor ')) return ' --nodes 2';
+  // Twenty seeds are not worth a second worker.
+  if (command.includes(' sim --bug ') || command.includes(' bugs run ')) return ' --jobs 1';
+  if (command.includes(' sim ')) return ' --jobs 1 --nodes 3 --rate 20';
+  return command.includes(' shrink ') ? ' --budget 1s' : '';
+}
+
+/** Runs a command in a shell. `faultline serve` is ended with Ctrl-C when it has started. */
+function enter(command: string, { npx = false } = {}): Promise<{ readonly code: number | null; readonly output: string }> {
+  // For an installed package, npx only starts the program in `.bin`, which is faster without npx.
+  const installed = npx ? command : command.replace('npx faultline', `exec node ${optimizeLater} node_modules/.bin/faultline`);
+  const line = `${installed}${faster(command)}`;
+  // The commands must not detect CI, even if this test runs there.
+  const env = { ...process.env, CI: '', PATH: `${programs}:${process.env['PATH']}` };
+  const child = spawn('sh', ['-c', line], { cwd: project, env, stdio: ['ignore', 'pipe', 'pipe'], detached: true });
+  let isRunning = true;
+  child.on('exit', () => {
+    isRunning = false;
+  });
+  const signal = (name: NodeJS.Signals): void => {
+    if (isRunning && child.pid !== undefined) process.kill(-child.pid, name);
+  };
+  // If the test fails, the program may still be running.
+  onTestFinished(() => signal('SIGKILL'));
+  let output = '';
+  for (const stream of [child.stdout, child.stderr])
+    stream.on('data', (bytes) => {
+      const isServing = output.includes('Ctrl-C');
+      output += String(bytes);
+      if (command.endsWith(' serve') && !isServing && output.includes('Ctrl-C')) signal('SIGINT');
+    });
+  return new Promise((resolve) => child.on('close', (code) => resolve({ code, output })));
+}

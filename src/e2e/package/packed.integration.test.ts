@@ -1,0 +1,133 @@
+/** The packed file in a project that installed nothing else: its files, links and types. */
+import { spawnSync } from 'node:child_process';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join, normalize } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { makeInstalledProject, repository } from '../support/test-own-project.ts';
+
+const folder = makeInstalledProject();
+const project = folder.path;
+afterAll(() => folder.remove());
+
+const readText = (path: string): string => readFileSync(join(repository, path), 'utf8');
+
+describe('the packed file', () => {
+  const { filename, files } = folder.packed;
+  const paths = files.map(({ path }) => path);
+
+  it('has the file name that the README uses', () => {
+    expect(readText('README.md')).toContain(`npm i -D ./${filename}`);
+  });
+
+  it('contains the program, the checker, the suites and all guides, but no tests or sources', () => {
+    const guides = readdirSync(join(repository, 'docs'), { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.md'));
+    expect(paths).toEqual(
+      expect.arrayContaining([
+        'dist/src/cli/main.js',
+        'dist/src/cluster/local/node-clocks.c',
+        'dist/nodes/adapters/pysyncobj/server.py',
+        'dist/nodes/adapters/ovsdb/relay-main.js',
+        'dist/src/cli/commands/init/templates/Dockerfile.dockerignore',
+        'dist/nodes/raft/main.js',
+        'node_modules/porcupine-wasm/dist/node.js',
+        '.devcontainer/Dockerfile',
+        'workloads/suites/smoke.yaml',
+        'workloads/suites/schema.json',
+        ...guides.map((name) => `docs/${name}`),
+      ]),
+    );
+    // No other files, and no tests or sources in dist.
+    const shipped =
+      /^(package\.json|LICENSE|[^/]+\.md|docs\/[^/]+\.(md|png|schema\.json)|(bench|checkers\/porcupine-wasm)\/[^/]+\.md|(docs\/(walkthroughs|guides|reference|application|crash|findings|own-system|own-raft|lessons|maelstrom)|\.devcontainer|workloads\/suites|dist|node_modules\/porcupine-wasm)\/.+)$/;
+    expect(paths.filter((path) => !shipped.test(path))).toEqual([]);
+    expect(paths.filter((path) => /\.map$|\.test\.|\/test-|(?<!\.d)\.ts$/.test(path))).toEqual([]);
+  });
+
+  it('contains every file and heading that its pages link to', () => {
+    const pages = paths.filter((path) => path.endsWith('.md'));
+    const links = pages.flatMap((page) => linksOf(page).map((to) => ({ page, to })));
+    expect(links.length).toBeGreaterThan(50);
+    const broken = links.filter(({ page, to }) => {
+      const [path = '', heading] = to.split('#');
+      const target = path === '' ? page : normalize(join(dirname(page), path)).replace(/\/$/, '');
+      if (!paths.some((each) => each === target || each.startsWith(`${target}/`))) return true;
+      return heading !== undefined && !headingsOf(target).includes(heading);
+    });
+    expect(broken).toEqual([]);
+  });
+});
+
+function linksOf(page: string): string[] {
+  const text = readText(page).replace(/```[\s\S]*?```/g, '');
+  return [...text.matchAll(/\]\(([^)\s]+)\)/g)].map(([, to = '']) => to).filter((to) => !/^[a-z]+:/.test(to));
+}
+
+/** The anchors of the headings, as on GitHub. */
+function headingsOf(page: string): string[] {
+  const headings = readText(page).matchAll(/^#+ (.+)$/gm);
+  return [...headings].map(([, title = '']) =>
+    title
+      .toLowerCase()
+      .replace(/[^\p{L}\p{N} _-]/gu, '')
+      .replaceAll(' ', '-'),
+  );
+}
+
+describe('a project that installed only faultline', () => {
+  it('can check transactions, with types', () => {
+    const lines = [
+      "import { checkTransactions, type TransactionEvent } from 'faultline/transactions';",
+      "const events: TransactionEvent[] = [{ process: 0, type: 'invoke', value: [['r', 'x', null]] }, { process: 0, type: 'ok', value: [['r', 'x', [1]]] }];",
+      "console.log(checkTransactions(events, { model: 'list-append' }).findings[0]?.evidence.kind);",
+    ];
+    expect(compile('isolation.mts', lines)).toEqual([0, '']);
+    const { stdout, stderr } = spawnSync(process.execPath, ['isolation.mjs'], { cwd: project, encoding: 'utf8' });
+    expect([stdout, stderr]).toEqual(['unwritten-value\n', '']);
+  });
+
+  it('can use the checker library, also in workers, with types', () => {
+    const lines = [
+      "import { check, checkAsync, kv, type HistoryEvent } from 'faultline/porcupine-wasm';",
+      "import { defineSystem } from 'faultline/system';",
+      'const history: HistoryEvent[] = Array.from({ length: 1000 }, (_, i) => [',
+      "  { process: 0, type: 'invoke' as const, f: 'put', key: 'k' + (i % 2), value: i },",
+      "  { process: 0, type: 'ok' as const, f: 'put', key: 'k' + (i % 2), value: i },",
+      ']).flat();',
+      "const stale: HistoryEvent[] = [{ process: 1, type: 'invoke', f: 'get', key: 'k0' }, { process: 1, type: 'ok', f: 'get', key: 'k0', value: 0 }];",
+      "const verdicts = [check(kv, history).verdict, (await checkAsync('kv', [...history, ...stale], { workers: 2 })).verdict];",
+      'console.log(verdicts.join(), typeof defineSystem);',
+      '// @ts-expect-error the model is missing',
+      'const wrong = () => check(history);',
+    ];
+    expect(compile('mine.mts', lines)).toEqual([0, '']);
+    const { stdout, stderr } = spawnSync(process.execPath, ['mine.mjs'], { cwd: project, encoding: 'utf8' });
+    expect([stdout, stderr]).toEqual(['valid,invalid function\n', '']);
+  });
+
+  it('can import `faultline` in tests, with types, and require it in CommonJS', () => {
+    const event = "{ process: 0, type: 'invoke', f: 'read', key: 'x' }";
+    const lines = [
+      "import { check, run, type RunOptions } from 'faultline';",
+      "const options: RunOptions = { system: './store.mjs', nemesis: ['partition', 'kill'], timeLimit: '5s' };",
+      'export const problem = async (): Promise<string | undefined> => (await run(options)).problem;',
+      `export const checked = check([${event}], { model: 'register' });`,
+      '// @ts-expect-error a misspelt option',
+      "export const wrong = () => run({ nemeses: ['kill'] });",
+    ];
+    expect(compile('tests.mts', lines)).toEqual([0, '']);
+    writeFileSync(
+      join(project, 'tests.cjs'),
+      `require('faultline').check([${event}], { model: 'register' }).then(({ outcome }) => console.log(outcome));`,
+    );
+    const { stdout, stderr } = spawnSync(process.execPath, ['tests.cjs'], { cwd: project, encoding: 'utf8' });
+    expect([stdout, stderr]).toEqual(['inconclusive\n', '']);
+  });
+
+  function compile(name: string, lines: readonly string[]): readonly [status: number | null, output: string] {
+    writeFileSync(join(project, name), lines.join('\n'));
+    const options = { module: 'nodenext', target: 'es2022', strict: true, types: [] };
+    writeFileSync(join(project, 'tsconfig.json'), JSON.stringify({ compilerOptions: options, include: [name] }));
+    const { status, stdout } = spawnSync(join(repository, 'node_modules/.bin/tsc'), ['-p', project], { encoding: 'utf8' });
+    return [status, stdout];
+  }
+});
