@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { LinkRule } from '../core/index.ts';
+import { cutsLink } from './link-decision.ts';
 import { link, passed, world } from './test-table.ts';
 
 describe('composition', () => {
@@ -103,4 +104,11 @@ describe('draws', () => {
       }),
     );
   });
+});
+
+it('a link is cut only by a rule that drops every message', () => {
+  expect(cutsLink({ kind: 'drop' })).toBe(true);
+  expect(cutsLink({ kind: 'drop', probability: 1 })).toBe(true);
+  expect(cutsLink({ kind: 'drop', probability: 0.99 })).toBe(false);
+  expect(cutsLink({ kind: 'drop', match: { type: 'vote' } })).toBe(false);
 });

@@ -12,6 +12,6 @@ it('adds a fault that lets a majority serve if the drawn faults leave it little 
     const { system, faults } = drawPlan(testEntry, seed, 'swarm').plan;
     return servedMs(faults, system.nodes.length, timing(system.config), own) < 2000;
   });
-  // With any other kind of fault added instead, more than a third of the seeds would be too short.
-  expect(tooShort.length).toBeLessThan(75);
+  // 53 seeds are too short. With any kind of fault added instead, 63 would be.
+  expect(tooShort.length).toBeLessThan(58);
 });
