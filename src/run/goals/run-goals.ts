@@ -4,7 +4,7 @@
  */
 import { type FaultReport, type FaultStep, faultKindOf, type Goal, type HistoryEvent, type Plan } from '../../core/index.ts';
 import { isAddedTask } from '../../nemesis/index.ts';
-import { plural } from '../../report/index.ts';
+import { formatCount, plural } from '../../report/index.ts';
 import { applicationGoals } from './application-goals.ts';
 import { goal } from './goal.ts';
 import type { LoadCounts } from './load-counts.ts';
@@ -86,7 +86,7 @@ function loadSizeGoals({ limits: { minOk } }: Plan, { okInSafety }: LoadCounts):
   const text = {
     what: 'enough operations of the load succeed',
     test: 'size of the load',
-    lack: `only ${succeeded} of the load succeeded, and limits.minOk asks for ${minOk}`,
+    lack: `only ${succeeded} of the load succeeded, and limits.minOk asks for ${formatCount(minOk)}`,
     advice: 'Raise the rate or the time limit, or lower limits.minOk',
   };
   return [goal(text, okInSafety >= minOk && succeeded)];
