@@ -11,8 +11,12 @@ const CORRECT_RUNS = 2000;
 const LONG_CORRECT_RUNS = 10;
 /** Number of seeds within which a broken rule must be found. */
 const SEEDS_PER_BUG = 200;
+/** The seed and size of runs in which nothing happens that a rule could compare. */
+const IDLE_RUNS = [
+  [608582009, 5],
+  [878980526, 1],
+];
 
-// A rare run of one node does so little that its verdict is `unknown`.
 const seeds = fc.integer({ min: 0, max: 2 ** 31 });
 const sizes = fc.constantFrom(1, 3, 5);
 
@@ -20,11 +24,12 @@ describe('random runs of a correct Raft', () => {
   it('have no findings', () => {
     fc.assert(
       fc.property(seeds, sizes, (seed, nodeCount) => {
-        const { findings, verdict } = checkTrace(modelTrace({ seed, nodeCount, steps: STEPS, rules: correctRules }));
+        const items = modelTrace({ seed, nodeCount, steps: STEPS, rules: correctRules });
+        const { findings, verdict } = checkTrace(items);
         expect(findings).toEqual([]);
-        expect(verdict).toBe('valid');
+        expect(verdict).toBe(isIdle(items) ? 'unknown' : 'valid');
       }),
-      { numRuns: CORRECT_RUNS },
+      { numRuns: CORRECT_RUNS + IDLE_RUNS.length, examples: IDLE_RUNS },
     );
   });
 
@@ -94,6 +99,12 @@ describe('random runs of a broken Raft', () => {
     );
   });
 });
+
+/** A run without a leader, without a message and with at most one read gives too little evidence for a pass. */
+function isIdle(items: readonly TraceItem[]): boolean {
+  const count = (name: string) => items.filter((item) => item.kind === 'event' && item.event.event === name).length;
+  return count('lead') === 0 && count('send') === 0 && count('read') < 2;
+}
 
 /** Keeps the order of each node's events, and draws the order between nodes. */
 function shuffled(items: readonly TraceItem[], draws: Iterator<number>): TraceItem[] {
