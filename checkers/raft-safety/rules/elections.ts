@@ -94,6 +94,7 @@ export function electionSafety(context: RuleContext): Rule {
   }
 
   function findVote({ term, leader, location }: Election, voter: NodeId): void {
+    declaration.expect('send');
     const view = context.view(voter);
     if (view === undefined)
       return ledger.addBlindSpot(`${leader} counted a vote of ${voter} in term ${term}, and there is no trace of ${voter} at all`);
