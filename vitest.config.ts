@@ -39,6 +39,9 @@ const projects = [
   return { extends: true, test: { ...project, exclude: taken } };
 });
 
+/** A fuzzer demands a share of invalid inputs, which so few rounds may miss by chance. Only the whole file gets a fresh seed. */
+const sample = { name: 'unit-sample', include: named('.random'), env: { FUZZ_ROUNDS: '0.1', FUZZ_SEED: '1' } };
+
 /**
  * Long files begin first, so that none goes on alone at the end. Vitest knows their durations only from an earlier run, and otherwise goes
  * by their size, which says little about a file that starts programs. A project stays together, because a worker serves only one.
@@ -73,6 +76,6 @@ export default defineConfig({
     isolate: false,
     setupFiles: ['src/test-setup.ts'],
     exclude: ['**/node_modules/**', '**/dist/**'],
-    projects: [...projects, { extends: true, test: { name: 'unit-sample', include: named('.random'), env: { FUZZ_ROUNDS: '0.1' } } }],
+    projects: [...projects, { extends: true, test: sample }],
   },
 });
