@@ -36,7 +36,7 @@ export const runsWithClusters: Readonly<Record<string, TinyRun>> = {
     args: ['--only=write-behind', '--seeds=1', '--variants=twin'],
     prints: /\| write-behind \| twin \| this \| 0 \| 1 \| 0 \| 0 \| 0 \|/,
   },
-  'bench:steps': { args: ['--time-limit=500ms', '--rounds=1'], prints: /median ratio \d\.\d\d/ },
+  'bench:steps': { args: ['--time-limit=500ms', '--rounds=1'], prints: /median ratio \d+\.\d\d/ },
   'bench:gate': {
     args: ['--right=0', '--slow=0', '--wrong=1', '--seeds=1', '--repeat=1'],
     prints: /with a bug: [01] of 1 gates right/,
