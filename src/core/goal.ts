@@ -2,6 +2,8 @@
 import { addTo } from './collections.ts';
 
 export interface Goal {
+  /** The same in all runs of one entry: a scenario and its place, like `each-service/kill/api`. Absent in runs of earlier releases, and for goals that follow from the history. */
+  readonly id?: string;
   /** A sentence, which is the same in all runs of one entry: `api is killed under load`. */
   readonly what: string;
   /** False if the user's options have ruled it out, or if a correct system may give no chance to meet it. */

@@ -4,6 +4,7 @@
  */
 
 export { checkSchedule } from './check-schedule.ts';
+export { DecisionLog } from './decision-log.ts';
 export {
   describeUnmet,
   type FaultSupport,

@@ -36,6 +36,7 @@ import {
   type Workload,
   worldNamed,
 } from '../core/index.ts';
+import { DecisionLog } from '../nemesis/index.ts';
 import { createRun, type RunWriter } from '../store/index.ts';
 import { ExhaustionWatch } from './checks/exhaustion.ts';
 import { FaultCheck } from './checks/fault-check.ts';
@@ -114,8 +115,7 @@ export async function runLocally(options: LocalRunOptions): Promise<RunVerdict> 
   for (const warning of writer.warnings) process.stderr.write(`faultline: ${warning}\n`);
   try {
     await options.started?.(writer.dir);
-    // The run adds its aimed faults to the plan, so it needs a copy.
-    return await new LocalRun({ ...options, plan: { ...plan } }, credentials, writer).run();
+    return await new LocalRun({ ...options, plan: Object.freeze({ ...plan }) }, credentials, writer).run();
   } finally {
     writer.close();
   }
@@ -125,6 +125,7 @@ class LocalRun {
   readonly #options: LocalRunOptions;
   readonly #credentials: ServiceCredentials;
   readonly #writer: RunWriter;
+  readonly #decisions: DecisionLog;
   readonly #record: RunRecord;
   readonly #secrets: Secrets;
   readonly #system: RunSystem;
@@ -150,7 +151,9 @@ class LocalRun {
     this.#writer = writer;
     this.#exhaustion = new ExhaustionWatch(plan, writer, (error) => this.#phases?.fail(error));
     this.#secrets = new Secrets({ ...options.environment, ...tokensOf(credentials) }, reservedWords(plan, system), publicEnvOf(system));
+    this.#decisions = new DecisionLog(plan);
     this.#record = new RunRecord({
+      decisions: this.#decisions,
       workload: this.#system.workload,
       ...{ plan, checkers, writer, traced: isTraced(system), system: this.#system.system, secrets: this.#secrets },
       found: (checker, finding) => this.#found(checker, finding),
@@ -225,6 +228,7 @@ class LocalRun {
       warn: (message) => printWarning(this.#secrets.mask(message)),
       hide: (secret) => this.#secrets.hide(secret),
       counts: record.counts,
+      decisions: this.#decisions,
       violationFound: () => this.#findings > 0,
       hold: (release) => {
         if (keepRunning === undefined) release();

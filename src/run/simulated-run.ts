@@ -17,6 +17,7 @@ import {
   runsPrograms,
   type TraceItem,
 } from '../core/index.ts';
+import { DecisionLog } from '../nemesis/index.ts';
 import { createRun, type RunWriter } from '../store/index.ts';
 import { mapServices } from '../system/resolve.ts';
 import { Recorder } from './clients/recorder.ts';
@@ -100,6 +101,7 @@ class Simulation {
   /** Only for a system of Node programs. */
   readonly #module: ModuleProcess | undefined;
   readonly #secrets: Secrets | undefined;
+  readonly #decisions: DecisionLog;
   readonly #record: RunRecord;
   readonly #wallStart = performance.now();
   #phases: RunPhases | undefined;
@@ -108,8 +110,7 @@ class Simulation {
 
   constructor(options: SimulatedRunOptions, writer: RunWriter | undefined) {
     const { workload, system, checkers } = options.expansion;
-    // The run adds its aimed faults to the plan, so it needs a copy.
-    const plan = { ...options.expansion.plan };
+    const plan = Object.freeze({ ...options.expansion.plan });
     this.#options = options;
     this.#writer = writer;
     this.#plan = plan;
@@ -124,7 +125,9 @@ class Simulation {
       workload,
     );
     this.#secrets = this.#module === undefined ? undefined : new Secrets({}, reservedWords(plan, system), publicEnvOf(system));
+    this.#decisions = new DecisionLog(plan);
     this.#record = new RunRecord({
+      decisions: this.#decisions,
       ...defined({ secrets: this.#secrets }),
       workload: this.#system.workload,
       ...{ plan, checkers, writer, traced: isTraced(system), system: this.#system.system },
@@ -169,7 +172,7 @@ class Simulation {
     });
     return {
       verdict,
-      plan: this.#plan,
+      plan: this.#decisions.toPlan(),
       history: this.#record.history,
       eventCount: cluster.eventCount(),
       virtualMs: cluster.nowUs() / 1000,
@@ -200,6 +203,7 @@ class Simulation {
       warn: (message) => void (this.#warnings.size < WARNINGS_MAX && this.#warnings.add(message)),
       hide: (secret) => this.#secrets?.hide(secret),
       counts: record.counts,
+      decisions: this.#decisions,
       violationFound: () => this.#findingCount > 0,
       hold: (release) => release(),
     };

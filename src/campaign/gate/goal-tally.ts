@@ -10,7 +10,7 @@ export class GoalTally {
   add({ plan: entry = '', seed, goals = [] }: RunSummary): void {
     for (const goal of goals) {
       if (goal.place === undefined) continue;
-      const key = `${entry} ${goal.what}`;
+      const key = `${entry} ${goal.id ?? goal.what}`;
       const known = this.#goals.get(key)?.goal;
       if (known !== undefined && (isMet(known) || (!isMet(goal) && !goal.required))) continue;
       this.#goals.set(key, { entry, goal: isMet(goal) ? { ...goal, evidence: `seed ${seed}: ${goal.evidence}` } : goal });

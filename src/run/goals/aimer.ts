@@ -229,6 +229,7 @@ export class Aimer {
     if (plan.core === undefined || plan.phases.coreMs === 0 || plan.aims?.overtimeMs === 0) return;
     const core = this.#aimedCore(plan.core);
     this.#striker.amend({ core });
+    this.#options.decisions.choseCore(core);
     const killed = core.stops.flatMap(({ node, how }) => (how === 'dead' && activity.hasAnswered(node) ? node : []));
     const haveRecovered = (): boolean => killed.every((node) => !activity.owing.has(node));
     if (!(yield* this.#striker.until(haveRecovered, plan.phases.convergenceMs + plan.phases.coreMs))) this.#striker.isStuck = true;

@@ -2,7 +2,7 @@
 import { type CheckerResult, type FaultReport, type Goal, openGoals } from '../../core/index.ts';
 import { formatSeconds, provesNothing } from '../../report/index.ts';
 
-type GoalText = Pick<Goal, 'what' | 'test' | 'place' | 'advice'> & { readonly lack: string; readonly required?: boolean };
+type GoalText = Pick<Goal, 'id' | 'what' | 'test' | 'place' | 'advice'> & { readonly lack: string; readonly required?: boolean };
 
 /** A goal is required unless it says otherwise. Its `lack` is kept only if there is no evidence. */
 export function goal({ lack, required = true, ...text }: GoalText, evidence: string | false | undefined): Goal {

@@ -19,7 +19,7 @@ import {
   type ServicePlan,
   servicePlanOf,
 } from '../../core/index.ts';
-import type { Nemesis } from '../../nemesis/index.ts';
+import type { DecisionLog, Nemesis } from '../../nemesis/index.ts';
 import type { Activity } from './activity.ts';
 import { dials, lastingServicesOf, linksInUse, type ServiceLink } from './places.ts';
 
@@ -36,6 +36,7 @@ const REST_MS = [100, 300] as const;
 export interface StrikerOptions {
   /** The run's own copy. It gains each fault that is added. */
   readonly plan: Plan;
+  readonly decisions: DecisionLog;
   readonly clock: Clock;
   readonly nemesis: Nemesis;
   readonly activity: Activity;
@@ -131,6 +132,7 @@ export class Striker {
     if (!this.canStrike || plan.aims === undefined) return ended();
     const step: FaultStep = { ...wanted, when: { atMs: Math.round(this.elapsedMs) } };
     this.amend({ faults: [...plan.faults, step], aims: { ...plan.aims, added: [...plan.aims.added, step.id] } });
+    this.#options.decisions.injected(step);
     if (restartsNodes(step.kind)) for (const service of this.#servicesOf(step)) this.#restarted.add(service);
     else if (step.forMs !== undefined) this.#hasBrokenLinks = true;
     if (!isBeside && overlapMs === 0) return yield (done) => this.#begin(step, done);

@@ -227,6 +227,7 @@ export function writeGoals(probed: readonly Probed[], plan: Plan): Goal[] {
     const isApplication = plan.workload.invariants !== undefined;
     const left = own.find(({ f, state }) => state === 'failed' || (isApplication ? !isTaken(f) : !kinds.some(isTaken)));
     const text = {
+      id: `writes-after-faults/${service.name || 'cluster'}`,
       what: `${nameOf(service)} takes writes again after the faults`,
       test: 'writes after the faults',
       place: nameOf(service),

@@ -27,17 +27,15 @@ import {
   whoServesWith,
   withJob,
 } from '../../core/index.ts';
-import { createNemesis, type Nemesis } from '../../nemesis/index.ts';
+import { createNemesis, type DecisionLog, type Nemesis } from '../../nemesis/index.ts';
 import { oneLine, readable } from '../../report/index.ts';
 import { guardWorkload } from '../../system/index.ts';
 import { guardResolved, type RunMoment, TypeErrors } from '../../system/resolve.ts';
 import { openThreads } from '../clients/client-thread.ts';
 import { clientRulesOf } from '../clients/service-clients.ts';
 import { Activity } from '../goals/activity.ts';
-import { Aimer } from '../goals/aimer.ts';
-import { coreGoals, unseenLinkGoals } from '../goals/cluster-goals.ts';
 import type { LoadCounts } from '../goals/load-counts.ts';
-import { retireService } from '../goals/places.ts';
+import { RunFaults } from '../goals/run-faults.ts';
 import { readOnlyOperations } from '../plan/systems.ts';
 import { catchingUncaught } from '../uncaught.ts';
 import { awaitConvergence, checkCoreAvailability, coreNodes, lostNodes, timeoutFactorOf, whyNoRecovery } from './core-phase.ts';
@@ -55,6 +53,7 @@ export interface RunPhasesOptions extends NodeWatchOptions {
   readonly workload: Workload;
   readonly note: (note: { readonly [field: string]: Json }) => void;
   readonly counts: LoadCounts;
+  readonly decisions: DecisionLog;
   readonly violationFound: () => boolean;
   /** Called after the final reads. The cluster is stopped once `release` is called. */
   readonly hold: (release: () => void) => void;
@@ -153,7 +152,7 @@ class Phases implements RunPhases {
   readonly #threads: ReturnType<typeof openThreads>;
   readonly #watch: NodeWatch;
   readonly #evidence: LivenessEvidence = {};
-  readonly #aimer: Aimer;
+  readonly #faults: RunFaults;
   readonly #checks: FinalChecks;
   /** Whether the final checks were made in the middle of the run, and have found a service that does not recover. */
   #isJudged = false;
@@ -161,6 +160,7 @@ class Phases implements RunPhases {
   /** Set during the safety phase. */
   #safetyEndsAt: Ms | undefined;
   #interrupted: string | undefined;
+  #scenarioError: Error | undefined;
   #over = false;
   /** How often the harness was late, if the system does not promise to survive a pause. */
   #lagsOutside = 0;
@@ -174,7 +174,7 @@ class Phases implements RunPhases {
     // After several times this long without its leader, a cluster must have another one: the nemesis then expects a higher epoch.
     const failoverMaxMs = declaredTimingOf(system, plan.system.config)?.failoverMs[1];
     this.#nemesis = createNemesis({
-      plan: { ...plan, faults: plan.faults.filter(({ id }) => plan.aims?.added.includes(id) !== true) },
+      plan: { ...plan, faults: options.decisions.scheduled },
       cluster,
       startOptions: (node) => this.#startOptions(node),
       record: (f, value) => recorder.nemesis(f, value),
@@ -198,8 +198,15 @@ class Phases implements RunPhases {
       timeoutFactor: () => this.#timeoutFactor(),
       isOver: () => this.#over || this.#interrupted !== undefined,
     });
-    this.#aimer = new Aimer({
-      ...{ plan, system, activity, clock: cluster.clock, nemesis: this.#nemesis, counts: options.counts },
+    this.#faults = new RunFaults({
+      plan,
+      system,
+      activity,
+      clock: cluster.clock,
+      nemesis: this.#nemesis,
+      counts: options.counts,
+      decisions: options.decisions,
+      failed: (error) => this.#scenarioFailed(error),
       isDecided: () => options.violationFound() || this.#watch.deaths.length > 0,
       judgeRecovery: (judged) => this.#judgeRecovery(judged),
     });
@@ -220,10 +227,10 @@ class Phases implements RunPhases {
 
   /** A worker may also exit with 0 because a fault has closed its last connection, and that is a crash. */
   #nodeFinished(node: NodeId): void {
-    const { plan, system } = this.#options;
+    const { system } = this.#options;
     if (this.isUndisturbed()) {
       this.#options = { ...this.#options, system: withJob(system, node) };
-      return retireService(plan, node);
+      return this.#faults.retireServiceOf(node);
     }
     const advice = `Give ${serviceOf(system, node).name} \`job: true\` if it runs once, or \`job: false\` if it must keep running.`;
     this.#finish(new FaultlineError(descriptionMistake, `${node} ended with exit code 0 during the faults. ${advice}`, { exitCode: 254 }));
@@ -309,9 +316,16 @@ class Phases implements RunPhases {
     if (this.#interrupted !== undefined) return this.#finish();
     this.#enter('safety');
     this.#safetyEndsAt = cluster.clock.now() + plan.phases.safetyMs;
-    this.#nemesis.begin();
-    for (const thread of this.#threads) thread.start();
-    this.#aimer.begin(() => this.#endSafety());
+    const startLoad = (): void => {
+      for (const thread of this.#threads) thread.start();
+    };
+    this.#faults.begin(startLoad, () => this.#endSafety());
+  }
+
+  /** The run ends like an interrupted one, so that its faults are healed, and is then broken. */
+  #scenarioFailed(error: Error): void {
+    this.#scenarioError = error;
+    this.interrupt('a scenario failed');
   }
 
   /** If a service has not recovered, the load stays stopped, and these checks are the final ones. */
@@ -329,19 +343,19 @@ class Phases implements RunPhases {
   }
 
   #endSafety(): void {
-    const { core, phases } = this.#options.plan;
+    const { core, phases } = this.#options.decisions.toPlan();
     if (this.#safetyEndsAt === undefined) return;
     this.#safetyEndsAt = undefined;
-    this.#aimer.stop();
-    if (core === undefined || phases.coreMs === 0 || this.#interrupted !== undefined || this.#aimer.isStuck) return this.#heal();
+    this.#faults.stop();
+    if (core === undefined || phases.coreMs === 0 || this.#interrupted !== undefined || this.#faults.isStuck) return this.#heal();
     this.#enter('core');
     const { clock } = this.#options.cluster;
     let aloneSinceMs = 0;
     const isolate = (done: Done): void =>
-      this.#nemesis.beginCore((error) => {
+      this.#faults.beginCore((error) => {
         aloneSinceMs = clock.now();
         done(error);
-      }, core);
+      });
     this.#whenIdleAnd(isolate, () => this.#checkCore(core, clock.now() - aloneSinceMs));
   }
 
@@ -370,7 +384,10 @@ class Phases implements RunPhases {
   #heal(): void {
     this.#enter('heal');
     if (this.#interrupted === undefined) this.#watch.late.heal(this.#options.cluster.clock.now());
-    this.#whenIdleAnd(this.#nemesis.endAll, () => this.#converge());
+    this.#whenIdleAnd(
+      (done) => this.#faults.healAll(done),
+      () => this.#converge(),
+    );
   }
 
   /** Stops the load. Calls `next` once every client is idle and the nemesis has done its part. */
@@ -456,11 +473,12 @@ class Phases implements RunPhases {
   #finish(broken?: Error): void {
     if (this.#over) return;
     this.#over = true;
-    this.#aimer.stop();
+    this.#faults.stop();
     this.#watch.stopPolling();
-    const { plan, cluster, system, recorder } = this.#options;
+    const { cluster, system, recorder, decisions } = this.#options;
+    const plan = decisions.toPlan();
     const { counts, remarks: ofMessages = [] } = cluster.endMessages?.() ?? {};
-    const remarks = [...this.#aimer.remarks(), ...this.#checks.remarks, ...ofMessages, ...this.#watch.remarks()];
+    const remarks = [...this.#faults.remarks(), ...this.#checks.remarks, ...ofMessages, ...this.#watch.remarks()];
     this.#enter('stop', defined({ counts }));
     for (const thread of this.#threads) thread.close();
     const evidence = { ...this.#evidence, okCount: recorder.tally.ok, hasActed: recorder.hasChanged, late: this.#watch.late.all };
@@ -477,15 +495,10 @@ class Phases implements RunPhases {
     this.#done({
       faults,
       liveness: livenessOf(evidence, plan, system),
-      goals: [
-        ...this.#aimer.goals(faults),
-        ...unseenLinkGoals(plan),
-        ...coreGoals(plan, system, evidence.core),
-        ...writeGoals(evidence.writes ?? [], plan),
-      ],
+      goals: [...this.#faults.goals(faults, evidence.core), ...writeGoals(evidence.writes ?? [], plan)],
       deaths: this.#watch.deaths,
       remarks: [...livenessRemarks(evidence), ...remarks],
-      ...defined({ broken, interrupted: this.#interrupted }),
+      ...defined(this.#scenarioError === undefined ? { broken, interrupted: this.#interrupted } : { broken: this.#scenarioError }),
     });
   }
 

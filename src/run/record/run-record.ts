@@ -20,6 +20,7 @@ import {
   toError,
   type Workload,
 } from '../../core/index.ts';
+import type { DecisionLog } from '../../nemesis/index.ts';
 import { openRun, type RunWriter } from '../../store/index.ts';
 import { AssertionCheck } from '../checks/assertion-check.ts';
 import { checkLiveness } from '../checks/built-in-checks.ts';
@@ -41,6 +42,8 @@ import { buildReport } from './write-report.ts';
 
 interface RunRecordOptions {
   readonly plan: Plan;
+  /** Absent for a stored run, whose plan has them all. */
+  readonly decisions?: DecisionLog;
   readonly workload: Pick<Workload, 'model' | 'operations'>;
   /** Whether the nodes write traces. */
   readonly traced: boolean;
@@ -95,7 +98,8 @@ export class RunRecord {
   #goals: readonly Goal[] = [];
 
   constructor(options: RunRecordOptions) {
-    const { plan, workload, traced, checkers, found = () => undefined } = options;
+    const { workload, traced, checkers, found = () => undefined } = options;
+    const plan = options.decisions?.planForCheckers() ?? options.plan;
     this.#options = options;
     this.#canWrite = options.writer !== undefined;
     this.counts = new LoadCounter(readOnlyOperations(plan, workload), workload.operations, (f) => !isQuery(plan, f));
@@ -159,10 +163,10 @@ export class RunRecord {
       hasSeveralServices,
     });
     this.#logRemarks = logged.remarks;
-    this.#goals = [...runGoals(this.#options.plan, faults, this.counts, isUnavailable(liveness), this.history), ...goals];
+    this.#goals = [...runGoals(this.#executedPlan(), faults, this.counts, isUnavailable(liveness), this.history), ...goals];
     return {
       ...this.checkerResults(),
-      liveness: withSilentNodes(checkLiveness(liveness, this.history), this.#options.plan, faults, this.history),
+      liveness: withSilentNodes(checkLiveness(liveness, this.history), this.#executedPlan(), faults, this.history),
       crashes: checkCrashes(deaths, faults, this.history, logged.findings, hasSeveralServices),
       ...defined({ trace: this.#traceCheck?.result(), assertions: this.assertions.result() }),
       vacuity: judgeGoals(this.#goals, faults, this.counts.okDuringFaults),
@@ -174,7 +178,8 @@ export class RunRecord {
    * checkers are kept.
    */
   conclude({ outcome, isExpected, isBrief, ...ended }: EndedRun): RunVerdict {
-    const { plan, writer, secrets } = this.#options;
+    const { writer, secrets } = this.#options;
+    const plan = this.#executedPlan();
     const { faults, interrupted } = outcome;
     const remarks = [...outcome.remarks, ...this.#logRemarks];
     const verdictWith = (broken: Error | undefined): RunVerdict => {
@@ -199,6 +204,10 @@ export class RunRecord {
       this.#write(() => writer.verdict(unreported));
       return unreported;
     }
+  }
+
+  #executedPlan(): Plan {
+    return this.#options.decisions?.toPlan() ?? this.#options.plan;
   }
 
   #masked<T>(value: T): T {
