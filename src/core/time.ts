@@ -9,6 +9,8 @@ export interface Timer {
 /** The monotonic time of one world, zero when the run began. Callers cannot see whether it is real or virtual. */
 export interface Clock {
   now(): Ms;
+  /** Like `now`, but it stops while the harness stands still. Absent if that cannot happen. */
+  awakeMs?(): Ms;
   timer(afterMs: Ms, fire: () => void): Timer;
   cancel(timer: Timer): void;
 }

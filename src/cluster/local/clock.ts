@@ -8,8 +8,13 @@ import { type Clock, type Ms, roundMs, type Timer } from '../../core/index.ts';
 export const POLL_PASS_COUNT = 2;
 /** The longest delay of setTimeout. Longer timers use it several times. */
 const SET_TIMEOUT_MAX_MS = 2 ** 31 - 1;
+/** How often a clock notes that this process still runs. */
+const HEARTBEAT_MS: Ms = 20;
+/** The rest of a longer gap between two heartbeats is a stall. */
+const HEARTBEAT_GAP_MAX_MS: Ms = 100;
 
 export interface LocalClock extends Clock {
+  awakeMs(): Ms;
   /** CLOCK_MONOTONIC in milliseconds when this clock is zero. It converts trace times, which are absolute, to times of this clock. */
   readonly monotonicStartMs: number;
   /** Cancels all timers. Timers that are set later never fire either. */
@@ -31,10 +36,14 @@ export function createLocalClock(startMs: number = performance.now()): LocalCloc
   let wakesAt: Ms = 0;
   let firing = false;
   let stopped = false;
+  let lastBeatMs = now();
+  let stalledMs: Ms = 0;
+  const heartbeat = setInterval(awakeMs, HEARTBEAT_MS).unref();
 
   return {
     monotonicStartMs: roundMs(Number(process.hrtime.bigint()) / 1e6 - (performance.now() - startMs)),
     now,
+    awakeMs,
     timer(afterMs, fire) {
       const timer: Pending = { firesAt: roundMs(now() + Math.max(0, afterMs)), fire };
       if (stopped) return timer;
@@ -51,12 +60,21 @@ export function createLocalClock(startMs: number = performance.now()): LocalCloc
     stop() {
       stopped = true;
       queue = [];
+      clearInterval(heartbeat);
       clearTimeout(wakeUp);
     },
   };
 
   function now(): Ms {
     return roundMs(performance.now() - startMs);
+  }
+
+  /** Each call is a heartbeat, so the first code that runs after a stall already knows of it. */
+  function awakeMs(): Ms {
+    const nowMs = now();
+    stalledMs += Math.max(0, nowMs - lastBeatMs - HEARTBEAT_GAP_MAX_MS);
+    lastBeatMs = nowMs;
+    return nowMs - stalledMs;
   }
 
   /** Number of timers that fire at this time or earlier. */
