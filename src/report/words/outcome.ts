@@ -1,7 +1,21 @@
-import { brief, type CheckerResult, capitalize, type FaultReport, type LoadPlan, type RunVerdict, readable } from '../../core/index.ts';
+import {
+  brief,
+  type CheckerResult,
+  capitalize,
+  type FaultReport,
+  formatCount,
+  formatDuration,
+  formatSeconds,
+  type LoadPlan,
+  plural,
+  type RunVerdict,
+  readable,
+} from '../../core/index.ts';
 import { describeFinding, describeLoss, findingsInOrder, leadingFinding, levelsOf } from '../../findings/index.ts';
 import { causeOfFailure, explainFailure } from './readable.ts';
 import { levelLines, summaryLines } from './transactions.ts';
+
+export { formatCount, formatDuration, formatSeconds, plural };
 
 const LEDE_CHARS_MAX = 700;
 
@@ -160,16 +174,6 @@ export function reasonOf({ outcome, results }: Pick<RunVerdict, 'outcome' | 'res
   return `too little happened for a pass: ${reason.slice(provesNothing.length)}`;
 }
 
-/** `5912` -> `5,912`. Does not depend on the locale, so every machine prints the same. */
-export function formatCount(count: number): string {
-  return String(Math.round(count)).replace(/\B(?=(\d{3})+(?!\d))/g, ',');
-}
-
-/** A moment of the run: `18.42 s`. Three decimals distinguish moments that are close together. */
-export function formatSeconds(ms: number, decimals = 2): string {
-  return `${(ms / 1000).toFixed(decimals)} s`;
-}
-
 /** A latency or a short duration: `0.31 ms`, `4.2 ms`, `310 ms`, `1.25 s`. */
 export function formatMs(ms: number): string {
   if (ms >= 1000) return `${trimZeros((ms / 1000).toFixed(2))} s`;
@@ -177,24 +181,11 @@ export function formatMs(ms: number): string {
   return `${trimZeros(ms >= 10 ? ms.toFixed(1) : ms.toFixed(2))} ms`;
 }
 
-/** Duration of a run: `31.4 s`, `12 min 4 s`, `2 h 5 min`. */
-export function formatDuration(ms: number): string {
-  if (ms < 60_000) return `${(ms / 1000).toFixed(1)} s`;
-  const seconds = Math.round(ms / 1000);
-  if (seconds < 3600) return `${Math.floor(seconds / 60)} min ${seconds % 60} s`;
-  return `${Math.floor(seconds / 3600)} h ${Math.floor((seconds % 3600) / 60)} min`;
-}
-
 /** A number with an unknown unit: grouped, with at most three decimals. */
 export function formatNumber(value: number): string {
   if (Number.isInteger(value)) return value < 0 ? `-${formatCount(-value)}` : formatCount(value);
   const [integer = '', fraction = ''] = trimZeros(value.toFixed(3)).split('.');
   return fraction === '' ? integer : `${integer}.${fraction}`;
-}
-
-/** `1 key`, `24 keys`. For `1 of 24 keys` the caller adds the first part. */
-export function plural(count: number, one: string, many: string = `${one}s`): string {
-  return `${formatCount(count)} ${count === 1 ? one : many}`;
 }
 
 /** The name of a field as separate words: `okDuringFaults` -> `ok during faults`. */

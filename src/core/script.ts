@@ -1,0 +1,116 @@
+/**
+ * The language of scenarios. A script is a generator that yields commands, which are values: only
+ * the executor of `src/nemesis` touches the cluster. So a script can be tested without processes,
+ * and wrapped by a combinator.
+ */
+import type { Bound } from './deadline.ts';
+import type { FaultStep } from './fault.ts';
+import type { FaultSpec } from './faults/kinds.ts';
+import type { CorePlan } from './plan.ts';
+import type { Ms } from './time.ts';
+
+export type Script<Result = void> = Generator<Command, Result, unknown>;
+
+/** The functions below explain each command. */
+export type Command =
+  | Injection
+  | { readonly type: 'schedule'; readonly steps: readonly FaultStep[] }
+  | { readonly type: 'heal'; readonly id: string | undefined }
+  | { readonly type: 'sleep'; readonly ms: Ms }
+  | { readonly type: 'wait'; readonly condition: () => boolean; readonly bound: Bound; readonly pollMs: Ms }
+  | { readonly type: 'await-end'; readonly id: string | undefined }
+  | { readonly type: 'await-work' }
+  | { readonly type: 'check-recovery' }
+  | { readonly type: 'core'; readonly core: CorePlan };
+
+export interface Injection extends InjectOptions {
+  readonly type: 'inject';
+  readonly spec: FaultSpec;
+}
+
+export interface InjectOptions {
+  /** Default: the next free one. */
+  readonly id?: string;
+  /** Absent: the fault lasts until the script heals it. */
+  readonly forMs?: Ms;
+  /** The fault is so mild that it lasts until the load ends, and nothing waits for it. */
+  readonly isBackground?: boolean;
+  /** Called at the moment at which the fault has ended. */
+  readonly onEnd?: () => void;
+}
+
+/** A scenario that observes nothing. It is unrolled before the run, so the plan shows its faults. */
+export interface PlannedScenario<Request> {
+  readonly name: string;
+  /** One or two sentences for users: the faults, and when a run has them. */
+  readonly description: string;
+  run(request: Request): Script;
+}
+
+/** How often a condition is evaluated, unless the script says otherwise. */
+export const CONDITION_POLL_MS: Ms = 50;
+
+/** Begins a fault and returns its id, without waiting for its effect. */
+export function* inject(spec: FaultSpec, options: InjectOptions = {}): Script<string> {
+  return String(yield { type: 'inject', spec, ...options });
+}
+
+/** Arms steps that have their own triggers. Their times count from the beginning of the load. */
+export function* fromSteps(steps: readonly FaultStep[]): Script {
+  yield { type: 'schedule', steps };
+}
+
+/** Ends a fault, and waits until its nodes are back. Without an id: all that have no duration. */
+export function* heal(id?: string): Script {
+  yield { type: 'heal', id };
+}
+
+export function* sleep(ms: Ms): Script {
+  if (ms > 0) yield { type: 'sleep', ms };
+}
+
+/** Returns whether the condition came true within the bound. */
+export function* waitFor(condition: () => boolean, bound: Bound, pollMs: Ms = CONDITION_POLL_MS): Script<boolean> {
+  return (yield { type: 'wait', condition, bound, pollMs }) === true;
+}
+
+/** Waits for the end of an injected fault. Without an id: of all that have a duration. */
+export function* awaitEnd(id?: string): Script {
+  yield { type: 'await-end', id };
+}
+
+/** Waits until every node has worked since the last fault, so that the next one meets the load. */
+export function* awaitWork(): Script {
+  yield { type: 'await-work' };
+}
+
+/** Has the services prove that they have recovered. If one has not, the script ends here. */
+export function* checkRecovery(): Script {
+  yield { type: 'check-recovery' };
+}
+
+/** Chooses the nodes that stay away in the core phase. */
+export function* chooseCore(core: CorePlan): Script {
+  yield { type: 'core', core };
+}
+
+/** The steps of a script that only injects, schedules and sleeps. Throws for any other command. */
+export function unroll(script: Script): FaultStep[] {
+  const steps: FaultStep[] = [];
+  let atMs = 0;
+  for (let next = script.next(); next.done !== true; next = script.next(steps.at(-1)?.id)) {
+    const command = next.value;
+    if (command.type === 'sleep') {
+      atMs += command.ms;
+    } else if (command.type === 'schedule') {
+      steps.push(...command.steps);
+    } else if (command.type === 'inject') {
+      const { spec, id = `f${steps.length + 1}`, forMs } = command;
+      const step = { ...spec, id, when: { atMs } };
+      steps.push(forMs === undefined ? step : { ...step, forMs });
+    } else {
+      throw new TypeError(`Expected a script that observes nothing, got the command ${command.type}.`);
+    }
+  }
+  return steps;
+}
