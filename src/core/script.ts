@@ -40,11 +40,11 @@ export interface InjectOptions {
 }
 
 /** A scenario that observes nothing. It is unrolled before the run, so the plan shows its faults. */
-export interface PlannedScenario<Request> {
+export interface PlannedScenario<Request, Result = void> {
   readonly name: string;
   /** One or two sentences for users: the faults, and when a run has them. */
   readonly description: string;
-  run(request: Request): Script;
+  run(request: Request): Script<Result>;
 }
 
 /** How often a condition is evaluated, unless the script says otherwise. */
@@ -95,10 +95,21 @@ export function* chooseCore(core: CorePlan): Script {
 }
 
 /** The steps of a script that only injects, schedules and sleeps. Throws for any other command. */
-export function unroll(script: Script): FaultStep[] {
+export function unroll(script: Script<unknown>): FaultStep[] {
+  return unrollWithResult(script).steps;
+}
+
+export interface Unrolled<Result> {
+  readonly steps: FaultStep[];
+  /** What the script returned. */
+  readonly result: Result;
+}
+
+export function unrollWithResult<Result>(script: Script<Result>): Unrolled<Result> {
   const steps: FaultStep[] = [];
   let atMs = 0;
-  for (let next = script.next(); next.done !== true; next = script.next(steps.at(-1)?.id)) {
+  let next = script.next();
+  while (next.done !== true) {
     const command = next.value;
     if (command.type === 'sleep') {
       atMs += command.ms;
@@ -111,6 +122,7 @@ export function unroll(script: Script): FaultStep[] {
     } else {
       throw new TypeError(`Expected a script that observes nothing, got the command ${command.type}.`);
     }
+    next = script.next(steps.at(-1)?.id);
   }
-  return steps;
+  return { steps, result: next.value };
 }

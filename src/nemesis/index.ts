@@ -14,8 +14,24 @@ export {
   unmetByRandomFault,
   unmetNeed,
 } from './fault-needs.ts';
-export { isAddedTask, withMaintenance } from './maintenance.ts';
 export { createNemesis, type Nemesis } from './nemesis.ts';
-export { drawSchedule, instantMs, requireDrawable } from './schedule.ts';
+export {
+  drawCore,
+  drawFromTable,
+  instantMs,
+  isAddedTask,
+  type KeptFaults,
+  latestStartOf,
+  leastNodes,
+  maintenance,
+  plannedScenarios,
+  possibleRandomFaults,
+  randomFaultsScenario,
+  requireDrawable,
+  type SwarmRequest,
+  servedMs,
+  swarm,
+  takesNodeAway,
+  upgrade,
+} from './planned/index.ts';
 export { type Reference, readReference, referencesIn } from './targets.ts';
-export { drawUpgrade } from './upgrade.ts';

@@ -13,7 +13,7 @@ export { trySystem } from './doctor/try-system.ts';
 export { type LocalRunOptions, type RunProgress, runLocally } from './local-run.ts';
 export { NO_SERVICE_RULE, NOT_REPEATABLE_CODE, phasesAfterCrash } from './phases/after-crash.ts';
 export { printWarning } from './phases/run-phases.ts';
-export { drawStops, localCoreMs, withCore } from './plan/draw-core.ts';
+export { localCoreMs, withCore } from './plan/draw-core.ts';
 export {
   defaultPhases,
   directedEntry,

@@ -1,7 +1,7 @@
 /** `faultline maelstrom test`: Maelstrom's options and defaults, as a plan. */
 import { readFileSync } from 'node:fs';
-import { badInput, messageOf, type NodeId, type TestCommand, type TestContext, type TestPlan } from '../../../src/core/index.ts';
-import { drawFaults } from './nemesis.ts';
+import { badInput, messageOf, type NodeId, type TestCommand, type TestContext, type TestPlan, unroll } from '../../../src/core/index.ts';
+import { alternatingFaults } from './nemesis.ts';
 import { commandOf } from './program.ts';
 import { latencyDistributions } from './settings.ts';
 import { writeStoreFiles } from './store.ts';
@@ -126,7 +126,16 @@ function plan(context: TestContext): TestPlan {
       safetyMs,
       finalReadsMs: withFinalReads.includes(workload) ? FINAL_READS_MS : 0,
     },
-    faults: drawFaults({ names, seed, nodes, intervalMs: options.milliseconds('nemesis-interval'), safetyMs, warn }),
+    faults: unroll(
+      alternatingFaults.run({
+        names,
+        seed,
+        nodes,
+        intervalMs: options.milliseconds('nemesis-interval'),
+        safetyMs,
+        warn,
+      }),
+    ),
     // Nodes need not serve during faults unless --availability says so, and need not send each other anything.
     limits: { minOkDuringFaults: 0, maxIdleFaults: names.some((name) => name.includes(':')) ? 0.99 : 1 },
   };

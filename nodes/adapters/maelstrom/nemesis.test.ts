@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import { drawInteger } from '../../../src/core/index.ts';
-import { drawFaults, type NemesisRequest } from './nemesis.ts';
+import { drawInteger, unroll } from '../../../src/core/index.ts';
+import { alternatingFaults, type NemesisRequest } from './nemesis.ts';
 
 const nodes = ['n0', 'n1', 'n2', 'n3', 'n4', 'n5', 'n6'];
 const draw = (request: Partial<NemesisRequest>) =>
-  drawFaults({ names: ['partition'], seed: 1, nodes, intervalMs: 10_000, safetyMs: 60_000, warn: () => {}, ...request });
+  unroll(alternatingFaults.run({ names: ['partition'], seed: 1, nodes, intervalMs: 10_000, safetyMs: 60_000, warn: () => {}, ...request }));
 
 it('draws one fault at a time, and ends each named one at least once while there is load', () => {
   for (let seed = 1; seed <= 200; seed += 1) {
@@ -38,5 +38,5 @@ it('leaves out the partitions of a single node, with a warning', () => {
 
 it('the first partition splits the cluster, whatever the seed', () => {
   const request = { names: ['partition'], nodes: ['n1', 'n2', 'n3', 'n4', 'n5'], intervalMs: 10_000, safetyMs: 20_000, warn() {} };
-  for (let seed = 1; seed <= 50; seed += 1) expect(drawFaults({ ...request, seed })[0]).toMatchObject({ shape: 'halves' });
+  for (let seed = 1; seed <= 50; seed += 1) expect(draw({ ...request, seed })[0]).toMatchObject({ shape: 'halves' });
 });

@@ -5,11 +5,14 @@ import {
   drawOrder,
   drawUnit,
   type FaultSpec,
-  type FaultStep,
+  inject,
   type Ms,
   type NodeId,
+  type PlannedScenario,
   type RandomFault,
   randomFaults,
+  type Script,
+  sleep,
 } from '../../../src/core/index.ts';
 
 export interface NemesisRequest {
@@ -22,6 +25,41 @@ export interface NemesisRequest {
   readonly safetyMs: Ms;
   warn(message: string): void;
 }
+
+/** Unlike in Maelstrom, every named fault comes at least once, however short the run is. */
+export const alternatingFaults: PlannedScenario<NemesisRequest> = {
+  name: 'alternating-faults',
+  description:
+    'Injects one fault at a time, with as much time without faults as with them. A run of ' +
+    '`faultline maelstrom test` has this with `--nemesis`.',
+  *run(request: NemesisRequest): Script {
+    const { seed, nodes, safetyMs } = request;
+    const chosen = request.names.flatMap((name) => randomFaultNamed(name, request) ?? []);
+    if (chosen.length === 0) return;
+    // A time is at most 1.5 times its mean, so the first round ends while there is still load.
+    const meanMs = Math.min(request.intervalMs, safetyMs / (3 * chosen.length));
+    const drawMs = (what: string, id: string): Ms => Math.ceil(meanMs * (0.5 + drawUnit(seed, what, id)));
+    let nowMs: Ms = Math.ceil(drawMs('start', '') / 2);
+    let count = 0;
+    yield* sleep(nowMs);
+    for (let round = 0; ; round += 1) {
+      for (const randomFault of drawOrder(chosen, seed, 'round', round)) {
+        // A fault that begins just before the end might not take effect.
+        if (nowMs + meanMs / 4 > safetyMs || count === drawnFaultsMax) return;
+        count += 1;
+        const id = `f${count}`;
+        const forMs = Math.min(drawMs('duration', id), safetyMs - nowMs);
+        const drawn = randomFault.draw(seed, id, nodes, false);
+        const isFirstPartition = round === 0 && randomFault === partition;
+        const spec = isFirstPartition ? withoutRing(drawn, seed, id, nodes) : drawn;
+        yield* inject(spec, { id, forMs });
+        const untilNextMs = forMs + drawMs('rest', id);
+        yield* sleep(untilNextMs);
+        nowMs += untilNextMs;
+      }
+    }
+  },
+};
 
 /** Maelstrom's partitions: one node, a minority of at most a third, the largest minority, and overlapping majorities. */
 const partition: RandomFault = {
@@ -40,29 +78,6 @@ const partition: RandomFault = {
 function withoutRing(spec: FaultSpec, seed: number, id: string, nodes: readonly NodeId[]): FaultSpec {
   if (spec.kind !== 'partition' || spec.shape !== 'ring') return spec;
   return { kind: 'partition', shape: 'halves', target: drawOrder(nodes, seed, 'side', id).slice(0, Math.floor(nodes.length / 2)) };
-}
-
-/** Unlike in Maelstrom, every named fault comes at least once, however short the run is. */
-export function drawFaults(request: NemesisRequest): FaultStep[] {
-  const { seed, nodes, safetyMs } = request;
-  const chosen = request.names.flatMap((name) => randomFaultNamed(name, request) ?? []);
-  if (chosen.length === 0) return [];
-  // A time is at most 1.5 times its mean, so every fault of the first round ends while there is still load.
-  const meanMs = Math.min(request.intervalMs, safetyMs / (3 * chosen.length));
-  const drawMs = (what: string, id: string): Ms => Math.ceil(meanMs * (0.5 + drawUnit(seed, what, id)));
-  const steps: FaultStep[] = [];
-  let atMs = Math.ceil(drawMs('start', '') / 2);
-  for (let round = 0; ; round += 1)
-    for (const randomFault of drawOrder(chosen, seed, 'round', round)) {
-      // A fault that begins just before the end might not come into force.
-      if (atMs + meanMs / 4 > safetyMs || steps.length === drawnFaultsMax) return steps;
-      const id = `f${steps.length + 1}`;
-      const forMs = Math.min(drawMs('duration', id), safetyMs - atMs);
-      const drawn = randomFault.draw(seed, id, nodes, false);
-      const spec = round === 0 && randomFault === partition ? withoutRing(drawn, seed, id, nodes) : drawn;
-      steps.push({ ...spec, id, when: { atMs }, forMs });
-      atMs += forMs + drawMs('rest', id);
-    }
 }
 
 /** Undefined if the cluster is too small for the fault. */

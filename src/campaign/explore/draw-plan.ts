@@ -33,11 +33,23 @@ import {
   type Systems,
   type Timing,
   timingOf,
+  unrollWithResult,
   type Workload,
   type WorkloadPlan,
   type WorldName,
   worldNamed,
 } from '../../core/index.ts';
+import {
+  drawFromTable,
+  type KeptFaults,
+  latestStartOf,
+  leastNodes,
+  possibleRandomFaults,
+  type SwarmRequest,
+  servedMs,
+  swarm,
+  takesNodeAway,
+} from '../../nemesis/index.ts';
 import {
   builtInSystems,
   type Expansion,
@@ -52,9 +64,6 @@ import {
   workloadNamed,
 } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
-import type { KeptFaults } from './draw-faults.ts';
-import { drawAllFaults, drawFromTable, leastNodes, possibleRandomFaults, servedMs, takesNodeAway } from './draw-faults.ts';
-import { latestStartOf } from './draw-sequences.ts';
 
 /** The strategies, as named on the command line. */
 export type ExploreStrategy = 'random' | 'swarm' | 'pct';
@@ -126,10 +135,20 @@ function swarmPlan(entry: SuiteEntry, seed: number, strategy: 'swarm' | 'pct', k
   const support = faultSupport(system, kept.isMovable ? 'local' : world, config);
   const isDrawn = entry.nemesis.kind === 'random';
   const possible = isDrawn ? possibleRandomFaults(kept.faults.only, support) : [];
-  const request = { seed, nodes, kept: kept.faults, timing, safetyMs: phases.safetyMs, calmNetwork: strategy === 'pct', support, possible };
-  const { faults, timed, isHarsh } = isDrawn
-    ? drawAllFaults(request, plan.load)
-    : { faults: plan.faults, timed: plan.faults, isHarsh: false };
+  const request: SwarmRequest = {
+    seed,
+    nodes,
+    kept: kept.faults,
+    timing,
+    safetyMs: phases.safetyMs,
+    operationTimeoutMs: plan.load.operationTimeoutMs,
+    calmNetwork: strategy === 'pct',
+    support,
+    possible,
+  };
+  const mix = isDrawn ? unrollWithResult(swarm.run(request)) : undefined;
+  const faults = mix?.steps ?? plan.faults;
+  const { timed, isHarsh } = mix?.result ?? { timed: faults, isHarsh: false };
   const sound = kept.load.concurrency === undefined ? withEnoughClients(plan, damagedBy(faults), isHarsh) : plan.load;
   const lossesMs = timed.filter(({ kind }) => takesNodeAway(kind, support.faults)).flatMap((step) => startIfKnown(step, timed, isDrawn));
   const load = kept.load.ratePerSecond === undefined ? withBusyTimes(sound, seed, lossesMs, timing, phases) : sound;

@@ -27,10 +27,11 @@ import {
   type Plan,
   type Shard,
   type Systems,
+  unroll,
   type WorldName,
   worldNamed,
 } from '../../core/index.ts';
-import { drawUpgrade } from '../../nemesis/index.ts';
+import { upgrade } from '../../nemesis/index.ts';
 import { plural, quote } from '../../report/index.ts';
 import {
   buildId,
@@ -286,8 +287,11 @@ function expanderOf(
       flags.explore === 'swarm'
         ? drawLocalPlan(entry, seed, fixedBy(suite, flags), systems, world)
         : expandEntry(entry, seed, systems, world);
+    if (upgradeTo === undefined) return drawn;
     const { plan } = drawn;
-    return upgradeTo === undefined ? drawn : resolvePlan({ ...plan, faults: [...plan.faults, ...drawUpgrade(plan, upgradeTo)] }, systems);
+    const { nodes } = plan.system;
+    const script = upgrade.run({ seed, nodes, safetyMs: plan.phases.safetyMs, binary: upgradeTo });
+    return resolvePlan({ ...plan, faults: [...plan.faults, ...unroll(script)] }, systems);
   };
 }
 

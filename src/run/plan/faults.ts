@@ -1,6 +1,6 @@
 /** The faults of a plan: those that are known before the run, and the bounds for those that it adds to meet its goals. */
-import { declaredTimingOf, type JsonObject, type Ms, type Plan, type ResolvedSystem, type ServicePlan } from '../../core/index.ts';
-import { drawSchedule, type FaultSupport, requireDrawable, withMaintenance } from '../../nemesis/index.ts';
+import { declaredTimingOf, type JsonObject, type Ms, type Plan, type ResolvedSystem, type ServicePlan, unroll } from '../../core/index.ts';
+import { type FaultSupport, maintenance, randomFaultsScenario, requireDrawable } from '../../nemesis/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 
 /** The time limits of the default suites. A shorter one is taken for the wish to have a quick run. */
@@ -28,8 +28,9 @@ export function faultsOf(
   const { randomFaults, intervalMs, durationMs } = nemesis;
   const schedule = { ...request, nodes, randomFaults, intervalMs, durationMs };
   requireDrawable(schedule);
+  const script = maintenance.run({ ...schedule, script: randomFaultsScenario.run(schedule) });
   return {
-    faults: request.services === undefined ? withMaintenance(drawSchedule(schedule), schedule) : [],
+    faults: request.services === undefined ? unroll(script) : [],
     faultsDrawn: true,
     ...(randomFaults.length > 0 && { aims: { randomFaults: [...randomFaults], durationMs, overtimeMs: overtimeMsOf(request), added: [] } }),
   };

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
+import { servedMs } from '../../nemesis/index.ts';
 import { builtInSystems } from '../../run/plan/systems.ts';
 import { flat } from '../../system/test-resolve.ts';
-import { servedMs } from './draw-faults.ts';
 import { drawPlan } from './draw-plan.ts';
 import { testEntry } from './test-entry.ts';
 

@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { etcd } from '../../nodes/adapters/etcd/system.ts';
-import type { FaultStep } from '../core/index.ts';
-import { resolved } from '../system/test-resolve.ts';
-import { checkSchedule } from './check-schedule.ts';
-import { supportOf } from './fault-needs.ts';
-import { withMaintenance } from './maintenance.ts';
-import { drawSchedule } from './schedule.ts';
+import { etcd } from '../../../nodes/adapters/etcd/system.ts';
+import { type FaultStep, fromSteps, unroll } from '../../core/index.ts';
+import { resolved } from '../../system/test-resolve.ts';
+import { checkSchedule } from '../check-schedule.ts';
+import { supportOf } from '../fault-needs.ts';
+import { maintenance } from './maintenance.ts';
+import { drawSchedule } from './test-requests.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
 const support = supportOf(resolved(etcd), { can: () => true, separateDisks: () => true });
@@ -14,7 +14,8 @@ const support = supportOf(resolved(etcd), { can: () => true, separateDisks: () =
 function draw(seed: number, randomFaults: string[], isSimulated = false) {
   const request = { seed, nodes, randomFaults, intervalMs: 2000, durationMs: 1000, safetyMs: 120_000, support };
   const plain = drawSchedule(request);
-  return { plain, aimed: withMaintenance(plain, { ...request, support: { ...support, isSimulated } }) };
+  const wrapping = { ...request, script: fromSteps(plain), support: { ...support, isSimulated } };
+  return { plain, aimed: unroll(maintenance.run(wrapping)) };
 }
 
 it('puts a task on the node of some faults, which end as they were drawn', () => {

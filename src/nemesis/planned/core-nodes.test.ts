@@ -1,0 +1,34 @@
+import { expect, it } from 'vitest';
+import { raft } from '../../../nodes/raft/system.ts';
+import type { CorePlan, FaultStep, ResolvedSystem } from '../../core/index.ts';
+import { resolved } from '../../system/test-resolve.ts';
+import { drawCore } from './core-nodes.ts';
+import { fiveNodes, seeds } from './test-requests.ts';
+
+function draw(system: ResolvedSystem, faults: readonly FaultStep[] = []): CorePlan[] {
+  const cluster = { nodes: fiveNodes, config: system.config };
+  return seeds.map((seed) => drawCore(seed, cluster, faults, system));
+}
+
+it('leaves out at most a minority, and cuts links only between the others', () => {
+  const cores = draw(resolved(raft));
+  expect(new Set(cores.map(({ stops }) => stops.length))).toEqual(new Set([0, 1, 2]));
+  expect(cores.some(({ cuts }) => cuts.length > 0)).toBe(true);
+  for (const { stops, cuts } of cores) {
+    const ends = cuts.flatMap(({ from, to }) => [from, to]);
+    for (const { node } of stops) expect(ends).not.toContain(node);
+  }
+});
+
+it('leaves out a node with a damaged disk first', () => {
+  const loss: FaultStep = { id: 'f1', kind: 'disk-loss', target: ['n4'], when: { atMs: 0 } };
+  for (const { stops } of draw(resolved(raft), [loss])) expect(stops[0]?.node).toBe('n4');
+});
+
+it('only kills nodes of a system that does not tolerate partitions', () => {
+  const system = resolved({ ...raft, tolerates: (kind: string) => kind !== 'partition' });
+  for (const { stops, cuts } of draw(system)) {
+    expect(cuts).toEqual([]);
+    for (const { how } of stops) expect(how).toBe('dead');
+  }
+});
