@@ -52,6 +52,10 @@ export const runsWithClusters: Readonly<Record<string, TinyRun>> = {
 
 export const otherRuns: Readonly<Record<string, TinyRun>> = {
   'bench:levels': { args: ['--only=stale-read', '--controls=1'], prints: /\| 1 bugs \|.*\n.*1 seeds without a bug/ },
+  'bench:detection': {
+    args: ['--only=stale-read', '--seeds=1', '--jobs=2'],
+    prints: /\| 1 \| this (\| 1 of 1 \| [\d.]+ s ){2}\| 0 \| 0 \| passed \|/,
+  },
   'bench:coverage': { args: ['--seeds=2'], prints: /snapshots\.ts:\d+ .*2 seeds: \d+ blocks/s },
   'bench:report': { args: ['--operations=1000', '--only-build'], prints: /1,000 operations: [\d.]+ MB/ },
   'bench:merge': { args: ['--shards=2', '--runs=100', '--samples=2'], prints: /[\d.]+ times as long\n.*200/s },
