@@ -81,7 +81,7 @@ const commands: readonly CommandEntry[] = [
   {
     name: 'list',
     arguments: '[what]',
-    description: 'list systems, workloads, faults, checkers and runs',
+    description: 'list systems, workloads, faults, scenarios, checkers and runs',
     load: async () => (await import('./commands/list.ts')).listCommand,
   },
   {

@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { localCapabilities, needsFuseDisk } from '../cluster/local/index.ts';
 import { type About, type Checker, faultKindOf, packageUrl, type ResolvedSystem, type Workload, workloadDefaults } from '../core/index.ts';
+import { scenarioGroups } from '../nemesis/index.ts';
 import { checkers, fileModelNames } from '../registry/index.ts';
 import { builtInChecks, builtInSystems, checkerNames, defaultSystemName, expandEntry, workloadsFor } from '../run/index.ts';
 import { parseSuite, suiteJsonSchema } from '../suite/index.ts';
@@ -14,6 +15,7 @@ import { knownNames } from './options/subject.ts';
 export const referencePages: Readonly<Record<string, () => string>> = {
   'workloads.md': workloadsPage,
   'faults.md': faultsPage,
+  'scenarios.md': scenariosPage,
   'checkers.md': checkersPage,
   'bugs.md': bugsPage,
   'suite.md': suitePage,
@@ -106,6 +108,19 @@ function describeChecker({
           ),
         ]),
   ].join('\n\n');
+}
+
+/** docs/reference/scenarios.md */
+function scenariosPage(): string {
+  const sections = scenarioGroups.flatMap(({ title, introduction, scenarios }) => {
+    const rows = scenarios.map(({ name, description }) => [code(name), description]);
+    return [`## ${title}`, introduction, table(['scenario', 'what it does'], rows)];
+  });
+  return page(
+    'Scenarios',
+    'A scenario is a sequence of [faults](faults.md). Every generated fault of a run comes from one. Scenarios use only the kinds of fault that `--nemesis`, `nemesis.faults` or `defaultFaults` allow. `npx faultline list scenarios` prints them, and a module can [add its own](extending.md#scenarios). [`faultline maelstrom test`](maelstrom.md) has one more, which follows the nemesis of Maelstrom.',
+    ...sections,
+  );
 }
 
 /** docs/reference/faults.md */

@@ -1,8 +1,14 @@
 /** What a run must show to earn a pass. A run is inconclusive if one of its required goals has no evidence. */
 import { addTo } from './collections.ts';
+import type { FaultReport } from './fault.ts';
+import { stateUnder } from './faults/kinds.ts';
+import { formatDuration } from './quantities.ts';
 
 export interface Goal {
-  /** The same in all runs of one entry: a scenario and its place, like `each-service/kill/api`. Absent in runs of earlier releases, and for goals that follow from the history. */
+  /**
+   * A scenario and its place, like `each-service/kill/api`. Absent in runs of earlier releases, and
+   * for goals that follow from the history.
+   */
   readonly id?: string;
   /** A sentence, which is the same in all runs of one entry: `api is killed under load`. */
   readonly what: string;
@@ -18,6 +24,13 @@ export interface Goal {
   readonly test: string;
   /** A service, or a link between two: `api > db`. The runs of a campaign can meet such a goal for each other. Absent: it concerns the run. */
   readonly place?: string;
+}
+
+type GoalText = Pick<Goal, 'id' | 'what' | 'test' | 'place' | 'advice'> & { readonly lack: string; readonly required?: boolean };
+
+/** A goal is required unless it says otherwise. Its `lack` is kept only if there is no evidence. */
+export function goal({ lack, required = true, ...text }: GoalText, evidence: string | false | undefined): Goal {
+  return { ...text, required, ...(typeof evidence === 'string' ? { evidence } : { lack }) };
 }
 
 export function isMet({ evidence }: Goal): boolean {
@@ -58,4 +71,19 @@ export function describeUntested(goals: readonly Goal[] = []): string | undefine
     ...new Set(unmet.flatMap(({ test, place }) => (place === undefined ? [test] : []))),
   ];
   return parts.length === 0 ? undefined : parts.join('; ');
+}
+
+/**
+ * How far the faults went: `outages of up to 1.2 s`. An outage lasts from a kill, power cut, pause or
+ * partition of the load until its nodes are back. Undefined if there was none.
+ */
+export function describeExtent(faults: readonly FaultReport[]): string | undefined {
+  let longestMs = 0;
+  for (const { kind, state, ofCore, beganAtMs = 0, endedAtMs = 0 } of faults) {
+    const isOutage = kind === 'partition' || stateUnder(kind) !== undefined;
+    if (isOutage && state === 'in-force' && ofCore !== true) longestMs = Math.max(longestMs, endedAtMs - beganAtMs);
+  }
+  if (longestMs === 0) return undefined;
+  const length = longestMs < 100 ? `${Math.ceil(longestMs)} ms` : formatDuration(longestMs);
+  return `outages of up to ${length}`;
 }

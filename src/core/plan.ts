@@ -52,6 +52,8 @@ export interface AimsPlan {
   readonly randomFaults: readonly string[];
   /** How long such a fault lasts, unless it must outlast a failover. */
   readonly durationMs: Ms;
+  /** Only for a system with services whose suite sets it: the average time from the start of one fault to that of the next. */
+  readonly intervalMs?: Ms;
   /** For how long faults may be added after `safetyMs`. 0 if the user's time limit is short: goals are then not required. */
   readonly overtimeMs: Ms;
   /**
@@ -59,6 +61,11 @@ export interface AimsPlan {
    * order, each as soon as the system works again.
    */
   readonly added: readonly string[];
+}
+
+/** Whether the run goes on after its time limit until the goals of its faults are met. */
+export function pursuesGoals({ aims }: Pick<Plan, 'aims'>): boolean {
+  return aims !== undefined && aims.overtimeMs > 0;
 }
 
 /** The faults of the plan, and an example of each of Faultline's own that a run may add. */

@@ -50,12 +50,12 @@ export interface PlannedScenario<Request, Result = void> {
 /** How often a condition is evaluated, unless the script says otherwise. */
 export const CONDITION_POLL_MS: Ms = 50;
 
-/** Begins a fault and returns its id, without waiting for its effect. */
+/** Begins a fault and returns its id: at once, or, if the script must heal it, when it has taken effect. */
 export function* inject(spec: FaultSpec, options: InjectOptions = {}): Script<string> {
   return String(yield { type: 'inject', spec, ...options });
 }
 
-/** Arms steps that have their own triggers. Their times count from the beginning of the load. */
+/** Arms steps that have their own triggers. The executor takes this once, when the load begins. */
 export function* fromSteps(steps: readonly FaultStep[]): Script {
   yield { type: 'schedule', steps };
 }

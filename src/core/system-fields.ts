@@ -2,6 +2,7 @@
  * The fields that describe a system, in groups. docs/reference/module.md is generated from this file, so each comment is written for users. A new field
  * also needs a row in src/system/fields.ts, which says whether it applies to a service or to the run.
  */
+
 import type { Checker, Finding } from './checker.ts';
 import type { ConsistencyLevel } from './consistency.ts';
 import type { ServiceFault } from './faults/description.ts';
@@ -12,6 +13,7 @@ import type { ErrorMeaning, NodeId } from './operation.ts';
 import type { DirectedPlan } from './plan.ts';
 import type { QueuePromises } from './queue-promises.ts';
 import type { RunningCluster } from './running-cluster.ts';
+import type { Scenario, ScenarioPlace } from './scenario.ts';
 import type { StdioNetwork, StdioProtocol } from './stdio.ts';
 import type {
   Access,
@@ -281,6 +283,8 @@ export interface SystemCatalog {
    * those of the built-in suite.
    */
   readonly defaultFaults?: readonly string[];
+  /** [Scenarios](extending.md#scenarios) of its own: sequences of faults that wait for what the system does. They follow the generated faults. */
+  readonly scenarios?: readonly Scenario<ScenarioPlace>[];
   /** Schedules of faults for `--plan NAME`: `{ description, faults }` by name, optionally with `nodeCount`, `config`, `workload` and `load`. */
   readonly plans: Readonly<Record<string, DirectedPlan>>;
   /** Planted bugs for `--bug NAME`; `launch` gets the name. One that is found shows that the test can fail. */

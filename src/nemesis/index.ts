@@ -1,10 +1,11 @@
 /**
- * Faults on links and nodes, their schedule, and the proof that each fault was in force. The schedule is plain data in the plan (drawn from
- * the seed, or written by hand); the nemesis runs it in any world through the Cluster interface.
+ * The faults of a run: the scenarios that choose them, their goals, and the executor, which applies
+ * them in any world through the Cluster interface and proves that each had an effect.
  */
 
 export { checkSchedule } from './check-schedule.ts';
 export { DecisionLog } from './decision-log.ts';
+export { Executor, type ExecutorOptions } from './executor.ts';
 export {
   describeUnmet,
   type FaultSupport,
@@ -14,6 +15,8 @@ export {
   unmetByRandomFault,
   unmetNeed,
 } from './fault-needs.ts';
+export { FaultGenerator } from './generator.ts';
+export { ModuleScenario } from './module-scenario.ts';
 export { createNemesis, type Nemesis } from './nemesis.ts';
 export {
   drawCore,
@@ -34,4 +37,8 @@ export {
   takesNodeAway,
   upgrade,
 } from './planned/index.ts';
+export { type FaultStart, type NodeActivity, nameOf, type RunView, type ServiceLink } from './run-view.ts';
+export type { ScenarioChecks } from './scenario-call.ts';
+export { scenarioGroups } from './scenarios/index.ts';
+export { spareNodes } from './scenarios/majority-serves.ts';
 export { type Reference, readReference, referencesIn } from './targets.ts';

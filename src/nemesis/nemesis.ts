@@ -53,12 +53,12 @@ export interface NemesisOptions {
   readonly onStepDone?: (report: FaultReport) => void;
 }
 
-/** Runs the plan's schedule of faults against a cluster. It uses no promises, and no time but the cluster's. */
+/** The executor's hold on a cluster: it resolves, applies, undoes and proves single steps, and chooses none. It uses no promises, and no time but the cluster's. */
 export interface Nemesis {
-  /** Starts the schedule at time zero, the beginning of the safety phase. */
-  begin(): void;
+  /** Arms these steps of the plan. Called once, at time zero: the beginning of the safety phase. */
+  begin(scheduled: readonly FaultStep[]): void;
   /** Begins one more step now, and calls `done` when it is over. Only between `begin` and the next phase. */
-  add(step: FaultStep, done: () => void): Pick<Step, 'report' | 'end'>;
+  add(step: FaultStep, done: () => void): Pick<Step, 'state' | 'report' | 'end'>;
   /** The nodes that lead their services now. */
   leaders(): NodeId[];
   /** Must be called for every trace event of the run, including those before `begin`: some events start faults. */
@@ -105,7 +105,7 @@ export function createNemesis(options: NemesisOptions): Nemesis {
   const leaderships = new Leaderships(plan.system);
   const steps: Step[] = [];
   const waiting = new Waiters();
-  const schedule = [...plan.faults];
+  const schedule: FaultStep[] = [];
   const whenDone = new Map<Step, () => void>();
   let phaseAtMs: Ms = 0;
   /** The heal in progress: the one that begins the core phase, or the last one. */
@@ -146,11 +146,12 @@ export function createNemesis(options: NemesisOptions): Nemesis {
       whenDone.get(step)?.();
     },
   };
-  for (const [order, step] of plan.faults.entries()) steps.push(new Step(step, order, forTargetOf(step, context)));
 
   return {
-    begin() {
+    begin(scheduled) {
       phaseAtMs = cluster.clock.now();
+      schedule.push(...scheduled);
+      for (const step of scheduled) steps.push(new Step(step, steps.length, forTargetOf(step, context)));
       for (const step of steps) step.arm();
     },
     add(added, done) {

@@ -27,7 +27,7 @@ export function play(
     faults: own,
   });
   prepare(world);
-  nemesis.begin();
+  nemesis.begin(faults);
   return {
     world,
     nemesis,

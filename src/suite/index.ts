@@ -8,7 +8,7 @@ export { reservedNames } from './check-steps.ts';
 export { isPlanFile, nestingProblem, readInputFile, readInputText } from './input-file.ts';
 export { problemsOf } from './issues.ts';
 export { loadSuite, modulesOfSuite, parseSuite, suiteFaultError, systemsOfSuite } from './load-suite.ts';
-export { parsePlan, planFaultError } from './parse-plan.ts';
+export { parseFault, parsePlan, planFaultError } from './parse-plan.ts';
 export {
   errorOf,
   type FaultProblem,

@@ -7,6 +7,7 @@ import {
   deliveries,
   didYouMean,
   type FaultlineError,
+  type FaultSpec,
   type FaultStep,
   faultKinds,
   isFaultlinesKind,
@@ -74,6 +75,16 @@ export function parsePlan(text: string, file: string, known?: KnownNames): Plan 
   if (error !== undefined) throw error;
   if (parsed?.success !== true) throw badInput('plan-invalid', 'Expected a plan.', { file });
   return parsed.data;
+}
+
+/** Reads the fault of a step by itself, without an id or times. Throws a TypeError that names the wrong field. */
+export function parseFault(value: unknown): FaultSpec {
+  const schema = stepUnion('plan', fields, {});
+  const checked = isOfSystem(value) ? { ...value, kind: 'kill' } : value;
+  const parsed = schema.safeParse(checked);
+  if (parsed.success) return JSON.parse(JSON.stringify(value));
+  const problems = problemsOf(parsed.error.issues, checked, z.toJSONSchema(schema, { target: 'draft-7', io: 'input' }));
+  throw new TypeError(problems.map(({ path, message }) => `${['fault', ...path].join('.')}: ${message}`).join('; '));
 }
 
 /**
@@ -267,7 +278,9 @@ const plan = z.strictObject({
   }),
   faults: z.array(step),
   faultsDrawn: z.exactOptional(z.literal(true)),
-  aims: z.exactOptional(z.strictObject({ randomFaults: z.array(name), durationMs: ms, overtimeMs: ms, added: z.array(name) })),
+  aims: z.exactOptional(
+    z.strictObject({ randomFaults: z.array(name), durationMs: ms, intervalMs: z.exactOptional(ms), overtimeMs: ms, added: z.array(name) }),
+  ),
   hasGoals: z.exactOptional(z.literal(true)),
   checkers: z.array(name),
   limits: z.strictObject({

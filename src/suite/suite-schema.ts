@@ -164,7 +164,11 @@ function nemesisSchema(systemFaults: readonly string[]): z.ZodType<'none' | File
         z.literal('none'),
         z.strictObject({
           faults: z.exactOptional(z.array(name).min(1).describe('The faults from which a random schedule is drawn')),
-          interval: z.exactOptional(duration('Average time from the start of one fault to the start of the next; default 4s')),
+          interval: z.exactOptional(
+            duration(
+              'Average time from the start of one fault to the start of the next, within the time limit; default 4s, and for a system with services as soon as it works again',
+            ),
+          ),
           duration: z.exactOptional(duration('Average duration of a fault; default 2s')),
           schedule: z.exactOptional(z.array(z.lazy(() => stepSchema(systemFaults))).describe('A list of steps, instead of `faults`')),
         }),

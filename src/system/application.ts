@@ -17,7 +17,9 @@ import type {
 } from '../core/index.ts';
 
 export interface ApplicationDefinition
-  extends Partial<Pick<SystemCatalog, 'workloads' | 'defaultWorkload' | 'operations' | 'checkers' | 'defaultFaults' | 'noteOn'>> {
+  extends Partial<
+    Pick<SystemCatalog, 'workloads' | 'defaultWorkload' | 'operations' | 'checkers' | 'defaultFaults' | 'scenarios' | 'noteOn'>
+  > {
   readonly name: string;
   readonly description?: string;
   readonly config?: JsonObject;

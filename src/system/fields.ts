@@ -262,6 +262,7 @@ export const fieldGroups: Table = {
       isUsedForPlans: true,
     },
     defaultFaults: { ...nameList, ...yaml('texts', 'The faults of a run without a suite; default reset, kill, pause, partition-isolate') },
+    scenarios: { schema: is.withUniqueNames(z.array(is.scenario, 'a list of scenarios')) },
     plans: {
       schema: that(
         'directed plans by name, each with a description and faults',

@@ -52,6 +52,10 @@ export type {
   Response,
   RunningCluster,
   RunState,
+  Scenario,
+  ScenarioContext,
+  ScenarioService,
+  ScenarioView,
   SequentialModel,
   ServiceFault,
   StdioMessage,
@@ -100,6 +104,7 @@ export {
   writeResponse,
 } from '../state-machine/index.ts';
 export type * from './application.ts';
+export { defineScenario } from './define-scenario.ts';
 export { checkDefinition, completeSystem, defineSystem, type PublicDefinition as SystemDefinition } from './define-system.ts';
 export type { ClientContext, NodeLaunch, System } from './deprecated.ts';
 export { guardWorkload } from './guard-workload.ts';

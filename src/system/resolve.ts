@@ -15,7 +15,7 @@ import type { TypeErrors } from './type-errors.ts';
 
 export { checkFields, completeFields } from './define-system.ts';
 export { fields, type YamlForm } from './fields.ts';
-export { FunctionFailure, mistakeIn, whereOf, withThrown } from './module-failure.ts';
+export { FunctionFailure, Guard, mistakeIn, whereOf, withThrown } from './module-failure.ts';
 export { type RunMoment, TypeErrors } from './type-errors.ts';
 
 type Failed = (error: FaultlineError) => void;

@@ -1,4 +1,5 @@
 /** The schemas of the parts of a system's description. A problem is a sentence with the path, the expected value and the actual one. */
+import { types } from 'node:util';
 import * as z from 'zod/mini';
 import { didYouMean, isJsonObject, isOperationError, type Request, type Workload } from '../core/index.ts';
 import { Unexpected } from './module-failure.ts';
@@ -114,6 +115,19 @@ const checker = shape(
   { about, rules, reportsEarly: onlyTrue, words: names },
 );
 export const checkers: Schema = z.array(z.union([aString, checker]), 'a list of checkers, or of their names');
+
+export const scenario: Schema = shape(
+  'a scenario',
+  {
+    name: aName,
+    uses: names,
+    run: that(
+      'a generator function that is not async, like *run(place, context) {}',
+      (value) => typeof value === 'function' && !types.isAsyncFunction(value),
+    ),
+  },
+  { description: aString, places: aFunction },
+);
 
 const operation = shape(
   'an operation',

@@ -14,7 +14,6 @@ operationTimeout: 4s
 timeLimit: 20s
 nemesis:
   faults: [reset, kill, pause, partition-isolate]
-  interval: 2s
   duration: 1s
 
 limits:

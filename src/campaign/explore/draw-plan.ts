@@ -158,6 +158,7 @@ function swarmPlan(entry: SuiteEntry, seed: number, strategy: 'swarm' | 'pct', k
     phases,
     faults,
     ...(isDrawn ? { faultsDrawn: true as const } : {}),
+    ...defined({ aims: aimsForModule(system, request) }),
     limits: {
       ...plan.limits,
       // If a system does not define `whoServes`, no operations are required while some nodes are down.
@@ -173,6 +174,16 @@ function swarmPlan(entry: SuiteEntry, seed: number, strategy: 'swarm' | 'pct', k
     ...common,
     simulation: { ...simulation, network: { ...simulation.network, ...priorities } },
   };
+}
+
+/** Every seed runs the scenarios of a module, if their kinds of fault are possible. It pursues no other goals. */
+function aimsForModule({ catalog: { scenarios = [] } }: ResolvedSystem, request: SwarmRequest): Plan['aims'] {
+  const { seed, nodes, possible, timing } = request;
+  if (scenarios.length === 0 || possible.length === 0) return undefined;
+  const usedKinds = scenarios.flatMap(({ uses }) => uses);
+  const fitting = possible.filter(([, { minNodes }]) => minNodes <= nodes.length);
+  const used = fitting.filter(([name, fault]) => usedKinds.includes(fault.draw(seed, name, nodes, false).kind));
+  return { randomFaults: used.map(([name]) => name), durationMs: timing.failoverMs[1], overtimeMs: 0, added: [] };
 }
 
 /** The entry with its settings drawn. A schedule written by hand keeps the cluster and the duration that it was written for. */

@@ -14,6 +14,7 @@ import {
   type Variant,
   type Workload,
 } from '../../core/index.ts';
+import { scenarioGroups } from '../../nemesis/index.ts';
 import { groupBy, quote } from '../../report/index.ts';
 import { builtInChecks, builtInSystems, checkerNames, checkersFor, defaultSystemName, openSystems, workloadsFor } from '../../run/index.ts';
 import { listRuns } from '../../store/index.ts';
@@ -36,7 +37,7 @@ const TEXT_WIDTH = 100;
 /** `faultline list`: shows what can be run and the recorded runs, or all details of one name. */
 export function listCommand(): Command {
   return addFormatOption(new Command('list'))
-    .argument('[what]', 'systems, bugs, workloads, faults, checkers, runs, or one name for its details; default: all')
+    .argument('[what]', 'systems, bugs, workloads, faults, scenarios, checkers, runs, or one name for its details; default: all')
     .option('--system <path>', 'also list the system of a module, like ./mine.mjs')
     .addOption(resultsOption())
     .action(async (what: string | undefined, { results, system, reporter }: ListFlags) => {
@@ -168,6 +169,12 @@ export const catalogue: Readonly<Record<string, (systems?: Systems) => Catalogue
     faultsOf(systems).flatMap(([, { drawn, family }]) =>
       Object.entries(drawn).map(([name, { description }]) => ({ name, description, more: sectionsOf(family.about) })),
     ),
+  scenarios: (systems = builtInSystems) => [
+    ...scenarioGroups.flatMap(({ title, scenarios }) =>
+      scenarios.map(({ name, description }): CatalogueItem => ({ name, description, more: [['Group', title]] })),
+    ),
+    ...[...systems.values()].flatMap(scenarioItems),
+  ],
   checkers: (systems = builtInSystems) => [
     ...eachOnce(systems, checkersFor).map(checkerItem),
     ...builtInChecks.map(({ about, ...item }) => ({ ...item, more: sectionsOf(about) })),
@@ -211,6 +218,17 @@ function systemItem(key: string, { name, description, config, catalog: { checker
       ...(key === name ? [] : [['Module', key] as const]),
     ],
   };
+}
+
+function scenarioItems({ name: system, catalog: { scenarios = [] } }: ResolvedSystem): CatalogueItem[] {
+  return scenarios.map(({ name, description = `A scenario of ${system}.`, uses }) => ({
+    name,
+    description,
+    more: [
+      ['System', system],
+      ['Uses', uses.join(', ')],
+    ],
+  }));
 }
 
 /** What a bug breaks, and what must happen for it to show. */

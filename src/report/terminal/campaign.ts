@@ -1,5 +1,12 @@
 import { join } from 'node:path';
-import { describeUntested, type GateResult, type GateState, type RunSummary, type SometimesCount } from '../../core/index.ts';
+import {
+  describeExtent,
+  describeUntested,
+  type GateResult,
+  type GateState,
+  type RunSummary,
+  type SometimesCount,
+} from '../../core/index.ts';
 import { groupRuns, type RunGroup, textAfterTitle } from '../campaign/index.ts';
 import {
   brief,
@@ -65,6 +72,8 @@ export function formatRuns(document: CampaignDocument, options: TerminalOptions 
   const states = runStates.flatMap((state) => (counts[state] === 0 ? [] : [countTexts[state](counts[state])]));
   const { word, sentence } = outcomeOf(document);
   const limits = limitLines(gate, colors, document);
+  const hasAllFaults = outcome === 'pass' && document.beyond === undefined;
+  const extent = hasAllFaults ? describeExtent(summary.runs.flatMap(({ faults }) => faults)) : undefined;
   const untested = outcome === 'pass' ? describeUntested(summary.goals) : undefined;
   const lines = [
     `${paintOutcome(outcome, colors, word)}  ${brief(readable(oneLine(sentence)), charsShown(SENTENCE_CHARS_MAX, options))}`,
@@ -76,6 +85,7 @@ export function formatRuns(document: CampaignDocument, options: TerminalOptions 
     ...(limits.length === 0 ? [] : ['', ...limits]),
     '',
     `  runs        ${formatCount(sumOfCounts(counts))}${states.length === 0 ? '' : `: ${states.join(', ')}`}${shard === undefined ? '' : ` (shard ${shard})`}`,
+    ...(extent === undefined ? [] : [`  tested      ${extent}`]),
     ...(untested === undefined ? [] : [`  not tested  ${brief(readable(untested), charsShown(SENTENCE_CHARS_MAX, options))}`]),
     ...sometimesLine(summary.sometimes, options),
     ...helpLines(outcome),

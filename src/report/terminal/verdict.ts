@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import {
   type CheckerResult,
+  describeExtent,
   describeUntested,
   type FaultReport,
   type Finding,
@@ -111,12 +112,14 @@ export function formatRunDetails(verdict: RunVerdict, options: VerdictOptions = 
   return `${lines.join('\n')}\n`;
 }
 
-/** What a pass leaves open, or what would let an inconclusive run meet its goals. */
-function goalLines({ outcome, goals }: RunVerdict): string[] {
+/** How far a pass went and what it leaves open, or what would let an inconclusive run meet its goals. */
+function goalLines({ outcome, goals, faults }: RunVerdict): string[] {
+  const extent = outcome === 'pass' ? describeExtent(faults) : undefined;
   const untested = outcome === 'pass' ? describeUntested(goals) : undefined;
   const advice =
     outcome === 'inconclusive' ? openGoals(goals).flatMap(({ lack = '', advice }) => (lack.includes(advice) ? [] : advice)) : [];
   return [
+    ...labeled('tested', extent === undefined ? [] : [extent]),
     ...labeled('not tested', untested === undefined ? [] : [readable(untested)]),
     ...labeled(
       'try',

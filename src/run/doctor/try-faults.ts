@@ -200,12 +200,13 @@ class FaultTrial {
     const { plan, system, workload } = this.#expansion;
     const { args, config } = plan.system;
     const threads = openThreads({ plan, cluster: this.#cluster, system, workload, recorder: this.#recorder, note: () => {} });
+    const scheduled = [{ ...step, when: { atMs: FAULT_MS / 2 } }];
     for (const thread of threads) thread.start();
     try {
       return await new Promise<FaultReport>((resolve, reject) => {
         const nemesis = createNemesis({
           ...{
-            plan: { ...plan, faults: [{ ...step, when: { atMs: FAULT_MS / 2 } }] },
+            plan: { ...plan, faults: scheduled },
             cluster: this.#cluster,
             faults: system.catalog.faults ?? {},
           },
@@ -219,7 +220,7 @@ class FaultTrial {
         });
         this.#nemesis = nemesis;
         for (const observation of this.#observations.values()) nemesis.observe(observation);
-        nemesis.begin();
+        nemesis.begin(scheduled);
       });
     } finally {
       await Promise.all(threads.map((thread) => new Promise<void>((idle) => thread.stop(idle))));

@@ -21,6 +21,7 @@ import {
   stateUnder,
   worldNamed,
 } from '../../core/index.ts';
+import type { FaultStart, NodeActivity } from '../../nemesis/index.ts';
 import { isQuery, isUnanswered } from './application-goals.ts';
 
 /** The time of a fault's event may differ by this much from the time at which its process really ends or starts. */
@@ -35,23 +36,13 @@ interface ActivityOptions {
   isReadOnly(invocation: ClientEvent): boolean;
 }
 
-/** The state of the run when a fault began. */
-export interface Moment {
-  readonly kind: string;
-  readonly struck: readonly NodeId[];
-  /** The struck nodes that had worked since their last start. */
-  readonly working: readonly NodeId[];
-  readonly leaders: readonly NodeId[];
-  readonly okCount: number;
-}
-
 /** Whether the connections between nodes pass the proxies, which count their requests. */
 export function seesLinks(plan: Plan): boolean {
   return !worldNamed(plan.world).privateNamespaces || possibleFaults(plan).some(({ kind }) => kind === 'reset');
 }
 
 /** The nodes that a fault's target names, by themselves or as ends of links. */
-export function nodesIn(target: readonly string[]): string[] {
+function nodesIn(target: readonly string[]): string[] {
   return [...new Set(target.flatMap((text) => Object.values(parseLink(text) ?? { text })))];
 }
 
@@ -62,9 +53,9 @@ export function isAnswer(error: string, errors: Readonly<Record<string, ErrorMea
   return (errors[error]?.definite === true && !errors[error].retry) || answeringErrors.includes(error) || /^http-[34]/.test(error);
 }
 
-export class Activity {
+export class Activity implements NodeActivity {
   /** By the fault's id. */
-  readonly moments: Map<string, Moment> = new Map();
+  readonly faultStarts: Map<string, FaultStart> = new Map();
   /** By node: the client thread whose write it has acknowledged last. */
   readonly lastWriters: Map<NodeId, number> = new Map();
   /** By kind of operation. */
@@ -72,11 +63,11 @@ export class Activity {
   /** For each node that has worked again after a broken link, without a restart in between: the fault that broke it. */
   readonly recovered: Map<NodeId, string> = new Map();
   /** For each node that was restarted before it had worked again: the fault that broke its link, and the one that restarted it. */
-  readonly hidden: Map<NodeId, { readonly broken: string; readonly restarted: string }> = new Map();
+  readonly restartedBeforeRecovery: Map<NodeId, { readonly broken: string; readonly restarted: string }> = new Map();
   /** The nodes that have not worked since a fault broke a link of theirs, with that fault. */
-  readonly owing: Map<NodeId, string> = new Map();
+  readonly awaitingRecovery: Map<NodeId, string> = new Map();
   /** The nodes without which a write has succeeded. */
-  readonly spared: Set<NodeId> = new Set();
+  readonly notNeededForWrites: Set<NodeId> = new Set();
   /** For each kind of write: when the last one began that each node has acknowledged. A driver may not name the node: that is `''`. */
   readonly writes: Map<string, Map<NodeId, Ms>> = new Map();
   /** Like `writes`: when the last call began that got no answer, or a 5xx. */
@@ -134,8 +125,8 @@ export class Activity {
 
   /** To be called when probes and queries have shown that every node works. */
   allRecovered(): void {
-    for (const [node, fault] of this.owing) this.recovered.set(node, fault);
-    this.owing.clear();
+    for (const [node, fault] of this.awaitingRecovery) this.recovered.set(node, fault);
+    this.awaitingRecovery.clear();
   }
 
   hasAnswered(node: NodeId): boolean {
@@ -157,6 +148,10 @@ export class Activity {
     const { links, okCount } = this.#beforeFaults ?? { links: this.links(), okCount: this.#okCount };
     const own = links.filter((use) => wanted.some(({ from, to }) => use.from === from && use.to === to));
     return okCount === 0 ? 0 : own.reduce((sum, use) => sum + use.requests - this.requestsBeforeLoad(use), 0) / okCount;
+  }
+
+  hasDialled(node: NodeId): boolean {
+    return this.links().some(({ from }) => from === node);
   }
 
   hasDialledSinceStart(node: NodeId): boolean {
@@ -195,7 +190,7 @@ export class Activity {
     if (event.type === 'invoke') return void this.#open.set(event.process, event);
     const invocation = this.#open.get(event.process);
     this.#open.delete(event.process);
-    if (event.error !== undefined && this.moments.size === 0)
+    if (event.error !== undefined && this.faultStarts.size === 0)
       getOrInsert(this.errorsBeforeFaults, event.f, () => new Set()).add(event.error);
     if (invocation !== undefined && event.error !== undefined && isUnanswered(event.error))
       getOrInsert(this.unanswered, event.f, () => new Map()).set(event.node ?? '', invocation.time / 1e6);
@@ -206,43 +201,45 @@ export class Activity {
     if (event.node !== undefined) this.lastWriters.set(event.node, event.process % this.#options.plan.load.concurrency);
     const beganAtMs = invocation.time / 1e6;
     getOrInsert(this.writes, event.f, () => new Map()).set(event.node ?? '', beganAtMs);
-    if (this.moments.size === 0 && event.node !== undefined) this.#writersBeforeFaults.add(event.node);
-    for (const [node, sinceMs] of this.#downSinceMs) if (beganAtMs > sinceMs && node !== event.node) this.spared.add(node);
+    if (this.faultStarts.size === 0 && event.node !== undefined) this.#writersBeforeFaults.add(event.node);
+    for (const [node, sinceMs] of this.#downSinceMs) if (beganAtMs > sinceMs && node !== event.node) this.notNeededForWrites.add(node);
   }
 
   #answered(node: NodeId): void {
     this.#answeredAtMs.set(node, this.#options.clock.now());
     // A node that answers is no longer down, though its fault ends only when it is ready.
     if (this.#downSinceMs.has(node)) this.#downSinceMs.set(node, Number.POSITIVE_INFINITY);
-    const fault = this.owing.get(node);
-    if (fault !== undefined && this.owing.delete(node)) this.recovered.set(node, fault);
+    const fault = this.awaitingRecovery.get(node);
+    if (fault !== undefined && this.awaitingRecovery.delete(node)) this.recovered.set(node, fault);
   }
 
   #faultBegan({ id, kind, target }: JsonObject, atMs: Ms): void {
     const { plan, leaders } = this.#options;
-    const struck = nodesIn([target ?? []].flat().map(String)).filter((node) => plan.system.nodes.includes(node));
+    const targets = nodesIn([target ?? []].flat().map(String)).filter((node) => plan.system.nodes.includes(node));
     const links = this.links();
     this.#beforeFaults ??= { links: links.map((use) => ({ ...use })), okCount: this.#okCount };
-    const working = struck.filter((node) => this.workedAtMs(node, links) > (this.#startedAtMs.get(node) ?? this.#loadFromMs));
-    this.moments.set(String(id), { kind: String(kind), struck, working, leaders: leaders(), okCount: this.#okCount });
-    for (const node of stateUnder(String(kind)) === undefined ? [] : struck) this.#downSinceMs.set(node, atMs);
-    for (const node of restartsNodes(String(kind)) ? struck : []) {
+    const working = targets.filter((node) => this.workedAtMs(node, links) > (this.#startedAtMs.get(node) ?? this.#loadFromMs));
+    this.faultStarts.set(String(id), { kind: String(kind), targets, working, leaders: leaders(), okCount: this.#okCount });
+    for (const node of stateUnder(String(kind)) === undefined ? [] : targets) this.#downSinceMs.set(node, atMs);
+    if (!restartsNodes(String(kind))) return;
+    for (const node of targets) {
       this.#stoppedAtMs.set(node, atMs);
-      const broken = this.owing.get(node);
-      if (broken !== undefined && this.owing.delete(node)) this.hidden.set(node, { broken, restarted: String(id) });
+      const broken = this.awaitingRecovery.get(node);
+      if (broken !== undefined && this.awaitingRecovery.delete(node))
+        this.restartedBeforeRecovery.set(node, { broken, restarted: String(id) });
     }
   }
 
   #faultEnded(id: string, hadEffect: boolean, atMs: Ms): void {
-    const moment = this.moments.get(id);
-    if (moment === undefined) return;
-    const { kind, struck } = moment;
+    const start = this.faultStarts.get(id);
+    if (start === undefined) return;
+    const { kind, targets } = start;
     this.lastFaultEndMs = atMs;
     const needsRecovery = hadEffect && faultKindOf(kind)?.goals.some(({ of }) => of === 'recovery') === true;
-    for (const node of struck) {
+    for (const node of targets) {
       if (stateUnder(kind) !== undefined) this.#downSinceMs.delete(node);
       if (restartsNodes(kind)) this.#startedAtMs.set(node, atMs);
-      if (needsRecovery) this.owing.set(node, id);
+      if (needsRecovery) this.awaitingRecovery.set(node, id);
     }
   }
 }

@@ -1,31 +1,11 @@
-/** The goals for which only the cluster or the core phase has the evidence. */
+/** The goals for which only the cluster has the evidence. */
 import type { LocalCluster, PortLink } from '../../cluster/local/index.ts';
-import { declaresWhoServes, type Goal, type Link, type Plan, type ResolvedSystem, servicePlanOf } from '../../core/index.ts';
-import type { CoreResult } from '../phases/core-phase.ts';
-import { canSpareNode } from '../plan/draw-core.ts';
+import { type Goal, type Link, type Plan, pursuesGoals, servicePlanOf } from '../../core/index.ts';
 import { seesLinks } from './activity.ts';
 import { goal } from './goal.ts';
-import { lastingServicesOf, nameOf } from './places.ts';
 
 /** From here on, Linux chooses ports itself, so no description can declare them. */
 const EPHEMERAL_PORT_MIN = 32_768;
-
-/** A system that promises to serve without some of its nodes must do so once. */
-export function coreGoals(plan: Plan, system: ResolvedSystem, result: CoreResult | undefined): Goal[] {
-  if (!declaresWhoServes(system) || !canSpareNode(plan, system) || result?.state === 'unavailable') return [];
-  const away = plan.phases.coreMs === 0 ? [] : (plan.core?.stops ?? []).map(({ node }) => node);
-  const place = lastingServicesOf(plan).map(nameOf).join(', ');
-  const text = {
-    what: `a majority of ${place} serves alone`,
-    test: 'service by a majority',
-    place,
-    lack: away.length === 0 ? 'no node stayed away in a core phase' : 'the core phase was left out, because a node had not recovered',
-    required: away.length > 0 && (plan.aims?.overtimeMs ?? 0) > 0,
-    advice: away.length === 0 ? 'Give the suite a `core` phase, or run more seeds' : 'Raise `convergence` or `readyTimeout`',
-  };
-  const hasServed = away.length > 0 && (result?.state === 'served' || result?.state === 'slow');
-  return [goal(text, hasServed && `without ${away.join(', ')}`)];
-}
 
 /** Links that pass no proxy are not seen, and so have no goals that could say that they were never reset. */
 export function unseenLinkGoals(plan: Plan): Goal[] {
@@ -46,7 +26,7 @@ export function undeclaredPortGoal(plan: Plan, { from, to, port }: PortLink): Go
     what: `resets reach ${place} of ${service}`,
     test: `resets at ${place} of ${service}`,
     lack: `${from} has dialled ${place} of ${to}${isUnix ? '' : ', which nothing declares'}, so resets miss that connection. ${advice}`,
-    required: (isUnix || port < EPHEMERAL_PORT_MIN) && (plan.aims?.overtimeMs ?? 0) > 0,
+    required: (isUnix || port < EPHEMERAL_PORT_MIN) && pursuesGoals(plan),
     advice,
   };
   return goal(text, false);

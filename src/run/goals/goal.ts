@@ -1,18 +1,6 @@
-/** Makes goals, and the verdict that follows from them. */
+/** The verdict that follows from the goals of a run. */
 import { type CheckerResult, type FaultReport, type Goal, openGoals } from '../../core/index.ts';
-import { formatSeconds, provesNothing } from '../../report/index.ts';
-
-type GoalText = Pick<Goal, 'id' | 'what' | 'test' | 'place' | 'advice'> & { readonly lack: string; readonly required?: boolean };
-
-/** A goal is required unless it says otherwise. Its `lack` is kept only if there is no evidence. */
-export function goal({ lack, required = true, ...text }: GoalText, evidence: string | false | undefined): Goal {
-  return { ...text, required, ...(typeof evidence === 'string' ? { evidence } : { lack }) };
-}
-
-/** `f7 at 12.30 s`. */
-export function nameFault({ id, beganAtMs = 0 }: FaultReport): string {
-  return `${id} at ${formatSeconds(beganAtMs)}`;
-}
+import { provesNothing } from '../../report/index.ts';
 
 /** The result of the check `vacuity`: `unknown` unless every required goal is met. */
 export function judgeGoals(goals: readonly Goal[], faults: readonly FaultReport[], okDuringFaults: number): CheckerResult {
@@ -22,3 +10,4 @@ export function judgeGoals(goals: readonly Goal[], faults: readonly FaultReport[
   if (lacks.length === 0) return { verdict: 'valid', findings: [], counts };
   return { verdict: 'unknown', reason: `${provesNothing}${lacks.join('; ')}`, findings: [], counts };
 }
+export { goal } from '../../core/index.ts';

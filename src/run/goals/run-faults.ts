@@ -1,51 +1,153 @@
-/** Connects the phases of a run to its faults. */
-import type { Done, FaultReport, Goal, NodeId } from '../../core/index.ts';
+/** Connects the phases of a run to the fault generator and the executor, and decides when the load ends. */
+import {
+  type Bound,
+  type Done,
+  type FaultReport,
+  fromSteps,
+  type Goal,
+  type Ms,
+  type NodeId,
+  type Plan,
+  type ResolvedSystem,
+  type Script,
+  type ServicePlan,
+  sleep,
+  waitFor,
+} from '../../core/index.ts';
+import { Executor, type ExecutorOptions, FaultGenerator, ModuleScenario, type RunView } from '../../nemesis/index.ts';
 import type { CoreResult } from '../phases/core-phase.ts';
-import { Aimer, type AimerOptions } from './aimer.ts';
-import { coreGoals, unseenLinkGoals } from './cluster-goals.ts';
-import { retireService } from './places.ts';
+import type { Activity } from './activity.ts';
+import { unseenLinkGoals } from './cluster-goals.ts';
+import type { LoadCounts } from './load-counts.ts';
+import { lastingServicesOf, linksInUse } from './places.ts';
+import { scenarioChecks } from './scenario-checks.ts';
+import { loadOwedMs, UPGRADE_OVERTIME_MAX_MS } from './upgrades.ts';
+
+/** How much longer the load may go on to reach `limits.minOk`. */
+const LOAD_OVERTIME: Bound = { ms: 60_000 };
+
+interface RunFaultsOptions extends Omit<ExecutorOptions, 'view'> {
+  readonly plan: Plan;
+  readonly system: ResolvedSystem;
+  readonly activity: Activity;
+  readonly counts: LoadCounts;
+  /** Whether a violation is certain, so that open goals no longer matter. */
+  isDecided(): boolean;
+}
 
 export class RunFaults {
-  readonly #options: AimerOptions;
-  readonly #aimer: Aimer;
+  readonly #options: RunFaultsOptions;
+  readonly #ofModule: readonly ModuleScenario[];
+  readonly #generator: FaultGenerator;
+  readonly #executor: Executor;
+  #services: readonly ServicePlan[];
+  #loadEndedAtMs: Ms | undefined;
+  /** Set when the run has ended. */
+  #final: { readonly faults: readonly FaultReport[]; readonly core: CoreResult | undefined } | undefined;
 
-  constructor(options: AimerOptions & { failed(error: Error): void }) {
-    this.#options = { ...options, plan: { ...options.plan } };
-    this.#aimer = new Aimer(this.#options);
+  constructor(options: RunFaultsOptions) {
+    const { plan, system, activity } = options;
+    this.#options = options;
+    this.#services = lastingServicesOf(plan);
+    const view = this.#createView();
+    const { scenarios = [] } = system.catalog;
+    this.#ofModule = scenarios.map((scenario) => new ModuleScenario(scenario, view, scenarioChecks(scenario.name, plan, system)));
+    this.#generator = new FaultGenerator(view, this.#ofModule);
+    const judgeRecovery: ExecutorOptions['judgeRecovery'] = (done) =>
+      options.judgeRecovery((hasRecovered) => {
+        if (hasRecovered) activity.allRecovered();
+        done(hasRecovered);
+      });
+    this.#executor = new Executor({ ...options, view, judgeRecovery });
   }
 
+  /** Whether a node has not recovered from a fault, so that the final checks must see it as it is. */
   get isStuck(): boolean {
-    return this.#aimer.isStuck;
+    return this.#executor.stuckNodes !== undefined;
   }
 
+  /** Calls `done` when the load may end, unless `stop` was called. A step may wait for the load's first message. */
   begin(startLoad: () => void, done: () => void): void {
-    this.#options.nemesis.begin();
+    this.#executor.run(fromSteps(this.#options.decisions.scheduled));
     startLoad();
-    this.#aimer.begin(done);
+    this.#executor.run(this.#wholeLoad(), done);
   }
 
   stop(): void {
-    this.#aimer.stop();
+    this.#loadEndedAtMs ??= this.#options.clock.now();
+    this.#executor.stop();
   }
 
   beginCore(done: Done): void {
-    this.#options.nemesis.beginCore(done, this.#options.plan.core);
+    this.#executor.beginCore(done);
   }
 
   healAll(done: Done): void {
-    this.#options.nemesis.endAll(done);
+    this.#executor.healAll(done);
   }
 
+  /** From now on, the service of this node gets neither goals nor faults, like a job. */
   retireServiceOf(node: NodeId): void {
-    retireService(this.#options.plan, node);
+    this.#services = this.#services.filter(({ nodes }) => !nodes.includes(node));
   }
 
   remarks(): string[] {
-    return this.#aimer.remarks();
+    const { stuckNodes } = this.#executor;
+    const last = this.#options.decisions.toPlan().faults.at(-1);
+    if (stuckNodes === undefined || last === undefined) return this.#ofModule.flatMap((scenario) => scenario.remarks());
+    const who = stuckNodes.length === 0 ? '' : ` (${stuckNodes.join(', ')} had stopped working)`;
+    const why = `because the system then failed its checks${who}, and a restart could have hidden that`;
+    return [`the faults ended after ${last.id} (${last.kind}), ${why}`];
   }
 
+  /** To be called at the end of the run. */
   goals(faults: readonly FaultReport[], core: CoreResult | undefined): Goal[] {
-    const { plan, system } = this.#options;
-    return [...this.#aimer.goals(faults), ...unseenLinkGoals(plan), ...coreGoals(plan, system, core)];
+    this.#final = { faults, core };
+    return [...this.#generator.goals(), ...unseenLinkGoals(this.#options.plan)];
   }
+
+  #createView(): RunView {
+    const { plan, system, activity, counts, clock, nemesis, decisions, isDecided } = this.#options;
+    const nowMs = (): Ms => this.#loadEndedAtMs ?? clock.now();
+    return {
+      plan,
+      system,
+      activity,
+      counts,
+      elapsedMs: () => nowMs() - activity.loadFromMs,
+      services: () => this.#services,
+      links: () => linksInUse(this.#services, activity, nowMs()),
+      leaders: () => nemesis.leaders(),
+      decided: () => decisions.toPlan(),
+      reports: () => this.#final?.faults ?? nemesis.reports(),
+      hasViolation: isDecided,
+      coreOutcome: () => outcomeOf(this.#final?.core),
+    };
+  }
+
+  *#wholeLoad(): Script {
+    const { plan, decisions, counts, isDecided } = this.#options;
+    yield* this.#generator.script(decisions.stored);
+    yield* this.#loadUpgradedNodes();
+    // On a slow machine, the time limit may pass before the wanted number of operations has succeeded.
+    const { minOk = 0 } = plan.limits;
+    yield* waitFor(() => counts.okInSafety >= minOk || isDecided(), LOAD_OVERTIME);
+  }
+
+  /** Graceful stops and other faults can make an upgrade outlast the time limit. */
+  *#loadUpgradedNodes(): Script {
+    const { decisions, nemesis, clock } = this.#options;
+    for (let leftMs = UPGRADE_OVERTIME_MAX_MS; leftMs > 0; ) {
+      const owedMs = Math.min(loadOwedMs(decisions.toPlan(), nemesis.reports, clock.now()), leftMs);
+      if (owedMs <= 0) return;
+      yield* sleep(owedMs);
+      leftMs -= owedMs;
+    }
+  }
+}
+
+function outcomeOf(core: CoreResult | undefined): ReturnType<RunView['coreOutcome']> {
+  if (core === undefined) return undefined;
+  if (core.state === 'unavailable') return 'unavailable';
+  return core.state === 'served' || core.state === 'slow' ? 'served' : 'failed';
 }

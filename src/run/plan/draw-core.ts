@@ -4,12 +4,12 @@ import {
   type Ms,
   type Plan,
   possibleFaults,
+  pursuesGoals,
   type ResolvedSystem,
   type Timing,
   timingOf,
-  whoServesWith,
 } from '../../core/index.ts';
-import { drawCore } from '../../nemesis/index.ts';
+import { drawCore, spareNodes } from '../../nemesis/index.ts';
 
 /**
  * The time within which a majority of real processes must serve. Less than in a simulation, where waiting costs nothing: it is a violation
@@ -19,16 +19,10 @@ export function localCoreMs({ failoverMs }: Timing): Ms {
   return 2000 + 4 * failoverMs[1];
 }
 
-/** Whether the system promises to serve without one of its nodes. */
-export function canSpareNode({ system: { nodes, config } }: Plan, system: ResolvedSystem): boolean {
-  const whoServes = whoServesWith(system, config);
-  return nodes.some((node) => whoServes({ nodes, up: nodes.filter((other) => other !== node), cuts: [] }).length > 0);
-}
-
 /** A run that pursues its goals has a core phase if its system promises to serve without some nodes, and its faults can take them away. */
 export function withDefaultCore(plan: Plan, system: ResolvedSystem): Plan {
   const canTakeAway = possibleFaults(plan).some(({ kind }) => kind === 'kill' || kind === 'partition');
-  if ((plan.aims?.overtimeMs ?? 0) === 0 || !canTakeAway || !declaresWhoServes(system) || !canSpareNode(plan, system)) return plan;
+  if (!pursuesGoals(plan) || !canTakeAway || !declaresWhoServes(system) || spareNodes(plan, system).length === 0) return plan;
   return { ...plan, phases: { ...plan.phases, coreMs: localCoreMs(timingOf(system, plan.system.config)) } };
 }
 

@@ -8,6 +8,7 @@ import {
   defined,
   didYouMean,
   epochNameOf,
+  faultKinds,
   findSystem,
   fixedNodesOf,
   isTraced,
@@ -234,6 +235,7 @@ export function resolvePlan(plan: Plan, systems: Systems = builtInSystems): Expa
     if (!known.includes(variant)) throw badInput('unknown-bug', `expected a bug of ${system.name} (${known.join(', ')}), got "${variant}"`);
   }
   requireSameServices(plan.system, system);
+  requireKindsOfScenarios(system);
   const maxNodes = maxNodesOf(system);
   if (plan.system.nodes.length > maxNodes)
     throw badInput('too-many-nodes', `nodes: expected at most ${maxNodes} for ${system.name}, got ${plan.system.nodes.length}`);
@@ -252,6 +254,17 @@ export function resolvePlan(plan: Plan, systems: Systems = builtInSystems): Expa
     );
   checkSchedule(plan.faults, plan.system.nodes, faultSupport(system, plan.world, plan.system.config), targetsOf(system));
   return { plan, system, workload, checkers: chooseCheckers(plan.checkers, system) };
+}
+
+/** A scenario with a misspelt kind would never run. */
+function requireKindsOfScenarios({ catalog: { scenarios = [], faults = {} } }: ResolvedSystem): void {
+  for (const { name, uses } of scenarios) {
+    const known = [...Object.keys(faultKinds), ...Object.keys(faults)];
+    const unknown = uses.find((kind) => !known.includes(kind));
+    if (unknown === undefined) continue;
+    const expected = `expected kinds of fault (${known.join(', ')})`;
+    throw badInput('unknown-fault', `\`uses\` of the scenario ${name}: ${expected}, got "${unknown}"${didYouMean(unknown, known)}`);
+  }
 }
 
 export function needsSeparateAddresses({ name, services }: ResolvedSystem, world: WorldName): Error {
@@ -336,6 +349,8 @@ export function overrideEntry(entry: SuiteEntry, overrides: Overrides, systems: 
     throw badInput('nodes-of-services', `--nodes: ${ref.name} has services, so set \`replicas\` of each in ${ref.from} instead`);
   const nodes = fixed ?? (overrides.nodeCount === undefined ? entry.system.nodes : nodeNames(overrides.nodeCount));
   const { concurrency, ratePerSecond, safetyMs, checkers, consistency } = overrides;
+  // Services are paced only by an interval that the user has stated.
+  const hasDefaultInterval = fixed !== undefined && entry.nemesis.kind !== 'random';
   return {
     ...entry,
     system: {
@@ -353,6 +368,7 @@ export function overrideEntry(entry: SuiteEntry, overrides: Overrides, systems: 
     },
     phases: safetyMs === undefined ? entry.phases : { ...entry.phases, safetyMs },
     nemesis: nemesisOf(entry, overrides.randomFaults),
+    ...(hasDefaultInterval ? { open: [...(entry.open ?? []), 'interval'] } : {}),
     ...defined({ checkers, consistency }),
   };
 }

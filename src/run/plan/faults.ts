@@ -21,7 +21,7 @@ interface FaultsRequest {
 
 /** All faults of a system with services are added during its run, because they depend on the links that it uses. */
 export function faultsOf(
-  { nemesis, system: { nodes } }: SuiteEntry,
+  { nemesis, open, system: { nodes } }: SuiteEntry,
   request: FaultsRequest,
 ): Pick<Plan, 'faults' | 'faultsDrawn' | 'aims'> {
   if (nemesis.kind !== 'random') return { faults: nemesis.kind === 'none' ? [] : nemesis.steps };
@@ -29,10 +29,12 @@ export function faultsOf(
   const schedule = { ...request, nodes, randomFaults, intervalMs, durationMs };
   requireDrawable(schedule);
   const script = maintenance.run({ ...schedule, script: randomFaultsScenario.run(schedule) });
+  const isPaced = request.services !== undefined && open?.includes('interval') !== true;
+  const pace = isPaced ? { durationMs, intervalMs } : { durationMs };
   return {
     faults: request.services === undefined ? unroll(script) : [],
     faultsDrawn: true,
-    ...(randomFaults.length > 0 && { aims: { randomFaults: [...randomFaults], durationMs, overtimeMs: overtimeMsOf(request), added: [] } }),
+    ...(randomFaults.length > 0 && { aims: { randomFaults: [...randomFaults], ...pace, overtimeMs: overtimeMsOf(request), added: [] } }),
   };
 }
 

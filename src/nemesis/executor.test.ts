@@ -1,0 +1,85 @@
+import { expect, it } from 'vitest';
+import { awaitEnd, heal, inject, type Script, sleep } from '../core/index.ts';
+import { DecisionLog } from './decision-log.ts';
+import { Executor } from './executor.ts';
+import { nodes, play } from './test-play.ts';
+import { ScriptedRun, service } from './test-scripted-run.ts';
+
+const pause = { kind: 'pause', target: ['n1'] } as const;
+const kill = { kind: 'kill', target: ['n2'] } as const;
+
+/** Runs a script on the test world's cluster for a minute. `hasRecovered` is the result of each check. */
+function execute(script: () => Script, hasRecovered = true) {
+  const { world, nemesis } = play([]);
+  const { clock } = world.cluster;
+  const scripted = new ScriptedRun({ faults: [], services: [service('app', 1, { nodes })], activity: { workedAtMs: () => clock.now() } })
+    .view;
+  const decisions = new DecisionLog(Object.freeze(scripted.plan));
+  const events: string[] = [];
+  const executor = new Executor({
+    view: { ...scripted, elapsedMs: () => clock.now(), decided: () => decisions.toPlan() },
+    clock,
+    nemesis,
+    decisions,
+    judgeRecovery(done) {
+      events.push('check');
+      done(hasRecovered);
+    },
+    failed: ({ message }) => events.push(message),
+  });
+  const planOfChecker = decisions.planForCheckers();
+  executor.run(script(), () => events.push('done'));
+  world.runUntil(60_000);
+  return { world, executor, events, planOfChecker, given: scripted.plan, steps: decisions.toPlan().faults };
+}
+
+function* pauseThenKill(): Script {
+  yield* awaitEnd(yield* inject(pause, { forMs: 100 }));
+  yield* inject(kill, { forMs: 100 });
+}
+
+it('logs how long a healed fault has lasted, and leaves the plan unchanged', () => {
+  const { world, steps, given, planOfChecker } = execute(function* () {
+    yield* sleep(1000);
+    const id = yield* inject(pause);
+    yield* sleep(300);
+    yield* heal(id);
+  });
+  // The test world takes 5 ms to pause a node.
+  expect(steps).toEqual([{ ...pause, id: 'f1', when: { atMs: 1000 }, forMs: 306 }]);
+  expect(world.cluster.state('n1')).toBe('up');
+  expect(given.faults).toEqual([]);
+  expect(planOfChecker.faults).toEqual(steps);
+});
+
+it('checks the recovery before a restart', () => {
+  expect(execute(pauseThenKill)).toMatchObject({ events: ['check', 'done'], steps: [pause, kill] });
+});
+
+it('ends the script instead of restarting a system that is stuck', () => {
+  const { events, steps, executor } = execute(pauseThenKill, false);
+  expect(events).toEqual(['check', 'done']);
+  expect(steps).toMatchObject([pause]);
+  expect(executor.stuckNodes).toBeDefined();
+});
+
+it('demands no recovery while a fault is active', () => {
+  const { events, steps } = execute(function* () {
+    yield* inject(pause);
+    yield* inject(kill);
+  }, false);
+  expect(events).toEqual(['done']);
+  expect(steps).toMatchObject([pause, kill]);
+});
+
+it('reports the error of a script, and heals its faults afterwards', () => {
+  const { world, executor, events } = execute(function* () {
+    yield* inject(kill);
+    throw new Error('a mistake');
+  });
+  expect(world.cluster.state('n2')).toBe('down');
+  executor.healAll(() => events.push('healed'));
+  world.runUntil(70_000);
+  expect(events).toEqual(['a mistake', 'healed']);
+  expect(world.cluster.state('n2')).toBe('up');
+});

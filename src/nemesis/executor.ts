@@ -1,0 +1,325 @@
+/**
+ * Carries out the commands of scripts, in every world. It alone begins and heals the faults of a
+ * run, and it logs each decision. Before a restart could repair a service that an earlier fault has
+ * left stuck, it checks the recovery. If that check fails, no further fault follows.
+ *
+ * The phases of a run use no promises, so a method that waits is a generator of callbacks.
+ */
+import {
+  type Bound,
+  brokenLinksOf,
+  type Clock,
+  CONDITION_POLL_MS,
+  type Command,
+  type CorePlan,
+  Deadline,
+  type Done,
+  defined,
+  drawInteger,
+  type FaultSpec,
+  type FaultStep,
+  type Injection,
+  type Ms,
+  type NodeId,
+  restartsNodes,
+  roundMs,
+  type Script,
+  type ServicePlan,
+  servicePlanOf,
+  toError,
+} from '../core/index.ts';
+import type { DecisionLog } from './decision-log.ts';
+import type { Nemesis } from './nemesis.ts';
+import { dials, type RunView } from './run-view.ts';
+
+/** How long all nodes get to work again. After that, probes and queries decide whether they have recovered. */
+const WORK_BOUND: Bound = { ms: 3000 };
+/** The rest after a fault. A fixed one would always meet the same phase of a worker's loop. */
+export const REST_MIN_MS: Ms = 100;
+const REST_MAX_MS: Ms = 300;
+const EFFECT_POLL_MS: Ms = 2;
+
+export interface ExecutorOptions {
+  readonly view: RunView;
+  readonly clock: Clock;
+  readonly nemesis: Nemesis;
+  readonly decisions: DecisionLog;
+  /** Interrupts the load to probe and query the services. Calls back with whether all have recovered. */
+  judgeRecovery(done: (hasRecovered: boolean) => void): void;
+  /** A script has thrown. The caller must end the run with `healAll`. */
+  failed(error: Error): void;
+}
+
+/** Each yielded function calls `resume` when its wait is over. */
+type Task<Result = void> = Generator<(resume: () => void) => void, Result, void>;
+
+interface ActiveFault {
+  readonly step: FaultStep;
+  readonly injectedAtMs: Ms;
+  readonly waiters: (() => void)[];
+  isInEffect(): boolean;
+  end(): void;
+}
+
+export class Executor {
+  readonly #options: ExecutorOptions;
+  /** The injected faults that have not ended, except those of the background. */
+  readonly #active = new Map<string, ActiveFault>();
+  /** The nodes that did not work in time, although nothing was wrong with them. */
+  readonly #quiet = new Set<NodeId>();
+  /** Since the last check of the recovery: the restarted services, and whether there was any other fault. */
+  readonly #restarted = new Set<ServicePlan>();
+  #hasBrokenLinks = false;
+  #lastEndMs: Ms = 0;
+  #stuckNodes: readonly NodeId[] | undefined;
+  #isStopped = false;
+
+  constructor(options: ExecutorOptions) {
+    this.#options = options;
+  }
+
+  /** Defined if the system has not recovered from a fault: the nodes that are known to have stopped working. */
+  get stuckNodes(): readonly NodeId[] | undefined {
+    return this.#stuckNodes;
+  }
+
+  /** Calls `done` when the script has ended or the system is stuck, unless `stop` was called. */
+  run(script: Script, done?: () => void): void {
+    const task = this.#execute(script);
+    const resume = (): void => {
+      if (this.#isStopped) return;
+      let next: ReturnType<Task['next']>;
+      try {
+        next = task.next();
+      } catch (error) {
+        this.stop();
+        return this.#options.failed(toError(error));
+      }
+      if (next.done === true) done?.();
+      else next.value(resume);
+    };
+    resume();
+  }
+
+  /** Abandons the scripts. Their faults stay active until `beginCore` or `healAll`. */
+  stop(): void {
+    if (this.#isStopped) return;
+    this.#isStopped = true;
+    for (const fault of this.#withoutDuration()) this.#logDuration(fault);
+  }
+
+  /** Heals every fault, and takes away the nodes that the core does without. */
+  beginCore(done: Done): void {
+    const { nemesis, view } = this.#options;
+    nemesis.beginCore(done, view.decided().core);
+  }
+
+  healAll(done: Done): void {
+    this.#options.nemesis.endAll(done);
+  }
+
+  *#execute(script: Script): Task {
+    for (let next = script.next(); next.done !== true; ) {
+      const result = yield* this.#carryOut(next.value);
+      if (this.#stuckNodes !== undefined || this.#isStopped) return;
+      next = script.next(result);
+    }
+  }
+
+  *#carryOut(command: Command): Task<unknown> {
+    switch (command.type) {
+      case 'schedule':
+        return this.#options.nemesis.begin(command.steps);
+      case 'inject':
+        return yield* this.#inject(command);
+      case 'heal':
+        return yield* this.#heal(command.id);
+      case 'sleep':
+        return yield* this.#sleep(command.ms);
+      case 'wait':
+        return yield* this.#waitFor(command.condition, command.bound, command.pollMs);
+      case 'await-end':
+        return yield* command.id === undefined ? this.#awaitTimedFaults() : this.#awaitEnd(command.id);
+      case 'await-work':
+        return yield* this.#awaitWork();
+      case 'check-recovery':
+        return yield* this.#checkRecovery();
+      case 'core':
+        return yield* this.#prepareCore(command.core);
+      default:
+        return command satisfies never;
+    }
+  }
+
+  *#inject(injection: Injection): Task<string | undefined> {
+    const { view, nemesis, decisions } = this.#options;
+    const { spec, forMs, isBackground = false } = injection;
+    if (this.#couldHideStuckService(spec)) yield* this.#checkRecovery();
+    if (this.#stuckNodes !== undefined) return undefined;
+
+    const id = injection.id ?? decisions.nextId(spec.kind);
+    const when = { atMs: Math.round(view.elapsedMs()) };
+    const step: FaultStep = { ...spec, id, ...defined({ forMs }), when };
+    decisions.injected(step);
+    if (isBackground) nemesis.add(step, () => {});
+    else this.#begin(step, injection.onEnd);
+    // The script decides what happens during such a fault, so it must be able to rely on its effect.
+    while (forMs === undefined && this.#active.get(id)?.isInEffect() === false) yield* this.#sleep(EFFECT_POLL_MS);
+    return id;
+  }
+
+  #begin(step: FaultStep, onEnd: (() => void) | undefined): void {
+    const { view, nemesis, clock } = this.#options;
+    if (restartsNodes(step.kind)) {
+      for (const service of this.#servicesOf(step)) this.#restarted.add(service);
+    } else {
+      this.#hasBrokenLinks = true;
+    }
+
+    const waiters = onEnd === undefined ? [] : [onEnd];
+    this.#active.set(step.id, {
+      step,
+      injectedAtMs: view.elapsedMs(),
+      waiters,
+      isInEffect: () => running.state === 'active',
+      end: () => running.end(),
+    });
+    const running = nemesis.add(step, () => {
+      this.#active.delete(step.id);
+      this.#lastEndMs = clock.now();
+      for (const waiter of waiters) waiter();
+    });
+    if (step.kind !== 'reset' || step.loses === undefined || step.forMs === undefined) return;
+
+    // A reset that waits for requests ends as soon as it has broken all its connections.
+    const endIfSpent = (): void => {
+      if (!this.#active.has(step.id)) return;
+      const broken = brokenLinksOf(running.report().effect);
+      const brokenCount = broken.reduce((sum, { connections }) => sum + connections, 0);
+      if (brokenCount >= (step.count ?? 1)) running.end();
+      else clock.timer(CONDITION_POLL_MS, endIfSpent);
+    };
+    endIfSpent();
+  }
+
+  *#heal(id: string | undefined): Task {
+    const faults = this.#withoutDuration().filter(({ step }) => id === undefined || step.id === id);
+    for (const fault of faults) {
+      this.#logDuration(fault);
+      fault.end();
+    }
+    for (const { step } of faults) yield* this.#awaitEnd(step.id);
+  }
+
+  #withoutDuration(): ActiveFault[] {
+    return [...this.#active.values()].filter(({ step }) => step.forMs === undefined);
+  }
+
+  #logDuration({ step, injectedAtMs }: ActiveFault): void {
+    const { decisions, view } = this.#options;
+    decisions.healed(step, view.elapsedMs() - injectedAtMs);
+  }
+
+  *#sleep(ms: Ms): Task {
+    if (ms > 0) yield (resume) => void this.#options.clock.timer(roundMs(ms), resume);
+  }
+
+  *#waitFor(condition: () => boolean, bound: Bound, pollMs: Ms = CONDITION_POLL_MS): Task<boolean> {
+    const deadline = new Deadline(this.#options.clock, bound);
+    while (!condition()) {
+      if (deadline.isExpired()) return false;
+      yield* this.#sleep(pollMs);
+    }
+    return true;
+  }
+
+  *#awaitEnd(id: string): Task {
+    const fault = this.#active.get(id);
+    if (fault !== undefined) yield (resume) => void fault.waiters.push(resume);
+  }
+
+  /** This needs no bound, because each of these faults ends by itself. */
+  *#awaitTimedFaults(): Task {
+    while (this.#active.size > this.#withoutDuration().length) yield* this.#sleep(CONDITION_POLL_MS);
+  }
+
+  *#awaitWork(): Task {
+    const { view, clock } = this.#options;
+    const { plan, activity } = view;
+    yield* this.#awaitTimedFaults();
+    const sinceMs = Math.max(this.#lastEndMs, activity.lastFaultEndMs, activity.loadFromMs);
+    const idleNodes = (): NodeId[] => plan.system.nodes.filter((node) => activity.workedAtMs(node) <= sinceMs);
+    const allWork = (): boolean => idleNodes().every((node) => this.#quiet.has(node));
+    yield* this.#sleep(sinceMs + this.#drawRestMs('rest') - clock.now());
+    if (allWork()) return;
+    if (yield* this.#waitFor(allWork, WORK_BOUND)) {
+      // The first request of a node that has just started is only its greeting.
+      return yield* this.#sleep(this.#drawRestMs('start'));
+    }
+
+    yield* this.#checkRecovery();
+    // A node that was only slow, or has waited for a slow one, has worked during the check.
+    const stillIdle = idleNodes();
+    for (const node of stillIdle) this.#quiet.add(node);
+    if (this.#stuckNodes !== undefined) this.#stuckNodes = stillIdle.filter((node) => this.#hasOwnWork(node));
+  }
+
+  /** A node that only other nodes dial, like a database, is idle whenever they are. */
+  #hasOwnWork(node: NodeId): boolean {
+    const { plan, activity } = this.#options.view;
+    return servicePlanOf(plan.system, node)?.takesClients === true || activity.hasDialled(node);
+  }
+
+  /** The restart of a service has also broken the links of those that dial it. */
+  #couldHideStuckService(spec: FaultSpec): boolean {
+    if (!restartsNodes(spec.kind)) return false;
+    if (this.#hasBrokenLinks) return true;
+    const links = this.#options.view.links();
+    const restarted = [...this.#restarted];
+    return this.#servicesOf(spec).some((service) => restarted.some((other) => dials(service, other, links)));
+  }
+
+  /** The services that the target of a fault may mean. */
+  #servicesOf(spec: FaultSpec): readonly ServicePlan[] {
+    const services = this.#options.view.services();
+    const targets = 'target' in spec ? [spec.target ?? []].flat() : [];
+    const isNamed = ({ name, nodes }: ServicePlan): boolean =>
+      targets.some((target) => target.split('.')[0] === name || nodes.includes(target));
+    return services.some(isNamed) ? services.filter(isNamed) : services;
+  }
+
+  /**
+   * A system without services shows its recovery under load, so its load is never interrupted. And
+   * while a fault is active, no system has to recover.
+   */
+  *#checkRecovery(): Task {
+    const { view, judgeRecovery } = this.#options;
+    if (view.plan.system.services === undefined || this.#active.size > 0) return;
+    yield (resume) =>
+      judgeRecovery((hasRecovered) => {
+        if (!hasRecovered) this.#stuckNodes = [];
+        resume();
+      });
+    if (this.#stuckNodes !== undefined) return;
+    this.#restarted.clear();
+    this.#hasBrokenLinks = false;
+    // The next fault must meet work in progress.
+    yield* this.#sleep(REST_MAX_MS + this.#drawRestMs('judged'));
+  }
+
+  /** The core phase kills no node that may be stuck. The final checks judge that node instead. */
+  *#prepareCore(core: CorePlan): Task {
+    const { decisions, view } = this.#options;
+    const { plan, activity } = view;
+    decisions.choseCore(core);
+    const killed = core.stops.filter(({ node, how }) => how === 'dead' && activity.hasAnswered(node));
+    const haveRecovered = (): boolean => killed.every(({ node }) => !activity.awaitingRecovery.has(node));
+    const bound = { setting: 'convergence', ms: plan.phases.convergenceMs + plan.phases.coreMs };
+    if (!(yield* this.#waitFor(haveRecovered, bound))) this.#stuckNodes = [];
+  }
+
+  #drawRestMs(purpose: string): Ms {
+    const { view } = this.#options;
+    return drawInteger(REST_MIN_MS, REST_MAX_MS, view.plan.seed, purpose, view.decided().faults.length);
+  }
+}

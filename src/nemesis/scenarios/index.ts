@@ -1,0 +1,69 @@
+/** The registry of the scenarios that observe the run. `../generator.ts` says when each one runs. */
+import { plannedScenarios } from '../planned/index.ts';
+import { brokenLink } from './broken-link.ts';
+import { diskWithData } from './disk-with-data.ts';
+import { eachNode } from './each-node.ts';
+import { eachRoundTrip } from './each-round-trip.ts';
+import { eachService } from './each-service.ts';
+import { loadDuringFaults } from './load-during-faults.ts';
+import { longOutage } from './long-outage.ts';
+import { majorityServes } from './majority-serves.ts';
+import { pacedFaults } from './paced-faults.ts';
+import { recovery } from './recovery.ts';
+import { repeatedKills } from './repeated-kills.ts';
+import { resetStorm } from './reset-storm.ts';
+import { rollingPause } from './rolling-pause.ts';
+import type { GoalPlace, GoalScenario, LiveScenario } from './scenario.ts';
+import { serviceRounds } from './service-rounds.ts';
+import { sleepingWorker } from './sleeping-worker.ts';
+import { storedFaults } from './stored-faults.ts';
+
+/** A line here gives a scenario its goals, its attempts after the time limit, and its entry under `not tested`. */
+export const goalScenarios: readonly GoalScenario<GoalPlace>[] = [
+  eachService,
+  diskWithData,
+  longOutage,
+  rollingPause,
+  brokenLink,
+  eachRoundTrip,
+  eachNode,
+  recovery,
+  majorityServes,
+];
+
+/** The scenarios that have no goal of their own. Their faults meet the goals above. */
+const scenariosWithoutGoals: readonly LiveScenario<never>[] = [
+  serviceRounds,
+  resetStorm,
+  sleepingWorker,
+  repeatedKills,
+  pacedFaults,
+  loadDuringFaults,
+  storedFaults,
+];
+
+interface ScenarioGroup {
+  readonly title: string;
+  readonly introduction: string;
+  readonly scenarios: readonly { readonly name: string; readonly description: string }[];
+}
+
+/** All scenarios, for `faultline list` and the manual. */
+export const scenarioGroups: readonly ScenarioGroup[] = [
+  {
+    title: 'Drawn before the run',
+    introduction: 'These depend only on the seed, so their faults are steps of the plan.',
+    scenarios: plannedScenarios,
+  },
+  {
+    title: 'Chosen during the run',
+    introduction: 'These follow what clients and links show.',
+    scenarios: scenariosWithoutGoals,
+  },
+  {
+    title: 'With goals',
+    introduction:
+      'Each of these has a [goal](goals.md) at each service or link where it applies. The faults of any scenario or schedule can meet it, and a pass lists the open ones under `not tested`.',
+    scenarios: goalScenarios,
+  },
+];

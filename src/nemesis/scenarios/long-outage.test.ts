@@ -1,0 +1,25 @@
+import { expect, it } from 'vitest';
+import { inject } from '../../core/index.ts';
+import { ScriptedRun } from '../test-scripted-run.ts';
+
+const system = { timing: () => ({ roundMs: 100, failoverMs: [2000, 4000] }) };
+const id = 'long-outage/process/cluster';
+
+it('takes each node away for longer than the failover if the leader is unknown', () => {
+  const run = new ScriptedRun({ faults: ['pause'], system });
+  expect(run.attempt(id)).toEqual(['pause n1 5500', 'pause n2 5500', 'pause n3 5500']);
+  expect(run.goal(id)?.evidence).toBe('each node of the cluster: f1, f2, f3');
+});
+
+it('counts neither a short outage of the leader nor a long one of a follower', () => {
+  const run = new ScriptedRun({ faults: ['kill'], system, leaders: ['n2'] });
+  run.play(inject({ kind: 'kill', target: ['n2'] }, { forMs: 3000 }));
+  run.play(inject({ kind: 'kill', target: ['n1'] }, { forMs: 9000 }));
+  expect(run.goal(id)).toHaveProperty('lack');
+  expect(run.attempt(id)).toEqual(['kill leader 5500']);
+  expect(run.goal(id)?.evidence).toBe('the leader of the cluster: f3');
+});
+
+it('does not apply to a system that declares no failover', () => {
+  expect(new ScriptedRun({ faults: ['kill'] }).goal(id)).toBeUndefined();
+});

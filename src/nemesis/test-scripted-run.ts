@@ -1,0 +1,197 @@
+/**
+ * A scripted view for the tests of scenarios: no cluster, no clients. Each fault has its effect at
+ * once, a role means the first node that could have it, and the nodes always work.
+ */
+import {
+  type Command,
+  defined,
+  type FaultReport,
+  type FaultSpec,
+  type FaultStep,
+  type Goal,
+  type Injection,
+  type Ms,
+  type NodeId,
+  type Plan,
+  type Script,
+  type ServicePlan,
+  servicesOf,
+} from '../core/index.ts';
+import { raftSmokePlan } from '../run/plan/test-plan.ts';
+import { resolved } from '../system/test-resolve.ts';
+import { DecisionLog } from './decision-log.ts';
+import { scenarioGoals } from './goals.ts';
+import type { FaultStart, NodeActivity, RunView, ServiceLink } from './run-view.ts';
+
+/** What `awaitWork` takes after the last fault. */
+const REST_MS: Ms = 200;
+
+export function service(name: string, replicas = 1, more: Partial<ServicePlan> = {}): ServicePlan {
+  const nodes = Array.from({ length: replicas }, (_, i) => `${name}-${i + 1}`);
+  return { name, nodes, needs: [], runs: 'server', takesClients: false, hasLeader: false, ...more };
+}
+
+export function link(from: ServicePlan, to: ServicePlan, more: Partial<ServiceLink> = {}): ServiceLink {
+  return { from, to, place: `${from.name} > ${to.name}`, useCount: 1, gapMs: 10, isBusy: true, roundTrips: 1, hasReplies: true, ...more };
+}
+
+/** The report of a reset that has lost this many replies on a link. */
+export function lostReplies({ from, to }: ServiceLink, count: number): Partial<FaultReport> {
+  const ends = { from: from.nodes[0] ?? '', to: to.nodes[0] ?? '' };
+  return { effect: { broken: [{ ...ends, connections: count, requestsOpen: count, repliesLost: count }] } };
+}
+
+interface Setting {
+  /** The names of the random faults. */
+  readonly faults: readonly string[];
+  /** Default: a cluster of n1, n2 and n3 from a module. */
+  readonly services?: readonly ServicePlan[];
+  readonly links?: readonly ServiceLink[];
+  readonly leaders?: readonly NodeId[];
+  /** Fields of the module. */
+  readonly system?: object;
+  readonly aims?: Partial<Plan['aims']>;
+  readonly plan?: Partial<Plan>;
+  readonly timeLimitMs?: Ms;
+  readonly activity?: Partial<NodeActivity>;
+  readonly view?: Partial<RunView>;
+  /** Changes the report of a fault. */
+  react?(step: FaultStep, atMs: Ms): Partial<FaultReport> | undefined;
+}
+
+export class ScriptedRun {
+  readonly view: RunView;
+  /** The types of the commands so far. */
+  readonly commands: string[] = [];
+  nowMs: Ms = 0;
+  readonly #setting: Setting;
+  readonly #decisions: DecisionLog;
+  readonly #reports: FaultReport[] = [];
+  readonly #faultStarts = new Map<string, FaultStart>();
+  readonly #endings = new Map<() => void, Ms>();
+
+  constructor(setting: Setting) {
+    const plan = planOf(setting);
+    const services = servicesOf(plan.system);
+    this.#setting = setting;
+    this.#decisions = new DecisionLog(plan);
+    this.view = {
+      plan,
+      system: resolved({ name: 'scripted', ...setting.system }),
+      activity: {
+        loadFromMs: 0,
+        lastFaultEndMs: 0,
+        isLoaded: true,
+        faultStarts: this.#faultStarts,
+        lastWriters: new Map(),
+        writes: new Map(),
+        notNeededForWrites: new Set(),
+        awaitingRecovery: new Map(),
+        recovered: new Map(),
+        restartedBeforeRecovery: new Map(),
+        hasAnswered: () => true,
+        hasDialled: () => true,
+        workedAtMs: () => this.nowMs,
+        ...setting.activity,
+      },
+      counts: { okDuringFaults: 100 },
+      elapsedMs: () => this.nowMs,
+      services: () => services,
+      links: () => (setting.links ?? []).map((each) => ({ ...each, useCount: 1 + Math.floor(this.nowMs / each.gapMs) })),
+      leaders: () => setting.leaders ?? [],
+      decided: () => this.#decisions.toPlan(),
+      reports: () => this.#reports,
+      hasViolation: () => false,
+      coreOutcome: () => undefined,
+      ...setting.view,
+    };
+  }
+
+  get steps(): readonly FaultStep[] {
+    return this.view.decided().faults;
+  }
+
+  get startsMs(): Ms[] {
+    return this.#reports.map(({ beganAtMs = 0 }) => beganAtMs);
+  }
+
+  /** Runs a script to its end. Returns its faults, like `kill db.one 1000`. */
+  play(script: Script<unknown>): string[] {
+    const countBefore = this.steps.length;
+    for (let next = script.next(); next.done !== true; ) next = script.next(this.#carryOut(next.value));
+    return this.steps.slice(countBefore).map((step) => `${step.kind} ${targetOf(step)} ${step.forMs ?? 'lasting'}`);
+  }
+
+  goal(id: string): Goal | undefined {
+    return scenarioGoals(this.view).find(({ goal }) => goal.id === id)?.goal;
+  }
+
+  /** Plays the scenario of a goal at its place. */
+  attempt(id: string): string[] {
+    const found = scenarioGoals(this.view).find(({ goal }) => goal.id === id);
+    if (found === undefined) throw new Error(`expected the goal ${id}`);
+    return this.play(found.attempt());
+  }
+
+  #carryOut(command: Command): unknown {
+    this.commands.push(command.type);
+    const lastEndMs = Math.max(this.nowMs, ...this.#reports.map(({ endedAtMs = 0 }) => endedAtMs));
+    if (command.type === 'inject') return this.#inject(command);
+    if (command.type === 'sleep') this.#advanceTo(this.nowMs + command.ms);
+    if (command.type === 'await-end') this.#advanceTo(lastEndMs);
+    if (command.type === 'await-work') this.#advanceTo(lastEndMs + REST_MS);
+    if (command.type === 'core') this.#decisions.choseCore(command.core);
+    if (command.type !== 'wait') return undefined;
+    const endMs = this.nowMs + command.bound.ms;
+    while (!command.condition() && this.nowMs < endMs) this.#advanceTo(this.nowMs + command.pollMs);
+    return command.condition();
+  }
+
+  #advanceTo(nowMs: Ms): void {
+    for (const [onEnd, atMs] of this.#endings) {
+      if (atMs > nowMs) continue;
+      this.nowMs = atMs;
+      this.#endings.delete(onEnd);
+      onEnd();
+    }
+    this.nowMs = nowMs;
+  }
+
+  #inject({ spec, forMs, onEnd, id = this.#decisions.nextId(spec.kind) }: Injection): string {
+    const { kind } = spec;
+    const step = { ...spec, id, when: { atMs: this.nowMs }, ...defined({ forMs }) };
+    const targets = this.#nodesOf(spec);
+    const times = { beganAtMs: this.nowMs, endedAtMs: this.nowMs + (forMs ?? 0) };
+    this.#decisions.injected(step);
+    this.#faultStarts.set(id, { kind, targets, working: targets, leaders: this.view.leaders(), okCount: 10 });
+    this.#reports.push({ id, kind, target: targets, state: 'in-force', ...times, ...this.#setting.react?.(step, this.nowMs) });
+    if (onEnd !== undefined) this.#endings.set(onEnd, times.endedAtMs);
+    return id;
+  }
+
+  #nodesOf(spec: FaultSpec): readonly NodeId[] {
+    if ('from' in spec || spec.target === undefined) return [];
+    const { target } = spec;
+    if (typeof target !== 'string') return target;
+    if (target.endsWith('leader')) return this.view.leaders();
+    const { nodes } = this.view.services().find(({ name }) => target.startsWith(`${name}.`)) ?? this.view.plan.system;
+    if (nodes.includes(target)) return [target];
+    return nodes.filter((node) => !this.view.leaders().includes(node)).slice(0, 1);
+  }
+}
+
+function planOf({ faults, services, aims, plan, timeLimitMs = 20_000 }: Setting): Plan {
+  const nodes = services?.flatMap((each) => each.nodes) ?? ['n1', 'n2', 'n3'];
+  return {
+    ...raftSmokePlan,
+    system: { ...raftSmokePlan.system, from: './system.mjs', nodes, ...defined({ services }) },
+    phases: { ...raftSmokePlan.phases, safetyMs: timeLimitMs, convergenceMs: 10_000, coreMs: 5000 },
+    faultsDrawn: true,
+    aims: { randomFaults: faults, durationMs: 1000, overtimeMs: 60_000, added: [], ...aims },
+    ...plan,
+  };
+}
+
+function targetOf(spec: FaultSpec): string {
+  return 'from' in spec ? `${spec.to}>${spec.from}` : String(spec.target);
+}
