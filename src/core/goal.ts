@@ -10,6 +10,8 @@ export interface Goal {
    * for goals that follow from the history.
    */
   readonly id?: string;
+  /** The name of its scenario, if a module has added that. */
+  readonly scenario?: string;
   /** A sentence, which is the same in all runs of one entry: `api is killed under load`. */
   readonly what: string;
   /** False if the user's options have ruled it out, or if a correct system may give no chance to meet it. */
@@ -26,7 +28,10 @@ export interface Goal {
   readonly place?: string;
 }
 
-type GoalText = Pick<Goal, 'id' | 'what' | 'test' | 'place' | 'advice'> & { readonly lack: string; readonly required?: boolean };
+type GoalText = Pick<Goal, 'id' | 'scenario' | 'what' | 'test' | 'place' | 'advice'> & {
+  readonly lack: string;
+  readonly required?: boolean;
+};
 
 /** A goal is required unless it says otherwise. Its `lack` is kept only if there is no evidence. */
 export function goal({ lack, required = true, ...text }: GoalText, evidence: string | false | undefined): Goal {
@@ -73,11 +78,17 @@ export function describeUntested(goals: readonly Goal[] = []): string | undefine
   return parts.length === 0 ? undefined : parts.join('; ');
 }
 
-/**
- * How far the faults went: `outages of up to 1.2 s`. An outage lasts from a kill, power cut, pause or
- * partition of the load until its nodes are back. Undefined if there was none.
- */
-export function describeExtent(faults: readonly FaultReport[]): string | undefined {
+/** How far a pass went: `outages of up to 1.2 s; the scenario failback`. Undefined if it had neither. */
+export function describeExtent(faults: readonly FaultReport[], goals: readonly Goal[] = []): string | undefined {
+  const ofModule = goals.filter(({ scenario }) => scenario !== undefined);
+  const finished = new Set(ofModule.map(({ test }) => test));
+  for (const open of ofModule.filter((each) => !isMet(each))) finished.delete(open.test);
+  const parts = [describeOutages(faults) ?? [], ...finished].flat();
+  return parts.length === 0 ? undefined : parts.join('; ');
+}
+
+/** An outage lasts from a kill, power cut, pause or partition of the load until its nodes are back. */
+function describeOutages(faults: readonly FaultReport[]): string | undefined {
   let longestMs = 0;
   for (const { kind, state, ofCore, beganAtMs = 0, endedAtMs = 0 } of faults) {
     const isOutage = kind === 'partition' || stateUnder(kind) !== undefined;

@@ -30,8 +30,8 @@ export interface ScenarioView {
   readonly services: readonly ScenarioService[];
   /** The time since the load began. */
   nowMs(): Ms;
-  /** The node that leads this service, as far as its nodes report it. */
-  leaderOf(service: ScenarioService): NodeId | undefined;
+  /** The node that leads this service, as far as its nodes report it. Default: the first service with a leader. */
+  leaderOf(service?: ScenarioService): NodeId | undefined;
   /** Whether a write that was sent after this time has been acknowledged: by one of these nodes, or by any. */
   hasWrittenSince(sinceMs: Ms, nodes?: readonly NodeId[]): boolean;
 }

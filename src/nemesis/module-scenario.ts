@@ -52,13 +52,14 @@ export class ModuleScenario {
     const places = [...(this.#places?.keys() ?? [])];
     if (places.length > 0) return places.map((place) => this.#goalAt(place));
     const { name } = this.#scenario;
-    const text = { id: name, what: `the scenario ${name} runs to its end`, test: name, required: false };
+    const text = { id: name, scenario: name, what: `the scenario ${name} runs to its end`, test: `the scenario ${name}`, required: false };
     return [goal({ ...text, ...this.#whyNotRun() }, false)];
   }
 
   /** Says why the scenario is listed as not tested, which that line has no room for. */
   remarks(): string[] {
-    if (this.#view.plan.aims === undefined || this.#view.hasViolation()) return [];
+    const hasHadTurn = this.#forbiddenKinds().length > 0 || this.#results.size === this.#places?.size;
+    if (!hasHadTurn || this.#view.plan.aims === undefined || this.#view.hasViolation()) return [];
     const open = this.goals().find(({ lack }) => lack !== undefined);
     return open === undefined ? [] : [`${open.lack}. ${open.advice}`];
   }
@@ -92,13 +93,20 @@ export class ModuleScenario {
       return { lack: `${subject} uses ${forbidden}, which this run does not generate`, advice };
     }
     if (this.#places?.size === 0) return { lack: `${subject} has no place`, advice: 'Let its `places` return one' };
-    return { lack: `the faults ended before ${subject} had run`, advice: 'Remove what has ended them' };
+    return { lack: `the faults ended before ${subject} had finished`, advice: 'Remove what has ended them' };
   }
 
   #goalAt(place: string): Goal {
     const { name } = this.#scenario;
     const subject = `the scenario ${name} at ${place}`;
-    const text = { id: `${name}/${place}`, what: `${subject} runs to its end`, test: name, place, required: false };
+    const text = {
+      id: `${name}/${place}`,
+      what: `${subject} runs to its end`,
+      scenario: name,
+      test: `the scenario ${name}`,
+      place,
+      required: false,
+    };
     const result = this.#results.get(place);
     if (result === undefined) return goal({ ...text, ...this.#whyNotRun() }, false);
     const lack = result.whyUnfinished ?? this.#whyWithoutEffect(result.faults);

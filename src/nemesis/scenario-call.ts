@@ -178,7 +178,7 @@ export function publicViewOf(view: RunView): ScenarioView {
     seed: plan.seed,
     services: view.services().map((service) => ({ name: nameOf(service), nodes: [...service.nodes] })),
     nowMs: () => view.elapsedMs(),
-    leaderOf: ({ nodes }) => view.leaders().find((node) => nodes.includes(node)),
+    leaderOf: (service) => view.leaders().find((node) => service === undefined || service.nodes.includes(node)),
     hasWrittenSince(sinceMs, nodes) {
       const lastWrites = [...activity.writes.values()].flatMap((byNode) => [...byNode]);
       const wanted = lastWrites.filter(([node]) => nodes === undefined || nodes.includes(node));

@@ -218,12 +218,12 @@ class SimCampaign extends Campaign {
     const reasons = [...ofSeeds.reasons, ...open, ...(this.#notKept === undefined ? [] : [this.#notKept.message])];
     const { runs, beyond } = this.#listed;
     const result = this.conclude(listRuns ? runs : [], this.#notKept, [ofSeeds.outcome]);
-    const { outcome, violated, gate, sometimes } = result.summary;
+    const { outcome, violated, gate, goals, sometimes } = result.summary;
     const { rates, elapsedMs } = this.#progress();
     const report: CampaignReport = {
       ...{ outcome, reasons, rates, elapsedMs, stoppedAtViolation },
       ...{ seedCount, violationCount, brokenCount, vacuousCount, vacuous },
-      ...defined({ violated, gate, sometimes, first: this.#first }),
+      ...defined({ violated, gate, goals, sometimes, first: this.#first }),
       seedRanges: consecutiveRanges(this.#seeds),
       plannedCount: this.plannedCount,
       others: this.#others,

@@ -30,7 +30,7 @@ describe('a scenario of a module', () => {
     const { verdict, stdout } = await systems.simulate(system, ...short);
     expect(verdict.outcome).toBe('pass');
     expect(verdict.goals).toContainEqual(expect.objectContaining({ id: 'lonely/n2', evidence: expect.any(String) }));
-    expect(stdout).toContain('tested      outages of up to 8.0 s');
+    expect(stdout).toContain('tested      outages of up to 8.0 s; the scenario lonely');
     expect((await systems.run('results/latest/plan.json')).verdict.digest).toBe(verdict.digest);
     expect((await runCli(systems.folder, 'list', 'scenarios', '--system', system)).stdout).toMatch(/reset-storm.*lonely/s);
   });
@@ -54,11 +54,19 @@ describe('a scenario of a module', () => {
     expect(stdout).toContain('did not come within 1 s');
   });
 
+  it('is listed by `sim` if no seed has tested it', async () => {
+    const options = ['--seeds', '1..2', '--jobs', '1', '--nodes', '3', '--time-limit', '3s', '--nemesis', 'pause'];
+    const { code, stdout } = await runCli(systems.folder, 'sim', '--system', withScenario('none', ''), ...options);
+    expect(code).toBe(0);
+    expect(stdout).toMatch(/not tested .*the scenario lonely/);
+  });
+
   it('breaks the run if it throws, after its fault is healed', async () => {
     const system = withScenario('none', 'yield* sleep(500); misspelt();');
     await expect(systems.simulate(system, ...short)).rejects.toThrow(/scenario lonely threw: ReferenceError: misspelt/);
     const verdict = JSON.parse(readFileSync(join(systems.folder, 'results/latest/verdict.json'), 'utf8'));
     expect(verdict).toMatchObject({ outcome: 'broken', code: 'system-module-failed' });
+    expect(verdict.note ?? '').not.toContain('scenario');
     expect(verdict.faults.at(-1)).toMatchObject({ kind: 'partition', target: ['n2'], endedAtMs: expect.any(Number) });
   });
 

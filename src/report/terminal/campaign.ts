@@ -1,7 +1,9 @@
 import { join } from 'node:path';
 import {
+  type CampaignSummary,
   describeExtent,
   describeUntested,
+  type FaultReport,
   type GateResult,
   type GateState,
   type RunSummary,
@@ -72,9 +74,8 @@ export function formatRuns(document: CampaignDocument, options: TerminalOptions 
   const states = runStates.flatMap((state) => (counts[state] === 0 ? [] : [countTexts[state](counts[state])]));
   const { word, sentence } = outcomeOf(document);
   const limits = limitLines(gate, colors, document);
-  const hasAllFaults = outcome === 'pass' && document.beyond === undefined;
-  const extent = hasAllFaults ? describeExtent(summary.runs.flatMap(({ faults }) => faults)) : undefined;
-  const untested = outcome === 'pass' ? describeUntested(summary.goals) : undefined;
+  // The longest outage may be in a run that is only counted.
+  const faults = document.beyond === undefined ? summary.runs.flatMap((run) => run.faults) : [];
   const lines = [
     `${paintOutcome(outcome, colors, word)}  ${brief(readable(oneLine(sentence)), charsShown(SENTENCE_CHARS_MAX, options))}`,
     ...reasons
@@ -85,8 +86,7 @@ export function formatRuns(document: CampaignDocument, options: TerminalOptions 
     ...(limits.length === 0 ? [] : ['', ...limits]),
     '',
     `  runs        ${formatCount(sumOfCounts(counts))}${states.length === 0 ? '' : `: ${states.join(', ')}`}${shard === undefined ? '' : ` (shard ${shard})`}`,
-    ...(extent === undefined ? [] : [`  tested      ${extent}`]),
-    ...(untested === undefined ? [] : [`  not tested  ${brief(readable(untested), charsShown(SENTENCE_CHARS_MAX, options))}`]),
+    ...testedLines(summary, faults, options),
     ...sometimesLine(summary.sometimes, options),
     ...helpLines(outcome),
     ...commandForLimit(document, colors),
@@ -254,4 +254,16 @@ function commandForLimit({ summary: { gate = [], runs, violated } }: CampaignDoc
     ? named.reproduce.replace(/ --seed[ =]\S+/, '').replace(/ seed \d+\$'$/, " '")
     : named.reproduce;
   return [`  run again   ${colors.bold(readable(again))}`];
+}
+
+/** How far a campaign that has passed went, and what none of its runs has tested. */
+export function testedLines(
+  summary: Pick<CampaignSummary, 'outcome' | 'goals'>,
+  faults: readonly FaultReport[],
+  options: TerminalOptions,
+): string[] {
+  if (summary.outcome !== 'pass') return [];
+  const line = (label: string, text: string | undefined): string[] =>
+    text === undefined ? [] : [`  ${label.padEnd(12)}${brief(readable(text), charsShown(SENTENCE_CHARS_MAX, options))}`];
+  return [...line('tested', describeExtent(faults, summary.goals)), ...line('not tested', describeUntested(summary.goals))];
 }

@@ -15,7 +15,7 @@ import {
   readable,
   withoutHeadline,
 } from '../words/index.ts';
-import { limitLines, pageLine, sometimesLine } from './campaign.ts';
+import { limitLines, pageLine, sometimesLine, testedLines } from './campaign.ts';
 import {
   adviceLines,
   charsShown,
@@ -77,6 +77,7 @@ export interface CampaignReport {
   /** The first few violations after `first`. */
   readonly others: readonly OtherViolation[];
   readonly faults: readonly FaultTally[];
+  readonly goals?: NonNullable<CampaignSummary['goals']>;
   readonly sometimes?: NonNullable<CampaignSummary['sometimes']>;
   readonly rates: SimulationRates;
   readonly elapsedMs: number;
@@ -99,6 +100,7 @@ export function formatCampaign(report: CampaignReport, options: TerminalOptions 
     ...(vacuousCount === 0 ? [] : [`  vacuous     ${formatCount(vacuousCount)} of ${formatCount(seedCount)} (${share.toFixed(1)} %)`]),
     ...vacuousLines(report, options),
     ...faultLines(report.faults, options),
+    ...testedLines(report, [], options),
     ...sometimesLine(report.sometimes, options),
     ...helpLines(report.outcome),
     ...labeled('rates', options.verbose === true ? [describeRates(rates).join(', ')] : []),

@@ -48,7 +48,7 @@ describe('the verdict in the terminal', () => {
     } as const;
     const verdict = { ...verdictOf('pass'), results, sometimes: { rare: false } };
     const text = formatVerdict(verdict, { color: false });
-    expect(text.match(/^ {2}\w+/gm)?.join('')).toBe('  checked  operations  faults  figures  report  again');
+    expect(text.match(/^ {2}\w+/gm)?.join('')).toBe('  checked  operations  faults  tested  figures  report  again');
     expect(text).toContain('  checked     rules (1 of 2 rules), set\n');
     expect(text).toContain('  figures     stable latency max 812 ms\n');
     const verbose = formatVerdict(verdict, { color: false, verbose: true });

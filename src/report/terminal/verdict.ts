@@ -114,7 +114,7 @@ export function formatRunDetails(verdict: RunVerdict, options: VerdictOptions = 
 
 /** How far a pass went and what it leaves open, or what would let an inconclusive run meet its goals. */
 function goalLines({ outcome, goals, faults }: RunVerdict): string[] {
-  const extent = outcome === 'pass' ? describeExtent(faults) : undefined;
+  const extent = outcome === 'pass' ? describeExtent(faults, goals) : undefined;
   const untested = outcome === 'pass' ? describeUntested(goals) : undefined;
   const advice =
     outcome === 'inconclusive' ? openGoals(goals).flatMap(({ lack = '', advice }) => (lack.includes(advice) ? [] : advice)) : [];

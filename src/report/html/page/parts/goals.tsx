@@ -15,7 +15,7 @@ export function Goals({ goals = [], faults = [] }: GoalsProps): VNode | null {
   const places = [...new Set(placed.map(({ place }) => place))].sort((a, b) => Number(isLinkPlace(a)) - Number(isLinkPlace(b)));
   const tests = [...new Set(places.flatMap((place) => placed.flatMap((goal) => (goal.place === place ? goal.test : []))))];
   const untested = describeUntested(goals);
-  const extent = describeExtent(faults);
+  const extent = describeExtent(faults, goals);
   const ofRun = goals.filter(({ place }) => place === undefined);
   return (
     <Panel id="goals" title="What was tested" isWide>
