@@ -5,6 +5,7 @@ import {
   type CallDetail,
   type Client,
   type ClientContext,
+  Deadline,
   type FinalQuery,
   getOrInsert,
   messageOf,
@@ -122,7 +123,7 @@ export function createClient({ actions, invariants, targets, mistakeAt }: Calls,
   async function ask(invariant: Invariant, node: NodeId, final: FinalQuery | null, signal: AbortSignal): Promise<AttemptResult> {
     const { f, name, query } = invariant;
     try {
-      if ((final?.waitedMs ?? 0) > 0) await new Promise<void>((waited) => clock.timer(AGAIN_MS, waited));
+      if ((final?.waitedMs ?? 0) > 0) await new Promise<void>((waited) => new Deadline(clock, { ms: AGAIN_MS }).onExpiry(waited));
       const send = (values: CallValues) => sessionOf(query.service).call(query, values, { node, isDirect: true, signal });
       return ok(await getOrInsert(queries, f, () => new Query(invariant, mistakeAt)).run(send, final));
     } catch (cause) {

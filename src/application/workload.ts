@@ -4,6 +4,7 @@ import {
   type Draw,
   type FinalQuery,
   type FinalRead,
+  GRACE_FACTOR,
   type InvariantPlan,
   isJsonObject,
   type Json,
@@ -24,8 +25,6 @@ const CALLS_PER_KEY = 4;
 const QUERY_SHARE = 0.02;
 /** The time between two queries that wait for rows to come or to go. */
 export const AGAIN_MS: Ms = 500;
-/** The newest ids may only be late, so a query waits this many times as long for them. */
-const LATE_FACTOR = 3;
 const IDS_PER_QUERY = { command: 5, other: 50 } as const;
 
 export interface Invariant extends InvariantPlan {
@@ -138,8 +137,9 @@ class ActionsOfRun {
       const left = kind === 'once' ? missing.length : count;
       if (before !== undefined && left < before) this.#progress += 1;
       const sinceMs = progress === this.#progress ? waitedMs : 0;
+      // The newest ids may only be late.
       const boundMs =
-        kind === 'once' && found.size + (ids?.length ?? 0) > 0 && areNewest(missing, found) ? withinMs * LATE_FACTOR : withinMs;
+        kind === 'once' && found.size + (ids?.length ?? 0) > 0 && areNewest(missing, found) ? withinMs * GRACE_FACTOR : withinMs;
       if (left === 0 || sinceMs >= boundMs) return undefined;
       return { ...(ids && { ids }), left: Math.min(left, before ?? left), waitedMs: sinceMs + AGAIN_MS, progress: this.#progress };
     };

@@ -3,7 +3,7 @@
  * deadline: the nodes share its machine, and their traffic passes its proxies. So a stall neither
  * causes a finding nor erases one.
  */
-import type { Clock, Ms, Timer } from './time.ts';
+import { type Clock, type Ms, roundMs, type Timer } from './time.ts';
 
 /** Real time is noisy, so a missed bound is a finding only after this many times its length. */
 export const GRACE_FACTOR = 3;
@@ -19,17 +19,25 @@ export interface Bound {
 /** Begins when it is constructed. It sets no timer unless `onExpiry` is called. */
 export class Deadline {
   readonly bound: Bound;
-  /** The value of `elapsedMs` at which the deadline expires. */
-  readonly limitMs: Ms;
   readonly #clock: Clock;
   readonly #startMs: Ms;
+  #periodCount = 1;
   #timer: Timer | undefined;
 
   constructor(clock: Clock, bound: Bound) {
     this.bound = bound;
-    this.limitMs = bound.ms * (bound.factor ?? 1);
     this.#clock = clock;
     this.#startMs = this.#now();
+  }
+
+  /** The value of `elapsedMs` at which the deadline expires. */
+  get limitMs(): Ms {
+    return this.bound.ms * (this.bound.factor ?? 1) * this.#periodCount;
+  }
+
+  /** Grants an expired deadline its time once more, for a system that makes progress. */
+  extend(): void {
+    this.#periodCount += 1;
   }
 
   /** The time since the beginning, without stalls. */
@@ -44,7 +52,7 @@ export class Deadline {
   /** Calls `expired` once, from a timer. It replaces an earlier callback. */
   onExpiry(expired: () => void): this {
     this.cancel();
-    const leftMs = Math.max(0, this.limitMs - this.elapsedMs());
+    const leftMs = Math.max(0, roundMs(this.limitMs - this.elapsedMs()));
     this.#timer = this.#clock.timer(leftMs, () => {
       this.#timer = undefined;
       // In virtual time, a rounding error must not set a second timer.

@@ -10,7 +10,7 @@ export interface Timer {
 export interface Clock {
   now(): Ms;
   /** Like `now`, but it stops while the harness stands still. Absent if that cannot happen. */
-  awakeMs?(): Ms;
+  readonly awakeMs?: (() => Ms) | undefined;
   timer(afterMs: Ms, fire: () => void): Timer;
   cancel(timer: Timer): void;
 }

@@ -5,8 +5,9 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
+import { processClock } from '../cluster/local/index.ts';
 import { pathOf, toolFailed } from '../cluster/namespaces/index.ts';
-import { type Ms, orUndefined } from '../core/index.ts';
+import { Deadline, type Ms, orUndefined } from '../core/index.ts';
 import { quote } from '../report/index.ts';
 import { canMakeSystemCalls, filterCommand } from './system-calls.ts';
 
@@ -114,9 +115,9 @@ export class Sandbox {
     const ending = request === undefined ? `report_exit $? ${CHECK_PID_MAX}` : 'echo $? used';
     this.#child.stdin?.write(this.#hasResident ? `${request}\n` : `{ ${command}; ${ending}; }\n`);
     this.#hasResident = request !== undefined;
-    const timer = setTimeout(() => void this.kill(), Math.min(limitMs, 2 ** 31 - 1));
+    const deadline = new Deadline(processClock(), { ms: limitMs }).onExpiry(() => void this.kill());
     const { done, value = '' } = await this.#lines.next();
-    clearTimeout(timer);
+    deadline.cancel();
     if (done === true && !this.#isKilled) throw toolFailed('a sandbox', 'its shell has ended');
     const [code, used] = done === true ? [] : String(value).split(' ');
     const hasReadBootId = done !== true && (orUndefined(() => statSync(bootIdFile).atimeMs) ?? 0) > 0;

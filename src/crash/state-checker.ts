@@ -1,12 +1,9 @@
 /** Checks the states that crashes leave of one record. Equal states are checked once. */
 import { randomUUID } from 'node:crypto';
-import { getOrInsert, type Ms } from '../core/index.ts';
+import { GRACE_FACTOR, getOrInsert, type Ms } from '../core/index.ts';
 import type { CrashRecord, Loss, State } from './record.ts';
 import type { Model } from './replay.ts';
 import type { CheckOptions, CheckResult, Trials } from './trials.ts';
-
-/** The confirmation of a failure may take this many times the limit. */
-const LIMIT_FACTOR = 3;
 
 /** A crash at a point of the record. */
 export interface Crash {
@@ -40,7 +37,7 @@ export class StateChecker {
   }
 
   get longLimitMs(): Ms {
-    return LIMIT_FACTOR * this.limitMs;
+    return GRACE_FACTOR * this.limitMs;
   }
 
   stateOf({ point, losses, model }: Crash): State {

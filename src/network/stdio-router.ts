@@ -5,6 +5,7 @@
 import {
   type Clock,
   type Connection,
+  Deadline,
   FaultlineError,
   isClient,
   type Json,
@@ -177,12 +178,12 @@ export class StdioRouter {
   ask(node: NodeId, request: Request, done: (error: Error | undefined, answer?: Json) => void): void {
     const { clock } = this.#options;
     const fail = (got: string): void => done(new FaultlineError('node-silent', `Expected an answer of ${node}; got: ${got}.`));
-    const deadline = clock.timer(PROBE_TIMEOUT_MS, () => {
+    const deadline = new Deadline(clock, { ms: PROBE_TIMEOUT_MS }).onExpiry(() => {
       cancel();
       fail(`none within ${PROBE_TIMEOUT_MS} ms`);
     });
     const cancel = this.#request(undefined, node, request, (reply) => {
-      clock.cancel(deadline);
+      deadline.cancel();
       clock.timer(0, () => {
         if (!reply.ok) fail('the node is down');
         else if (reply.response.status >= 300) fail(`status ${reply.response.status}`);

@@ -48,13 +48,17 @@ export function createLocalClock(startMs: number = performance.now()): LocalCloc
       const timer: Pending = { firesAt: roundMs(now() + Math.max(0, afterMs)), fire };
       if (stopped) return timer;
       queue.splice(countUpTo(timer.firesAt), 0, timer);
+      wakeUp?.ref();
       arm();
       return timer;
     },
     cancel(timer) {
       // The call of setTimeout is not cancelled. If no timer is due then, it does nothing.
       for (let i = countUpTo(timer.firesAt) - 1; queue[i]?.firesAt === timer.firesAt; i -= 1) {
-        if (queue[i] === timer) return void queue.splice(i, 1);
+        if (queue[i] !== timer) continue;
+        queue.splice(i, 1);
+        if (queue.length === 0) wakeUp?.unref();
+        return;
       }
     },
     stop() {
@@ -120,6 +124,14 @@ export function createLocalClock(startMs: number = performance.now()): LocalCloc
       arm();
     }
   }
+}
+
+let sharedClock: LocalClock | undefined;
+
+/** The clock for deadlines outside a cluster. Only pending timers keep the process alive. */
+export function processClock(): Clock {
+  sharedClock ??= createLocalClock();
+  return sharedClock;
 }
 
 /** The event loop polls its sockets once between two calls of setImmediate. */

@@ -1,5 +1,6 @@
 import { type ChildProcess, spawnSync } from 'node:child_process';
-import { type Done, FaultlineError, forAll, getOrInsert, type LastingDiskRule, type NodeId } from '../../core/index.ts';
+import { Deadline, type Done, FaultlineError, forAll, getOrInsert, type LastingDiskRule, type NodeId } from '../../core/index.ts';
+import { processClock } from './clock.ts';
 import { findProgram, loadExeca } from './process.ts';
 import { RUN_VARIABLE } from './process-tree.ts';
 import { readTracers } from './procfs.ts';
@@ -123,9 +124,9 @@ export function createDiskCalls(runId: string, pidsOf: (node: NodeId) => readonl
       isRefused = true;
     });
     const isFree = (pid: number): boolean => readTracers(pid).some((other) => other !== tracer.pid);
-    const deadline = performance.now() + ATTACH_MAX_MS;
+    const deadline = new Deadline(processClock(), { ms: ATTACH_MAX_MS });
     const look = (): void => {
-      if (pids.some(isFree) && !isRefused && performance.now() < deadline) return void setTimeout(look, ATTACH_POLL_MS);
+      if (pids.some(isFree) && !isRefused && !deadline.isExpired()) return void setTimeout(look, ATTACH_POLL_MS);
       if (!pidsOf(node).some(isFree)) return done();
       if (!pids.some(isFree) && tries < ATTACH_TRIES_MAX) return end(own, () => trace(node, own, done, tries + 1));
       const why = said || (isRefused ? 'it ended' : 'some threads stayed untraced');

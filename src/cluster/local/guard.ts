@@ -4,7 +4,8 @@ import { basename, dirname, join, sep } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { FaultlineError, packageUrl } from '../../core/index.ts';
+import { Deadline, FaultlineError, packageUrl } from '../../core/index.ts';
+import { processClock } from './clock.ts';
 import { outsideWorkOf } from './node-user.ts';
 import { loadExeca } from './process.ts';
 import { type FirstProcess, treeOfRun } from './process-tree.ts';
@@ -66,14 +67,13 @@ export function startGuard(options: GuardOptions, done: (error: Error | undefine
   const answer = (error?: Error): void => {
     if (answered) return;
     answered = true;
-    clearTimeout(deadline);
+    deadline.cancel();
     if (error === undefined && pid !== undefined) return done(undefined, { pid, ...guard });
     child.kill('SIGKILL');
     done(error);
   };
-  const deadline = setTimeout(
-    () => answer(notReady(program, `${output || 'nothing'} within ${GUARD_READY_MAX_MS} ms`)),
-    GUARD_READY_MAX_MS,
+  const deadline = new Deadline(processClock(), { ms: GUARD_READY_MAX_MS }).onExpiry(() =>
+    answer(notReady(program, `${output || 'nothing'} within ${GUARD_READY_MAX_MS} ms`)),
   );
   const send = (message: GuardMessage): void => {
     if (!ended) child.stdin.write(`${JSON.stringify(message)}\n`);

@@ -10,6 +10,7 @@ export {
   readServiceCredentials,
   type ServiceCredentials,
 } from '../../network/index.ts';
+export { processClock } from './clock.ts';
 export { usableCores } from './cores.ts';
 export { callBack } from './drive.ts';
 export { removeInside, startGuard } from './guard.ts';

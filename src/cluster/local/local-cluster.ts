@@ -30,7 +30,7 @@ import { realCapabilities, requirePlatform } from './platform.ts';
 import { RUN_VARIABLE } from './process-tree.ts';
 import { dialledPorts, findHolder } from './procfs.ts';
 import { openProxies, type Proxies } from './proxies.ts';
-import { probeNode, statusOf } from './readiness.ts';
+import { probeNode, readyBound, statusOf } from './readiness.ts';
 import { identifyProgram } from './running-program.ts';
 import { WrittenData } from './written-data.ts';
 
@@ -182,7 +182,7 @@ function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
     sidecars: () => addresses.sidecars(proxies, node),
     ports: () => addresses.ports(node),
     refusals: () => proxies.refusals(node),
-    setUp(launch, timeoutMs, done) {
+    setUp(launch, bound, done) {
       const act = async (running: RunningCluster): Promise<void> => {
         // An earlier set-up may have been interrupted.
         disks.erase(launch);
@@ -191,7 +191,7 @@ function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
         await disks.sync(node);
         open.kept?.didSetUp?.(node);
       };
-      return open.calls.call({ name: `setUp of ${node}`, config: launch.config, timeoutMs, act }, done);
+      return open.calls.call({ name: `setUp of ${node}`, config: launch.config, bound, act }, done);
     },
     spawned() {
       open.outages.end(node);
@@ -316,14 +316,14 @@ function systemCalls({ system, nodes, disks, calls, drive, readyTimeoutMs }: Ope
         await Promise.all((layout.nodes ?? nodes).map(disks.sync));
       };
       calls.call(
-        { name: system.services.length === 1 ? 'bootstrap' : `the set-up of ${name}`, config, timeoutMs: readyTimeoutMs, act },
+        { name: system.services.length === 1 ? 'bootstrap' : `the set-up of ${name}`, config, bound: readyBound(readyTimeoutMs), act },
         drive.bound(done),
       );
     },
     control({ name, config, act }, done) {
       const answer = drive.bound(done);
-      const timeoutMs = CONTROL_TIMEOUT_FACTOR * readyTimeoutMs;
-      calls.call({ name, config, timeoutMs, act: async (running) => (await act(running)) ?? null }, (error, result) =>
+      const bound = readyBound(readyTimeoutMs, CONTROL_TIMEOUT_FACTOR);
+      calls.call({ name, config, bound, act: async (running) => (await act(running)) ?? null }, (error, result) =>
         answer(error !== undefined && isRefusal(statusOf(error)) ? new FaultlineError(refusedNow, error.message) : error, result),
       );
     },

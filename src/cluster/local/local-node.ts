@@ -1,4 +1,5 @@
 import {
+  Deadline,
   type Done,
   defined,
   describeExit,
@@ -10,6 +11,7 @@ import {
   type NodeId,
   type NodeLaunch,
   toError,
+  withinBound,
 } from '../../core/index.ts';
 import {
   type LateStart,
@@ -28,7 +30,7 @@ import type { ProcessExit } from './process.ts';
 import { type NamedTree, type ProcessTree, stopTrees } from './process-tree.ts';
 import { type NodePrograms, spawnPrograms } from './programs.ts';
 import type { Refusals } from './proxies.ts';
-import { awaitReady, createRefusals } from './readiness.ts';
+import { awaitReady, createRefusals, readyBound } from './readiness.ts';
 
 /** A killed process ends within this time, unless it hangs in the kernel. */
 export const KILL_MAX_MS: Ms = 10_000;
@@ -169,13 +171,14 @@ function setUp(self: NodeRecord, launch: NodeLaunch, { timeoutFactor = 1 }: Star
   const fromMs = clock.now();
   let aborted: Done | undefined;
   self.state = 'starting';
-  const abort = context.setUp?.(launch, allowedMs * (self.wasReady ? timeoutFactor : 1), (error) => {
+  const deadline = new Deadline(clock, readyBound(allowedMs, self.wasReady ? timeoutFactor : 1));
+  const abort = context.setUp?.(launch, deadline.bound, (error) => {
     self.state = 'down';
     self.abortSetUp = undefined;
     self.isSetUp = error === undefined;
     if (self.wasReady && error instanceof FaultlineError && error.code === tooLate) {
       // A rebuilt node may need the others, which faults can keep from it.
-      const times = { fromMs, allowedMs, waitedMs: clock.now() - fromMs };
+      const times = { fromMs, allowedMs, waitedMs: deadline.elapsedMs() };
       const late = { node, boot: launch.boot, ...times, isReady: false, lastLines: [error.message], logFile: shownLogFile };
       notReadyAgain(self, late, undefined, error, done);
     } else done(error ?? (self.closed ? isClosed(self) : undefined));
@@ -214,10 +217,10 @@ function startProcess(self: NodeRecord, command: LaunchCommand, { timeoutFactor 
   const refusals = refusalsFrom(node, context.refusals);
   const sidecarPorts = Object.entries(context.sidecars(node)).map(([name, { port }]): [string, number] => [name, port]);
   const allowedMs = context.readyTimeoutMs;
-  const timeoutMs = allowedMs * (self.wasReady ? timeoutFactor : 1);
+  const deadline = new Deadline(clock, readyBound(allowedMs, self.wasReady ? timeoutFactor : 1));
   const fromMs = clock.now();
   const concluded = (error: Error | undefined, listening?: Required<Listening>, lastFailure?: ProbeFailure): void => {
-    const waitedMs = clock.now() - fromMs;
+    const waitedMs = deadline.elapsedMs();
     const common = { node, boot: ownBoot, fromMs, allowedMs, waitedMs, logFile: shownLogFile };
     const late = (isReady: boolean): LateStart => ({ ...common, isReady, lastLines: process.lastLines(), ...defined({ lastFailure }) });
     if (listening !== undefined) {
@@ -231,13 +234,13 @@ function startProcess(self: NodeRecord, command: LaunchCommand, { timeoutFactor 
     } else if (process.exit() === undefined)
       endProcess(self, process, (stuck) => {
         if (stuck === undefined && !self.wasReady && lastFailure?.isException === true) done(probeNeverWorked(node, lastFailure));
-        else if (stuck !== undefined || !self.wasReady || waitedMs < timeoutMs) done(stuck ?? error);
+        else if (stuck !== undefined || !self.wasReady || waitedMs < deadline.limitMs) done(stuck ?? error);
         else notReadyAgain(self, late(false), listens, error, done);
       });
     else if (listens === undefined) done(error);
     else endedUnready(self, listens, error, done);
   };
-  const wait = { node, runId, credentials, runState, process, sidecarPorts, clock, timeoutMs, ready, refusals };
+  const wait = { node, runId, credentials, runState, process, sidecarPorts, clock, deadline, ready, refusals };
   const place = {
     hasPorts: service.layout.runs !== 'worker' || context.isServer?.() === true,
     host: context.hosts?.[node],
@@ -251,12 +254,12 @@ function startProcess(self: NodeRecord, command: LaunchCommand, { timeoutFactor 
 function awaitJob({ node, context, shownLogFile }: NodeRecord, process: NodePrograms, done: Done): void {
   const { clock, readyTimeoutMs } = context;
   let late: string | undefined;
-  const deadline = clock.timer(readyTimeoutMs, () => {
-    late = `did not end within ${readyTimeoutMs} ms (readyTimeout)`;
+  const deadline = new Deadline(clock, readyBound(readyTimeoutMs)).onExpiry(() => {
+    late = `did not end ${withinBound(deadline.bound)}`;
     process.kill();
   });
   process.whenExited(({ how }) => {
-    clock.cancel(deadline);
+    deadline.cancel();
     if (how === 'exit code 0') return done();
     const failedNode = { node, what: late ?? describeExit(how), ...explainLog(process.lastLines()), logFile: shownLogFile };
     done(new FaultlineError('job-failed', [`The job ${node} ${failedNode.what}.`, ...failedNode.lastLines].join('\n  '), { failedNode }));
@@ -344,12 +347,12 @@ function exited(self: NodeRecord, process: NodePrograms, exit: ProcessExit): voi
 function endProcess(self: NodeRecord, process: NodePrograms, done: Done): void {
   self.ending = 'kill';
   let late = false;
-  const deadline = self.context.clock.timer(KILL_MAX_MS, () => {
+  const deadline = new Deadline(self.context.clock, { ms: KILL_MAX_MS }).onExpiry(() => {
     late = true;
     done(self.notEnded(process.pid, KILL_MAX_MS));
   });
   process.whenExited(() => {
-    self.context.clock.cancel(deadline);
+    deadline.cancel();
     if (!late) done();
   });
   process.kill();
@@ -389,10 +392,10 @@ function stop(self: NodeRecord, graceMs: Ms, done: Done): void {
   if (process === undefined) return later(done);
   self.ending = 'stop';
   self.wasAskedToEnd = true;
-  const timeout = clock.timer(graceMs, () => endProcess(self, process, done));
+  const grace = new Deadline(clock, { ms: graceMs }).onExpiry(() => endProcess(self, process, done));
   process.whenExited(() => {
     if (self.ending === 'kill') return;
-    clock.cancel(timeout);
+    grace.cancel();
     done();
   });
   process.askToEnd((service.nodes.stopSignal ?? machines?.containerOf(self.node)?.stopSignal ?? 'SIGTERM') as NodeJS.Signals);

@@ -2,7 +2,9 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import {
+  type Bound,
   type Clock,
+  Deadline,
   describeExit,
   explainLog,
   FaultlineError,
@@ -12,6 +14,7 @@ import {
   type NodeId,
   type RunningCluster,
   toError,
+  withinBound,
 } from '../../core/index.ts';
 import { tooLate } from '../cluster.ts';
 import type { Guard } from './guard.ts';
@@ -27,7 +30,7 @@ export interface ModuleCall<Result> {
   /** For messages: `setUp of n1`. */
   readonly name: string;
   readonly config: JsonObject;
-  readonly timeoutMs: Ms;
+  readonly bound: Bound;
   act(cluster: RunningCluster): Result | Promise<Result>;
 }
 
@@ -64,7 +67,7 @@ export function createModuleCalls(options: ModuleCallsOptions): ModuleCalls {
     },
   };
 
-  function call<Result>({ name, config, timeoutMs, act }: ModuleCall<Result>, done: (error: Error | undefined, result?: Result) => void) {
+  function call<Result>({ name, config, bound, act }: ModuleCall<Result>, done: (error: Error | undefined, result?: Result) => void) {
     const controller = new AbortController();
     const { signal } = controller;
     // A function that polls may pass the signal to many sockets, of which Node would warn.
@@ -73,7 +76,7 @@ export function createModuleCalls(options: ModuleCallsOptions): ModuleCalls {
     const conclude = (error: Error | undefined, result?: Result): void => {
       if (signal.aborted) return;
       controller.abort();
-      clock.cancel(deadline);
+      deadline.cancel();
       aborts.delete(abort);
       for (const process of own) process.kill();
       const ends = own.map((process) => new Promise((resolve) => process.whenExited(resolve)));
@@ -81,7 +84,9 @@ export function createModuleCalls(options: ModuleCallsOptions): ModuleCalls {
       void Promise.all(ends).then(() => setImmediate(done, error, result));
     };
     const abort = (): void => conclude(new FaultlineError('call-aborted', `${name} was ended early.`));
-    const deadline = clock.timer(timeoutMs, () => conclude(new FaultlineError(tooLate, `${name} did not end within ${timeoutMs} ms.`)));
+    const deadline = new Deadline(clock, bound).onExpiry(() => {
+      conclude(new FaultlineError(tooLate, `${name} did not end ${withinBound(bound)}.`));
+    });
     aborts.add(abort);
     const cluster: RunningCluster = {
       ...{ nodes, config, state, signal, host: '127.0.0.1', hosts, addresses: options.addresses() },

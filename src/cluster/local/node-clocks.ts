@@ -15,7 +15,17 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { type Clock, type ClockRule, type Done, FaultlineError, type Ms, messageOf, type NodeId, type Timer } from '../../core/index.ts';
+import {
+  type Clock,
+  type ClockRule,
+  Deadline,
+  type Done,
+  FaultlineError,
+  type Ms,
+  messageOf,
+  type NodeId,
+  type Timer,
+} from '../../core/index.ts';
 import { GoClocks } from './go-clocks.ts';
 import { publicFolderOf } from './guard.ts';
 import { findProgram } from './process.ts';
@@ -115,11 +125,12 @@ export function createNodeClocks(options: NodeClocksOptions, nodes: readonly Nod
       };
       adjust();
       follow();
+      const deadline = new Deadline(clock, { ms: READ_MAX_MS });
       const look = (): void => {
         // A Go program may have called the library, and still take its time from elsewhere.
         if (own.go.failure !== undefined) done(notRead(node, own.go.failure));
         else if (!isRunning(node) || (own.go.wasRead() ?? readNumber(own.fd, 8) > 0)) done();
-        else if (clock.now() < sinceMs + READ_MAX_MS) clock.timer(LOOK_AGAIN_MS, look);
+        else if (!deadline.isExpired()) clock.timer(LOOK_AGAIN_MS, look);
         else done(notRead(node));
       };
       clock.timer(0, look);

@@ -1,6 +1,6 @@
 /** What a cluster does differently for nodes that run an image. Callbacks for other nodes are called at once. */
 import { connect } from 'node:net';
-import { type Done, FaultlineError, getOrInsert, type Ms, type NodeId, serviceOf, type UsedImage } from '../../core/index.ts';
+import { Deadline, type Done, FaultlineError, getOrInsert, type Ms, type NodeId, serviceOf, type UsedImage } from '../../core/index.ts';
 import type { NodeDeath } from '../cluster.ts';
 import type { ClusterParts } from './cluster-parts.ts';
 import { callBack } from './drive.ts';
@@ -115,10 +115,10 @@ export class NodeContainers {
     const { nodes, layout } = serviceOf(system, node);
     if (layout.life === undefined || layout.runs === 'job' || machines === undefined) return;
     const opened = getOrInsert(this.#opened, node, () => new Set(machines.openPorts(node)));
-    const endMs = runClock.now() + readyTimeoutMs;
+    const deadline = new Deadline(runClock, { setting: 'readyTimeout', ms: readyTimeoutMs });
     const look = (pauseMs: Ms): void => {
       const awaited = Object.values(nodes.ports ?? {}).filter((port) => port !== undefined && !opened.has(port));
-      if (awaited.length === 0 || localNodes.get(node)?.boot() !== 1 || runClock.now() > endMs) return;
+      if (awaited.length === 0 || localNodes.get(node)?.boot() !== 1 || deadline.isExpired()) return;
       const found = machines.openPorts(node).filter((port) => awaited.includes(port));
       for (const port of found) opened.add(port);
       // The run learns from `failure` that the disks have failed.

@@ -1,6 +1,7 @@
 import { chmodSync, chownSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import {
+  type Bound,
   type Clock,
   type Done,
   defined,
@@ -70,7 +71,7 @@ export interface NodeContext {
   /** The refused connections between this node and its peers so far. */
   refusals(node: NodeId): readonly Refusals[];
   /** Runs the system's `setUp`. Returns a function that ends it early. */
-  setUp?(launch: NodeLaunch, timeoutMs: Ms, done: Done): () => void;
+  setUp?(launch: NodeLaunch, bound: Bound, done: Done): () => void;
   /** Called when the node's process has been spawned. */
   spawned?(node: NodeId): void;
   /** Called when the node's processes have got SIGSTOP, their stop signal or SIGKILL. */

@@ -107,7 +107,7 @@ describe('a node that gets its ports as settings', () => {
     await expect(started(node, how)).rejects.toMatchObject({
       code: 'node-not-ready',
       message: expect.stringMatching(
-        new RegExp(`must answer GET /health on port ${ports.client} .* within 1 ms, but .*${words}.*n1\\.log`, 's'),
+        new RegExp(`must answer GET /health on port ${ports.client} .* within 1 ms \\(\`readyTimeout\`\\), but .*${words}.*n1\\.log`, 's'),
       ),
     });
     expect(deaths).toEqual([]);

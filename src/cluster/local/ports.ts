@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
-import { type Clock, FaultlineError, type Ms, type NodeId } from '../../core/index.ts';
+import { type Clock, Deadline, FaultlineError, type Ms, type NodeId } from '../../core/index.ts';
 
 const LOOPBACK = '127.0.0.1';
 /** Lower ports need privileges or are well known. */
@@ -89,7 +89,7 @@ export function createPortPool(isFixed = false): PortPool {
  * port may be ending.
  */
 export function checkFree(node: NodeId, ports: readonly number[], clock: Clock, done: (error?: FaultlineError) => void): void {
-  const deadline = clock.now() + TAKEN_WAIT_MAX_MS;
+  const deadline = new Deadline(clock, { ms: TAKEN_WAIT_MAX_MS });
   checkPorts([...new Set(ports)]);
 
   function checkPorts(ports: readonly number[]): void {
@@ -97,7 +97,7 @@ export function checkFree(node: NodeId, ports: readonly number[], clock: Clock, 
     if (port === undefined) return done();
     tryPort(port, (error) => {
       if (error === undefined) checkPorts(others);
-      else if (clock.now() >= deadline) done(portTaken(node, port, error));
+      else if (deadline.isExpired()) done(portTaken(node, port, error));
       else clock.timer(TAKEN_POLL_MS, () => checkPorts(ports));
     });
   }

@@ -8,7 +8,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { type Clock, type Done, FaultlineError, type Ms, type ProgramCommand } from '../../core/index.ts';
+import { type Clock, Deadline, type Done, FaultlineError, type Ms, type ProgramCommand } from '../../core/index.ts';
 import { isStopped, type ProcessEntry, readLockLimit, readProcesses, readStartTime, readThreadStates, readVariable } from './procfs.ts';
 
 /** Environment variable that marks every process of a run, including probes and tracers. */
@@ -162,7 +162,7 @@ export interface NamedTree {
  * got it or `UNBLOCK_MS` have passed.
  */
 export function stopTrees(trees: readonly NamedTree[], clock: Clock, done: Done, unblock?: () => void): void {
-  const deadline = clock.now() + STOP_PROOF_MAX_MS;
+  const deadline = new Deadline(clock, { ms: STOP_PROOF_MAX_MS });
   const unblockAtMs = clock.now() + UNBLOCK_MS;
   /** The state alone does not show who needs the signal: under `strace`, a process also stops briefly at each system call. */
   const signalled = new Set<string>();
@@ -183,7 +183,7 @@ export function stopTrees(trees: readonly NamedTree[], clock: Clock, done: Done,
       signalled.add(keyOf(entry));
     }
     if (!wasStill && (clock.now() >= unblockAtMs || moving.every((entry) => signalled.has(keyOf(entry))))) unblock?.();
-    if (wasStill || clock.now() < deadline) clock.timer(STOP_POLL_MS, look);
+    if (wasStill || !deadline.isExpired()) clock.timer(STOP_POLL_MS, look);
     else done(notStopped(moving));
   }
 }

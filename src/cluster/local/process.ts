@@ -4,6 +4,7 @@ import { delimiter, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import {
   type Clock,
+  Deadline,
   defined,
   FaultlineError,
   type JsonObject,
@@ -168,14 +169,14 @@ export function spawnProcess(options: SpawnOptions): NodeProcess {
     options.firstExited?.(exit);
     const rest = code === 0 && ending === undefined ? tree.pids() : [];
     const isDaemon = rest.length > 0 && (options.isStarting?.() === true || isListening(rest));
-    let deadline = Number.POSITIVE_INFINITY;
+    let deadline: Deadline | undefined;
     const look = (): void => {
       // One scan can miss a process whose parent forks it and ends meanwhile.
-      if (clock.now() < deadline && (tree.pids().length > 0 || tree.pids().length > 0)) {
+      if (deadline?.isExpired() !== true && (tree.pids().length > 0 || tree.pids().length > 0)) {
         if (isDaemon && ending === undefined) return void clock.timer(DAEMON_POLL_MS, look);
         if (ending !== undefined && ending !== 'SIGKILL') askToEnd(ending);
         else {
-          deadline = Math.min(deadline, clock.now() + LEFTOVERS_MAX_MS);
+          deadline ??= new Deadline(clock, { ms: LEFTOVERS_MAX_MS });
           kill();
         }
         return void clock.timer(LEFTOVERS_POLL_MS, look);

@@ -2,7 +2,9 @@ import { request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { connect } from 'node:net';
 import {
+  type Bound,
   type Clock,
+  Deadline,
   describeExit,
   errorCode,
   explainLog,
@@ -18,6 +20,7 @@ import {
   probeThrew,
   type Request,
   type RunState,
+  withinBound,
 } from '../../core/index.ts';
 import { authorizationOf, type Credentials } from '../../network/index.ts';
 import { isRefusal, type NodeState, type ProbeFailure, refusedNow, tooLate } from '../cluster.ts';
@@ -46,7 +49,7 @@ interface ReadyWait extends Omit<ProbedNode, 'ports' | 'programs'> {
   /** The port of each of its sidecars, by name. */
   readonly sidecarPorts: readonly (readonly [name: string, port: number])[];
   readonly clock: Clock;
-  readonly timeoutMs: Ms;
+  readonly deadline: Deadline;
   /** Probe that the node must answer once its ports are known. Undefined if its ready line is enough. */
   readonly ready: Probe | undefined;
   /** One sentence for each pair of this node and a peer with refused connections since its start, with the reason. */
@@ -63,8 +66,7 @@ export function awaitReady(
   wait: ReadyWait,
   done: (error: Error | undefined, ports?: Required<Listening>, lastFailure?: ProbeFailure) => void,
 ): void {
-  const { node, runId, credentials, runState, process, sidecarPorts, clock, timeoutMs, ready, host = LOOPBACK } = wait;
-  const deadline = clock.now() + timeoutMs;
+  const { node, runId, credentials, runState, process, sidecarPorts, clock, deadline, ready, host = LOOPBACK } = wait;
   const output = openGrowingFile(process.logFile, process.logOffset);
   const decoder = new TextDecoder();
   let unfinished = '';
@@ -87,7 +89,7 @@ export function awaitReady(
     if (exit !== undefined) return end(notReady(wait));
     if (isReady) return end(undefined);
     const last = process.listens === undefined && ports === undefined ? undefined : reason;
-    if (clock.now() >= deadline || left <= 0) return end(notReady(wait, last && `${last}${whereItListens(wait)}`));
+    if (deadline.isExpired() || left <= 0) return end(notReady(wait, last && `${last}${whereItListens(wait)}`));
     clock.timer(READY_POLL_MS, look);
   }
 
@@ -157,6 +159,10 @@ export function awaitReady(
   }
 }
 
+export function readyBound(ms: Ms, factor = 1): Bound {
+  return { setting: 'readyTimeout', ms, factor };
+}
+
 /** A program that was written for a machine of its own may have taken another port, or only the loopback interface. */
 function whereItListens({ host = LOOPBACK, process }: ReadyWait): string {
   const found =
@@ -178,14 +184,14 @@ function withStatus({ client, peer, status = client }: Listening): Required<List
 }
 
 /** `lastAnswer`: why the last probe failed, for a node that still runs. */
-function notReady({ node, host, process, ready, refusals, timeoutMs }: ReadyWait, lastAnswer?: string): FaultlineError {
+function notReady({ node, host, process, ready, refusals, deadline }: ReadyWait, lastAnswer?: string): FaultlineError {
   const { listens, shownLogFile: logFile } = process;
   const exit = process.exit();
   const must =
     listens === undefined || ready === undefined
       ? 'print {"ready":true,"peerPort":<port>,"clientPort":<port>} as one line to stdout'
       : `answer ${describeProbe(ready, { host, ports: withStatus(listens) })}`;
-  const when = exit === undefined ? `within ${timeoutMs} ms` : 'once it can serve';
+  const when = exit === undefined ? withinBound(deadline.bound) : 'once it can serve';
   const instead =
     exit === undefined ? `${lastAnswer === undefined ? '' : `${lastAnswer}; `}it came with` : `it ended before that (${exit.how}) with`;
   const log = explainLog(process.lastLines());
@@ -241,11 +247,11 @@ export function probeNode(probe: Probe, node: ProbedNode, clock: Clock, done: (r
   const conclude = (result: ProbeResult): void => {
     if (isOver) return;
     isOver = true;
-    clock.cancel(deadline);
+    deadline.cancel();
     controller.abort();
     done(result);
   };
-  const deadline = clock.timer(timeoutMs, () =>
+  const deadline = new Deadline(clock, { ms: timeoutMs }).onExpiry(() =>
     conclude({ reason: `${describeProbe(probe, node)} was not answered within ${timeoutMs} ms`, code: tooLate }),
   );
   ask(probe, node, controller.signal).then(conclude, (error: unknown) => {
@@ -259,7 +265,7 @@ export function probeNode(probe: Probe, node: ProbedNode, clock: Clock, done: (r
   });
   return () => {
     isOver = true;
-    clock.cancel(deadline);
+    deadline.cancel();
     controller.abort();
   };
 }

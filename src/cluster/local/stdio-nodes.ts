@@ -1,6 +1,17 @@
 /** Connects real processes to the router of standard streams: their pipes, their logs and their trace files. */
 import { appendFileSync } from 'node:fs';
-import { addTo, describeExit, explainLog, FaultlineError, type Ms, type NodeId, type Timer, toError } from '../../core/index.ts';
+import {
+  addTo,
+  type Deadline,
+  describeExit,
+  explainLog,
+  FaultlineError,
+  type Ms,
+  type NodeId,
+  type Timer,
+  toError,
+  withinBound,
+} from '../../core/index.ts';
 import { STDIO_LINE_CHARS_MAX, StdioRouter, type StdioRouterOptions, type StdioStreams } from '../../network/index.ts';
 import { openGrowingFile } from './log-file.ts';
 import type { NodePrograms } from './programs.ts';
@@ -19,7 +30,7 @@ interface Start {
   readonly node: NodeId;
   readonly boot: number;
   readonly process: NodePrograms;
-  readonly timeoutMs: Ms;
+  readonly deadline: Deadline;
 }
 
 export class StdioNodes {
@@ -44,17 +55,18 @@ export class StdioNodes {
   }
 
   /** Calls back once: when the node is ready, has ended, or the time is over. It never ends the process. */
-  attach({ node, boot, process, timeoutMs }: Start, done: (error?: Error) => void): void {
+  attach({ node, boot, process, deadline }: Start, done: (error?: Error) => void): void {
     const { clock, isPaused } = this.#options;
     if (process.pipes === undefined) throw new Error(`the process of ${node} has no pipes`);
     const { input, output } = process.pipes;
     const conclude = (error?: Error): void => {
       if (!this.#starts.delete(conclude)) return;
-      clock.cancel(deadline);
+      deadline.cancel();
       done(error);
     };
     this.#starts.add(conclude);
-    const deadline = clock.timer(timeoutMs, () => conclude(notReady(node, process, `was not ready within ${timeoutMs} ms`, streams)));
+    const late = `was not ready ${withinBound(deadline.bound)}`;
+    deadline.onExpiry(() => conclude(notReady(node, process, late, streams)));
     // A node that has closed its input shows that by its silence or its exit.
     input.on('error', () => undefined);
     const streams = this.router.attach(node, boot, {

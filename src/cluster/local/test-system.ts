@@ -85,7 +85,7 @@ export function clockHeldUntil(condition: () => boolean, clock: LocalClock): Loc
     last = at;
     return at - heldMs;
   };
-  return { ...clock, now };
+  return { ...clock, now, awakeMs: now };
 }
 
 /** TCP ports on which this process listens. */

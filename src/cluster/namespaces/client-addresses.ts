@@ -38,6 +38,7 @@ export function bindClients(addresses: Addresses, binds: boolean, dialled?: (thr
         ...context,
         clock: {
           now: () => clock.now(),
+          awakeMs: clock.awakeMs?.bind(clock),
           timer: (delayMs, fire) => outside(() => clock.timer(delayMs, () => inside(fire))),
           cancel: (timer) => clock.cancel(timer),
         },

@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { FaultlineError, type Ms } from '../../core/index.ts';
-import { findProgram } from '../local/index.ts';
+import { Deadline, FaultlineError, type Ms } from '../../core/index.ts';
+import { findProgram, processClock } from '../local/index.ts';
 
 /** Each program, and Debian's package of it. */
 export const packageOf = {
@@ -119,14 +119,15 @@ export function startHolder({ what, prefix: [file, ...args], script = '', variab
     child.once('error', () => resolve());
   });
   const ready = new Promise<void>((resolve, reject) => {
-    const deadline = setTimeout(() => child.kill('SIGKILL'), TOOL_MAX_MS);
+    const deadline = new Deadline(processClock(), { ms: TOOL_MAX_MS });
+    deadline.onExpiry(() => child.kill('SIGKILL'));
     const over = (got: string): void => {
-      clearTimeout(deadline);
+      deadline.cancel();
       if (!isReady) reject(toolFailed(what, output || got));
       else if (!isEnding) failed(toolFailed(what, `its process ended with ${got}`));
     };
     child.stdout?.once('data', () => {
-      clearTimeout(deadline);
+      deadline.cancel();
       isReady = true;
       resolve();
     });

@@ -26,7 +26,7 @@ import { formatDuration } from '../../report/index.ts';
 import { FaultCheck } from '../checks/fault-check.ts';
 import { openThreads } from '../clients/client-thread.ts';
 import { Recorder } from '../clients/recorder.ts';
-import { awaitConvergence } from '../phases/core-phase.ts';
+import { awaitConvergence, convergenceBound } from '../phases/core-phase.ts';
 import { askNodes } from '../phases/statuses.ts';
 import { type Expansion, faultSupport } from '../plan/expand.ts';
 
@@ -181,9 +181,7 @@ class FaultTrial {
     const { plan, system } = this.#expansion;
     const cluster = this.#cluster;
     const nodes = plan.system.nodes.filter((node) => cluster.lost(node) === undefined);
-    await new Promise((resolve) =>
-      awaitConvergence({ cluster, system, asked: () => nodes, boundMs: plan.phases.convergenceMs, timeoutFactor: 1 }, resolve),
-    );
+    await new Promise((resolve) => awaitConvergence({ cluster, system, asked: () => nodes, bound: convergenceBound(plan) }, resolve));
     const bodies = await new Promise<ReadonlyMap<NodeId, Json | undefined>>((resolve) => askNodes(cluster, system, nodes, resolve));
     for (const [node, body] of bodies) if (body !== undefined) this.#observe(node, serviceOf(system, node).observation.readStatus?.(body));
   }

@@ -16,6 +16,7 @@ import { allProxied, namespaceMachines } from '../../cluster/namespaces/index.ts
 import {
   type AttemptResult,
   type Completion,
+  Deadline,
   type Done,
   defined,
   type FaultlineError,
@@ -535,9 +536,9 @@ class Trial {
   }
 
   async #until(condition: () => boolean | Promise<boolean>, graceMs = WAIT_MAX_MS): Promise<boolean> {
-    const endsAt = performance.now() + graceMs;
+    const deadline = new Deadline(this.#cluster.clock, { ms: graceMs });
     while (!(await condition())) {
-      if (performance.now() > endsAt) return false;
+      if (deadline.isExpired()) return false;
       await new Promise((resolve) => setTimeout(resolve, LOOK_AGAIN_MS));
     }
     return true;

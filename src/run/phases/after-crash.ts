@@ -5,6 +5,7 @@
 import type { NodeDeath } from '../../cluster/index.ts';
 import {
   type ClientEvent,
+  Deadline,
   type Done,
   defined,
   FaultlineError,
@@ -187,7 +188,7 @@ class Recovery {
       const [rule, title] = what.startsWith('was not ready') ? [NO_SERVICE_RULE, 'hung'] : ['no-restart', 'failed'];
       throw new Failure(rule, `the ${which} start ${title}`, { type: 'crash', node, what, lastLines, ...defined({ why }) });
     });
-    const waiting = { cluster, system, asked: () => nodes, boundMs: this.#limitMs, timeoutFactor: 1 };
+    const waiting = { cluster, system, asked: () => nodes, bound: { ms: this.#limitMs } };
     const result = await new Promise<Convergence>((resolve) => awaitConvergence(waiting, resolve));
     if (result.state === 'apart')
       throw this.#noService(`the nodes did not converge after their ${which} start`, `: ${describeStatuses(result.bodies).join('; ')}`);
@@ -231,9 +232,9 @@ class Recovery {
   /** `attempt` gives true, or its error. */
   async #until(what: string, attempt: () => Promise<true | string>): Promise<void> {
     const { clock } = this.#options.cluster;
-    const endMs = clock.now() + this.#limitMs;
+    const deadline = new Deadline(clock, { ms: this.#limitMs });
     for (let result = await attempt(); result !== true; result = await attempt()) {
-      if (clock.now() > endMs) throw this.#noService(what, ` (${result})`);
+      if (deadline.isExpired()) throw this.#noService(what, ` (${result})`);
       await this.#sleep(RETRY_MS);
     }
   }
@@ -244,7 +245,7 @@ class Recovery {
 
   /** Never ends once the run is over. */
   #sleep(ms: Ms): Promise<void> {
-    return new Promise((resolve) => this.#options.cluster.clock.timer(ms, resolve));
+    return new Promise((resolve) => new Deadline(this.#options.cluster.clock, { ms }).onExpiry(resolve));
   }
 }
 

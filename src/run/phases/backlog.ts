@@ -10,15 +10,10 @@ export class Backlog {
   #latest: number | undefined;
   /** The backlog must fall below this to renew the bound. In the first bound it is the highest value seen, as work may show up late. */
   #toBeat = 0;
-  #bounds = 1;
+  #isFirstBound = true;
 
   constructor(system: ResolvedSystem) {
     this.#system = system;
-  }
-
-  /** How many times the bound has begun. */
-  get bounds(): number {
-    return this.#bounds;
   }
 
   /** Statuses count only if all nodes answered, because a missing one could hide work. */
@@ -28,14 +23,14 @@ export class Backlog {
     if (known.size < bodies.size) return;
     const backlogs = byService(this.#system, known).flatMap(([{ probes }, own]) => probes.backlog?.(own) ?? []);
     this.#latest = backlogs.length === 0 ? undefined : backlogs.reduce((sum, each) => sum + each);
-    if (this.#bounds === 1) this.#toBeat = Math.max(this.#toBeat, this.#latest ?? 0);
+    if (this.#isFirstBound) this.#toBeat = Math.max(this.#toBeat, this.#latest ?? 0);
   }
 
   /** Called when the bound has passed. Returns whether it begins again. */
   renewBound(): boolean {
     if (this.#latest === undefined || this.#latest >= this.#toBeat) return false;
     this.#toBeat = this.#latest;
-    this.#bounds += 1;
+    this.#isFirstBound = false;
     return true;
   }
 }

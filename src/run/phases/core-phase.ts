@@ -5,11 +5,14 @@
  */
 import type { Cluster } from '../../cluster/index.ts';
 import {
+  type Bound,
   type CheckerResult,
   type Completion,
   type CorePlan,
+  Deadline,
   defined,
   finalOperations,
+  GRACE_FACTOR,
   isJsonObject,
   type Json,
   type Ms,
@@ -24,7 +27,6 @@ import {
   whoServesWith,
   worldNamed,
 } from '../../core/index.ts';
-import { formatDuration } from '../../report/index.ts';
 import type { ClientThread } from '../clients/client-thread.ts';
 import { Backlog } from './backlog.ts';
 import { askNodes, divergedServices, type StatusResponses } from './statuses.ts';
@@ -70,6 +72,7 @@ function hold(
   done: (restless?: CoreResult) => void,
 ): void {
   const startedAt = clock.now();
+  const deadline = new Deadline(clock, coreBound(plan, timeoutFactor));
   const before = elections().count;
   const { virtualTime } = worldNamed(plan.world);
   // A whole new wait finds more leaders that keep changing, and costs nothing in virtual time.
@@ -80,14 +83,18 @@ function hold(
   const wait = (forMs: Ms): void => {
     const { count } = elections();
     clock.timer(forMs, () => {
-      const waitedMs = clock.now() - startedAt;
+      const waitedMs = deadline.elapsedMs();
       const now = elections();
       if (now.count === count) done();
-      else if (waitedMs < plan.phases.coreMs * timeoutFactor) wait(leftMs());
+      else if (waitedMs < deadline.limitMs) wait(leftMs());
       else done({ state: 'restless', waitedMs, elections: now.count - before });
     });
   };
   wait(leftMs());
+}
+
+function coreBound({ phases }: Plan, factor: number): Bound {
+  return { setting: 'core', ms: phases.coreMs, factor };
 }
 
 /** How long a core that served is held before it is checked again. */
@@ -142,8 +149,6 @@ function probeAvailability(options: CoreOptions, probesFrom: number, done: (serv
   const { nodes } = plan.system;
   const members = coreNodes(nodes, core);
   const whoServes = whoServesWith(system, plan.system.config);
-  const startedAt = clock.now();
-  const boundMs = plan.phases.coreMs * options.timeoutFactor;
   let stage: CoreStage = 'agreement';
   let trouble: { readonly stage: CoreStage; readonly description: string } | undefined;
   let hasRead = false;
@@ -151,7 +156,7 @@ function probeAvailability(options: CoreOptions, probesFrom: number, done: (serv
   let attempt = probesFrom;
   let over = false;
   const backlog = new Backlog(system);
-  let deadline = clock.timer(boundMs, missed);
+  const deadline = new Deadline(clock, coreBound(plan, options.timeoutFactor)).onExpiry(missed);
   poll();
 
   function poll(): void {
@@ -223,13 +228,14 @@ function probeAvailability(options: CoreOptions, probesFrom: number, done: (serv
   }
 
   function served(): void {
-    finish({ state: 'served', afterMs: clock.now() - startedAt, probeCount: attempt });
+    finish({ state: 'served', afterMs: deadline.elapsedMs(), probeCount: attempt });
   }
 
   function missed(): void {
     if (over) return;
     if (backlog.renewBound()) {
-      deadline = clock.timer(boundMs, missed);
+      deadline.extend();
+      deadline.onExpiry(missed);
       return;
     }
     over = true;
@@ -238,7 +244,7 @@ function probeAvailability(options: CoreOptions, probesFrom: number, done: (serv
       const why = whyNoCore({ nodes, lost: lostNodes(cluster, members) }, core, whoServes);
       if (why !== undefined) return done({ state: 'unavailable', why });
       const lastTrouble = trouble?.stage === stage ? trouble.description : undefined;
-      done({ state: 'stuck', waitedMs: boundMs * backlog.bounds, waitedFor: stage, ...defined({ trouble: lastTrouble }), bodies });
+      done({ state: 'stuck', waitedMs: deadline.limitMs, waitedFor: stage, ...defined({ trouble: lastTrouble }), bodies });
     });
   }
 
@@ -248,7 +254,7 @@ function probeAvailability(options: CoreOptions, probesFrom: number, done: (serv
 
   function finish(service: Service): void {
     over = true;
-    clock.cancel(deadline);
+    deadline.cancel();
     done(service);
   }
 }
@@ -305,8 +311,6 @@ function describeLost(nodes: readonly NodeId[], lost: ReadonlyMap<NodeId, string
 
 /** Time between two status requests to all nodes. */
 const POLL_MS = 100;
-/** With real processes, a missed bound counts as a violation only after this many times the bound. */
-export const REAL_TIME_FACTOR = 3;
 
 export type Convergence =
   | { readonly state: 'converged'; readonly afterMs: Ms; readonly bodies?: StatusResponses }
@@ -319,41 +323,38 @@ interface ConvergenceOptions {
   readonly system: ResolvedSystem;
   /** The nodes that must hold the same data. Called before every status request, since a node can be lost in the meantime. */
   readonly asked: () => readonly NodeId[];
-  readonly boundMs: Ms;
-  readonly timeoutFactor: number;
+  readonly bound: Bound;
 }
 
 /** Waits until all nodes hold the same data, as the system's `converged` decides: for example, the same applied index and state hash. */
 export function awaitConvergence(options: ConvergenceOptions, done: (result: Convergence) => void): void {
-  const { cluster, system, boundMs, timeoutFactor } = options;
+  const { cluster, system, bound } = options;
   const { clock } = cluster;
-  const startedAt = clock.now();
+  const deadline = new Deadline(clock, bound);
   const backlog = new Backlog(system);
   const poll = () => {
     const nodes = options.asked();
     askNodes(cluster, system, nodes, (bodies) => {
-      const afterMs = clock.now() - startedAt;
-      if (holdTheSame(system, nodes, bodies)) return done({ state: afterMs <= boundMs ? 'converged' : 'slow', afterMs, bodies });
+      const afterMs = deadline.elapsedMs();
+      if (holdTheSame(system, nodes, bodies)) return done({ state: afterMs <= bound.ms ? 'converged' : 'slow', afterMs, bodies });
       backlog.note(bodies);
-      if (afterMs > boundMs * timeoutFactor * backlog.bounds && !backlog.renewBound())
-        return done({ state: 'apart', waitedMs: afterMs, bodies });
+      if (afterMs > deadline.limitMs) {
+        if (!backlog.renewBound()) return done({ state: 'apart', waitedMs: afterMs, bodies });
+        deadline.extend();
+      }
       clock.timer(POLL_MS, poll);
     });
   };
   poll();
 }
 
-/** Describes the bound that was missed with real processes: the plan's bound and, if the wait was extended, the whole wait. */
-export function describeBound(waitedMs: Ms, allowedMs: Ms): string {
-  const within = `within the ${formatDuration(allowedMs)} that are allowed`;
-  return waitedMs < allowedMs * REAL_TIME_FACTOR
-    ? within
-    : `${within}, nor within three times as long (waited ${formatDuration(waitedMs)})`;
+export function convergenceBound({ phases }: Plan, factor = 1): Bound {
+  return { setting: 'convergence', ms: phases.convergenceMs, factor };
 }
 
 /** How many times its bound a liveness check waits. Virtual time has no noise, and after a proven violation no longer wait is needed. */
 export function timeoutFactorOf(plan: Plan, violationFound: boolean): number {
-  return worldNamed(plan.world).virtualTime || violationFound ? 1 : REAL_TIME_FACTOR;
+  return worldNamed(plan.world).virtualTime || violationFound ? 1 : GRACE_FACTOR;
 }
 
 /** Whether all of these nodes answered and hold the same data. */

@@ -2,6 +2,7 @@
 import type { Cluster } from '../../cluster/index.ts';
 import {
   type Completion,
+  Deadline,
   type FinalQuery,
   forAll,
   type Ms,
@@ -12,12 +13,14 @@ import {
   type ResolvedSystem,
   servicePlanOf,
   type Workload,
+  withinBound,
 } from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';
 import type { ClientThread } from '../clients/client-thread.ts';
 import type { Recorder } from '../clients/recorder.ts';
 import { clientRulesOf } from '../clients/service-clients.ts';
 import { type Activity, seesLinks } from '../goals/activity.ts';
+import { convergenceBound } from './core-phase.ts';
 import { finalRounds, readEverywhere } from './final-reads.ts';
 import type { LivenessEvidence } from './liveness.ts';
 import { WriteProbes } from './recovery.ts';
@@ -63,16 +66,17 @@ export class FinalChecks {
     const { system, phases } = plan;
     const isWorker = (node: NodeId): boolean => servicePlanOf(system, node)?.runs === 'worker' && nodesNeededBy(system, node).length > 0;
     const workers = plan.hasGoals === true && seesLinks(plan) ? system.nodes.filter(isWorker) : [];
-    const fromMs = cluster.clock.now();
     const awaitOne = (node: NodeId, begun: () => void): void => {
+      const service = servicePlanOf(system, node)?.name ?? '';
+      const ms = phases.readyTimeoutMsOf?.[service] ?? phases.readyTimeoutMs;
+      poll(node, new Deadline(cluster.clock, { setting: 'readyTimeout', ms }), begun);
+    };
+    const poll = (node: NodeId, deadline: Deadline, begun: () => void): void => {
       if (isOver()) return;
       if (this.#silent.has(node) || cluster.state(node) === 'down' || activity.hasDialledSinceStart(node)) return begun();
-      const boundMs = phases.readyTimeoutMsOf?.[servicePlanOf(system, node)?.name ?? ''] ?? phases.readyTimeoutMs;
-      if (cluster.clock.now() - fromMs < boundMs) return void cluster.clock.timer(POLL_MS, () => awaitOne(node, begun));
+      if (deadline.elapsedMs() < deadline.limitMs) return void cluster.clock.timer(POLL_MS, () => poll(node, deadline, begun));
       this.#silent.add(node);
-      this.remarks.add(
-        `${node} dialled none of the services that it needs within ${formatDuration(boundMs)} of its start (\`readyTimeout\`)`,
-      );
+      this.remarks.add(`${node} dialled none of the services that it needs ${withinBound(deadline.bound)}`);
       begun();
     };
     forAll(workers, awaitOne, done);
@@ -89,7 +93,7 @@ export class FinalChecks {
   probeWrites(done: (hasSent: boolean) => void): void {
     const { plan, evidence, fitNodes, timeoutFactor, isOver } = this.#options;
     const sentBefore = this.#probes.sentCount;
-    this.#probes.probe(fitNodes(), plan.phases.convergenceMs * timeoutFactor(), (probed) => {
+    this.#probes.probe(fitNodes(), convergenceBound(plan, timeoutFactor()), (probed) => {
       if (isOver()) return;
       evidence.writes = probed;
       done(this.#probes.sentCount > sentBefore);

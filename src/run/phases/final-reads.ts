@@ -2,6 +2,7 @@
 import {
   type Clock,
   type Completion,
+  Deadline,
   finalOperations,
   type Ms,
   type NodeId,
@@ -75,7 +76,7 @@ export function finalRounds(plan: Plan, workload: Workload, keys: readonly strin
  */
 export function readEverywhere(reads: FinalReads, done: (result: FinalReadsResult) => void): void {
   const { threads, nodes, clock, mayRecover = () => true } = reads;
-  const deadline = clock.now() + reads.boundMs;
+  const deadline = new Deadline(clock, { setting: 'finalReads', ms: reads.boundMs });
   const queues = assignReads(reads);
   const tallies = new Map(nodes.map((node): [NodeId, Tally] => [node, { okCount: 0, errors: [], failed: [] }]));
   const bypassed = new Set<NodeId>();
@@ -84,7 +85,7 @@ export function readEverywhere(reads: FinalReads, done: (result: FinalReadsResul
   for (const queue of queues) readAll(queue);
 
   function readAll(queue: Read[]): void {
-    const read = clock.now() < deadline ? queue.shift() : undefined;
+    const read = deadline.isExpired() ? undefined : queue.shift();
     if (read !== undefined) return perform(read, queue, () => readAll(queue));
     running -= 1;
     if (running === 0) retryAll(PAUSE_MS);
@@ -132,7 +133,7 @@ export function readEverywhere(reads: FinalReads, done: (result: FinalReadsResul
   }
 
   function isWaitedFor(node: NodeId): boolean {
-    return clock.now() < deadline && tallies.get(node)?.failed.some(isOwed) === true && mayRecover(node);
+    return !deadline.isExpired() && tallies.get(node)?.failed.some(isOwed) === true && mayRecover(node);
   }
 
   function isOwed({ error, first, isOwn }: Read): boolean {

@@ -29,7 +29,7 @@ describe('a node that was killed and does not become ready again', () => {
     const liveness = verdict.results['liveness'];
     expect(liveness?.findings.map(({ rule }) => rule)).toEqual(['did-not-come-back']);
     expect(liveness?.reason).toMatch(
-      /^n2 was killed at \d\.\d s \(fault kill-n2\), was started again at \d+\.\d s, when every fault had ended, and did not become ready within 5\.0 s of virtual time\.$/,
+      /^n2 was killed at \d\.\d s \(fault kill-n2\), was started again at \d+\.\d s, when every fault had ended, and did not become ready within 5\.0 s of virtual time \(`readyTimeout`\)\.$/,
     );
     expect(verdict.results['crashes']?.verdict).toBe('valid');
     expect(phasesOf(history).slice(-4)).toEqual(['heal', 'convergence', 'final-reads', 'stop']);

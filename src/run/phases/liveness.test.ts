@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { raft } from '../../../nodes/raft/system.ts';
-import type { Json, Plan } from '../../core/index.ts';
+import { GRACE_FACTOR, type Json, type Plan } from '../../core/index.ts';
 import { resolved } from '../../system/test-resolve.ts';
 import { raftSmokePlan } from '../plan/test-plan.ts';
 import type { CoreResult } from './core-phase.ts';
-import { REAL_TIME_FACTOR, timeoutFactorOf } from './core-phase.ts';
+import { timeoutFactorOf } from './core-phase.ts';
 import type { NodeAnswers } from './final-reads.ts';
 import { type LivenessEvidence, livenessOf, livenessRemarks } from './liveness.ts';
 
@@ -119,7 +119,7 @@ describe('the liveness result', () => {
       expect([verdict, findings.map(({ rule }) => rule)]).toEqual(['invalid', ['core-stuck']]);
       expect(findings[0]?.title).toBe('a healthy majority did not serve: the applied index differs (n1: 0, n2: 82)');
       expect(findings[0]?.message).toBe(
-        'The core (n1, n2; n3 cut off) did not serve within 1.0 s of virtual time: the applied index differs (n1: 0, n2: 82). ' +
+        'The core (n1, n2; n3 cut off) did not serve within 1.0 s of virtual time (`core`): the applied index differs (n1: 0, n2: 82). ' +
           'n1 follows n2 in term 3, applied 0 of 82; n2 leads term 3, applied 82 of 82.',
       );
     }
@@ -128,7 +128,7 @@ describe('the liveness result', () => {
   it('names the failed probe, and how long the core was held', () => {
     const core = { ...stuck, waitedFor: 'write', heldMs: 900, trouble: 'the last, at n1, ended with no-leader' } as const;
     expect(livenessOf({ core }, plan, resolved(raft)).findings[0]?.message).toContain(
-      'The core (n1, n2; n3 cut off) served at first, but 0.9 s later it did not serve again within 1.0 s of virtual time: ' +
+      'The core (n1, n2; n3 cut off) served at first, but 0.9 s later it did not serve again within 1.0 s of virtual time (`core`): ' +
         'no write was answered ok (the last, at n1, ended with no-leader). n1 follows',
     );
   });
@@ -145,7 +145,7 @@ describe('the liveness result', () => {
     for (const [message, expected] of [
       [
         messageOf((node) => body(node, 82, { leader: null })),
-        'within 2.0 s of virtual time: there is no leader. n1 follows nobody in term 3',
+        'within 2.0 s of virtual time (`convergence`): there is no leader. n1 follows nobody in term 3',
       ],
       [messageOf((node) => body(node, 82, node === 'n4' ? { leader: null } : {})), 'n4 knows of no leader'],
       [messageOf((node) => body(node, 82, { leader: node })), 'they name different leaders (n1: n1, n2: n2,'],
@@ -163,14 +163,14 @@ describe('the liveness result', () => {
   it('names the values that differ if the system does not describe its statuses', () => {
     const { describeStatus: _status, describeApart: _apart, ...plain } = raft;
     expect(livenessOf({ convergence: apart }, plan, resolved(plain)).findings[0]?.message).toBe(
-      'With every fault ended and every node running, the nodes did not converge within 2.0 s of virtual time: node is "n1" on n1, "n2" on n2; role is "follower" on n1, "leader" on n2; appliedIndex is 0 on n1, 82 on n2.',
+      'With every fault ended and every node running, the nodes did not converge within 2.0 s of virtual time (`convergence`): node is "n1" on n1, "n2" on n2; role is "follower" on n1, "leader" on n2; appliedIndex is 0 on n1, 82 on n2.',
     );
     expect(livenessOf({ convergence: apart }, { ...plan, world: 'local' }, resolved(plain)).findings[0]?.message).toContain(
-      'within the 2.0 s that are allowed: ',
+      'within 2 s (`convergence`): ',
     );
     const patient = { ...apart, waitedMs: 6010 };
     expect(livenessOf({ convergence: patient }, { ...plan, world: 'local' }, resolved(raft)).findings[0]?.message).toContain(
-      'within the 2.0 s that are allowed, nor within three times as long (waited 6.0 s): ',
+      'within 2 s (`convergence`), nor within 6 s: ',
     );
   });
 
@@ -231,7 +231,7 @@ describe('the liveness result', () => {
 
 describe('timeout', () => {
   it('is greater than 1 only for real processes without a proven violation', () => {
-    expect(timeoutFactorOf({ ...plan, world: 'local' }, false)).toBe(REAL_TIME_FACTOR);
+    expect(timeoutFactorOf({ ...plan, world: 'local' }, false)).toBe(GRACE_FACTOR);
     expect(timeoutFactorOf({ ...plan, world: 'local' }, true)).toBe(1);
     expect(timeoutFactorOf({ ...plan, world: 'simulated' }, false)).toBe(1);
   });

@@ -17,10 +17,11 @@ import {
   serviceOf,
   stateUnder,
   whoServesWith,
+  withinBound,
   worldNamed,
 } from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';
-import { type Convergence, type CoreResult, coreNodes, describeBound, unavailableResult } from './core-phase.ts';
+import { type Convergence, type CoreResult, coreNodes, unavailableResult } from './core-phase.ts';
 import { FAILED_READS_MIN, type NodeAnswers } from './final-reads.ts';
 import { type Probed, recoveryFindings } from './recovery.ts';
 import {
@@ -182,7 +183,7 @@ function coreFindings(evidence: LivenessEvidence, plan: Plan, system: ResolvedSy
   // If there is no `converged`, or it was false before there was any data, it is unknown which values must be equal.
   if (core.waitedFor === 'agreement' && plan.system.from !== undefined && (togetherAtStart === false || comparesAll(system, core.bodies)))
     return [];
-  const within = bound(core.waitedMs, plan.phases.coreMs, plan);
+  const within = bound('core', core.waitedMs, plan.phases.coreMs, plan);
   const what =
     core.heldMs === undefined
       ? `${who} did not serve ${within}`
@@ -220,7 +221,7 @@ function convergenceFindings(evidence: LivenessEvidence, plan: Plan, system: Res
   if (onlyDiffers(evidence, system) || didNotComeBack(evidence.late)) return [];
   const { waitedMs, bodies } = convergence;
   if (describeException(bodies) !== undefined && silentNodes(bodies).length === 0) return [];
-  const within = bound(waitedMs, plan.phases.convergenceMs, plan);
+  const within = bound('convergence', waitedMs, plan.phases.convergenceMs, plan);
   const what = `With every fault ended and every node running, the nodes did not converge ${within}`;
   const difference = describeDifference(system, plan, bodies);
   return [
@@ -305,8 +306,9 @@ function answerFindings(evidence: LivenessEvidence, plan: Plan): Finding[] {
 }
 
 /** Describes the plan's bound and, if the wait was extended with real processes, how long the harness waited. */
-function bound(waitedMs: number, allowedMs: number, { world }: Plan): string {
-  return worldNamed(world).virtualTime ? `within ${formatDuration(allowedMs)} of virtual time` : describeBound(waitedMs, allowedMs);
+function bound(setting: string, waitedMs: Ms, ms: Ms, { world }: Plan): string {
+  if (worldNamed(world).virtualTime) return `within ${formatDuration(ms)} of virtual time (\`${setting}\`)`;
+  return withinBound({ setting, ms, factor: Math.floor(waitedMs / Math.max(1, ms)) });
 }
 
 function coreData(core: CoreResult | undefined): JsonObject {
@@ -380,7 +382,7 @@ function lateFindings(late: readonly LateEvidence[] = [], plan: Plan): Finding[]
     const { node, boot, fromMs, waitedMs, allowedMs, lastLines, logFile, lastFailure } = start;
     const shown = lastLines.slice(-LOG_LINES_MAX).map((line) => JSON.stringify(line.slice(0, LOG_LINE_CHARS_MAX)));
     const log = shown.length === 0 ? 'It wrote nothing.' : `Its log ends: ${shown.join(', ')}.`;
-    const within = bound(waitedMs, allowedMs, plan);
+    const within = bound('readyTimeout', waitedMs, allowedMs, plan);
     const again = `was started again at ${formatDuration(fromMs)}, when every fault had ended, and did not become ready`;
     const probe = lastFailure === undefined ? '' : ` Its last probe: ${quoteFailure(lastFailure)}.`;
     const message = `${node} ${why}, ${again} ${within}.${probe} ${logFile === undefined ? '' : log}`.trimEnd();

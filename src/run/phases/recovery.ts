@@ -3,8 +3,10 @@
  * write hangs.
  */
 import {
+  type Bound,
   type Clock,
   type Completion,
+  Deadline,
   type ErrorMeaning,
   type Finding,
   forAll,
@@ -49,8 +51,7 @@ export interface Probed extends Owed {
 }
 
 interface Tries {
-  readonly fromMs: Ms;
-  readonly boundMs: Ms;
+  readonly deadline: Deadline;
   readonly errors: string[];
   okCount: number;
   streak: number;
@@ -75,11 +76,11 @@ export class WriteProbes {
   }
 
   /** All threads must be idle. A write that the load has made since the last fault ended is not repeated. */
-  probe(nodes: readonly NodeId[], boundMs: Ms, done: (probed: readonly Probed[]) => void): void {
+  probe(nodes: readonly NodeId[], bound: Bound, done: (probed: readonly Probed[]) => void): void {
     const { threads, activity, clock } = this.#options;
     const waiting = this.#owed(nodes);
     const probed: Probed[] = [];
-    const fromMs = clock.now();
+    const deadline = new Deadline(clock, bound);
     const next = (thread: ClientThread, idle: () => void): void => {
       const position = waiting.findIndex((each) => this.#maySend(thread, each));
       const [owed] = position < 0 ? [] : waiting.splice(position, 1);
@@ -91,7 +92,7 @@ export class WriteProbes {
       const times = [...(activity.writes.get(owed.f) ?? [])].flatMap(([node, atMs]) => (node === owed.node || !owed.mustStay ? atMs : []));
       if (Math.max(0, ...times) > activity.lastFaultEndMs && !this.#needsStreak(owed))
         goOn({ ...owed, state: 'acknowledged', waitedMs: 0, errors: [] });
-      else this.#write(thread, owed, { fromMs, boundMs, errors: [], okCount: 0, streak: 0 }, goOn);
+      else this.#write(thread, owed, { deadline, errors: [], okCount: 0, streak: 0 }, goOn);
     };
     forAll(threads, next, () => done(probed));
   }
@@ -120,13 +121,13 @@ export class WriteProbes {
   /** Calls back without a result if the workload cannot draw this write by itself, like the release of a lock. */
   #write(thread: ClientThread, owed: Owed, tries: Tries, done: (result?: Probed) => void): void {
     const { clock } = this.#options;
-    const { fromMs, boundMs, errors } = tries;
+    const { deadline, errors } = tries;
     if (this.#options.isOver()) return;
     const operation = thread.probeWrite(FIRST_PROBE + this.sentCount, undefined, owed.f);
     if (operation === undefined) return done();
     this.sentCount += 1;
     const completed = (completion: Completion): void => {
-      const waitedMs = clock.now() - fromMs;
+      const waitedMs = deadline.elapsedMs();
       if (completion.type === 'ok') {
         tries.okCount += 1;
         tries.streak += 1;
@@ -141,7 +142,8 @@ export class WriteProbes {
       const isDeclined = (error: string): boolean => this.#isDeclined(owed, error);
       if (errors.filter(isDeclined).length >= ATTEMPTS) return done({ ...owed, state: 'declined', waitedMs, errors });
       if (isDeclined(completion.error)) return this.#write(thread, owed, tries, done);
-      if (waitedMs < boundMs || errors.length < ATTEMPTS) return void clock.timer(RETRY_MS, () => this.#write(thread, owed, tries, done));
+      if (waitedMs < deadline.limitMs || errors.length < ATTEMPTS)
+        return void clock.timer(RETRY_MS, () => this.#write(thread, owed, tries, done));
       done({ ...owed, state: errors.some(isDeclined) ? 'declined' : 'failed', waitedMs, errors, okCount });
     };
     if (owed.mustStay) thread.performFinal(operation, owed.node, completed);

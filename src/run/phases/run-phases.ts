@@ -2,6 +2,7 @@ import type { NodeDeath, StartOptions } from '../../cluster/index.ts';
 import {
   type CheckerResult,
   type CorePlan,
+  Deadline,
   type Done,
   declaredTimingOf,
   defined,
@@ -38,7 +39,15 @@ import type { LoadCounts } from '../goals/load-counts.ts';
 import { RunFaults } from '../goals/run-faults.ts';
 import { readOnlyOperations } from '../plan/systems.ts';
 import { catchingUncaught } from '../uncaught.ts';
-import { awaitConvergence, checkCoreAvailability, coreNodes, lostNodes, timeoutFactorOf, whyNoRecovery } from './core-phase.ts';
+import {
+  awaitConvergence,
+  checkCoreAvailability,
+  convergenceBound,
+  coreNodes,
+  lostNodes,
+  timeoutFactorOf,
+  whyNoRecovery,
+} from './core-phase.ts';
 import { FinalChecks } from './final-checks.ts';
 import { type LivenessEvidence, livenessOf, livenessRemarks } from './liveness.ts';
 import { NodeWatch, type NodeWatchOptions } from './node-watch.ts';
@@ -308,7 +317,7 @@ class Phases implements RunPhases {
 
   #awaitConvergence(timeoutFactor: number, done: Parameters<typeof awaitConvergence>[1]): void {
     const { plan, cluster, system } = this.#options;
-    awaitConvergence({ cluster, system, asked: () => this.#watch.fitNodes(), boundMs: plan.phases.convergenceMs, timeoutFactor }, done);
+    awaitConvergence({ cluster, system, asked: () => this.#watch.fitNodes(), bound: convergenceBound(plan, timeoutFactor) }, done);
   }
 
   #safety(): void {
@@ -443,7 +452,7 @@ class Phases implements RunPhases {
         this.#checks.read(next);
       };
       if (settleMs === 0) begin();
-      else cluster.clock.timer(settleMs, begin);
+      else new Deadline(cluster.clock, { setting: 'settle', ms: settleMs }).onExpiry(begin);
     };
     if (isWriteLast) read(() => this.#probeWrites((hasSent) => (hasSent && hasOwnChecks ? read(finish) : finish())));
     else this.#probeWrites(() => read(finish));
