@@ -32,6 +32,7 @@ import {
   roundMs,
   serviceOf,
   servicesOf,
+  toError,
   variablesOf,
   type Workload,
   worldNamed,
@@ -140,6 +141,8 @@ class LocalRun {
   /** A connection between services that passes no proxy. */
   #bypass: Link | undefined;
   #nextLookMs = 0;
+  /** The looks at the nodes' sockets that have not ended yet. */
+  readonly #looks = new Map<'tcp' | 'unix', Promise<void>>();
   /** By their `what`. */
   readonly #portGoals = new Map<string, Goal>();
 
@@ -174,6 +177,7 @@ class LocalRun {
       result = brokenResult(error, 'the cluster never ran');
     }
     this.#exhaustion.inspectNodes();
+    await Promise.all(this.#looks.values());
     const ofProcesses = cluster === undefined ? [] : processGoals(cluster, this.#bypass);
     const closeError = cluster === undefined ? undefined : await closed(cluster);
     this.#secrets.maskLogs(this.#writer.dir);
@@ -268,11 +272,21 @@ class LocalRun {
     const isNewPhase = by === 'nemesis' && f === 'phase';
     if (!isNewPhase && time / 1e6 < this.#nextLookMs) return;
     this.#nextLookMs = time / 1e6 + LOOK_GAP_MS;
-    if (isNewPhase && this.#options.system.services.some(({ layout }) => layout.dialledPorts.length > 1))
-      this.#bypass ??= cluster.bypasses()[0];
+    // Phases often begin in the same instant, and one look serves them all.
+    const protocol = isNewPhase ? 'tcp' : 'unix';
+    if (this.#looks.has(protocol)) return;
+    const look = this.#lookAtSockets(cluster, protocol)
+      .catch((error: unknown) => this.#phases?.fail(toError(error)))
+      .finally(() => this.#looks.delete(protocol));
+    this.#looks.set(protocol, look);
+  }
+
+  async #lookAtSockets(cluster: LocalCluster, protocol: 'tcp' | 'unix'): Promise<void> {
+    const hasSeveralPorts = this.#options.system.services.some(({ layout }) => layout.dialledPorts.length > 1);
+    if (protocol === 'tcp' && hasSeveralPorts) this.#bypass ??= (await cluster.bypasses())[0];
     const { plan } = this.#options;
     if (plan.hasGoals !== true || !seesLinks(plan)) return;
-    const links = cluster.undeclaredLinks(isNewPhase ? 'tcp' : 'unix');
+    const links = await cluster.undeclaredLinks(protocol);
     for (const goal of links.map((link) => undeclaredPortGoal(plan, link))) this.#portGoals.set(goal.what, goal);
   }
 

@@ -23,8 +23,10 @@ export type { KeptCluster, NodeSecrets } from './node-context.ts';
 export { chooseDiskMethod, type Lag, localCapabilities, measureCpu, needsFuseDisk, realCapabilities, watchLag } from './platform.ts';
 export { findProgram, readVersion } from './process.ts';
 export {
-  connectionsAround,
+  connectionsIn,
+  loadConnections,
   openPortsAround,
+  openPortsIn,
   readNamespace,
   readQuietly,
   readSession,

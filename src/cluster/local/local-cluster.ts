@@ -28,7 +28,7 @@ import { notRestoredCode } from './node-disks.ts';
 import type { Outage } from './outages.ts';
 import { realCapabilities, requirePlatform } from './platform.ts';
 import { RUN_VARIABLE } from './process-tree.ts';
-import { dialledPorts, findHolder } from './procfs.ts';
+import { dialledPorts, findHolder, readProcesses } from './procfs.ts';
 import { openProxies, type Proxies } from './proxies.ts';
 import { probeNode, readyBound, statusOf } from './readiness.ts';
 import { identifyProgram } from './running-program.ts';
@@ -49,9 +49,9 @@ export interface LocalCluster extends Cluster {
   /** How clients must talk to the ports of this node. */
   schemeOf(node: NodeId): 'http' | 'https';
   /** Connections that nodes have opened to each other without the proxies, so that no network fault strikes them. */
-  bypasses(): Link[];
+  bypasses(): Promise<Link[]>;
   /** Connections to ports of containers that nothing declares. Only partitions strike them. */
-  undeclaredLinks(protocol: 'tcp' | 'unix'): PortLink[];
+  undeclaredLinks(protocol: 'tcp' | 'unix'): Promise<PortLink[]>;
   /** Undefined while the node may run. */
   outageOf(node: NodeId): Outage | undefined;
   /** When this line of the node's log, counted from 1, was written. Undefined if that is not known. */
@@ -283,7 +283,7 @@ function clusterOf(open: OpenCluster): LocalCluster {
     ports: (node) => localNodes.get(node)?.ports(),
     state: (node) => localNodes.get(node)?.state() ?? 'down',
     boot: (node) => localNodes.get(node)?.boot() ?? 0,
-    bypasses: () => nodes.flatMap((from) => bypassesOf(open, from)),
+    bypasses: () => bypassesOf(open),
     undeclaredLinks: (protocol) => open.containers.undeclaredLinks(protocol),
     outageOf: (node) => open.outages.of(node),
     logTimeOf: (node, line) => open.outputs.of(node).lines?.timeOf(line),
@@ -513,11 +513,18 @@ function remarksOf({ ends, finished }: OpenCluster): string[] {
 }
 
 /** Nothing is found if any service has fixed ports: those are meant to be dialled, and the same numbers may occur on several nodes. */
-function bypassesOf({ localNodes, system }: OpenCluster, from: NodeId): Link[] {
+async function bypassesOf({ localNodes, system, nodes: names }: OpenCluster): Promise<Link[]> {
   if (system.services.some(({ nodes }) => nodes.ports !== undefined)) return [];
-  const dialled = dialledPorts(localNodes.get(from)?.pids() ?? []);
-  const isDialled = ({ node, ports }: LocalNode) => node !== from && Object.values(ports() ?? {}).some((port) => dialled.has(port));
-  return [...localNodes.values()].filter(isDialled).map(({ node }) => ({ from, to: node }));
+  const all = readProcesses();
+  const pids = new Map(names.map((node) => [node, localNodes.get(node)?.pids(all) ?? []]));
+  const targets = [...localNodes].map(([to, { ports }]) => ({ to, ports: Object.values(ports() ?? {}) }));
+  const links: Link[] = [];
+  for (const [from, dialled] of await dialledPorts(pids)) {
+    for (const { to, ports } of targets) {
+      if (to !== from && ports.some((port) => dialled.has(port))) links.push({ from, to });
+    }
+  }
+  return links;
 }
 
 function close(open: OpenCluster, done: Done): void {

@@ -28,6 +28,7 @@ import { commandOf, foldersOf, type NodeContext, prepareLaunch, spawnOptionsOf }
 import { checkFree } from './ports.ts';
 import type { ProcessExit } from './process.ts';
 import { type NamedTree, type ProcessTree, stopTrees } from './process-tree.ts';
+import type { ProcessEntry } from './procfs.ts';
 import { type NodePrograms, spawnPrograms } from './programs.ts';
 import type { Refusals } from './proxies.ts';
 import { awaitReady, createRefusals, readyBound } from './readiness.ts';
@@ -48,7 +49,7 @@ export interface LocalNode {
   ports(): Required<Listening> | undefined;
   /** The processes of each of its programs that run. */
   trees(): readonly ProcessTree[];
-  pids(): number[];
+  pids(all?: readonly ProcessEntry[]): number[];
   /** The command of its current boot. */
   command(): LaunchCommand | undefined;
   /** For faults that strike a single program of the node. */
@@ -114,7 +115,7 @@ export function createLocalNode(node: NodeId, context: NodeContext): LocalNode {
     state: () => self.state,
     ports: () => self.ports,
     trees: () => self.current?.trees().map(({ tree }) => tree) ?? [],
-    pids: () => self.current?.trees().flatMap(({ tree }) => tree.pids()) ?? [],
+    pids: (all) => self.current?.trees().flatMap(({ tree }) => tree.pids(all)) ?? [],
     command: () => self.current?.command,
     programs: () => self.current?.controls ?? {},
     listening: () => self.ports ?? (self.current?.listens && { status: self.current.listens.client, ...self.current.listens }),

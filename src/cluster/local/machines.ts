@@ -55,7 +55,7 @@ export interface Machines {
   /** The TCP ports on which the node's programs listen. */
   openPorts(node: NodeId): number[];
   /** The connections between nodes that are open, or for TCP were closed in the last minute, if their port is still open. */
-  connections(protocol: 'tcp' | 'unix'): PortLink[];
+  connections(protocol: 'tcp' | 'unix'): Promise<PortLink[]>;
   /** Called when a power cut has ended the node's processes. Its machine gets a new boot id. */
   lostPower(node: NodeId): void;
   close(done: () => void): void;

@@ -82,10 +82,11 @@ export class NodeContainers {
   }
 
   /** The links to ports that neither the image nor the description declares. No proxy carries them, so resets miss them. */
-  undeclaredLinks(protocol: 'tcp' | 'unix'): PortLink[] {
+  async undeclaredLinks(protocol: 'tcp' | 'unix'): Promise<PortLink[]> {
     const { system, machines } = this.#parts;
     if (machines === undefined || system.services.every(({ layout }) => layout.life === undefined)) return [];
-    return machines.connections(protocol).filter(({ to, port }) => {
+    const links = await machines.connections(protocol);
+    return links.filter(({ to, port }) => {
       const { nodes, layout } = serviceOf(system, to);
       return layout.life !== undefined && !Object.values<number | string>(nodes.ports ?? {}).includes(port);
     });

@@ -64,8 +64,8 @@ export class ProcessTree {
     return [...found].filter(({ pid, isZombie }) => pid !== process.pid && (!isZombie || readThreadStates(pid).length > 1));
   }
 
-  pids(): number[] {
-    return this.members().map(({ pid }) => pid);
+  pids(all?: readonly ProcessEntry[]): number[] {
+    return this.members(all).map(({ pid }) => pid);
   }
 
   /**

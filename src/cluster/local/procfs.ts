@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { performance } from 'node:perf_hooks';
-import { orUndefined } from '../../core/index.ts';
+import { getOrInsert, orUndefined } from '../../core/index.ts';
 
 /**
  * Start time of a process in clock ticks since the machine booted (field 22 of /proc/PID/stat). Pids are used again, but pid and start
@@ -186,9 +187,36 @@ export function findHolder<Owner>(accepted: AcceptedPorts, owners: ReadonlyMap<O
   return [...owners].find(([, own]) => own.some((each) => each.members(all).some(({ pid }) => holds(pid))))?.[0];
 }
 
-/** The remote ports of all open connections of these processes. */
-export function dialledPorts(pids: readonly number[]): Set<number> {
-  return new Set(tcpSocketsOf(pids).map(([, , remote = '']) => Number.parseInt(remote.split(':')[1] ?? '', 16)));
+/** For each owner, the remote ports of the open connections of its processes. */
+export async function dialledPorts<Owner>(owners: ReadonlyMap<Owner, readonly number[]>): Promise<Map<Owner, Set<number>>> {
+  const tables = new Map<string | undefined, Promise<string>>();
+  const entries = [...owners].map(async ([owner, pids]): Promise<[Owner, Set<number>]> => {
+    const ports = new Set<number>();
+    const sockets = new Set(pids.flatMap(socketsOf));
+    const pid = pids.find((each) => existsSync(`/proc/${each}/net/tcp`));
+    if (pid === undefined) return [owner, ports];
+    const namespace = readNamespace(pid, 'net');
+    const reader = namespace === readNamespace(process.pid, 'net') ? process.pid : pid;
+    const table = await getOrInsert(tables, namespace, () => loadConnections(reader));
+    for (const [, port = '', inode = ''] of table.matchAll(OPEN_CONNECTION)) {
+      if (sockets.has(inode)) ports.add(Number.parseInt(port, 16));
+    }
+    return [owner, ports];
+  });
+  return new Map(await Promise.all(entries));
+}
+
+/** The remote port and the inode in a line of the TCP table. A closed connection has inode 0. */
+const OPEN_CONNECTION = /:(\w{4}) \w\w (?:\S+ +){5}([1-9]\d*) /g;
+
+/**
+ * The TCP table in the network namespace of this process. The kernel walks all connections of the
+ * machine for it, which takes milliseconds even if there are few, so this does not block the event loop.
+ */
+export async function loadConnections(pid: number): Promise<string> {
+  const load = (table: string): Promise<string> => readFile(`/proc/${pid}/net/${table}`, 'latin1').catch(() => '');
+  const tables = await Promise.all([load('tcp'), load('tcp6')]);
+  return tables.join('\n');
 }
 
 /** Whether one of these processes listens on a TCP port. */
@@ -204,12 +232,16 @@ export function listenersOf(pids: readonly number[]): { readonly port: number; r
 
 /** The ports on which anything listens in the network namespace of this process. */
 export function openPortsAround(pid: number): number[] {
-  return [...readConnections(`/proc/${pid}/net`).matchAll(/:([\dA-F]{4}) 0+:0000 0A /g)].map(([, port = '']) => Number.parseInt(port, 16));
+  return openPortsIn(readConnections(`/proc/${pid}/net`));
 }
 
-/** The IPv4 connections in the network namespace of this process, also those in TIME_WAIT. */
-export function connectionsAround(pid: number): { readonly ownPort: number; readonly host: string; readonly port: number }[] {
-  const found = readConnections(`/proc/${pid}/net`).matchAll(/:(\w{4}) (?:0{16}FFFF0000)?(\w{8}):(\w{4}) /g);
+export function openPortsIn(table: string): number[] {
+  return [...table.matchAll(/:([\dA-F]{4}) 0+:0000 0A /g)].map(([, port = '']) => Number.parseInt(port, 16));
+}
+
+/** The IPv4 connections in a TCP table, also those in TIME_WAIT. */
+export function connectionsIn(table: string): { readonly ownPort: number; readonly host: string; readonly port: number }[] {
+  const found = table.matchAll(/:(\w{4}) (?:0{16}FFFF0000)?(\w{8}):(\w{4}) /g);
   return [...found].map(([, ownPort = '', host = '', port = '']) => ({
     ownPort: Number.parseInt(ownPort, 16),
     host: Buffer.from(host, 'hex').reverse().join('.'),

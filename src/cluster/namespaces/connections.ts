@@ -1,16 +1,18 @@
 /** Observes which nodes are connected, whether or not their connections pass a proxy. */
 import type { NodeId } from '../../core/index.ts';
-import { connectionsAround, openPortsAround, type PortLink, unixSocketsAround } from '../local/index.ts';
+import { connectionsIn, loadConnections, openPortsIn, type PortLink, unixSocketsAround } from '../local/index.ts';
 import type { Addresses } from './addresses.ts';
 
 /** A process in the network namespace of each node. */
 type Pids = ReadonlyMap<NodeId, number>;
 
-export function tcpLinks(pids: Pids, addresses: Addresses): PortLink[] {
-  const open = new Map([...pids].map(([node, pid]) => [node, openPortsAround(pid)]));
+export async function tcpLinks(pids: Pids, addresses: Addresses): Promise<PortLink[]> {
+  const loading = [...pids].map(async ([node, pid]) => ({ node, table: await loadConnections(pid) }));
+  const tables = await Promise.all(loading);
+  const open = new Map(tables.map(({ node, table }) => [node, openPortsIn(table)]));
   // Only the side that has closed a connection first remembers it, and that may be either one.
-  const candidates = [...pids].flatMap(([node, pid]) =>
-    connectionsAround(pid).map(({ ownPort, host, port }) => {
+  const candidates = tables.flatMap(({ node, table }) =>
+    connectionsIn(table).map(({ ownPort, host, port }) => {
       const other = addresses.ownerOf(host) ?? '';
       return open.get(node)?.includes(ownPort) ? { from: other, to: node, port: ownPort } : { from: node, to: other, port };
     }),

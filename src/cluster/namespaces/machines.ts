@@ -120,7 +120,7 @@ function createMachines(options: MachinesOptions, traffic: Traffic, mayLosePower
       return own !== undefined && readNamespace(pid, 'pid') === own && readSession(pid) !== holder;
     },
     openPorts: (node) => openPortsAround(network.pidOf(node)),
-    connections(protocol) {
+    async connections(protocol) {
       const pids = new Map(nodes.map((node) => [node, network.pidOf(node)]));
       return protocol === 'tcp' ? tcpLinks(pids, addresses) : unixLinks(pids);
     },

@@ -415,11 +415,11 @@ class Trial {
     // Nodes on standard streams have no other way than their links.
     if (this.#pairs.length === 0 || stdioOf(this.#expansion.system) !== undefined) return;
     const isUsed = (link: Link): boolean => this.#isUsed(link);
-    await this.#until(() => this.#pairs.some(isUsed) || this.#cluster.bypasses().length > 0);
+    await this.#until(async () => this.#pairs.some(isUsed) || (await this.#cluster.bypasses()).length > 0);
     // In many systems, followers never talk to each other.
     await this.#until(() => this.#pairs.every(isUsed), OTHER_LINKS_MS);
     const what = 'the nodes reach each other through their links, so that network faults strike them';
-    const [direct] = this.#cluster.bypasses();
+    const [direct] = await this.#cluster.bypasses();
     if (direct !== undefined) {
       const advice = `${direct.from} has dialled ${direct.to} directly. \`launch\` must tell it other addresses: those in \`peers\` if each node has its own list of the others, or those in \`addresses\` if all nodes announce one address each.`;
       return this.#report({ what, works: false, advice });
