@@ -2,7 +2,7 @@
 import { cpSync, existsSync, lstatSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type CrashResult, orUndefined, type RunVerdict } from '../src/core/index.ts';
-import { isLivenessFinding } from '../src/run/shared-machine.ts';
+import { isLivenessFinding } from '../src/run/checks/starvation.ts';
 
 /** Copies each run below `from` to the same place below `to`, and returns the copies. No link is followed: projects link to the checkout. */
 export function copyRuns(from: string, to: string): string[] {

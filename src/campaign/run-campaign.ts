@@ -13,13 +13,11 @@ import {
   worldNamed,
 } from '../core/index.ts';
 import { plural, worstRun } from '../report/index.ts';
-import type { Expansion } from '../run/index.ts';
 import {
   buildVerdict,
   catchingUncaught,
-  describeOthers,
+  type Expansion,
   inNewTask,
-  isBusy,
   type JobLimit,
   type LocalRunOptions,
   type NodeEnvironment,
@@ -30,6 +28,7 @@ import {
   Secrets,
   simulateRun,
   summarize,
+  whyRepeatAlone,
 } from '../run/index.ts';
 import { pointLatest } from '../store/index.ts';
 import { Campaign, type CampaignOptions, type CampaignResult } from './campaign.ts';
@@ -122,8 +121,6 @@ interface Slot extends PlannedRun {
   isLoaded?: boolean;
   /** Set while its current attempt can be interrupted. */
   interrupt?: ((why: string) => void) | undefined;
-  /** How its current attempt was starved. */
-  starvation?: string | undefined;
   /** Set if the run is repeated alone: the reason, for its verdict. */
   remark?: string;
   result?: RunSummary;
@@ -247,8 +244,8 @@ class RunCampaign extends Campaign {
         started: (dir) => observer.started?.(position, dir),
         control: ({ interrupt, progress }) => running(interrupt, progress),
       });
-    Object.assign(slot, { dir: undefined, isLoaded: false, starvation: undefined } satisfies Partial<Slot>);
-    const job = { ...common, plan, gated: gated.filter(({ name }) => name === plan.name), sharesMachine: remark === undefined };
+    Object.assign(slot, { dir: undefined, isLoaded: false } satisfies Partial<Slot>);
+    const job = { ...common, plan, gated: gated.filter(({ name }) => name === plan.name) };
     return await runInWorker(job, {
       found,
       uncaught: this.#reportUncaught,
@@ -261,9 +258,6 @@ class RunCampaign extends Campaign {
       loaded() {
         slot.isLoaded = true;
       },
-      starved(how) {
-        slot.starvation = how;
-      },
     }).catch((failure: unknown) => {
       if (slot.dir === undefined) throw failure;
       return brokenVerdict(slot, failure, environment ?? {});
@@ -272,21 +266,15 @@ class RunCampaign extends Campaign {
 
   #ended(slot: Slot, verdict: RunVerdict): void {
     const { position } = slot;
-    const starvation = slot.starvation ?? this.#slowedBy(slot, verdict);
+    const wasShared = this.#options.jobs !== undefined && slot.remark === undefined;
+    const starvation = wasShared ? whyRepeatAlone(verdict, this.gate.isMissedBy(verdict)) : undefined;
     const { outcome, reason, dir } = verdict;
-    // A starved run has no liveness findings, so a violation is one of safety. An interrupted run has a `reason`.
+    // The verdict has left out what starvation excuses, so a violation stands. An interrupted run has a `reason`.
     const isOpen = outcome === 'inconclusive' || (outcome === 'pass' && this.gate.dependsOnSpeed(verdict));
     if (starvation === undefined || reason !== undefined || !isOpen) return this.#count(slot, verdict);
     slot.remark = `repeated alone, because its first run (${basename(dir ?? '')}) was starved: ${starvation}`;
     this.repeatAlone(position.number - 1);
     this.#options.observer.starved(position, verdict, starvation);
-  }
-
-  /** On a busy machine a missed limit is only inconclusive. With jobs, the campaign's other runs may be what keeps it busy. */
-  #slowedBy({ remark }: Slot, verdict: RunVerdict): string | undefined {
-    const cpu = verdict.figures?.cpu;
-    const wasShared = this.#options.jobs !== undefined && remark === undefined;
-    return wasShared && isBusy(cpu) && this.gate.isMissedBy(verdict) ? describeOthers(cpu) : undefined;
   }
 
   #count(slot: Slot, verdict: RunVerdict): void {

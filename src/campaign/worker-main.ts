@@ -25,7 +25,7 @@ process.on('message', (message: ToWorker) => {
   else if (message.kind === 'interrupt') interrupt(message.why);
 });
 
-async function carryOut({ gated, sharesMachine, ...job }: WorkerJob): Promise<RunVerdict> {
+async function carryOut({ gated, ...job }: WorkerJob): Promise<RunVerdict> {
   secrets = new Secrets(job.environment ?? {});
   const { name, from } = job.plan.system;
   const modules = from === undefined ? [] : [from];
@@ -51,7 +51,6 @@ async function carryOut({ gated, sharesMachine, ...job }: WorkerJob): Promise<Ru
         if (by === 'nemesis' && f === 'phase' && isJsonObject(value) && value['name'] === 'safety') send({ kind: 'loaded' });
       },
       found: (checker, finding) => send({ kind: 'found', checker, finding }),
-      ...(sharesMachine ? { starved: (how) => send({ kind: 'starved', how }) } : {}),
       control(control) {
         interruptRun = control.interrupt;
         if (whyInterrupted !== undefined) interruptRun(whyInterrupted);

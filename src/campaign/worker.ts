@@ -12,8 +12,6 @@ import { type LocalRunOptions, spawnController } from '../run/index.ts';
 export interface WorkerJob extends Pick<LocalRunOptions, 'plan' | 'root' | 'stopOnViolation' | 'keepsLatest' | 'environment' | 'remark'> {
   /** What the suite requires of the plan's entry. */
   readonly gated: readonly GatedEntry[];
-  /** Whether other runs may go on meanwhile. */
-  readonly sharesMachine: boolean;
 }
 
 export interface WorkerEvents {
@@ -24,7 +22,6 @@ export interface WorkerEvents {
   /** The load has begun. */
   loaded(): void;
   found(checker: string, finding: Finding): void;
-  starved(how: string): void;
   /** A module threw outside of the run. */
   uncaught(error: FaultlineError): void;
 }
@@ -38,7 +35,6 @@ export type FromWorker =
   | { readonly kind: 'started'; readonly dir: string }
   | { readonly kind: 'loaded' }
   | { readonly kind: 'found'; readonly checker: string; readonly finding: Finding }
-  | { readonly kind: 'starved'; readonly how: string }
   | { readonly kind: 'ended'; readonly verdict: RunVerdict }
   | ({ readonly kind: 'uncaught' | 'failed' } & Pick<FaultlineError, 'code' | 'message' | 'exitCode'>);
 
@@ -57,7 +53,6 @@ export async function runInWorker(job: WorkerJob, events: WorkerEvents): Promise
     if (message?.kind === 'started') send({ kind: 'reproduce', command: events.started(message.dir) });
     else if (message?.kind === 'loaded') events.loaded();
     else if (message?.kind === 'found') events.found(message.checker, message.finding);
-    else if (message?.kind === 'starved') events.starved(message.how);
     else if (message?.kind === 'ended') verdict = message.verdict;
     else if (message?.kind === 'uncaught') events.uncaught(new FaultlineError(message.code, message.message));
     else if (message?.kind === 'failed') failure = new FaultlineError(message.code, message.message, { exitCode: message.exitCode });

@@ -156,7 +156,7 @@ export interface RuleExplanation {
   readonly explains?: AnomalyKind;
   /** The rule is broken because nodes hold different data. An earlier finding with a `harm` is the cause. */
   readonly isConsequence?: true;
-  /** A violation says only that something did not happen in time, so it does not count in a run that other runs have starved. */
+  /** A violation says only that something did not happen in time, so it does not count if the run was starved meanwhile. */
   readonly isLiveness?: true;
 }
 

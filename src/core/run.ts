@@ -82,6 +82,16 @@ export interface RunVerdict extends RunSummary {
   readonly reason?: string;
   /** The stable code of the harness's failure. */
   readonly code?: string;
+  /** Absent unless a run on real processes was starved. */
+  readonly starvation?: Starvation;
+}
+
+/** How the machine kept a run from working. A part of the run has a clause if it was starved. */
+export interface Starvation {
+  /** Zero if the load never began. */
+  readonly loadEndMs: number;
+  readonly duringLoad?: string;
+  readonly afterLoad?: string;
 }
 
 /** The one JSON document that `--reporter json` prints. */

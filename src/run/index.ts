@@ -47,10 +47,10 @@ export {
   workloadsFor,
 } from './plan/systems.ts';
 export { rebuildReport, recheckRun, watchRun } from './recheck-run.ts';
-export { describeCpu, describeOthers, formatShare, formatTime, isBusy, isPartOf, whyPartial } from './record/figures.ts';
+export { describeCpu, formatShare, formatTime, isBusy, isPartOf, whyPartial } from './record/figures.ts';
 export { environmentNamePattern, MASKED_CHARS_MIN, type NodeEnvironment, requireEnvironment, Secrets } from './record/secrets.ts';
 export { buildVerdict, summarize, summarizeAll } from './record/verdict.ts';
 export { exportRun, scriptOf, stepsOf } from './record/write-report.ts';
-export { busyJobsOf, type JobLimit, jobLimitOf, spawnController } from './shared-machine.ts';
+export { busyJobsOf, type JobLimit, jobLimitOf, spawnController, whyRepeatAlone } from './shared-machine.ts';
 export { type SimulatedRun, simulateRun } from './simulated-run.ts';
 export { catchingUncaught, hasOpenedModules } from './uncaught.ts';

@@ -8,6 +8,7 @@ import {
   readServiceCredentials,
   readVersion,
   type ServiceCredentials,
+  watchCpuWaits,
   watchLag,
 } from '../cluster/local/index.ts';
 import { namespaceMachines, trafficOf } from '../cluster/namespaces/index.ts';
@@ -30,6 +31,7 @@ import {
   type RunSummary,
   type RunVerdict,
   roundMs,
+  type Span,
   serviceOf,
   servicesOf,
   toError,
@@ -41,6 +43,7 @@ import { DecisionLog } from '../nemesis/index.ts';
 import { createRun, type RunWriter } from '../store/index.ts';
 import { ExhaustionWatch } from './checks/exhaustion.ts';
 import { FaultCheck } from './checks/fault-check.ts';
+import { isLivenessFinding, starvationOf } from './checks/starvation.ts';
 import { Recorder } from './clients/recorder.ts';
 import { seesLinks } from './goals/activity.ts';
 import { processGoals, undeclaredPortGoal } from './goals/cluster-goals.ts';
@@ -58,7 +61,6 @@ import {
 import { reservedWords } from './record/reserved-words.ts';
 import { RunRecord } from './record/run-record.ts';
 import { type NodeEnvironment, Secrets } from './record/secrets.ts';
-import { isLivenessFinding, starvationOf, withoutLivenessFindings } from './shared-machine.ts';
 
 /** A connection to a Unix socket shows only while it is open, so the run looks this often. A look at TCP's table takes much longer. */
 const LOOK_GAP_MS = 100;
@@ -96,8 +98,6 @@ export interface LocalRunOptions {
   readonly recorded?: (event: HistoryEvent) => void;
   /** The nodes start when the result has been awaited. */
   readonly started?: (dir: string) => unknown;
-  /** For a run that shares the machine with others: called before the verdict if it was starved. Its liveness findings then do not count. */
-  readonly starved?: (how: string) => void;
   /** Added to the note of the verdict. */
   readonly remark?: string;
   readonly found?: (checker: string, finding: Finding) => void;
@@ -137,6 +137,8 @@ class LocalRun {
   /** Set while the load runs. */
   #measuringCpu: (() => CpuUse | undefined) | undefined;
   #cpu: CpuUse | undefined;
+  readonly #stalls: Span[] = [];
+  readonly #cpuWaits: Span[] = [];
   #findings = 0;
   /** A connection between services that passes no proxy. */
   #bypass: Link | undefined;
@@ -176,6 +178,12 @@ class LocalRun {
     } catch (error) {
       result = brokenResult(error, 'the cluster never ran');
     }
+    const starvation = starvationOf({
+      load: result.load,
+      endMs: cluster?.clock.now() ?? 0,
+      stalls: this.#stalls,
+      cpuWaits: this.#cpuWaits,
+    });
     this.#exhaustion.inspectNodes();
     await Promise.all(this.#looks.values());
     const ofProcesses = cluster === undefined ? [] : processGoals(cluster, this.#bypass);
@@ -185,9 +193,7 @@ class LocalRun {
     this.#record.logs.read(this.#writer.dir, this.#options.plan.system.nodes, (node, line) => cluster?.logTimeOf(node, line));
     const outcome = this.#system.withFailure({ ...result, goals: [...(result.goals ?? []), ...ofProcesses, ...this.#portGoals.values()] });
     const { history } = this.#record;
-    const { starved, remark } = this.#options;
-    const starvation = starved === undefined ? undefined : starvationOf(this.#cpu, history);
-    if (starvation !== undefined) starved?.(starvation);
+    const { remark } = this.#options;
     const results = this.#record.results(outcome);
     const { config } = this.#options.plan.system;
     const upgrades = await describeUpgrades(outcome.faults, (binary) => readVersion(this.#system.system, { ...config, binary }));
@@ -197,7 +203,7 @@ class LocalRun {
         remarks: [remark ?? [], upgrades, outcome.remarks, cluster?.remarks() ?? [], variablesRemark(this.#options.plan)].flat(),
         ...defined({ broken: outcome.broken ?? closeError }),
       },
-      results: starvation === undefined ? results : withoutLivenessFindings(results),
+      results,
     };
     return this.#record.conclude({
       ...this.#exhaustion.judge(this.#faultCheck?.judge(checked, history) ?? checked, history),
@@ -205,7 +211,7 @@ class LocalRun {
       reproduce: this.#options.reproduce(this.#writer.dir),
       isExpected: this.#options.isExpected,
       isBrief: this.#options.isBrief,
-      ...defined({ cpu: this.#cpu, systemVersion, images: cluster?.images(), restarts: cluster?.restarts() }),
+      ...defined({ cpu: this.#cpu, starvation, systemVersion, images: cluster?.images(), restarts: cluster?.restarts() }),
     });
   }
 
@@ -240,7 +246,12 @@ class LocalRun {
       },
     };
     const begun = (phases: RunPhases): void => {
-      watchLag(cluster.clock, plan.limits.harnessLagMs, (lag) => phases.lagged(lag));
+      watchLag(cluster.clock, plan.limits.harnessLagMs, (lag) => {
+        this.#stalls.push(lag);
+        phases.lagged(lag);
+      });
+      // A crash search confirms a timeout itself, by a second trial with a longer limit.
+      if (this.#options.kept === undefined) watchCpuWaits(cluster.clock, (span) => this.#cpuWaits.push(span));
       this.#phases = phases;
       this.#system.endsWith(phases);
       control?.({
@@ -293,7 +304,7 @@ class LocalRun {
   #found(checker: string, finding: Finding): void {
     if (this.#exhaustion.isExhausted || this.#faultCheck?.failure !== undefined) return;
     // Whether the run was starved is known only at its end.
-    if (this.#options.starved !== undefined && isLivenessFinding(checker, finding)) return;
+    if (isLivenessFinding(checker, finding)) return;
     this.#findings += 1;
     this.#options.found?.(checker, this.#secrets.maskValue(finding));
     if (this.#options.stopOnViolation) this.#phases?.interrupt('a violation was found, and --stop-on-violation was given');

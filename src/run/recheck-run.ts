@@ -100,7 +100,7 @@ export function recheckRun(dir: string, options: RecheckOptions = {}): RunVerdic
     dir: reader.dir,
     startedAt: earlier === undefined ? (brokenOff?.startedAt ?? new Date()) : new Date(earlier.startedAt),
     durationMs: earlier?.durationMs ?? brokenOff?.durationMs ?? 0,
-    ...defined({ wallMs: earlier?.wallMs, cpu: earlier?.figures?.cpu }),
+    ...defined({ wallMs: earlier?.wallMs, cpu: earlier?.figures?.cpu, starvation: earlier?.starvation }),
     results: { ...results, ...kept('liveness'), ...kept('crashes'), ...defined({ trace: earlier?.results['trace'], assertions }), vacuity },
     history: record.history,
     faults,

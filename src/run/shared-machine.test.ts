@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
-import type { CheckerResult } from '../core/index.ts';
-import { doubts } from './checks/discount.ts';
-import { jobsThatFit, starvationOf, withoutLivenessFindings } from './shared-machine.ts';
+import type { CpuUse, RunVerdict } from '../core/index.ts';
+import { jobsThatFit, whyRepeatAlone } from './shared-machine.ts';
 
 const GIB = 2 ** 30;
 
@@ -20,21 +19,12 @@ it('--jobs auto takes a run that is still starting for neither room nor a reason
   expect([jobsThatFit(4, 1, 0.1, 8 * GIB), jobsThatFit(3, 2, 1, 8 * GIB)]).toEqual([2, 2]);
 });
 
-it('calls a run starved only if others took most of the CPU', () => {
-  expect(starvationOf({ others: 0.7, waiting: null }, [])).toBe('other programs used 70 % of the CPU');
-  expect(starvationOf({ others: 0.3, waiting: 0.3 }, [])).toBeUndefined();
-  expect(starvationOf(undefined, [])).toBeUndefined();
-});
-
-it('takes only the liveness findings from a starved run', () => {
-  const invalid = (...rules: string[]): CheckerResult => ({
-    verdict: 'invalid',
-    findings: rules.map((rule) => ({ rule, message: '', about: rule === 'late' ? { isLiveness: true } : {} })),
-  });
-  const results = { liveness: invalid('no-answer'), own: invalid('late', 'wrong'), crashes: invalid('node-died') };
-  expect(withoutLivenessFindings(results)).toEqual({
-    liveness: { verdict: 'unknown', reason: doubts.starvation, findings: [] },
-    own: invalid('wrong'),
-    crashes: invalid('node-died'),
-  });
+it('repeats a run alone if others took most of the CPU, or some of it and a limit is missed', () => {
+  const runWith = (cpu?: CpuUse) => ({ figures: { cpu, lag: { ms: 0 } } }) as RunVerdict;
+  const overloaded = runWith({ others: 0.7, waiting: null });
+  expect(whyRepeatAlone(overloaded, false)).toBe('other programs used 70 % of the CPU');
+  const busy = runWith({ others: 0.3, waiting: 0.3 });
+  expect(whyRepeatAlone(busy, false)).toBeUndefined();
+  expect(whyRepeatAlone(busy, true)).toContain('30 %');
+  expect(whyRepeatAlone(runWith(), true)).toBeUndefined();
 });

@@ -1,12 +1,12 @@
-/** Runs that share a machine: a process for each, how many of them fit, and what a run still proves if the others have starved it. */
+/** Runs that share a machine: a process for each, how many of them fit, and which are worth a repeat alone. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { freemem } from 'node:os';
 import { readTicksOfMachine, usableCores } from '../cluster/local/index.ts';
 import { commandInNamespaces } from '../cluster/namespaces/index.ts';
-import { type CheckerResult, type CpuUse, type Finding, type HistoryEvent, type Ms, type WorldName, worldNamed } from '../core/index.ts';
+import { type Ms, type RunVerdict, type WorldName, worldNamed } from '../core/index.ts';
 import { fetchingFor } from '../images/index.ts';
-import { doubts } from './checks/discount.ts';
-import { describeOthers, isStarved } from './record/figures.ts';
+import { describeStarvation } from './checks/starvation.ts';
+import { describeOthers, isBusy, isOverloaded } from './record/figures.ts';
 
 /**
  * Starts a program that can carry out a run in this world, with an IPC channel. It has a session of its own, so a Ctrl-C reaches only the
@@ -85,23 +85,11 @@ export function jobsThatFit(runCount: number, loadedCount: number, busy: number,
   return Math.min(2 * loadedCount, Math.ceil((loadedCount * BUSY_WANTED) / busy));
 }
 
-/** How a run was starved, as a clause. Undefined if it was not. */
-export function starvationOf(cpu: CpuUse | undefined, history: readonly HistoryEvent[]): string | undefined {
-  if (isStarved(cpu)) return describeOthers(cpu);
-  return history.some(({ process: by, f }) => by === 'nemesis' && f === 'lag') ? 'the harness was late' : undefined;
-}
-
-/** Whether the finding says only that something did not happen in time. */
-export function isLivenessFinding(checker: string, { about }: Finding): boolean {
-  return checker === 'liveness' || about?.isLiveness === true;
-}
-
-/** The results of a starved run. No lack of CPU excuses a wrong answer, so all other findings count. */
-export function withoutLivenessFindings(results: Readonly<Record<string, CheckerResult>>): Record<string, CheckerResult> {
-  const counted = Object.entries(results).map(([name, result]): [string, CheckerResult] => {
-    const findings = result.findings.filter((finding) => !isLivenessFinding(name, finding));
-    if (result.verdict !== 'invalid' || findings.length === result.findings.length) return [name, result];
-    return [name, findings.length > 0 ? { ...result, findings } : { verdict: 'unknown', reason: doubts.starvation, findings }];
-  });
-  return Object.fromEntries(counted);
+/** Why the run may do better alone, as a clause. A suspicion is enough, because it excuses nothing. */
+export function whyRepeatAlone({ starvation, figures }: RunVerdict, missesLimit: boolean): string | undefined {
+  if (starvation !== undefined) return describeStarvation(starvation);
+  if (figures === undefined) return undefined;
+  const { cpu, lag } = figures;
+  if (isBusy(cpu) && (missesLimit || isOverloaded(cpu))) return describeOthers(cpu);
+  return lag.ms > 0 ? 'the harness was late' : undefined;
 }

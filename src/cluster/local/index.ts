@@ -12,6 +12,7 @@ export {
 } from '../../network/index.ts';
 export { processClock } from './clock.ts';
 export { usableCores } from './cores.ts';
+export { watchCpuWaits } from './cpu-waits.ts';
 export { callBack } from './drive.ts';
 export { removeInside, startGuard } from './guard.ts';
 export { createLocalCluster, type LocalCluster } from './local-cluster.ts';

@@ -96,6 +96,33 @@ export function readTicksOfTree(root: number): number {
   return ticks;
 }
 
+/** How long a thread has run so far, and how long it was ready to run but had no CPU. */
+export interface ThreadTimes {
+  readonly ranMs: number;
+  readonly waitedMs: number;
+}
+
+/** The threads of a process and its descendants, by id. Empty if the kernel does not report them. */
+export function readThreadTimes(root: number): Map<number, ThreadTimes> {
+  const times = new Map<number, ThreadTimes>();
+  const pids = new Set([root]);
+  for (const pid of pids) {
+    for (const thread of listNumbers(`/proc/${pid}/task`)) {
+      const folder = `/proc/${pid}/task/${thread}`;
+      for (const child of numbersIn(`${folder}/children`)) pids.add(child);
+      const [ranNs, waitedNs] = numbersIn(`${folder}/schedstat`);
+      if (ranNs === undefined || waitedNs === undefined) continue;
+      times.set(thread, { ranMs: ranNs / 1e6, waitedMs: waitedNs / 1e6 });
+    }
+  }
+  return times;
+}
+
+function numbersIn(file: string): number[] {
+  const text = orUndefined(() => readFileSync(file, 'utf8'));
+  return (text?.match(/\d+/g) ?? []).map(Number);
+}
+
 /** User and system time of the process and of its children that have ended. */
 function ticksOf(fields: readonly string[] | undefined): number {
   const from = userTimeField - firstFieldAfterName;

@@ -3,7 +3,7 @@
  * themselves is true, and whether anything was tested.
  */
 
-import { type About, type CheckerResult, type HistoryEvent, isJsonObject } from '../../core/index.ts';
+import type { About } from '../../core/index.ts';
 
 /** A checker that belongs to every run, in addition to those of its plan. It cannot be named in a plan or left out of a run. */
 export interface BuiltInCheck {
@@ -34,7 +34,7 @@ export const builtInChecks: readonly BuiltInCheck[] = [
       broken:
         'A node that was killed and never becomes ready again, no leader, nodes that stay apart, a node that is up and answers nothing, a majority that does not serve.',
       cannotSee:
-        "What happens after the bounds. With real processes, a missed bound is a violation only if three times the bound is missed too; otherwise the run passes, and the report says `slow`. If the harness itself was late, a finding is inconclusive, and so is an exception in a module's `status`. A run without final reads is inconclusive if a node has stopped answering for 10 s without a fault.",
+        "What happens after the bounds. With real processes, a missed bound is a violation only if three times the bound is missed too; otherwise the run passes, and the report says `slow`. Time in which the harness stood still does not count. In a [starved run](deadlines.md#starved-runs), a finding is inconclusive, and so is an exception in a module's `status`. A run without final reads is inconclusive if a node has stopped answering for 10 s without a fault.",
       from: "TigerBeetle's VOPR, which heals a core only and asks it to converge: a livelock under a lasting one-way partition does not show where every fault ends.",
     },
   },
@@ -75,15 +75,3 @@ export const builtInChecks: readonly BuiltInCheck[] = [
     },
   },
 ];
-
-/** A liveness finding does not count if the harness itself stood still meanwhile: the harness may have been late, not the system. */
-export function checkLiveness(liveness: CheckerResult, history: readonly HistoryEvent[]): CheckerResult {
-  if (liveness.verdict !== 'invalid') return liveness;
-  const begins = (phase: string) =>
-    history.findIndex((event) => event.f === 'phase' && isJsonObject(event.value) && event.value['name'] === phase);
-  const core = begins('core');
-  const lags = history.slice(core >= 0 ? core : begins('heal')).filter((event) => event.process === 'nemesis' && event.f === 'lag');
-  if (lags.length === 0) return liveness;
-  const reason = `the nodes did not serve or come together in time, but the harness itself stood still ${lags.length} times meanwhile (events of kind lag): give it a quieter machine`;
-  return { verdict: 'unknown', reason, findings: [] };
-}

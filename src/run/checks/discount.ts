@@ -7,6 +7,7 @@ export const doubts = {
   exhaustion: 'what it found may be a consequence of the exhausted resource',
   failedDisks: 'what it found may be a consequence of the disks that failed',
   failedFault: 'what it found may be a consequence of the fault that failed',
+  /** Only in stored runs of earlier releases, which lack the measurement behind it. */
   starvation: 'what it found may be a consequence of the other runs, which starved this one',
 } as const;
 
@@ -38,12 +39,23 @@ export function discount({ outcome, results }: CheckedRun, history: readonly His
     ];
     return timesMs.length > 0 && timesMs.every((atMs) => atMs < fromMs);
   };
+  const isExcused = (checker: string, finding: Finding, position: number): boolean => {
+    if (checker === 'crashes') return position >= crashCount;
+    return aboutAbsence.includes(checker) || !isEarly(finding);
+  };
+  return { outcome: { ...outcome, broken: error }, results: withoutExcused(results, reason, isExcused) };
+}
+
+/** Removes findings. A checker that has none left is `unknown` for this reason, never `valid`. */
+export function withoutExcused(
+  results: CheckedRun['results'],
+  reason: string,
+  isExcused: (checker: string, finding: Finding, position: number) => boolean,
+): CheckedRun['results'] {
   const counted = Object.entries(results).map(([name, result]): [string, CheckerResult] => {
     if (result.verdict !== 'invalid') return [name, result];
-    const findings = result.findings.filter((finding, i) =>
-      name === 'crashes' ? i < crashCount : !aboutAbsence.includes(name) && isEarly(finding),
-    );
+    const findings = result.findings.filter((finding, i) => !isExcused(name, finding, i));
     return [name, findings.length > 0 ? { ...result, findings } : { verdict: 'unknown', reason, findings }];
   });
-  return { outcome: { ...outcome, broken: error }, results: Object.fromEntries(counted) };
+  return Object.fromEntries(counted);
 }

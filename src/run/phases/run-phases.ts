@@ -23,6 +23,7 @@ import {
   type Plan,
   type ResolvedSystem,
   readsStatus,
+  type Span,
   serviceOf,
   type Workload,
   whoServesWith,
@@ -75,6 +76,8 @@ export interface RunPhasesResult {
   readonly goals?: readonly Goal[];
   /** Without nodes that ended because their disk was damaged: a node must do that. */
   readonly deaths: readonly NodeDeath[];
+  /** From the start of the load until its last stop. Absent if it never began. */
+  readonly load?: Span;
   /** The harness failed. */
   readonly broken?: Error;
   readonly interrupted?: string;
@@ -171,6 +174,9 @@ class Phases implements RunPhases {
   #interrupted: string | undefined;
   #scenarioError: Error | undefined;
   #over = false;
+  #loadFromMs: Ms | undefined;
+  /** Undefined while the load runs. */
+  #loadToMs: Ms | undefined;
   /** How often the harness was late, if the system does not promise to survive a pause. */
   #lagsOutside = 0;
 
@@ -324,6 +330,7 @@ class Phases implements RunPhases {
     const { plan, cluster } = this.#options;
     if (this.#interrupted !== undefined) return this.#finish();
     this.#enter('safety');
+    this.#loadFromMs = cluster.clock.now();
     this.#safetyEndsAt = cluster.clock.now() + plan.phases.safetyMs;
     const startLoad = (): void => {
       for (const thread of this.#threads) thread.start();
@@ -342,7 +349,9 @@ class Phases implements RunPhases {
     if (this.#options.plan.phases.finalReadsMs === 0) return done(true);
     const judge = (): void => {
       if (this.#phase !== 'safety') return;
+      const stoppedAtMs = this.#options.cluster.clock.now();
       this.#checks.judgeRecovery((hasRecovered) => {
+        if (!hasRecovered) this.#loadToMs = stoppedAtMs;
         this.#isJudged = !hasRecovered;
         if (hasRecovered) for (const thread of this.#threads) thread.resume();
         done(hasRecovered);
@@ -355,6 +364,7 @@ class Phases implements RunPhases {
     const { core, phases } = this.#options.decisions.toPlan();
     if (this.#safetyEndsAt === undefined) return;
     this.#safetyEndsAt = undefined;
+    this.#loadToMs ??= this.#options.cluster.clock.now();
     this.#faults.stop();
     if (core === undefined || phases.coreMs === 0 || this.#interrupted !== undefined || this.#faults.isStuck) return this.#heal();
     this.#enter('core');
@@ -506,9 +516,15 @@ class Phases implements RunPhases {
       liveness: livenessOf(evidence, plan, system),
       goals: [...this.#faults.goals(faults, evidence.core), ...writeGoals(evidence.writes ?? [], plan)],
       deaths: this.#watch.deaths,
+      ...defined({ load: this.#load() }),
       remarks: [...livenessRemarks(evidence), ...remarks],
       ...defined(this.#scenarioError === undefined ? { broken, interrupted: this.#interrupted } : { broken: this.#scenarioError }),
     });
+  }
+
+  #load(): Span | undefined {
+    if (this.#loadFromMs === undefined) return undefined;
+    return { fromMs: this.#loadFromMs, toMs: this.#loadToMs ?? this.#options.cluster.clock.now() };
   }
 
   #enter(name: PhaseName, more: JsonObject = {}): void {

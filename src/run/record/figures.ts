@@ -189,7 +189,7 @@ function quantile(operations: readonly EndedOk[], share: number): Ms | null {
 }
 
 /** Sorts lags by start and removes overlaps. Each lag was recorded when it was over. */
-function withoutOverlaps(lags: readonly Span[]): Span[] {
+export function withoutOverlaps(lags: readonly Span[]): Span[] {
   const spans: Span[] = [];
   for (const { fromMs, toMs } of [...lags].sort((a, b) => a.fromMs - b.fromMs)) {
     const begin = Math.max(fromMs, spans.at(-1)?.toMs ?? fromMs);
@@ -232,7 +232,7 @@ function openSpans(): OpenSpans {
   };
 }
 
-/** If other programs used a larger share of the CPU than this, the machine was starved. One busy core of two is less. */
+/** If other programs used a larger share of the CPU than this, the machine was overloaded. One busy core of two is less. */
 const OTHERS_MAX = 0.6;
 /** Other programs that use less than this slow nothing measurably. */
 const OTHERS_NOTICED = 0.15;
@@ -261,10 +261,8 @@ export function whyPartial({ planned }: GatedEntry): string {
   return `this shard has ${planned.here} of its ${planned.all} runs: \`faultline merge\` checks it`;
 }
 
-/** Whether other programs left so little CPU that slow answers say nothing about the system. */
-export function isStarved(cpu: CpuUse | undefined): cpu is CpuUse {
-  if (cpu === undefined) return false;
-  const { others, waiting } = cpu;
+/** Whether other programs took most of the CPU. */
+export function isOverloaded({ others, waiting }: CpuUse): boolean {
   if (others > OTHERS_MAX) return true;
   // Processes of the load also wait for each other, so waiting counts only if other programs were active.
   return others > OTHERS_NOTICED && (waiting ?? 0) > WAITING_USUAL + WAITING_MORE;

@@ -19,7 +19,7 @@ const storedWords: readonly string[] = [
   'plan headline explanation vacuous verdict valid invalid unknown findings counts data',
   'detail steps retried isWritten redirects isUncounted assertion control doubt rows ids waitedMs left',
   'goals required lack advice test place operation recovery load changes workers kills pauses partitions restarts delays duplicates reordering',
-  'liveness crashes crash linearizability vacuity',
+  'liveness crashes crash linearizability vacuity starvation loadEndMs duringLoad afterLoad',
   'ofCheckers okCount duringFaults answered asked p99Ms recovery longestMs cutShort rules operations',
   'rule message events trace evidence operation complete input output fromNs toNs order orderOmitted states statesOmitted statesComplete open',
   'openOmitted lastChange anomaly missed wrote witness smallest whyNot next stuck concurrent keys keysOmitted afterMs',

@@ -23,7 +23,6 @@ import {
 import type { DecisionLog } from '../../nemesis/index.ts';
 import { openRun, type RunWriter } from '../../store/index.ts';
 import { AssertionCheck } from '../checks/assertion-check.ts';
-import { checkLiveness } from '../checks/built-in-checks.ts';
 import { checkCrashes } from '../checks/crash-check.ts';
 import { LogCheck } from '../checks/log-check.ts';
 import { openCheckers, type RunCheckers } from '../checks/open-checkers.ts';
@@ -68,6 +67,7 @@ interface EndedRun {
   /** The real time that a simulated run took. */
   readonly wallMs?: Ms;
   readonly cpu?: CpuUse | undefined;
+  readonly starvation?: RunVerdict['starvation'];
   readonly digest?: string;
   readonly systemVersion?: string;
   readonly images?: RunSummary['images'];
@@ -166,7 +166,7 @@ export class RunRecord {
     this.#goals = [...runGoals(this.#executedPlan(), faults, this.counts, isUnavailable(liveness), this.history), ...goals];
     return {
       ...this.checkerResults(),
-      liveness: withSilentNodes(checkLiveness(liveness, this.history), this.#executedPlan(), faults, this.history),
+      liveness: withSilentNodes(liveness, this.#executedPlan(), faults, this.history),
       crashes: checkCrashes(deaths, faults, this.history, logged.findings, hasSeveralServices),
       ...defined({ trace: this.#traceCheck?.result(), assertions: this.assertions.result() }),
       vacuity: judgeGoals(this.#goals, faults, this.counts.okDuringFaults),

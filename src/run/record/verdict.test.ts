@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import type { CheckerResult, ClientEvent, FaultReport, HistoryEvent, Json, NemesisEvent } from '../../core/index.ts';
-import { checkLiveness } from '../checks/built-in-checks.ts';
 import { judgeGoals } from '../goals/goal.ts';
 import { LoadCounter } from '../goals/load-counts.ts';
 import { runGoals } from '../goals/run-goals.ts';
@@ -227,13 +226,8 @@ describe('a liveness finding', () => {
   const phase = (name: string): HistoryEvent => ({ index: 0, time: 0, process: 'nemesis', type: 'info', f: 'phase', value: { name } });
   const lag: HistoryEvent = { index: 0, time: 0, process: 'nemesis', type: 'info', f: 'lag', value: { fromMs: 1, toMs: 500 } };
 
-  it('stands when the harness was on time', () => {
-    expect(checkLiveness(invalid, [lag, phase('safety'), phase('heal')]).verdict).toBe('invalid');
-  });
-
-  it('is unknown when the harness stood still while it waited', () => {
-    expect(checkLiveness(invalid, [phase('safety'), phase('core'), lag, phase('heal')])).toMatchObject({ verdict: 'unknown' });
-    expect(checkLiveness(invalid, [phase('safety'), lag, phase('core'), phase('heal')])).toMatchObject({ verdict: 'invalid' });
-    expect(checkLiveness(invalid, [phase('safety'), phase('heal'), lag])).toMatchObject({ verdict: 'unknown', findings: [] });
+  it('stands wherever the harness stood still, because deadlines leave that time out', () => {
+    const history = [lag, phase('safety'), lag, phase('core'), lag, phase('heal'), lag];
+    expect(outcome({ liveness: invalid }, { history })).toBe('violation');
   });
 });

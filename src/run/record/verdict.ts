@@ -32,6 +32,7 @@ import {
   withCauses,
 } from '../../findings/index.ts';
 import { checkerFigures, explainOutcome } from '../../report/index.ts';
+import { describeStarvation, excuseStarvation } from '../checks/starvation.ts';
 import { measureRun } from './figures.ts';
 
 interface VerdictInput {
@@ -51,6 +52,7 @@ interface VerdictInput {
   readonly remarks: readonly string[];
   /** Only for real processes, if the machine reports it. */
   readonly cpu?: CpuUse | undefined;
+  readonly starvation?: RunVerdict['starvation'];
   readonly broken?: Error;
   readonly interrupted?: string;
   /** Identifies what happened in a simulated run. */
@@ -66,16 +68,21 @@ interface VerdictInput {
  * not promise to survive a fault of the run, or a pause on a busy machine, later findings prove nothing against it, and without earlier ones
  * the run is `inconclusive`.
  */
-export function buildVerdict(input: VerdictInput): RunVerdict {
-  const { plan, broken, interrupted } = input;
+export function buildVerdict(measured: VerdictInput): RunVerdict {
+  const input = excuseStarvation(measured);
+  const { plan, broken, interrupted, starvation } = input;
   const { counted, isExcused } = excuse(input);
   const results = orderFindings(withCauses(counted, input));
   const reason = broken === undefined ? interrupted : `${broken.message}`;
   const notStarted = broken instanceof FaultlineError && broken.failedNode !== undefined ? [broken.failedNode] : [];
   const failedNodes = collectFailedNodes(results, notStarted);
-  // The remarks of a run that is checked again have it already.
-  const unseen = unseenSyncRemarks(leadingFinding(results)?.finding, input.faults).filter((text) => !input.remarks.join().includes(text));
-  const remarks = [...input.remarks, ...unseen];
+  const outcome = outcomeWith(results, isExcused, input);
+  const added = [...unseenSyncRemarks(leadingFinding(results)?.finding, input.faults)];
+  if (starvation !== undefined && (outcome === 'inconclusive' || outcome === 'broken')) {
+    added.push(`the run was starved: ${describeStarvation(starvation)}`);
+  }
+  // The remarks of a run that is checked again have them already.
+  const remarks = [...input.remarks, ...added.filter((text) => !input.remarks.join().includes(text))];
   return {
     format: 1,
     plan: plan.name,
@@ -84,7 +91,7 @@ export function buildVerdict(input: VerdictInput): RunVerdict {
     durationMs: input.durationMs,
     ...defined({ wallMs: input.wallMs, dir: input.dir }),
     seed: plan.seed,
-    outcome: outcomeWith(results, isExcused, input),
+    outcome,
     checkers: Object.fromEntries(
       Object.entries(results).map(([name, { verdict, reason: why }]) => [name, why === undefined ? { verdict } : { verdict, reason: why }]),
     ),
@@ -93,7 +100,7 @@ export function buildVerdict(input: VerdictInput): RunVerdict {
     ...defined({ goals: input.goals }),
     reproduce: input.reproduce,
     results,
-    ...defined({ reason }),
+    ...defined({ reason, starvation }),
     ...(broken === undefined ? {} : { code: broken instanceof FaultlineError ? broken.code : 'harness-failed' }),
     ...(failedNodes.length === 0 ? {} : { failedNodes }),
     ...(remarks.length === 0 ? {} : { note: remarks.join('; ') }),
