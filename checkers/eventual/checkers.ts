@@ -1,8 +1,8 @@
 /** The models, and the checkers that runs use. */
-import type { Checker, CheckerResult, QueuePromises } from '../../src/core/index.ts';
+import type { Checker, CheckerResult } from '../../src/core/index.ts';
 import { gCounter, pnCounter } from './counters.ts';
 import { kafka } from './kafka.ts';
-import { checkLog, type Model } from './model.ts';
+import { checkLog, type Model, type Promises } from './model.ts';
 import { HistoryError, OperationLog } from './operations.ts';
 import { broadcast, setFull } from './set-full.ts';
 import { atLeastOnceQueue, totalQueue } from './total-queue.ts';
@@ -20,13 +20,14 @@ export const eventualCheckers: readonly Checker[] = models.map((model) => {
     rules,
     open({ plan }) {
       const log = new OperationLog();
-      return { history: (event) => log.add(event), finish: () => checkRun(model, log, plan.workload.queue) };
+      const promises = { ...plan.workload.queue, settleMs: plan.phases.settleMs };
+      return { history: (event) => log.add(event), finish: () => checkRun(model, log, promises) };
     },
   };
 });
 
 /** A value that the model cannot interpret may be a mistake of the client, and so is no violation by the system. */
-function checkRun(model: Model, log: OperationLog, promises: QueuePromises | undefined): CheckerResult {
+function checkRun(model: Model, log: OperationLog, promises: Promises): CheckerResult {
   try {
     return checkLog(model, log, promises);
   } catch (error) {

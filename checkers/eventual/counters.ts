@@ -13,7 +13,8 @@ const rules = {
   'wrong-final-count': {
     holds: 'Each final read is the sum of all acknowledged adds and some of the adds with an unknown outcome.',
     title: 'a counter ended with a wrong value',
-    why: 'An add was lost, applied twice, or never reached this node.',
+    restsOnSettle: true,
+    why: 'An add was lost, applied twice, or did not reach this node in time.',
   },
   'impossible-count': {
     holds: 'No read is above the sum of the increments that have begun, or below that of the decrements.',

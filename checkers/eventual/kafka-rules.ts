@@ -16,12 +16,14 @@ export const kafkaRules = {
     holds: 'An acknowledged message is polled if later ones are. It is in the final polls, like every message that was polled before.',
     anomaly: 'lost write',
     title: 'an acknowledged message was lost',
+    restsOnSettle: true,
     why: 'The producer was told that the message was stored, and consumers do not get it.',
   },
   'missing-send': {
     holds: 'The final polls of every node return each message that was acknowledged or polled before.',
     anomaly: 'divergence',
-    title: 'a message never reached every node',
+    title: 'a message did not reach every node',
+    isLiveness: true,
     why: 'After the faults have ended and the nodes have had time to recover, all of them must serve the same log.',
   },
   'duplicate-send': {
@@ -61,6 +63,7 @@ export const kafkaRules = {
     holds: 'In the end, a node lists the offset of the last commit that it acknowledged, or that of a concurrent or later commit, or more.',
     anomaly: 'lost write',
     title: 'a committed offset was lost',
+    restsOnSettle: true,
     why: 'A consumer that resumes there processes messages again, although their commit was acknowledged.',
   },
 } as const;

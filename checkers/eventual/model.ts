@@ -8,8 +8,10 @@ import {
   defined,
   type Finding,
   type JsonObject,
+  type Ms,
   type OperationsEvidence,
   type QueuePromises,
+  withinBound,
 } from '../../src/core/index.ts';
 import type { Limits, ModelOption, Vocabulary } from '../recorded/index.ts';
 import { Budget, OutOfTime } from './budget.ts';
@@ -21,7 +23,7 @@ export interface Model<Rule extends string = string> {
   readonly description: string;
   readonly about: About;
   /** The worst first. */
-  readonly rules: Readonly<Record<Rule, CheckerRule & { readonly title: string }>>;
+  readonly rules: Readonly<Record<Rule, ModelRule>>;
   readonly vocabulary: Vocabulary & { readonly operations: readonly string[] };
   /** Whether Jepsen's pairs `[key value]` can be told from the model's own values. */
   readonly detectsPairs: boolean;
@@ -33,7 +35,15 @@ export interface Model<Rule extends string = string> {
   check(log: OperationLog, violations: Violations<Rule>, promises: Promises): Conclusion<Rule>;
 }
 
+interface ModelRule extends CheckerRule {
+  readonly title: string;
+  /** More time might have changed the final read that shows it, but nothing suggests that. */
+  readonly restsOnSettle?: true;
+}
+
 export interface Promises extends QueuePromises {
+  /** The time that the nodes had before the final reads. A history file does not tell. */
+  readonly settleMs?: Ms | undefined;
   /** Further errors with which a failed dequeue says that the queue is empty. */
   readonly emptyErrors?: readonly string[];
 }
@@ -106,9 +116,18 @@ export function checkLog(
         throw new HistoryError('unknown-operation', `expected an operation out of ${known.join(', ')}, got ${shown(f)}`, invoke);
   const violations = new Violations<string>();
   const { evaluated, doubt, data, figures, summary } = checkWithin(limits, log, () => model.check(log, violations, promises));
-  const findings = Object.entries(model.rules).flatMap(([rule, { holds: _, ...about }]): Finding[] => {
+  const findings = Object.entries(model.rules).flatMap(([rule, { holds: _, restsOnSettle, ...about }]): Finding[] => {
     const found = violations.of(rule);
-    return found === undefined ? [] : [{ rule, title: about.title, about, ...explain(log, rule, found.proof, found.count) }];
+    if (found === undefined) return [];
+    let { title } = about;
+    let { conclusion } = found.proof;
+    const isInFinalRead = found.proof.operations.some(([{ finalAt }]) => finalAt !== undefined);
+    if (promises.settleMs !== undefined && isInFinalRead) {
+      const within = withinBound({ setting: 'settle', ms: promises.settleMs });
+      if (about.isLiveness) title += ` ${within}`;
+      if (restsOnSettle) conclusion += ` The nodes did not repair that ${within}.`;
+    }
+    return [{ rule, title, about, ...explain(log, rule, { ...found.proof, conclusion }, found.count) }];
   });
   const numbers = Object.entries(data).filter((entry): entry is [string, number] => typeof entry[1] === 'number');
   const counts = { ...Object.fromEntries(numbers), ...evaluated };

@@ -13,12 +13,14 @@ const rules = {
     holds: 'An element that was acknowledged or read is in a final read, or without those in the last read.',
     anomaly: 'lost write',
     title: 'an element was lost',
+    restsOnSettle: true,
     why: 'Clients were told that the element was stored, and in the end a client does not find it.',
   },
   'missing-element': {
     holds: 'An element that was acknowledged or read is in the final read of every node.',
     anomaly: 'divergence',
-    title: 'an element never reached every node',
+    title: 'an element did not reach every node',
+    isLiveness: true,
     why: 'After the faults have ended and the nodes have had time to recover, all of them must hold the same elements.',
   },
   'unexpected-element': {

@@ -13,6 +13,7 @@ const atLeastOnce = {
     holds: 'Every acknowledged element is dequeued, at the latest when the queue is drained.',
     anomaly: 'lost write',
     title: 'an enqueued element was lost',
+    restsOnSettle: true,
     why: 'The producer was told that the element was stored, and no consumer will ever get it.',
   },
   'unexpected-dequeue': {

@@ -99,7 +99,8 @@ export class Explainer {
     const listed = `${count} ${count === 1 ? 'row' : 'rows'}: ${shown.join(', ')}${count > shown.length ? ', ...' : ''}`;
     const earlier = this.#actions.filter(({ invocation }) => invocation.index < query.index);
     const makers = [...new Set(rows.slice(0, CITED_MAX).flatMap((row) => makersOf(row, earlier)))];
-    const answer = kind === 'always' ? `listed ${listed}` : `still listed ${listed}, ${withinMs / 1000} s after its last progress`;
+    const answer =
+      kind === 'always' ? `listed ${listed}` : `still listed ${listed}, ${withinMs / 1000} s after its last progress (\`within\`)`;
     return this.#finding(kind === 'always' ? 'rows-found' : 'rows-left', name, `"${name}" does not hold`, makers, query, answer, rows);
   }
 
