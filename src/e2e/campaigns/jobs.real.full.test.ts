@@ -5,6 +5,7 @@ import { reportMissing } from '../../../nodes/test-programs.ts';
 import { canUseNamespaces } from '../../cluster/namespaces/index.ts';
 import { type CampaignSummary, orUndefined, type RunVerdict } from '../../core/index.ts';
 import { isBusy } from '../../run/index.ts';
+import { keepBusy, occupyCore } from '../support/test-busy-core.ts';
 import { latestRun, makeFolder, processesOf, runCli, startCli, until } from '../support/test-cli.ts';
 import { guardOf, stateOf } from '../support/test-leftovers.ts';
 import { writeSmallSystem } from '../support/test-small-system.ts';
@@ -20,7 +21,7 @@ const worlds = possible === true ? ['local', 'namespaces'] : ['local'];
  * A project with a small system. Each process that runs it writes a file `PID.worker` at its first operation. `inWorker` is run then too,
  * and sees `isFirst`: whether this is the project's first run that came so far.
  */
-function project(suite: object, { atOperation = '', inWorker = '', fields = '' } = {}): string {
+function project(suite: object, { atOperation = '', inWorker = '', fields = '', atStart = '', starts = 'exec "$@"' } = {}): string {
   const cwd = realpathSync(mkdtempSync(join(folder.path, 'project-')));
   const client = `client: httpClient({
     request(operation) {
@@ -35,7 +36,7 @@ function project(suite: object, { atOperation = '', inWorker = '', fields = '' }
     result: (_, { body }) => ok(body.value),
   })`;
   const base = { timeLimit: '500ms', readyTimeout: '2m', seeds: '1..2' };
-  writeSmallSystem(cwd, 'small', { atOperation, fields: `${client}, ${fields}` }, { ...base, ...suite });
+  writeSmallSystem(cwd, 'small', { atStart, starts, atOperation, fields: `${client}, ${fields}` }, { ...base, ...suite });
   return cwd;
 }
 
@@ -119,10 +120,23 @@ describe.each(worlds)('two runs at one time in the world %s', (world) => {
 describe('a starved run', () => {
   /** The nodes of a run never agree if this JavaScript is true in its worker. */
   const stuckIf = (condition: string): string => `converged: () => !(${condition})`;
-  const quickly = { convergence: '1s' };
+  const quickly = { convergence: '2s', limits: { minOk: 20 } };
+
+  it('is inconclusive without jobs too, also when it is checked again', async () => {
+    const cwd = project(quickly, { starts: occupyCore(), atStart: keepBusy, fields: stuckIf('globalThis.isFirst') });
+    const { runs } = await start(cwd, '--seed 1').summary();
+    const note = expect.stringContaining('the run was starved');
+    expect(runs).toMatchObject([{ outcome: 'inconclusive', note }]);
+    expect((await runCli(cwd, 'check', latestRun(cwd))).code).toBe(2);
+  });
+
+  it.each([1, 2])('is not one whose node idles on a full core, with --jobs %i', async (jobs) => {
+    const cwd = project(quickly, { starts: occupyCore(), inWorker: stall, fields: stuckIf('globalThis.isFirst') });
+    expect(outcomesOf(await start(cwd, `--seed 1 --jobs ${jobs}`).summary())).toEqual(['violation']);
+  });
 
   it('is repeated alone before a liveness finding counts', async () => {
-    const cwd = project(quickly, { inWorker: `if (isFirst) ${stall}`, fields: stuckIf('globalThis.isFirst') });
+    const cwd = project(quickly, { starts: occupyCore(), atStart: keepBusy, fields: stuckIf('globalThis.isFirst') });
     const { ended, summary } = start(cwd, '--jobs 2');
     const { runs, outcome } = await summary();
     expect((await ended).stderr).toMatch(/small seed \d was starved, and will be repeated alone/);
@@ -130,7 +144,7 @@ describe('a starved run', () => {
     expect(outcome).toBe('pass');
     const verdicts = runsOf(cwd).map((dir) => JSON.parse(readFileSync(join(dir, 'verdict.json'), 'utf8')));
     expect(verdicts.map((each) => each.outcome)).not.toContain('violation');
-    expect(verdicts.map(({ checkers }) => checkers.liveness.reason).join()).toMatch(/starved this one|harness itself stood still/);
+    expect(verdicts.map(({ checkers }) => checkers.liveness.reason).join()).toMatch(/the run was starved/);
     const repeat = verdicts.find(({ note }) => /^repeated alone, because its first run/.test(note));
     const endOf = ({ startedAt, durationMs }: RunVerdict): number => Date.parse(startedAt) + durationMs;
     const earlier = verdicts.filter(({ startedAt }) => startedAt < repeat.startedAt);
