@@ -1,5 +1,5 @@
 import { afterAll, describe, expect, it } from 'vitest';
-import type { PhaseName } from '../../core/index.ts';
+import { openGoals, type PhaseName } from '../../core/index.ts';
 import { makeFolder } from '../support/test-cli.ts';
 import { runStalled, type Stall } from '../support/test-stall.ts';
 
@@ -76,4 +76,12 @@ describe.each(Object.entries(cases))('a stall during %s', (_, stall) => {
     ).toContain(stall.rule);
     expect(outcome).toBe('violation');
   });
+});
+
+it('blames the machine, not the client, if a stall has used up the load', async () => {
+  const suite = { timeLimit: '1s', limits: {}, operationTimeout: '200ms', attemptTimeout: '200ms' };
+  const verdict = await runStalled(folder.path, { phase: 'safety', stallMs: 4000, suite });
+  expect(verdict.outcome).toBe('inconclusive');
+  expect(verdict.note).toContain('the run was starved: its load stood still');
+  expect(openGoals(verdict.goals)[0]?.advice).toContain('quieter machine');
 });
