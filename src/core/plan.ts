@@ -253,7 +253,7 @@ export interface LimitsPlan {
   readonly maxUnreachedNodes?: number;
   readonly checkerBudgetMs: Ms;
   readonly checkerMemoryBytes: number;
-  /** Event-loop lag of the harness above this limit is shaded in the report and makes liveness findings inconclusive. */
+  /** Event-loop lag of the harness above this limit is shaded in the report. */
   readonly harnessLagMs: Ms;
 }
 

@@ -1,13 +1,13 @@
 import { type Cluster, refusedNow, tooLate } from '../cluster/index.ts';
 import {
   type Clock,
+  Deadline,
   type Done,
   FaultlineError,
   type FaultRequest,
   forAll,
   type Json,
   type LeaderRequest,
-  type Ms,
   messageOf,
   type NodeId,
   type Probe,
@@ -76,7 +76,7 @@ export function createServiceFault(
         clock.timer(END_NOTICED_MS, () => (hasEnded() ? conclude({ state: 'merged' }) : done()));
       }
     };
-    if (isByLeader(begin)) askLeader(begin, node, clock.now() + BEGIN_BY_LEADER_MS, context, answered);
+    if (isByLeader(begin)) askLeader(begin, node, new Deadline(clock, { ms: BEGIN_BY_LEADER_MS }), context, answered);
     else if (isGone()) conclude({ state: 'merged' });
     else cluster.ask(node, begin, answered);
   }
@@ -100,17 +100,17 @@ export function createServiceFault(
       done();
     };
     if (end === undefined) done();
-    else if (isByLeader(end)) askLeader(end, node, clock.now() + END_BY_LEADER_MS, context, ended);
-    else askUntil(end, node, clock.now() + END_TIMEOUT_MS, ended);
+    else if (isByLeader(end)) askLeader(end, node, new Deadline(clock, { ms: END_BY_LEADER_MS }), context, ended);
+    else askUntil(end, node, new Deadline(clock, { ms: END_TIMEOUT_MS }), ended);
   }
 
-  function askUntil(probe: Probe, node: NodeId, untilMs: Ms, done: Done): void {
+  function askUntil(probe: Probe, node: NodeId, deadline: Deadline, done: Done): void {
     const state = cluster.state(node);
-    // A paused node still has the fault when it goes on.
-    if (state === 'paused') return void clock.timer(ASK_AGAIN_MS, () => askUntil(probe, node, untilMs + ASK_AGAIN_MS, done));
+    // A paused node still has the fault when it goes on, and then gets the whole time.
+    if (state === 'paused') return void clock.timer(ASK_AGAIN_MS, () => askUntil(probe, node, new Deadline(clock, deadline.bound), done));
     if (state !== 'up') return done();
     cluster.ask(node, probe, (error) => {
-      if (error !== undefined && clock.now() < untilMs) clock.timer(ASK_AGAIN_MS, () => askUntil(probe, node, untilMs, done));
+      if (error !== undefined && !deadline.isExpired()) clock.timer(ASK_AGAIN_MS, () => askUntil(probe, node, deadline, done));
       else done(error);
     });
   }
@@ -135,14 +135,14 @@ export function createServiceFault(
 function askLeader(
   request: LeaderRequest,
   node: NodeId,
-  untilMs: Ms,
+  deadline: Deadline,
   context: ServiceFaultContext,
   done: (error: Error | undefined, answer?: Json) => void,
   wasAsked = false,
 ): void {
   const { cluster, clock } = context;
   const again = (error: Error, asked = wasAsked): void => {
-    if (clock.now() < untilMs) clock.timer(ASK_AGAIN_MS, () => askLeader(request, node, untilMs, context, done, asked));
+    if (!deadline.isExpired()) clock.timer(ASK_AGAIN_MS, () => askLeader(request, node, deadline, context, done, asked));
     else done(error);
   };
   const leader = context.leader();

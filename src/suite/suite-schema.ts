@@ -114,9 +114,7 @@ const knobs = {
       ),
       checkerBudget: z.exactOptional(duration('Time limit for each search of linearizability or transactions')),
       checkerMemoryMiB: z.exactOptional(z.int().min(1).describe('Memory limit for each such search, and for raft-safety')),
-      harnessLag: z.exactOptional(
-        duration('A longer delay of the harness itself is shown in the report, and makes liveness findings inconclusive'),
-      ),
+      harnessLag: z.exactOptional(duration('A longer delay of the harness itself is shown in the report')),
     })
     .describe('Limits of a run'),
 } satisfies { [K in keyof Required<FileKnobs>]: z.ZodType<Exclude<FileKnobs[K], undefined>> };

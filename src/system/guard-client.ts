@@ -130,6 +130,9 @@ function guardContext(context: ClientContext, run: Run): ClientContext {
     ...context,
     clock: {
       now: () => clock.now(),
+      get awakeMs() {
+        return clock.awakeMs?.bind(clock);
+      },
       timer: (delayMs, callback) => clock.timer(delayMs, () => run(callback)),
       cancel: (timer) => clock.cancel(timer),
     },
