@@ -15,6 +15,7 @@ export * from './edn.ts';
 export * from './error.ts';
 export { ErrorScanner, withoutColors } from './error-lines.ts';
 export * from './evidence.ts';
+export * from './extent.ts';
 export * from './failed-node.ts';
 export * from './fault.ts';
 export {

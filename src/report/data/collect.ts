@@ -1,5 +1,7 @@
 import {
   type CheckerResult,
+  defined,
+  describeExtent,
   type Finding,
   type HistoryEvent,
   isClientEvent,
@@ -103,6 +105,7 @@ export function collectReport({
     operations,
     phases: nemesis.phases(endMs),
     faults,
+    ...defined({ extent: describeExtent(verdict.faults, verdict.goals) }),
     lags: nemesis.lags,
     deaths: nemesis.deaths,
     nodes: timelines,

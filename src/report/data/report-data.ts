@@ -24,6 +24,8 @@ export interface ReportData {
   readonly operations: OperationColumns;
   readonly phases: readonly PhaseSpan[];
   readonly faults: readonly FaultInterval[];
+  /** How far the faults went, in words. */
+  readonly extent?: string;
   /** Times in which the harness itself was late. */
   readonly lags: readonly Span[];
   readonly deaths: readonly DeathMark[];

@@ -65,7 +65,7 @@ export function App({ run }: { readonly run: Run }): VNode {
     () => (
       <>
         <Findings run={run} from={1} to={run.findings.length} current={current} show={show} />
-        <Goals goals={run.data.verdict.goals} faults={run.data.verdict.faults} />
+        <Goals goals={run.data.verdict.goals} extent={run.data.extent} />
         <Faults run={run} setView={setView} timeline={timeline} />
         <Coverage run={run} />
         <div class="two">

@@ -1,21 +1,20 @@
 import type { VNode } from 'preact';
-import { describeExtent, describeUntested, type FaultReport, type Goal, isLinkPlace } from '../../../../core/index.ts';
+import { describeUntested, type Goal, isLinkPlace } from '../../../../core/index.ts';
 import { readable } from '../../../words/index.ts';
 import { Panel } from './frame.tsx';
 
 interface GoalsProps {
   readonly goals: readonly Goal[] | undefined;
-  readonly faults?: readonly FaultReport[];
+  readonly extent?: string | undefined;
 }
 
 /** The services and links against what they were tested with, and below them the goals of the whole run. Earlier releases stored none. */
-export function Goals({ goals = [], faults = [] }: GoalsProps): VNode | null {
+export function Goals({ goals = [], extent }: GoalsProps): VNode | null {
   if (goals.length === 0) return null;
   const placed = goals.flatMap((goal) => (goal.place === undefined ? [] : { ...goal, place: goal.place }));
   const places = [...new Set(placed.map(({ place }) => place))].sort((a, b) => Number(isLinkPlace(a)) - Number(isLinkPlace(b)));
   const tests = [...new Set(places.flatMap((place) => placed.flatMap((goal) => (goal.place === place ? goal.test : []))))];
   const untested = describeUntested(goals);
-  const extent = describeExtent(faults, goals);
   const ofRun = goals.filter(({ place }) => place === undefined);
   return (
     <Panel id="goals" title="What was tested" isWide>
