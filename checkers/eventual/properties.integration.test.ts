@@ -11,7 +11,8 @@ const seeds = (count: number) => Array.from({ length: count }, (_, i) => i + 1);
 
 function checkRun(name: string, history: readonly HistoryEvent[], queue: QueuePromises = {}) {
   const session =
-    eventualCheckers.find((checker) => checker.name === name)?.open({ plan: { workload: { queue } } } as CheckContext) ?? expect.fail();
+    eventualCheckers.find((checker) => checker.name === name)?.open({ plan: { workload: { queue }, phases: {} } } as CheckContext) ??
+    expect.fail();
   for (const event of history) session.history(event);
   return session.finish();
 }
