@@ -118,7 +118,7 @@ function scenariosPage(): string {
   });
   return page(
     'Scenarios',
-    'A scenario is a sequence of [faults](faults.md). Every generated fault of a run comes from one. Scenarios use only the kinds of fault that `--nemesis`, `nemesis.faults` or `defaultFaults` allow. `npx faultline list scenarios` prints them, and a module can [add its own](extending.md#scenarios). [`faultline maelstrom test`](maelstrom.md) has one more, which follows the nemesis of Maelstrom.',
+    'A scenario is a sequence of [faults](faults.md). Every generated fault of a run comes from one. `--nemesis`, `nemesis.faults` and `defaultFaults` choose the kinds of fault, and so the scenarios that can run. `npx faultline list scenarios` prints them, and a module can [add its own](extending.md#scenarios). [`faultline maelstrom test`](maelstrom.md) has one more, which follows the nemesis of Maelstrom.',
     ...sections,
   );
 }
