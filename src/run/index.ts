@@ -12,7 +12,7 @@ export { trySimulation } from './doctor/try-simulation.ts';
 export { trySystem } from './doctor/try-system.ts';
 export { type LocalRunOptions, type RunProgress, runLocally } from './local-run.ts';
 export { NO_SERVICE_RULE, NOT_REPEATABLE_CODE, phasesAfterCrash } from './phases/after-crash.ts';
-export { printWarning } from './phases/run-phases.ts';
+export { printWarning } from './phases/print-warning.ts';
 export { localCoreMs, withCore } from './plan/draw-core.ts';
 export {
   defaultPhases,

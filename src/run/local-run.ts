@@ -48,16 +48,16 @@ import { Recorder } from './clients/recorder.ts';
 import { seesLinks } from './goals/activity.ts';
 import { processGoals, undeclaredPortGoal } from './goals/cluster-goals.ts';
 import { describeUpgrades } from './goals/upgrades.ts';
+import { printWarning } from './phases/print-warning.ts';
 import {
   brokenResult,
   drivePhases,
   type PhaseProgress,
-  printWarning,
   type RunPhases,
   type RunPhasesOptions,
   type RunPhasesResult,
-  RunSystem,
 } from './phases/run-phases.ts';
+import { RunSystem } from './phases/run-system.ts';
 import { reservedWords } from './record/reserved-words.ts';
 import { RunRecord } from './record/run-record.ts';
 import { type NodeEnvironment, Secrets } from './record/secrets.ts';

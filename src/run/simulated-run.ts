@@ -21,15 +21,9 @@ import { DecisionLog } from '../nemesis/index.ts';
 import { createRun, type RunWriter } from '../store/index.ts';
 import { mapServices } from '../system/resolve.ts';
 import { Recorder } from './clients/recorder.ts';
-import {
-  brokenResult,
-  drivePhases,
-  type RunPhases,
-  type RunPhasesOptions,
-  type RunPhasesResult,
-  RunSystem,
-  WARNINGS_MAX,
-} from './phases/run-phases.ts';
+import { WARNINGS_MAX } from './phases/print-warning.ts';
+import { brokenResult, drivePhases, type RunPhases, type RunPhasesOptions, type RunPhasesResult } from './phases/run-phases.ts';
+import { RunSystem } from './phases/run-system.ts';
 import type { Expansion } from './plan/expand.ts';
 import { programSimulator, providedModules } from './plan/programs.ts';
 import { servicesInSimulation } from './plan/systems.ts';

@@ -46,7 +46,7 @@ import { mapServices, mistakeIn } from '../../system/resolve.ts';
 import { type ClientThread, openThreads } from '../clients/client-thread.ts';
 import { Recorder } from '../clients/recorder.ts';
 import { clientRulesOf } from '../clients/service-clients.ts';
-import { RunSystem } from '../phases/run-phases.ts';
+import { RunSystem } from '../phases/run-system.ts';
 import { startNodes } from '../phases/start-nodes.ts';
 import { divergedServices } from '../phases/statuses.ts';
 import type { Expansion } from '../plan/expand.ts';
