@@ -110,6 +110,19 @@ describe.each(releases)('release %s', (release) => {
     expect(await cli('run', join(run, 'plan.json'))).toMatchObject({ code });
   });
 
+  it.each(['stored', 'bug-stale-read-shrunk'])('stored the run %s, which replays with its outcome and a stable digest', async (plan) => {
+    const run = runOf(plan);
+    const first = await cli('replay', run);
+    expect(first).toMatchObject({ code: 0, stdout: expect.stringMatching(/^(identical|same outcome)\n.*digest +[0-9a-f]{64}/s) });
+    expect((await cli('replay', run)).stdout).toBe(first.stdout);
+  });
+
+  it('stored a violation that shrinks', async () => {
+    const { code, stdout } = await cli('shrink', runOf('bug-stale-read-shrunk'));
+    expect(code).toBe(0);
+    expect(stdout).toMatch(/not linearizable.*nothing else can be removed/s);
+  });
+
   it('stored runs that are served', async () => {
     const pages = await served('/', pageOf('stored'));
     expect(pages[0]).toContain('bug-stale-read-shrunk');
