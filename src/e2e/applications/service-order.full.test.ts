@@ -20,7 +20,7 @@ const fields = fc
     fc.constantFrom('', 'timing: () => ({ roundMs: 10, failoverMs: [20, 40] }),'),
     fc.constantFrom('', '', '', '', '', "tolerates: (kind) => kind !== 'power-cut',"),
   )
-  .map((parts) => parts.join(' '));
+  .map((parts): string => parts.join(' '));
 
 it('the order and the names of services change no verdict', async () => {
   const outcomes = new Set<string>();
@@ -29,7 +29,14 @@ it('the order and the names of services change no verdict', async () => {
     const services = Object.fromEntries(order.map((i) => [names[i], given[i]]));
     return tills.simulate(services, { top: salesAt(seller), suite: powerCutsOf(seller) });
   };
-  const orders = fc.constantFrom([1, 0, 2], [2, 1, 0], [1, 2, 0], [2, 0, 1]);
+  const orders = fc.constantFrom<number[]>([1, 0, 2], [2, 1, 0], [1, 2, 0], [2, 0, 1]);
+  // Drawn fields may all pass, so each outcome has an example.
+  const syncs = "env: { SYNCS: 'each' },";
+  const sellers = ["fileSystem: 'ext4',", "fileSystem: 'posix',", "fileSystem: 'posix', tolerates: (kind) => kind !== 'power-cut',"];
+  const examples = sellers.map((seller): [[string, string, string], number[]] => [
+    [`${seller} ${syncs}`, syncs, syncs],
+    [2, 1, 0],
+  ]);
   await fc.assert(
     fc.asyncProperty(fc.tuple(fields, fields, fields), orders, async (given, order) => {
       const { verdict } = await simulate(['a', 'b', 'c'], given, [0, 1, 2]);
@@ -39,7 +46,7 @@ it('the order and the names of services change no verdict', async () => {
       const renamed = order.map((i) => 'abc'.charAt(i));
       expect((await simulate(renamed, given, [0, 1, 2])).verdict.outcome).toBe(verdict.outcome);
     }),
-    { numRuns: 6, endOnFailure: true },
+    { examples, numRuns: examples.length + 6, endOnFailure: true },
   );
   expect([...outcomes].sort()).toEqual(['inconclusive', 'pass', 'violation']);
 });
