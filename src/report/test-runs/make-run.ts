@@ -303,7 +303,15 @@ function resultsOf(plan: Plan, history: readonly HistoryEvent[], lastTerm: reado
   const checkers = openCheckers({ plan, model: 'kv', traced: true, checkers: [linearizability, raftSafety, performance], found: () => {} });
   for (const event of history) checkers.history(event);
   for (const event of lastTerm) checkers.trace({ kind: 'event', event });
-  return checkers.finish();
+  // The search for a smallest proof has a time limit. With a stopped clock, a busy machine makes the same run as an idle one.
+  const { now } = globalThis.performance;
+  const stoppedAt = globalThis.performance.now();
+  globalThis.performance.now = () => stoppedAt;
+  try {
+    return checkers.finish();
+  } finally {
+    globalThis.performance.now = now;
+  }
 }
 
 /**
