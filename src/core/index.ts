@@ -12,6 +12,7 @@ export * from './container.ts';
 export * from './crash-search.ts';
 export * from './deadline.ts';
 export * from './edn.ts';
+export * from './elections.ts';
 export * from './error.ts';
 export { ErrorScanner, withoutColors } from './error-lines.ts';
 export * from './evidence.ts';

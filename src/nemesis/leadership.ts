@@ -1,4 +1,5 @@
 import {
+  Elections,
   type FaultSpec,
   getOrInsert,
   type JsonObject,
@@ -14,7 +15,7 @@ import {
 import type { Proof } from './active-fault.ts';
 
 /**
- * The leader, according to the nodes' reports: the node that last reported to lead in the highest epoch. A report belongs to one boot, so a
+ * The leader, according to the nodes' reports: the node that was last elected in the highest epoch. A report belongs to one boot, so a
  * leader that was killed no longer leads, even if its last reports are read after its death.
  */
 export interface Leadership {
@@ -52,14 +53,24 @@ export function createLeadership(): Leadership {
   const lastBoot = new Map<NodeId, number>();
   const deadBoot = new Map<NodeId, number>();
   const roleOf = new Map<NodeId, { readonly role: string; readonly boot: number }>();
+  const elections = new Elections();
+
+  function leader(): NodeId | undefined {
+    if (leading === undefined || leading.boot <= (deadBoot.get(leading.node) ?? 0)) return undefined;
+    return leading.node;
+  }
 
   return {
-    observe({ node, boot, role, leads, epoch }) {
+    observe(observation) {
+      const { node, boot, role, leads, epoch } = observation;
+      const isElected = elections.observe(observation);
       const last = lastBoot.get(node);
       if (role !== undefined) roleOf.set(node, { role, boot: boot ?? last ?? firstBoot });
       if (boot !== undefined && (last === undefined || boot > last)) lastBoot.set(node, boot);
       if (leads !== true) return;
       if (leading?.epoch !== undefined && epoch !== undefined && epoch < leading.epoch) return;
+      const current = leader();
+      if (!isElected && current !== undefined && current !== node && elections.leads(current)) return;
       leading = { node, boot: boot ?? last ?? firstBoot, epoch };
     },
     started: (node, boot) => {
@@ -68,10 +79,7 @@ export function createLeadership(): Leadership {
     down: (node) => {
       deadBoot.set(node, lastBoot.get(node) ?? firstBoot);
     },
-    leader() {
-      if (leading === undefined || leading.boot <= (deadBoot.get(leading.node) ?? 0)) return undefined;
-      return leading.node;
-    },
+    leader,
     inRole: (role) => [...roleOf].flatMap(([node, last]) => (last.role === role && last.boot > (deadBoot.get(node) ?? 0) ? [node] : [])),
     highestEpoch: () => leading?.epoch,
   };

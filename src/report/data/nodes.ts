@@ -1,4 +1,13 @@
-import { defined, faultKindOf, type NodeId, type NodeObservation, type Plan, roundMs, type TraceEvent } from '../../core/index.ts';
+import {
+  defined,
+  Elections,
+  faultKindOf,
+  type NodeId,
+  type NodeObservation,
+  type Plan,
+  roundMs,
+  type TraceEvent,
+} from '../../core/index.ts';
 import type { DeathMark, FaultInterval, IndexSeries, NodeStateSpan, NodeTimeline, RoleChange } from './report-data.ts';
 
 export const ROLE_CHANGES_MAX = 10_000;
@@ -18,6 +27,7 @@ export class NodeCollector {
   readonly #firstStatusMs = new Map<number, number>();
   readonly #committed = new StepSeries();
   readonly #applied = new StepSeries();
+  readonly #elections = new Elections();
   #eventCount = 0;
   #boot = 0;
   electionsWon = 0;
@@ -47,6 +57,7 @@ export class NodeCollector {
       started.fromMs = atMs;
       started.isUp = true;
     }
+    if (this.#elections.observe(observation)) this.electionsWon += 1;
     this.#changeRole(observation);
     if (progress?.committed !== undefined) this.#committed.add(atMs, progress.committed);
     if (progress?.applied !== undefined) this.#applied.add(atMs, progress.applied);
@@ -72,7 +83,6 @@ export class NodeCollector {
     };
     if (next.role === undefined) return;
     if (last?.role === next.role && last.epoch === next.epoch && (last.leads === true) === next.leads) return;
-    if (next.leads && role !== undefined) this.electionsWon += 1;
     if (this.#roles.length >= ROLE_CHANGES_MAX) this.rolesOmitted += 1;
     else
       this.#roles.push({

@@ -452,24 +452,15 @@ interface Leader {
   readonly sinceMs: number;
 }
 
-/** Running nodes that considered themselves the leader, the highest epoch last. */
+/** Running nodes that considered themselves the leader. The last one has the highest epoch, or else was elected last. */
 export function leadersAt(run: Run, atMs: number): Leader[] {
   return run.data.nodes
     .flatMap((node) => {
-      const { role, leads, epoch } = roleAt(node, atMs) ?? {};
-      return role !== undefined && leads === true && stateAt(node, atMs) !== 'down'
-        ? [{ node: node.node, role: readable(role), epoch, sinceMs: sinceOf(run, node.node, atMs) }]
-        : [];
+      const change = roleAt(node, atMs);
+      if (change?.leads !== true || stateAt(node, atMs) === 'down') return [];
+      return [{ node: node.node, role: readable(change.role), epoch: change.epoch, sinceMs: change.atMs }];
     })
-    .sort((a, b) => (a.epoch ?? 0) - (b.epoch ?? 0));
-}
-
-/** When the node last became the leader. */
-function sinceOf(run: Run, name: string, atMs: number): number {
-  const roles = run.data.nodes.find(({ node }) => node === name)?.roles ?? [];
-  const before = roles.filter((change) => change.atMs <= atMs);
-  const last = before.findLastIndex(({ leads }, i) => leads === true && before[i - 1]?.leads !== true);
-  return before[last]?.atMs ?? 0;
+    .sort((a, b) => (a.epoch ?? 0) - (b.epoch ?? 0) || a.sinceMs - b.sinceMs);
 }
 
 /** A sentence about the node's role at that moment, and whether it was cut off, as far as this may have affected its answer. */

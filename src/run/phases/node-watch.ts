@@ -2,6 +2,7 @@ import type { Cluster, ClusterObserver, NodeDeath } from '../../cluster/index.ts
 import {
   defined,
   describeExit,
+  Elections,
   explainLog,
   FaultlineError,
   leadingService,
@@ -44,7 +45,7 @@ export class NodeWatch {
   /** Without the deaths that a disk fault excuses. */
   readonly deaths: NodeDeath[] = [];
   readonly late: LateStarts = new LateStarts();
-  /** Number of leaders so far. A node that is polled reports more than once that it leads. */
+  /** The number of leaders that were elected so far, and when the last one was seen. */
   elections: { readonly count: number; readonly lastAtMs: Ms } = { count: 0, lastAtMs: 0 };
   readonly #options: NodeWatchOptions;
   readonly #nemesis: Nemesis;
@@ -53,7 +54,7 @@ export class NodeWatch {
   readonly #excused: NodeId[] = [];
   readonly #halted = new Set<NodeId>();
   readonly #unstarted = new Set<NodeId>();
-  #lastLeader: NodeObservation | undefined;
+  readonly #elections = new Elections();
   #isOver = false;
 
   constructor(options: NodeWatchOptions, nemesis: Nemesis, evidence: LivenessEvidence, activity: Activity) {
@@ -149,11 +150,9 @@ export class NodeWatch {
   }
 
   #observed(observation: NodeObservation): void {
-    const { leads, node, epoch } = observation;
-    const isCounted = leadingService(servicesOf(this.#options.plan.system))?.nodes.includes(node) !== false;
-    if (leads === true && isCounted && (this.#lastLeader?.node !== node || this.#lastLeader.epoch !== epoch)) {
+    const isCounted = leadingService(servicesOf(this.#options.plan.system))?.nodes.includes(observation.node) !== false;
+    if (isCounted && this.#elections.observe(observation)) {
       this.elections = { count: this.elections.count + 1, lastAtMs: this.#options.cluster.clock.now() };
-      this.#lastLeader = observation;
     }
     this.#nemesis.observe(observation);
     this.#options.observed(observation);

@@ -1,4 +1,4 @@
-import { defined, type Finding, isJsonObject, type Json, type JsonObject, type NodeObservation } from '../../core/index.ts';
+import { defined, Elections, type Finding, isJsonObject, type Json, type JsonObject, type NodeObservation } from '../../core/index.ts';
 import { brief, describeTarget, formatCount, formatDuration, plural, readable } from '../../report/index.ts';
 import { type ShownFinding, shownFinding } from '../runs/read-run.ts';
 import { LIVE_FAULTS_MAX, LIVE_FINDINGS_MAX, type LiveState, type LiveView, RATE_SECONDS } from './live-state.ts';
@@ -66,6 +66,7 @@ export class LiveTally {
   #phase = 'starting';
   #safetyNs: number | undefined;
   #hasRoles = false;
+  readonly #elections = new Elections();
   #leader: { readonly node: string; readonly epoch: number | undefined } | undefined;
   #unreadable = 0;
   /** The run's time at its last event, and the real time at which that event was read. */
@@ -101,10 +102,12 @@ export class LiveTally {
     }
   }
 
-  observe({ node, role, leads, epoch }: NodeObservation): void {
+  observe(observation: NodeObservation): void {
+    const { node, role, leads, epoch } = observation;
+    const isElected = this.#elections.observe(observation);
     this.#hasRoles ||= role !== undefined;
     if (leads !== true || (epoch ?? 0) < (this.#leader?.epoch ?? 0)) return;
-    this.#leader = { node: shown(node), epoch };
+    if (isElected || this.#leader === undefined || !this.#elections.leads(this.#leader.node)) this.#leader = { node, epoch };
   }
 
   found(checker: string, finding: Finding): void {
@@ -147,7 +150,8 @@ export class LiveTally {
   }
 
   #describeLeader(epochName: string): string | undefined {
-    const { node, epoch } = this.#leader ?? {};
+    const node = this.#leader && shown(this.#leader.node);
+    const epoch = this.#leader?.epoch;
     return epoch === undefined ? node : `${node}, ${shown(epochName)} ${epoch}`;
   }
 

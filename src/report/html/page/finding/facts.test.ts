@@ -26,6 +26,15 @@ describe('two leaders at one moment', () => {
     expect(factsWith(4)).toContain('n2 of term 3 (since 0.05 s) and n4 of term 4 (since 0.15 s). Only the highest term counts.');
   });
 
+  it('without epochs are named in the order of their elections, and not accused', () => {
+    const observations = [
+      { node: 'n4', atMs: 50, role: 'leader', leads: true },
+      { node: 'n2', atMs: 150, role: 'leader', leads: true },
+    ];
+    const run = openRun(collectReport({ ...base, history: [], trace: [], observations }));
+    expect(factsOf(run, 200, undefined)[0]).toMatch(/: n4 \(since 0.05 s\) and n2 \(since 0.15 s\)\.$/);
+  });
+
   it('of one epoch are described as forbidden', () => {
     expect(factsWith(3)).toContain('Of one term there must never be two');
     expect(factsWith(3)).not.toContain('Only the highest term counts');

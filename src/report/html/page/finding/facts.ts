@@ -55,13 +55,11 @@ function leaderFacts(run: Run, atMs: number): string[] {
   const highest = leaders.at(-1)?.epoch;
   const rivals = leaders.filter(({ epoch }) => epoch === highest).length;
   const epochName = readable(run.data.epochName);
-  return [
-    `${leaders.length} nodes considered themselves the ${role} at that moment: ${claims.join(' and ')}. ${
-      rivals === 1
-        ? `Only the highest ${epochName} counts.`
-        : `${highest === undefined ? 'There' : `Of one ${epochName} there`} must never be two: each can commit entries that the other does not know.`
-    }`,
-  ];
+  const fact = `${leaders.length} nodes considered themselves the ${role} at that moment: ${claims.join(' and ')}.`;
+  // Without epochs, a replaced leader that has kept its role looks like a rival.
+  if (highest === undefined) return [fact];
+  if (rivals === 1) return [`${fact} Only the highest ${epochName} counts.`];
+  return [`${fact} Of one ${epochName} there must never be two: each can commit entries that the other does not know.`];
 }
 
 function faultFacts(run: Run, atMs: number): string[] {
