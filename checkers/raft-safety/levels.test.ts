@@ -236,6 +236,9 @@ describe('storage events', () => {
   it.each<[string, Step[]]>([
     ['election-safety: a voted twice in term 2', [['a', 'store-term', { term: 2, votedFor: 'b' }]]],
     ['monotonic: a went back from term 2 to term 1', [['a', 'store-term', { term: 1 }]]],
+    ['monotonic: a erased its vote in term 2', [['a', 'store-term', { term: 2, votedFor: null }]]],
+    ['monotonic: a erased its vote in term 2', [again({}), ['a', 'store-term', { term: 2, votedFor: 0 }]]],
+    ['recovery: a forgot its vote in term 2', [again({ votedFor: null }), ['a', 'store-term', { term: 2, votedFor: null }]]],
     ['monotonic: a applied an entry again', [applied, applied]],
     ['recovery: a forgot its term', [again({ term: 1 })]],
     ['recovery: a forgot its vote in term 2', [again({ votedFor: '' })]],
@@ -261,6 +264,14 @@ describe('storage events', () => {
     ],
     ['a write that the crash kept out of the trace', [again({ term: 3, votedFor: 'b', entries: log(1, 1, 3) })]],
     ['a snapshot that the crash kept out of the trace', [again({ entries: [], snapshot: { index: 2, term: 2 } })]],
+    ['a term that is stored again, apart from its vote', [['a', 'store-term', { term: 2 }]]],
+    [
+      'a new term without a vote',
+      [
+        ['a', 'store-term', { term: 3, votedFor: null }],
+        ['a', 'store-term', { term: 3, votedFor: null }],
+      ],
+    ],
     ['an older snapshot', [applied, ['a', 'state-restore'], applied]],
     [
       'obsolete entries up to a snapshot',

@@ -87,9 +87,9 @@ export const raftRules: Readonly<Record<RuleName, CheckerRule>> = {
     explains: 'lost-write',
   },
   monotonic: {
-    holds: 'Within one boot the term, the commit index and the applied index never decrease.',
-    title: 'a term or commit index went back',
-    why: 'Terms and commit indexes only increase. A node on which one decreases has undone a decision that other nodes rely on.',
+    holds: 'Within one boot the term, the commit index and the applied index never decrease. A stored vote stays for its whole term.',
+    title: 'a term or commit index went back, or a vote was erased',
+    why: 'Terms and commit indexes only increase, and a vote holds for its term. Otherwise a node has undone a decision that other nodes rely on.',
     rank: 9,
   },
   truncation: {

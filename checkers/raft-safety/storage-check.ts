@@ -102,6 +102,7 @@ export class StorageCheck {
     if (vote?.term === term && votedFor !== undefined && candidateOf(votedFor) !== vote.candidate) {
       const what = `came back in term ${term} with ${votedFor ? `a vote for ${votedFor}` : 'no vote'}, though it had voted for ${vote.candidate} in that term`;
       this.#violated('recovery', `forgot its vote in term ${term}`, what, vote.location, location);
+      this.#vote = undefined;
     }
     // What a later start finds may be only in the page cache.
     if (event.boot === 1) this.#term ??= { term, location };
@@ -132,10 +133,20 @@ export class StorageCheck {
       const what = `stored term ${term} after term ${known.term}`;
       this.#violated('monotonic', `went back from term ${known.term} to term ${term}`, what, known.location, location);
     }
+    // An event without `votedFor` says nothing about the vote: such a store may write the same term again.
+    if (votedFor !== undefined && candidate === undefined && term === known?.term) this.#eraseVote(term, location);
     if (known === undefined || term > known.term) this.#term = { term, location };
     if (candidate === undefined) return;
     this.#facts.voted(term, candidate, location);
     if (term >= (this.#vote?.term ?? 0)) this.#vote = { term, candidate, location };
+  }
+
+  #eraseVote(term: number, location: TraceLocation): void {
+    const vote = this.#vote;
+    if (vote?.term !== term) return;
+    const what = `stored term ${term} with no vote, though it had voted for ${vote.candidate} in that term, so it could vote again`;
+    this.#violated('monotonic', `erased its vote in term ${term}`, what, vote.location, location);
+    this.#vote = undefined;
   }
 
   #storeEntries(entries: readonly EntryFact[], location: TraceLocation): void {
