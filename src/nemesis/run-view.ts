@@ -38,8 +38,10 @@ export interface NodeActivity {
   readonly writes: ReadonlyMap<string, ReadonlyMap<NodeId, Ms>>;
   /** The nodes without which a write has succeeded. */
   readonly notNeededForWrites: ReadonlySet<NodeId>;
-  /** The nodes that have not worked since a fault broke a link of theirs, with that fault. */
+  /** The nodes that have not both answered and caught up since a fault broke a link of theirs, with that fault. */
   readonly awaitingRecovery: ReadonlyMap<NodeId, string>;
+  /** Those of them that have answered, but lack progress that the others had when the fault ended. */
+  readonly behind: ReadonlySet<NodeId>;
   /** The nodes that have worked again after such a fault, without a restart in between. */
   readonly recovered: ReadonlyMap<NodeId, string>;
   /** The nodes that were restarted first, with both faults. */

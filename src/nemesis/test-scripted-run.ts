@@ -87,6 +87,7 @@ export class ScriptedRun {
         writes: new Map(),
         notNeededForWrites: new Set(),
         awaitingRecovery: new Map(),
+        behind: new Set(),
         recovered: new Map(),
         restartedBeforeRecovery: new Map(),
         hasAnswered: () => true,

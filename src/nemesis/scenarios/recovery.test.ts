@@ -17,3 +17,9 @@ it('repeats the fault whose effect a restart has hidden, on the same node', () =
 it('has no goal before any link was broken', () => {
   expect(new ScriptedRun({ faults: ['kill'] }).goal('recovery/cluster')).toBeUndefined();
 });
+
+it('is not met while a node is behind, even if it has recovered from an earlier fault', () => {
+  const activity = { recovered: new Map([['n2', 'f1']]), awaitingRecovery: new Map([['n2', 'f4']]), behind: new Set(['n2']) };
+  const goal = new ScriptedRun({ faults: ['partition'], activity }).goal('recovery/cluster');
+  expect(goal).toMatchObject({ required: false, lack: 'n2 had not caught up with the others after f4' });
+});

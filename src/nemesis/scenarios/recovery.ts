@@ -1,6 +1,7 @@
 /**
- * A node must work again by itself after a broken link. If a restart came before it could show
- * that, the fault is repeated. A node that is never restarted afterwards shows it in the final checks.
+ * A node must work again by itself after a broken link: it answers, and catches up if it reports
+ * its progress. If a restart came before it could show that, the fault is repeated.
+ * A node that is never restarted afterwards shows it in the final checks.
  */
 import { goal, type NodeId, pursuesGoals, type Script, type ServicePlan } from '../../core/index.ts';
 import { specOf, underLoad } from '../combinators.ts';
@@ -36,6 +37,12 @@ export const recovery: GoalScenario<GoalPlace & { readonly service: ServicePlan 
       required: pursuesGoals(view.plan),
       advice: 'Leave time between a broken link and the next restart',
     };
+    const behind = service.nodes.find((node) => view.activity.behind.has(node));
+    if (hidden === undefined && behind !== undefined) {
+      // Another fault would not help, and the check of convergence decides whether this is a violation.
+      const lack = `${behind} had not caught up with the others after ${view.activity.awaitingRecovery.get(behind)}`;
+      return goal({ ...text, lack, required: false, advice: 'Let `converged` compare the progress of the nodes' }, false);
+    }
     return goal(text, hidden === undefined && proofs.join(', '));
   },
 };

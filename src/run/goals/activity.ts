@@ -1,4 +1,4 @@
-/** Follows what the nodes do during a run, as clients and links show it. The goals take their evidence from here. */
+/** Follows what the nodes do during a run, as clients, links and their progress show it. The goals take their evidence from here. */
 import {
   type ClientEvent,
   type Clock,
@@ -12,6 +12,7 @@ import {
   type LinkUse,
   type Ms,
   type NodeId,
+  type NodeObservation,
   nodesForClients,
   type Plan,
   parseLink,
@@ -23,6 +24,7 @@ import {
 } from '../../core/index.ts';
 import type { FaultStart, NodeActivity } from '../../nemesis/index.ts';
 import { isQuery, isUnanswered } from './application-goals.ts';
+import { CatchUp } from './catch-up.ts';
 
 /** The time of a fault's event may differ by this much from the time at which its process really ends or starts. */
 const DYING_MS: Ms = 80;
@@ -64,8 +66,10 @@ export class Activity implements NodeActivity {
   readonly recovered: Map<NodeId, string> = new Map();
   /** For each node that was restarted before it had worked again: the fault that broke its link, and the one that restarted it. */
   readonly restartedBeforeRecovery: Map<NodeId, { readonly broken: string; readonly restarted: string }> = new Map();
-  /** The nodes that have not worked since a fault broke a link of theirs, with that fault. */
+  /** The nodes that have not both answered and caught up since a fault broke a link of theirs, with that fault. */
   readonly awaitingRecovery: Map<NodeId, string> = new Map();
+  /** The nodes of `awaitingRecovery` that have answered, but have not caught up. */
+  readonly behind: Set<NodeId> = new Set();
   /** The nodes without which a write has succeeded. */
   readonly notNeededForWrites: Set<NodeId> = new Set();
   /** For each kind of write: when the last one began that each node has acknowledged. A driver may not name the node: that is `''`. */
@@ -74,6 +78,7 @@ export class Activity implements NodeActivity {
   readonly unanswered: Map<string, Map<NodeId, Ms>> = new Map();
   lastFaultEndMs: Ms = 0;
   readonly #options: ActivityOptions;
+  readonly #catchUp: CatchUp;
   readonly #open = new Map<number, ClientEvent>();
   readonly #answeredAtMs = new Map<NodeId, Ms>();
   readonly #startedAtMs = new Map<NodeId, Ms>();
@@ -89,6 +94,7 @@ export class Activity implements NodeActivity {
 
   constructor(options: ActivityOptions) {
     this.#options = options;
+    this.#catchUp = new CatchUp(options.plan.system);
   }
 
   /** Whether several nodes take writes side by side. Otherwise a node may leave them to another one after a failover. */
@@ -123,10 +129,15 @@ export class Activity implements NodeActivity {
     if (isAnswer(error, this.#options.errors)) this.#answered(node);
   }
 
+  observe(observation: Pick<NodeObservation, 'node' | 'progress'>): void {
+    if (observation.progress === undefined) return;
+    this.#catchUp.observe(observation);
+    for (const node of this.behind) this.#recoverIfCaughtUp(node);
+  }
+
   /** To be called when probes and queries have shown that every node works. */
   allRecovered(): void {
-    for (const [node, fault] of this.awaitingRecovery) this.recovered.set(node, fault);
-    this.awaitingRecovery.clear();
+    for (const node of this.awaitingRecovery.keys()) this.#recoverIfCaughtUp(node);
   }
 
   hasAnswered(node: NodeId): boolean {
@@ -209,8 +220,20 @@ export class Activity implements NodeActivity {
     this.#answeredAtMs.set(node, this.#options.clock.now());
     // A node that answers is no longer down, though its fault ends only when it is ready.
     if (this.#downSinceMs.has(node)) this.#downSinceMs.set(node, Number.POSITIVE_INFINITY);
+    this.#recoverIfCaughtUp(node);
+  }
+
+  /** For a node that has answered. That alone proves little: a node that no longer replicates still says `not-leader`. */
+  #recoverIfCaughtUp(node: NodeId): void {
     const fault = this.awaitingRecovery.get(node);
-    if (fault !== undefined && this.awaitingRecovery.delete(node)) this.recovered.set(node, fault);
+    if (fault === undefined) return;
+    if (this.#catchUp.isBehind(node)) {
+      this.behind.add(node);
+      return;
+    }
+    this.behind.delete(node);
+    this.awaitingRecovery.delete(node);
+    this.recovered.set(node, fault);
   }
 
   #faultBegan({ id, kind, target }: JsonObject, atMs: Ms): void {
@@ -224,6 +247,9 @@ export class Activity implements NodeActivity {
     if (!restartsNodes(String(kind))) return;
     for (const node of targets) {
       this.#stoppedAtMs.set(node, atMs);
+      // An earlier recovery does not excuse a node that has had its time to catch up.
+      if (this.behind.has(node) && atMs - this.lastFaultEndMs > plan.phases.convergenceMs) this.recovered.delete(node);
+      this.behind.delete(node);
       const broken = this.awaitingRecovery.get(node);
       if (broken !== undefined && this.awaitingRecovery.delete(node))
         this.restartedBeforeRecovery.set(node, { broken, restarted: String(id) });
@@ -239,7 +265,10 @@ export class Activity implements NodeActivity {
     for (const node of targets) {
       if (stateUnder(kind) !== undefined) this.#downSinceMs.delete(node);
       if (restartsNodes(kind)) this.#startedAtMs.set(node, atMs);
-      if (needsRecovery) this.awaitingRecovery.set(node, id);
+      if (!needsRecovery) continue;
+      this.awaitingRecovery.set(node, id);
+      this.behind.delete(node);
+      this.#catchUp.begin(node);
     }
   }
 }

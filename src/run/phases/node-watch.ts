@@ -22,7 +22,7 @@ import type { Nemesis } from '../../nemesis/index.ts';
 import type { Recorder } from '../clients/recorder.ts';
 import { type Activity, seesLinks } from '../goals/activity.ts';
 import { LateStarts, type LivenessEvidence } from './liveness.ts';
-import { askNodes, describeException } from './statuses.ts';
+import { answersIn, askNodes, describeException, type StatusResponses } from './statuses.ts';
 
 /** Time between two status requests. */
 const STATUS_INTERVAL_MS = 200;
@@ -126,6 +126,13 @@ export class NodeWatch {
     });
   }
 
+  /** Takes the progress from the statuses of a final check, since the run may end before the next poll. */
+  noteProgress(bodies: StatusResponses): void {
+    for (const [node, body] of answersIn(bodies)) {
+      this.#activity.observe({ node, ...serviceOf(this.#options.system, node).observation.readStatus?.(body) });
+    }
+  }
+
   stopPolling(): void {
     this.#isOver = true;
   }
@@ -154,6 +161,7 @@ export class NodeWatch {
     if (isCounted && this.#elections.observe(observation)) {
       this.elections = { count: this.elections.count + 1, lastAtMs: this.#options.cluster.clock.now() };
     }
+    this.#activity.observe(observation);
     this.#nemesis.observe(observation);
     this.#options.observed(observation);
   }

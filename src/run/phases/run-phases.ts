@@ -422,6 +422,7 @@ class Phases implements RunPhases {
       if (this.#over) return;
       if (result.state === 'apart' && this.#foundUnavailable()) return this.#holdAndFinish();
       this.#evidence.convergence = result;
+      if (result.bodies !== undefined) this.#watch.noteProgress(result.bodies);
       const { plan, system } = this.#options;
       if (plan.system.from !== undefined) this.#evidence.overlooked = describeOverlooked(system, result.bodies);
       if (plan.phases.finalReadsMs === 0 || this.#isJudged) this.#holdAndFinish();
