@@ -286,6 +286,10 @@ describe('storage events', () => {
     expect(check(trace(...begun, ...steps), 'storage')).toMatchObject({ verdict: 'valid' });
   });
 
+  it('name the full trace as the next level', () => {
+    expect(check(trace(...begun), 'storage').nextLevel).toContain('a full trace');
+  });
+
   it('make the verdict unknown if one is malformed', () => {
     expect(check(trace(...begun, ['a', 'store-entries', { entries: [{ index: 4, term: 2 }] }]))).toMatchObject({
       verdict: 'unknown',

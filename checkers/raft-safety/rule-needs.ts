@@ -55,6 +55,12 @@ export const ruleNeeds: Readonly<Record<RuleName, Needs>> = {
 
 export type Level = 'status' | 'storage' | 'full';
 
+/** How a system gets from a level to the next one. */
+export const nextLevels: Readonly<Partial<Record<Level, string>>> = {
+  status: 'let the nodes write storage events (level 2), which show lost votes and entries',
+  storage: 'let the nodes write a full trace (level 3), which shows wrong commits and unconfirmed reads',
+};
+
 /** What would let the rule be evaluated, at the level that the system is at or the nearest one above. */
 export function whatEnables(rule: RuleName, level: Level, declaration: Declaration): string {
   const { status, storage, full, declared = [] } = ruleNeeds[rule];

@@ -1,6 +1,7 @@
 import {
   type CheckerResult,
   type CheckerSession,
+  defined,
   type Finding,
   getOrInsert,
   type Json,
@@ -14,7 +15,7 @@ import { problemIn } from './event-schema.ts';
 import { GroupCheck } from './group-check.ts';
 import { Ledger } from './ledger.ts';
 import { type RuleName, ruleNames } from './rule-names.ts';
-import { type Level, whatEnables } from './rule-needs.ts';
+import { type Level, nextLevels, whatEnables } from './rule-needs.ts';
 import type { Restarts } from './status-check.ts';
 import type { StorageEvent } from './storage-check.ts';
 import { readEvent } from './trace.ts';
@@ -98,7 +99,8 @@ export class RaftSafetySession implements CheckerSession {
     const level = this.#level();
     const idle = ruleNames.filter((rule) => result.counts?.[rule] === 0);
     const notEvaluated = Object.fromEntries(idle.map((rule) => [rule, whatEnables(rule, level, this.#declaration)]));
-    if (result.verdict !== 'valid' || !this.#isVacuous(result.counts ?? {})) return { ...result, notEvaluated };
+    if (result.verdict !== 'valid' || !this.#isVacuous(result.counts ?? {}))
+      return { ...result, notEvaluated, ...defined({ nextLevel: nextLevels[level] }) };
     return {
       ...result,
       verdict: 'unknown',

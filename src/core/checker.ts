@@ -201,6 +201,8 @@ export interface CheckerResult {
   readonly rules?: Readonly<Record<string, number>>;
   /** For each rule that was never evaluated: what the system would have to report. */
   readonly notEvaluated?: Readonly<Record<string, string>>;
+  /** What the system could report next so that more is checked. It ends the sentence "To check more, ...". */
+  readonly nextLevel?: string;
   /** A checker's own figures for the report, which draws `LanesData` and shows anything else as a tree. */
   readonly data?: Json;
 }

@@ -56,6 +56,17 @@ describe('the verdict in the terminal', () => {
       expect(verbose).toContain(part);
   });
 
+  it.each([
+    [{ nextLevel: 'write a trace' }, 'To check more, write a trace'],
+    [{}, 'The report says what each needs'],
+  ])('does not call a pass safe if most rules were not checked: %o', (more, remedy) => {
+    const valid = { verdict: 'valid', findings: [] } as const;
+    const protocol = { ...valid, rules: { a: 3, b: 0, c: 0 }, notEvaluated: { b: 'votes', c: 'commits' }, ...more };
+    const text = formatVerdict({ ...verdictOf('pass'), results: { linearizability: valid, protocol } }, { color: false });
+    expect(text).toMatch(/^PASS {2}Linearizable under 5 faults/);
+    expect(text).toContain(`  not checked 2 of 3 rules of protocol. ${remedy}\n`);
+  });
+
   it('shows one finding of each kind, and counts its repetitions', () => {
     const verdict = verdictOf('violation');
     const finding = { rule: 'x', message: 'This is wrong.' };

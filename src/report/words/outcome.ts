@@ -13,6 +13,7 @@ import {
 } from '../../core/index.ts';
 import { describeFinding, describeLoss, findingsInOrder, leadingFinding, levelsOf } from '../../findings/index.ts';
 import { causeOfFailure, explainFailure } from './readable.ts';
+import { describeUnchecked } from './rules.ts';
 import { levelLines, summaryLines } from './transactions.ts';
 
 export { formatCount, formatDuration, formatSeconds, plural };
@@ -62,14 +63,17 @@ function explainPass(verdict: RunVerdict): OutcomeText {
   // A rule that was never evaluated proves nothing, so it is not counted as kept.
   const rules = [...(evaluatedRules(results)?.values() ?? [])].filter((count) => count > 0);
   const times = rules.reduce((total, count) => total + count, 0);
-  const safe = rules.length > 0 && withRules.every((result) => result.verdict === 'valid');
+  const keptRules = rules.length > 0 && withRules.every((result) => result.verdict === 'valid');
+  const unchecked = describeUnchecked(results);
+  const safe = keptRules && unchecked.length === 0;
   const claims = [
     linearizable
       ? `One order of the operations explains every answer${keys === undefined ? '' : ` for ${plural(keys, 'key')}`}: the history is linearizable.`
       : undefined,
     ...Object.values(results).flatMap(levelLines),
     ...Object.values(results).flatMap(summaryLines),
-    safe ? `The nodes violated no rule: ${plural(rules.length, 'rule')} checked, ${plural(times, 'time')} in all.` : undefined,
+    keptRules ? `The nodes violated no rule: ${plural(rules.length, 'rule')} checked, ${plural(times, 'time')} in all.` : undefined,
+    ...unchecked.map((line) => `Not checked: ${line}.`),
     `${capitalize(plural(verdict.ops.ok, 'operation'))} succeeded, ${formatCount(verdict.ops.fail)} failed and ${formatCount(verdict.ops.info)} ended unknown, in ${describeDuration(verdict)}${describeFaultsInForce(verdict)}.`,
     verdict.note === undefined ? undefined : asSentence(verdict.note),
   ];
