@@ -27,6 +27,8 @@ export class NodeCollector {
   readonly #firstStatusMs = new Map<number, number>();
   readonly #committed = new StepSeries();
   readonly #applied = new StepSeries();
+  /** Only its times are used. */
+  readonly #polls = new StepSeries();
   readonly #elections = new Elections();
   #eventCount = 0;
   #boot = 0;
@@ -59,6 +61,7 @@ export class NodeCollector {
     }
     if (this.#elections.observe(observation)) this.electionsWon += 1;
     this.#changeRole(observation);
+    if (polled !== undefined && role !== undefined) this.#polls.add(atMs, 0);
     if (progress?.committed !== undefined) this.#committed.add(atMs, progress.committed);
     if (progress?.applied !== undefined) this.#applied.add(atMs, progress.applied);
   }
@@ -67,6 +70,7 @@ export class NodeCollector {
     return {
       node: this.node,
       roles: this.#roles,
+      polledAtMs: this.#polls.finish().atMs,
       states: this.#states(faults, deaths, endMs),
       clock: clockOf(this.node, plan, faults, endMs),
       committed: this.#committed.finish(),
@@ -74,7 +78,7 @@ export class NodeCollector {
     };
   }
 
-  #changeRole({ atMs, role, leads, epoch }: NodeObservation): void {
+  #changeRole({ atMs, role, leads, epoch, polled }: NodeObservation): void {
     const last = this.#roles.at(-1);
     const next = {
       role: role ?? last?.role,
@@ -89,6 +93,7 @@ export class NodeCollector {
         atMs,
         role: next.role,
         ...(next.leads ? { leads: true } : {}),
+        ...(polled === undefined ? {} : { isPolled: true }),
         ...defined({ epoch: next.epoch }),
       });
   }

@@ -186,6 +186,8 @@ export interface NodeTimeline {
   readonly node: NodeId;
   /** Each role lasts until the next. */
   readonly roles: readonly RoleChange[];
+  /** When statuses told the node's role, in order. A long run keeps only some. */
+  readonly polledAtMs: readonly Ms[];
   readonly states: readonly NodeStateSpan[];
   /** Offset of the node's clock from true time, if a fault or the plan changed it; linear between the points. */
   readonly clock: IndexSeries;
@@ -199,6 +201,8 @@ export interface RoleChange {
   readonly role: string;
   /** A node in this role leads the others. */
   readonly leads?: true;
+  /** The role comes from a status, so it is known only at the times of the polls. */
+  readonly isPolled?: true;
   /** Absent if the system has no epochs. */
   readonly epoch?: number;
 }

@@ -92,6 +92,18 @@ describe('the description of a node', () => {
     expect(nodeSentence(run, 'elsewhere', 160)).toBeUndefined();
   });
 
+  it('gives the age of a role that comes from a poll', () => {
+    const polls = (node: string, role: string, ...times: number[]): NodeObservation[] =>
+      times.map((atMs) => ({ node, atMs, role, leads: role === 'leader', epoch: 2, polled: { askedAtMs: atMs } }));
+    const observations = [...polls('n1', 'follower', 10, 210, 410), ...polls('n2', 'leader', 50)];
+    const run = openRun(collectReport({ ...base, history: [], trace: [], observations }));
+    expect(nodeSentence(run, 'n1', 300)).toBe(
+      'n1 was a follower in term 2 according to a status 90 ms old; n2 led term 2 according to a status 250 ms old.',
+    );
+    expect(nodeSentence(run, 'n2', 300)).toBe('n2 was the leader of term 2 according to a status 250 ms old.');
+    expect(nodeSentence(run, 'n1', 20)).toContain('no node was known to lead');
+  });
+
   it('does not describe a node of the majority as cut off', () => {
     const run = runUnder(partition('halves'), ['n1', 'n2']);
     expect(nodeSentence(run, 'n1', 160)).toContain('n1 had been cut off');

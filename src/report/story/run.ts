@@ -97,6 +97,14 @@ export function roleAt(node: NodeTimeline, atMs: number): RoleChange | undefined
   return node.roles[next - 1];
 }
 
+/** The age of the status that gives the node's role at this time. Undefined for a role from a trace, which shows every change. */
+export function roleAgeMs(node: NodeTimeline, atMs: number): number | undefined {
+  const role = roleAt(node, atMs);
+  if (role?.isPolled !== true) return undefined;
+  const polledAtMs = node.polledAtMs.findLast((each) => each <= atMs) ?? 0;
+  return Math.round(atMs - Math.max(role.atMs, polledAtMs));
+}
+
 export function stateAt(node: NodeTimeline, atMs: number): 'down' | 'paused' | undefined {
   const states = node.states.filter(({ fromMs, toMs }) => fromMs <= atMs && atMs < toMs).map(({ state }) => state);
   return states.includes('down') ? 'down' : states[0];

@@ -5,6 +5,7 @@ import {
   brief,
   capitalize,
   describeOrigin,
+  formatCount,
   formatMs,
   formatSeconds,
   plural,
@@ -13,7 +14,7 @@ import {
   stepsOfTransactions,
 } from '../words/index.ts';
 import { readExplanation, rowOf } from './explanation.ts';
-import { epochText, openRun, type Run, roleAt, stateAt, type TitledFinding } from './run.ts';
+import { epochText, openRun, type Run, roleAgeMs, roleAt, stateAt, type TitledFinding } from './run.ts';
 
 const HEADLINE_CHARS_MAX = 260;
 const FAULTS_DESCRIBED_MAX = 3;
@@ -413,10 +414,10 @@ export function faultClause(run: Run, fault: FaultInterval, atMs: number): strin
 function leaderTitles(run: Run, { stops, span }: FaultInterval, atMs: number): ReadonlyMap<string, string> {
   const now = leadersAt(run, atMs).at(-1);
   const then = span === undefined ? [] : leadersAt(run, span.fromMs - 1);
-  const titles = new Map(then.map(({ node, role }) => [node, `${node === now?.node ? '' : 'then '}the ${role}`]));
+  const titles = new Map(then.map(({ node, role, ageMs }) => [node, `${node === now?.node ? '' : 'then '}the ${role}${ageText(ageMs)}`]));
   // A node that became leader during the fault is named too, unless the fault stopped nodes: a node stopped before it led was no leader
   // then.
-  if (now !== undefined && stops !== 'down') titles.set(now.node, `the ${now.role}`);
+  if (now !== undefined && stops !== 'down') titles.set(now.node, `the ${now.role}${ageText(now.ageMs)}`);
   return titles;
 }
 
@@ -450,6 +451,13 @@ interface Leader {
   readonly role: string;
   readonly epoch: number | undefined;
   readonly sinceMs: number;
+  /** Given if the role comes from a poll. */
+  readonly ageMs: number | undefined;
+}
+
+/** Follows a role that comes from a poll, because the node may have had another one by then. */
+export function ageText(ageMs: number | undefined): string {
+  return ageMs === undefined ? '' : ` according to a status ${formatCount(ageMs)} ms old`;
 }
 
 /** Running nodes that considered themselves the leader. The last one has the highest epoch, or else was elected last. */
@@ -458,7 +466,7 @@ export function leadersAt(run: Run, atMs: number): Leader[] {
     .flatMap((node) => {
       const change = roleAt(node, atMs);
       if (change?.leads !== true || stateAt(node, atMs) === 'down') return [];
-      return [{ node: node.node, role: readable(change.role), epoch: change.epoch, sinceMs: change.atMs }];
+      return [{ node: node.node, role: readable(change.role), epoch: change.epoch, sinceMs: change.atMs, ageMs: roleAgeMs(node, atMs) }];
     })
     .sort((a, b) => (a.epoch ?? 0) - (b.epoch ?? 0) || a.sinceMs - b.sinceMs);
 }
@@ -467,18 +475,20 @@ export function leadersAt(run: Run, atMs: number): Leader[] {
 export function nodeSentence(run: Run, name: string, atMs: number): string | undefined {
   const node = run.data.nodes.find((each) => each.node === name);
   const role = node === undefined ? undefined : roleAt(node, atMs);
-  if (role === undefined) return undefined;
+  if (node === undefined || role === undefined) return undefined;
+  const age = ageText(roleAgeMs(node, atMs));
   const leaders = leadersAt(run, atMs);
   const top = leaders.at(-1);
   const cutOff = faultsDuring(run, atMs, atMs).find((fault) => isCutOff(run, fault, name));
   const cutText = cutOff?.span === undefined ? '' : `${readable(name)} had been cut off since ${formatSeconds(cutOff.span.fromMs)}`;
   const who = cutText === '' ? readable(name) : `${cutText} and`;
-  const title = `the ${readable(role.role)}${epochText(run, role.epoch, ' of ')}`;
-  const led = top === undefined ? 'no node led' : `${readable(top.node)} led${epochText(run, top.epoch, ' ')}`;
+  const title = `the ${readable(role.role)}${epochText(run, role.epoch, ' of ')}${age}`;
+  const nobody = age === '' ? 'no node led' : 'no node was known to lead';
+  const led = top === undefined ? nobody : `${readable(top.node)} led${epochText(run, top.epoch, ' ')}`;
   if (role.leads === true && top !== undefined && top.node !== name)
-    return `${who} still considered itself ${title}; ${led} since ${formatSeconds(top.sinceMs)}.`;
+    return `${who} still considered itself ${title}; ${led} since ${formatSeconds(top.sinceMs)}${ageText(top.ageMs)}.`;
   if (role.leads === true) return `${who} was ${title}.`;
-  return `${who} was a ${readable(role.role)}${epochText(run, role.epoch, ' in ')} at that moment; ${led}.`;
+  return `${who} was a ${readable(role.role)}${epochText(run, role.epoch, ' in ')}${age || ' at that moment'}; ${led}${ageText(top?.ageMs)}.`;
 }
 
 /** Whether the fault left the node without a majority, counting the nodes that it still reached in both directions. */

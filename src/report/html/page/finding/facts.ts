@@ -1,6 +1,6 @@
 import type { Explanation, Scene } from '../../../story/explanation.ts';
 import { epochText, type Run, stateAt } from '../../../story/run.ts';
-import { describeCall, leadersAt } from '../../../story/story.ts';
+import { ageText, describeCall, leadersAt } from '../../../story/story.ts';
 import { brief, describeStruck, formatSeconds, plural, readable } from '../../../words/index.ts';
 
 const TEXT_CHARS_MAX = 70;
@@ -45,10 +45,13 @@ function sceneFacts(run: Run, { rows, ordered, states }: Scene): string[] {
 
 function leaderFacts(run: Run, atMs: number): string[] {
   const leaders = leadersAt(run, atMs);
+  const isPolled = run.data.nodes.some(({ polledAtMs }) => polledAtMs.length > 0);
+  if (leaders.length === 0 && isPolled) return ['No running node was the leader according to its last status.'];
   if (leaders.length === 0)
     return run.data.nodes.some(({ roles }) => roles.length > 0) ? ['No node considered itself the leader at that moment.'] : [];
   const claims = leaders.map(
-    ({ node, epoch, sinceMs }) => `${readable(node)}${epochText(run, epoch, ' of ')} (since ${formatSeconds(sinceMs)})`,
+    ({ node, epoch, sinceMs, ageMs }) =>
+      `${readable(node)}${epochText(run, epoch, ' of ')} (since ${formatSeconds(sinceMs)})${ageText(ageMs)}`,
   );
   const role = leaders.at(-1)?.role ?? 'leader';
   if (leaders.length === 1) return [`The ${role} at that moment was ${claims[0]}.`];
