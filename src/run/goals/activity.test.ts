@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { Clock, JsonObject } from '../../core/index.ts';
-import { simulatedPlan } from '../test-simulated.ts';
+import type { Clock, JsonObject, Plan, TraceEvent } from '../../core/index.ts';
+import { runPlan, simulatedPlan } from '../test-simulated.ts';
 import { Activity } from './activity.ts';
 
 /** A partition of n1 has just ended, and n1, n2 and n3 have applied this many entries. */
@@ -71,4 +71,19 @@ it.each([
   report(20);
   expect(activity.restartedBeforeRecovery.get('n1')).toEqual({ broken: 'f2', restarted: 'f3' });
   expect(activity.recovered.get('n1')).toBe(proof);
+});
+
+it('a run does not meet the goal if the progress of a node stands still', () => {
+  const plan: Plan = {
+    ...simulatedPlan,
+    faults: [{ id: 'f1', kind: 'partition', shape: 'isolate', target: ['n1'], when: { atMs: 1000 }, forMs: 800 }],
+  };
+  const stuck = runPlan(plan, (expansion) => {
+    const [service] = expansion.system.services;
+    const observe = (event: TraceEvent) => (event.node === 'n1' ? { progress: { applied: 1 } } : service.observation.observe?.(event));
+    const services = [{ ...service, observation: { ...service.observation, observe } }] as const;
+    return { ...expansion, system: { ...expansion.system, services } };
+  });
+  expect(stuck.verdict.goals).toContainEqual(expect.objectContaining({ lack: 'n1 had not caught up with the others after f1' }));
+  expect(runPlan(plan).verdict.goals).toContainEqual(expect.objectContaining({ evidence: 'n1 after f1' }));
 });
