@@ -1,0 +1,123 @@
+/** What the steps of `doctor` share: the cluster, clients that say why an operation failed, and the report. */
+import type { StartOptions } from '../../cluster/index.ts';
+import type { LocalCluster } from '../../cluster/local/index.ts';
+import {
+  type Completion,
+  Deadline,
+  type Done,
+  type Json,
+  type Link,
+  type Ms,
+  messageOf,
+  type NodeId,
+  nodesNeededBy,
+  type Operation,
+  type Plan,
+} from '../../core/index.ts';
+import { type ClientThread, openThreads } from '../clients/client-thread.ts';
+import { Recorder } from '../clients/recorder.ts';
+import { clientRulesOf } from '../clients/service-clients.ts';
+import type { Expansion } from '../plan/expand.ts';
+import type { TriedStep } from './try-faults.ts';
+
+/** How long a client tries an operation, and how long nodes may take to exchange something or to agree. */
+const WAIT_MAX_MS: Ms = 10_000;
+const LOOK_AGAIN_MS: Ms = 100;
+
+/** The steps that follow need the one that has failed. */
+export class Stopped extends Error {}
+
+export class Trial {
+  readonly expansion: Expansion;
+  readonly cluster: LocalCluster;
+  readonly report: (step: TriedStep) => void;
+  readonly #warnings: string[] = [];
+  /** How the attempts of the current operation have failed. */
+  readonly #attempts = new Set<string>();
+  /** Whether nodes can only dial their peers. Otherwise each is expected to dial the services that it needs. */
+  readonly dialsOnlyPeers: boolean;
+  readonly pairs: readonly Link[];
+
+  constructor(expansion: Expansion, cluster: LocalCluster, report: (step: TriedStep) => void) {
+    this.expansion = expansion;
+    this.cluster = cluster;
+    this.report = report;
+    this.dialsOnlyPeers = expansion.system.services.every(({ layout }) => layout.dialledPorts.every((port) => port === 'peer'));
+    const { system } = expansion.plan;
+    const dialledBy = (node: NodeId): readonly NodeId[] => (this.dialsOnlyPeers ? this.nodes : nodesNeededBy(system, node).flat());
+    this.pairs = this.nodes.flatMap((from) => dialledBy(from).flatMap((to) => (to === from ? [] : [{ from, to }])));
+  }
+
+  /** Without the one-shot scripts that have ended. */
+  get nodes(): readonly NodeId[] {
+    return this.expansion.plan.system.nodes.filter((node) => this.cluster.lost(node) === undefined);
+  }
+
+  options(): StartOptions {
+    const { args, config } = this.expansion.plan.system;
+    return { args, config };
+  }
+
+  /** `mix`: the operations that it draws. */
+  openThread(mix: Readonly<Record<string, number>> = {}): ClientThread {
+    const { plan, system, workload } = this.expansion;
+    const patient: Plan = {
+      ...plan,
+      workload: { ...plan.workload, mix },
+      load: { ...plan.load, concurrency: 1, operationTimeoutMs: WAIT_MAX_MS },
+    };
+    const recorder = new Recorder(this.cluster.clock, []);
+    const [thread] = openThreads({
+      ...{ plan: patient, cluster: this.cluster, system, workload, recorder },
+      note: ({ node, error }) => this.#attempts.add(`${node}: ${error}`),
+      warn: (text) => void this.#warnings.push(text),
+    });
+    if (thread === undefined) throw new Error('no client thread was opened');
+    return thread;
+  }
+
+  /** Retries and redirects as in a run. Returns the answer, or why there is none. */
+  async perform(thread: ClientThread, operation: Operation, node?: NodeId): Promise<{ readonly value: Json } | string> {
+    this.#warnings.length = 0;
+    this.#attempts.clear();
+    let completion: Completion;
+    try {
+      completion = await new Promise<Completion>((resolve) =>
+        thread.perform(operation, node, (ended, _node, detail) => {
+          const wrong = detail?.violation ?? detail?.assertion;
+          if (wrong !== undefined) this.#warnings.push(wrong);
+          resolve(ended);
+        }),
+      );
+    } catch (error) {
+      const { cause } = error as Error;
+      return `made the client throw an error: ${messageOf(cause ?? error)}`;
+    }
+    if (completion.type === 'ok') return { value: completion.value };
+    const { error } = completion;
+    // A compare-and-swap that found another value was carried out as well.
+    if (error === 'precondition-failed') return { value: null };
+    const { meaning = 'an error of the system' } = clientRulesOf(this.expansion.system).errors[error] ?? {};
+    const attempts = this.#attempts.size > 1 ? [`Its attempts ended with ${[...this.#attempts].join(', ')}.`] : [];
+    const said = completion.type === 'fail' && typeof completion.seen === 'string' ? [completion.seen] : [];
+    return [`failed with the error \`${error}\` (${meaning}).`, ...said, ...attempts, ...new Set(this.#warnings)].join(' ');
+  }
+
+  stop(what: string, advice: string): never {
+    this.report({ what, works: false, advice });
+    throw new Stopped(advice);
+  }
+
+  call(call: (done: Done) => void): Promise<Error | undefined> {
+    return new Promise((resolve) => call((error) => resolve(error)));
+  }
+
+  async until(condition: () => boolean | Promise<boolean>, graceMs: Ms = WAIT_MAX_MS): Promise<boolean> {
+    const deadline = new Deadline(this.cluster.clock, { ms: graceMs });
+    while (!(await condition())) {
+      if (deadline.isExpired()) return false;
+      await new Promise((resolve) => setTimeout(resolve, LOOK_AGAIN_MS));
+    }
+    return true;
+  }
+}

@@ -1,0 +1,109 @@
+/** Tries the operations of a workload, or the actions and queries of an application, without faults. */
+import { finalOperations, type Json, messageOf, type Operation, otherKeys } from '../../core/index.ts';
+import { valueAfter } from '../../system/index.ts';
+import type { ClientThread } from '../clients/client-thread.ts';
+import type { Trial } from './trial.ts';
+
+/** Models whose operations `valueAfter` knows. */
+const modelsOfValueAfter: readonly unknown[] = ['cas-register', 'kv', 'set'];
+
+export const ACTION_DRAWS_MAX = 1000;
+
+/** What a client has written, and read again. */
+export interface Written {
+  readonly read: Operation;
+  readonly value: Json;
+}
+
+/** Tries each operation that changes something. Returns what the first successful one has left. */
+export async function useClient(trial: Trial): Promise<Written | undefined> {
+  const { plan, workload } = trial.expansion;
+  const changes = Object.keys(plan.workload.mix).filter((f) => workload.operations[f]?.readOnly !== true);
+  const done: Operation[] = [];
+  const failed: string[] = [];
+  for (const f of changes) {
+    const thread = trial.openThread({ [f]: 1 });
+    const change = thread.probeWrite(0, done[0]?.key);
+    const present = await valueOfKey(trial, change?.key);
+    const failure = change === undefined ? undefined : await trial.perform(thread, change);
+    thread.close();
+    const wrong = typeof failure === 'string' ? failure : change === undefined ? undefined : await wrongEffect(trial, change, present);
+    if (wrong !== undefined) failed.push(`\`${f}\` ${wrong}`);
+    else if (change !== undefined) done.push(change);
+  }
+  const what = `a client changes something: ${done.map(({ f }) => f).join(', ')}`;
+  const none = `The workload ${workload.name} draws no operation that changes something and that the client supports.`;
+  const other = `The workload was ${workload.name}; --workload or a suite chooses another.`;
+  if (done.length === 0) trial.stop('a client changes something', [...(failed.length === 0 ? [none] : failed), other].join('\n'));
+  const names = [...Object.keys(workload.operations).filter((f) => workload.operations[f]?.readOnly === true), ...done.map(({ f }) => f)];
+  const advice = `${failed.join('\n')}\nIf your program has no such operation, say so in the module: operations: [${names.map((f) => `'${f}'`).join(', ')}].`;
+  trial.report({ what, works: true, ...(failed.length === 0 ? {} : { advice }) });
+  const read = readOf(trial, done[0]?.key);
+  return read === undefined ? undefined : { read, value: await tryRead(trial, read, 'a client reads it') };
+}
+
+/** Tries each action of an application, and then each query. */
+export async function useActions(trial: Trial): Promise<undefined> {
+  const { workload } = trial.expansion;
+  const ids: string[] = [];
+  const report = async (thread: ClientThread, operation: Operation, what: string): Promise<void> => {
+    const answer = await trial.perform(thread, operation);
+    trial.report({ what, works: typeof answer !== 'string', ...(typeof answer === 'string' && { advice: `It ${answer}` }) });
+  };
+  const thread = trial.openThread();
+  const untried = new Set(Object.keys(workload.operations).filter((f) => workload.operations[f]?.readOnly !== true));
+  for (let draw = 0; untried.size > 0 && draw < ACTION_DRAWS_MAX; draw += 1) {
+    const action = thread.probeWrite(draw, undefined);
+    if (action === undefined || !untried.delete(action.f)) continue;
+    ids.push(...otherKeys(workload, action));
+    await report(thread, action, `the action ${action.f} is acknowledged`);
+  }
+  for (const query of finalOperations(workload, ids))
+    await report(thread, query, `the query of "${workload.invariants?.find(({ f }) => f === query.f)?.name}" is answered`);
+  try {
+    thread.close();
+  } catch (error) {
+    trial.report({ what: 'the description has no mistake', works: false, advice: messageOf(error) });
+  }
+}
+
+/** The value of a key; undefined if it cannot be read. */
+async function valueOfKey(trial: Trial, key: string | undefined): Promise<Json | undefined> {
+  const read = readOf(trial, key);
+  if (read === undefined) return undefined;
+  const thread = trial.openThread();
+  const answer = await trial.perform(thread, read);
+  thread.close();
+  return typeof answer === 'string' ? undefined : answer.value;
+}
+
+/** Compares what an operation has done with what it should do. `present`: the value before it. */
+async function wrongEffect(trial: Trial, change: Operation, present: Json | undefined): Promise<string | undefined> {
+  const value = await valueOfKey(trial, change.key);
+  const { model } = trial.expansion.workload;
+  if (present === undefined || value === undefined || !modelsOfValueAfter.includes(model)) return undefined;
+  const after = valueAfter(change, present);
+  const expected = 'type' in after ? present : after.value;
+  if (JSON.stringify(value) === JSON.stringify(expected)) return undefined;
+  const [before, sent, should, is] = [present, change.value ?? null, expected, value].map((each) => JSON.stringify(each));
+  return `was answered, but the value is wrong then: it was ${before}, the client sent ${sent}, it should be ${should}, and is ${is}.`;
+}
+
+/** Reads on the first node, or where that node sends the client. */
+export async function tryRead(trial: Trial, operation: Operation, what: string): Promise<Json> {
+  const thread = trial.openThread();
+  const answer = await trial.perform(thread, operation);
+  thread.close();
+  if (typeof answer === 'string') trial.stop(`${what}: ${operation.f}`, `\`${operation.f}\` ${answer}`);
+  trial.report({ what: `${what}: ${operation.f}`, works: true });
+  return answer.value;
+}
+
+function readOf(trial: Trial, key: string | undefined): Operation | undefined {
+  const { workload, plan } = trial.expansion;
+  if (key === undefined) return undefined;
+  const reads = Object.entries(workload.operations).filter(([, { readOnly }]) => readOnly === true);
+  const [f] = reads.find(([name, { value }], i) => value === undefined && (i === 0 || name in plan.workload.mix)) ?? [];
+  // A read that takes an argument, like a watch, gets that of a final read.
+  return f === undefined ? finalOperations(workload, [key]).find(({ readOnly }) => readOnly) : { f, key, value: null, readOnly: true };
+}
