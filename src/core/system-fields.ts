@@ -68,7 +68,7 @@ export interface SystemIdentity {
 
 /** Nodes */
 export interface ServiceNodes {
-  /** Returns the command that starts a node. Required, unless the system has a `protocol`. */
+  /** Returns the command that starts a node: its `file`, and `args` if it has any. Required, unless the system has a `protocol`. */
   launch(launch: NodeLaunch): LaunchCommand;
   /**
    * Fills the data folder of a node before its first start, and again after a fault has rebuilt the node. All nodes are set up at the same

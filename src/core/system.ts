@@ -188,6 +188,16 @@ export interface LaunchCommand extends NodeCommand {
 }
 
 /**
+ * Adds what `launch` may leave out: the arguments, and the program if an image has one. A value with neither program nor image is
+ * returned as it is, so that the error about it shows what the module returned.
+ */
+export function completeCommand(made: Partial<LaunchCommand>): LaunchCommand {
+  if (made?.file === undefined && made?.image === undefined) return made as LaunchCommand;
+  const { file = '', args = [] } = made;
+  return { ...made, file, args };
+}
+
+/**
  * How to ask a node whether it is ready, or what data it holds: an HTTP request, a command, or a function. Faults do not affect it. An
  * answer is a 2xx response, the output of a command with exit code 0, or the value that the function resolves to. Anything else means that
  * there is no answer yet.

@@ -3,6 +3,7 @@ import * as z from 'zod/mini';
 import {
   type ClusterControl,
   type ClusterView,
+  completeCommand,
   deliveries,
   FaultlineError,
   type FaultRequest,
@@ -105,11 +106,9 @@ const container = {
   pid1: oneOf(['program', 'init']),
 };
 
-/** A command with an image may leave its program and its arguments to the image. */
-export function withEntrypoint(launch: (launch: NodeLaunch) => Partial<LaunchCommand>): ServiceNodes['launch'] {
+export function withCompleteCommand(launch: (launch: NodeLaunch) => Partial<LaunchCommand>): ServiceNodes['launch'] {
   return function (this: unknown, given) {
-    const made = launch.call(this, given);
-    return (made?.image === undefined ? made : { file: '', args: [], ...made }) as LaunchCommand;
+    return completeCommand(launch.call(this, given));
   };
 }
 
@@ -118,8 +117,9 @@ export function command(sidecars: readonly string[] = [], hasImage = false): Sch
   const further = { sidecars: z.strictObject(programs, "only the names in the system's `sidecars` are allowed") };
   return shape(
     'a command',
-    { ...program, ...(hasImage && { file: aString }), ...(sidecars.length > 0 && further) },
+    { file: hasImage ? aString : program.file, ...(sidecars.length > 0 && further) },
     {
+      args: program.args,
       env: z.unknown(),
       cwd: aString,
       files: z.record(z.string(), aString, 'texts by their paths'),

@@ -4,6 +4,7 @@ import {
   defined,
   type JsonObject,
   majority,
+  type NodeLaunch,
   type Probe,
   type ProbeFunction,
   type Program,
@@ -11,12 +12,12 @@ import {
   type System,
   type Variant,
 } from '../core/index.ts';
-import type { ApplicationDefinition } from './application.ts';
+import type { ApplicationDefinition, ServiceDefinition } from './application.ts';
 import { type ClientContext, type DeprecatedDefinition, fromLeads, type System as PublicSystem } from './deprecated.ts';
 import { type Field, fields } from './fields.ts';
 import { fromProtocol, type Protocol } from './protocol.ts';
 import * as is from './schemas.ts';
-import type { ReadsSettings } from './settings.ts';
+import type { ReadsSettings, ShortCommand } from './settings.ts';
 import { isPlainObject, shown } from './values.ts';
 
 type Required = 'name' | 'client';
@@ -64,6 +65,13 @@ type ComposeDefinition = Omit<ApplicationDefinition, 'services'> &
 
 type WithServices = ApplicationDefinition | ComposeDefinition;
 
+type ShortService = Omit<ServiceDefinition, 'launch'> & { launch?(launch: NodeLaunch): ShortCommand };
+
+/** A description in which the `launch` of a service may leave out `args`. */
+type WithShortCommands<Definition> = {
+  [Name in keyof Definition]: Name extends 'services' ? Readonly<Record<string, ShortService>> : Definition[Name];
+};
+
 /** A `SystemDefinition` whose functions get settings of the type of its `config`. */
 type TypedDefinition<Config> = Omit<SystemDefinition, 'config' | keyof ReadsSettings<Config>> &
   ReadsSettings<NoInfer<Config>> & { readonly config?: Config };
@@ -74,8 +82,8 @@ type TypedDefinition<Config> = Omit<SystemDefinition, 'config' | keyof ReadsSett
  */
 export function defineSystem<Config extends object = JsonObject>(definition: TypedDefinition<Config>, module?: string): DefinedSystem;
 /** A system with services is checked when it is loaded, because it may `use` the systems that Faultline ships. */
-export function defineSystem(definition: ApplicationDefinition): ApplicationDefinition;
-export function defineSystem(definition: ComposeDefinition): ComposeDefinition;
+export function defineSystem(definition: WithShortCommands<ApplicationDefinition>): ApplicationDefinition;
+export function defineSystem(definition: WithShortCommands<ComposeDefinition>): ComposeDefinition;
 export function defineSystem(definition: SystemDefinition, module?: string): DefinedSystem;
 export function defineSystem(given: object, module?: string): DefinedSystem | WithServices {
   const definition = given as SystemDefinition | WithServices;

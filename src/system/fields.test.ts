@@ -54,3 +54,10 @@ it('adds nothing to a system that is complete already', () => {
   const once = defineSystem(least);
   expect(Object.keys(defineSystem(once)).sort()).toEqual(Object.keys(once).sort());
 });
+
+it('takes a command without arguments', () => {
+  const launch = () => ({ file: 'server' });
+  const [{ nodes }] = resolveSystem(defineSystem({ ...least, launch }), './mine.mjs').services;
+  expect(nodes.launch({} as never)).toEqual({ file: 'server', args: [] });
+  expect(defineSystem({ name: 'shop', services: { api: { launch } } }).services).toHaveProperty('api');
+});

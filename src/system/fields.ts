@@ -120,7 +120,7 @@ export const fieldGroups: Table = {
     launch: {
       schema: aFunction,
       settings: completeLaunch,
-      complete: answers.withEntrypoint,
+      complete: answers.withCompleteCommand,
       guard(launch, guard, name, system) {
         const commandOf = answers.nodeCommand(system);
         return (node) =>

@@ -138,7 +138,8 @@ describe('a guarded system', () => {
   });
 
   it.each<[unknown, string]>([
-    [undefined, 'expected a command: an object with file, args, got nothing'],
+    [undefined, 'expected a command: an object with file, got nothing'],
+    [{ file: '/bin/x', args: '--fast' }, 'args: expected a list of strings, got "--fast"'],
     [{ file: '/bin/x', args: ['--port', 4000] }, 'args[1]: expected a string, got 4000'],
     [{ file: '/bin/x', args: [], listen: {} }, 'listen: expected no field of this name; did you mean "listens"?'],
     [

@@ -20,10 +20,13 @@ type Widened<T> = T extends string ? string : T extends number ? number : T exte
 /** `T` with typed settings in its `config`: `Configured<NodeLaunch, MyConfig>`. */
 export type Configured<T, Config> = T & { readonly config: Settings<Config> };
 
+/** What `launch` may return: a command that names at least its program or its image. */
+export type ShortCommand = Partial<Core.LaunchCommand> & ({ readonly file: string } | { readonly image: string });
+
 /** The functions of a system that get its settings. */
 export interface ReadsSettings<Config> {
   client(context: Configured<Core.ClientContext, Config> & { /** @deprecated Use `warn`. */ tell?(message: string): void }): Core.Client;
-  launch?(launch: Configured<Core.NodeLaunch, Config>): Core.LaunchCommand | (Partial<Core.LaunchCommand> & { readonly image: string });
+  launch?(launch: Configured<Core.NodeLaunch, Config>): ShortCommand;
   setUp?(launch: Configured<Core.NodeLaunch, Config>, cluster: Configured<Core.RunningCluster, Config>): unknown;
   bootstrap?(cluster: Configured<Core.RunningCluster, Config>): unknown;
   simulate?(launch: Configured<Core.SimulatedLaunch, Config>): Core.Host;

@@ -9,6 +9,7 @@ import {
   type Client,
   type ClientContext,
   type Connection,
+  completeCommand,
   defined,
   explainLog,
   FaultlineError,
@@ -75,7 +76,7 @@ export class ModuleProcess {
         ...nodes,
         ...(nodes.setUp && { setUp: (launch, cluster) => own().setUp?.(launch, cluster) }),
         ...(nodes.bootstrap && { bootstrap: (cluster) => own().bootstrap?.(cluster) }),
-        launch: (launch) => this.#call(() => copied(own().launch(launch))),
+        launch: (launch) => this.#call(() => completeCommand(copied(own().launch(launch)))),
       },
       clients: {
         ...clients,
