@@ -12,8 +12,10 @@ export interface Request {
   readonly headers?: Readonly<Record<string, string>>;
   /** Undefined if there is no body. */
   readonly body?: Json;
-  /** Accepts a response whose body is not JSON, and returns that body as text. */
+  /** Accepts a response whose body is not JSON, and returns that body as text, even if only the end of the connection ends it. */
   readonly acceptsText?: true;
+  /** Accepts a body that is not JSON only if it is certainly complete, and marks it with `isText`. `httpClient` sets this. */
+  readonly marksText?: true;
   /** A body that is sent as it is, in place of `body`. */
   readonly text?: string;
   /** Asks for `raw` in the response, and for integers beyond 2^53 as strings of their digits. */
@@ -30,11 +32,20 @@ export interface Response {
   readonly status: number;
   readonly body: Json;
   readonly raw?: RawResponse;
+  /** The body was not JSON. Only for a request with `marksText`. */
+  readonly isText?: true;
 }
 
 /** `refused`: certainly nothing was sent. `reset`: the connection broke. `malformed`: the received data was not a response. */
 export type ConnectionError = 'refused' | 'reset' | 'malformed';
-export type Reply = { readonly ok: true; readonly response: Response } | { readonly ok: false; readonly error: ConnectionError };
+export type Reply =
+  | { readonly ok: true; readonly response: Response }
+  | {
+      readonly ok: false;
+      readonly error: ConnectionError;
+      /** For a request with `marksText`: a response that was not accepted because it may have been cut off. */
+      readonly partial?: Response;
+    };
 
 /** One client connection to one node, for one request at a time. After `close` no callback is called. */
 export interface Connection {

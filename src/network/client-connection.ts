@@ -18,6 +18,7 @@ import {
 import {
   type DecodedResponse,
   decodeEndedResponse,
+  decodeMarkedResponse,
   decodeResponse,
   encodeRequest,
   http1,
@@ -85,6 +86,7 @@ class HttpConnection implements Connection {
   #pieces: Buffer[] = [];
   #piecesBytes = 0;
   #acceptsText = false;
+  #marksText = false;
   #wantsRaw = false;
   #isOpen = true;
   #isClosed = false;
@@ -108,6 +110,7 @@ class HttpConnection implements Connection {
     }
     this.#waiting = done;
     this.#acceptsText = request.acceptsText === true;
+    this.#marksText = request.marksText === true;
     this.#wantsRaw = request.wantsRaw === true;
     const bytes = encodeRequest({ ...request, headers: { ...authorizationOf(this.#credentials), ...request.headers } });
     this.#splitters.forward.push(bytes, () => {});
@@ -134,7 +137,7 @@ class HttpConnection implements Connection {
     socket.on('data', (chunk) => this.#splitters.back.push(chunk, (message) => this.#receive(message)));
     socket.on('end', () => {
       this.#isOpen = false;
-      if (this.#pieces.length > 0) this.#take(decodeEndedResponse(Buffer.concat(this.#pieces), this.#acceptsText, this.#wantsRaw));
+      if (this.#pieces.length > 0) this.#takeEnded(Buffer.concat(this.#pieces));
     });
     // The 'close' event, which always follows, reports the error.
     socket.on('error', () => {});
@@ -144,10 +147,19 @@ class HttpConnection implements Connection {
 
   #receive({ bytes, isComplete }: Message): void {
     if (this.#waiting === undefined) return this.#fail('malformed');
+    if (isComplete && this.#marksText) return this.#take(decodeMarkedResponse(bytes, this.#wantsRaw));
     if (isComplete) return this.#take(decodeResponse(bytes, this.#acceptsText, this.#wantsRaw));
     this.#pieces.push(bytes);
     this.#piecesBytes += bytes.length;
     if (this.#piecesBytes > MAX_HTTP_MESSAGE_BYTES || !startsAsHttp(this.#pieces[0])) this.#fail('malformed');
+  }
+
+  #takeEnded(bytes: Buffer): void {
+    const decoded = decodeEndedResponse(bytes, this.#acceptsText, this.#wantsRaw);
+    if (decoded !== undefined || !this.#marksText) return this.#take(decoded);
+    const partial = decodeEndedResponse(bytes, true)?.response;
+    this.#shut();
+    this.#reply({ ok: false, error: 'malformed', ...defined({ partial }) });
   }
 
   #take(decoded: DecodedResponse | undefined): void {

@@ -300,6 +300,14 @@ function headersOf(bytes: Buffer, { headBytes }: Head): Record<string, string[]>
   return headers;
 }
 
+/** Reads one whole response, and marks a body that is not JSON with `isText`. */
+export function decodeMarkedResponse(bytes: Buffer, wantsRaw: boolean): DecodedResponse | undefined {
+  const json = decodeResponse(bytes, false, wantsRaw);
+  if (json !== undefined) return json;
+  const text = decodeResponse(bytes, true, wantsRaw);
+  return text && { ...text, response: { ...text.response, isText: true } };
+}
+
 /**
  * Reads a response that ends with its connection. A killed node ends a connection in the same way, so the body is accepted only if it is
  * certainly complete: no longer JSON text begins with it. Undefined if it may be incomplete, or is not a response of this kind.

@@ -20,6 +20,7 @@ import {
 import { type ClientContext, completeContext } from './deprecated.ts';
 import { classOfMistake, named, Unexpected, withThrown } from './module-failure.ts';
 import { aFunction, problemsIn, type Schema } from './schemas.ts';
+import { TextAnswers, type Translation } from './text-answers.ts';
 import { shown } from './values.ts';
 
 /** A request of a client: the body is any value that JSON can hold. */
@@ -40,7 +41,8 @@ export interface HttpClientOptions<Context extends unknown[] = []> {
   request(operation: Operation, identity: Identity, ...context: Context): HttpRequest;
   /**
    * Translates the response to `request` into a result, or returns the next request if the operation needs several, like a read and a write
-   * that depends on it. It is not called if there was no response or an unreadable one.
+   * that depends on it. It is not called if there was no response, or one that may be cut off. A body that is not JSON comes as a string;
+   * the result then counts only if the status confirms it, unless the request has `acceptsText`.
    */
   result(
     operation: Operation,
@@ -53,7 +55,7 @@ export interface HttpClientOptions<Context extends unknown[] = []> {
 }
 
 /**
- * The `client` of a system that speaks HTTP/1 with JSON bodies. It keeps one connection to each node that it has used, and makes one
+ * The `client` of a system that speaks HTTP/1 with JSON or text. It keeps one connection to each node that it has used, and makes one
  * attempt at a time. After an error or a time-out it never reuses the connection, because the next response might belong to the earlier
  * request.
  */
@@ -97,27 +99,27 @@ class HttpClient<Config> implements Client {
   readonly #options: HttpClientOptions<[CallContext<Config>]>;
   readonly #context: CallContext<Config>;
   readonly #connections = new Map<NodeId, Connection>();
+  readonly #textAnswers: TextAnswers;
   /** The node of the current attempt. */
   #current: NodeId | undefined;
 
   constructor(options: HttpClientOptions<[CallContext<Config>]>, context: CallContext<Config>) {
     this.#options = options;
     this.#context = context;
+    this.#textAnswers = new TextAnswers(context);
   }
 
   attempt(node: NodeId, operation: Operation, identity: Identity, done: (result: AttemptResult) => void): void {
     const send = (request: Request, isFirst: boolean): void => {
       this.#current = node;
-      this.#connectionTo(node).send(request, (reply) => {
+      const sent: Request = request.acceptsText === true ? request : { ...request, marksText: true };
+      this.#connectionTo(node).send(sent, (reply) => {
         this.#current = undefined;
         // `refused` says that the attempt had no effect, but an earlier request of it may have had one.
         if (!reply.ok) return done({ type: 'error', error: isFirst || reply.error !== 'refused' ? reply.error : 'internal' });
-        const result = named('result', () => this.#options.result(operation, reply.response, request, this.#context));
-        if (typeof result === 'object' && 'next' in result)
-          send(
-            named('result', () => expectRequest(result.next)),
-            false,
-          );
+        const translate = (response: Response): Translation => this.#translate(operation, response, request);
+        const result = named('result', () => this.#textAnswers.translate(operation, request, reply.response, translate));
+        if (typeof result === 'object' && 'next' in result) send(result.next, false);
         else done(result);
       });
     };
@@ -138,6 +140,11 @@ class HttpClient<Config> implements Client {
     for (const connection of this.#connections.values()) connection.close();
     this.#connections.clear();
     this.#options.onClose?.();
+  }
+
+  #translate(operation: Operation, response: Response, request: Request): Translation {
+    const result = this.#options.result(operation, response, request, this.#context);
+    return typeof result === 'object' && 'next' in result ? { next: expectRequest(result.next) } : result;
   }
 
   #connectionTo(node: NodeId): Connection {

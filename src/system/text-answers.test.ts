@@ -1,0 +1,85 @@
+import { once } from 'node:events';
+import { type AddressInfo, createServer } from 'node:net';
+import { expect, it, onTestFinished } from 'vitest';
+import type { AttemptResult, Response } from '../core/index.ts';
+import { createClientConnection } from '../network/index.ts';
+import { type HttpRequest, httpClient } from './http-client.ts';
+import { error, ok } from './results.ts';
+
+type Result = (response: Response) => AttemptResult;
+
+const malformed = error('malformed');
+
+const forText: Result = ({ status, body }) => {
+  if (status === 200) return ok(body);
+  if (status === 404) return ok(null);
+  return error(status === 409 ? 'precondition-failed' : 'not-leader');
+};
+
+it.each([
+  ['read', 200, 'blue', ok('blue')],
+  ['read', 404, 'unknown key', ok(null)],
+  ['write', 200, 'stored', ok('stored')],
+  ['cas', 409, 'differs', error('precondition-failed')],
+  ['write', 503, 'follower', error('not-leader')],
+])('gives result the text of a %s with %i', async (f, status, text, expected) => {
+  expect(await attempts(f, forText, [whole(status, text)])).toEqual([expected]);
+});
+
+it.each([
+  ['HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nbl\r\n0\r\n\r\n', ok('bl')],
+  ['HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nbl\r\n', error('reset')],
+  ['HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nbl', error('reset')],
+  ['HTTP/1.0 200 OK\r\n\r\nbl', malformed],
+])('accepts only a text that is certainly complete: %j', async (answer, expected) => {
+  expect(await attempts('read', forText, [answer])).toEqual([expected]);
+});
+
+const byField: Result = ({ body }) => (Object(body).error ? error('internal') : ok(Object(body).value ?? null));
+
+it.each<[string, string, number, Result]>([
+  ['a success', 'write', 500, byField],
+  ['a missing key, whatever the status', 'read', 404, byField],
+  ['a missing key', 'read', 200, byField],
+  ['no value', 'read', 200, ({ body }) => ok(Object(body).value)],
+  ['an exception', 'read', 200, ({ body }) => ok(Object(body).rows[0])],
+  ['no error code', 'write', 400, ({ status, body }) => (status === 200 ? ok() : error(Object(body).code))],
+  ['a definite error', 'write', 500, ({ status }) => (status === 200 ? ok() : error('bad-request'))],
+  ['another value', 'cas', 503, ({ status }) => (status === 200 ? ok() : error('precondition-failed'))],
+])('leaves the attempt indefinite if a function for JSON turns an error page into %s', async (_, f, status, result) => {
+  expect(await attempts(f, result, [whole(status, 'Something broke')])).toEqual([malformed]);
+});
+
+it('takes no text for a success where the store usually answers JSON', async () => {
+  expect(await attempts('read', forText, [whole(404, '{}'), whole(404, 'no route')])).toEqual([ok(null), malformed]);
+  expect(await attempts('read', forText, [whole(200, '7'), whole(200, 'blue')])).toEqual([ok(7), ok('blue')]);
+});
+
+it('counts every result if the request accepts text', async () => {
+  expect(await attempts('write', forText, [whole(500, 'follower')], { acceptsText: true })).toEqual([error('not-leader')]);
+});
+
+function whole(status: number, body: string): string {
+  return `HTTP/1.1 ${status} Any\r\nConnection: close\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
+}
+
+/** The results of one client, which makes an attempt for each answer of the server. */
+async function attempts(f: string, result: Result, answers: readonly string[], more: Partial<HttpRequest> = {}): Promise<AttemptResult[]> {
+  const results: AttemptResult[] = [];
+  const server = createServer((socket) => {
+    socket.on('error', () => {});
+    socket.once('data', () => socket.end(answers[results.length] ?? ''));
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const address = { host: '127.0.0.1', port: (server.address() as AddressInfo).port };
+  const open = httpClient({ request: () => ({ method: 'POST', path: '/', ...more }), result: (_, response) => result(response) });
+  const client = open({ clock: {} as never, nodes: ['n1'], connect: () => createClientConnection({ address, refused: () => false }) });
+  onTestFinished(() => {
+    client.close();
+    server.close();
+  });
+  const operation = { f, key: 'colour', value: null, readOnly: f === 'read' };
+  for (const sequence of answers.keys())
+    results.push(await new Promise((resolve) => client.attempt('n1', operation, { session: 'p0', sequence }, resolve)));
+  return results;
+}

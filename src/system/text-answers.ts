@@ -1,0 +1,113 @@
+/**
+ * A `result` that was written for JSON misreads the text of an error page: `body.error ? ... : ok(body.value)` acknowledges a write that
+ * got "Internal Server Error". Nothing shows which bodies a function expects. So what it makes of a text counts only if the HTTP status
+ * says the same. Otherwise the attempt is indefinite, which no history contradicts.
+ */
+import {
+  type AttemptResult,
+  type ClientContext,
+  isOperationError,
+  messageOf,
+  type Operation,
+  operationErrors,
+  type Request,
+  type Response,
+} from '../core/index.ts';
+import { classOfMistake } from './module-failure.ts';
+import { isJson } from './values.ts';
+
+/** The end of an attempt, or its next request. */
+export type Translation = AttemptResult | { readonly next: Request };
+
+type Translate = (response: Response) => Translation;
+
+const NOT_FOUND = 404;
+const CONFLICT = 409;
+const PRECONDITION_FAILED = 412;
+const UNAVAILABLE = 503;
+
+/** Passes the responses of one client to `result`, and checks what it returns for a text. */
+export class TextAnswers {
+  readonly #context: Pick<ClientContext, 'warn'>;
+  /** Each combination of operation, method and status that has had a JSON body. A text in its place is not the store's usual answer. */
+  readonly #answeredInJson = new Set<string>();
+
+  constructor(context: Pick<ClientContext, 'warn'>) {
+    this.#context = context;
+  }
+
+  translate(operation: Operation, request: Request, response: Response, translate: Translate): Translation {
+    const kind = `${operation.f} ${request.method} ${response.status}`;
+    if (response.isText !== true) {
+      if (isCertainlyJson(response)) this.#answeredInJson.add(kind);
+      return translate(response);
+    }
+    const translation = translateText(operation, response, translate);
+    if (typeof translation === 'string') return this.#reject(response, translation);
+    if (isSuccess(translation) && this.#answeredInJson.has(kind)) return this.#reject(response, 'earlier answers like it were JSON');
+    return translation;
+  }
+
+  #reject({ status }: Response, reason: string): AttemptResult {
+    const remedy = 'If `result` expects such a text, add acceptsText: true to the request.';
+    this.#context.warn?.(`a text with the status ${status} counts as \`malformed\`, because ${reason}. ${remedy}`);
+    return { type: 'error', error: 'malformed' };
+  }
+}
+
+/** A number, a boolean or an empty body may as well be plain text. */
+function isCertainlyJson({ body }: Response): boolean {
+  return body !== null && typeof body !== 'number' && typeof body !== 'boolean';
+}
+
+/** Returns the translation, or why it does not count. */
+function translateText(operation: Operation, response: Response, translate: Translate): Translation | string {
+  const { status } = response;
+  let hasReadStatus = false;
+  let translation: Translation;
+  try {
+    translation = translate({
+      ...response,
+      get status() {
+        hasReadStatus = true;
+        return status;
+      },
+    });
+  } catch (error) {
+    // No answer explains a name that is not defined.
+    if (classOfMistake(error) === 'ReferenceError') throw error;
+    return `\`result\` threw "${messageOf(error)}"`;
+  }
+  const { type, error } = Object(translation);
+  const isError = type === 'error' && isOperationError(error);
+  if (!isError && !isSuccess(translation)) return '`result` returned neither ok nor a code of operationErrors';
+  if (isError && !operationErrors[error].definite) return translation;
+  if (status >= 300 && !hasReadStatus) return '`result` did not read the status';
+  if (isError) return confirmsError(status, error) ? translation : `this status does not confirm \`${error}\``;
+  return doubtOfSuccess(operation, status, translation) ?? translation;
+}
+
+function isSuccess(translation: Translation): boolean {
+  const { type, next } = Object(translation);
+  return type === 'ok' || next !== undefined;
+}
+
+function confirmsError(status: number, error: string): boolean {
+  // This error also makes a claim about the key's value.
+  if (error === 'precondition-failed') return [NOT_FOUND, CONFLICT, PRECONDITION_FAILED].includes(status);
+  return (status >= 300 && status < 500) || status === UNAVAILABLE;
+}
+
+function doubtOfSuccess({ readOnly, answers }: Operation, status: number, translation: Translation): string | undefined {
+  const { value, next } = Object(translation);
+  const returnsValue = next === undefined && (readOnly === true || answers === true);
+  if (returnsValue && !isJson(value)) return '`result` returned no value';
+  if (status < 300) return returnsValue && isEmpty(value) ? '`result` found no value in it' : undefined;
+  const isMissingKey = status === NOT_FOUND && (returnsValue ? isEmpty(value) : next !== undefined);
+  return isMissingKey ? undefined : 'this status does not confirm a success';
+}
+
+/** The values that stand for a missing key, as in `body.items ?? []`. */
+function isEmpty(value: unknown): boolean {
+  return Array.isArray(value) ? value.length === 0 : !value;
+}
