@@ -18,11 +18,13 @@ import { type ClientThread, openThreads } from '../clients/client-thread.ts';
 import { Recorder } from '../clients/recorder.ts';
 import { clientRulesOf } from '../clients/service-clients.ts';
 import type { Expansion } from '../plan/expand.ts';
+import type { Secrets } from '../record/secrets.ts';
 import type { TriedStep } from './try-faults.ts';
 
 /** How long a client tries an operation, and how long nodes may take to exchange something or to agree. */
 const WAIT_MAX_MS: Ms = 10_000;
 const LOOK_AGAIN_MS: Ms = 100;
+const SHOWN_CHARS_MAX = 500;
 
 /** The steps that follow need the one that has failed. */
 export class Stopped extends Error {}
@@ -31,6 +33,7 @@ export class Trial {
   readonly expansion: Expansion;
   readonly cluster: LocalCluster;
   readonly report: (step: TriedStep) => void;
+  readonly #secrets: Secrets;
   readonly #warnings: string[] = [];
   /** How the attempts of the current operation have failed. */
   readonly #attempts = new Set<string>();
@@ -38,10 +41,11 @@ export class Trial {
   readonly dialsOnlyPeers: boolean;
   readonly pairs: readonly Link[];
 
-  constructor(expansion: Expansion, cluster: LocalCluster, report: (step: TriedStep) => void) {
+  constructor(expansion: Expansion, cluster: LocalCluster, report: (step: TriedStep) => void, secrets: Secrets) {
     this.expansion = expansion;
     this.cluster = cluster;
     this.report = report;
+    this.#secrets = secrets;
     this.dialsOnlyPeers = expansion.system.services.every(({ layout }) => layout.dialledPorts.every((port) => port === 'peer'));
     const { system } = expansion.plan;
     const dialledBy = (node: NodeId): readonly NodeId[] => (this.dialsOnlyPeers ? this.nodes : nodesNeededBy(system, node).flat());
@@ -101,6 +105,12 @@ export class Trial {
     const attempts = this.#attempts.size > 1 ? [`Its attempts ended with ${[...this.#attempts].join(', ')}.`] : [];
     const said = completion.type === 'fail' && typeof completion.seen === 'string' ? [completion.seen] : [];
     return [`failed with the error \`${error}\` (${meaning}).`, ...said, ...attempts, ...new Set(this.#warnings)].join(' ');
+  }
+
+  /** The beginning of a value. Secrets are masked first, because a part of one would not be recognized. */
+  show(value: Json): string {
+    const text = JSON.stringify(this.#secrets.maskValue(value));
+    return text.length > SHOWN_CHARS_MAX ? `${text.slice(0, SHOWN_CHARS_MAX)}...` : text;
   }
 
   stop(what: string, advice: string): never {

@@ -1,4 +1,5 @@
 /** Tries whether the nodes start, use their links, agree, and read the clocks that Faultline sets. */
+import { isDeepStrictEqual } from 'node:util';
 import { defined, type Json, type Link, type Ms, type NodeId, nodesForClients, serviceOf, stdioOf, worldNamed } from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';
 import { startNodes } from '../phases/start-nodes.ts';
@@ -131,11 +132,10 @@ async function awaitAgreement(trial: Trial): Promise<{ readonly works: boolean; 
 /** `before`: the statuses before the first change. */
 async function agree(trial: Trial, before: ReadonlyMap<NodeId, Json> | string): Promise<void> {
   const { works, found } = await awaitAgreement(trial);
-  const shown = (statuses: typeof before): string =>
-    typeof statuses === 'string' ? statuses : JSON.stringify(Object.fromEntries(statuses)).slice(0, 500);
+  const shown = (statuses: typeof before): string => (typeof statuses === 'string' ? statuses : trial.show(Object.fromEntries(statuses)));
   const differ = `\`converged\` says that these differ: ${shown(found)}`;
   const constant = `\`status\` is the same as before the first change, ${shown(found)}, so it does not show whether they have the same data. Runs find that only in the answers to clients.`;
-  const advice = works ? (shown(found) === shown(before) ? constant : undefined) : typeof found === 'string' ? found : differ;
+  const advice = works ? (isDeepStrictEqual(found, before) ? constant : undefined) : typeof found === 'string' ? found : differ;
   trial.report({ what: 'all nodes have the same data', works, ...defined({ advice }) });
 }
 

@@ -97,7 +97,7 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
         const clients = expansion.system.services.find((each) => each.name === name)?.clients;
         return clients === undefined ? {} : { clients: withResultsSeen(clients, noteMistake) };
       });
-      const trial = new Trial({ ...expansion, system: unguarded, workload: runSystem.workload }, cluster, report);
+      const trial = new Trial({ ...expansion, system: unguarded, workload: runSystem.workload }, cluster, report, secrets);
       const written = await tryWithoutFaults(trial);
       if (state.mistake !== undefined) return;
       runSystem.isDisturbed = true;
