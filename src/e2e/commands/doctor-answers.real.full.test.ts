@@ -23,3 +23,14 @@ it.each([
   expect(output.includes('is the same as before the first change'), output).toBe(isConstant);
   expect(code, output).toBe(0);
 });
+
+it.each([
+  ['an error page', 'write', "response.writeHead(500).end('No space')", 'the status 500 and the body "No space".'],
+  ['JSON without the value', 'read', 'response.end(JSON.stringify({ data: 1 }))', 'the status 200 and the body {"data":1}.'],
+  ['JSON at which result throws', 'write', "response.end('null')", 'the status 200 and the body null.'],
+  ['a text without a length', 'write', "request.socket.end('HTTP/1.0 200 OK\\r\\n\\r\\nSto')", '"Sto". It had no Content-Length'],
+])('shows an answer that it cannot use: %s', async (_, f, answer, shown) => {
+  const { code, output } = await doctor({ atOperation: `if (request.url.includes('%22${f}%22')) return ${answer}` });
+  expect(output).toContain(shown);
+  expect(code, output).toBe(255);
+});

@@ -3,6 +3,7 @@ import type { StartOptions } from '../../cluster/index.ts';
 import type { LocalCluster } from '../../cluster/local/index.ts';
 import {
   type Completion,
+  type Connection,
   Deadline,
   type Done,
   type Json,
@@ -13,6 +14,8 @@ import {
   nodesNeededBy,
   type Operation,
   type Plan,
+  type Reply,
+  type Request,
 } from '../../core/index.ts';
 import { type ClientThread, openThreads } from '../clients/client-thread.ts';
 import { Recorder } from '../clients/recorder.ts';
@@ -40,6 +43,8 @@ export class Trial {
   /** Whether nodes can only dial their peers. Otherwise each is expected to dial the services that it needs. */
   readonly dialsOnlyPeers: boolean;
   readonly pairs: readonly Link[];
+  /** A sentence about the last HTTP answer to the latest operation, if it got one. */
+  #lastAnswer: string | undefined;
 
   constructor(expansion: Expansion, cluster: LocalCluster, report: (step: TriedStep) => void, secrets: Secrets) {
     this.expansion = expansion;
@@ -71,8 +76,16 @@ export class Trial {
       load: { ...plan.load, concurrency: 1, operationTimeoutMs: WAIT_MAX_MS },
     };
     const recorder = new Recorder(this.cluster.clock, []);
+    // Actions and queries describe their answers themselves, without those of a login.
+    const hasActions = plan.workload.invariants !== undefined;
     const [thread] = openThreads({
-      ...{ plan: patient, cluster: this.cluster, system, workload, recorder },
+      plan: patient,
+      cluster: hasActions
+        ? this.cluster
+        : { ...this.cluster, connect: (name, node) => this.#watch(this.cluster.connect(name, node), node) },
+      system,
+      workload,
+      recorder,
       note: ({ node, error }) => this.#attempts.add(`${node}: ${error}`),
       warn: (text) => void this.#warnings.push(text),
     });
@@ -80,10 +93,37 @@ export class Trial {
     return thread;
   }
 
+  #watch(connection: Connection, node: NodeId): Connection {
+    return {
+      send: (request, done) =>
+        connection.send(request, (reply) => {
+          this.#noteAnswer(node, request, reply);
+          done(reply);
+        }),
+      close: () => connection.close(),
+      get open() {
+        return connection.open;
+      },
+    };
+  }
+
+  #noteAnswer(node: NodeId, { method, path }: Request, reply: Reply): void {
+    const response = reply.ok ? reply.response : reply.partial;
+    if (response === undefined) return;
+    const answer = `${node} answered ${method} ${path} with the status ${response.status} and the body ${this.show(response.body ?? null)}.`;
+    this.#lastAnswer = reply.ok ? answer : `${answer} It had no Content-Length, so it may have been cut off.`;
+  }
+
+  /** Adds the last answer to a text, on a line of its own. */
+  withLastAnswer(text: string): string {
+    return this.#lastAnswer === undefined ? text : `${text}\n${this.#lastAnswer}`;
+  }
+
   /** Retries and redirects as in a run. Returns the answer, or why there is none. */
   async perform(thread: ClientThread, operation: Operation, node?: NodeId): Promise<{ readonly value: Json } | string> {
     this.#warnings.length = 0;
     this.#attempts.clear();
+    this.#lastAnswer = undefined;
     let completion: Completion;
     try {
       completion = await new Promise<Completion>((resolve) =>
@@ -97,6 +137,8 @@ export class Trial {
       const { cause } = error as Error;
       return `made the client throw an error: ${messageOf(cause ?? error)}`;
     }
+    if (completion.type === 'ok' && operation.readOnly && completion.value === undefined)
+      return this.withLastAnswer('got no value from the client. For a key without a value, return ok(null).');
     if (completion.type === 'ok') return { value: completion.value };
     const { error } = completion;
     // A compare-and-swap that found another value was carried out as well.
@@ -104,7 +146,8 @@ export class Trial {
     const { meaning = 'an error of the system' } = clientRulesOf(this.expansion.system).errors[error] ?? {};
     const attempts = this.#attempts.size > 1 ? [`Its attempts ended with ${[...this.#attempts].join(', ')}.`] : [];
     const said = completion.type === 'fail' && typeof completion.seen === 'string' ? [completion.seen] : [];
-    return [`failed with the error \`${error}\` (${meaning}).`, ...said, ...attempts, ...new Set(this.#warnings)].join(' ');
+    const failure = [`failed with the error \`${error}\` (${meaning}).`, ...said, ...attempts].join(' ');
+    return [this.withLastAnswer(failure), ...new Set(this.#warnings)].join('\n');
   }
 
   /** The beginning of a value. Secrets are masked first, because a part of one would not be recognized. */

@@ -86,7 +86,9 @@ async function wrongEffect(trial: Trial, change: Operation, present: Json | unde
   const expected = 'type' in after ? present : after.value;
   if (JSON.stringify(value) === JSON.stringify(expected)) return undefined;
   const [before, sent, should, is] = [present, change.value ?? null, expected, value].map((each) => JSON.stringify(each));
-  return `was answered, but the value is wrong then: it was ${before}, the client sent ${sent}, it should be ${should}, and is ${is}.`;
+  return trial.withLastAnswer(
+    `was answered, but the value is wrong then: it was ${before}, the client sent ${sent}, it should be ${should}, and is ${is}.`,
+  );
 }
 
 /** Reads on the first node, or where that node sends the client. */
