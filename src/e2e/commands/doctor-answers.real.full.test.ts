@@ -34,3 +34,19 @@ it.each([
   expect(output).toContain(shown);
   expect(code, output).toBe(255);
 });
+
+it.each([
+  ['null', /^ok +a cas from null sets a key/m, 0],
+  ['undefined', /^no +a cas from null sets a key.*\n.*precondition-failed.*\n.*the status 409/m, 255],
+])('tries a cas from null on a store whose missing keys are %s', async (missing, shown, exitCode) => {
+  const atOperation = `const sent = JSON.parse(decodeURIComponent(request.url.slice(1)));
+    if (sent.f === 'cas' && (store.get(sent.key) ?? ${missing}) !== sent.value[0]) return response.writeHead(409).end('differs');
+    if (sent.f === 'cas') store.set(sent.key, sent.value[1])`;
+  const fields = `${inMemory}, client: httpClient({
+    request: (operation) => ({ method: 'POST', path: '/' + encodeURIComponent(JSON.stringify(operation)) }),
+    result: (_, { status, body }) => (status === 200 ? ok(body.value) : { type: 'error', error: 'precondition-failed' }),
+  })`;
+  const { code, output } = await doctor({ atOperation, fields }, { workload: 'register' });
+  expect(output).toMatch(shown);
+  expect(code, output).toBe(exitCode);
+});

@@ -29,6 +29,12 @@ const WAIT_MAX_MS: Ms = 10_000;
 const LOOK_AGAIN_MS: Ms = 100;
 const SHOWN_CHARS_MAX = 500;
 
+export interface Answer {
+  readonly value: Json;
+  /** A compare-and-swap has found another value. */
+  readonly isMismatch?: true;
+}
+
 /** The steps that follow need the one that has failed. */
 export class Stopped extends Error {}
 
@@ -119,8 +125,15 @@ export class Trial {
     return this.#lastAnswer === undefined ? text : `${text}\n${this.#lastAnswer}`;
   }
 
+  async performWithNewClient(operation: Operation): Promise<Answer | string> {
+    const thread = this.openThread();
+    const answer = await this.perform(thread, operation);
+    thread.close();
+    return answer;
+  }
+
   /** Retries and redirects as in a run. Returns the answer, or why there is none. */
-  async perform(thread: ClientThread, operation: Operation, node?: NodeId): Promise<{ readonly value: Json } | string> {
+  async perform(thread: ClientThread, operation: Operation, node?: NodeId): Promise<Answer | string> {
     this.#warnings.length = 0;
     this.#attempts.clear();
     this.#lastAnswer = undefined;
@@ -142,7 +155,7 @@ export class Trial {
     if (completion.type === 'ok') return { value: completion.value };
     const { error } = completion;
     // A compare-and-swap that found another value was carried out as well.
-    if (error === 'precondition-failed') return { value: null };
+    if (error === 'precondition-failed') return { value: null, isMismatch: true };
     const { meaning = 'an error of the system' } = clientRulesOf(this.expansion.system).errors[error] ?? {};
     const attempts = this.#attempts.size > 1 ? [`Its attempts ended with ${[...this.#attempts].join(', ')}.`] : [];
     const said = completion.type === 'fail' && typeof completion.seen === 'string' ? [completion.seen] : [];

@@ -39,7 +39,44 @@ export async function useClient(trial: Trial): Promise<Written | undefined> {
   const advice = `${failed.join('\n')}\nIf your program has no such operation, say so in the module: operations: [${names.map((f) => `'${f}'`).join(', ')}].`;
   trial.report({ what, works: true, ...(failed.length === 0 ? {} : { advice }) });
   const read = readOf(trial, done[0]?.key);
-  return read === undefined ? undefined : { read, value: await tryRead(trial, read, 'a client reads it') };
+  if (read === undefined) return undefined;
+  const value = await tryRead(trial, read, 'a client reads it');
+  if (done.some(({ f }) => f === 'cas')) await tryCasFromNull(trial, read.key);
+  return { read, value };
+}
+
+/** In a run, a client that has seen no value of a key expects null. Many stores need another request for that than for a value. */
+async function tryCasFromNull(trial: Trial, usedKey: string | undefined): Promise<void> {
+  const cas = changeOfOtherKey(trial, usedKey, 'cas');
+  if (cas === undefined || !Array.isArray(cas.value) || cas.value[0] !== null) return;
+  if ((await valueOfKey(trial, cas.key)) !== null) return;
+  const answer = await trial.performWithNewClient(cas);
+  const what = 'a cas from null sets a key that has no value';
+  if (typeof answer !== 'string' && answer.isMismatch) {
+    const failure = trial.withLastAnswer(`${cas.key} had no value, but \`cas\` ended with \`precondition-failed\`.`);
+    const remedy =
+      "The client must send an expected null as the store's condition for a missing key. If it has none, return error('bad-request').";
+    return trial.report({ what, works: false, advice: `${failure}\n${remedy}` });
+  }
+  const wrong = typeof answer === 'string' ? answer : await wrongEffect(trial, cas, null);
+  if (wrong === undefined) trial.report({ what, works: true });
+  else trial.report({ what: 'a cas from null was tried, without success', works: true, advice: `\`cas\` ${wrong}` });
+}
+
+/** A change that leaves this key alone. Undefined if the workload draws none, or if its keys may depend on each other. */
+export function changeOfOtherKey(trial: Trial, key: string | undefined, f?: string): Operation | undefined {
+  const { plan, workload } = trial.expansion;
+  if (!modelsOfValueAfter.includes(workload.model)) return undefined;
+  const thread = trial.openThread(plan.workload.mix);
+  try {
+    for (let draw = 1; draw < ACTION_DRAWS_MAX; draw += 1) {
+      const change = thread.probeWrite(draw, undefined, f);
+      if (change?.key !== key) return change;
+    }
+    return undefined;
+  } finally {
+    thread.close();
+  }
 }
 
 /** Tries each action of an application, and then each query. */
@@ -71,9 +108,7 @@ export async function useActions(trial: Trial): Promise<undefined> {
 async function valueOfKey(trial: Trial, key: string | undefined): Promise<Json | undefined> {
   const read = readOf(trial, key);
   if (read === undefined) return undefined;
-  const thread = trial.openThread();
-  const answer = await trial.perform(thread, read);
-  thread.close();
+  const answer = await trial.performWithNewClient(read);
   return typeof answer === 'string' ? undefined : answer.value;
 }
 
@@ -93,9 +128,7 @@ async function wrongEffect(trial: Trial, change: Operation, present: Json | unde
 
 /** Reads on the first node, or where that node sends the client. */
 export async function tryRead(trial: Trial, operation: Operation, what: string): Promise<Json> {
-  const thread = trial.openThread();
-  const answer = await trial.perform(thread, operation);
-  thread.close();
+  const answer = await trial.performWithNewClient(operation);
   if (typeof answer === 'string') trial.stop(`${what}: ${operation.f}`, `\`${operation.f}\` ${answer}`);
   trial.report({ what: `${what}: ${operation.f}`, works: true });
   return answer.value;
