@@ -50,3 +50,23 @@ it.each([
   expect(output).toMatch(shown);
   expect(code, output).toBe(exitCode);
 });
+
+/** The server logs its writes. After a restart, it has its data only once it has called `replay`. */
+const withLog = `const log = dataFolder + '/log';
+  fs.appendFileSync(log, '');
+  const pending = fs.readFileSync(log, 'utf8').split('\\n').filter(Boolean);
+  const apply = store.set.bind(store);
+  const replay = () => pending.splice(0).forEach((line) => apply(...JSON.parse(line)));
+  store.set = (...pair) => { fs.appendFileSync(log, JSON.stringify(pair) + '\\n'); apply(...pair); }`;
+
+it.each([
+  ['after some reads', 'if (count > 3) replay()', true],
+  ['at the next write', "if (request.url.includes('write')) replay()", true],
+  ['before it serves reads', "if (count > 3) replay(); if (pending.length > 0) return response.writeHead(503).end('loading')", false],
+])('waits for a store that replays its log %s', async (_, atOperation, isStale) => {
+  const { code, output } = await doctor({ atStart: withLog, atOperation, fields: "tolerates: (kind) => kind === 'kill'" });
+  expect(output).toContain('ok    the data has survived the kill');
+  expect(/^found a read after the restart was stale\n +It returned null/m.test(output), output).toBe(isStale);
+  expect(output).not.toContain('only in memory');
+  expect(code, output).toBe(isStale ? 1 : 0);
+});

@@ -2,7 +2,7 @@
 import { finalOperations, type Json, messageOf, type Operation, otherKeys } from '../../core/index.ts';
 import { valueAfter } from '../../system/index.ts';
 import type { ClientThread } from '../clients/client-thread.ts';
-import type { Trial } from './trial.ts';
+import type { Answer, Trial } from './trial.ts';
 
 /** Models whose operations `valueAfter` knows. */
 const modelsOfValueAfter: readonly unknown[] = ['cas-register', 'kv', 'set'];
@@ -40,7 +40,7 @@ export async function useClient(trial: Trial): Promise<Written | undefined> {
   trial.report({ what, works: true, ...(failed.length === 0 ? {} : { advice }) });
   const read = readOf(trial, done[0]?.key);
   if (read === undefined) return undefined;
-  const value = await tryRead(trial, read, 'a client reads it');
+  const value = reportRead(trial, read, await trial.performWithNewClient(read), 'a client reads it');
   if (done.some(({ f }) => f === 'cas')) await tryCasFromNull(trial, read.key);
   return { read, value };
 }
@@ -126,9 +126,8 @@ async function wrongEffect(trial: Trial, change: Operation, present: Json | unde
   );
 }
 
-/** Reads on the first node, or where that node sends the client. */
-export async function tryRead(trial: Trial, operation: Operation, what: string): Promise<Json> {
-  const answer = await trial.performWithNewClient(operation);
+/** Returns the value that was read. Without one, the trial stops. */
+export function reportRead(trial: Trial, operation: Operation, answer: Answer | string, what: string): Json {
   if (typeof answer === 'string') trial.stop(`${what}: ${operation.f}`, `\`${operation.f}\` ${answer}`);
   trial.report({ what: `${what}: ${operation.f}`, works: true });
   return answer.value;
