@@ -51,6 +51,21 @@ it.each([
   expect(code, output).toBe(exitCode);
 });
 
+it('gives each operation an identity of its own', async () => {
+  const atOperation = `if (seen.has(request.headers.identity)) return response.end('{"value":"repeat"}');
+    seen.add(request.headers.identity)`;
+  const fields = `${inMemory}, client: httpClient({
+    request: (operation, identity) => ({
+      method: 'POST',
+      path: '/' + encodeURIComponent(JSON.stringify(operation)),
+      headers: { identity: JSON.stringify(identity) },
+    }),
+    result: (_, { body }) => ok(body.value),
+  })`;
+  const { code, output } = await doctor({ atStart: 'const seen = new Set()', atOperation, fields });
+  expect(code, output).toBe(0);
+});
+
 /** The server logs its writes. After a restart, it has its data only once it has called `replay`. */
 const withLog = `const log = dataFolder + '/log';
   fs.appendFileSync(log, '');

@@ -28,6 +28,8 @@ import type { TriedStep } from './try-faults.ts';
 const WAIT_MAX_MS: Ms = 10_000;
 const LOOK_AGAIN_MS: Ms = 100;
 const SHOWN_CHARS_MAX = 500;
+/** A thread takes the next process number after each operation whose outcome is unknown. */
+const PROCESSES_PER_THREAD = 1000;
 
 export interface Answer {
   readonly value: Json;
@@ -51,6 +53,7 @@ export class Trial {
   readonly pairs: readonly Link[];
   /** A sentence about the last HTTP answer to the latest operation, if it got one. */
   #lastAnswer: string | undefined;
+  #threadCount = 0;
 
   constructor(expansion: Expansion, cluster: LocalCluster, report: (step: TriedStep) => void, secrets: Secrets) {
     this.expansion = expansion;
@@ -84,6 +87,7 @@ export class Trial {
     const recorder = new Recorder(this.cluster.clock, []);
     // Actions and queries describe their answers themselves, without those of a login.
     const hasActions = plan.workload.invariants !== undefined;
+    this.#threadCount += 1;
     const [thread] = openThreads({
       plan: patient,
       cluster: hasActions
@@ -92,6 +96,8 @@ export class Trial {
       system,
       workload,
       recorder,
+      // Each thread needs its own sessions, or a store that applies operations once would take its writes for repeats.
+      firstProcess: this.#threadCount * PROCESSES_PER_THREAD,
       note: ({ node, error }) => this.#attempts.add(`${node}: ${error}`),
       warn: (text) => void this.#warnings.push(text),
     });
