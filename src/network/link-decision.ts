@@ -182,12 +182,12 @@ function matchesFields(fields: Frame['fields'], expected: FrameMatch['fields']):
  */
 export function ruleApplies(framing: Framing, rule: LinkRule, type: string): boolean {
   if (framing.refusals[rule.kind] !== undefined || (framing.losesNothing && cutsLink(rule))) return false;
-  if (type === UNDESCRIBED) return isOfWholeLink(rule);
+  if (type === UNDESCRIBED) return isOfWholeLink(rule, framing);
   // Only a request can be duplicated: a second response would answer the next request.
   return !(framing.losesNothing && rule.kind === 'duplicate' && type !== 'request');
 }
 
-function isOfWholeLink(rule: LinkRule): boolean {
+function isOfWholeLink(rule: LinkRule, { losesNothing }: Framing): boolean {
   switch (rule.kind) {
     case 'drop':
       return cutsLink(rule);
@@ -195,7 +195,8 @@ function isOfWholeLink(rule: LinkRule): boolean {
     case 'throttle':
       return matchesAll(rule.match);
     case 'hold':
-      return rule.count === undefined && matchesAll(rule.match);
+      // A held piece of a stream stalls its own connection, while others go on.
+      return (rule.count === undefined || losesNothing) && matchesAll(rule.match);
     default:
       return false;
   }

@@ -52,6 +52,19 @@ const closed = (tap: Tap): Promise<unknown> => new Promise((resolve) => tap.sock
 const keptBack = (fault: string, count: number): Promise<void> =>
   eventually(() => expect(rig.table.effect(fault).affected).toBeGreaterThanOrEqual(count));
 
+it('holds one connection in order while another works, if a hold has a count', async () => {
+  const { caller, target } = await openPair();
+  rig.apply('held', { kind: 'hold', count: 1 });
+  caller.socket.write('first ');
+  await keptBack('held', 1);
+  caller.socket.write('second');
+  await openPair();
+  await quiet();
+  expect(textOf(target)).toBe('hello ');
+  rig.table.remove('held');
+  await eventually(() => expect(textOf(target)).toBe('hello first second'));
+});
+
 describe('a connection with a cut link', () => {
   it.each([
     ['there', (fault: string) => rig.apply(fault, CUT)],
