@@ -35,8 +35,10 @@ export function listSockets(): ReadonlyMap<string, SocketState> | undefined {
   // The list always contains the connection that is looked up, so it is empty only if the kernel provides no list.
   if (lines.length === 0) return undefined;
   const portOf = (address = ''): number => Number.parseInt(address.slice(address.lastIndexOf(':') + 1), 16);
+  // Most lines may be of sockets in TIME_WAIT (state 06), which no process holds.
+  const open = lines.filter((line) => !line.includes(' 06 '));
   sockets = new Map(
-    lines.map((line) => {
+    open.map((line) => {
       const [, local, remote, , queues = '', , , , , inode] = line.trim().split(/\s+/);
       return [`${portOf(local)}>${portOf(remote)}`, { isHeld: inode !== '0', hasUnsent: Number.parseInt(queues, 16) > 0 }];
     }),

@@ -302,7 +302,7 @@ function resetOnceWritten(socket: Socket): void {
 function resetOnceTaken(socket: Socket): void {
   const key = `${socket.localPort}>${socket.remotePort}`;
   const look = (): void => {
-    if (listSockets()?.get(key)?.hasUnsent !== true) reset(socket);
+    if (socket.bytesWritten === 0 || listSockets()?.get(key)?.hasUnsent !== true) reset(socket);
     else timer = setTimeout(look, UNSENT_POLL_MS);
   };
   let timer: NodeJS.Timeout | undefined;
