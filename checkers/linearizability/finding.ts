@@ -77,7 +77,10 @@ export function worstKeys(model: Model, { partitions }: CheckResult, source: Eve
     worst.push(examine(model, part, new KeyOperations(source, positions.get(part.key) ?? new Int32Array(0), model), nodes));
     // Only the worst keys are kept, because each needs as much memory as its operations.
     worst.sort((a, b) => a.severity - b.severity);
-    worst.splice(findingsLimit);
+    if (worst.length <= findingsLimit) continue;
+    // Each kind of anomaly keeps a place.
+    const lastRepeat = worst.findLastIndex(({ severity }, i) => severity === worst[i - 1]?.severity);
+    worst.splice(lastRepeat, 1);
   }
   let operations = 0;
   return worst.filter(({ part }, i) => {

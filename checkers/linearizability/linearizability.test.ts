@@ -289,6 +289,25 @@ test('there are at most ten findings, and the reason counts the other invalid ke
   expect(result.reason).toBe('13 of 13 keys are not linearizable; 10 are shown, the worst first, 3 more are not');
 });
 
+test('each kind of anomaly keeps a place among the findings', () => {
+  const unwritten = history([
+    [1, 'invoke', 'get', null],
+    [1, 'ok', 'get', 'never written'],
+  ]);
+  const seenAgain = history([
+    [1, 'invoke', 'put', 'a'],
+    [1, 'ok', 'put', 'a'],
+    [1, 'invoke', 'get', null],
+    [1, 'ok', 'get', null],
+    [1, 'invoke', 'get', null],
+    [1, 'ok', 'get', 'a'],
+  ]);
+  const many = Array.from({ length: 13 }, (_, i) => (i < 12 ? unwritten : seenAgain).map((event) => ({ ...event, key: `k${i}` })));
+  const { findings } = checkEvents(many.flat());
+  expect(findings).toHaveLength(10);
+  expect(findings.at(-1)?.message).toContain('"k12"');
+});
+
 test('the verdict is unknown, with a reason, if a history cannot be checked', () => {
   expect(checkEvents([])).toMatchObject({ verdict: 'unknown', reason: 'no client operation was recorded, so there is nothing to check' });
   expect(checkEvents(staleRead.slice(0, 1)).reason).toBe('no operation was answered `ok`, so nothing was observed');
