@@ -6,11 +6,13 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
+  majorityOf,
   type NodeId,
+  quorum,
   type System,
   type Workload,
 } from '../../../src/core/index.ts';
-import { defineSystem, keyValueClient, majority, type ProbeFunction } from '../../../src/system/index.ts';
+import { defineSystem, keyValueClient, type ProbeFunction } from '../../../src/system/index.ts';
 import { watchClient } from './watch.ts';
 
 interface NatsConfig {
@@ -112,7 +114,8 @@ export const nats: System = defineSystem({
     const leads = body['leads'] === true;
     return { role: leads ? 'leader' : 'follower', leads, ...(body['disabled'] === true && { halted: true }) };
   },
-  whoServes: majority,
+  // Any two nodes may hold two of the bucket's three replicas.
+  whoServes: quorum((nodeCount) => Math.max(majorityOf(nodeCount), nodeCount - 1)),
   tolerates: (kind) => kind !== 'bit-rot',
   timing: () => ({ roundMs: 1000, failoverMs: [4000, 10_000] }),
   faults: { 'stream-update': { description: 'changes the description of the stream', isInstant: true, begin: updateStream } },
