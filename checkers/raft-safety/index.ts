@@ -25,6 +25,7 @@ const about: About = {
 export const raftSafety: Checker = {
   name: 'raft-safety',
   reportsEarly: true,
+  impliesDurability: true,
   description: 'The nodes keep what Raft promises: one leader a term, matching logs, legal commits, durable votes and entries.',
   about,
   rules: raftRules,

@@ -8,9 +8,9 @@ import { modelTrace } from './test-model-cluster.ts';
 import { correctRules } from './test-model-rules.ts';
 import { clusterWithLeader, write } from './test-scenario-cluster.ts';
 
-function open(traceContains: readonly string[], faults: readonly string[] = [], traced = true) {
+function open(traceContains: readonly string[], faults: readonly string[] = [], traced = true, phases = {}) {
   const system = { nodes: ['n1', 'n2', 'n3'] };
-  const plan = { world: 'local', system, faults: faults.map((kind) => ({ kind })), limits: { checkerMemoryBytes: 2 ** 28 } };
+  const plan = { world: 'local', system, phases, faults: faults.map((kind) => ({ kind })), limits: { checkerMemoryBytes: 2 ** 28 } };
   return raftSafety.open({ plan: plan as unknown as CheckContext['plan'], model: 'kv', traced, traceContains, found: () => {} });
 }
 
@@ -332,6 +332,9 @@ describe('statuses', () => {
     expect(checkStatuses(restarted(3)).verdict).toBe('valid');
     expect(checkStatuses(restarted(20), 'power-cut').verdict).toBe('valid');
     expect(titles(checkStatuses(restarted(20)))).toEqual(['recovery: a forgot its term']);
+    const quicklyPolled = open([], [], false, { statusIntervalMs: 25 });
+    for (const observation of restarted(20)) quicklyPolled.status?.(observation);
+    expect(quicklyPolled.finish().verdict).toBe('valid');
   });
 
   it("allow a module's fault to restart a program within a boot", () => {

@@ -29,6 +29,8 @@ export interface Restarts {
   /** Whether disks keep what was synced. */
   readonly areDisksSound: boolean;
   readonly isSingleNode: boolean;
+  /** How many polls take the time of one at the usual interval. Default: 1. */
+  readonly pollFactor?: number;
 }
 
 export function restartsOf(plan: Plan): Restarts {
@@ -43,11 +45,13 @@ export function restartsOf(plan: Plan): Restarts {
     // A module's own fault may rebuild a node.
     areDisksSound: areDisksSound && areCounted,
     isSingleNode: system.nodes.length === 1,
+    pollFactor: USUAL_POLL_MS / (plan.phases.statusIntervalMs ?? USUAL_POLL_MS),
   };
 }
 
 /** A term may be in memory before it is on disk. It counts as stored once a node has answered this many polls in a row with it. */
 const POLLS_UNTIL_STORED = 10;
+const USUAL_POLL_MS = 200;
 
 /** A program that a module's fault has killed stays down for this long. */
 const PROGRAM_RESTART_MS = 1000;
@@ -144,17 +148,19 @@ export class StatusCheck {
   }
 
   #checkStoredTerm(polled: PolledNode, term: number, isLeader: boolean, source: Source): void {
-    const { areDisksPrompt, areDisksSound, isSingleNode } = this.#restarts;
+    const { areDisksPrompt, areDisksSound, isSingleNode, pollFactor = 1 } = this.#restarts;
     const { storedTerm } = polled;
+    // Quicker polls give a program no less time.
+    const pollCount = 1 + (polled.pollsInTerm - 1) / pollFactor;
     // Within a boot, `monotonic` compares the terms. A program may answer before it has loaded its term, so one answer is not enough.
-    const isLoaded = polled.pollsInTerm >= (term === 0 ? POLLS_UNTIL_STORED : 2);
+    const isLoaded = pollCount >= (term === 0 ? POLLS_UNTIL_STORED : 2);
     if (storedTerm !== undefined && term < storedTerm.value && isLoaded && (polled.term?.value ?? 0) < storedTerm.value) {
       this.#context.ledger.account('recovery').evaluated += 1;
       const message = `${describe(source)} is in term ${term}, though ${describe(storedTerm.source)} had been in term ${storedTerm.value}.`;
       this.#violated('recovery', `${source.node} forgot its term`, message, source);
       polled.storedTerm = undefined;
     } else if (storedTerm !== undefined && polled.term === undefined) this.#context.ledger.account('recovery').evaluated += 1;
-    const isStored = (isLeader && !isSingleNode) || (areDisksPrompt && polled.pollsInTerm >= POLLS_UNTIL_STORED);
+    const isStored = (isLeader && !isSingleNode) || (areDisksPrompt && pollCount >= POLLS_UNTIL_STORED);
     if (areDisksSound && isStored && term > (polled.storedTerm?.value ?? 0)) polled.storedTerm = { value: term, source };
   }
 

@@ -23,6 +23,9 @@ export default defineSystem({
   // Of the operations of the workload `register`, all but compare-and-swap (`cas`).
   operations: ['read', 'write'],
 
+  // Acknowledged writes are on disk, so a default run also stops all nodes at once. Remove this if your data lives only in memory.
+  durable: true,
+
   // Starts a node. `ports` are reserved for it. `addresses` has one address for each node, at which all others must dial it: these belong to
   // proxies, which cause the network faults.
   launch({ node, addresses, ports, dataFolder }) {

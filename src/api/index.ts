@@ -54,7 +54,7 @@ interface CommonOptions {
   readonly rate?: number;
   /** How long load and faults last: `5s`, `500ms`, or a number of seconds. A whole run takes some seconds more. */
   readonly timeLimit?: string | number;
-  readonly explore?: 'random' | 'swarm' | 'pct';
+  readonly explore?: 'random' | 'swarm' | 'pct' | 'deep';
   /** Variants of the system with a bug: `name`, or `name@node` for one node. */
   readonly bug?: string | readonly string[];
   readonly plan?: string;

@@ -13,7 +13,7 @@ export {
   selectionOf,
 } from './campaign-record.ts';
 export { chooseCampaigns, findCampaigns, lineageOf, outstandingRuns } from './choose-campaigns.ts';
-export { drawLocalPlan, drawPlan, type ExploreStrategy, type Fixed, possibleRandomFaults } from './explore/index.ts';
+export { drawDeepPlan, drawLocalPlan, drawPlan, type ExploreStrategy, type Fixed, possibleRandomFaults } from './explore/index.ts';
 export {
   baselineFileOf,
   baselineOf,

@@ -53,6 +53,8 @@ export interface Checker {
   readonly about?: About;
   /** The checker reports findings during the run. Absent: it reports all of them at the end. */
   readonly reportsEarly?: true;
+  /** The protocol that it checks keeps acknowledged writes on disk, so a system with this checker is `durable` by default. */
+  readonly impliesDurability?: true;
   /** Its rules by name; `counts` in its result contains how often each was evaluated. Absent: it has no rules of its own. */
   readonly rules?: Readonly<Record<string, CheckerRule>>;
   /** Words in trace events that the checker must be able to read. They are never masked as values of secret variables. */

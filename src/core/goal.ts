@@ -19,13 +19,15 @@ export interface Goal {
   readonly lack?: string;
   /** What the user can change to meet it. */
   readonly advice: string;
+  /** A pass prints the advice too, because one line of the module would close this gap. */
+  readonly hasRemedy?: true;
   /** What is tested, as a short noun: `kills`. With a `place`, it is a column in the table of goals. */
   readonly test: string;
   /** A service, or a link between two: `api > db`. The runs of a campaign can meet such a goal for each other. Absent: it concerns the run. */
   readonly place?: string;
 }
 
-type GoalText = Pick<Goal, 'id' | 'scenario' | 'what' | 'test' | 'place' | 'advice'> & {
+type GoalText = Pick<Goal, 'id' | 'scenario' | 'what' | 'test' | 'place' | 'advice' | 'hasRemedy'> & {
   readonly lack: string;
   readonly required?: boolean;
 };
@@ -52,6 +54,13 @@ export function isLinkPlace(place: string): boolean {
   return place.includes(' > ');
 }
 
+const SCENARIO_PREFIX = 'the scenario ';
+
+/** The `test` of scenarios that concern the whole run. */
+export function testOfScenarios(names: readonly string[]): string {
+  return `${names.length === 1 ? SCENARIO_PREFIX : 'the scenarios '}${names.join(', ')}`;
+}
+
 /** `kills, pauses of api, db; the link web > db`. Undefined if every goal is met. */
 export function describeUntested(goals: readonly Goal[] = []): string | undefined {
   const unmet = goals.filter((goal) => !isMet(goal));
@@ -66,11 +75,14 @@ export function describeUntested(goals: readonly Goal[] = []): string | undefine
   const testsAtPlaces = new Map<string, string[]>();
   for (const [test, places] of placesOfTest) addTo(testsAtPlaces, [...new Set(places)].join(', '), test);
   const hasOwnLink = links.delete(placeOfLink('node', 'node'));
+  const ofRun = [...new Set(unmet.flatMap(({ test, place }) => (place === undefined ? [test] : [])))];
+  const scenarios = ofRun.filter((test) => test.startsWith(SCENARIO_PREFIX));
   const parts = [
     ...[...testsAtPlaces].map(([places, tests]) => `${tests.join(', ')} of ${places}`),
     ...(hasOwnLink ? ['resets between nodes'] : []),
     ...(links.size === 0 ? [] : [`the ${links.size === 1 ? 'link' : 'links'} ${[...links].join(', ')}`]),
-    ...new Set(unmet.flatMap(({ test, place }) => (place === undefined ? [test] : []))),
+    ...ofRun.filter((test) => !scenarios.includes(test)),
+    ...(scenarios.length === 0 ? [] : [testOfScenarios(scenarios.map((test) => test.slice(SCENARIO_PREFIX.length)))]),
   ];
-  return parts.length === 0 ? undefined : parts.join('; ');
+  return parts.length === 0 ? undefined : [...new Set(parts)].join('; ');
 }

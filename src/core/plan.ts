@@ -54,6 +54,10 @@ export interface AimsPlan {
   readonly durationMs: Ms;
   /** Only for a system with services whose suite sets it: the average time from the start of one fault to that of the next. */
   readonly intervalMs?: Ms;
+  /** The failover scenarios fill the time limit, instead of a schedule that was drawn before the run. */
+  readonly hasFailovers?: true;
+  /** The names of further random faults, which only the scenarios that need them inject. They have no goals of their own. */
+  readonly scenarioFaults?: readonly string[];
   /** For how long faults may be added after `safetyMs`. 0 if the user's time limit is short: goals are then not required. */
   readonly overtimeMs: Ms;
   /**
@@ -68,9 +72,14 @@ export function pursuesGoals({ aims }: Pick<Plan, 'aims'>): boolean {
   return aims !== undefined && aims.overtimeMs > 0;
 }
 
+/** The names of all random faults that a run may add. */
+export function faultNamesOf(aims: AimsPlan | undefined): string[] {
+  return aims === undefined ? [] : [...aims.randomFaults, ...(aims.scenarioFaults ?? [])];
+}
+
 /** The faults of the plan, and an example of each of Faultline's own that a run may add. */
 export function possibleFaults({ faults, aims, seed, system }: Pick<Plan, 'faults' | 'aims' | 'seed' | 'system'>): FaultStep[] {
-  const examples = (aims?.randomFaults ?? []).flatMap((name): FaultSpec[] => {
+  const examples = faultNamesOf(aims).flatMap((name): FaultSpec[] => {
     const fault = randomFaults.get(name);
     return fault === undefined ? [] : [fault.draw(seed, name, system.nodes, false)];
   });
@@ -221,10 +230,19 @@ export interface LoadPlan {
   readonly operationTimeoutMs: Ms;
   /** After a time-out a client asks the same node again, as if it knew no other. Absent: it tries the next one. */
   readonly staysAfterTimeout?: true;
+  /** Some clients only read, and some wait for their writes (`src/run/clients/roles.ts`). Absent: all clients are alike. */
+  readonly roles?: ClientRolesPlan;
   /** The busy times, from the beginning of the safety phase, in order and without overlap. Only drawn operations follow them. */
   readonly busy?: readonly (readonly [fromMs: Ms, toMs: Ms])[];
   /** The clients' operations one by one, in order of `atMs` for each client. If given, no operation is drawn. */
   readonly script?: readonly ScriptedOperation[];
+}
+
+export interface ClientRolesPlan {
+  /** A reader whose node refuses asks it again after this time. */
+  readonly readRetryMs: Ms;
+  /** The timeout of a write that waits out a partition. */
+  readonly longTimeoutMs: Ms;
 }
 
 export interface PhasesPlan {
@@ -237,6 +255,8 @@ export interface PhasesPlan {
   readonly convergenceMs: Ms;
   /** The time without load or faults before the final reads. Default: 0. */
   readonly settleMs?: Ms;
+  /** The time between two status requests to a node, each node by itself. Absent: all are asked together, five times a second. */
+  readonly statusIntervalMs?: Ms;
   /** 0: no final reads. */
   readonly finalReadsMs: Ms;
   readonly stopMs: Ms;

@@ -209,6 +209,11 @@ export interface ServicePromises {
    */
   tolerates?(kind: string, settings: JsonObject): boolean;
   /**
+   * Whether acknowledged writes survive if all nodes of a cluster stop at once. A default run then kills them all, and cuts their power if
+   * the machine can and `tolerates` allows it. Default: true if one of its checkers implies that, and otherwise false.
+   */
+  readonly durable?: boolean;
+  /**
    * How quickly the system reacts: `{ roundMs, failoverMs: [shortest, longest] }`. The lengths of generated faults, phases and timeouts follow
    * from it. Default: a round of heartbeats takes 100 ms, a failover 500 to 1000 ms.
    */

@@ -313,7 +313,9 @@ export class Executor {
     const { plan, activity } = view;
     decisions.choseCore(core);
     const killed = core.stops.filter(({ node, how }) => how === 'dead' && activity.hasAnswered(node));
-    const haveRecovered = (): boolean => killed.every(({ node }) => !activity.awaitingRecovery.has(node));
+    // A new leader may also repair a follower that the failover scenarios have left behind.
+    const isAnyBehind = (): boolean => plan.aims?.hasFailovers === true && activity.behind.size > 0;
+    const haveRecovered = (): boolean => !isAnyBehind() && killed.every(({ node }) => !activity.awaitingRecovery.has(node));
     const bound = { setting: 'convergence', ms: plan.phases.convergenceMs + plan.phases.coreMs };
     if (!(yield* this.#waitFor(haveRecovered, bound))) this.#stuckNodes = [];
   }

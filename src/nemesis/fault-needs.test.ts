@@ -32,7 +32,7 @@ describe('faults drawn for a minimal system', () => {
     const wrong: string[] = [];
     for (let seed = 1; seed <= 1000; seed += 1) {
       const nodes = Array.from({ length: 3 + (seed % 5) }, (_node, i) => `n${i + 1}`);
-      const steps = drawSchedule({ seed, nodes, randomFaults: drawn, intervalMs: 500, durationMs: 300, safetyMs: 30_000, support });
+      const steps = drawSchedule({ seed, nodes, randomFaults: drawn, intervalMs: 500, durationMs: 300, safetyMs: 33_000, support });
       if (steps.length < drawn.length) wrong.push(`seed ${seed} has only ${steps.length} steps`);
       for (const step of steps) {
         const text = JSON.stringify(step);

@@ -14,8 +14,10 @@ import {
   restartsNodes,
   type Script,
   sleep,
+  worldNamed,
 } from '../core/index.ts';
 import { onlyWhile, whileAgreeing } from './combinators.ts';
+import { FailoverRounds } from './failovers/index.ts';
 import { type ScenarioGoal, scenarioGoals } from './goals.ts';
 import type { ModuleScenario } from './module-scenario.ts';
 import type { RunView, ServiceLink } from './run-view.ts';
@@ -29,6 +31,7 @@ import { storedFaults } from './scenarios/stored-faults.ts';
 export class FaultGenerator {
   readonly #view: RunView;
   readonly #ofModule: readonly ModuleScenario[];
+  readonly #failovers: FailoverRounds | undefined;
   /** No fault for an open goal begins after this time. */
   #overtimeEndMs: Ms;
   /** The links when the last open goal could have been pursued. */
@@ -38,13 +41,16 @@ export class FaultGenerator {
     const { phases, aims } = view.plan;
     this.#view = view;
     this.#ofModule = ofModule;
+    this.#failovers = aims?.hasFailovers === true ? new FailoverRounds(view) : undefined;
     this.#overtimeEndMs = phases.safetyMs + (aims?.overtimeMs ?? 0);
   }
 
   /** `stored`: the faults that the run which stored this plan has injected. */
   *script(stored: readonly FaultStep[]): Script {
-    const { aims, phases } = this.#view.plan;
+    const { aims, phases, world } = this.#view.plan;
     if (aims === undefined) return yield* sleep(phases.safetyMs);
+    // Real nodes elect other leaders each time, so the stored targets would miss them.
+    if (this.#failovers !== undefined && !worldNamed(world).deterministic) return yield* this.#allScenarios();
     const left = yield* whileAgreeing(stored, this.#allScenarios());
     if (left.length === 0) return;
     yield* this.#outsideOvertime(storedFaults.run(left, this.#view));
@@ -58,11 +64,12 @@ export class FaultGenerator {
       return this.#pursuedLinks.find(({ place }) => place === link.place) ?? { ...link, isBusy: false };
     });
     const builtIn = scenarioGoals({ ...this.#view, links: () => links }).map(({ goal }) => goal);
-    return [...builtIn, ...this.#ofModule.flatMap((scenario) => scenario.goals())];
+    return [...builtIn, ...(this.#failovers?.goals() ?? []), ...this.#ofModule.flatMap((scenario) => scenario.goals())];
   }
 
   *#allScenarios(): Script {
-    // The faults of a cluster within the time limit are steps of its plan.
+    if (this.#failovers !== undefined) yield* onlyWhile(() => this.#hasRoom(), this.#failovers.run());
+    // The faults of any other cluster within the time limit are steps of its plan.
     if (this.#view.plan.system.services !== undefined) {
       yield* onlyWhile(() => this.#hasRoom(), this.#faultsOfServices());
       yield* awaitEnd();

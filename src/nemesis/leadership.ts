@@ -28,6 +28,8 @@ export interface Leadership {
   inRole(role: string): NodeId[];
   /** The highest epoch in which a node has reported to lead; undefined before the first report, and if leaders have no epochs. */
   highestEpoch(): number | undefined;
+  /** The epoch that this node has reported last. */
+  epochOf(node: NodeId): number | undefined;
 }
 
 /** The leadership of each service: their epochs have nothing to do with each other. */
@@ -51,6 +53,7 @@ export class Leaderships {
 export function createLeadership(): Leadership {
   let leading: { node: NodeId; boot: number; epoch: number | undefined } | undefined;
   const lastBoot = new Map<NodeId, number>();
+  const epochs = new Map<NodeId, number>();
   const deadBoot = new Map<NodeId, number>();
   const roleOf = new Map<NodeId, { readonly role: string; readonly boot: number }>();
   const elections = new Elections();
@@ -67,6 +70,7 @@ export function createLeadership(): Leadership {
       const last = lastBoot.get(node);
       if (role !== undefined) roleOf.set(node, { role, boot: boot ?? last ?? firstBoot });
       if (boot !== undefined && (last === undefined || boot > last)) lastBoot.set(node, boot);
+      if (epoch !== undefined) epochs.set(node, epoch);
       if (leads !== true) return;
       if (leading?.epoch !== undefined && epoch !== undefined && epoch < leading.epoch) return;
       const current = leader();
@@ -82,6 +86,7 @@ export function createLeadership(): Leadership {
     leader,
     inRole: (role) => [...roleOf].flatMap(([node, last]) => (last.role === role && last.boot > (deadBoot.get(node) ?? 0) ? [node] : [])),
     highestEpoch: () => leading?.epoch,
+    epochOf: (node) => epochs.get(node),
   };
 }
 

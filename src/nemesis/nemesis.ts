@@ -61,6 +61,9 @@ export interface Nemesis {
   add(step: FaultStep, done: () => void): Pick<Step, 'state' | 'report' | 'end'>;
   /** The nodes that lead their services now. */
   leaders(): NodeId[];
+  isUp(node: NodeId): boolean;
+  /** The epoch that this node has reported last. */
+  epochOf(node: NodeId): number | undefined;
   /** Must be called for every trace event of the run, including those before `begin`: some events start faults. */
   trace(event: TraceEvent): void;
   /** Must be called for every observation of a node, including those before `begin`. */
@@ -163,7 +166,8 @@ export function createNemesis(options: NemesisOptions): Nemesis {
       step.strike();
       return step;
     },
-    leaders: () => servicesOf(plan.system).flatMap(({ name }) => leaderships.of(name).leader() ?? []),
+    ...rolesIn(leaderships, plan),
+    isUp: context.up,
     observe(observation) {
       const leadership = leaderships.ofNode(observation.node);
       const before = leadership.leader();
@@ -184,7 +188,6 @@ export function createNemesis(options: NemesisOptions): Nemesis {
     endAll,
     reports: () => steps.map((step) => step.report()),
     active: () => steps.filter(isAtWork).map((step) => step.title),
-    leader: () => leaderWithEpoch(leaderships),
   };
 
   function strikeCore(done: Done): void {
@@ -236,6 +239,14 @@ export function createNemesis(options: NemesisOptions): Nemesis {
     healing = undefined;
     finished(healed.error);
   }
+}
+
+function rolesIn(leaderships: Leaderships, { system }: Plan): Pick<Nemesis, 'leader' | 'leaders' | 'epochOf'> {
+  return {
+    leader: () => leaderWithEpoch(leaderships),
+    leaders: () => servicesOf(system).flatMap(({ name }) => leaderships.of(name).leader() ?? []),
+    epochOf: (node) => leaderships.ofNode(node).epochOf(node),
+  };
 }
 
 function leaderWithEpoch(leaderships: Leaderships): ReturnType<Nemesis['leader']> {

@@ -15,6 +15,10 @@ export interface RunView {
   links(): readonly ServiceLink[];
   /** The nodes that lead their services now. */
   leaders(): readonly NodeId[];
+  /** Whether the node is ready, and not paused. */
+  isUp(node: NodeId): boolean;
+  /** The epoch that this node has reported last. */
+  epochOf(node: NodeId): number | undefined;
   /** The scheduled steps and the decisions so far. */
   decided(): Pick<Plan, 'faults' | 'core' | 'aims'>;
   reports(): readonly FaultReport[];
@@ -36,6 +40,10 @@ export interface NodeActivity {
   readonly lastWriters: ReadonlyMap<NodeId, unknown>;
   /** For each kind of write: when the last one began that each node has acknowledged. */
   readonly writes: ReadonlyMap<string, ReadonlyMap<NodeId, Ms>>;
+  /** When each node has last acknowledged a write. */
+  readonly acknowledgedAtMs: ReadonlyMap<NodeId, Ms>;
+  /** The ids of the faults during which a node that they had spared has acknowledged a new write, or has become the leader. */
+  readonly failovers: ReadonlySet<string>;
   /** The nodes without which a write has succeeded. */
   readonly notNeededForWrites: ReadonlySet<NodeId>;
   /** The nodes that have not both answered and caught up since a fault broke a link of theirs, with that fault. */

@@ -85,6 +85,8 @@ export class ScriptedRun {
         faultStarts: this.#faultStarts,
         lastWriters: new Map(),
         writes: new Map(),
+        acknowledgedAtMs: new Map(),
+        failovers: new Set(),
         notNeededForWrites: new Set(),
         awaitingRecovery: new Map(),
         behind: new Set(),
@@ -100,6 +102,8 @@ export class ScriptedRun {
       services: () => services,
       links: () => (setting.links ?? []).map((each) => ({ ...each, useCount: 1 + Math.floor(this.nowMs / each.gapMs) })),
       leaders: () => setting.leaders ?? [],
+      isUp: () => true,
+      epochOf: () => undefined,
       decided: () => this.#decisions.toPlan(),
       reports: () => this.#reports,
       hasViolation: () => false,
@@ -174,6 +178,7 @@ export class ScriptedRun {
     if ('from' in spec || spec.target === undefined) return [];
     const { target } = spec;
     if (typeof target !== 'string') return target;
+    if (target === 'all') return this.view.plan.system.nodes;
     if (target.endsWith('leader')) return this.view.leaders();
     const { nodes } = this.view.services().find(({ name }) => target.startsWith(`${name}.`)) ?? this.view.plan.system;
     if (nodes.includes(target)) return [target];

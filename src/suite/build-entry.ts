@@ -219,7 +219,7 @@ function buildNemesis(
   problems: Problem[],
 ): SuiteNemesis {
   if (nemesis === undefined || nemesis === 'none') return { kind: 'none' };
-  const { faults, schedule, interval, duration } = nemesis;
+  const { faults, schedule, interval, duration, scenarios } = nemesis;
   if ((faults === undefined) === (schedule === undefined)) {
     const message = `expected either \`faults\` or \`schedule\`, got ${faults === undefined ? 'neither' : 'both'}`;
     problems.push(badValue(path, message));
@@ -228,6 +228,10 @@ function buildNemesis(
     if (interval !== undefined || duration !== undefined) {
       problems.push(badValue(path, 'expected interval and duration only with `faults`: the steps of a schedule have their own times'));
     }
+    if (scenarios === true)
+      problems.push(
+        badValue([...path, 'scenarios'], 'expected scenarios only with `faults`: a schedule has no other faults than its steps'),
+      );
     const schedulePath = [...path, 'schedule'];
     const steps = buildSteps(schedule, schedulePath, problems);
     for (const { code, message, step, path: inner } of checkNames(steps, nodes, known.roles?.(systemName))) {
@@ -243,6 +247,7 @@ function buildNemesis(
     randomFaults,
     intervalMs: interval === undefined ? DEFAULT_INTERVAL_MS : toMs(interval, [...path, 'interval'], problems),
     durationMs: duration === undefined ? DEFAULT_DURATION_MS : toMs(duration, [...path, 'duration'], problems),
+    ...(scenarios === true && { hasScenarios: true }),
   };
 }
 

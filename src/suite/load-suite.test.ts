@@ -243,7 +243,8 @@ describe('loadSuite', () => {
       {
         name: 'smoke',
         system: { name: 'raft', nodes: { length: 5 }, config: { heartbeatMs: 100, electionTimeoutMs: [500, 1000] } },
-        load: { concurrency: 10, ratePerSecond: 200 },
+        load: { ratePerSecond: 200 },
+        nemesis: { hasScenarios: true },
       },
     ]);
   });

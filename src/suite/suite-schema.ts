@@ -168,6 +168,13 @@ function nemesisSchema(systemFaults: readonly string[]): z.ZodType<'none' | File
             ),
           ),
           duration: z.exactOptional(duration('Average duration of a fault; default 2s')),
+          scenarios: z.exactOptional(
+            z
+              .boolean()
+              .describe(
+                'A cluster gets the failover scenarios instead of a random schedule, as without a suite; they add delayed and held links to `faults`. Needs a time limit of 10s or more; default false',
+              ),
+          ),
           schedule: z.exactOptional(z.array(z.lazy(() => stepSchema(systemFaults))).describe('A list of steps, instead of `faults`')),
         }),
       ],

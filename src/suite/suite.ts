@@ -57,7 +57,7 @@ export interface SuiteEntry {
   readonly open?: readonly OpenKey[];
 }
 
-export type OpenKey = 'nodes' | 'interval' | 'duration';
+export type OpenKey = 'nodes' | 'interval' | 'duration' | 'concurrency' | 'timeLimit';
 
 /** `config` has only the settings of the suite; the system's own settings are the defaults. */
 export type EntrySystem = SystemPlan;
@@ -66,7 +66,14 @@ export type EntryWorkload = Pick<WorkloadPlan, 'name'> & Partial<WorkloadPlan>;
 export type SuiteNemesis =
   | { readonly kind: 'none' }
   /** The faults are drawn from the seed. */
-  | { readonly kind: 'random'; readonly randomFaults: readonly string[]; readonly intervalMs: Ms; readonly durationMs: Ms }
+  | {
+      readonly kind: 'random';
+      readonly randomFaults: readonly string[];
+      readonly intervalMs: Ms;
+      readonly durationMs: Ms;
+      /** A cluster gets the scenarios of failovers and of an outage of all nodes, as far as its promises go. */
+      readonly hasScenarios?: true;
+    }
   | { readonly kind: 'schedule'; readonly steps: readonly FaultStep[] };
 
 /** The names that a suite may use. */
@@ -211,6 +218,7 @@ export interface FileLimits {
 
 /** Either `faults`, from which a schedule is drawn, or `schedule`, a list of steps. */
 export interface FileNemesis {
+  readonly scenarios?: boolean;
   readonly faults?: readonly string[];
   readonly interval?: Duration;
   readonly duration?: Duration;

@@ -210,6 +210,7 @@ export const fieldGroups: Table = {
   promises: {
     whoServes: { ...promising(1, answers.groupsOf, []), ...yaml('quorum', 'How many of its nodes it needs to serve; default all') },
     tolerates: promising(1, trueOrFalse, true),
+    durable: flag,
     timing: promising(0, answers.timing, defaultTiming),
     consistency: promising(0, is.oneOf(consistencyLevels)),
     queue: promising(0, answers.queue),

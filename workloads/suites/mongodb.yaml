@@ -18,6 +18,7 @@ convergence: 1m
 finalReads: 1m
 stopTimeout: 30s
 nemesis:
+  scenarios: true
   faults: [partition-leader, kill-leader, power-cut, power-cut-all]
   interval: 9s
   duration: 4s

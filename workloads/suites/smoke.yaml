@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=./schema.json
 #
 # The suite that `npm start` and `faultline run` use if none is given: five Raft nodes under load, with partitions, kills, pauses and power
-# cuts, for about half a minute. Every fault below occurs at least once, in a random order.
+# cuts, for about half a minute. The failover scenarios choose the faults; `interval` is for runs of less than 10 s, which draw a schedule.
 name: smoke
 description: A five-node Raft store under partitions, kills, pauses and power cuts; about 30 seconds.
 
@@ -15,13 +15,11 @@ config:
 workload:
   name: kv
   keys: 5
-concurrency: 10
 rate: 200
-attemptTimeout: 1s
-operationTimeout: 3s
 
-timeLimit: 22s
+timeLimit: 28s
 nemesis:
+  scenarios: true
   faults:
     - partition-halves
     - partition-leader

@@ -16,6 +16,7 @@ convergence: 1m
 finalReads: 1m
 stopTimeout: 30s
 nemesis:
+  scenarios: true
   faults: [partition-leader, partition-halves, kill-leader, power-cut, power-cut-all]
   interval: 7s
   duration: 3500ms

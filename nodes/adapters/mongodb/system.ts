@@ -75,7 +75,8 @@ export const mongodb: System = defineSystem({
   operations: ['read', 'write', 'cas', 'get', 'put', 'append', 'delete', 'add', 'remove'],
   defaultWorkload: 'register',
   otherWorkloads: ['kv', 'set'],
-  defaultFaults: ['partition-leader', 'kill-leader', 'power-cut', 'power-cut-all'],
+  defaultFaults: ['partition-leader', 'kill-leader', 'power-cut', 'power-cut-all', 'delay', 'hold'],
+  durable: true,
   plans,
   client,
 });

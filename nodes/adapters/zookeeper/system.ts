@@ -62,7 +62,8 @@ export const zookeeper: System = defineSystem({
   operations: ['read', 'write', 'cas', 'get', 'put', 'append', 'delete', 'add', 'remove'],
   defaultWorkload: 'register',
   otherWorkloads: ['kv', 'set'],
-  defaultFaults: ['partition-leader', 'partition-halves', 'kill-leader', 'power-cut', 'power-cut-all'],
+  defaultFaults: ['partition-leader', 'partition-halves', 'kill-leader', 'power-cut', 'power-cut-all', 'delay', 'hold'],
+  durable: true,
   plans,
   client,
 });

@@ -7,7 +7,7 @@ import { drawLocalPlan, drawPlan, type ExploreStrategy } from './draw-plan.ts';
 import { testEntry } from './test-entry.ts';
 import { expectSound } from './test-plan-rules.ts';
 
-const strategies: readonly ExploreStrategy[] = ['random', 'swarm', 'pct'];
+const strategies = ['random', 'swarm', 'pct'] as const;
 const seeds = Array.from({ length: 600 }, (_, i) => i + 1);
 const drawnBy = (strategy: ExploreStrategy): Plan[] => seeds.map((seed) => drawPlan(testEntry, seed, strategy).plan);
 const drawn = { random: drawnBy('random'), swarm: drawnBy('swarm'), pct: drawnBy('pct') };

@@ -1,6 +1,7 @@
 /**
  * Draws the plan of a seed for the simulation. `random` uses the entry unchanged. `swarm` draws nearly every setting that the user has not
- * fixed (see `kept`). `pct` is a swarm plan whose links have priorities. The plan is complete: during the run, only values keyed by its
+ * fixed (see `kept`). `pct` is a swarm plan whose links have priorities, and `deep.ts` explains `deep`.
+ * The plan is complete: during the run, only values keyed by its
  * seed are drawn. No draw depends on the planted bug.
  */
 
@@ -64,9 +65,10 @@ import {
   workloadNamed,
 } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
+import { deepFaults, drawDeepNodeCount, drawFurtherFaults, isSeedOfScenarios } from './deep.ts';
 
 /** The strategies, as named on the command line. */
-export type ExploreStrategy = 'random' | 'swarm' | 'pct';
+export type ExploreStrategy = 'random' | 'swarm' | 'pct' | 'deep';
 
 /** On a busy machine, real processes that replace their leader sooner than this would do nothing else. */
 const localFailoverMinMs: Ms = 250;
@@ -106,7 +108,45 @@ export function drawPlan(
     case 'swarm':
     case 'pct':
       return resolvePlan(swarmPlan(entry, seed, strategy, kept, systems, 'simulated'), systems);
+    case 'deep':
+      return drawDeepPlan(entry, seed, fixed, systems, 'simulated');
   }
+}
+
+/** A plan of the strategy `deep`, for any world. Throws like `drawPlan`. */
+export function drawDeepPlan(entry: SuiteEntry, seed: number, fixed: Fixed, systems: Systems, world: WorldName): Expansion {
+  const { system } = subjectsOf(entry, systems);
+  const { realProcesses } = worldNamed(world);
+  const own = keptOf(entry, fixed);
+  const kept = realProcesses || own.isMovable ? unhurried(own, entry, seed, systems) : own;
+  const { nemesis } = entry;
+  if (nemesis.kind !== 'random' || fixedNodesOf(system) !== undefined)
+    return resolvePlan(swarmPlan(entry, seed, 'swarm', kept, systems, world), systems);
+
+  const config = drawSettings(system, seed, { ...system.config, ...entry.system.config }, kept.config);
+  const support = faultSupport(system, world, config);
+  const nodeCount = Math.max(drawDeepNodeCount(seed, system), leastNodes(kept.faults, support));
+  const nodes = kept.nodes ? entry.system.nodes : nodeNames(nodeCount);
+  const variants = variantsFor(entry.system.variants, entry.system.nodes, nodes);
+  const varied = { ...entry, system: { ...entry.system, nodes, variants, config } };
+  const only = kept.faults.only ?? deepFaults(system, support, nodes.length);
+  if (isSeedOfScenarios(seed, support)) {
+    const randomFaults = [...new Set([...nemesis.randomFaults, ...drawFurtherFaults(seed, only, support)])];
+    const plan = variedScenarios({ ...varied, nemesis: { ...nemesis, randomFaults } }, seed, kept, systems, world);
+    if (plan !== undefined) return resolvePlan(plan, systems);
+  }
+  const ofSwarm = { ...kept, nodes: true, faults: { ...kept.faults, only } };
+  return resolvePlan(swarmPlan(varied, seed, 'swarm', ofSwarm, systems, world), systems);
+}
+
+/** Undefined if the failover scenarios do not apply. Like a seed of a swarm, such a run leaves its open goals to the others. */
+function variedScenarios(entry: SuiteEntry, seed: number, kept: Kept, systems: Systems, world: WorldName): Plan | undefined {
+  const { realProcesses } = worldNamed(world);
+  const plan = realProcesses ? planOf(entry, seed, systems, world) : randomPlan(entry, seed, kept, systems);
+  if (plan.aims?.hasFailovers !== true) return undefined;
+  const { nodes, config } = plan.system;
+  const simulation = realProcesses ? undefined : drawSimulation(seed, nodes, subjectsOf(entry, systems).system, config);
+  return { ...plan, aims: { ...plan.aims, overtimeMs: 0 }, ...defined({ simulation }) };
 }
 
 function randomPlan(entry: SuiteEntry, seed: number, kept: Kept, systems: Systems): Plan {

@@ -36,7 +36,7 @@ export interface SubjectFlags {
   readonly explore?: ExploreStrategy;
 }
 
-export const strategies: readonly ExploreStrategy[] = ['random', 'swarm', 'pct'];
+export const strategies: readonly ExploreStrategy[] = ['random', 'swarm', 'pct', 'deep'];
 
 export const MAX_NODES = 25;
 const MAX_CONCURRENCY = 1000;

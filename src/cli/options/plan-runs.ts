@@ -4,8 +4,10 @@ import { resolve } from 'node:path';
 import {
   baselineFileOf,
   definitionOf,
+  drawDeepPlan,
   drawLocalPlan,
   drawPlan,
+  type ExploreStrategy,
   gatedEntries,
   lineageOf,
   movePlan,
@@ -125,8 +127,8 @@ export async function planCampaign(suite: string | undefined, flags: RunFlags, e
       '--update-baseline: the suite has no baseline file. Add `gate: { baseline: baseline.json }` to the suite',
     );
   const runOf = (job: Job): PlannedRun => ({
-    expansion: expand(job.entry, job.seed),
-    reproduce: reproducer(suite, flags, entries.length === 1, job, world),
+    expansion: expand(job),
+    reproduce: reproducer(suite, { ...flags, ...defined({ explore: job.explore }) }, entries.length === 1, job, world),
   });
   const { grep, grepInvert, seed: seeds, repeat } = flags;
   const ofShards = [
@@ -140,7 +142,7 @@ export async function planCampaign(suite: string | undefined, flags: RunFlags, e
     suite: subject.name,
     ...defined({ file: subject.file }),
     runs: jobs.map(runOf),
-    ...(budgetMs === undefined ? {} : { budgetMs, more: furtherRuns(jobs, runOf) }),
+    ...(budgetMs === undefined ? {} : { budgetMs, more: furtherRuns(jobs, flags, runOf) }),
     gated: gatedEntries(selectedEntries, { planned, world, measures, measureAnew: measureAnew(suite, flags, world) }),
     newBaselines,
     world,
@@ -164,11 +166,16 @@ function isSearched({ expect }: SuiteEntry): boolean {
   return expect === undefined;
 }
 
-/** The rest of a budget: the entries take turns, each with its next seed. */
-function* furtherRuns(first: readonly Job[], runOf: (job: Job) => PlannedRun): Generator<PlannedRun, void> {
+/** The rest of a budget: the entries take turns, each with its next seed. Those with scenarios go deeper instead of repeating. */
+function* furtherRuns(first: readonly Job[], flags: RunFlags, runOf: (job: Job) => PlannedRun): Generator<PlannedRun, void> {
   const searched = first.filter(({ entry }) => isSearched(entry));
   const rounds = searched.length === 0 ? 0 : (RUNS_MAX - first.length) / searched.length;
-  for (let round = 1; round <= rounds; round += 1) for (const { entry, seed } of searched) yield runOf({ entry, seed: seed + round });
+  for (let round = 1; round <= rounds; round += 1) {
+    for (const { entry, seed } of searched) {
+      const goesDeeper = flags.explore === undefined && entry.nemesis.kind === 'random' && entry.nemesis.hasScenarios === true;
+      yield runOf({ entry, seed: seed + round, ...(goesDeeper && { explore: 'deep' }) });
+    }
+  }
 }
 
 function countByEntry(jobs: readonly Job[]): (entry: SuiteEntry) => number {
@@ -271,22 +278,20 @@ function withVariables(entry: SuiteEntry, names: readonly string[]): SuiteEntry 
   return names.length === 0 ? entry : { ...entry, system: { ...entry.system, env: names } };
 }
 
-function expanderOf(
-  suite: string | undefined,
-  flags: RunFlags,
-  world: WorldName,
-  systems: Systems,
-): (entry: SuiteEntry, seed: number) => Expansion {
-  const strategy = strategyOf(flags);
-  if (!worldNamed(world).realProcesses) return (entry, seed) => drawPlan(entry, seed, strategy, fixedBy(suite, flags), systems);
+function expanderOf(suite: string | undefined, flags: RunFlags, world: WorldName, systems: Systems): (job: Job) => Expansion {
+  const fixed = fixedBy(suite, flags);
+  if (!worldNamed(world).realProcesses)
+    return ({ entry, seed, explore = strategyOf(flags) }) => drawPlan(entry, seed, explore, fixed, systems);
   if (flags.explore === 'pct')
-    throw badInput('explore-local', '--explore pct needs --world simulated; real processes have swarm and random');
+    throw badInput('explore-local', '--explore pct needs --world simulated; real processes have swarm, deep and random');
   const upgradeTo = flags.upgradeTo === undefined ? undefined : binaryFor(flags.upgradeTo);
-  return (entry, seed) => {
-    const drawn =
-      flags.explore === 'swarm'
-        ? drawLocalPlan(entry, seed, fixedBy(suite, flags), systems, world)
-        : expandEntry(entry, seed, systems, world);
+  const draw = ({ entry, seed, explore = flags.explore ?? 'random' }: Job): Expansion => {
+    if (explore === 'deep') return drawDeepPlan(entry, seed, fixed, systems, world);
+    return explore === 'swarm' ? drawLocalPlan(entry, seed, fixed, systems, world) : expandEntry(entry, seed, systems, world);
+  };
+  return (job) => {
+    const { seed } = job;
+    const drawn = draw(job);
     if (upgradeTo === undefined) return drawn;
     const { plan } = drawn;
     const { nodes } = plan.system;
@@ -341,6 +346,8 @@ async function planFile(file: string, flags: RunFlags): Promise<PlannedCampaign>
 interface Job {
   readonly entry: SuiteEntry;
   readonly seed: number;
+  /** Default: the strategy of the campaign. */
+  readonly explore?: ExploreStrategy;
 }
 
 /** `ENTRY seed N`: the text that patterns are matched with. */

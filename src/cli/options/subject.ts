@@ -85,7 +85,8 @@ export async function subjectOf(suite: string | undefined, flags: SubjectFlags, 
     const maxNodes = found === undefined ? Number.POSITIVE_INFINITY : maxNodesOf(found);
     const isChosen = suite !== undefined && entry.open?.includes('nodes') !== true;
     const fewer = isChosen || entry.system.nodes.length <= maxNodes ? {} : { nodeCount: maxNodes };
-    return overrideEntry(entry, { ...fewer, ...overrides }, systems);
+    const given = suite === undefined ? withOpenDefaults(entry, flags) : entry;
+    return overrideEntry(given, { ...fewer, ...overrides }, systems);
   });
   const warnings = changed.flatMap(({ system }) => misspeltSettings(system.config, findSystem(systems, system)?.config ?? {}));
   for (const warning of new Set(warnings)) process.stderr.write(`faultline: ${suite ?? name}: ${warning}\n`);
@@ -101,6 +102,13 @@ export async function subjectOf(suite: string | undefined, flags: SubjectFlags, 
       suite === undefined && flags.nemesis === undefined ? changed.map((entry) => withSuitableFaults(entry, systems, world)) : changed,
     systems,
   };
+}
+
+/** The user has not chosen the values of a built-in suite, so its scenarios may need more clients and more time. */
+function withOpenDefaults(entry: SuiteEntry, flags: SubjectFlags): SuiteEntry {
+  if (entry.nemesis.kind !== 'random' || entry.nemesis.hasScenarios !== true) return entry;
+  const open = (['concurrency', 'timeLimit'] as const).filter((key) => flags[key] === undefined);
+  return { ...entry, open: [...(entry.open ?? []), ...open] };
 }
 
 /** The world of a campaign: the chosen one, or else `local`, unless one of its systems needs more. */

@@ -141,7 +141,15 @@ export const hold: FaultDescription<LinkFault<'hold'>> = {
   family: messages,
   does: 'holds messages, and delivers them when the fault ends',
   goals: [strikesService('held messages', 'has held messages')],
-  fields: { ...links, match, count: { holds: 'count', optional: true, about: 'Maximum number of held messages' } },
+  fields: {
+    ...links,
+    match,
+    count: {
+      holds: 'count',
+      optional: true,
+      about: 'Maximum number of held messages on each link; a held piece of a stream stalls only its own connection',
+    },
+  },
   isolates: true,
   drawn: {
     hold: hard('holds all messages from one node to the others, and delivers them when the fault ends', 2, () => ({

@@ -26,6 +26,7 @@ export const kill: FaultDescription<NodeFault<'kill'>> = {
     kill: hard('kills one node', 1, () => ({ kind: 'kill', target: 'one' })),
     'kill-leader': hard('kills the leader', 1, () => ({ kind: 'kill', target: 'leader' })),
     'kill-minority': hard('kills a minority', 3, () => ({ kind: 'kill', target: 'minority' })),
+    'kill-all': { ...fatal('kills all nodes at one instant', 1, () => ({ kind: 'kill', target: 'all' })), isOnRequest: true },
   },
   befell: { one: 'was killed', several: 'were killed' },
 };

@@ -4,10 +4,12 @@ import { GoalSystems } from './test-systems.ts';
 const systems = new GoalSystems();
 afterAll(() => systems.remove());
 const timing = 'timing: () => ({ roundMs: 200, failoverMs: [4000, 5000] }),';
+/** The replica writes its data, but never syncs it. */
+const survivesKills = "durable: true, tolerates: (kind) => kind !== 'power-cut',";
 
 describe('the default run of a cluster', () => {
   it('passes a correct one with every goal met', async () => {
-    const { code, stdout, goal } = await systems.simulate(systems.replicas('none', timing));
+    const { code, stdout, goal } = await systems.simulate(systems.replicas('none', timing + survivesKills));
     expect(code).toBe(0);
     expect(stdout).not.toContain('not tested');
     expect(goal('node > node is broken so that only the reply is lost')?.evidence).toBeDefined();

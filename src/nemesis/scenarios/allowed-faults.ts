@@ -53,7 +53,10 @@ export function usualDurationMs({ plan }: RunView): Ms {
 
 /** The kinds that have goals in this run, in the order of the verdict. */
 export function kindsWithGoals(view: RunView): string[] {
-  const others = [...allowedFaults(view), ...view.decided().faults].map(({ kind }) => kind);
+  const { faults, aims } = view.decided();
+  // Any other kind that the run has added serves a scenario, which has its own goal.
+  const steps = faults.filter(({ id }) => aims?.scenarioFaults === undefined || !aims.added.includes(id));
+  const others = [...allowedFaults(view), ...steps].map(({ kind }) => kind);
   return [...new Set([...usualKinds, ...others])];
 }
 

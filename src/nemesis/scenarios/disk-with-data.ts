@@ -8,7 +8,7 @@ import { type EffectiveFault, effectiveFaults, isAnyOf, nameOf, type RunView } f
 import { declaredGoals, drawKindAt, type KindGoal, takeAway, usualDurationMs } from './allowed-faults.ts';
 import { type GoalScenario, idOf, nameFault, nameFaultAndLoad } from './scenario.ts';
 
-const ADVICE_IF_EMPTY = 'Let the node keep its data in its data folder';
+export const ADVICE_IF_EMPTY = 'Let the node keep its data in its data folder';
 
 interface Place extends KindGoal<'disk'> {
   readonly id: string;

@@ -1,4 +1,5 @@
 /** The registry of the scenarios that observe the run. `../generator.ts` says when each one runs. */
+import { failoverScenarios } from '../failovers/index.ts';
 import { plannedScenarios } from '../planned/index.ts';
 import { brokenLink } from './broken-link.ts';
 import { diskWithData } from './disk-with-data.ts';
@@ -17,12 +18,14 @@ import type { GoalPlace, GoalScenario, LiveScenario } from './scenario.ts';
 import { serviceRounds } from './service-rounds.ts';
 import { sleepingWorker } from './sleeping-worker.ts';
 import { storedFaults } from './stored-faults.ts';
+import { totalOutage } from './total-outage.ts';
 
 /** A line here gives a scenario its goals, its attempts after the time limit, and its entry under `not tested`. */
 export const goalScenarios: readonly GoalScenario<GoalPlace>[] = [
   eachService,
   diskWithData,
   longOutage,
+  totalOutage,
   rollingPause,
   brokenLink,
   eachRoundTrip,
@@ -50,6 +53,12 @@ interface ScenarioGroup {
 
 /** All scenarios, for `faultline list` and the manual. */
 export const scenarioGroups: readonly ScenarioGroup[] = [
+  {
+    title: 'Failovers',
+    introduction:
+      'These are [the default of a cluster](failovers.md) that replaces its leader. They run in this order. If the time limit leaves room before the last two, the others are repeated in random orders, with further faults on top. A pass lists those that did not reach their situation under `not tested`.',
+    scenarios: failoverScenarios,
+  },
   {
     title: 'Drawn before the run',
     introduction: 'These depend only on the seed, so their faults are steps of the plan.',

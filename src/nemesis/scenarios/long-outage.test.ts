@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { inject } from '../../core/index.ts';
+import { inject, majority } from '../../core/index.ts';
 import { ScriptedRun } from '../test-scripted-run.ts';
 
 const system = { timing: () => ({ roundMs: 100, failoverMs: [2000, 4000] }) };
@@ -22,4 +22,14 @@ it('counts neither a short outage of the leader nor a long one of a follower', (
 
 it('does not apply to a system that declares no failover', () => {
   expect(new ScriptedRun({ faults: ['kill'] }).goal(id)).toBeUndefined();
+});
+
+it('counts an outage only if the others were seen to take over, and then waits for that', () => {
+  const failovers = new Set<string>();
+  const run = new ScriptedRun({ faults: ['kill'], system: { ...system, whoServes: majority }, leaders: ['n2'], activity: { failovers } });
+  run.play(inject({ kind: 'kill', target: ['n2'] }, { forMs: 9000 }));
+  expect(run.goal(id)?.lack).toBe('no kill of the leader of the cluster lasted until the other nodes took over');
+  expect(run.attempt(id)).toEqual(['kill leader lasting']);
+  failovers.add('f1');
+  expect(run.goal(id)?.evidence).toBe('the leader of the cluster: f1');
 });

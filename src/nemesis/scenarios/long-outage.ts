@@ -1,21 +1,30 @@
 /**
  * A split brain needs a leader that is away for longer than the failover takes. If it is unknown
- * which node leads, each must be away for that long.
+ * which node leads, each must be away for that long. `timing` is only an estimate, so where the
+ * others should take over, a fault counts only if they were seen to.
  */
 import {
+  awaitWork,
   declaresWhoServes,
   defaultTiming,
+  type FaultSpec,
   formatDuration,
   goal,
+  heal,
+  inject,
   type Ms,
   type NodeId,
+  type Script,
   type ServicePlan,
   serviceOf,
+  sleep,
   stateUnder,
+  waitFor,
 } from '../../core/index.ts';
 import { underLoad } from '../combinators.ts';
 import { type EffectiveFault, effectiveFaults, isAnyOf, nameOf, type RunView } from '../run-view.ts';
 import { declaredGoals, type KindGoal, roleIn, takeAway } from './allowed-faults.ts';
+import { spareNodes } from './majority-serves.ts';
 import { type GoalScenario, idOf, usualAttempts } from './scenario.ts';
 
 /** If the leader is unknown, at most this many nodes of a service get a long fault. */
@@ -30,7 +39,7 @@ interface Place extends KindGoal<'failover'> {
 export const longOutage: GoalScenario<Place> = {
   name: 'long-outage',
   description:
-    'A partition, and a kill or pause, outlast the failover that `timing` declares. They meet the leader, or each node if the leader is unknown.',
+    'A partition, and a kill or pause, last until the other nodes have taken over, or, if they need not, for longer than the failover that `timing` declares. They meet the leader, or each node if the leader is unknown.',
   attemptsMax: usualAttempts,
 
   places: (view) =>
@@ -47,9 +56,11 @@ export const longOutage: GoalScenario<Place> = {
 
   *run(place, view) {
     const { kind, service, failoverMs } = place;
-    const forMs = outlastingMs(failoverMs);
-    if (reportsLeader(service, view)) return yield* underLoad(takeAway(roleIn(service, 'leader'), kind), forMs);
-    for (const node of nodesLeft(place, view)) yield* underLoad(takeAway([node], kind), forMs);
+    const targets = reportsLeader(service, view) ? [roleIn(service, 'leader')] : nodesLeft(place, view).map((node) => [node]);
+    for (const target of targets) {
+      if (wasTooShort(place, view)) yield* untilFailover(takeAway(target, kind), place, view);
+      else yield* underLoad(takeAway(target, kind), outlastingMs(failoverMs));
+    }
   },
 
   goal(place, view) {
@@ -60,11 +71,14 @@ export const longOutage: GoalScenario<Place> = {
     const missed = hasLeader ? [] : nodesLeft(place, view);
     // A partition is idle if the node has no links.
     const canHaveEffect = kind !== 'partition' || effectiveFaults(kind, view).some(({ targets }) => isAnyOf(targets, service));
+    const howLong = wasTooShort(place, view)
+      ? 'until the other nodes took over'
+      : `longer than its failover of ${formatDuration(failoverMs)}`;
     const text = {
       what: `${name} has a node that ${declared.event} for longer than a failover`,
       test: declared.test,
       place: name,
-      lack: `no ${kind} of ${missed.join(', ') || who} lasted longer than its failover of ${formatDuration(failoverMs)}`,
+      lack: `no ${kind} of ${missed.join(', ') || who} lasted ${howLong}`,
       required: isPursued && canHaveEffect,
       advice,
     };
@@ -106,8 +120,36 @@ function nodesLeft(place: Place, view: RunView): NodeId[] {
   return place.service.nodes.slice(0, NODES_MAX).filter((node) => !done.includes(node));
 }
 
-function longFaults({ kind, failoverMs }: Place, view: RunView): EffectiveFault[] {
+function longFaults(place: Place, view: RunView): EffectiveFault[] {
+  if (!showsFailovers(place.service, view)) return outlastingFaults(place, view);
+  // The failover scenarios heal a fault as soon as it has had its effect.
+  const leastMs = view.plan.aims?.hasFailovers === true && reportsLeader(place.service, view) ? 0 : place.failoverMs;
+  return outlastingFaults({ ...place, failoverMs: leastMs }, view).filter(({ report }) => view.activity.failovers.has(report.id));
+}
+
+function outlastingFaults({ kind, failoverMs }: Place, view: RunView): EffectiveFault[] {
   return effectiveFaults(kind, view).filter((fault) => awayMs(fault, view) > failoverMs);
+}
+
+/** Whether the others promise to take over from any node of the service, and a leader or a write would show it. */
+function showsFailovers(service: ServicePlan, view: RunView): boolean {
+  const { plan, system, activity } = view;
+  const spare = declaresWhoServes(system) ? spareNodes(plan, system) : [];
+  return service.nodes.every((node) => spare.includes(node)) && (reportsLeader(service, view) || activity.writes.size > 0);
+}
+
+/** Whether a fault has outlasted the estimate without a failover. */
+function wasTooShort(place: Place, view: RunView): boolean {
+  const own = outlastingFaults(place, view).filter(({ targets }) => isAnyOf(targets, place.service));
+  return showsFailovers(place.service, view) && own.some(({ report }) => !view.activity.failovers.has(report.id));
+}
+
+function* untilFailover(spec: FaultSpec, { failoverMs }: Place, { plan, activity }: RunView): Script {
+  yield* awaitWork();
+  const id = yield* inject(spec);
+  yield* waitFor(() => activity.failovers.has(id), { setting: 'convergence', ms: plan.phases.convergenceMs });
+  yield* sleep(outlastingMs(failoverMs));
+  yield* heal(id);
 }
 
 /** How long the targets were away while the others could go on; 0 if they kept a link, or too few were left. */

@@ -5,6 +5,7 @@ import {
   describeUntested,
   type FaultReport,
   type Finding,
+  isMet,
   openGoals,
   type RunVerdict,
   type Verdict,
@@ -120,6 +121,8 @@ function goalLines({ outcome, goals, faults }: RunVerdict): string[] {
   const untested = outcome === 'pass' ? describeUntested(goals) : undefined;
   const advice =
     outcome === 'inconclusive' ? openGoals(goals).flatMap(({ lack = '', advice }) => (lack.includes(advice) ? [] : advice)) : [];
+  const remedies = outcome === 'pass' ? (goals ?? []).filter((goal) => goal.hasRemedy === true && !isMet(goal)) : [];
+  advice.push(...remedies.map((goal) => goal.advice));
   return [
     ...labeled('tested', extent === undefined ? [] : [extent]),
     ...labeled('not tested', untested === undefined ? [] : [readable(untested)]),

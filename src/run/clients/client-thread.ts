@@ -33,7 +33,9 @@ import {
   type WorkloadPlan,
 } from '../../core/index.ts';
 import { ClientRoutes } from './client-routes.ts';
+import { KeyPool } from './key-pool.ts';
 import type { Recorder } from './recorder.ts';
+import { type ClientRole, givesUpAfter, readsOf, roleOf } from './roles.ts';
 import { type ClientRules, clientRulesOf, openClient } from './service-clients.ts';
 
 interface ThreadsOptions {
@@ -60,6 +62,7 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, .
   const nodesByService = new Map(servicesOf(plan.system).map((service) => [service.name, service.nodes]));
   const ofRun = { ...workload, ...workload.forRun?.(plan) };
   const routes = new ClientRoutes(cluster);
+  const keyPool = new KeyPool();
   return Array.from({ length: plan.load.concurrency }, (_, thread) => {
     const name = `c${thread}`;
     const context: ClientContext = {
@@ -85,6 +88,8 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, .
       workload: ofRun,
       workloadPlan: plan.workload,
       load: plan.load,
+      role: roleOf(thread, nodes.length, plan.load),
+      keyPool,
       ...clientRulesOf(system),
       note,
       // Actions and queries go to the node that they are given.
@@ -126,6 +131,10 @@ interface ThreadOptions extends ClientRules {
   readonly workload: Workload;
   readonly workloadPlan: WorkloadPlan;
   readonly load: LoadPlan;
+  /** Absent: an ordinary client. A role applies only to the load, not to probes and final reads. */
+  readonly role?: ClientRole | undefined;
+  /** The keys of the clients that have a role. */
+  readonly keyPool?: KeyPool;
   /** Writes an attempt that was not answered `ok` to notes.jsonl. */
   readonly note: (note: { readonly [field: string]: Json }) => void;
   /** Absent: every attempt goes to the node that it names, unless its result says otherwise. */
@@ -234,21 +243,24 @@ export class ClientThread {
   }
 
   #waitForNext(): void {
-    const { clock } = this.#options;
+    const { clock, role, keyPool, workload } = this.#options;
     const nextAtMs = this.#source.nextAtMs();
     if (nextAtMs === undefined) return;
     const stopCount = this.#stopCount;
     const isCurrent = (): boolean => this.#generating && stopCount === this.#stopCount;
     clock.timer(roundMs(Math.max(0, nextAtMs - clock.now())), () => {
       if (!isCurrent()) return;
-      this.#run(this.#source.take(), undefined, false, () => {
+      const operation = this.#source.take();
+      const completed: Completed = (completion) => {
+        if (role !== undefined) keyPool?.completed(operation, completion, revealed(workload, operation, completion));
         this.#source.ended(clock.now());
         if (isCurrent()) this.#waitForNext();
-      });
+      };
+      this.#run(operation, undefined, false, completed, role);
     });
   }
 
-  #run(operation: Operation, at: NodeId | undefined, stays: boolean, done: Completed): void {
+  #run(operation: Operation, at: NodeId | undefined, stays: boolean, done: Completed, role?: ClientRole): void {
     const { recorder, clock, load } = this.#options;
     const process = this.#process;
     this.#busy = true;
@@ -261,8 +273,11 @@ export class ClientThread {
     // A final read names the node that it is meant for, unless nothing will show whether that node has answered.
     const isNamed = this.#router === 'thread' || (stays && (this.#router === undefined || this.#namesNodes));
     const invocation = recorder.invoke(process, operation, isNamed ? first : undefined, otherKeys(this.#options.workload, operation));
-    const deadline = clock.now() + load.operationTimeoutMs;
-    this.#attempts({ operation, process, invocation, stays, deadline, nodes, home }, first, (completion, node, detail) => {
+    const longTimeoutMs = role?.name === 'waiter' && !operation.readOnly ? role.timeoutMs : undefined;
+    const deadline = clock.now() + (longTimeoutMs ?? load.operationTimeoutMs);
+    const attemptTimeoutMs = longTimeoutMs ?? load.attemptTimeoutMs;
+    const call = { operation, process, invocation, stays, deadline, attemptTimeoutMs, role, nodes, home };
+    this.#attempts(call, first, (completion, node, detail) => {
       recorder.complete(process, operation, completion, node, detail);
       this.#rememberValue(operation, completion);
       this.#memory = this.#options.workload.remember?.(this.#memory, operation, completion);
@@ -274,7 +289,7 @@ export class ClientThread {
   }
 
   #attempts(call: OpenCall, first: NodeId, done: Completed): void {
-    const { clock, load, note, appliesOnce, singleAttempt = false } = this.#options;
+    const { clock, note, appliesOnce, singleAttempt = false } = this.#options;
     const repeatable = call.operation.readOnly || appliesOnce;
     let attempt = 0;
     let indefinite = false;
@@ -283,8 +298,9 @@ export class ClientThread {
     const next = (node: NodeId, previous?: AttemptResult) => {
       attempt += 1;
       tried.push(node);
-      const left = call.deadline - clock.now();
-      this.#attempt(call.operation, node, Math.min(load.attemptTimeoutMs, left), (result) => {
+      const sentAtMs = clock.now();
+      const left = call.deadline - sentAtMs;
+      this.#attempt(call.operation, node, Math.min(call.attemptTimeoutMs, left), (result) => {
         const answerer = this.#answererOf(node, result);
         if (result.type === 'ok') return done({ type: 'ok', value: result.value }, answerer, result.detail);
         if (node === call.home && !call.operation.readOnly) this.#awayUntilMs = clock.now() + AWAY_MS;
@@ -299,15 +315,17 @@ export class ClientThread {
         const { definite, retry } = this.#options.errors[error] ?? unknownError;
         if (!definite) indefinite = true;
         if (hint !== undefined) wasHinted = true;
-        const backoff = hint !== undefined && attempt === 1 ? 0 : Math.min(MAX_RETRY_BACKOFF_MS, RETRY_BACKOFF_MS * attempt);
+        const backoff = backoffMs(call, attempt, hint);
         // If the operation must be answered by this node, `not-leader` is the node's final answer.
         const refusedForGood = call.stays && error === 'not-leader';
-        if (retry && !singleAttempt && !refusedForGood && (!indefinite || repeatable) && clock.now() + backoff < call.deadline) {
+        const givesUp =
+          singleAttempt || refusedForGood || (call.role !== undefined && givesUpAfter(call.role, attempt, clock.now() - sentAtMs));
+        if (retry && !givesUp && (!indefinite || repeatable) && clock.now() + backoff < call.deadline) {
           clock.timer(backoff, () => next(withoutLoop(this.#nextNode(call, node, result), tried, call.nodes, wasHinted), result));
           return;
         }
         // The deadline may leave the last attempt no time. Its timeout must not hide what the node has said to the one before.
-        const isCutShort = error === 'timeout' && left < load.attemptTimeoutMs;
+        const isCutShort = error === 'timeout' && left < call.attemptTimeoutMs;
         const last = isCutShort && previous?.type === 'error' && previous.seen !== undefined ? previous : result;
         const seen = last.seen === undefined ? {} : { seen: last.seen };
         // A read has no effect, however it ended. Any other operation that may have had an effect stays unknown for good.
@@ -354,6 +372,7 @@ export class ClientThread {
   #nextNode(call: OpenCall, node: NodeId, result: { readonly hint?: NodeId; readonly error: string }): NodeId {
     const { load } = this.#options;
     const { nodes, home } = call;
+    if (call.role?.name === 'reader') return home;
     if (call.stays || (result.error === 'timeout' && load.staysAfterTimeout === true)) return node;
     if (call.operation.readOnly && result.error !== 'not-leader') return home;
     if (result.hint !== undefined && nodes.includes(result.hint)) {
@@ -391,8 +410,16 @@ interface OpenCall {
   /** Whether all attempts go to the node of the first. */
   readonly stays: boolean;
   readonly deadline: Ms;
+  readonly attemptTimeoutMs: Ms;
+  readonly role: ClientRole | undefined;
   readonly nodes: readonly NodeId[];
   readonly home: NodeId;
+}
+
+function backoffMs({ role }: OpenCall, attempt: number, hint: NodeId | undefined): Ms {
+  if (role?.name === 'reader') return role.retryMs;
+  if (hint !== undefined && attempt === 1) return 0;
+  return Math.min(MAX_RETRY_BACKOFF_MS, RETRY_BACKOFF_MS * attempt);
 }
 
 /**
@@ -431,6 +458,8 @@ interface LoadOptions {
   readonly load: LoadPlan;
   readonly lastSeen: (key: string) => Json | undefined;
   readonly memory: () => Json | undefined;
+  readonly role?: ClientRole | undefined;
+  readonly keyPool?: KeyPool;
 }
 
 /** Uses the plan's script if there is one, otherwise operations that the workload draws. */
@@ -459,11 +488,18 @@ class DrawnLoad implements LoadSource {
   }
 
   take(): Operation {
-    const { workload, workloadPlan, thread, seed, lastSeen, memory } = this.#options;
+    const { workload, workloadPlan, thread, seed, lastSeen, memory, role, keyPool } = this.#options;
     const ordinal = this.#ordinal;
     this.#ordinal += 1;
-    const draw = operationDraw(seed, thread, ordinal);
-    return drawOperation(workload, { plan: workloadPlan, client: thread, ordinal, draw, lastSeen, memory: memory() });
+    const plan = role?.name === 'reader' ? { ...workloadPlan, mix: readsOf(workload, workloadPlan) } : workloadPlan;
+    const context = { plan, client: thread, ordinal, draw: operationDraw(seed, thread, ordinal), lastSeen, memory: memory() };
+    const drawn = drawOperation(workload, context);
+    if (role === undefined || keyPool === undefined) return drawn;
+
+    // The same draws give the same kind of operation, whose argument may depend on the key.
+    const key = role.name === 'reader' ? keyPool.newest : keyPool.take(drawn);
+    const again = { ...context, draw: operationDraw(seed, thread, ordinal), lastSeen: () => keyPool.lastSeen(key) };
+    return drawOperation(workload, again, key);
   }
 
   ended(nowMs: Ms): void {

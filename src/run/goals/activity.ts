@@ -76,7 +76,11 @@ export class Activity implements NodeActivity {
   readonly writes: Map<string, Map<NodeId, Ms>> = new Map();
   /** Like `writes`: when the last call began that got no answer, or a 5xx. */
   readonly unanswered: Map<string, Map<NodeId, Ms>> = new Map();
+  readonly acknowledgedAtMs: Map<NodeId, Ms> = new Map();
+  readonly failovers: Set<string> = new Set();
   lastFaultEndMs: Ms = 0;
+  /** The active faults without a failover so far, and when they began. */
+  readonly #awaitingFailover = new Map<string, Ms>();
   readonly #options: ActivityOptions;
   readonly #catchUp: CatchUp;
   readonly #open = new Map<number, ClientEvent>();
@@ -211,6 +215,8 @@ export class Activity implements NodeActivity {
     if (this.#options.isReadOnly(invocation)) return;
     if (event.node !== undefined) this.lastWriters.set(event.node, event.process % this.#options.plan.load.concurrency);
     const beganAtMs = invocation.time / 1e6;
+    this.acknowledgedAtMs.set(event.node ?? '', event.time / 1e6);
+    this.#noteFailovers(event.node ?? '', beganAtMs);
     getOrInsert(this.writes, event.f, () => new Map()).set(event.node ?? '', beganAtMs);
     if (this.faultStarts.size === 0 && event.node !== undefined) this.#writersBeforeFaults.add(event.node);
     for (const [node, sinceMs] of this.#downSinceMs) if (beganAtMs > sinceMs && node !== event.node) this.notNeededForWrites.add(node);
@@ -236,6 +242,14 @@ export class Activity implements NodeActivity {
     this.recovered.set(node, fault);
   }
 
+  #noteFailovers(writer: NodeId, writeBeganAtMs: Ms): void {
+    for (const [id, sinceMs] of this.#awaitingFailover) {
+      if (writeBeganAtMs <= sinceMs || this.faultStarts.get(id)?.targets.includes(writer) === true) continue;
+      this.#awaitingFailover.delete(id);
+      this.failovers.add(id);
+    }
+  }
+
   #faultBegan({ id, kind, target }: JsonObject, atMs: Ms): void {
     const { plan, leaders } = this.#options;
     const targets = nodesIn([target ?? []].flat().map(String)).filter((node) => plan.system.nodes.includes(node));
@@ -243,6 +257,7 @@ export class Activity implements NodeActivity {
     this.#beforeFaults ??= { links: links.map((use) => ({ ...use })), okCount: this.#okCount };
     const working = targets.filter((node) => this.workedAtMs(node, links) > (this.#startedAtMs.get(node) ?? this.#loadFromMs));
     this.faultStarts.set(String(id), { kind: String(kind), targets, working, leaders: leaders(), okCount: this.#okCount });
+    this.#awaitingFailover.set(String(id), atMs);
     for (const node of stateUnder(String(kind)) === undefined ? [] : targets) this.#downSinceMs.set(node, atMs);
     if (!restartsNodes(String(kind))) return;
     for (const node of targets) {
@@ -261,6 +276,9 @@ export class Activity implements NodeActivity {
     if (start === undefined) return;
     const { kind, targets } = start;
     this.lastFaultEndMs = atMs;
+    this.#awaitingFailover.delete(id);
+    const isSuccessor = (node: NodeId): boolean => !targets.includes(node) && !start.leaders.includes(node);
+    if (this.#options.leaders().some(isSuccessor)) this.failovers.add(id);
     const needsRecovery = hadEffect && faultKindOf(kind)?.goals.some(({ of }) => of === 'recovery') === true;
     for (const node of targets) {
       if (stateUnder(kind) !== undefined) this.#downSinceMs.delete(node);

@@ -118,6 +118,8 @@ export class RunFaults {
       services: () => this.#services,
       links: () => linksInUse(this.#services, activity, nowMs()),
       leaders: () => nemesis.leaders(),
+      isUp: (node) => nemesis.isUp(node),
+      epochOf: (node) => nemesis.epochOf(node),
       decided: () => decisions.toPlan(),
       reports: () => this.#final?.faults ?? nemesis.reports(),
       hasViolation: isDecided,

@@ -98,13 +98,23 @@ export class NodeWatch {
 
   /** Reads the status of nodes until `stopPolling`, for a system without a trace. */
   pollStatuses(): void {
+    const { plan, system } = this.#options;
+    if (!readsStatus(system)) return;
+    const { nodes } = plan.system;
+    const { statusIntervalMs } = plan.phases;
+    if (statusIntervalMs === undefined) return this.#poll(nodes, STATUS_INTERVAL_MS);
+    // Scenarios react to a new leader at once, so a paused node must not hold up the answers of the others.
+    for (const node of nodes) this.#poll([node], statusIntervalMs);
+  }
+
+  #poll(nodes: readonly NodeId[], intervalMs: Ms): void {
     const { cluster, system } = this.#options;
     const { clock } = cluster;
-    if (this.#isOver || !readsStatus(system)) return;
+    if (this.#isOver) return;
     const askedAtMs = roundMs(clock.now());
     const boots = new Map(
       this.fitNodes()
-        .filter((node) => serviceOf(system, node).observation.readStatus !== undefined)
+        .filter((node) => nodes.includes(node) && serviceOf(system, node).observation.readStatus !== undefined)
         .map((node) => [node, cluster.boot(node)]),
     );
     askNodes(cluster, system, [...boots.keys()], (bodies) => {
@@ -122,7 +132,7 @@ export class NodeWatch {
           this.#nemesis.halted(node);
         }
       }
-      clock.timer(STATUS_INTERVAL_MS, () => this.pollStatuses());
+      clock.timer(intervalMs, () => this.#poll(nodes, intervalMs));
     });
   }
 

@@ -42,6 +42,7 @@ import {
 import { checkSchedule, type FaultSupport, supportOf, type UnmetNeed, unmetByRandomFault, unmetNeed } from '../../nemesis/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { buildId } from '../build-id.ts';
+import { watchingFailovers } from './cluster-scenarios.ts';
 import { withCore, withDefaultCore } from './draw-core.ts';
 import { faultsOf } from './faults.ts';
 import { whyNoProgramSimulation } from './programs.ts';
@@ -129,7 +130,7 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
   const roles = targetsOf(system);
   const checkers = entry.checkers ?? [...new Set(checkerNames([...workload.checkers, ...system.catalog.checkers]))];
   const checksQueues = checkers.some((name) => name === 'total-queue' || name === 'at-least-once-queue');
-  const plan: Plan = {
+  const stated: Plan = {
     format: planFormat,
     build: buildId(),
     name: entry.name,
@@ -153,11 +154,20 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
     }),
     load: { ...defaultLoad, ...entry.load },
     phases,
-    ...faultsOf(entry, { seed, system, config, services, safetyMs: phases.safetyMs, support: faultSupport(system, world, config) }),
+    ...faultsOf(entry, {
+      seed,
+      system,
+      config,
+      services,
+      workload,
+      safetyMs: phases.safetyMs,
+      support: faultSupport(system, world, config),
+    }),
     hasGoals: true,
     checkers,
     limits: { ...defaultLimits, ...entry.limits },
   };
+  const plan = watchingFailovers(stated, entry, system, workload);
   return withCore(entry.phases.coreMs === undefined ? withDefaultCore(plan, system) : plan, system);
 }
 

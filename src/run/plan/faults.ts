@@ -1,7 +1,17 @@
 /** The faults of a plan: those that are known before the run, and the bounds for those that it adds to meet its goals. */
-import { declaredTimingOf, type JsonObject, type Ms, type Plan, type ResolvedSystem, type ServicePlan, unroll } from '../../core/index.ts';
+import {
+  declaredTimingOf,
+  type JsonObject,
+  type Ms,
+  type Plan,
+  type ResolvedSystem,
+  type ServicePlan,
+  unroll,
+  type Workload,
+} from '../../core/index.ts';
 import { type FaultSupport, maintenance, randomFaultsScenario, requireDrawable } from '../../nemesis/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
+import { scenarioAimsOf } from './cluster-scenarios.ts';
 
 /** The time limits of the default suites. A shorter one is taken for the wish to have a quick run. */
 const FULL_RUN_MS = { ofServices: 20_000, ofCluster: 10_000 } as const;
@@ -17,6 +27,7 @@ interface FaultsRequest {
   readonly services: readonly ServicePlan[] | undefined;
   readonly safetyMs: Ms;
   readonly support: FaultSupport;
+  readonly workload: Workload;
 }
 
 /** All faults of a system with services are added during its run, because they depend on the links that it uses. */
@@ -31,10 +42,13 @@ export function faultsOf(
   const script = maintenance.run({ ...schedule, script: randomFaultsScenario.run(schedule) });
   const isPaced = request.services !== undefined && open?.includes('interval') !== true;
   const pace = isPaced ? { durationMs, intervalMs } : { durationMs };
+  const overtimeMs = overtimeMsOf(request);
+  const hasScenarios = nemesis.hasScenarios === true && request.services === undefined && overtimeMs > 0;
+  const ofScenarios = hasScenarios ? scenarioAimsOf(schedule) : {};
   return {
-    faults: request.services === undefined ? unroll(script) : [],
+    faults: request.services === undefined && ofScenarios.hasFailovers !== true ? unroll(script) : [],
     faultsDrawn: true,
-    ...(randomFaults.length > 0 && { aims: { randomFaults: [...randomFaults], ...pace, overtimeMs: overtimeMsOf(request), added: [] } }),
+    ...(randomFaults.length > 0 && { aims: { randomFaults: [...randomFaults], ...pace, ...ofScenarios, overtimeMs, added: [] } }),
   };
 }
 

@@ -236,7 +236,7 @@ const replaceableWorkloads: readonly string[] = [...transactionNames, 'watch'];
 const replaceableCheckers: readonly string[] = [...replaceableWorkloads, 'invariants'];
 
 /** Random faults whose names a module of an earlier release may have taken. The module's own fault then wins. */
-const replaceableFaults: readonly string[] = ['packet-loss', 'short-pauses', 'resets'];
+const replaceableFaults: readonly string[] = ['packet-loss', 'short-pauses', 'resets', 'kill-all'];
 
 /** Whether the name stands for one of Faultline's checkers that hold transactions to a consistency level. */
 export function checksTransactions(checker: string, system: SystemPlugins): boolean {

@@ -20,6 +20,7 @@ Strategies of --explore:
   swarm    draws nearly every setting that is not fixed (the default)
   random   draws only the faults
   pct      like swarm, and gives the links random priorities
+  deep     alternates between swarm and the failover scenarios, on three to five nodes (as \`run --budget\` does)
 
 States of a fault: in-force (an effect was seen), idle (it had no effect), merged (another fault had already stopped its target),
 missing (it could not be applied). A seed is vacuous, and proves nothing, if more than half of its faults are idle or one is missing.

@@ -1,0 +1,62 @@
+/** The default run and the runs of a budget, on the simulated reference Raft. */
+import { expect, it } from 'vitest';
+import { drawPlan, type ExploreStrategy } from '../../campaign/index.ts';
+import { planCampaign } from '../../cli/options/plan-runs.ts';
+import { subjectOf } from '../../cli/options/subject.ts';
+import { possibleFaults } from '../../core/index.ts';
+import { resolvePlan, simulateRun } from '../../run/index.ts';
+import { parsePlan } from '../../suite/index.ts';
+
+async function simulate(bug: string[], seed: number, strategy: ExploreStrategy = 'random') {
+  const { entries, systems } = await subjectOf(undefined, { bug }, 'simulated');
+  const [expansion] = entries.map((entry) => drawPlan(entry, seed, strategy, {}, systems));
+  if (expansion === undefined) throw new Error('expected an entry');
+  return simulateRun({ expansion, reproduce: () => '' });
+}
+
+it.each([
+  ['random', 1],
+  ['deep', 5],
+] as const)('passes correct nodes with %s, and repeats the run from its stored plan', async (strategy, seed) => {
+  const { verdict, plan } = await simulate([], seed, strategy);
+  expect(verdict.outcome).toBe('pass');
+  expect(verdict.goals?.find(({ id }) => id === 'stale-leader-returns/cluster')).toHaveProperty('evidence');
+  const stored = resolvePlan(parsePlan(JSON.stringify(plan), 'plan.json'));
+  expect(simulateRun({ expansion: stored, reproduce: () => '' }).verdict.digest).toBe(verdict.digest);
+});
+
+it.each([
+  ['leader-read-unconfirmed', 'linearizability'],
+  ['answer-by-index', 'linearizability'],
+  ['read-before-first-commit', 'linearizability'],
+  ['log-not-compared', 'linearizability'],
+  ['longer-log-wins', 'raft-safety'],
+  ['pre-votes-counted', 'raft-safety'],
+  ['unknown-reported-as-failed', 'linearizability'],
+  ['late-votes-counted', 'raft-safety'],
+  ['refusal-counted-as-match', 'liveness'],
+])('finds %s by %s', async (bug, checker) => {
+  const { verdict } = await simulate([bug], 1);
+  expect(verdict.results[checker]?.verdict).toBe('invalid');
+});
+
+async function runsOfBudget(options: object) {
+  const flags = { bug: [], env: [], reporter: [], results: 'results', budget: '10m', ...options };
+  const { more } = await planCampaign(undefined, flags, {});
+  return Array.from({ length: 150 }).flatMap(() => more?.next().value ?? []);
+}
+
+it('varies nodes, settings and faults within a budget, and says how to repeat each run', async () => {
+  const runs = await runsOfBudget({});
+  const plans = runs.map(({ expansion }) => expansion.plan);
+  expect(new Set(plans.map(({ system }) => system.nodes.length))).toEqual(new Set([3, 4, 5]));
+  expect(new Set(plans.map(({ system }) => system.config['leaseReads']))).toEqual(new Set([true, false]));
+  expect(plans.flatMap(possibleFaults).map(({ kind }) => kind)).toEqual(expect.arrayContaining(['duplicate', 'snapshot']));
+  expect(runs[0]?.reproduce('')).toBe(`npx faultline run --explore deep --seed ${plans[0]?.seed}`);
+});
+
+it('keeps the options of the user within a budget', async () => {
+  for (const { expansion } of await runsOfBudget({ nodes: 3, concurrency: 9, rate: 50 })) {
+    expect(expansion.plan).toMatchObject({ system: { nodes: ['n1', 'n2', 'n3'] }, load: { concurrency: 9, ratePerSecond: 50 } });
+  }
+});

@@ -1,0 +1,67 @@
+import { expect, it } from 'vitest';
+import { isMet } from '../../core/index.ts';
+import { ScriptedRun } from '../test-scripted-run.ts';
+import { FailoverRounds, failoverScenarios } from './rounds.ts';
+
+const all = ['delay', 'hold', 'kill-all', 'power-cut-all'];
+const nodes = ['n1', 'n2', 'n3'];
+
+/** Every `termMs`, the next node enters a new epoch, and then leads and takes the writes. */
+function play({ scenarioFaults = all, termMs = 400, timeLimitMs = 120_000, servesUntilMs = Infinity, reportsRoles = true }) {
+  const epoch = (): number => Math.floor(run.nowMs / termMs);
+  const leader = () => nodes[epoch() % 3] ?? '';
+  const acknowledgedAtMs = new Map();
+  acknowledgedAtMs.get = (node) => (node === leader() ? Math.min(run.nowMs, servesUntilMs) : undefined);
+  const run: ScriptedRun = new ScriptedRun({
+    faults: ['partition-isolate', 'kill', 'pause'],
+    aims: { hasFailovers: true, scenarioFaults },
+    timeLimitMs,
+    activity: { acknowledgedAtMs },
+    view: reportsRoles ? { leaders: () => [leader()], epochOf: (node) => (node === leader() ? epoch() : 0) } : {},
+  });
+  const rounds = new FailoverRounds(run.view);
+  const faults = run.play(rounds.run());
+  const goals = rounds.goals();
+  const open = Object.fromEntries(goals.filter((goal) => !isMet(goal)).map(({ id = '', advice }) => [id.split('/')[0], advice]));
+  return { run, faults, goals, open, kinds: new Set(run.steps.map(({ kind }) => kind)) };
+}
+
+it('reaches the situation of each scenario, and fills the time limit', () => {
+  const { run, goals, open, faults } = play({});
+  expect(goals).toHaveLength(failoverScenarios.length);
+  expect(open).toEqual({});
+  expect(faults).toContain('power-cut all 20');
+  expect(run.nowMs).toBeGreaterThan(115_000);
+  expect(play({}).faults).toEqual(faults);
+});
+
+it('injects only what the plan allows, and says what the other scenarios need', () => {
+  const { kinds, open, faults } = play({ scenarioFaults: [] });
+  expect([...kinds].sort()).toEqual(['kill', 'partition', 'pause']);
+  expect(faults.filter((fault) => fault.startsWith('kill') && !fault.startsWith('kill one'))).toEqual([]);
+  expect(open['split-vote']).toBe('Add hold to the faults');
+  expect(open['restart-after-failovers']).toContain('durable: true');
+  expect(open).not.toHaveProperty('stale-leader-returns');
+});
+
+it('follows the writes if no node reports its role', () => {
+  expect(Object.keys(play({ reportsRoles: false }).open)).toEqual(['late-votes', 'voter-restarts']);
+});
+
+it('waits for a failover that is much slower than the default timing', () => {
+  expect(play({ termMs: 8000 }).open).not.toHaveProperty('deposed-leader');
+});
+
+it('claims no failover if the leader is never replaced', () => {
+  const { goals } = play({ termMs: Infinity });
+  const met = goals.filter(isMet).map(({ id }) => id);
+  expect(met).toEqual(['restart-after-failovers/cluster', 'mixed-faults/cluster', 'slow-catch-up/cluster']);
+});
+
+it('restarts nothing once the cluster has stopped serving', () => {
+  expect([...play({ servesUntilMs: 600 }).kinds]).toEqual(['partition']);
+});
+
+it('lists the scenarios for which the time limit leaves no room', () => {
+  expect(play({ timeLimitMs: 4000 }).open['late-append']).toBe('Raise the time limit');
+});

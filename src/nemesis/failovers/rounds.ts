@@ -1,0 +1,127 @@
+/** The order of the failover scenarios within the time limit, and their goals. */
+import { awaitEnd, formatSeconds, type Goal, goal, heal, type Ms, type Script, testOfScenarios } from '../../core/index.ts';
+import type { RunView } from '../run-view.ts';
+import { allowedFaults } from '../scenarios/allowed-faults.ts';
+import { ADVICE_IF_NOT_DURABLE } from '../scenarios/total-outage.ts';
+import {
+  deposedLeader,
+  freshCommit,
+  laggingCandidate,
+  lateAppend,
+  slowCatchUp,
+  staleLeaderReturns,
+  thirdLeader,
+  unansweredLeader,
+} from './logs.ts';
+import { injectBriefly, mixedFaults, restartAfterFailovers } from './outages.ts';
+import { Replicas } from './replicas.ts';
+import type { FailoverScenario } from './scenario.ts';
+import { lateVotes, splitVote, voterRestarts } from './votes.ts';
+
+/** Those that show the most common mistakes come first, because a slow system has no time for all. */
+const round: readonly FailoverScenario[] = [
+  deposedLeader,
+  freshCommit,
+  laggingCandidate,
+  staleLeaderReturns,
+  restartAfterFailovers,
+  splitVote,
+  unansweredLeader,
+  lateAppend,
+  lateVotes,
+  voterRestarts,
+  mixedFaults,
+];
+
+/** These end a run, because a later election would repair a follower that they leave behind. */
+const closing: readonly FailoverScenario[] = [thirdLeader, slowCatchUp];
+/** The time for them, in the longest failovers, and at most as a share of the time limit. */
+const CLOSING_FAILOVERS = 4;
+const CLOSING_SHARE_MAX = 0.25;
+
+export const failoverScenarios: readonly FailoverScenario[] = [...round, ...closing];
+
+export class FailoverRounds {
+  readonly #view: RunView;
+  readonly #cluster: Replicas;
+  readonly #tried = new Set<FailoverScenario>();
+  /** When each scenario began that has reached its situation. */
+  readonly #reachedAtMs = new Map<FailoverScenario, Ms>();
+
+  constructor(view: RunView) {
+    this.#view = view;
+    this.#cluster = new Replicas(view);
+  }
+
+  /** Ends early if the cluster no longer serves, so that no restart hides that from the final checks. */
+  *run(): Script {
+    const cluster = this.#cluster;
+    if (!(yield* cluster.settle())) return;
+    for (let roundCount = 0; this.#hasTime(); roundCount += 1) {
+      for (const scenario of roundCount === 0 ? round : cluster.shuffled(round)) {
+        if (!this.#hasTime() || this.#obstacleOf(scenario) !== undefined) continue;
+        if (roundCount > 0) yield* this.#vary();
+        if (!(yield* this.#play(scenario))) return;
+      }
+    }
+    for (const scenario of closing) {
+      if (this.#obstacleOf(scenario) === undefined && !(yield* this.#play(scenario))) return;
+    }
+  }
+
+  /** None is required: whether an election goes the way that a scenario needs is partly chance. */
+  goals(): Goal[] {
+    return failoverScenarios.map((scenario) => {
+      const { name } = scenario;
+      const atMs = this.#reachedAtMs.get(scenario);
+      const lack = this.#tried.has(scenario) ? 'did not reach its situation' : 'did not run';
+      const text = {
+        what: `the scenario ${name} reaches its situation`,
+        test: testOfScenarios([name]),
+        lack: `the scenario ${name} ${lack}`,
+        required: false,
+        advice: this.#obstacleOf(scenario) ?? 'Raise the time limit',
+      };
+      return { id: `${name}/cluster`, ...goal(text, atMs !== undefined && `from ${formatSeconds(atMs)}`) };
+    });
+  }
+
+  /** Returns whether the cluster serves afterwards. */
+  *#play(scenario: FailoverScenario): Script<boolean> {
+    const fromMs = this.#view.activity.loadFromMs + this.#view.elapsedMs();
+    this.#tried.add(scenario);
+    const isReached = yield* scenario.run(this.#cluster);
+    if (isReached && !this.#reachedAtMs.has(scenario)) this.#reachedAtMs.set(scenario, fromMs);
+    yield* heal();
+    yield* awaitEnd();
+    return yield* this.#cluster.settle();
+  }
+
+  /** A repeated scenario may meet a slow node, or one of the chosen faults. */
+  *#vary(): Script {
+    const cluster = this.#cluster;
+    const variation = cluster.oneOf(['none', 'latency', 'fault']);
+    if (variation === 'latency') yield* cluster.delay(0.1, [cluster.oneOf(cluster.nodes)]);
+    if (variation === 'fault') yield* injectBriefly(cluster.oneOf(allowedFaults(this.#view)), cluster);
+  }
+
+  /** What the user must do so that the scenario can run; undefined if it can. */
+  #obstacleOf(scenario: FailoverScenario): string | undefined {
+    const cluster = this.#cluster;
+    const missing = scenario.uses.find((fault) => !cluster.allows(fault));
+    if (missing === 'kill-all') return ADVICE_IF_NOT_DURABLE;
+    if (missing !== undefined) return `Add ${missing} to the faults`;
+    const hasEpochs = cluster.nodes.some((node) => this.#view.epochOf(node) !== undefined);
+    if (scenario.needsEpochs === true && !hasEpochs) return 'Let `readStatus` return the `epoch`';
+    const needsFailover = ![mixedFaults, restartAfterFailovers, slowCatchUp].includes(scenario);
+    if (needsFailover && this.#tried.size > 0 && !cluster.hasFailedOver)
+      return 'If a partitioned leader is ever replaced, say how soon in `timing`';
+    return undefined;
+  }
+
+  #hasTime(): boolean {
+    const { safetyMs } = this.#view.plan.phases;
+    const closingMs = Math.min(CLOSING_FAILOVERS * this.#cluster.longMs, CLOSING_SHARE_MAX * safetyMs);
+    return this.#view.elapsedMs() < safetyMs - closingMs;
+  }
+}
