@@ -8,6 +8,7 @@
  *   --first-seed 1
  *   --only NAME,NAME       default: all bugs that every build has
  *   --world simulated      or real processes: local, namespaces
+ *   --budget 10m           instead of one default run: the runs of a budget, in virtual time
  *   --against BUILD        another checkout that is installed and built
  *   --builds this,other    default: `other` only with --against
  *   --jobs 1               runs at one time
@@ -16,6 +17,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { execaNode } from 'execa';
 import {
   type Build,
   choose,
@@ -53,6 +55,8 @@ interface CheckerSet {
 }
 
 const CONTROL = 'control';
+/** A budget uses consecutive seeds, which must not be those of the next one. */
+const SEEDS_PER_BUDGET = 10_001;
 const worlds: readonly string[] = ['simulated', 'local', 'namespaces'];
 const checkerSets: readonly CheckerSet[] = [
   { name: 'all checkers', has: () => true },
@@ -68,13 +72,16 @@ const { values: options } = parseArgs({
     'first-seed': { type: 'string', default: '1' },
     only: { type: 'string' },
     world: { type: 'string', default: 'simulated' },
+    budget: { type: 'string' },
     against: { type: 'string' },
     builds: { type: 'string' },
     jobs: { type: 'string', default: '1' },
   },
 });
 
-const { world } = options;
+const { world, budget } = options;
+if (budget !== undefined && (world !== 'simulated' || options.against !== undefined))
+  refuse('--budget measures only this build, in simulation');
 if (!worlds.includes(world)) refuse(`--world takes ${worlds.join(', ')}, not "${world}"`);
 const firstSeed = countOf('first-seed', options['first-seed']);
 const seeds = Array.from({ length: countOf('seeds', options.seeds) }, (_, i) => firstSeed + i);
@@ -114,7 +121,7 @@ async function bugsOf(build: Build): Promise<string[]> {
 /** The builds take turns, so that a change in the machine's load affects both alike. */
 function tasksOf(seed: number): (() => Promise<void>)[] {
   const variants = [CONTROL, ...bugs];
-  return variants.flatMap((variant) => builds.map((build) => () => measure(variant, build, seed)));
+  return variants.flatMap((variant) => builds.map((build) => () => (budget === undefined ? measure : search)(variant, build, seed)));
 }
 
 async function measure(variant: string, build: Build, seed: number): Promise<void> {
@@ -132,6 +139,17 @@ async function measure(variant: string, build: Build, seed: number): Promise<voi
   const isFound = variant !== CONTROL && run.outcome === 'violation';
   if (isFound || run.outcome === 'passed') rmSync(runFolder, { recursive: true });
   else keepRun(runFolder, all);
+}
+
+async function search(variant: string, build: Build, seed: number): Promise<void> {
+  const script = join(build.checkout, 'bench/detection-budget.ts');
+  const args = [`${seed * SEEDS_PER_BUDGET}`, `${budget}`, ...(variant === CONTROL ? [] : [variant])];
+  const { failed, stdout } = await execaNode(script, args, { reject: false, stderr: 'inherit' });
+  if (interrupted()) return;
+  const { outcome, findings } = failed ? { outcome: 'broken', findings: [] } : JSON.parse(stdout);
+  const run: Run = { variant, build: build.name, seed, outcome, findings: new Map(findings) };
+  runs.push(run);
+  console.error(describe(run));
 }
 
 /** The arguments that select the faults of a plain `faultline run`. */
