@@ -15,7 +15,15 @@ const HOUR_MS = 3_600_000;
 const INCONCLUSIVE_SHARE_MAX = 0.03;
 
 const program = fileURLToPath(new URL('../dist/src/cli/main.js', import.meta.url));
-const subject = ['--system', argv.system ?? 'etcd', '--budget', String(argv.budget ?? '10m'), ...(argv.options?.split(' ') ?? [])];
+const subject = [
+  '--system',
+  argv.system ?? 'etcd',
+  '--explore',
+  'random',
+  '--budget',
+  String(argv.budget ?? '10m'),
+  ...(argv.options?.split(' ') ?? []),
+];
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'faultline-jobs-'));
 let firstPerHour;
 

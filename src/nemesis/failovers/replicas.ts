@@ -36,6 +36,7 @@ export class Replicas {
   readonly #kinds: readonly string[];
   #hasFailedOver = false;
   #drawCount = 0;
+  #turnCount = 0;
 
   constructor(view: RunView) {
     const { plan, system } = view;
@@ -50,10 +51,12 @@ export class Replicas {
     return this.#kinds.includes(fault) || faultNamesOf(this.view.plan.aims).includes(fault);
   }
 
-  /** If no node reports that it leads, the one that has acknowledged the last write stands for the leader. */
+  /** If no node reports that it leads, those that have just acknowledged writes stand for the leader in turn. */
   leader(): NodeId {
-    const byLastWrite = this.shuffled(this.nodes).sort((a, b) => this.#acknowledgedAtMs(b) - this.#acknowledgedAtMs(a));
-    return this.view.leaders()[0] ?? byLastWrite[0] ?? '';
+    const lastMs = Math.max(...this.nodes.map((node) => this.#acknowledgedAtMs(node)));
+    const writers = this.nodes.filter((node) => this.#acknowledgedAtMs(node) >= lastMs - this.shortMs / 2);
+    this.#turnCount += 1;
+    return this.view.leaders()[0] ?? writers[this.#turnCount % writers.length] ?? '';
   }
 
   without(...groups: readonly (readonly NodeId[])[]): NodeId[] {

@@ -10,6 +10,7 @@ function afterPartition(...counts: number[]) {
     clock: { now: () => 0 } as Clock,
     links: { used: () => [] },
     errors: {},
+    isStopped: () => false,
     leaders: () => [],
     isReadOnly: () => false,
   });

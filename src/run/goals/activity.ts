@@ -35,6 +35,8 @@ interface ActivityOptions {
   readonly links: Pick<Links, 'used'>;
   readonly errors: Readonly<Record<string, ErrorMeaning>>;
   leaders(): readonly NodeId[];
+  /** Whether the node is down or paused. It may still serve just after its fault has begun, and again before that ends. */
+  isStopped(node: NodeId): boolean;
   isReadOnly(invocation: ClientEvent): boolean;
 }
 
@@ -83,7 +85,7 @@ export class Activity implements NodeActivity {
   readonly #awaitingFailover = new Map<string, Ms>();
   readonly #options: ActivityOptions;
   readonly #catchUp: CatchUp;
-  readonly #open = new Map<number, ClientEvent>();
+  readonly #open = new Map<number, { readonly invocation: ClientEvent; readonly stoppedThen: readonly NodeId[] }>();
   readonly #answeredAtMs = new Map<NodeId, Ms>();
   readonly #startedAtMs = new Map<NodeId, Ms>();
   /** The nodes that a fault holds down, and since when. */
@@ -202,8 +204,12 @@ export class Activity implements NodeActivity {
   }
 
   #clientEvent(event: ClientEvent): void {
-    if (event.type === 'invoke') return void this.#open.set(event.process, event);
-    const invocation = this.#open.get(event.process);
+    const { isStopped } = this.#options;
+    if (event.type === 'invoke') {
+      this.#open.set(event.process, { invocation: event, stoppedThen: [...this.#downSinceMs.keys()].filter(isStopped) });
+      return;
+    }
+    const { invocation, stoppedThen = [] } = this.#open.get(event.process) ?? {};
     this.#open.delete(event.process);
     if (event.error !== undefined && this.faultStarts.size === 0)
       getOrInsert(this.errorsBeforeFaults, event.f, () => new Set()).add(event.error);
@@ -216,10 +222,13 @@ export class Activity implements NodeActivity {
     if (event.node !== undefined) this.lastWriters.set(event.node, event.process % this.#options.plan.load.concurrency);
     const beganAtMs = invocation.time / 1e6;
     this.acknowledgedAtMs.set(event.node ?? '', event.time / 1e6);
-    this.#noteFailovers(event.node ?? '', beganAtMs);
+    const stopped = stoppedThen.filter(isStopped);
+    this.#noteFailovers(event.node ?? '', beganAtMs, stopped);
     getOrInsert(this.writes, event.f, () => new Map()).set(event.node ?? '', beganAtMs);
     if (this.faultStarts.size === 0 && event.node !== undefined) this.#writersBeforeFaults.add(event.node);
-    for (const [node, sinceMs] of this.#downSinceMs) if (beganAtMs > sinceMs && node !== event.node) this.notNeededForWrites.add(node);
+    for (const [node, sinceMs] of this.#downSinceMs) {
+      if (beganAtMs > sinceMs && node !== event.node && stopped.includes(node)) this.notNeededForWrites.add(node);
+    }
   }
 
   #answered(node: NodeId): void {
@@ -242,9 +251,12 @@ export class Activity implements NodeActivity {
     this.recovered.set(node, fault);
   }
 
-  #noteFailovers(writer: NodeId, writeBeganAtMs: Ms): void {
+  /** `stopped`: the nodes that were down or paused at both ends of the write. */
+  #noteFailovers(writer: NodeId, writeBeganAtMs: Ms, stopped: readonly NodeId[]): void {
     for (const [id, sinceMs] of this.#awaitingFailover) {
-      if (writeBeganAtMs <= sinceMs || this.faultStarts.get(id)?.targets.includes(writer) === true) continue;
+      const { kind = '', targets = [] } = this.faultStarts.get(id) ?? {};
+      const mayHaveServed = stateUnder(kind) !== undefined && targets.some((node) => !stopped.includes(node));
+      if (writeBeganAtMs <= sinceMs || targets.includes(writer) || mayHaveServed) continue;
       this.#awaitingFailover.delete(id);
       this.failovers.add(id);
     }

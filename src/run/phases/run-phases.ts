@@ -251,6 +251,7 @@ class Phases implements RunPhases {
     const activity = new Activity({
       ...{ plan, clock: cluster.clock, links: cluster.links, errors: clientRulesOf(system).errors },
       leaders: () => this.#nemesis.leaders(),
+      isStopped: (node) => ['down', 'paused'].includes(cluster.state(node)),
       isReadOnly: ({ f, value }) => isReadOnly(f, value),
     });
     recorder.listen((event) => activity.event(event));
