@@ -145,6 +145,14 @@ describe('an answer that misses a write', () => {
 });
 
 describe('a lost write', () => {
+  it('is not blamed on a restart that came after the loss of another write had shown', () => {
+    const early = missed('lost-write');
+    const late = { ...early, key: 'k2', evidence: { ...early.evidence, operation: operation('n5', 900) } };
+    const faults = [isolating('n2', [150, 180]), { ...fault('kill', ['n2'], [500, 600]), id: 'f2' }];
+    expect(headlines([late], faults)[0]).toContain('before n2 was killed');
+    expect(headlines([late, early], faults)[0]).toBe('Lost write: key k2 lost a write that n2 had acknowledged');
+  });
+
   it('is reported with the node that had acknowledged it, and the fault that affected this node', () => {
     const plain = 'Lost write: key k1 lost a write that n2 had acknowledged';
     expect(headlines([missed('lost-write')])).toEqual([plain]);

@@ -6,7 +6,7 @@
  *   the one that acknowledged it, was paused or down at that moment, or was killed afterwards and came back without the write.
  * - _A lost write_ is explained by what happened to the node that acknowledged it: it was cut off from a majority at that time, or it was
  *   killed or lost power or its disk before the first answer without the write. Of several power cuts, it is the one that
- *   removed something, after the node had last shown the write.
+ *   removed something, after the node had last shown the write. No restart is named if, since the write, a loss had shown before it.
  * - _A mistake of a node after a restart_ is explained by the fault that stopped the node.
  * - If a checker found an earlier mistake that explains the finding (`Finding.harm`: two nodes led at once, a node lost what it had
  *   accepted, the key was damaged), that mistake takes precedence.
@@ -123,6 +123,8 @@ class Causes {
   readonly #history: readonly HistoryEvent[];
   readonly #traceStartMs: number;
   readonly #mistakes: readonly Mistake[];
+  /** When answers first missed a lost write. */
+  readonly #lossesShownMs: readonly number[];
   /** Whether writes were lost, and whether answers were out of date, at nodes that no fault had affected. */
   readonly #needsNoFault: { readonly lost: boolean; readonly stale: boolean };
 
@@ -138,9 +140,9 @@ class Causes {
     this.#mistakes = Object.values(results)
       .flatMap(({ findings }) => findings.flatMap((finding) => this.#mistakeOf(finding) ?? []))
       .sort((a, b) => a.toMs - b.toMs);
-    const quiet = Object.values(results).flatMap(({ findings }) =>
-      findings.flatMap((finding) => missedWriteOf(finding) ?? []).filter((miss) => this.#isQuiet(miss)),
-    );
+    const misses = Object.values(results).flatMap(({ findings }) => findings.flatMap((finding) => missedWriteOf(finding) ?? []));
+    this.#lossesShownMs = misses.filter(({ isLost }) => isLost).map(({ read }) => read.toMs);
+    const quiet = misses.filter((miss) => this.#isQuiet(miss));
     this.#needsNoFault = { lost: quiet.some(({ isLost }) => isLost), stale: quiet.some(({ isLost }) => !isLost) };
   }
 
@@ -232,7 +234,9 @@ class Causes {
       (fault) => fault.fromMs <= write.fromMs && fault.toMs >= write.toMs && this.#isInMinority(fault, node),
     );
     if (isolation !== undefined) return causeBy(isolation, 'while', this.#effectOn(isolation, node));
-    const restarts = this.#faults.filter((fault) => isRestarted(fault, node) && fault.fromMs >= write.fromMs && fault.fromMs <= read.toMs);
+    // This write may have been lost together with one that was read sooner.
+    const lostByMs = Math.min(read.toMs, ...this.#lossesShownMs.filter((atMs) => atMs > write.toMs));
+    const restarts = this.#faults.filter((fault) => isRestarted(fault, node) && fault.fromMs >= write.fromMs && fault.fromMs <= lostByMs);
     const showsWrite = (event: HistoryEvent): boolean =>
       event.type === 'ok' && event.node === node && event.key === key && event.time / 1e6 < read.fromMs && event.value === value;
     const shownMs = restarts.length < 2 ? 0 : (this.#history.findLast(showsWrite)?.time ?? 0) / 1e6;
