@@ -21,13 +21,15 @@ export interface Goal {
   readonly advice: string;
   /** A pass prints the advice too, because one line of the module would close this gap. */
   readonly hasRemedy?: true;
+  /** It has no place, but the runs of a campaign can still meet it for each other. */
+  readonly isShared?: true;
   /** What is tested, as a short noun: `kills`. With a `place`, it is a column in the table of goals. */
   readonly test: string;
   /** A service, or a link between two: `api > db`. The runs of a campaign can meet such a goal for each other. Absent: it concerns the run. */
   readonly place?: string;
 }
 
-type GoalText = Pick<Goal, 'id' | 'scenario' | 'what' | 'test' | 'place' | 'advice' | 'hasRemedy'> & {
+type GoalText = Pick<Goal, 'id' | 'scenario' | 'what' | 'test' | 'place' | 'advice' | 'hasRemedy' | 'isShared'> & {
   readonly lack: string;
   readonly required?: boolean;
 };

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Goal, RunSummary } from '../../core/index.ts';
 import { checkCampaign, describeOpenGoals, Gate } from './gate.ts';
+import { GoalTally } from './goal-tally.ts';
 
 const kill = (place: string, evidence?: string): Goal => ({
   ...{ what: `${place} is killed under load`, test: 'kills', place, required: true, advice: 'Raise the rate' },
@@ -49,4 +50,15 @@ describe('the goals of a campaign', () => {
   it('do not make up for a run that proves nothing', () => {
     expect(campaign(['a', kill('db'), noLoad], ['a', kill('db', 'f1'), { ...noLoad, evidence: '5' }]).outcome).toBe('inconclusive');
   });
+});
+
+it('lists a shared goal without a place until some run has met it', () => {
+  const outage = { what: 'all nodes are killed', test: 'a kill of all nodes', required: false, advice: '', isShared: true };
+  const placed = { what: 'db is killed', test: 'kills', place: 'db', required: true, advice: '', evidence: 'f1' };
+  const tally = new GoalTally();
+  const add = (seed: number, goals: object[]) => tally.add({ seed, goals } as never);
+  add(1, [outage, placed]);
+  expect(tally.list()).toContainEqual(outage);
+  add(2, [{ ...outage, evidence: 'f2' }]);
+  expect(tally.list()[0]?.evidence).toBe('seed 2: f2');
 });

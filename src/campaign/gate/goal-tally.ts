@@ -9,7 +9,7 @@ export class GoalTally {
 
   add({ plan: entry = '', seed, goals = [] }: RunSummary): void {
     for (const goal of goals) {
-      if (goal.place === undefined && goal.scenario === undefined) continue;
+      if (goal.place === undefined && goal.scenario === undefined && goal.isShared !== true) continue;
       const key = `${entry} ${goal.id ?? goal.what}`;
       const known = this.#goals.get(key)?.goal;
       if (known !== undefined && (isMet(known) || (!isMet(goal) && !goal.required))) continue;
@@ -21,7 +21,7 @@ export class GoalTally {
   list(): Goal[] {
     const known = [...this.#goals.values()];
     // The goal of a scenario has no place if a run could not begin it. Another run may have.
-    const placed = known.filter(({ goal }) => goal.place !== undefined);
+    const placed = known.filter(({ goal }) => goal.place !== undefined && goal.scenario !== undefined);
     const begun = new Set(placed.map(({ entry, goal }) => `${entry} ${goal.scenario}`));
     const all = known.filter(({ entry, goal }) => goal.place !== undefined || !begun.has(`${entry} ${goal.scenario}`));
     const isOneEntry = all.every(({ entry }) => entry === all[0]?.entry);

@@ -80,6 +80,7 @@ export class FailoverRounds {
         test: testOfScenarios([name]),
         lack: `the scenario ${name} ${lack}`,
         required: false,
+        isShared: true as const,
         advice: this.#obstacleOf(scenario) ?? 'Raise the time limit',
       };
       return { id: `${name}/cluster`, ...goal(text, atMs !== undefined && `from ${formatSeconds(atMs)}`) };

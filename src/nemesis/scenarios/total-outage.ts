@@ -45,6 +45,7 @@ export const totalOutage: GoalScenario<Place> = {
       lack: powerCuts.length > 0 ? 'no node had written to its disk' : `no ${noun} struck all nodes at once`,
       required: false,
       advice: powerCuts.length > 0 ? ADVICE_IF_EMPTY : adviceFor(id, view),
+      isShared: true as const,
       hasRemedy: true as const,
     };
     return goal(text, proof && nameFaultAndLoad(proof));
