@@ -135,7 +135,9 @@ export function drawDeepPlan(entry: SuiteEntry, seed: number, fixed: Fixed, syst
     const plan = variedScenarios({ ...varied, nemesis: { ...nemesis, randomFaults } }, seed, kept, systems, world);
     if (plan !== undefined) return resolvePlan(plan, systems);
   }
-  const ofSwarm = { ...kept, nodes: true, faults: { ...kept.faults, only } };
+  // A few drawn faults may well meet nothing, and one such run must not leave a whole search undecided.
+  const limits = { maxIdleFaults: 0.9, ...kept.limits };
+  const ofSwarm = { ...kept, limits, nodes: true, faults: { ...kept.faults, only } };
   return resolvePlan(swarmPlan(varied, seed, 'swarm', ofSwarm, systems, world), systems);
 }
 

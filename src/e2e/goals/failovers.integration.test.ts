@@ -44,6 +44,12 @@ it.each(['longer-log-wins', 'late-votes-counted'])('finds %s in most runs', asyn
   expect(runs.filter(({ verdict }) => verdict.outcome === 'violation').length).toBeGreaterThanOrEqual(2);
 });
 
+it('passes a run of a budget in which most drawn faults meet nothing', async () => {
+  const { verdict } = await simulate([], 1_010_107, 'deep');
+  expect(verdict.faults.filter(({ state }) => state === 'idle').length).toBeGreaterThanOrEqual(3);
+  expect(verdict.outcome).toBe('pass');
+});
+
 async function runsOfBudget(options: object) {
   const flags = { bug: [], env: [], reporter: [], results: 'results', budget: '10m', ...options };
   const { more } = await planCampaign(undefined, flags, {});
