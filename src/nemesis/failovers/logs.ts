@@ -105,6 +105,36 @@ export const thirdLeader: FailoverScenario = {
   },
 };
 
+export const figureEight: FailoverScenario = {
+  name: 'figure-eight',
+  description:
+    'Two leaders in a row take writes that reach nobody. The first returns and replicates its own while new requests are held, and then the second returns, as in Figure 8 of the Raft paper. Shows writes of an earlier epoch that are committed by counting their copies.',
+  uses: ['hold', 'delay'],
+  needsEpochs: true,
+  *run(cluster) {
+    const first = cluster.leader();
+    const followers = cluster.without([first]);
+    const firstCut = yield* cluster.partition([first]);
+    const slow = yield* cluster.delay(0.15, followers);
+    const second = yield* cluster.awaitCandidate(followers);
+    if (second === undefined) return false;
+    // Its requests for votes leave within this time, and no answer arrives.
+    yield* cluster.rest(0.03, 0.05);
+    const unsent = yield* cluster.hold([second], cluster.without([second]));
+    if ((yield* cluster.awaitLeader([second], cluster.shortMs)) === undefined) return false;
+    const secondCut = yield* cluster.partition([second]);
+
+    // A write of its new epoch would make the older ones safe.
+    const requests = yield* cluster.holdClients(first);
+    yield* cluster.heal(slow, firstCut);
+    if ((yield* preferInElection(first, cluster.without([second]), cluster)) !== first) return false;
+    yield* cluster.awaitWrite([first], cluster.shortMs);
+    yield* cluster.partition([first]);
+    yield* cluster.heal(requests, unsent, secondCut);
+    return yield* electPreferring(second, followers, cluster);
+  },
+};
+
 export const lateAppend: FailoverScenario = {
   name: 'late-append',
   description:
@@ -141,8 +171,14 @@ export const slowCatchUp: FailoverScenario = {
   },
 };
 
-/** At first the voters reach only the candidate. A correct cluster may refuse it, and then elects another node. */
+/** Returns whether the winner then acknowledges a write. */
 function* electPreferring(candidate: NodeId, nodes: readonly NodeId[], cluster: Replicas): Script<boolean> {
+  const winner = yield* preferInElection(candidate, nodes, cluster);
+  return winner !== undefined && (yield* cluster.awaitWrite(nodes));
+}
+
+/** At first the voters reach only the candidate. A correct cluster may refuse it, and then elects another node. Returns the winner. */
+function* preferInElection(candidate: NodeId, nodes: readonly NodeId[], cluster: Replicas): Script<NodeId | undefined> {
   const voters = nodes.filter((node) => node !== candidate);
   const held = yield* cluster.hold(voters, voters);
   // Voters may ignore a candidate for as long as they expect to hear from their leader.
@@ -151,6 +187,5 @@ function* electPreferring(candidate: NodeId, nodes: readonly NodeId[], cluster: 
   yield* cluster.heal(early);
   const preferred = yield* cluster.awaitLeader(nodes, early.length > 0 ? cluster.shortMs : cluster.longMs);
   yield* cluster.heal(held);
-  if (preferred === undefined && (yield* cluster.awaitLeader(nodes)) === undefined) return false;
-  return yield* cluster.awaitWrite(nodes);
+  return preferred ?? (yield* cluster.awaitLeader(nodes));
 }

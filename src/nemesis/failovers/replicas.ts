@@ -15,6 +15,7 @@ import {
   timingOf,
   waitFor,
   whoServesWith,
+  worldNamed,
 } from '../../core/index.ts';
 import type { RunView } from '../run-view.ts';
 import { takeAway } from '../scenarios/allowed-faults.ts';
@@ -102,6 +103,12 @@ export class Replicas {
   *hold(from: readonly NodeId[], to: readonly NodeId[]): Script<string[]> {
     const hasLink = from.some((sender) => to.some((receiver) => receiver !== sender));
     return hasLink && this.allows('hold') ? [yield* inject({ kind: 'hold', from: this.targetOf(from), to: this.targetOf(to) })] : [];
+  }
+
+  /** Holds new requests to a node. In namespaces, they pass a proxy only if a fault of clients was chosen. */
+  *holdClients(node: NodeId): Script<string[]> {
+    const hasProxy = !worldNamed(this.view.plan.world).privateNamespaces || this.allows('slow-clients');
+    return hasProxy ? [yield* inject({ kind: 'hold', from: 'clients', to: [node] })] : [];
   }
 
   /** Delays what some nodes send by about this share of the shortest failover, if the run may do that. */

@@ -45,7 +45,7 @@ it('injects only what the plan allows, and says what the other scenarios need', 
 });
 
 it('follows the writes if no node reports its role', () => {
-  expect(Object.keys(play({ reportsRoles: false }).open)).toEqual(['late-votes', 'voter-restarts']);
+  expect(Object.keys(play({ reportsRoles: false }).open)).toEqual(['late-votes', 'voter-restarts', 'figure-eight']);
 });
 
 it('waits for a failover that is much slower than the default timing', () => {

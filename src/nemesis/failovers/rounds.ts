@@ -5,6 +5,7 @@ import { allowedFaults } from '../scenarios/allowed-faults.ts';
 import { ADVICE_IF_NOT_DURABLE } from '../scenarios/total-outage.ts';
 import {
   deposedLeader,
+  figureEight,
   freshCommit,
   laggingCandidate,
   lateAppend,
@@ -31,6 +32,7 @@ const round: readonly FailoverScenario[] = [
   lateVotes,
   voterRestarts,
   mixedFaults,
+  figureEight,
 ];
 
 /** These end a run, because a later election would repair a follower that they leave behind. */
@@ -58,7 +60,7 @@ export class FailoverRounds {
     const cluster = this.#cluster;
     if (!(yield* cluster.settle())) return;
     for (let roundCount = 0; this.#hasTime(); roundCount += 1) {
-      for (const scenario of roundCount === 0 ? round : cluster.shuffled(round)) {
+      for (const scenario of roundCount === 0 ? round : this.#laterRound()) {
         if (!this.#hasTime() || this.#obstacleOf(scenario) !== undefined) continue;
         if (roundCount > 0) yield* this.#vary();
         if (!(yield* this.#play(scenario))) return;
@@ -85,6 +87,12 @@ export class FailoverRounds {
       };
       return { id: `${name}/cluster`, ...goal(text, atMs !== undefined && `from ${formatSeconds(atMs)}`) };
     });
+  }
+
+  /** A random order, which begins with the scenarios that have not reached their situation. */
+  #laterRound(): FailoverScenario[] {
+    const rank = (scenario: FailoverScenario): number => (this.#reachedAtMs.has(scenario) ? 1 : 0);
+    return this.#cluster.shuffled(round).toSorted((a, b) => rank(a) - rank(b));
   }
 
   /** Returns whether the cluster serves afterwards. */
