@@ -3,25 +3,82 @@
  * adds little. So seeds alternate between the failover scenarios and short swarm runs, on clusters
  * of several sizes and settings.
  */
-import { drawOrder, faultKindOf, maxNodesOf, type ResolvedSystem } from '../../core/index.ts';
-import { drawFromTable, type FaultSupport, possibleRandomFaults } from '../../nemesis/index.ts';
+
+import {
+  defined,
+  drawOrder,
+  faultKindOf,
+  fixedNodesOf,
+  maxNodesOf,
+  type Plan,
+  type ResolvedSystem,
+  type Systems,
+  type WorldName,
+  worldNamed,
+} from '../../core/index.ts';
+import { drawFromTable, type FaultSupport, leastNodes, possibleRandomFaults } from '../../nemesis/index.ts';
+import { type Expansion, faultSupport, nodeNames, planOf, resolvePlan, subjectsOf } from '../../run/index.ts';
+import type { SuiteEntry } from '../../suite/index.ts';
+import { drawSettings, unhurried, variantsFor } from './draw-cluster.ts';
+import { drawSimulation } from './draw-simulation.ts';
+import { type Fixed, type Kept, keptOf } from './kept.ts';
+import { randomPlan } from './random-plan.ts';
+import { swarmPlan } from './swarm-plan.ts';
 
 /** Many stores cannot run on fewer than three nodes. */
 const nodeCounts = [3, 3, 3, 4, 5, 5];
 /** Beside those of the suite. With more, each would be rare. */
 const FURTHER_FAULTS_MAX = 6;
 
+/** A plan of the strategy `deep`, for any world. Throws like `drawPlan`. */
+export function drawDeepPlan(entry: SuiteEntry, seed: number, fixed: Fixed, systems: Systems, world: WorldName): Expansion {
+  const { system } = subjectsOf(entry, systems);
+  const { realProcesses } = worldNamed(world);
+  const own = keptOf(entry, fixed);
+  const kept = realProcesses || own.isMovable ? unhurried(own, entry, seed, systems) : own;
+  const { nemesis } = entry;
+  if (nemesis.kind !== 'random' || fixedNodesOf(system) !== undefined)
+    return resolvePlan(swarmPlan(entry, seed, 'swarm', kept, systems, world), systems);
+
+  const config = drawSettings(system, seed, { ...system.config, ...entry.system.config }, kept.config);
+  const support = faultSupport(system, world, config);
+  const nodeCount = Math.max(drawDeepNodeCount(seed, system), leastNodes(kept.faults, support));
+  const nodes = kept.nodes ? entry.system.nodes : nodeNames(nodeCount);
+  const variants = variantsFor(entry.system.variants, entry.system.nodes, nodes);
+  const varied = { ...entry, system: { ...entry.system, nodes, variants, config } };
+  const only = kept.faults.only ?? deepFaults(system, support, nodes.length);
+  if (isSeedOfScenarios(seed, support)) {
+    const randomFaults = [...new Set([...nemesis.randomFaults, ...drawFurtherFaults(seed, only, support)])];
+    const plan = variedScenarios({ ...varied, nemesis: { ...nemesis, randomFaults } }, seed, kept, systems, world);
+    if (plan !== undefined) return resolvePlan(plan, systems);
+  }
+  // A few drawn faults may well meet nothing, and one such run must not leave a whole search undecided.
+  const limits = { maxIdleFaults: 0.9, ...kept.limits };
+  const ofSwarm = { ...kept, limits, nodes: true, faults: { ...kept.faults, only } };
+  return resolvePlan(swarmPlan(varied, seed, 'swarm', ofSwarm, systems, world), systems);
+}
+
+/** Undefined if the failover scenarios do not apply. Like a seed of a swarm, such a run leaves its open goals to the others. */
+function variedScenarios(entry: SuiteEntry, seed: number, kept: Kept, systems: Systems, world: WorldName): Plan | undefined {
+  const { realProcesses } = worldNamed(world);
+  const plan = realProcesses ? planOf(entry, seed, systems, world) : randomPlan(entry, seed, kept, systems);
+  if (plan.aims?.hasFailovers !== true) return undefined;
+  const { nodes, config } = plan.system;
+  const simulation = realProcesses ? undefined : drawSimulation(seed, nodes, subjectsOf(entry, systems).system, config);
+  return { ...plan, aims: { ...plan.aims, overtimeMs: 0 }, ...defined({ simulation }) };
+}
+
 /** A swarm run is several times shorter in simulation, so it gets more of the seeds there. */
-export function isSeedOfScenarios(seed: number, { isSimulated }: FaultSupport): boolean {
+function isSeedOfScenarios(seed: number, { isSimulated }: FaultSupport): boolean {
   return isSimulated ? seed % 5 === 0 : seed % 3 !== 0;
 }
 
-export function drawDeepNodeCount(seed: number, system: ResolvedSystem): number {
+function drawDeepNodeCount(seed: number, system: ResolvedSystem): number {
   return Math.min(drawFromTable(seed, 'nodes', nodeCounts), maxNodesOf(system));
 }
 
 /** The faults that the system tolerates, or its `defaultFaults`. Disks are damaged only if its own `tolerates` allows that. */
-export function deepFaults(system: ResolvedSystem, support: FaultSupport, nodeCount: number): string[] {
+function deepFaults(system: ResolvedSystem, support: FaultSupport, nodeCount: number): string[] {
   const mayDamage = support.tolerates('kill') && system.services.every(({ promises }) => promises.tolerates !== undefined);
   return possibleRandomFaults(system.catalog.defaultFaults, support)
     .filter(([name, { minNodes }]) => minNodes <= nodeCount && (mayDamage || !damagesDisk(name, support)))
@@ -29,7 +86,7 @@ export function deepFaults(system: ResolvedSystem, support: FaultSupport, nodeCo
 }
 
 /** Some of these faults for a run of the scenarios. Those that only certain nodes may ever have are left to the swarm. */
-export function drawFurtherFaults(seed: number, names: readonly string[], support: FaultSupport): string[] {
+function drawFurtherFaults(seed: number, names: readonly string[], support: FaultSupport): string[] {
   const ofAnyNode = names.filter((name) => !damagesDisk(name, support) && support.faults[name]?.liarsMax === undefined);
   return drawOrder(ofAnyNode, seed, 'deep', 'faults').slice(0, FURTHER_FAULTS_MAX);
 }

@@ -3,7 +3,8 @@ import { raft } from '../../../nodes/raft/system.ts';
 import type { Plan, System } from '../../core/index.ts';
 import { simulateRun } from '../../run/simulated-run.ts';
 import { resolved } from '../../system/test-resolve.ts';
-import { drawLocalPlan, drawPlan, type Fixed } from './draw-plan.ts';
+import { drawLocalPlan, drawPlan } from './draw-plan.ts';
+import type { Fixed } from './kept.ts';
 import { testEntry } from './test-entry.ts';
 import { expectSound } from './test-plan-rules.ts';
 

@@ -1,4 +1,6 @@
 /** Which plans to try: draws the plan of a seed, by a strategy. */
 
 export { possibleRandomFaults } from '../../nemesis/index.ts';
-export { drawDeepPlan, drawLocalPlan, drawPlan, type ExploreStrategy, type Fixed } from './draw-plan.ts';
+export { drawDeepPlan } from './deep.ts';
+export { drawLocalPlan, drawPlan, type ExploreStrategy } from './draw-plan.ts';
+export type { Fixed } from './kept.ts';

@@ -1,0 +1,43 @@
+/** Draws the size and the settings of a cluster. */
+
+import { type JsonObject, type Ms, type NodeId, type ResolvedSystem, type SystemPlan, type Systems, timingOf } from '../../core/index.ts';
+import { drawFromTable } from '../../nemesis/index.ts';
+import { subjectsOf } from '../../run/index.ts';
+import type { SuiteEntry } from '../../suite/index.ts';
+import type { Kept } from './kept.ts';
+
+/** 3 and 5 nodes are common in production. Clusters of 1, 2 or an even number of nodes have bugs of their own. */
+const nodeCounts = [1, 2, 3, 3, 3, 3, 3, 3, 4, 4, 5, 5, 5, 5, 5, 5, 6, 7];
+
+export function drawNodeCount(seed: number): number {
+  return drawFromTable(seed, 'nodes', nodeCounts);
+}
+
+/** The settings of a run: `kept` stays unchanged, the system draws others, and the rest comes from `config`. */
+export function drawSettings(system: ResolvedSystem, seed: number, config: JsonObject, kept: JsonObject): JsonObject {
+  const drawn = system.catalog.drawSettings?.((name, values) => drawFromTable(seed, name, values), kept);
+  return { ...config, ...drawn, ...kept };
+}
+
+/** On a busy machine, real processes that replace their leader sooner than this would do nothing else. */
+const localFailoverMinMs: Ms = 250;
+
+/** Keeps the timing of the entry if the one of this seed is too fast for real processes. */
+export function unhurried(kept: Kept, entry: SuiteEntry, seed: number, systems: Systems): Kept {
+  const { system } = subjectsOf(entry, systems);
+  const stated = { ...system.config, ...entry.system.config };
+  const isHasty = timingOf(system, drawSettings(system, seed, stated, kept.config)).failoverMs[0] < localFailoverMinMs;
+  return isHasty ? { ...kept, config: { ...entry.system.config, ...kept.config } } : kept;
+}
+
+/** A bug of all nodes is planted in all drawn nodes. A bug of a single node stays there, or moves to the first node if its own is gone. */
+export function variantsFor(variants: SystemPlan['variants'], before: readonly NodeId[], after: readonly NodeId[]): SystemPlan['variants'] {
+  const [first] = before;
+  const everywhere = first === undefined ? undefined : variants[first];
+  if (everywhere !== undefined && before.every((node) => variants[node] === everywhere))
+    return Object.fromEntries(after.map((node) => [node, everywhere]));
+  const kept = Object.entries(variants).filter(([node]) => after.includes(node));
+  const [lost] = Object.values(variants);
+  const [target] = after;
+  return Object.fromEntries(kept.length === 0 && lost !== undefined && target !== undefined ? [[target, lost]] : kept);
+}
