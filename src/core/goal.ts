@@ -48,6 +48,12 @@ export function openGoals(goals: readonly Goal[] = []): Goal[] {
   return goals.filter((goal) => goal.required && !isMet(goal));
 }
 
+/** What a pass advises for the goals that it leaves open. */
+export function remediesOf(goals: readonly Goal[] = []): string[] {
+  const open = goals.filter((goal) => goal.hasRemedy === true && !isMet(goal));
+  return [...new Set(open.map(({ advice }) => advice))];
+}
+
 export function placeOfLink(from: string, to: string): string {
   return `${from} > ${to}`;
 }

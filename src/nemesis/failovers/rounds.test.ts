@@ -4,12 +4,12 @@ import { ScriptedRun } from '../test-scripted-run.ts';
 import { FailoverRounds, failoverScenarios } from './rounds.ts';
 
 const all = ['delay', 'hold', 'kill-all', 'power-cut-all'];
-const nodes = ['n1', 'n2', 'n3'];
+const leaders = ['n1', 'n2', 'n3', 'n1', 'n3', 'n2'];
 
 /** Every `termMs`, the next node enters a new epoch, and then leads and takes the writes. */
 function play({ scenarioFaults = all, termMs = 400, timeLimitMs = 120_000, servesUntilMs = Infinity, reportsRoles = true }) {
   const epoch = (): number => Math.floor(run.nowMs / termMs);
-  const leader = () => nodes[epoch() % 3] ?? '';
+  const leader = () => leaders[epoch() % leaders.length] ?? '';
   const acknowledgedAtMs = new Map();
   acknowledgedAtMs.get = (node) => (node === leader() ? Math.min(run.nowMs, servesUntilMs) : undefined);
   const run: ScriptedRun = new ScriptedRun({

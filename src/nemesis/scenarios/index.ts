@@ -56,7 +56,7 @@ export const scenarioGroups: readonly ScenarioGroup[] = [
   {
     title: 'Failovers',
     introduction:
-      'These are [the default of a cluster](failovers.md) that replaces its leader. They run in this order. If the time limit leaves room before the last two, the others are repeated in random orders, with further faults on top. A pass lists those that did not reach their situation under `not tested`.',
+      'These are [the default of a cluster](failovers.md) that replaces its leader. They run in this order. If the time limit leaves room before the last two, the others are repeated in random orders, with further faults on top. Those that have not reached their situation come first, and a pass lists any that never did under `not tested`.',
     scenarios: failoverScenarios,
   },
   {

@@ -7,6 +7,7 @@ import {
   type GateResult,
   type GateState,
   type RunSummary,
+  remediesOf,
   type SometimesCount,
 } from '../../core/index.ts';
 import { groupRuns, type RunGroup, textAfterTitle } from '../campaign/index.ts';
@@ -38,7 +39,7 @@ import {
   withoutHeadline,
   worstRun,
 } from '../words/index.ts';
-import { type Colors, charsShown, colorsOf, helpLines, paintOutcome, stepLines, type TerminalOptions } from './progress.ts';
+import { type Colors, charsShown, colorsOf, helpLines, labeled, paintOutcome, stepLines, type TerminalOptions } from './progress.ts';
 
 /**
  * Limits of the summary. A CI system shows the end of a job's log first, so the whole summary stays within 40 lines, including the last log
@@ -265,5 +266,10 @@ export function testedLines(
   if (summary.outcome !== 'pass') return [];
   const line = (label: string, text: string | undefined): string[] =>
     text === undefined ? [] : [`  ${label.padEnd(12)}${brief(readable(text), charsShown(SENTENCE_CHARS_MAX, options))}`];
-  return [...line('tested', describeExtent(faults, summary.goals)), ...line('not tested', describeUntested(summary.goals))];
+  const remedies = remediesOf(summary.goals).map((remedy) => readable(remedy));
+  return [
+    ...line('tested', describeExtent(faults, summary.goals)),
+    ...line('not tested', describeUntested(summary.goals)),
+    ...labeled('try', remedies),
+  ];
 }

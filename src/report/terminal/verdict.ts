@@ -5,9 +5,9 @@ import {
   describeUntested,
   type FaultReport,
   type Finding,
-  isMet,
   openGoals,
   type RunVerdict,
+  remediesOf,
   type Verdict,
 } from '../../core/index.ts';
 import { describeFinding, describeLoss, findingsInOrder, oneOfEachKind } from '../../findings/index.ts';
@@ -121,8 +121,7 @@ function goalLines({ outcome, goals, faults }: RunVerdict): string[] {
   const untested = outcome === 'pass' ? describeUntested(goals) : undefined;
   const advice =
     outcome === 'inconclusive' ? openGoals(goals).flatMap(({ lack = '', advice }) => (lack.includes(advice) ? [] : advice)) : [];
-  const remedies = outcome === 'pass' ? (goals ?? []).filter((goal) => goal.hasRemedy === true && !isMet(goal)) : [];
-  advice.push(...remedies.map((goal) => goal.advice));
+  if (outcome === 'pass') advice.push(...remediesOf(goals));
   return [
     ...labeled('tested', extent === undefined ? [] : [extent]),
     ...labeled('not tested', untested === undefined ? [] : [readable(untested)]),
