@@ -50,6 +50,16 @@ it('passes a run of a budget in which most drawn faults meet nothing', async () 
   expect(verdict.outcome).toBe('pass');
 });
 
+it('varies the order of the scenarios within a budget', async () => {
+  const runs = await Promise.all([5, 10, 15].map((seed) => simulate([], seed, 'deep')));
+  const secondScenarios = runs.map(({ verdict: { goals = [] } }) => {
+    const reached = goals.filter(({ test, evidence }) => test.startsWith('the scenario') && evidence !== undefined);
+    const startOf = ({ evidence = '' }) => Number(evidence.split(' ')[1]);
+    return reached.toSorted((a, b) => startOf(a) - startOf(b))[1]?.id;
+  });
+  expect(new Set(secondScenarios).size).toBeGreaterThan(1);
+});
+
 async function runsOfBudget(options: object) {
   const flags = { bug: [], env: [], reporter: [], results: 'results', budget: '10m', ...options };
   const { more } = await planCampaign(undefined, flags, {});

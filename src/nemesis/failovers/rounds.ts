@@ -1,5 +1,5 @@
 /** The order of the failover scenarios within the time limit, and their goals. */
-import { awaitEnd, formatSeconds, type Goal, goal, heal, type Ms, type Script, testOfScenarios } from '../../core/index.ts';
+import { awaitEnd, formatSeconds, type Goal, goal, heal, type Ms, pursuesGoals, type Script, testOfScenarios } from '../../core/index.ts';
 import type { RunView } from '../run-view.ts';
 import { allowedFaults } from '../scenarios/allowed-faults.ts';
 import { ADVICE_IF_NOT_DURABLE } from '../scenarios/total-outage.ts';
@@ -60,7 +60,7 @@ export class FailoverRounds {
     const cluster = this.#cluster;
     if (!(yield* cluster.settle())) return;
     for (let roundCount = 0; this.#hasTime(); roundCount += 1) {
-      for (const scenario of roundCount === 0 ? round : this.#laterRound()) {
+      for (const scenario of roundCount === 0 ? this.#firstRound() : this.#laterRound()) {
         if (!this.#hasTime() || this.#obstacleOf(scenario) !== undefined) continue;
         if (roundCount > 0) yield* this.#vary();
         if (!(yield* this.#play(scenario))) return;
@@ -87,6 +87,15 @@ export class FailoverRounds {
       };
       return { id: `${name}/cluster`, ...goal(text, atMs !== undefined && `from ${formatSeconds(atMs)}`) };
     });
+  }
+
+  /**
+   * A run that leaves its goals to other seeds has an order of its own, so that a search reaches all
+   * scenarios even on a slow system. The first one finds out whether the cluster fails over.
+   */
+  #firstRound(): readonly FailoverScenario[] {
+    if (pursuesGoals(this.#view.plan)) return round;
+    return [deposedLeader, ...this.#cluster.shuffled(round.slice(1))];
   }
 
   /** A random order, which begins with the scenarios that have not reached their situation. */
