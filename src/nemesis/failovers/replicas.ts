@@ -26,6 +26,8 @@ const POLL_MS: Ms = 4;
 const FAILOVERS_AWAITED = 4;
 /** The steps of an election may have fixed timeouts, however late a system notices that its leader is gone. */
 const LATENCY_MAX_MS: Ms = 125;
+/** Writes have stalled if none is acknowledged for this share of the shortest failover. */
+const STALL_SHARE = 0.4;
 const DOWN_MS: Ms = 20;
 
 export class Replicas {
@@ -34,8 +36,12 @@ export class Replicas {
   /** The shortest and the longest failover: as declared, or else as first observed. */
   shortMs: Ms;
   longMs: Ms;
+  /** How often other nodes went on writing without any sign of a new leader: the fault may have struck a follower. */
+  unseenFailoverCount: number = 0;
   readonly #kinds: readonly string[];
   #hasFailedOver = false;
+  #reportsLeaders = false;
+  #foundLeader: NodeId | undefined;
   #drawCount = 0;
   #turnCount = 0;
 
@@ -52,12 +58,32 @@ export class Replicas {
     return this.#kinds.includes(fault) || faultNamesOf(this.view.plan.aims).includes(fault);
   }
 
-  /** If no node reports that it leads, those that have just acknowledged writes stand for the leader in turn. */
+  /** If no node reports that it leads and none was found, those that have just acknowledged writes stand for the leader in turn. */
   leader(): NodeId {
-    const lastMs = Math.max(...this.nodes.map((node) => this.#acknowledgedAtMs(node)));
-    const writers = this.nodes.filter((node) => this.#acknowledgedAtMs(node) >= lastMs - this.shortMs / 2);
+    const writers = this.#writers();
     this.#turnCount += 1;
-    return this.view.leaders()[0] ?? writers[this.#turnCount % writers.length] ?? '';
+    return this.view.leaders()[0] ?? this.#foundLeader ?? writers[this.#turnCount % writers.length] ?? '';
+  }
+
+  /**
+   * If followers forward writes and no node reports its role, the leader is the node without which
+   * writes stall. Each is held for less than a failover, so that it keeps its role.
+   */
+  *findLeader(): Script {
+    const writers = this.#writers();
+    this.#reportsLeaders ||= this.view.leaders().length > 0;
+    this.#foundLeader = writers.length === 1 ? writers[0] : undefined;
+    if (this.#reportsLeaders || this.#foundLeader !== undefined || !this.allows('hold')) return;
+    for (const node of this.nodes) {
+      const held = yield* this.hold([node], this.without([node]));
+      yield* this.rest(0.05, 0.1);
+      const goesOn = yield* this.awaitWrite(this.without([node]), STALL_SHARE * this.shortMs);
+      yield* this.heal(held);
+      if (goesOn) continue;
+      this.#foundLeader = node;
+      yield* this.settle();
+      return;
+    }
   }
 
   without(...groups: readonly (readonly NodeId[])[]): NodeId[] {
@@ -141,7 +167,14 @@ export class Replicas {
     const reported = (): NodeId | undefined => this.view.leaders().find((node) => nodes.includes(node));
     // Answers to earlier writes may still be on their way.
     const hasWritten = (): boolean => this.#hasAcknowledged(nodes, fromMs + this.shortMs / 2);
-    if (!(yield* waitFor(() => reported() !== undefined || hasWritten(), { ms: withinMs }, POLL_MS))) return undefined;
+    let hasStalled = false;
+    const hasLeader = (): boolean => {
+      hasStalled ||= !this.#hasAcknowledged(nodes, this.#nowMs() - STALL_SHARE * this.shortMs);
+      return reported() !== undefined || hasWritten();
+    };
+    if (!(yield* waitFor(hasLeader, { ms: withinMs }, POLL_MS))) return undefined;
+    const hasMoved = this.#foundLeader !== undefined && !nodes.includes(this.#foundLeader);
+    if (reported() === undefined && !hasStalled && !hasMoved) this.unseenFailoverCount += 1;
     this.#noteFailover(this.#nowMs() - fromMs);
     return reported() ?? nodes.toSorted((a, b) => this.#acknowledgedAtMs(b) - this.#acknowledgedAtMs(a))[0];
   }
@@ -176,6 +209,16 @@ export class Replicas {
 
   get hasFailedOver(): boolean {
     return this.#hasFailedOver;
+  }
+
+  get reportsLeaders(): boolean {
+    return this.#reportsLeaders;
+  }
+
+  /** The nodes that have just acknowledged writes. */
+  #writers(): NodeId[] {
+    const lastMs = Math.max(...this.nodes.map((node) => this.#acknowledgedAtMs(node)));
+    return this.nodes.filter((node) => this.#acknowledgedAtMs(node) >= lastMs - this.shortMs / 2);
   }
 
   #spareCount(): number {

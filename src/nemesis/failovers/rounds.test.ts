@@ -45,7 +45,8 @@ it('injects only what the plan allows, and says what the other scenarios need', 
 });
 
 it('follows the writes if no node reports its role', () => {
-  expect(Object.keys(play({ reportsRoles: false }).open)).toEqual(['late-votes', 'voter-restarts', 'figure-eight']);
+  // A successor must still lead when it is partitioned.
+  expect(Object.keys(play({ reportsRoles: false, termMs: 1400 }).open)).toEqual(['late-votes', 'voter-restarts', 'figure-eight']);
 });
 
 it('waits for a failover that is much slower than the default timing', () => {
@@ -64,4 +65,36 @@ it('restarts nothing once the cluster has stopped serving', () => {
 
 it('lists the scenarios for which the time limit leaves no room', () => {
   expect(play({ timeLimitMs: 4000 }).open['late-append']).toBe('Raise the time limit');
+});
+
+/** Every node acknowledges writes, and none reports a role. Writes stall for 600 ms when a fault takes the leader away. */
+function playWithForwarding(leader: string | undefined) {
+  let stalledAtMs = -Infinity;
+  const acknowledgedAtMs = new Map();
+  acknowledgedAtMs.get = () => (run.nowMs < stalledAtMs + 600 ? stalledAtMs : run.nowMs);
+  const run: ScriptedRun = new ScriptedRun({
+    faults: ['partition-isolate'],
+    aims: { hasFailovers: true, scenarioFaults: ['hold'] },
+    timeLimitMs: 4000,
+    activity: { acknowledgedAtMs },
+    react(step, atMs) {
+      if (String('from' in step ? step.from : step.target) === leader) stalledAtMs = atMs;
+      return undefined;
+    },
+  });
+  const rounds = new FailoverRounds(run.view);
+  const partitions = run.play(rounds.run()).filter((fault) => fault.startsWith('partition'));
+  return { partitions, goal: rounds.goals().find(({ id }) => id === 'deposed-leader/cluster') };
+}
+
+it.each(['n1', 'n2', 'n3'])('finds the leader %s behind followers that forward writes', (leader) => {
+  const { partitions, goal } = playWithForwarding(leader);
+  expect(partitions[0]).toBe(`partition ${leader} lasting`);
+  expect(goal).toHaveProperty('evidence');
+});
+
+it('claims no failover if writes go on as before', () => {
+  const { goal } = playWithForwarding(undefined);
+  expect(goal).not.toHaveProperty('evidence');
+  expect(goal).toMatchObject({ advice: expect.stringContaining('readStatus'), hasRemedy: true });
 });

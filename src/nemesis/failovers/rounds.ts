@@ -41,6 +41,8 @@ const closing: readonly FailoverScenario[] = [thirdLeader, slowCatchUp];
 const CLOSING_FAILOVERS = 4;
 const CLOSING_SHARE_MAX = 0.25;
 
+const ADVICE_WITHOUT_STATUS = 'If the nodes elect a leader, let `readStatus` return `leads` and the `epoch`';
+
 export const failoverScenarios: readonly FailoverScenario[] = [...round, ...closing];
 
 export class FailoverRounds {
@@ -77,13 +79,16 @@ export class FailoverRounds {
       const { name } = scenario;
       const atMs = this.#reachedAtMs.get(scenario);
       const lack = this.#tried.has(scenario) ? 'did not reach its situation' : 'did not run';
+      const lacksRoles = this.#tried.has(scenario) && !this.#cluster.reportsLeaders;
+      const advice = this.#obstacleOf(scenario) ?? (lacksRoles ? ADVICE_WITHOUT_STATUS : 'Raise the time limit');
       const text = {
         what: `the scenario ${name} reaches its situation`,
         test: testOfScenarios([name]),
         lack: `the scenario ${name} ${lack}`,
         required: false,
         isShared: true as const,
-        advice: this.#obstacleOf(scenario) ?? 'Raise the time limit',
+        advice,
+        ...(advice === ADVICE_WITHOUT_STATUS && { hasRemedy: true as const }),
       };
       return { id: `${name}/cluster`, ...goal(text, atMs !== undefined && `from ${formatSeconds(atMs)}`) };
     });
@@ -106,9 +111,11 @@ export class FailoverRounds {
 
   /** Returns whether the cluster serves afterwards. */
   *#play(scenario: FailoverScenario): Script<boolean> {
+    yield* this.#cluster.findLeader();
+    const { unseenFailoverCount } = this.#cluster;
     const fromMs = this.#view.activity.loadFromMs + this.#view.elapsedMs();
     this.#tried.add(scenario);
-    const isReached = yield* scenario.run(this.#cluster);
+    const isReached = (yield* scenario.run(this.#cluster)) && this.#cluster.unseenFailoverCount === unseenFailoverCount;
     if (isReached && !this.#reachedAtMs.has(scenario)) this.#reachedAtMs.set(scenario, fromMs);
     yield* heal();
     yield* awaitEnd();
@@ -130,7 +137,7 @@ export class FailoverRounds {
     if (missing === 'kill-all') return ADVICE_IF_NOT_DURABLE;
     if (missing !== undefined) return `Add ${missing} to the faults`;
     const hasEpochs = cluster.nodes.some((node) => this.#view.epochOf(node) !== undefined);
-    if (scenario.needsEpochs === true && !hasEpochs) return 'Let `readStatus` return the `epoch`';
+    if (scenario.needsEpochs === true && !hasEpochs) return ADVICE_WITHOUT_STATUS;
     const needsFailover = ![mixedFaults, restartAfterFailovers, slowCatchUp].includes(scenario);
     if (needsFailover && this.#tried.size > 0 && !cluster.hasFailedOver)
       return 'If a partitioned leader is ever replaced, say how soon in `timing`';
