@@ -66,6 +66,13 @@ it('gives each operation an identity of its own', async () => {
   expect(code, output).toBe(0);
 });
 
+it('does not blame the module if a write becomes visible late', async () => {
+  const atOperation = `if (store.size > 0 && request.url.includes('%22read%22') && staleCount++ < 2) return response.end('{"value":null}')`;
+  const { code, output } = await doctor({ atStart: 'let staleCount = 0', atOperation });
+  expect(output).toMatch(/the first read after `write` was stale\n +It returned null/);
+  expect(code, output).toBe(0);
+});
+
 /** The server logs its writes. After a restart, it has its data only once it has called `replay`. */
 const withLog = `const log = dataFolder + '/log';
   fs.appendFileSync(log, '');

@@ -1,11 +1,14 @@
 /** Tries the operations of a workload, or the actions and queries of an application, without faults. */
-import { finalOperations, type Json, messageOf, type Operation, otherKeys } from '../../core/index.ts';
+import { finalOperations, type Json, type Ms, messageOf, type Operation, otherKeys } from '../../core/index.ts';
 import { valueAfter } from '../../system/index.ts';
 import type { ClientThread } from '../clients/client-thread.ts';
 import type { Answer, Trial } from './trial.ts';
 
 /** Models whose operations `valueAfter` knows. */
 const modelsOfValueAfter: readonly unknown[] = ['cas-register', 'kv', 'set'];
+
+/** A store that acknowledges early may apply a write only after its first election. The module is then right. */
+const EFFECT_WAIT_MS: Ms = 3000;
 
 export const ACTION_DRAWS_MAX = 1000;
 
@@ -120,6 +123,12 @@ async function wrongEffect(trial: Trial, change: Operation, present: Json | unde
   const after = valueAfter(change, present);
   const expected = 'type' in after ? present : after.value;
   if (JSON.stringify(value) === JSON.stringify(expected)) return undefined;
+  const isVisible = async (): Promise<boolean> => JSON.stringify(await valueOfKey(trial, change.key)) === JSON.stringify(expected);
+  if (await trial.until(isVisible, EFFECT_WAIT_MS)) {
+    const advice = `It returned ${trial.show(value)}, and a later one ${trial.show(expected)}. Linearizability forbids that.`;
+    trial.report({ what: `the first read after \`${change.f}\` was stale`, works: true, advice });
+    return undefined;
+  }
   const [before, sent, should, is] = [present, change.value ?? null, expected, value].map((each) => JSON.stringify(each));
   return trial.withLastAnswer(
     `was answered, but the value is wrong then: it was ${before}, the client sent ${sent}, it should be ${should}, and is ${is}.`,
