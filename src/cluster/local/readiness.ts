@@ -209,6 +209,7 @@ function notReady({ node, host, process, ready, refusals, deadline }: ReadyWait,
   if (exit !== undefined && log.lastLines.length > 0)
     return new FaultlineError('node-not-ready', message.join('\n'), { failedNode: failed });
   const advice = exit === undefined ? ['A slow machine may need a longer readyTimeout, in the module or the suite.'] : [];
+  if (exit === undefined && lastAnswer !== undefined) advice.push('The fields `ready` and `status` say how a node is asked.');
   const expected = [`To be ready, ${node} must ${must} ${when}.`, ...refused, ...advice].join(' ');
   return new FaultlineError('node-not-ready', message.join('\n'), { failedNode: { ...failed, expected } });
 }

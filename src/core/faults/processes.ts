@@ -70,7 +70,7 @@ export const powerCut: FaultDescription<NodeFault<'power-cut'>> = {
 export const restart: FaultDescription<NodeFault<'restart'> & { readonly binary?: string; readonly allAtOnce?: boolean }> = {
   family: processes,
   does: 'stops one node after the other gracefully (SIGTERM), and starts each again before the next',
-  goals: [{ of: 'service', test: 'restarts', event: 'is restarted' }],
+  goals: [{ of: 'service', test: 'graceful restarts', event: 'is restarted' }],
   fields: {
     ...onNodes,
     binary: { holds: 'text', optional: true, about: 'The setting `binary` that these nodes have from then on: an upgrade or a downgrade' },

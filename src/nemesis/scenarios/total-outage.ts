@@ -55,6 +55,6 @@ export const totalOutage: GoalScenario<Place> = {
 function adviceFor(kind: Place['id'], { plan }: RunView): string {
   const names = faultNamesOf(plan.aims);
   if (names.includes(`${kind}-all`)) return 'Raise the time limit';
-  if (names.includes('kill-all')) return 'Use --world namespaces, or add power-cut-all to the faults';
+  if (names.includes('kill-all')) return 'Use --world namespaces; if you name the faults, also add power-cut-all';
   return ADVICE_IF_NOT_DURABLE;
 }
