@@ -15,6 +15,8 @@ import {
 const REASON_CHARS_MAX = 240;
 const VALUE_CHARS_MAX = 40;
 const FIELDS_MAX = 3;
+/** After the fields with two values, and before those with more. */
+const RANK_IF_ONLY_ABSENT = 2.5;
 
 /** Status responses by node, in the order of the requests; undefined for nodes that did not answer, which are also in `failures`. */
 export type StatusResponses = ReadonlyMap<NodeId, Json | undefined> & { readonly failures?: ReadonlyMap<NodeId, ProbeFailure> };
@@ -147,13 +149,19 @@ export function describeValues(bodies: ReadonlyMap<NodeId, Json>): string | unde
   for (const [node, body] of bodies)
     for (const [field, value] of leavesOf(body, '')) byField.set(field, (byField.get(field) ?? new Map()).set(node, value));
   const differing = [...byField]
-    .map(([field, values]) => ({ field, groups: groupsOf([...bodies.keys()], values) }))
+    .map(([field, values]) => ({ field, groups: groupsOf([...bodies.keys()], values), rank: rankOf(values) }))
     .filter(({ groups }) => groups.length > 1)
-    .sort((a, b) => a.groups.length - b.groups.length);
+    .sort((a, b) => a.rank - b.rank);
   const shown = differing
     .slice(0, FIELDS_MAX)
     .map(({ field, groups }) => `${brief(field, VALUE_CHARS_MAX) || 'the status'} is ${groups.join(', ')}`);
   return shown.length === 0 ? undefined : shown.join('; ');
+}
+
+/** A node without data lacks many fields. Those must not displace a field in which the others disagree. */
+function rankOf(values: ReadonlyMap<NodeId, Json>): number {
+  const valueCount = groupsOf([...values.keys()], values).length;
+  return valueCount === 1 ? RANK_IF_ONLY_ABSENT : valueCount;
 }
 
 function leavesOf(value: Json, path: string): [path: string, value: Json][] {
