@@ -25,12 +25,14 @@ test.each(subjects)('%s (hints: %s): every invalid history has a minimum that pr
 
 test.each(subjects)('%s (hints: %s): weakenings keep valid histories valid', (name, withHints) => {
   const applied = new Map<Weakening, number>();
-  for (let i = 0; i < historiesPerModel; i += 1) {
-    for (const weakening of weakenRound(name, seed * 7919 + i, withHints)) applied.set(weakening, (applied.get(weakening) ?? 0) + 1);
-  }
   // No part of a lease's history can be cut out, because tokens only increase.
   const everywhere: Weakening[] = ['ended', 'widened', 'dropped', 'unanswered', ...(name === 'lease' ? [] : ['cut out' as const])];
   const expected = models[name]?.reduction === undefined ? everywhere : [...everywhere, 'forgotten' as const];
+  // Few histories of a mutex have a part that can be cut out, so some seeds need more of them.
+  const historyCount = () => historiesPerModel * (expected.every((weakening) => applied.has(weakening)) ? 1 : 20);
+  for (let i = 0; i < historyCount(); i += 1) {
+    for (const weakening of weakenRound(name, seed * 7919 + i, withHints)) applied.set(weakening, (applied.get(weakening) ?? 0) + 1);
+  }
   expect([...applied.keys()]).toEqual(expect.arrayContaining(expected));
 });
 
