@@ -209,11 +209,6 @@ export interface ServicePromises {
    */
   tolerates?(kind: string, settings: JsonObject): boolean;
   /**
-   * Whether acknowledged writes survive if all nodes of a cluster stop at once. A default run then kills them all, and cuts their power if
-   * the machine can and `tolerates` allows it. Default: true if one of its checkers implies that, and otherwise false.
-   */
-  readonly durable?: boolean;
-  /**
    * How quickly the system reacts: `{ roundMs, failoverMs: [shortest, longest] }`. The lengths of generated faults, phases and timeouts follow
    * from it. Default: a round of heartbeats takes 100 ms, a failover 500 to 1000 ms.
    */
@@ -288,6 +283,12 @@ export interface SystemCatalog {
    * those of the built-in suite.
    */
   readonly defaultFaults?: readonly string[];
+  /**
+   * Whether acknowledged writes survive if all nodes of a cluster stop at once. A default run then kills them all, and cuts their power if
+   * the machine can and `tolerates` allows it. Default: true if one of its checkers implies that, and otherwise false.
+   * It does not apply to a system with `services`.
+   */
+  readonly durable?: boolean;
   /** [Scenarios](extending.md#scenarios) of its own: sequences of faults that wait for what the system does. They follow the generated faults. */
   readonly scenarios?: readonly Scenario<ScenarioPlace>[];
   /** Schedules of faults for `--plan NAME`: `{ description, faults }` by name, optionally with `nodeCount`, `config`, `workload` and `load`. */

@@ -210,7 +210,6 @@ export const fieldGroups: Table = {
   promises: {
     whoServes: { ...promising(1, answers.groupsOf, []), ...yaml('quorum', 'How many of its nodes it needs to serve; default all') },
     tolerates: promising(1, trueOrFalse, true),
-    durable: flag,
     timing: promising(0, answers.timing, defaultTiming),
     consistency: promising(0, is.oneOf(consistencyLevels)),
     queue: promising(0, answers.queue),
@@ -263,6 +262,7 @@ export const fieldGroups: Table = {
       isUsedForPlans: true,
     },
     defaultFaults: { ...nameList, ...yaml('texts', 'The faults of a run without a suite; default reset, kill, pause, partition-isolate') },
+    durable: flag,
     scenarios: { schema: is.withUniqueNames(z.array(is.scenario, 'a list of scenarios')) },
     plans: {
       schema: that(

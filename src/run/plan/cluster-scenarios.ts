@@ -63,7 +63,7 @@ function canFailOver({ system, config, nodes, workload, support }: ScenarioReque
 function promisesDurability(system: ResolvedSystem): boolean {
   const known = checkersFor(system);
   const isImplied = checkerNames(system.catalog.checkers).some((name) => known.get(name)?.impliesDurability === true);
-  return system.services.every(({ promises }) => promises.durable ?? isImplied);
+  return system.catalog.durable ?? isImplied;
 }
 
 /** Gives a plan with failover scenarios the time for them, and the clients and polls that show their effects. What the user has stated holds. */
