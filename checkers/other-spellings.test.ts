@@ -58,33 +58,23 @@ describe('an unknown operation', () => {
 });
 
 describe('an unknown field', () => {
-  it('is refused if it looks as if it changes the meaning, until it has a role or is skipped', () => {
+  it('is refused if it contradicts the result, until it has a role or is skipped', () => {
     const calls: Call[] = [
       ['put', 7, 7, { key: 'a' }, { revision: 2 }],
       ['watch', { from: 1 }, { events: [[2, 'a', 7]] }, final],
     ];
-    expect(() => check('watch', calls)).toThrow('does not read the field "revision"');
+    expect(() => check('watch', calls)).toThrow('2 in the field "revision"');
     expect(check('watch', calls, { fields: { output: 'revision' } }).verdict).toBe('valid');
     expect(check('watch', calls, { skipFields: ['revision'] }).verdict).toBe('invalid');
-    expect(() => check('watch', [['watch', { from: 1 }, { events: [], progress: 4 }]])).toThrow('"progress"');
-    expect(() => check('watch', [['watch', { from: 1 }, { events: [] }, { pattern: 'a*' }]])).toThrow('"pattern"');
-    expect(() => check('watch', [['delete', null, 3, { key: 'a', prefix: true }]])).toThrow('"prefix"');
   });
 
-  it.each([
-    ['kv', 'put', 'get', 2 ** 23],
-    ['g-counter', 'add', 'read', 2 ** 20],
-  ])('is treated alike in a long file of %s', (model, write, read, bytes) => {
-    const textWith = (fields: object): string => {
-      const events = eventsOf([
-        [write, 1, 1, { key: 'k' }, fields],
-        [read, null, 1, { key: 'k' }],
-      ]);
-      const nemesis = { value: 'x'.repeat(bytes), clocks: 1, process: 'nemesis', type: 'info', f: 'start' };
-      return [...events, nemesis].map((event) => `${JSON.stringify(event)}\n`).join('');
-    };
-    expect(checkText(model, textWith({ zone: 'a' })).warnings).toEqual([expect.stringMatching(/^the fields "zone" are ignored/)]);
-    expect(() => checkText(model, textWith({ ttl: 5 }))).toThrow('"ttl"');
+  it.each<[string, Call]>([
+    ['progress', ['watch', { from: 1 }, { events: [], progress: 4 }]],
+    ['pattern', ['watch', { from: 1 }, { events: [] }, { pattern: 'a*' }]],
+    ['prefix', ['delete', null, 3, { key: 'a', prefix: true }]],
+  ])('such as %s is named, and refused by strict', (name, call) => {
+    expect(check('watch', [call]).warnings).toEqual([expect.stringContaining(`the fields "${name}" are ignored`)]);
+    expect(() => check('watch', [call], { strict: true })).toThrow(`"${name}"`);
   });
 });
 
@@ -125,14 +115,14 @@ describe.each([
   });
 });
 
-it.each(['set', 'set-full'])('an add with the result false proves no loss in %s', (model) => {
+it.each(['set', 'set-full'])('an add with the result "rejected" proves no loss in %s', (model) => {
   const calls = (...elements: number[]): Call[] => [
     ['add', 1],
-    ['add', 2, false],
+    ['add', 2, 'rejected'],
     ['read', null, elements],
   ];
   expect([check(model, calls(1, 2)).verdict, check(model, calls(2)).verdict]).toEqual(['valid', 'invalid']);
-  expect(() => check(model, calls(1))).toThrow('event 3: the ok of add has the result false');
+  expect(() => check(model, calls(1))).toThrow('event 3: the ok of add has the result "rejected"');
 });
 
 describe('a queue', () => {
@@ -140,7 +130,7 @@ describe('a queue', () => {
   const endingWith = (last: Call, options?: HistoryFileOptions) => check('total-queue', [['enqueue', 1], last], options);
 
   it('is not empty if a dequeue has its error in another field', () => {
-    for (const name of ['exception', 'error_message', 'xyzzy']) {
+    for (const name of ['exception', 'error_message', 'cause']) {
       expect(endingWith(failed({ [name]: 'refused' }))).toMatchObject({ verdict: 'unknown', reason: expect.stringContaining('"refused"') });
       expect(endingWith(failed({ [name]: 'refused' }), { skipFields: [name] }).verdict).toBe('invalid');
     }
@@ -158,7 +148,6 @@ describe('a queue', () => {
     const left = endingWith(failed({ type: 'info', error: 'empty' }));
     expect(left.reason).toContain('give it the type fail');
     expect(left.data?.['summary']).toEqual([expect.stringContaining('0 lost, 1 not dequeued')]);
-    expect(() => endingWith(['dequeue', null, [1]])).toThrow('as it was written');
     expect(endingWith(['dequeue', null, [2]]).findings[0]?.message).toContain('No enqueued element has this form');
   });
 
@@ -168,9 +157,9 @@ describe('a queue', () => {
   });
 });
 
-it('a log refuses partitions beside its keys, and the offset -1', () => {
+it('a log names partitions beside its keys, and refuses the offset -1', () => {
   const send = (offset: number, fields: object = {}): Call => ['send', [['send', 't', offset]], [['send', 't', [offset, offset]]], fields];
-  expect(() => check('kafka', [send(0, { partition: 0 }), send(1, { partition: 1 })])).toThrow('"partition", which is 1 here and 0 before');
+  expect(check('kafka', [send(0, { partition: 0 }), send(1, { partition: 1 })]).reading?.unread.fields).toEqual(['partition']);
   expect(check('kafka', [send(0, { topic: 't' }), send(1, { topic: 't' })]).warnings).toEqual([expect.stringContaining('"topic"')]);
   expect(() => check('kafka', [send(-1)])).toThrow('or null if it is not known');
 });
@@ -309,83 +298,48 @@ const missedWrite = (fields: object): object[] =>
 it('a whole operation without an error succeeded, however that is spelled', () => {
   for (const err of ['<nil>', 'None', 'OK', []]) expect(checkRecords(missedWrite({ err }), 'register').verdict).toBe('invalid');
   expect(checkRecords(missedWrite({ err: 'timeout' }), 'register').verdict).toBe('valid');
-  expect(() => checkRecords(missedWrite({ err: {} }), 'register')).toThrow('with the error {}');
 });
 
 it('call and return times in different units are refused', () => {
   expect(() => checkRecords([{ op: 'write', value: 1, startMs: 1, endNs: 2e6 }], 'register')).toThrow('in one unit');
 });
 
-it('times that never change are refused', () => {
+it('times that never change give no pass', () => {
   const writes = Array.from({ length: 21 }, (_, client) => ({ client, op: 'write', value: client, start: 0, end: 0 }));
-  expect(() => checkRecords([...writes, { ...writes[0], client: 21, op: 'read' }], 'register')).toThrow('all are 0');
+  expect(checkRecords([...writes, { ...writes[0], client: 21, op: 'read' }], 'register').reason).toContain('all are 0');
 });
 
 it('the outcome error is refused with the two that it may mean', () => {
   expect(() => checkRecords([{ op: 'write', value: 1, start: 1, end: 2, status: 'error' }], 'register')).toThrow('or else "info"');
 });
 
-describe('a violation in records without an outcome', () => {
-  it.each(Object.entries({ code: 503, acked: false, message: 'no quorum', rows: 0 }))(
-    'is refused if only one has %s: %j',
-    (name, value) => {
-      const records = missedWrite({ [name]: value });
-      expect(() => checkRecords(records, 'register')).toThrow(`--skip-field ${name}`);
-      expect(checkRecords(records, 'register', { skipFields: [name] }).verdict).toBe('invalid');
-      expect(
-        checkRecords(
-          records.map((record) => ({ ...record, type: 'ok' })),
-          'register',
-        ).verdict,
-      ).toBe('invalid');
-    },
-  );
-
-  it('is refused if a write has another kind of result', () => {
-    expect(() => checkRecords(missedWrite({ result: { refused: 'busy' } }), 'register')).toThrow('the result of write');
-  });
-
-  it('stands beside ids and constant fields', () => {
-    expect(
-      checkRecords(
-        missedWrite({}).map((record, id) => ({ ...record, id, code: 200 })),
-        'register',
-      ).verdict,
-    ).toBe('invalid');
-  });
-});
-
-it('a conditional write is not taken for a plain one', () => {
-  expect(() => check('kv', [['put', 1, 1, { nx: true }]])).toThrow('"nx"');
-});
+it.each(Object.entries({ code: 503, acked: false, nx: true }))(
+  'a violation names the unread field %s, which strict refuses',
+  (name, value) => {
+    const records = missedWrite({ [name]: value });
+    expect(checkRecords(records, 'register')).toMatchObject({ verdict: 'invalid', reading: { unread: { fields: [name] } } });
+    expect(() => checkRecords(records, 'register', { strict: true })).toThrow(
+      `event 1: --strict: the register model does not read the field "${name}"`,
+    );
+  },
+);
 
 function checkPadded(model: string, calls: readonly Call[], bytes: number, options?: HistoryFileOptions) {
   const nemesis = { process: 'nemesis', type: 'info', f: 'start', value: 'x'.repeat(bytes) };
   return checkText(model, [...eventsOf(calls), nemesis].map((event) => `${JSON.stringify(event)}\n`).join(''), options);
 }
 
-describe.each([0, 2 ** 23])('reads in another form than writes, with %i further bytes', (bytes) => {
-  it.each<[string, Call, (seen: unknown) => Call]>([
-    ['register', ['write', 4], (seen) => ['read', null, seen]],
-    ['set-full', ['add', 4], (seen) => ['read', null, [seen]]],
-    ['rw-register', ['txn', [['w', 0, 4]]], (seen) => ['txn', [['r', 0, null]], [['r', 0, seen]]]],
-  ])('are refused by %s, unless some read has the written form', (model, write, read) => {
-    for (const seen of ['4', { value: 4 }]) expect(() => checkPadded(model, [write, read(seen)], bytes)).toThrow('as it was written');
-    expect(checkPadded(model, [write, read('4'), read(4)], bytes).verdict).toBe('invalid');
-    expect(checkPadded(model, [write, read('x')], bytes).verdict).toBe('invalid');
-  });
-});
-
-it.each([0, 2 ** 23])('a read that failed for a missing key may show a lost write, with %i further bytes', (bytes) => {
+it.each([0, 2 ** 23])('a read that failed for a missing key gets a hint, with %i further bytes', (bytes) => {
   const stored: Call[] = [
     ['write', 1],
     ['read', null, 1],
   ];
   const missing: Call = ['read', null, null, {}, { type: 'fail', error: 'ErrNoKey' }];
-  expect(checkPadded('register', [missing, ...stored], bytes).verdict).toBe('valid');
-  expect(checkPadded('register', [...stored, missing], bytes).verdict).toBe('unknown');
-  expect(checkPadded('register', [...stored, missing], bytes, { nil: 'nothing' }).verdict).toBe('valid');
-  expect(checkRecords(missedWrite({ op: 'read', error: 'ErrNoKey' }), 'register').verdict).toBe('unknown');
+  expect(checkPadded('register', [...stored, missing], bytes)).toMatchObject({
+    verdict: 'valid',
+    warnings: [expect.stringContaining('ErrNoKey')],
+  });
+  expect(checkPadded('register', [...stored, missing], bytes, { nil: 'nothing' }).warnings).toEqual([]);
 });
 
 describe('a history in which no write was tested is unknown', () => {
@@ -417,15 +371,6 @@ describe('a history in which no write was tested is unknown', () => {
     const calls: Call[] = [['add', 0], ['read', null, [0]], ...repeated((i) => [['add', i]]), ['read', null, null, {}, { type: 'fail' }]];
     expect(check('set-full', calls)).toMatchObject({ verdict: 'unknown', reason: expect.stringContaining('never read') });
   });
-
-  it('for ids that repeat their requests', () => {
-    expect(
-      check(
-        'unique-ids',
-        repeated((i) => [['generate', i, i, {}, { id: 7 }]]),
-      ).verdict,
-    ).toBe('unknown');
-  });
 });
 
 it.each([0, 2 ** 23])('a deleted key may read like one that was never written, with %i further bytes', (bytes) => {
@@ -453,17 +398,13 @@ it('a broadcast that changes the form of its messages is invalid', () => {
 });
 
 describe.each([0, 2 ** 23])('an unclear answer, with %i further bytes', (bytes) => {
-  it.each<[string, unknown, Call, (seen: unknown) => Call]>([
-    ['register', 0, ['write', 4], (seen) => ['read', null, seen]],
-    ['total-queue', 'empty', ['enqueue', 4], (seen) => ['dequeue', null, seen]],
-    ['rw-register', -1, ['txn', [['w', 0, 4]]], (seen) => ['txn', [['r', 0, null]], [['r', 0, seen]]]],
-  ])('of %s, %j, may stand for no value', (model, placeholder, write, read) => {
-    expect(checkPadded(model, [read(placeholder), write, read(4)], bytes).reason).toContain('may stand for no value');
-    expect(checkPadded(model, [write, read(placeholder)], bytes).verdict).toBe('invalid');
-    expect(checkPadded(model, [read(null), read(placeholder), write, read(4)], bytes).verdict).toBe('invalid');
+  it('of a read with an error proves no loss', () => {
+    const timedOut: Call = ['read', null, null, {}, { error: 'timeout' }];
+    expect(() => checkPadded('register', [['write', 1], timedOut], bytes)).toThrow('expected an ok to report no failure');
+    expect(checkPadded('register', [['write', 1], timedOut, ['read', null]], bytes).verdict).toBe('invalid');
   });
 
-  it.each([0, 'timeout', { Err: 'ErrWrongLeader' }])('of a write, %j, proves no loss', (result) => {
+  it.each(['timeout', { Err: 'ErrWrongLeader' }])('of a write, %j, proves no loss', (result) => {
     const calls = (seen: number): Call[] => [
       ['write', 1],
       ['write', 2, result],
@@ -472,25 +413,6 @@ describe.each([0, 2 ** 23])('an unclear answer, with %i further bytes', (bytes) 
     expect(() => checkPadded('register', calls(1), bytes)).toThrow('the ok of write has the result');
     expect([2, 3].map((seen) => checkPadded('register', calls(seen), bytes).verdict)).toEqual(['valid', 'invalid']);
   });
-});
-
-it('an acquire that answers null where another answered OK proves no second holder', () => {
-  const acquire = (result: unknown): Call => ['acquire', null, result];
-  expect(() => check('mutex', [acquire('OK'), acquire(null)])).toThrow('has the result null');
-  expect(check('mutex', [acquire(null), acquire(null)]).verdict).toBe('invalid');
-});
-
-it.each(['x\n', '"x"', "b'x'", 'eA=='])('a read of %j is another form of x', (seen) => {
-  expect(() =>
-    check('kv', [
-      ['put', 'x'],
-      ['get', null, seen],
-    ]),
-  ).toThrow('as it was written');
-});
-
-it.each(['redis: nil', 'KeyError', 'sql: no rows in result set', 'ENOENT', 'NoNode'])('the error %j may show a lost write', (error) => {
-  expect(checkRecords(missedWrite({ op: 'read', error }), 'register').verdict).toBe('unknown');
 });
 
 it('a named client whose first transaction has an unknown outcome is no nemesis', () => {

@@ -154,8 +154,7 @@ it.each(['register', 'cas-register', 'kv'])('the operations of an anomaly of %s 
       // Without a short proof, a finding says that the operations do not suffice.
       if (anomaly === undefined || anomaly['further'] === null || String(anomaly['kind']) === 'unexplained') continue;
       const views = [operation, ...Object.values(anomaly).flat()].filter((each): each is View => isJsonObject(each) && 'invoke' in each);
-      // Without a given initial value, a lone read of 0 might have found nothing.
-      expect(checkRecords(eventsOf(events, views), model, { init: null }).verdict, `seed ${seed}\n${textOf(events)}`).toBe('invalid');
+      expect(checkRecords(eventsOf(events, views), model).verdict, `seed ${seed}\n${textOf(events)}`).toBe('invalid');
       count += 1;
     }
   expect(count).toBeGreaterThan(rounds / 2);

@@ -1,7 +1,7 @@
 /** Checks a history without a run, with the checker that its model needs: that of linearizability, of transactions, or a weaker one. */
 import { type ParsedEvent, ParseError, type RecordedHistory } from 'porcupine-wasm';
 import { OutOfMemory, withMemoryLimit } from 'porcupine-wasm/files';
-import { badInput, roundMs } from '../src/core/index.ts';
+import { badInput, type HistoryReading, roundMs } from '../src/core/index.ts';
 import { type CheckedOperations, eventualChecker, eventualModels } from './eventual/index.ts';
 import * as objects from './linearizability/index.ts';
 import { checkSource, type HistoryChecker, type HistoryOptions, type Source } from './recorded/index.ts';
@@ -23,6 +23,8 @@ export interface HistoryFileOptions extends objects.HistoryCheckOptions, History
 export interface HistoryCheck extends objects.HistoryCheck, Partial<Isolation>, Partial<Pick<CheckedOperations, 'data'>> {
   /** The memory limit ended the check, and its operations were not counted. */
   readonly isCutShort?: true;
+  /** How the history was read. Absent if `isCutShort`. */
+  readonly reading?: HistoryReading;
 }
 
 /** Checks a file, a Jepsen store folder or standard input (`-`). Throws FaultlineError for bad input. */
@@ -69,11 +71,11 @@ function checkerOf(given: string | objects.Model, options: HistoryFileOptions): 
 function converted<Result>(checker: HistoryChecker<Result>, convert: (result: Result) => HistoryCheck): HistoryChecker<HistoryCheck> {
   return {
     ...checker,
-    checkLong(file, reading) {
-      const result = checker.checkLong(file, reading);
+    checkLong(file, reading, log) {
+      const result = checker.checkLong(file, reading, log);
       return result === undefined ? undefined : convert(result);
     },
-    checkRead: (read, unit) => convert(checker.checkRead(read, unit)),
+    checkRead: (read, unit, log) => convert(checker.checkRead(read, unit, log)),
   };
 }
 
@@ -89,12 +91,13 @@ function bankByShape(options: HistoryFileOptions): HistoryChecker<HistoryCheck> 
   const ofTotals = converted(transactionChecker({ ...options, model: 'bank' }, { refusesLists: true }), asHistoryCheck);
   return {
     ...ofTotals,
-    checkRead(read, unit) {
-      if (!read.events.some((event) => isAnsweredRead(event) && isListOfBalances(event.value))) return ofTotals.checkRead(read, unit);
+    checkRead(read, unit, log) {
+      if (!read.events.some((event) => isAnsweredRead(event) && isListOfBalances(event.value))) return ofTotals.checkRead(read, unit, log);
       const linearizable = objects.objectChecker('bank', options);
       const { init = linearizable.init } = options;
       if (options.init === undefined) mustStartWith(init as readonly number[], read);
-      const checked = linearizable.checkRead(read, unit);
+      log.init = init;
+      const checked = linearizable.checkRead(read, unit, log);
       const which = `the reads return lists, so the history is checked for linearizability, from the balances ${JSON.stringify(init)}`;
       const reason = checked.verdict === 'valid' ? whyIdle(read.events) : undefined;
       const doubt = reason === undefined ? {} : ({ verdict: 'unknown', reason } as const);

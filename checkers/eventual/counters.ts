@@ -24,7 +24,7 @@ const rules = {
 } as const;
 type Rule = keyof typeof rules;
 
-const vocabulary = { operations: ['add', 'read'], misleading: /^(?:delta|amount|by)$/ };
+const vocabulary = { operations: ['add', 'read'] };
 
 const about = {
   property:
@@ -40,6 +40,7 @@ export const gCounter: Model<Rule> = {
   about: { ...about, from: "Maelstrom's g-counter workload; the G-Counter of Shapiro et al. (2011)." },
   rules,
   vocabulary,
+  init: 0,
   detectsPairs: true,
   check: (log, violations) => checkCounters(log, violations, false),
 };
@@ -50,6 +51,7 @@ export const pnCounter: Model<Rule> = {
   about: { ...about, from: "Maelstrom's pn-counter workload; the PN-Counter of Shapiro et al. (2011)." },
   rules,
   vocabulary,
+  init: 0,
   detectsPairs: true,
   check: (log, violations) => checkCounters(log, violations, true),
 };

@@ -43,8 +43,6 @@ const repositioning = ['assign', 'subscribe', 'crash'];
 export const kafkaVocabulary: Model['vocabulary'] = {
   operations: ['send', 'poll', 'txn', 'commit-offsets', 'list-committed-offsets', ...repositioning, 'debug-topic-partitions'],
   fields: { assign: /^seektobeginning$/, poll: /^(?:rebalancelog|pollms)$/, txn: /^rebalancelog$/ },
-  misleading: /^(?:offsets?|from|seek|group(?:id)?|consumergroup)$/,
-  separating: /^(?:topic(?:name)?|partition(?:id)?)$/,
 };
 const none: readonly Polled[] = [];
 const stepsExpected = 'steps like [["send", key, message]], [["poll"]] or [["poll", {key: offset}]]';

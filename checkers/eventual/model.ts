@@ -25,6 +25,8 @@ export interface Model<Rule extends string = string> {
   /** The worst first. */
   readonly rules: Readonly<Record<Rule, ModelRule>>;
   readonly vocabulary: Vocabulary & { readonly operations: readonly string[] };
+  /** What each object starts with, unless it starts empty. */
+  readonly init?: number;
   /** Whether Jepsen's pairs `[key value]` can be told from the model's own values. */
   readonly detectsPairs: boolean;
   /** Whether the values of its operations name their keys. */

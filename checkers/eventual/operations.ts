@@ -1,4 +1,5 @@
 /** Pairs the events of a history into operations, and tells which of them are final reads. */
+import { fieldNames, plainName } from 'porcupine-wasm';
 import { addTo, integerOf, isJsonObject, type Json } from '../../src/core/index.ts';
 import { furtherData } from '../recorded/index.ts';
 import { Budget } from './budget.ts';
@@ -52,9 +53,6 @@ export class HistoryError extends Error {
   }
 }
 
-/** A record of a whole operation has these fields in its call too. */
-const errorField = /err|exc|reason|cause|message|msg|code/i;
-
 export class OperationLog {
   /** The operations of each key, in order of invocation. */
   readonly byKey: Map<string | undefined, Operation[]> = new Map();
@@ -65,14 +63,13 @@ export class OperationLog {
   readonly finalNodes: Set<string> = new Set();
   /** Models spend it in their loops. */
   budget: Budget = new Budget();
-  /** Names of fields within values: those that the user has declared irrelevant, and others that the model has not read. */
+  /** The fields that the user has declared irrelevant. */
   readonly skippedFields: Set<string> = new Set();
-  readonly ignoredFields: Set<string> = new Set();
+  /** The fields within values that the model has not read, each with the position of an event that has it. */
+  readonly ignoredFields: Map<string, number> = new Map();
   /** Events of the operations of consumers and watchers, which may have further fields. */
   private readonly details = new Map<Operation, object>();
   private readonly open = new Map<number, Operation>();
-  /** The last call of a dequeue by each process. */
-  private readonly dequeues = new Map<number, object>();
   private readonly indexes: number[] = [];
   private readonly lines: (number | undefined)[] = [];
   private readonly times: number[] = [];
@@ -135,7 +132,6 @@ export class OperationLog {
     };
     if (this.isFinalPhase || isMarkedFinal(event, position)) this.markFinal(operation);
     if (hasDetails(event)) this.details.set(operation, event);
-    if (f === 'dequeue') this.dequeues.set(process, event);
     this.open.set(process, operation);
     this.count += 1;
     addTo(this.byKey, key, operation);
@@ -150,17 +146,16 @@ export class OperationLog {
     operation.outcome = event.type === 'invoke' ? 'open' : event.type;
     operation.answer = (event.value ?? null) as Json;
     operation.node = event.node ?? operation.node;
-    operation.error = event.error ?? (event.type === 'fail' && event.f === 'dequeue' ? this.errorInFields(event, process) : undefined);
+    operation.error = event.error ?? (event.type === 'fail' && event.f === 'dequeue' ? this.errorInFields(event) : undefined);
     // If another node has answered, the one that was asked has still not shown its state.
     if (operation.finalAt !== undefined && event.type === 'ok') operation.finalAt = event.node ?? operation.finalAt;
     if (operation.finalAt === undefined && isMarkedFinal(event, position)) this.markFinal(operation);
     if (hasDetails(event)) this.details.set(operation, { ...this.details.get(operation), ...event });
   }
 
-  /** A failed dequeue without an error found the queue empty, so whatever else its completion says stands for the error. */
-  private errorInFields(event: OperationEvent, process: number): string | undefined {
-    const ofCall = furtherData(this.dequeues.get(process) ?? {}).map(([name]) => name);
-    const told = furtherData(event).filter(([name]) => !this.skippedFields.has(name) && (errorField.test(name) || !ofCall.includes(name)));
+  /** A failed dequeue without an error found the queue empty, so a field such as `reason` counts as its error. */
+  private errorInFields(event: OperationEvent): string | undefined {
+    const told = furtherData(event).filter(([name]) => !this.skippedFields.has(name) && fieldNames.reason.test(plainName(name)));
     return told.length === 0
       ? undefined
       : told.map(([, value]) => (typeof value === 'object' ? JSON.stringify(value) : String(value))).join(', ');

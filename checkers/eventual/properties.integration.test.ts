@@ -182,8 +182,10 @@ it('set-full agrees with comparing every element with every read', () => {
       stableCount: latencies.length,
       ...(latencies.length > 0 && { stableLatencies }),
     });
-    expect(findings.some(({ rule }) => rule === 'lost-element')).toBe(naive.lost.length > 0);
+    const isAfterLoad = calls.every(({ f, complete }) => f === 'read' || complete < (reads.at(-1)?.invoke ?? 0));
+    expect(findings.some(({ rule }) => rule === 'lost-element')).toBe(naive.lost.length > 0 && isAfterLoad);
+    if (naive.lost.length > 0) seen.add(isAfterLoad ? 'lost after the load' : 'lacking under load');
     for (const [outcome, elements] of Object.entries(naive)) if (elements.length > 0) seen.add(outcome);
   }
-  expect(seen.size).toBe(3);
+  expect(seen.size).toBe(5);
 });

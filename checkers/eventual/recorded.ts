@@ -1,7 +1,14 @@
 /** The models of this folder as checkers of operations that were recorded elsewhere. */
-import { listed } from 'porcupine-wasm';
 import { badInput, defined, type Finding, type JsonObject, type Verdict } from '../../src/core/index.ts';
-import { type Checked, type HistoryChecker, type HistoryOptions, RefusedEvent, type Session, sessionChecker } from '../recorded/index.ts';
+import {
+  type Checked,
+  type HistoryChecker,
+  type HistoryOptions,
+  type ReadingLog,
+  RefusedEvent,
+  type Session,
+  sessionChecker,
+} from '../recorded/index.ts';
 import { models } from './checkers.ts';
 import { checkLog, type Model } from './model.ts';
 import { HistoryError, OperationLog } from './operations.ts';
@@ -17,7 +24,6 @@ interface Result {
   readonly findings: readonly Finding[];
   /** Counts and latencies, which depend on the model. `summary` has them as sentences. */
   readonly data: JsonObject;
-  readonly warnings: readonly string[];
 }
 
 export type CheckedOperations = Checked<Result>;
@@ -32,13 +38,18 @@ export function eventualChecker(name: string, options: HistoryOptions): HistoryC
       uses,
       vocabulary,
       reading: { isBuiltIn: true, mayLackInvocations: true, ...(detectsPairs ? {} : { independent: false }), ...defined({ keysInValues }) },
-      open: () => openSession(model, options),
+      init: model.init ?? [],
+      open: (reading) => openSession(model, options, reading),
     },
     options,
   );
 }
 
-function openSession(model: Model, { unansweredDequeue, emptyErrors, skipFields = [] }: HistoryOptions): Session<Result> {
+function openSession(
+  model: Model,
+  { unansweredDequeue, emptyErrors, skipFields = [] }: HistoryOptions,
+  reading: ReadingLog,
+): Session<Result> {
   const log = new OperationLog();
   for (const name of skipFields) log.skippedFields.add(name);
   const refusalOf = (error: unknown): unknown =>
@@ -54,9 +65,8 @@ function openSession(model: Model, { unansweredDequeue, emptyErrors, skipFields 
     finish(limits) {
       try {
         const { verdict, reason, findings, data } = checkLog(model, log, defined({ unansweredDequeue, emptyErrors }), limits);
-        const ignored = [...log.ignoredFields];
-        const warnings = ignored.length === 0 ? [] : [`the fields ${listed(ignored)} within values are ignored`];
-        return { verdict, ...defined({ reason }), operations: log.count, findings, data, warnings };
+        for (const [name, at] of log.ignoredFields) reading.addField(name, undefined, undefined, log.lineAt(at) ?? at + 1);
+        return { verdict, ...defined({ reason }), operations: log.count, findings, data };
       } catch (error) {
         throw refusalOf(error);
       }

@@ -10,7 +10,7 @@ import { counted, elementIn, itemsOf, shown, ValueMap } from './values.ts';
 
 const rules = {
   'lost-element': {
-    holds: 'An element that was acknowledged or read is in a final read, or without those in the last read.',
+    holds: 'An element that was acknowledged or read is in a final read, or without those in the last read after the load.',
     anomaly: 'lost write',
     title: 'an element was lost',
     restsOnSettle: true,
@@ -59,7 +59,7 @@ export const setFull: Model<Rule> = {
   rules,
   vocabulary: { operations: ['add', 'read'] },
   detectsPairs: true,
-  check: (log, violations) => checkSets(log, violations, () => true),
+  check: (log, violations) => checkSets(log, violations, endsWithRead),
 };
 
 export const broadcast: Model<Rule> = {
@@ -132,13 +132,24 @@ function checkSets(
   const tally = new Tally();
   for (const [key, operations] of log.byKey) {
     log.budget.spend(operations.length);
-    new SetCheck(log, key, operations, violations, tally).run(hasEnded(operations));
+    new SetCheck(log, key, operations, violations, tally).run(log.declaresFinalReads || hasEnded(operations));
   }
   return conclude(tally, violations);
 }
 
+/** Whether the last successful read began after the load, and was the last of its process. An earlier read may merely be stale. */
+function endsWithRead(operations: readonly Operation[]): boolean {
+  const read = operations.findLast(({ f, outcome }) => f === 'read' && outcome === 'ok');
+  if (read === undefined || operations.findLast(({ process }) => process === read.process) !== read) return false;
+  const adds = operations.filter(({ f }) => f !== 'read');
+  // An add that timed out, or that hung while others went on, does not prolong the load.
+  const isOver = ({ invoke, complete, outcome }: Operation): boolean => (outcome === 'ok' ? complete : invoke) < read.invoke;
+  return adds.every(isOver) && adds.at(-1)?.outcome !== 'open';
+}
+
 /** Maelstrom ends a run with a read by every client. In a run that was interrupted, messages may still be on their way. */
 function endsWithReadsOfAll(operations: readonly Operation[]): boolean {
+  if (!endsWithRead(operations)) return false;
   const lastAddAt = operations.findLast(({ f }) => f !== 'read')?.invoke ?? 0;
   const lastOfProcess = new Map<number, Operation>();
   for (const operation of operations) lastOfProcess.set(operation.process, operation);

@@ -2,8 +2,9 @@
  * Checks that what goes into a queue comes out, in any order, as Jepsen's `total-queue` does. Unlike Jepsen, it calls an element lost only
  * if the queue was drained, and if no dequeue with an unknown outcome can have taken the element. If one can, the verdict is unknown.
  */
+
+import { saysEmpty } from 'porcupine-wasm';
 import { type Json, sameJson } from '../../src/core/index.ts';
-import { saysEmpty } from '../recorded/index.ts';
 import { aboutKey, type Citation, COUNTED_MAX, type Conclusion, citing, type Model, type Promises, type Violations } from './model.ts';
 import { gapInFinalReads, NEVER, type Operation, type OperationLog } from './operations.ts';
 import { counted, elementIn, itemsOf, shown, ValueMap } from './values.ts';
@@ -46,7 +47,7 @@ export const totalQueue: Model<Rule> = {
     from: "Jepsen's total-queue checker.",
   },
   rules,
-  vocabulary: { operations: ['enqueue', 'dequeue', 'drain'], misleading: /^(?:requeued?|nack|peek)$/, failsInFields: 'dequeue' },
+  vocabulary: { operations: ['enqueue', 'dequeue', 'drain'], failsInFields: 'dequeue' },
   detectsPairs: true,
   uses: ['nil', 'unansweredDequeue', 'emptyErrors'],
   check: checkQueues,

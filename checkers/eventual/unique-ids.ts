@@ -1,5 +1,4 @@
 /** Checks that no two successful operations generated the same id. An id is any JSON value. */
-import { equal } from 'porcupine-wasm';
 import { type Integer, integerAsJson, integerOf, type Json } from '../../src/core/index.ts';
 import type { Conclusion, Model, Violations } from './model.ts';
 import type { Operation, OperationLog } from './operations.ts';
@@ -39,7 +38,6 @@ function check(log: OperationLog, violations: Violations<Rule>): Conclusion<Rule
   const range = new IntegerRange();
   let acknowledgedCount = 0;
   let comparisons = 0;
-  let hasResult = false;
   for (const [key, operations] of log.byKey) {
     /** Null once the id has been reported. */
     const firstWith = new ValueMap<Operation | null>();
@@ -50,7 +48,6 @@ function check(log: OperationLog, violations: Violations<Rule>): Conclusion<Rule
       if (outcome !== 'ok') continue;
       if (id === null) throw badValue('an id as the result of generate', id, complete);
       acknowledgedCount += 1;
-      hasResult ||= !equal(id, operation.argument);
       range.include(id);
       const first = firstWith.get(id);
       firstWith.set(id, first === undefined ? operation : null);
@@ -64,10 +61,9 @@ function check(log: OperationLog, violations: Violations<Rule>): Conclusion<Rule
     }
     comparisons += Math.max(0, acknowledgedCount - before - 1);
   }
-  const echoed = hasResult ? undefined : 'every generate only repeats its argument; name the field of the id with --field output=NAME';
   return {
     evaluated: { 'repeated-id': comparisons },
-    doubt: comparisons === 0 ? 'fewer than two ids were generated' : echoed,
+    doubt: comparisons === 0 ? 'fewer than two ids were generated' : undefined,
     data: {
       attemptedCount: log.count,
       acknowledgedCount,

@@ -1,7 +1,7 @@
 /** Reads the writes, watches and snapshots of a history, and words them for explanations. */
 import { getOrInsert, isJsonObject, type Json } from '../../src/core/index.ts';
 import type { Citation } from './model.ts';
-import { HistoryError, type Operation, type OperationLog } from './operations.ts';
+import type { Operation, OperationLog } from './operations.ts';
 import { badValue, counted, shown } from './values.ts';
 
 /** `value` is null for a delete. `by` is the operation that shows the change: its write, if that was acknowledged. */
@@ -27,10 +27,6 @@ export interface Reading {
   readonly next: number;
   readonly isCompacted?: true;
 }
-
-/** Names of fields that would change what an operation means, unless the model reads them at that place. */
-export const misleadingFields: RegExp =
-  /^(?:(?:mod|create|start|compact|from)?rev(?:ision)?|from|to|end|rangeend|keys?|(?:with)?prefix|pattern|glob|regexp?|path|recursive|filters?|no(?:put|delete)|events|entries|compacted|progress(?:notify)?|bookmark|(?:with)?prev(?:kv|value)|iscreate|limit|more)$/;
 
 export class Scopes {
   readonly all: Scope = { text: '', isPrefix: true };
@@ -114,26 +110,16 @@ const knownFields: Readonly<Record<string, readonly [argument: readonly string[]
   delete: [[], []],
 };
 
-/** Refuses or notes the fields within the argument and the answer that the model does not read. */
+/** Notes the fields within the argument and the answer that the model does not read. */
 export function examineFields(log: OperationLog, { f, argument, answer, outcome, invoke, complete }: Operation): void {
   const [ofArgument, ofAnswer] = knownFields[f] ?? [];
   if (ofArgument === undefined || ofAnswer === undefined) return;
   const examine = (value: Json, known: readonly string[], position: number): void => {
     if (!isJsonObject(value)) return;
     for (const name in value) {
-      if (log.skippedFields.has(name)) continue;
       // An answer may repeat its argument.
       if (known.includes(name) || (isJsonObject(argument) && value !== argument && value[name] === argument[name])) continue;
-      if (!misleadingFields.test(name.toLowerCase().replace(/[^a-z]/g, '')) || (value[name] ?? false) === false)
-        log.ignoredFields.add(name);
-      else {
-        const found = `the watch model does not read the field ${shown(name)}, which may change what ${f} means`;
-        throw new HistoryError(
-          'unknown-field',
-          `${found}; it reads ${known.join(', ') || 'no field'} there, and --skip-field skips others`,
-          position,
-        );
-      }
+      if (!log.ignoredFields.has(name)) log.ignoredFields.set(name, position);
     }
   };
   examine(argument, ofArgument, invoke);

@@ -2,6 +2,7 @@
  * Checks streams of changes. Writes, watches and snapshots each show a part of one log, which is put together first. Every answer is then
  * compared with that log. Revisions may have gaps, so a change is missed only if some operation shows that it exists.
  */
+import { fieldNames } from 'porcupine-wasm';
 import { addTo, firstIndex, isJsonObject, sameJson } from '../../src/core/index.ts';
 import { type Citation, type Conclusion, citing, type Model, Violations } from './model.ts';
 import { gapInFinalReads, NEVER, noneIsFinal, type Operation, type OperationLog } from './operations.ts';
@@ -16,7 +17,6 @@ import {
   includes,
   isIdleDelete,
   isWrite,
-  misleadingFields,
   type Reading,
   readingOf,
   revisionIn,
@@ -40,7 +40,8 @@ export const watch: Model<Rule> = {
   vocabulary: {
     operations: ['put', 'delete', 'watch', 'list', 'compact'],
     fields: { watch: /^prefix$/, list: /^prefix$/ },
-    misleading: misleadingFields,
+    results: ['put', 'delete'],
+    resultFields: { put: fieldNames.revision },
   },
   detectsPairs: false,
   keysInValues: true,

@@ -2,15 +2,12 @@ import {
   type CheckOptions,
   type CheckResult,
   type ColumnHistory,
-  check,
   checkParsed,
   checkParsedColumns,
   describeMinimum,
-  eventAt,
   eventTypes,
   type FailedCas,
   fileModels,
-  HistoryError,
   hasSeveralLines,
   listed,
   type Minimum,
@@ -18,12 +15,15 @@ import {
   minimize,
   models,
   type NilReads,
+  nothing,
   operationsOf,
   type ParsedCheck,
   type ParsedCheckOptions,
   type RecordedHistory,
+  saysEmpty,
   withFailedCas,
   withInit,
+  words,
 } from 'porcupine-wasm';
 import { freeMemoryBytes, mustFitMemory, readLongHistory } from 'porcupine-wasm/files';
 import {
@@ -37,7 +37,7 @@ import {
   type SmallestProof,
   type Verdict,
 } from '../../src/core/index.ts';
-import { type HistoryChecker, saysEmpty, UnclearAnswers, ValueForms, type Vocabulary } from '../recorded/index.ts';
+import type { HistoryChecker, ReadingLog, Vocabulary } from '../recorded/index.ts';
 import { type EventSource, numbered, sourceOf, sourceOfColumns } from './event-source.ts';
 import { asFinding, type ExplainedKey, explainWorst, worstKeys } from './finding.ts';
 
@@ -95,6 +95,11 @@ type PartitionVerdict = { readonly key: string; readonly verdict: Verdict; reado
 /** The models of these have no compare-and-swap, and those of the first two no read. */
 const locks = ['mutex', 'lease'];
 const withoutCas = [...locks, 'set', 'counter', 'queue', 'stack', 'priority-queue', 'log', 'bank'];
+const resultsOf: Readonly<Record<string, readonly string[]>> = {
+  lease: ['acquire'],
+  log: ['append'],
+  'versioned-register': ['write', 'cas'],
+};
 
 /** The checker of a model for the front end. `init` is the state in which each key starts. */
 export function objectChecker(
@@ -105,14 +110,14 @@ export function objectChecker(
   const name = typeof given === 'string' ? given : '';
   return {
     name: model.name,
-    init: model.init,
+    init: locks.includes(name) ? null : model.init,
     uses: ['init', ...(locks.includes(name) ? [] : (['nil'] as const)), ...(withoutCas.includes(name) ? [] : (['failedCas'] as const))],
     vocabulary: vocabularyOf(model, name),
     method: 'is checked for linearizability',
     reading: { model },
     // `minimize` needs the events as objects.
-    checkLong: (file, reading) =>
-      options.minimize === true ? undefined : checkColumns(model, () => readLongHistory(file, reading), options),
+    checkLong: (file, reading, log) =>
+      options.minimize === true ? undefined : checkColumns(model, () => readLongHistory(file, reading), options, log),
     checkRead: (read, unit) => checkEvents(model, read, options, unit),
   };
 }
@@ -120,7 +125,8 @@ export function objectChecker(
 /** A user's model has no `name` here, and refuses what it does not know itself. */
 function vocabularyOf({ collection = 'set' }: Model, name: string): Vocabulary {
   const operations = operationsOf[name];
-  return operations === undefined ? {} : { operations: collection === 'set' ? operations : [...operations, 'drain'] };
+  if (operations === undefined) return {};
+  return { operations: collection === 'set' ? operations : [...operations, 'drain'], results: resultsOf[name] ?? [] };
 }
 
 /** Checks events that are already in Faultline's own form. */
@@ -131,7 +137,7 @@ export function checkHistory(events: readonly HistoryEvent[], model: string, opt
 /** `unit`: how findings name an event; by its time if undefined. */
 function checkEvents(model: Model, read: RecordedHistory, options: HistoryCheckOptions, unit: 'line' | 'event' | undefined): HistoryCheck {
   const started = performance.now();
-  const checked = withFailedAnswers(checkParsed(model, read, rulesOf(options)), read, options, started);
+  const checked = withFailedAnswers(checkParsed(model, read, rulesOf(options)), read.events, options);
   const { lines } = checked.history;
   // Only a violation needs the events again. Events of the nemesis leave empty slots.
   const events: ClientEvent[] = [];
@@ -149,49 +155,26 @@ function checkEvents(model: Model, read: RecordedHistory, options: HistoryCheckO
 
 type Failure = { readonly type: string; readonly f: string; readonly error?: string | undefined };
 
-type CheckedEvents = ReturnType<typeof checkParsed>;
-
-/** A failed operation says nothing, but some clients record an empty queue or a missing key as a failure. A pass must hold either way. */
-function withFailedAnswers(
-  checked: CheckedEvents,
-  { assumesSuccess }: RecordedHistory,
-  options: HistoryCheckOptions,
-  startedMs: number,
-): CheckedEvents {
-  const { model, history, result, warnings } = checked;
-  // In a record without an outcome, every error was read as `info`.
-  const isMiss = (event: Failure): boolean =>
-    (event.type === 'fail' || (assumesSuccess === true && event.type === 'info' && event.error !== undefined)) &&
-    mayHaveFoundNothing(event);
-  const first = result.verdict === 'valid' && options.nil !== 'nothing' ? history.events.find(isMiss) : undefined;
-  if (first === undefined) return checked;
-  const found = `a ${first.f} that failed ${first.error === undefined ? 'without an error' : `with ${listed([first.error])}`}`;
-  const remedy = 'record it as an ok with the value null';
-  const warned = { ...checked, warnings: [...warnings, `${found} is ignored; if it found nothing, ${remedy}`] };
-  const isValidWith = (value: unknown): boolean => {
-    const events = history.events.map((event) => (isMiss(event) ? { ...event, type: 'ok' as const, value } : event));
-    const budgetMs = options.budgetMs && Math.max(0, options.budgetMs - (performance.now() - startedMs));
-    try {
-      return check(model, events, budgetsOf({ ...options, ...defined({ budgetMs }) })).verdict === 'valid';
-    } catch (error) {
-      // The reads of this model cannot find nothing.
-      if (error instanceof HistoryError) return true;
-      throw error;
-    }
-  };
-  // A register that is missing may stand for its initial value.
-  if (isValidWith(null) || (model.plain !== undefined && model.init !== null && isValidWith(model.init))) return warned;
-  const reason = `the history is shown to be valid only if ${found} says nothing; if so, use --nil nothing, or else ${remedy}`;
-  return { ...warned, result: { ...result, verdict: 'unknown', reason } };
+/** A failed operation says nothing, but some clients record an empty queue or a missing key as a failure. A pass gets a hint of that. */
+function withFailedAnswers<History>(
+  checked: ParsedCheck<History>,
+  events: Iterable<Failure>,
+  { nil }: HistoryCheckOptions,
+): ParsedCheck<History> {
+  if (checked.result.verdict !== 'valid' || nil === 'nothing') return checked;
+  for (const event of events) {
+    if (!mayHaveFoundNothing(event)) continue;
+    const found = `a ${event.f} that failed ${event.error === undefined ? 'without an error' : `with ${listed([event.error])}`}`;
+    const warning = `${found} is ignored; if it found nothing, record it as an ok with the value null`;
+    return { ...checked, warnings: [...checked.warnings, warning] };
+  }
+  return checked;
 }
 
-const missingKey =
-  /not.?found|no.?(?:such.?)?(?:key|rows?\b|documents?\b)|not.?exist|^404$|\bnonode|keyerror|enoent|redis: nil|cache.?miss/i;
-
-/** The text of an error can only put a pass in doubt. It never proves a violation. */
-function mayHaveFoundNothing({ f, error }: Failure): boolean {
+function mayHaveFoundNothing({ type, f, error }: Failure): boolean {
+  if (type !== 'fail' && (type !== 'info' || error === undefined)) return false;
   if (f === 'dequeue' || f === 'pop') return saysEmpty(error ?? 'empty');
-  return (f === 'read' || f === 'get') && missingKey.test(error ?? '');
+  return (f === 'read' || f === 'get') && words.missing.test(error ?? '');
 }
 
 function rulesOf(options: HistoryCheckOptions): ParsedCheckOptions {
@@ -315,26 +298,28 @@ export function checkColumns(
   configured: Model,
   readColumns: () => ColumnHistory | undefined,
   options: HistoryCheckOptions,
+  log?: ReadingLog,
 ): HistoryCheck | undefined {
   const read = configured.plain === undefined ? undefined : readColumns();
   if (read === undefined) return undefined;
   const started = performance.now();
   const checked = checkParsedColumns(configured, read, rulesOf(options));
   if (checked === undefined) return undefined;
-  if (checked.result.verdict === 'invalid') {
-    const forms = new ValueForms(configured.name);
-    const answers = new UnclearAnswers(configured.name, options.init === undefined ? read.init : options.init);
-    for (let position = 0; position < read.lines.length; position += 1) {
-      const event = eventAt(read.columns, position);
-      forms.add(event, read.lines[position]);
-      answers.add(event, read.lines[position]);
-    }
-    forms.mustAgree();
-    if (!answers.isEmpty) return undefined;
+  if (log !== undefined) noteResults(read, log);
+  return asHistoryCheck(withFailedAnswers(checked, failuresOf(read), options), sourceOfColumns(checked.history), options, started);
+}
+
+function noteResults({ columns: { process, type, f, functions, value, values }, lines }: ColumnHistory, log: ReadingLog): void {
+  const [invoke, ok] = [eventTypes.indexOf('invoke'), eventTypes.indexOf('ok')];
+  const decoded = (code = nothing): unknown => (code === nothing ? null : values === undefined ? code : values[code]);
+  const calls: (number | undefined)[] = [];
+  for (let event = 0; event < lines.length; event += 1) {
+    const client = process[event] ?? -1;
+    if (client < 0) continue;
+    if (type[event] === invoke) calls[client] = value[event];
+    else if (type[event] === ok && value[event] !== calls[client])
+      log.addResult(functions[f[event] ?? 0] ?? '', decoded(calls[client]), decoded(value[event]), lines[event] ?? 1);
   }
-  if (checked.result.verdict === 'valid' && options.nil !== 'nothing')
-    for (const failure of failuresOf(read)) if (mayHaveFoundNothing(failure)) return undefined;
-  return asHistoryCheck(checked, sourceOfColumns(checked.history), options, started);
 }
 
 function* failuresOf({ columns: { type, f, functions, extras } }: ColumnHistory): Generator<Failure> {

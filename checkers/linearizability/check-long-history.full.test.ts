@@ -1,6 +1,7 @@
 import { parseHistory, readLongFile } from 'porcupine-wasm';
 import { expect, it } from 'vitest';
 import type { HistoryEvent } from '../../src/core/index.ts';
+import { ReadingLog } from '../recorded/index.ts';
 import { checkColumns, modelNamed, objectChecker } from './check-history.ts';
 import { recordAsyncStore } from './test-async-store.ts';
 
@@ -8,7 +9,7 @@ import { recordAsyncStore } from './test-async-store.ts';
 function both(events: readonly object[], model: string): [long: unknown, other: unknown] {
   const text = `${events.map((event) => JSON.stringify(event)).join('\n')}\n`;
   const long = checkColumns(modelNamed(model) ?? expect.fail(), () => readLongFile([new TextEncoder().encode(text)], 'jsonl'), {});
-  const other = objectChecker(model, {}).checkRead(parseHistory(text), 'line');
+  const other = objectChecker(model, {}).checkRead(parseHistory(text), 'line', new ReadingLog(model, {}, {}));
   expect(long?.verdict).toBe(other.verdict);
   return [long, { ...other, warnings: [], ms: expect.any(Number) }];
 }

@@ -8,10 +8,9 @@ import {
   readRecords,
 } from 'porcupine-wasm';
 import { FileError, type FileOptions, fileFormats, historyInStore, readHistoryFile } from 'porcupine-wasm/files';
-import { badInput, defined, type Json, type QueuePromises, type Verdict } from '../../src/core/index.ts';
-import { UnclearAnswers } from './unclear-answers.ts';
-import { ValueForms } from './value-forms.ts';
-import { checkKnown, checkResults, FurtherFields, mustSucceedAlike, type Vocabulary } from './vocabulary.ts';
+import { badInput, defined, type HistoryReading, type Json, type QueuePromises } from '../../src/core/index.ts';
+import { ReadingLog } from './reading.ts';
+import { checkKnown, type Judged, type Vocabulary } from './vocabulary.ts';
 
 /** The path of a file or a Jepsen store folder, `-` for standard input, or the records themselves. */
 export type Source = string | readonly unknown[];
@@ -27,6 +26,8 @@ export interface HistoryOptions extends Pick<QueuePromises, 'unansweredDequeue'>
   readonly fields?: FieldMap;
   readonly operations?: Readonly<Record<string, string>>;
   readonly skipFields?: readonly string[];
+  /** Refuses a history with a field, a result or an operation that is not read. */
+  readonly strict?: boolean;
   readonly emptyErrors?: readonly string[];
   readonly order?: 'lines' | 'time';
   readonly independent?: boolean;
@@ -58,62 +59,74 @@ export interface HistoryChecker<Result> {
   readonly name: string;
   readonly uses: readonly ModelOption[];
   readonly vocabulary: Vocabulary;
+  /** The value of each key at the start, unless an option or the format gives one. Absent if the first read shows it. */
+  readonly init?: unknown;
   /** How it differs from other models, for the message about an option. */
   readonly method?: string;
   /** How to read records, unless an option says otherwise. */
   readonly reading: RecordOptions;
   /** Checks a long file without keeping its events as objects. Undefined if it must be read as a whole, also to report an error. */
-  checkLong(file: string, reading: FileOptions): Result | undefined;
+  checkLong(file: string, reading: FileOptions, log: ReadingLog): Result | undefined;
   /** `unit`: what the lines of `read` count. Throws ParseError. */
-  checkRead(read: RecordedHistory, unit: 'line' | 'event'): Result;
+  checkRead(read: RecordedHistory, unit: 'line' | 'event', log: ReadingLog): Result;
 }
 
 /** Throws FaultlineError for bad input. */
-export function checkSource<Result extends { readonly verdict: Verdict; readonly warnings: readonly string[] }>(
+export function checkSource<Result extends Judged>(
   source: Source,
   checker: HistoryChecker<Result>,
   options: HistoryOptions,
-): Result {
+): Result & { readonly reading: HistoryReading } {
   refuseUnused(checker, options);
   const { fields, operations, order, independent } = options;
   const format = fileFormats.find((known) => known === options.format);
   if (format !== options.format)
     throw badInput('unknown-format', `expected a format out of ${fileFormats.join(', ')}, got '${options.format}'`);
-  const { name, vocabulary } = checker;
-  const further = new FurtherFields(name, vocabulary, options.skipFields);
-  const hooks = { onField: further.note, onFailedOk: further.refuseFailedOk };
-  const reading = { ...checker.reading, ...defined({ format, fields, operations, order, independent }), ...hooks };
-  const file = typeof source === 'string' ? (historyInStore(source) ?? source) : undefined;
-  const checkWhole = (read: RecordedHistory, unit: 'line' | 'event'): Result => {
-    const check = (history: RecordedHistory): Result =>
-      checkKnown(history, { model: name, vocabulary, skipped: options.skipFields }, (known) =>
-        checkResults(known, name, vocabulary, (answered) => checker.checkRead(answered, unit)),
-      );
-    options.onRead?.(read);
-    const result = check(read);
-    const isUsersModel = checker.reading.model !== undefined && vocabulary.operations === undefined;
-    if (result.verdict !== 'invalid' || isUsersModel) return result;
-    const forms = new ValueForms(name);
-    const answers = new UnclearAnswers(name, options.init === undefined ? read.init : options.init);
-    for (const [position, event] of read.events.entries()) {
-      forms.add(event, read.lines[position]);
-      answers.add(event, read.lines[position]);
-    }
-    forms.mustAgree();
-    if (read.assumesSuccess) mustSucceedAlike(read, vocabulary, options.skipFields);
-    return answers.confirm(read, result, check);
+  const log = new ReadingLog(checker.name, checker.vocabulary, options);
+  const reading: FileOptions = {
+    ...checker.reading,
+    ...defined({ format, fields, operations, order, independent }),
+    onField: log.addField,
+    onFailedOk: log.addFailedOk,
+    onIgnored: log.refuseIfStrict,
+    onLayout(layout) {
+      log.layout = layout;
+    },
   };
+  const described = (result: Result): Result & { readonly reading: HistoryReading } => {
+    const { init = (checker.name === 'kv' ? log.layout.init : log.init) ?? checker.init } = options;
+    return log.addedTo(result, init as Json | undefined);
+  };
+  const file = typeof source === 'string' ? (historyInStore(source) ?? source) : undefined;
   try {
     if (file === undefined) {
-      const checked = checkWhole(readRecords(source as readonly unknown[], reading), 'event');
-      return { ...checked, warnings: further.addedTo(checked.warnings.map(linesAsEvents)) };
+      const checked = described(checkWhole(readRecords(source as readonly unknown[], reading), 'event', checker, log, options));
+      return { ...checked, warnings: checked.warnings.map(linesAsEvents) };
     }
-    const ofLong = operations === undefined ? checker.checkLong(file, reading) : undefined;
-    const checked = ofLong ?? checkWhole(readHistoryFile(file, reading), 'line');
-    return { ...checked, warnings: further.addedTo(checked.warnings) };
+    const ofLong = operations === undefined ? checker.checkLong(file, reading, log) : undefined;
+    if (ofLong !== undefined && (ofLong.verdict !== 'invalid' || log.doubt === undefined)) return described(ofLong);
+    return described(checkWhole(readHistoryFile(file, reading), 'line', checker, log, options));
   } catch (error) {
     throw asInputError(error, file);
   }
+}
+
+function checkWhole<Result extends Judged>(
+  read: RecordedHistory,
+  unit: 'line' | 'event',
+  checker: HistoryChecker<Result>,
+  log: ReadingLog,
+  options: HistoryOptions,
+): Result {
+  const rules = { model: checker.name, vocabulary: checker.vocabulary, skipped: options.skipFields };
+  const check = (history: RecordedHistory): Result => checkKnown(history, rules, (known) => checker.checkRead(known, unit, log));
+  options.onRead?.(read);
+  for (const [position, event] of read.events.entries()) log.addEvent(event, read.lines[position]);
+  const literal = check(read);
+  if (literal.verdict !== 'invalid' || log.doubt === undefined) return literal;
+  const cautious = check(log.withoutDoubtfulOks(read));
+  if (cautious.verdict !== 'invalid') throw log.doubt;
+  return { ...cautious, warnings: literal.warnings };
 }
 
 function refuseUnused({ name, uses, method }: HistoryChecker<unknown>, options: HistoryOptions): void {

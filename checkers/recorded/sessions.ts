@@ -5,8 +5,7 @@ import { freeMemoryBytes, streamEvents } from 'porcupine-wasm/files';
 import { defined, type Verdict } from '../../src/core/index.ts';
 import type { HistoryChecker, HistoryOptions } from './check-source.ts';
 import { RefusedEvent } from './check-source.ts';
-import { UnclearAnswers } from './unclear-answers.ts';
-import { ValueForms } from './value-forms.ts';
+import type { ReadingLog } from './reading.ts';
 
 export type Limits = Pick<HistoryOptions, 'budgetMs' | 'memoryBytes'>;
 
@@ -28,8 +27,8 @@ export type Checked<Result> = Result & { readonly model: string; readonly ms: nu
 
 type Events = readonly ParsedEvent[];
 
-interface SessionModel<Result> extends Pick<HistoryChecker<unknown>, 'name' | 'uses' | 'vocabulary' | 'reading'> {
-  open(): Session<Result>;
+interface SessionModel<Result> extends Pick<HistoryChecker<unknown>, 'name' | 'uses' | 'vocabulary' | 'reading' | 'init'> {
+  open(log: ReadingLog): Session<Result>;
   /** Changes the events of a whole history before they are added. A model that has this is never streamed. */
   readonly prepare?: ((history: { events: Events; lines: readonly number[] }) => { events: Events; lines: readonly number[] }) | undefined;
   /** What stays of a result whose verdict depends on how the history is read. Default: everything. */
@@ -41,7 +40,7 @@ interface SessionModel<Result> extends Pick<HistoryChecker<unknown>, 'name' | 'u
 /** All readings of a history share the time budget. */
 export function sessionChecker<Result extends SessionResult>(
   model: SessionModel<Result>,
-  { budgetMs, memoryBytes, nil, init }: HistoryOptions,
+  { budgetMs, memoryBytes, nil }: HistoryOptions,
 ): HistoryChecker<Checked<Result>> {
   const { name, uses, vocabulary, reading, open, prepare, withoutVerdict = (result) => result, trustsOneObject = false } = model;
   let spentMs = 0;
@@ -63,38 +62,34 @@ export function sessionChecker<Result extends SessionResult>(
     uses,
     vocabulary,
     reading,
-    checkLong(file, options) {
+    init: model.init,
+    checkLong(file, options, log) {
       if (prepare !== undefined || nil === 'nothing') return undefined;
-      const session = open();
-      const forms = new ValueForms(name);
-      const answers = new UnclearAnswers(name, init);
+      const session = open(log);
       try {
         const streamed = streamEvents(file, options, (event, line) => {
           const isUnknown = typeof event.process === 'number' && vocabulary.operations?.includes(event.f) === false;
           if (isUnknown) throw new RefusedEvent({ code: 'unknown-operation', message: event.f }, line, 0);
           session.add(event, line);
-          forms.add(event, line);
-          answers.add(event, line);
+          log.addEvent(event, line);
         });
         const keyFields = streamed?.keyFields ?? [];
         if (streamed === undefined || (keyFields.length > 0 && !trustsOneObject)) return undefined;
         const result = finish(session);
-        if (result.verdict === 'invalid') forms.mustAgree();
-        const isUnclear = keyFields.length > 0 || !answers.isEmpty;
-        return isUnclear && result.verdict === 'invalid' ? undefined : checked(result, streamed.warnings);
+        return keyFields.length > 0 && result.verdict === 'invalid' ? undefined : checked(result, streamed.warnings);
       } catch (error) {
         // The other reader may know what the event means.
         if (error instanceof RefusedEvent) return undefined;
         throw error;
       }
     },
-    checkRead(read: RecordedHistory, unit) {
+    checkRead(read: RecordedHistory, unit, log) {
       spentMs = 0;
       const hasLines = unit === 'line' && hasSeveralLines(read.lines);
       const { result, warnings } = checkReadings<Result>(read, {
         check(history) {
           const { events, lines } = prepare?.(history) ?? history;
-          const session = open();
+          const session = open(log);
           for (const [position, event] of events.entries()) session.add(event, hasLines ? lines[position] : undefined);
           return finish(session);
         },

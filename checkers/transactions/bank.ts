@@ -67,7 +67,6 @@ export const bankRules: Readonly<Record<BankRule, { readonly holds: string; read
 
 export const bankVocabulary: Vocabulary & { readonly operations: readonly string[] } = {
   operations: ['transfer', 'read'],
-  misleading: /^(?:accounts?|balances?)$/,
   isUnaffected: true,
 };
 

@@ -5,6 +5,7 @@
  * each other version is its parent plus one element. So a list is stored once, however often it is read. The versions of a register are the
  * children of its root.
  */
+import { words } from 'porcupine-wasm';
 import { isJsonObject, type Json } from '../../src/core/index.ts';
 import { Column, NONE, PairTable } from './columns.ts';
 
@@ -19,6 +20,8 @@ export interface TransactionEvent {
   readonly value?: unknown;
   /** Default: its position among the events. */
   readonly index?: number;
+  /** True for a transaction that reads the state after all faults have ended. */
+  readonly final?: unknown;
 }
 
 /** The history breaks a rule of the workload, so no verdict can be inferred from it. */
@@ -91,6 +94,8 @@ export class TransactionHistory {
   readonly processes: number[] = [];
   /** The position in `events` at which a run's final reads begin; NONE if the history marks none. */
   finalReadsFrom: number = NONE;
+  /** The transactions that a file marks as final reads. */
+  readonly markedFinal: Set<number> = new Set();
 
   private readonly codes = new Codes();
   private readonly keyOfCode = new Map<number, number>();
@@ -116,7 +121,7 @@ export class TransactionHistory {
   }
 
   /** Throws RuleError. After that the history must not be used. */
-  add({ process, type, f, value, index = this.eventCount }: TransactionEvent, line: number = NONE): void {
+  add({ process, type, f, value, final, index = this.eventCount }: TransactionEvent, line: number = NONE): void {
     this.eventCount += 1;
     if (typeof process !== 'number') {
       if (f === 'phase' && isJsonObject(value) && value['name'] === 'final-reads') this.finalReadsFrom = this.events.line.length;
@@ -125,7 +130,9 @@ export class TransactionHistory {
     this.events.line.push(line);
     this.events.index.push(index);
     const client = this.clientOf(process);
-    this.events.transaction.push(type === 'invoke' ? this.invoke(client, value) : this.complete(client, type, value));
+    const transaction = type === 'invoke' ? this.invoke(client, value) : this.complete(client, type, value);
+    this.events.transaction.push(transaction);
+    if (final && typeof final !== 'object' && words.true.test(String(final).trim())) this.markedFinal.add(transaction);
   }
 
   valueOf(element: number): Json {

@@ -31,9 +31,10 @@ export function project(history: TransactionHistory, kept: readonly number[]): L
     const answered = own.map((step) => stepAsJson(history, step, keeps));
     const invoked = answered.map(([f, key, value]) => [f, key, f === 'r' ? null : value]);
     const process = history.processes[transactions.client.get(transaction)] ?? 0;
+    const mark = history.markedFinal.has(transaction) ? { final: true } : {};
     const at = (position: number, type: MinimalEvent['type'], value: Json): Located => ({
       position,
-      event: { index: events.index[position] ?? position, process, type, f: 'txn', value },
+      event: { index: events.index[position] ?? position, process, type, f: 'txn', value, ...mark },
     });
     const outcome = transactions.outcome.get(transaction);
     const invocation = at(transactions.invocation.get(transaction), 'invoke', invoked);

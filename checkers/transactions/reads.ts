@@ -184,17 +184,26 @@ function checkValuesRead({ history, words, anomalies }: Analysis): void {
 }
 
 /**
- * A lost write forms no cycle at levels that allow stale reads. But a run's final reads come after all faults have ended and the nodes
+ * A lost write forms no cycle at levels that allow stale reads. But final reads come after all faults have ended and the nodes
  * agree, so a write that even the longest of them lacks is lost.
  */
 function checkFinalReads({ history, words, anomalies }: Analysis): void {
-  const { steps, versions, transactions, finalReadsFrom } = history;
-  if (finalReadsFrom === NONE) return;
+  const { steps, versions, transactions, finalReadsFrom, markedFinal } = history;
+  if (finalReadsFrom === NONE && markedFinal.size === 0) return;
+  /** The position before which a write must have committed for this read to show it; NONE unless the read is final. */
+  const dueAt = (read: number): number => {
+    const reader = steps.transaction.get(read);
+    const invocation = transactions.invocation.get(reader);
+    if (markedFinal.has(reader)) return invocation;
+    return invocation >= finalReadsFrom ? finalReadsFrom : NONE;
+  };
   const lengthOf = (read: number): number => (read === NONE ? NONE : versions.length.get(steps.version.get(read)));
   const longest = new Column(history.roots.length, NONE);
   for (let step = 0; step < steps.key.length; step += 1) {
-    const isFinal = steps.version.get(step) !== NONE && transactions.invocation.get(steps.transaction.get(step)) >= finalReadsFrom;
-    if (isFinal && lengthOf(step) > lengthOf(longest.get(steps.key.get(step)))) longest.set(steps.key.get(step), step);
+    if (steps.version.get(step) === NONE || dueAt(step) === NONE) continue;
+    const known = longest.get(steps.key.get(step));
+    const lead = lengthOf(step) - lengthOf(known) || dueAt(step) - dueAt(known);
+    if (lead > 0) longest.set(steps.key.get(step), step);
   }
   const isKept = new Uint8Array(history.elements.write.length);
   for (let key = 0; key < longest.length; key += 1)
@@ -204,7 +213,7 @@ function checkFinalReads({ history, words, anomalies }: Analysis): void {
     const read = longest.get(steps.key.get(step));
     if (steps.element.get(step) === NONE || read === NONE || isKept[steps.element.get(step)] === 1) continue;
     const writer = steps.transaction.get(step);
-    const isAcknowledged = transactions.outcome.get(writer) === OK && transactions.completion.get(writer) < finalReadsFrom;
+    const isAcknowledged = transactions.outcome.get(writer) === OK && transactions.completion.get(writer) < dueAt(read);
     if (isAcknowledged && (history.model === 'list-append' || lengthOf(read) === 0)) lost.push(step);
   }
   const [write] = lost;

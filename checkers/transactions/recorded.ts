@@ -1,7 +1,15 @@
 /** Checks transactions that were recorded elsewhere: a history file in any format that `faultline check` reads, or records in memory. */
 import { exampleOperationsLimit, type ParsedEvent } from 'porcupine-wasm';
 import { mustFitMemory } from 'porcupine-wasm/files';
-import { badInput, defaultConsistency, defined, type Json, parseConsistency, type Verdict } from '../../src/core/index.ts';
+import {
+  badInput,
+  defaultConsistency,
+  defined,
+  type HistoryReading,
+  type Json,
+  parseConsistency,
+  type Verdict,
+} from '../../src/core/index.ts';
 import { checkSource, type HistoryChecker, type HistoryOptions, RefusedEvent, type Session, sessionChecker } from '../recorded/index.ts';
 import { accountsOf, Bank, bankVocabulary, totalOf } from './bank.ts';
 import { conclude, type Inference, type Isolation, infer, isolationOf, type SearchOptions } from './check.ts';
@@ -14,7 +22,7 @@ export const transactionModels = ['list-append', 'rw-register', 'long-fork', 'ba
 
 export interface TransactionOptions
   extends SearchOptions,
-    Pick<HistoryOptions, 'format' | 'fields' | 'operations' | 'skipFields' | 'order' | 'independent' | 'nil'> {
+    Pick<HistoryOptions, 'format' | 'fields' | 'operations' | 'skipFields' | 'strict' | 'order' | 'independent' | 'nil'> {
   /** `long-fork` is `rw-register` at snapshot isolation, and its history may lack the writes. */
   readonly model: (typeof transactionModels)[number];
   /** The promised level. Default: `strict-serializable`. */
@@ -40,6 +48,7 @@ export interface CheckedTransactions extends Partial<Isolation> {
   readonly minimum?: MinimalTransactions;
   /** Facts about the records that matter for the verdict. */
   readonly warnings: readonly string[];
+  readonly reading?: HistoryReading;
 }
 
 type Checked = Omit<CheckedTransactions, 'model' | 'ms' | 'warnings'>;
@@ -88,6 +97,7 @@ export function transactionChecker(
       name: model,
       uses: ['init', 'nil', 'consistency', 'acceptUndecided'],
       vocabulary: {},
+      init: model === 'list-append' ? [] : null,
       // Elle's histories need not name the operation, and those of the long-fork test need no process.
       reading: { independent: false, mayLackInvocations: true, defaults: model === 'long-fork' ? { f: 'txn', process: 0 } : { f: 'txn' } },
       open: () => transactionSession(options, level),

@@ -1,4 +1,4 @@
-import { badInput, defined, type Json, type Outcome, outcomeOf } from '../core/index.ts';
+import { badInput, defined, type Json, type Outcome, outcomeOf, readingLines } from '../core/index.ts';
 import { checkRecords, type FieldMap, type HistoryCheck } from '../registry/index.ts';
 import { findingLines } from '../report/index.ts';
 import { parseDuration } from '../suite/index.ts';
@@ -22,7 +22,7 @@ export interface RecordedEvent {
   readonly error?: string;
   /** The value that a failed compare-and-swap found. */
   readonly seen?: Json;
-  /** Marks a read of a set, counter, queue or log that shows the state after all faults have ended. */
+  /** Marks a transaction, or a read of a set, counter, queue or log, that shows the state after all faults have ended. */
   readonly final?: boolean;
 }
 
@@ -56,6 +56,8 @@ export interface CheckOptions {
   readonly operations?: Readonly<Record<string, string>>;
   /** Fields that do not matter. */
   readonly skipFields?: readonly string[];
+  /** Refuses a history with a field, a result or an operation that is not read. */
+  readonly strict?: boolean;
   /** For `total-queue`: further errors with which a failed dequeue says that the queue is empty. */
   readonly emptyErrors?: readonly string[];
   /** What orders the events if their times contradict their positions. Default: both must give the same verdict. */
@@ -92,6 +94,12 @@ export async function check(
   return { ...checked, outcome: outcomeOf([checked]), problem: checked.verdict === 'valid' ? undefined : explain(checked) };
 }
 
-function explain({ verdict, reason = verdict, findings, minimum, hint }: HistoryCheck): string {
-  return [reason, ...findingLines(findings), ...(minimum?.text ?? []), ...(hint === undefined ? [] : [hint])].join('\n');
+function explain({ verdict, reason = verdict, findings, minimum, hint, reading }: HistoryCheck): string {
+  return [
+    reason,
+    ...findingLines(findings),
+    ...(minimum?.text ?? []),
+    ...(hint === undefined ? [] : [hint]),
+    ...readingLines(reading),
+  ].join('\n');
 }

@@ -40,6 +40,7 @@ export * from './file-operation.ts';
 export * from './formats.ts';
 export * from './gate.ts';
 export * from './goal.ts';
+export { type HistoryReading, readingLines } from './history-reading.ts';
 export * from './host.ts';
 export * from './integers.ts';
 export * from './json.ts';

@@ -14,7 +14,7 @@ import { fileModels, isBuiltIn } from './models/index.ts';
 import { withSeparateRegisters } from './models/multi-register.ts';
 import { withInit } from './models/operation.ts';
 import { checkReadings } from './readings.ts';
-import { checkRecorded, handlesNil, type NilReads, nilReadsOf, nilReadsWarning } from './recorded.ts';
+import { checkRecorded, firstLateNil, handlesNil, type NilReads, nilReadsOf, nilReadsWarning } from './recorded.ts';
 
 export interface ParsedCheckOptions extends CheckOptions {
   /** The initial value, if the user gave one. The model has it already. */
@@ -59,6 +59,7 @@ export function checkParsed(given: Model, parsed: RecordedHistory, options: Pars
       throw asParseError(error, model, { events, lines });
     }
   };
+  if (nil === undefined && parsed.isJepsen !== true) check = withMissingKeys(check, model);
   if (isBuiltIn(model) && (model.collection ?? 'set') !== 'set')
     check = withDrains(check, model.collection === 'stack' ? 'pop' : 'dequeue');
   if (startsWithZeroValue(model)) check = withDeletesToZero(check, model.init);
@@ -89,6 +90,8 @@ export function checkParsedColumns(
     const checked = checkRecorded(model, columns, { ...budgets, nil: nilReadsOf(init, nil) });
     if (checked === undefined) return undefined;
     if (checked.result.verdict === 'invalid' && startsWithZeroValue(model) && columns.functions.includes('delete')) return undefined;
+    const mayHideLoss = checked.result.verdict === 'valid' && checked.ignored.length > 0 && nil === undefined && read.isJepsen !== true;
+    if (mayHideLoss && firstLateNil(model, lines.length, (event) => eventAt(columns, event)) !== undefined) return undefined;
     let operations = 0;
     for (let i = 0; i < lines.length; i += 1) if ((columns.process[i] as number) >= 0 && columns.type[i] === 0) operations += 1;
     return {
@@ -131,6 +134,18 @@ function undecided(reading: Reading, reason: string): Reading {
     configurations,
   }));
   return { ...reading, result: { verdict: 'unknown', reason, partitions } };
+}
+
+/** Only in Jepsen's formats is it the convention that nil says nothing once there is an initial value. */
+function withMissingKeys(check: Check, model: Model): Check {
+  return ({ events, lines }) => {
+    const ignoring = check({ events, lines });
+    if (ignoring.result.verdict !== 'valid' || ignoring.ignored.length === 0) return ignoring;
+    const late = firstLateNil(model, events.length, (event) => events[event] as HistoryEvent);
+    if (late === undefined) return ignoring;
+    const found = `the read of null in ${nameByLine(lines)(late)} follows a write, so the history is invalid if the key was missing`;
+    return undecided(ignoring, `${found}; use --nil value if it was, or --nil nothing if the read has no result`);
+  };
 }
 
 function withDrains(check: Check, take: string): Check {

@@ -31,13 +31,14 @@ export {
   type NameEvent,
   NoContextError,
 } from './explain.ts';
-export { isUnreadResult } from './formats/answers.ts';
+export { isUnreadResult, reportsFailure, saysEmpty, saysFailure, saysMoreThanSuccess } from './formats/answers.ts';
 export { excerpt } from './formats/event.ts';
 export { isFields, isMetadata, isStandardName, isSuccessFlag, listed, mayBeTime, plainName, roleOf } from './formats/fields.ts';
 export {
   type FieldMap,
   type FormatName,
   formats,
+  type HistoryLayout,
   HistoryReader,
   type ParsedEvent,
   type ParsedHistory,
@@ -50,6 +51,7 @@ export {
   type RecordOptions,
   readRecords,
 } from './formats/index.ts';
+export { fieldNames, roles, words } from './formats/spellings.ts';
 export { exampleOperationsLimit, HistoryError, type HistoryEvent, type OperationReference } from './history.ts';
 export { load, NotLoadedError } from './kernel.ts';
 export { describeMinimum, type MinimizedOperation, type MinimizeOptions, type Minimum, minimize } from './minimize/index.ts';

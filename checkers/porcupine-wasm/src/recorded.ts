@@ -2,6 +2,7 @@
  * How the command lines interpret a recorded history, whatever its format: what a read of nil means, and when a history proves nothing.
  * `faultline check` and `porcupine-wasm` share these rules, so a file has the same verdict in both.
  */
+import { equal } from './canonical.ts';
 import { check } from './check.ts';
 import { type Columns, eventAt, eventTypes, isColumns, isNothing, typeOk } from './columns/columns.ts';
 import type { CheckOptions, CheckResult } from './evidence.ts';
@@ -83,6 +84,36 @@ export function nilReadsWarning(ignored: readonly number[], name: (event: number
   return [
     `${what} ignored, because an initial value is given and no operation writes nil; --nil value treats nil as the value that was read`,
   ];
+}
+
+/**
+ * The other reading of ignored reads: nil says that the key is missing, which it is until its first write. Returns the position of the
+ * first read of nil that began after a write of its key had been acknowledged or read.
+ */
+export function firstLateNil(model: Model, length: number, at: (event: number) => HistoryEvent): number | undefined {
+  const calls = new Map<number | string, number>();
+  const writtenAt = new Map<string, number>();
+  for (let position = 0; position < length; position += 1) {
+    const event = at(position);
+    if (event.type === 'invoke') calls.set(event.process, position);
+    const invoke = calls.get(event.process);
+    if (event.type !== 'ok' || typeof event.process !== 'number' || invoke === undefined) continue;
+    const steps = (event.f === 'txn' ? event.value : [[event.f, at(invoke).key ?? '', event.value]]) as [string, unknown, unknown][];
+    for (const [f, register, value = null] of steps) {
+      const key = String(register);
+      const isRead = f === 'r' || f === 'read' || f === 'get';
+      if (isRead && seesNil(model, { ...event, f: 'read', value })) {
+        const written = writtenAt.get(key);
+        if (written !== undefined && (written < invoke || written === position)) return position;
+      } else if (!writtenAt.has(key) && !(isRead && isInitial(model, key, value))) writtenAt.set(key, position);
+    }
+  }
+  return undefined;
+}
+
+function isInitial({ name, init }: Model, key: string, value: unknown): boolean {
+  if (name === 'versioned-register') return equal((init as unknown[])[1], (value as unknown[])[1]);
+  return equal(name === 'multi-register' ? (init as Record<string, unknown>)[key] : init, value);
 }
 
 /** Whether `withoutNilReads` knows the reads of the model. */

@@ -46,7 +46,9 @@ describe('checking history files', () => {
     expect([code, stderr]).toEqual([0, '']);
     const partitions = [{ key: 'x', verdict: 'valid' }];
     const history = { file: 'valid.jsonl', model: 'kv', verdict: 'valid', operations: 2, ms: expect.any(Number), partitions };
-    expect(JSON.parse(stdout)).toEqual({ outcome: 'pass', exitCode: 0, histories: [history] });
+    const unread = { fields: [], results: [], operations: [] };
+    const reading = { fields: expect.objectContaining({ key: 'key' }), order: 'lines', init: null, unread };
+    expect(JSON.parse(stdout)).toEqual({ outcome: 'pass', exitCode: 0, histories: [{ ...history, reading }] });
   });
 
   it('returns the worst outcome of several files, and lists each file', async () => {
@@ -80,11 +82,17 @@ describe('checking history files', () => {
     expect(stderr).toMatch(/^faultline: torn\.jsonl: line 4 has no newline at its end/);
   });
 
-  it('refuses one log for each client, which it would check apart', async () => {
+  it('checks files of single clients apart, with a hint', async () => {
     writeFileSync(join(folder.path, 'writer.jsonl'), `${written[0]}\n${written[1]}\n`);
     writeFileSync(join(folder.path, 'reader.jsonl'), `${written[2]}\n${saw(1)}\n`);
-    const refused = await runCli(folder.path, 'check', 'writer.jsonl', 'reader.jsonl', '--model', 'kv');
-    expect(refused).toMatchObject({ code: 254, stderr: expect.stringContaining('join the logs') });
+    const apart = await runCli(folder.path, 'check', 'writer.jsonl', 'reader.jsonl', '--model', 'kv');
+    expect(apart).toMatchObject({ code: 1, stderr: expect.stringContaining('join them') });
+  });
+
+  it('names an unread field, which --strict refuses', async () => {
+    writeFileSync(join(folder.path, 'zone.jsonl'), files['valid.jsonl']?.replace('{', '{"zone":1,') ?? '');
+    expect((await runCli(folder.path, 'check', 'zone.jsonl', '--model', 'kv')).stdout).toContain('not read: the fields "zone"');
+    expect(await check('zone.jsonl', '--strict')).toMatchObject({ code: 254, stderr: expect.stringMatching(/zone.jsonl:1.*"zone"/) });
   });
 
   it('names lines, suggests --init, and does not call a failed cas a writer', async () => {

@@ -3,6 +3,7 @@
  * created; all others are converted to events and checked as usual. Depends on models, events and tier 1.
  */
 
+import { tornEnd } from '../formats/event.ts';
 import type { RecordOptions } from '../formats/records.ts';
 import { type ColumnHistory, ColumnReader, readJsonlColumns, scanJsonl } from './read-jsonl.ts';
 
@@ -325,12 +326,16 @@ export function readLongFile(
   chunks: Iterable<Uint8Array>,
   format?: FormatName,
   onField?: RecordOptions['onField'],
+  { onIgnored, onLayout }: RecordOptions = {},
 ): (ColumnHistory & DeprecatedColumnFields) | undefined {
   if (format !== undefined && format !== 'jsonl') return undefined;
   try {
-    const { history, isUnambiguous, furtherFields } = scanJsonl(onlyIfJsonl(chunks, format));
-    if (isUnambiguous) for (const name of furtherFields) onField?.(name, undefined, undefined, 1);
-    return isUnambiguous ? history : undefined;
+    const { history, isUnambiguous, furtherFields, fields, isTorn } = scanJsonl(onlyIfJsonl(chunks, format));
+    if (!isUnambiguous) return undefined;
+    for (const name of furtherFields) onField?.(name, undefined, undefined, 1);
+    if (isTorn) onIgnored?.(tornEnd, 1);
+    onLayout?.({ fields, order: 'lines' });
+    return history;
   } catch (error) {
     if (error instanceof ParseError || error instanceof OtherReader) return undefined;
     throw error;

@@ -1,6 +1,6 @@
 import { identity } from '../canonical.ts';
 import type { DeprecatedColumnFields } from '../deprecated.ts';
-import { isEffect, isRefusable, isUnreadResult, mayReportFailure, reportsFailure } from '../formats/answers.ts';
+import { isRefusable, mayReportFailure, reportsFailure } from '../formats/answers.ts';
 import {
   errorAtField,
   isReadOfKey,
@@ -18,6 +18,7 @@ import {
   valueAfterCall,
 } from '../formats/event.ts';
 import {
+  type FieldMap,
   type Fields,
   isFields,
   isMetadata,
@@ -56,6 +57,9 @@ interface Scanned {
   readonly isUnambiguous: boolean;
   /** The fields of clients' events that have no role. */
   readonly furtherFields: readonly string[];
+  /** As in `HistoryLayout`. */
+  readonly fields: FieldMap;
+  readonly isTorn: boolean;
 }
 
 export function scanJsonl(chunks: Iterable<Uint8Array>): Scanned {
@@ -155,19 +159,6 @@ function keysOfCalls({ process, type, f, functions, key, keys = [], value }: Col
   return keyed ? (keyless ? 'irregular' : 'all') : 'none';
 }
 
-function hasUnreadResults({ process, type, f, functions, value, values }: Columns): boolean {
-  if (!functions.some(isEffect)) return false;
-  const valueAt = (event: number): unknown =>
-    value[event] === nothing ? null : values === undefined ? value[event] : values[value[event] as number];
-  const calls: number[] = [];
-  return process.some((who, event) => {
-    if (who >= 0 && type[event] === typeInvoke) calls[who] = event;
-    return (
-      who >= 0 && type[event] === typeOk && isUnreadResult(functions[f[event] as number], valueAt(calls[who] as number), valueAt(event))
-    );
-  });
-}
-
 function readsOnlyNull({ type, f, functions, value }: Columns): boolean {
   const isRead = functions.map((name) => needsValue('ok', name));
   let hasRead = false;
@@ -242,7 +233,20 @@ export class ColumnReader {
     const warnings = [...(isTorn ? [tornLine(this.lineNumber)] : []), ...this.times.warnings];
     const history = { ...built, warnings };
     const furtherFields = this.scanner.otherFields.strings.filter((name, i) => this.fieldsOfClients.has(i) && roleOf(name) !== 'final');
-    return { history, isUnambiguous: this.isUnambiguous(history), furtherFields };
+    return { history, isUnambiguous: this.isUnambiguous(history), furtherFields, fields: this.fieldsOf(built.columns), isTorn };
+  }
+
+  private fieldsOf({ keys = [], time }: Columns): FieldMap {
+    const final = this.scanner.otherFields.strings.find((name) => roleOf(name) === 'final');
+    return {
+      process: 'process',
+      type: 'type',
+      f: 'f',
+      value: 'value',
+      ...(keys.some((key) => key !== '') && !this.scanner.hasPairs ? { key: 'key' } : {}),
+      ...(time === undefined ? {} : { time: 'time' }),
+      ...(final === undefined ? {} : { final }),
+    };
   }
 
   private noteValueless(f: number, type: number): void {
@@ -260,7 +264,6 @@ export class ColumnReader {
     )
       return false;
     if (this.scanner.otherFields.strings.some(mayBeResult) && readsOnlyNull(columns)) return false;
-    if (hasUnreadResults(columns)) return false;
     const keys = keysOfCalls(columns);
     const matters = (name: string): boolean => {
       const role = roleOf(name);
@@ -351,6 +354,8 @@ export interface ColumnHistory extends Partial<DeprecatedColumnFields> {
   readonly warnings: readonly string[];
   /** The initial value of every key, if the format defines it. */
   readonly init?: unknown;
+  /** The file is EDN, so Jepsen's conventions apply. */
+  readonly isJepsen?: boolean;
 }
 
 /** Columns that grow event by event. Values are stored as numbers until one is not a number; then all become indexes into a table. */

@@ -1,6 +1,6 @@
 /** Tables with a header row, and one event or one operation in each further row. Papa Parse splits them into cells. */
 import { asJson, Edn } from '../formats/edn.ts';
-import { mustFit, ParseError, type Unit } from '../formats/event.ts';
+import { excerpt, mustFit, ParseError, type Unit } from '../formats/event.ts';
 import { type FieldMap, type Fields, listed, plainName, type Role, roleOf, roles } from '../formats/fields.ts';
 import { parseExactJson } from '../formats/json.ts';
 import { typeOf } from '../formats/operations.ts';
@@ -13,6 +13,7 @@ const headerLinesLimit = 20;
 const headerCharactersLimit = 2 ** 16;
 /** A history needs at least a process, a type and an operation. */
 const leastColumns = 3;
+const valueRoles: readonly (Role | undefined)[] = ['value', 'input', 'output', 'seen'];
 
 interface Header {
   readonly line: number;
@@ -39,6 +40,36 @@ export function findHeader(text: string, fields: FieldMap = {}): Header | undefi
 /** `onRow` is called before each row, and may throw to stop reading. Throws ParseError. */
 export function readCsv(whole: string, options: RecordOptions, onRow: (line: number) => void): RecordedHistory {
   const text = whole.replace(/\r{1,2}\n/g, '\n');
+  try {
+    return readTable(text, options, onRow, new Numerals());
+  } catch (error) {
+    if (!(error instanceof LossyNumber)) throw error;
+    const history = readTable(text, options, onRow, undefined);
+    return { ...history, warnings: [`the values are read as text, because ${error.message}`, ...history.warnings] };
+  }
+}
+
+class LossyNumber extends Error {}
+
+/**
+ * The columns of values hold numbers only if that loses nothing. They share one type, because reads are compared with writes. Each column
+ * and operation may print numbers in its own way, as when a client writes `1` and the database answers `1.0`.
+ */
+class Numerals {
+  private readonly cells = new Map<string, Map<number, string>>();
+
+  /** Throws LossyNumber. */
+  add(source: string, cell: string, number: number): void {
+    if (Math.abs(number) > Number.MAX_SAFE_INTEGER) throw new LossyNumber(`${excerpt(cell)} is no exact number`);
+    const cells = this.cells.get(source) ?? new Map<number, string>();
+    const earlier = cells.get(number) ?? cell;
+    if (earlier !== cell) throw new LossyNumber(`${excerpt(earlier)} and ${excerpt(cell)} would be the same number`);
+    this.cells.set(source, cells.set(number, cell));
+  }
+}
+
+/** Without `numerals`, a value that looks like a number is text. */
+function readTable(text: string, options: RecordOptions, onRow: (line: number) => void, numerals: Numerals | undefined): RecordedHistory {
   const header = findHeader(text, options.fields);
   if (header === undefined)
     throw new ParseError('malformed-csv', 'expected a header row such as process,type,f,key,value, separated by , ; | or tabs', 1, 1);
@@ -59,7 +90,10 @@ export function readCsv(whole: string, options: RecordOptions, onRow: (line: num
       for (let at = unit.text.indexOf('\n'); at !== -1; at = unit.text.indexOf('\n', at + 1)) line += 1;
       from = cursor;
       if (table === undefined) table = new Table(cells, options.fields ?? {}, unit.line, header.delimiter === ';');
-      else if (table.isData(cells)) reader.add(table.recordOf(cells, unit), unit);
+      else if (table.isData(cells)) {
+        reader.add(table.recordOf(cells, unit, numerals), unit);
+        for (const i of table.unnamed) if (cells[i]?.trim()) options.onField?.(`column-${i + 1}`, cells[i], undefined, unit.line);
+      }
     },
   });
   const history = reader.end();
@@ -72,6 +106,8 @@ function roleIn(fields: FieldMap, name: string): Role | undefined {
 }
 
 class Table {
+  /** The positions of the columns without a name. */
+  readonly unnamed: readonly number[];
   private readonly names: readonly string[];
   private readonly roles: readonly (Role | undefined)[];
   /** The names in their plain spelling, if the table is Faultline's own export. */
@@ -83,6 +119,7 @@ class Table {
     this.hasDecimalCommas = hasDecimalCommas;
     const names = header.map((name) => name.trim());
     this.names = names.slice(0, names.findLastIndex((name) => name !== '') + 1);
+    this.unnamed = this.names.flatMap((name, i) => (name === '' ? [i] : []));
     this.roles = this.names.map((name) => roleIn(fields, name));
     const named = names.filter((name) => name !== '');
     if (named.some((name) => typeOf(name) === 'invoke') && named.some((name) => /^\d+$/.test(name)))
@@ -102,14 +139,21 @@ class Table {
     return cells.some((cell) => cell.trim() !== '') && this.names.some((name, i) => name !== cells[i]?.trim());
   }
 
-  recordOf(cells: readonly string[], unit: Unit): Fields {
+  recordOf(cells: readonly string[], unit: Unit, numerals: Numerals | undefined): Fields {
     const { names, exported } = this;
     if (cells.length < names.length || cells.slice(names.length).some((cell) => cell.trim() !== '')) {
       const message = `expected ${names.length} cells, as in the header, got ${cells.length}; write empty cells too, and quote a cell that contains the separator`;
       throw new ParseError('malformed-csv', message, unit.line, 1);
     }
     if (exported !== undefined) return exportedRecord((name) => cells[exported.indexOf(name)] ?? '');
-    const valueAt = (i: number): unknown => cellAs(this.roles[i], (cells[i] ?? '').trim(), this.hasDecimalCommas);
+    const operation = cells[this.roles.indexOf('f')]?.trim().toLowerCase();
+    const valueAt = (i: number): unknown => {
+      const cell = (cells[i] ?? '').trim();
+      const value = cellAs(this.roles[i], cell, this.hasDecimalCommas);
+      if (typeof value !== 'number' || !valueRoles.includes(this.roles[i])) return value;
+      numerals?.add(`${i} ${operation}`, cell, value);
+      return numerals === undefined ? cell : value;
+    };
     return Object.fromEntries(names.flatMap((name, i) => (name === '' ? [] : [[name, valueAt(i)]])));
   }
 }

@@ -48,7 +48,8 @@ export function readHistoryFile(path: string, { format, ...options }: FileOption
 /** A long file of JSON lines or EDN as columns. Undefined if it is short, or needs `readHistoryFile`, also to report an error. */
 export function readLongHistory(path: string, options: FileOptions = {}): ColumnHistory | undefined {
   const edn = openLongEdn(path, options, longFileBytes);
-  return edn === undefined ? readLongFile(longFileChunks(path, options), undefined, options.onField) : readEdnColumns(edn, options);
+  if (edn !== undefined) return readEdnColumns(edn, options);
+  return readLongFile(longFileChunks(path, options), undefined, options.onField, options);
 }
 
 /** The bytes for `readLongFile`. Empty if the file is short or can be read only once, or if the options need `readHistoryFile`. */

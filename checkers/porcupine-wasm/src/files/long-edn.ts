@@ -3,7 +3,7 @@ import { nothing, typeOk } from '../columns/columns.ts';
 import { type ColumnHistory, ColumnReader } from '../columns/index.ts';
 import { EdnRecords, sortSet } from '../formats/edn-records.ts';
 import type { SetPlace } from '../formats/edn-to-json.ts';
-import { ParseError, pairsWarning, type Unit } from '../formats/event.ts';
+import { ParseError, pairsWarning, tornEnd, type Unit } from '../formats/event.ts';
 import { decidingEvents, isIndependent } from '../formats/independent.ts';
 import { parseEdnRecord } from '../formats/jepsen-log.ts';
 import { formatOf } from '../formats/reader.ts';
@@ -100,7 +100,7 @@ function asJsonText(unit: Unit): string {
 }
 
 /** Undefined if the file has an error, or anything to doubt. */
-export function readEdnColumns(edn: LongEdn, { independent, onField }: RecordOptions): ColumnHistory | undefined {
+export function readEdnColumns(edn: LongEdn, { independent, onField, onIgnored, onLayout }: RecordOptions): ColumnHistory | undefined {
   try {
     const isJepsen = edn.origin === 'jepsen';
     const hasPairs = isJepsen && (independent ?? isIndependent(edn.firstRecords() as ParsedEvent[], true));
@@ -110,11 +110,14 @@ export function readEdnColumns(edn: LongEdn, { independent, onField }: RecordOpt
       const text = setPlace === undefined ? bytes : withSortedSet(bytes.toString('utf8', 0, length), setPlace);
       reader.line(text, 0, setPlace === undefined ? length : text.length);
     });
-    const { history, isUnambiguous, furtherFields } = reader.finish(false);
+    const { history, isUnambiguous, furtherFields, fields } = reader.finish(false);
     if (!isUnambiguous) return undefined;
     for (const name of furtherFields) onField?.(name, undefined, undefined, 1);
     const warnings = [...remarks, ...history.warnings, ...(hasPairs && independent === undefined ? [pairsWarning] : [])];
-    return { ...history, warnings, ...(!isJepsen && isOfPorcupine(history) ? { init: '' } : {}) };
+    if (remarks.length > 0) onIgnored?.(tornEnd, reader.lineNumber + 1);
+    const start = !isJepsen && isOfPorcupine(history) ? { init: '' } : {};
+    onLayout?.({ fields, order: 'lines', ...start });
+    return { ...history, warnings, ...start, isJepsen: true };
   } catch (error) {
     if (error instanceof NotPlain || error instanceof ParseError) return undefined;
     throw error;

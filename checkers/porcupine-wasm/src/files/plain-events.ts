@@ -2,9 +2,9 @@
  * The rules of `RecordReader` for records that are passed on one at a time. They cover the usual history; for anything that needs the whole
  * history, or an error message, this throws NotPlain.
  */
-import { isRefusable, isUnreadResult, mayReportFailure, reportsFailure } from '../formats/answers.ts';
+import { isRefusable, mayReportFailure, reportsFailure } from '../formats/answers.ts';
 import { asEvent, KeyKinds, pairsWarning, TimeOrder, unitAt } from '../formats/event.ts';
-import { type Fields, isFields, isStandardName, isSuccessFlag, mayBeResult, mayBeTime, roleOf } from '../formats/fields.ts';
+import { type Fields, isFields, isStandardName, isSuccessFlag, mayBeResult, mayBeTime, type Role, roleOf } from '../formats/fields.ts';
 import { decidingEvents, isIndependent, pairOf } from '../formats/independent.ts';
 import { KeyFields } from '../formats/key-fields.ts';
 import { needsValue, wordOf } from '../formats/operations.ts';
@@ -40,6 +40,7 @@ export class PlainEvents {
   private readonly waiting: [EventFields, number][] = [];
   private hasPairs: boolean | undefined;
   private keyFields: KeyFields | undefined;
+  private readonly found: Partial<Record<Role, string>> = {};
   private lastIndex = -1;
   private hasIndexes = true;
   private hasKeys: boolean | undefined;
@@ -63,6 +64,7 @@ export class PlainEvents {
   add(event: EventFields, line: number, hasFurtherField: boolean): void {
     const { process, type, index, time, node, error } = event;
     if (hasFurtherField) this.readFurtherFields(event, line);
+    if (typeof process === 'number') this.noteRoles(event);
     if (index !== undefined && !(Number.isSafeInteger(index) && (index as number) > this.lastIndex)) throw new NotPlain();
     this.lastIndex = (index as number | undefined) ?? this.lastIndex;
     this.hasIndexes &&= index !== undefined;
@@ -94,7 +96,17 @@ export class PlainEvents {
     if (options.order === undefined && timeOrder.decreases && !isOneLog()) throw new NotPlain();
     if (options.isBuiltIn === true && this.mayHaveResultField && !this.hasResult) throw new NotPlain();
     const warnings = [...timeOrder.warnings, ...(this.hasPairs === true && options.independent === undefined ? [pairsWarning] : [])];
+    options.onLayout?.({ fields: { process: 'process', type: 'type', ...this.found }, order: 'lines' });
     return { warnings, keyFields: (this.hasKeys === true ? undefined : this.keyFields?.found(warnings)) ?? [] };
+  }
+
+  private noteRoles({ f = null, key = null, value = null, time = null, final = null }: EventFields): void {
+    const { found } = this;
+    if (f !== null) found.f = 'f';
+    if (key !== null) found.key = 'key';
+    if (value !== null) found.value = 'value';
+    if (time !== null) found.time = 'time';
+    if (final !== null) found.final ??= 'final';
   }
 
   private readFurtherFields(event: EventFields, line: number): void {
@@ -109,6 +121,7 @@ export class PlainEvents {
       if (meaning !== 'final') continue;
       if (event.final !== undefined) throw new NotPlain();
       event.final = value;
+      this.found.final = name;
     }
   }
 
@@ -159,8 +172,7 @@ export class PlainEvents {
     } else if (type === 'ok') {
       this.hasResult ||= operation.isRead && event.value !== null;
       const mayBeRefused = event.value === false || (operation.isRefusable && event.error !== undefined && this.origin !== 'jepsen');
-      const isUnclear = mayBeRefused || isUnreadResult(f, call?.value, event.value);
-      if (isUnclear && this.options.isBuiltIn === true && !operation.isRead) throw new NotPlain();
+      if (mayBeRefused && this.options.isBuiltIn === true && !operation.isRead) throw new NotPlain();
     }
   }
 

@@ -1,6 +1,6 @@
 /** Streams a long file of JSON lines or EDN to a caller that stores events in its own way, without keeping any of them. */
 import { sortSet } from '../formats/edn-records.ts';
-import { mustFit, ParseError, tornLine } from '../formats/event.ts';
+import { mustFit, ParseError, tornEnd, tornLine } from '../formats/event.ts';
 import { parseExactJson } from '../formats/json.ts';
 import type { RecordOptions } from '../formats/records.ts';
 import type { ParsedEvent } from '../history.ts';
@@ -40,6 +40,7 @@ export function streamEvents(
   const events = new PlainEvents(options, edn?.origin ?? 'other', edn?.hasLines === false ? (event) => take(event, undefined) : take);
   try {
     const remarks = edn === undefined ? streamJson(path, events) : streamEdn(edn, events);
+    if (remarks.length > 0) options.onIgnored?.(tornEnd, 1);
     const { warnings, keyFields } = events.end();
     return { warnings: [...remarks, ...warnings], keyFields };
   } catch (error) {

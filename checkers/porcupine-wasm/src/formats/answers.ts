@@ -3,6 +3,7 @@ import { equal } from '../canonical.ts';
 import type { ParsedEvent } from '../history.ts';
 import { excerpt, isWrite, ParseError, valueAfterCall } from './event.ts';
 import { isFields, type Mapped, plainName, roleOf } from './fields.ts';
+import { fieldNames, words } from './spellings.ts';
 
 /** Operations that return false if they did nothing, like `compareAndSet`, `tryLock` and `offer`. */
 const refusable: ReadonlySet<string> = new Set(['cas', 'acquire', 'release', 'enqueue', 'push', 'transfer']);
@@ -13,15 +14,25 @@ export function isRefusable(f: unknown): boolean {
 
 /** A flag as languages without booleans, and tables, write it. */
 export function isFalse(flag: unknown): boolean {
-  return flag === false || flag === 0 || (typeof flag === 'string' && /^(?:false|no|0)$/i.test(flag));
+  return flag === false || flag === 0 || (typeof flag === 'string' && words.false.test(flag));
 }
 
-const noError = /^(?:"(?:ok|none|nil|<nil>|null)"|\[\]|\{\})$/i;
-const denial = /^(?:fail|err|time[ d_-]*out|reject|refus|den[yi]|abort|conflict|mismatch|false$)/i;
+/** Whether a result is, or has a field with, a word such as "timeout" or "rejected". */
+export function saysFailure(result: unknown): boolean {
+  if (isFields(result)) return Object.values(result).some(saysFailure);
+  return typeof result === 'string' && (words.failure.test(result) || words.denial.test(result));
+}
+
+/** Whether an error says that a queue is empty, as a sentence or as a name such as `ErrQueueEmpty`. */
+export function saysEmpty(error: string): boolean {
+  const spaced = error.replace(/([a-z])([A-Z])/g, '$1 $2').toLowerCase();
+  const meaningful = spaced.split(/[^a-z\d]+/).filter((word) => !words.filler.test(word));
+  return words.empty.test(meaningful.join(' '));
+}
 
 /** Whether the value of an error field is one, and not a language's way to write that there is none. */
 export function isError(error: unknown): boolean {
-  return Boolean(error) && !isFalse(error) && !noError.test(excerpt(error));
+  return Boolean(error) && !isFalse(error) && !words.noError.test(excerpt(error));
 }
 
 /** The error, result or status with which a record of the type `ok` says that its operation failed. */
@@ -29,36 +40,32 @@ export function denialIn({ record, fields, others }: Mapped): unknown {
   const { error, output, input, value } = fields;
   if (isError(error)) return error;
   const statuses = others.filter((name) => roleOf(name) === 'type').map((name) => record[name]);
-  return [output, ...statuses].find((word) => typeof word === 'string' && word !== (input ?? value) && denial.test(word));
+  return [output, ...statuses].find((word) => typeof word === 'string' && word !== (input ?? value) && saysFailure(word));
 }
-
-const errorField = /^(?:err(?:or)?(?:s|no|msg|message|code|text|type)?|exception|exc|failure)$/;
-const successField = /^(?:is)?(?:ok|success(?:ful)?|succeeded|committed)$/;
-const failureField = /^(?:is)?(?:failed|aborted|rolledback|timedout|timeout)$/;
 
 /** Jepsen's clients may add an error to an operation that took effect nevertheless. */
 export function mayReportFailure(name: string, isJepsen: boolean): boolean {
   const plain = plainName(name);
-  return successField.test(plain) || failureField.test(plain) || (!isJepsen && errorField.test(plain));
+  return fieldNames.success.test(plain) || fieldNames.failure.test(plain) || (!isJepsen && fieldNames.error.test(plain));
 }
 
 /** Whether a field of an `ok` says that the operation failed. */
 export function reportsFailure(name: string, value: unknown, isJepsen: boolean): boolean {
   if ((value ?? '') === '' || !mayReportFailure(name, isJepsen)) return false;
   const plain = plainName(name);
-  if (successField.test(plain)) return isFalse(value);
-  return failureField.test(plain) ? value === true || value === 'true' : isError(value);
+  if (fieldNames.success.test(plain)) return isFalse(value);
+  return fieldNames.failure.test(plain) ? value === true || value === 'true' : isError(value);
 }
 
-/** The built-in models read only the argument of these operations. */
-export function isEffect(f: unknown): boolean {
-  return f === 'add' || f === 'remove' || f === 'broadcast';
+/** Whether the result of a change says more than that it succeeded, like a counter's new total. */
+export function saysMoreThanSuccess(f: unknown, argument: unknown, result: unknown): boolean {
+  if (result === argument || (result ?? null) === null || (result === true && f !== 'remove')) return false;
+  return !(typeof result === 'string' && words.success.test(result)) && !equal(result, argument ?? null);
 }
 
-/** Whether the result of such an operation says more than that it succeeded, like a counter's new total. */
+/** The same for the operations whose result no built-in model reads. */
 export function isUnreadResult(f: unknown, argument: unknown, result: unknown): boolean {
-  if (!isEffect(f) || result === argument || (result ?? null) === null || (result === true && f !== 'remove')) return false;
-  return result !== 'ok' && result !== 'OK' && !equal(result, argument ?? null);
+  return (f === 'add' || f === 'remove' || f === 'broadcast') && saysMoreThanSuccess(f, argument, result);
 }
 
 /**

@@ -178,6 +178,8 @@ export class Lines implements Splitter {
   }
 }
 
+export const tornEnd = 'the incomplete end of the file';
+
 export function tornLine(line: number): string {
   return `line ${line} has no newline at its end: its writer was stopped while writing it, so the line was ignored`;
 }

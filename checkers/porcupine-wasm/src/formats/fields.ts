@@ -1,57 +1,13 @@
 /** Which field of a record means what: the usual spellings, and the user's own mapping. */
 import { errorAt, type ParseError, type Unit } from './event.ts';
+import { fieldNames, type Role, roleNames, roles } from './spellings.ts';
+
+export { type Role, roles };
 
 export type Fields = Readonly<Record<string, unknown>>;
 
-export const roles = [
-  'process',
-  'type',
-  'f',
-  'key',
-  'value',
-  'input',
-  'output',
-  'time',
-  'call',
-  'return',
-  'index',
-  'node',
-  'error',
-  'seen',
-  'final',
-] as const;
-export type Role = (typeof roles)[number];
-
 /** For each role, the name of its field or a path such as `request.key`. The empty name says that no field has this role. */
 export type FieldMap = Readonly<Partial<Record<Role, string>>>;
-
-const timeUnit = '(?:time|timestamp|ts|at)?(?:[mun]?s)?';
-
-/** Matched against `plainName`. */
-const spellings: Readonly<Record<Role, RegExp>> = {
-  process: /^(?:(?:process|proc|client|thread|worker)(?:id)?|pid)$/,
-  type: /^(?:type|event|eventtype|kind|status|outcome)$/,
-  f: /^(?:f|fn|func|function|op|operation|method|action|cmd|command)$/,
-  key: /^(?:key|k|register)$/,
-  value: /^(?:value|val|v)$/,
-  input: /^(?:input|arg|argument)$/,
-  output: /^(?:output|result|response|answer|out|res|got|ret|returnvalue)$/,
-  time: /^(?:time|timestamp|ts|t|at|when|datetime|wall|walltime|nanos|millis)(?:[mun]?s)?$/,
-  call: new RegExp(`^(?:call|called|start|started|begin|invoke|invoked)${timeUnit}$`),
-  return: new RegExp(`^(?:return|returned|end|ended|finish|finished|complete|completed)${timeUnit}$`),
-  index: /^index$/,
-  node: /^node$/,
-  error: /^(?:error|err)$/,
-  seen: /^seen$/,
-  final: /^(?:is)?final(?:read)?$/,
-};
-
-/** Fields that say how an operation was carried out, and are neither its key nor its value. */
-const metadata =
-  /^(?:attempts?|retries|host|server|replica|level|note|comment|(?:is)?final(?:read)?|(?:latency|duration|elapsed)(?:[mun]?s)?)$/;
-const successFlag = /^(?:ok|success|succeeded|swapped|applied|acquired)$/;
-/** Names that may hold a timestamp, but also a duration or a logical clock. */
-const timeLike = /time|stamp|^date|wall|mono|nanos|micros|millis|unix|^clock|^now|^epoch.|^[mun]s$|edat$/;
 
 /** A name without letter case, blanks and punctuation: `Client ID` and `client_id` are the same. */
 export function plainName(name: string): string {
@@ -60,11 +16,11 @@ export function plainName(name: string): string {
 
 export function roleOf(name: string): Role | undefined {
   const plain = plainName(name);
-  return roles.find((role) => spellings[role].test(plain));
+  return roles.find((role) => roleNames[role].test(plain));
 }
 
 export function isMetadata(name: string): boolean {
-  return metadata.test(plainName(name));
+  return fieldNames.metadata.test(plainName(name));
 }
 
 export function mayBeResult(name: string): boolean {
@@ -72,11 +28,11 @@ export function mayBeResult(name: string): boolean {
 }
 
 export function mayBeTime(name: string): boolean {
-  return timeLike.test(plainName(name)) && !isMetadata(name);
+  return fieldNames.time.test(plainName(name)) && !isMetadata(name);
 }
 
 export function isSuccessFlag(name: string): boolean {
-  return successFlag.test(plainName(name));
+  return fieldNames.result.test(plainName(name));
 }
 
 export function isFields(value: unknown): value is Fields {
@@ -135,6 +91,8 @@ export class FieldMapper {
   private readonly layouts = new Map<string, Layout>();
   /** Names in the user's mapping that no record has had so far. */
   readonly unmatched: Set<string>;
+  /** The field that each role was read from, unless it has the role's own name. */
+  readonly renamed: Partial<Record<Role, string>> = {};
 
   /** `operations`: see `RecordOptions`. */
   constructor(given: FieldMap = {}, operations: Readonly<Record<string, string>> = {}) {
@@ -155,6 +113,7 @@ export class FieldMapper {
       const value = Object.hasOwn(record, name) ? record[name] : name.split('.').reduce(child, record);
       if (value === undefined) continue;
       fields[role] = role === 'f' && this.operations.size > 0 ? (this.operations.get(operationName(value)) ?? value) : value;
+      if (name !== role) this.renamed[role] ??= name;
       if (this.hasGiven) this.unmatched.delete(name);
     }
     return { record, fields, others: layout.others };
@@ -182,6 +141,16 @@ function mustShareTimeUnit(names: readonly string[], unit: Unit): void {
     throw errorAt(unit, 0, 'bad-time', `expected call and return times in one unit, got ${listed(names)}; convert one of them`);
 }
 
+/** The fields beside those that paths lead to, such as `body.ttl` beside `body.value`. */
+export function* besidePaths(parent: unknown, paths: readonly string[], prefix = ''): Generator<[path: string, value: unknown]> {
+  for (const [name, value] of typeof parent === 'object' && parent !== null ? Object.entries(parent) : []) {
+    const path = prefix + name;
+    if (paths.includes(path)) continue;
+    if (paths.some((longer) => longer.startsWith(`${path}.`))) yield* besidePaths(value, paths, `${path}.`);
+    else if (prefix !== '') yield [path, value];
+  }
+}
+
 function operationName(name: unknown): string {
   return typeof name === 'object' ? '' : String(name).trim().replace(/^:/, '').toLowerCase();
 }
@@ -193,7 +162,7 @@ function child(parent: unknown, name: string): unknown {
 /** The role's own name wins over other spellings. Empty if no field has the role. */
 function nameFor(role: Role, names: readonly string[], unit: Unit): string {
   if (names.includes(role)) return role;
-  const spelled = names.filter((name) => spellings[role].test(plainName(name)));
+  const spelled = names.filter((name) => roleNames[role].test(plainName(name)));
   const own = spelled.filter((name) => plainName(name) === role);
   const candidates = own.length > 0 ? own : spelled;
   if (candidates.length <= 1) return candidates[0] ?? '';

@@ -19,4 +19,4 @@ export {
   type ParseOptions,
   parseHistory,
 } from './reader.ts';
-export { type RecordedHistory, type RecordOptions, readRecords } from './records.ts';
+export { type HistoryLayout, type RecordedHistory, type RecordOptions, readRecords } from './records.ts';

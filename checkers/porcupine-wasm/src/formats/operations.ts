@@ -2,6 +2,7 @@
 import { isError } from './answers.ts';
 import { errorAt, excerpt, type Unit } from './event.ts';
 import { type FieldMapper, isFields, isSuccessFlag, listed, type Mapped, missingField, plainName } from './fields.ts';
+import { typeNames, words } from './spellings.ts';
 import { timeOf } from './times.ts';
 
 const withArgument: ReadonlySet<unknown> = new Set([
@@ -33,11 +34,8 @@ export function wordOf(name: unknown): unknown {
   return typeof name === 'string' ? name.trim().replace(/^:/, '').toLowerCase() : name;
 }
 
-/** `error` and `failed` are missing on purpose: they do not say whether the operation may have taken effect. */
 const typeWords: ReadonlyMap<unknown, string> = new Map(
-  Object.entries({ invoke: ['invocation'], ok: ['success'], fail: [], info: ['unknown', 'timeout', 'open', 'pending'] }).flatMap(
-    ([type, words]) => [type, ...words].map((word) => [word, type] as const),
-  ),
+  Object.entries(typeNames).flatMap(([type, names]) => [type, ...names].map((name) => [name, type] as const)),
 );
 
 /** The standard name of an event type; an unknown one is returned as it is. */
@@ -49,19 +47,15 @@ export function isOperationRecord({ fields }: Mapped): boolean {
   return (fields.call !== undefined || fields.return !== undefined) && typeOf(fields.type) !== 'invoke';
 }
 
-const failureWord = /^(?:fail|err|time[ d_-]*out|unknown|info)/i;
-const statusWord = new RegExp(`^(?:ok|success)$|${failureWord.source}`, 'i');
-
 /** The invocation and the completion of an operation record. An operation without a return time has an unknown outcome. */
 export function eventsOfOperation(mapped: Mapped, mapper: FieldMapper, unit: Unit): readonly [Mapped, Mapped] {
   const { record, others, fields } = flattened(mapped, mapper, unit);
   const { call, return: returned, type, value, input, output, error, seen, index: _, ...common } = fields;
   if (call === undefined) throw missingField('call', 'the call time of the operation', record, unit);
   const hasReturned = returned !== undefined && returned !== null && returned !== -1 && !isNever(returned);
-  // Go and JavaScript write an error object as `{}`, and other programs write that for no error.
-  if (type === undefined && isFields(error) && Object.keys(error).length === 0)
-    throw missingField('type', 'the outcome ok, fail or info for an operation with the error {}', record, unit);
-  const outcome = typeOf(type ?? (hasReturned && !isError(wordOf(error)) ? 'ok' : 'info'));
+  // Go and JavaScript write an error object as `{}`.
+  const hasError = isFields(error) || isError(wordOf(error));
+  const outcome = typeOf(type ?? (hasReturned && !hasError ? 'ok' : 'info'));
   const isKnown = outcome === 'ok' || outcome === 'fail';
   if (!hasReturned && (outcome === 'ok' || (returned === undefined && type === undefined && (output ?? '') !== '')))
     throw missingField('return', 'the return time of an operation that has a result', record, unit);
@@ -72,7 +66,9 @@ export function eventsOfOperation(mapped: Mapped, mapper: FieldMapper, unit: Uni
   }
   const isRead = withResult.has(wordOf(common.f));
   // A column called `result` may hold the outcome. A read without another field for its value may have read such a word.
-  const isStatus = typeof output === 'string' && (isRead ? value !== undefined && statusWord.test(output) : failureWord.test(output));
+  const says = (word: RegExp): boolean => typeof output === 'string' && word.test(output);
+  const isBad = says(words.failure) || says(words.unknown);
+  const isStatus = isRead ? value !== undefined && (isBad || says(words.success)) : isBad;
   if (type === undefined && outcome === 'ok' && isStatus && output !== (input ?? value))
     throw missingField('type', `the outcome ok, fail or info for an operation with the result ${excerpt(output)}`, record, unit);
   // An empty cell of a table is null, and must not hide the value in another column.

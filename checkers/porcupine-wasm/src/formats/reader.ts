@@ -1,6 +1,6 @@
 import { EdnForms } from './edn.ts';
 import { EdnRecords } from './edn-records.ts';
-import { Lines, ParseError, parseJson, type Splitter, tornLine, type Unit } from './event.ts';
+import { Lines, ParseError, parseJson, type Splitter, tornEnd, tornLine, type Unit } from './event.ts';
 import { type Fields, isFields, listed, type Role, roleOf } from './fields.ts';
 import { isBareOperation, isJepsenLog, JepsenLog, mayBeCut } from './jepsen-log.ts';
 import { parseExactJson } from './json.ts';
@@ -98,6 +98,7 @@ export class HistoryReader {
     const { warning, last } = parser.splitter.end();
     const torn = last === undefined || this.readLast(last, reading) ? warning : tornLine(last.line);
     const history = reading.records.end();
+    if (torn !== undefined) this.options.onIgnored?.(tornEnd, last?.line ?? (history.lines.at(-1) ?? 0) + 1);
     const warnings = [...(torn === undefined ? [] : [torn]), ...this.ignoredLines(), ...this.notes, ...history.warnings];
     if (torn === undefined || format !== 'jepsen-log' || !/:ok\s/i.test(last?.text ?? '')) return { ...history, format, warnings };
     const incomplete = `the result in line ${last?.line} may be cut off and was not checked; if the line is complete, end it with a newline`;
@@ -154,6 +155,7 @@ export class HistoryReader {
     if (wrapped === undefined) return records.add(parsed, unit);
     const { name, items, others } = wrapped;
     if (others.length > 0) this.notes.push(`the history is read from ${listed([name])}; the fields ${listed(others)} are ignored`);
+    for (const other of others) this.options.onField?.(other, (parsed as Fields)[other], undefined, unit.line);
     const units = unitsOfArray(unit, name, items.length);
     for (const [i, item] of items.entries()) records.add(item, units[i] ?? unit);
   }

@@ -1,10 +1,11 @@
 /** Turns records into a history. A record is a JSON object, an EDN map, a row of a table or a line of a log: all formats end here. */
 
+import { equal } from '../canonical.ts';
 import type { ParsedEvent } from '../history.ts';
 import { exampleOperationsLimit } from '../history.ts';
 import type { Model } from '../model.ts';
 import { isBuiltIn } from '../models/index.ts';
-import { denialIn, inLines, isFalse, isRefusable, reconcileAnswers, reportsFailure } from './answers.ts';
+import { denialIn, inLines, isFalse, isRefusable, reconcileAnswers, reportsFailure, saysMoreThanSuccess } from './answers.ts';
 import {
   asEvent,
   errorAt,
@@ -19,6 +20,7 @@ import {
   unitAt,
 } from './event.ts';
 import {
+  besidePaths,
   type FieldMap,
   FieldMapper,
   isFields,
@@ -30,6 +32,7 @@ import {
   mayBeResult,
   mayBeTime,
   missingField,
+  type Role,
 } from './fields.ts';
 import { asWritten, isData, mustBeData } from './in-memory.ts';
 import { splitIndependent } from './independent.ts';
@@ -44,10 +47,14 @@ export interface RecordOptions {
   readonly fields?: FieldMap;
   /** For the name of an operation, the name under which it is read. The empty name skips its records. */
   readonly operations?: Readonly<Record<string, string>>;
-  /** Called for each field of a client's event that has no role. The reader of columns knows only the name. May throw ParseError. */
+  /** Called for each field of a client's event that is not read. The reader of columns knows only the name. May throw ParseError. */
   readonly onField?: (name: string, value: unknown, event: ParsedEvent | undefined, line: number) => void;
   /** Called for each field with which an `ok` says that it failed, unless the reader takes it as the result. May throw ParseError. */
-  readonly onFailedOk?: (name: string, value: unknown, line: number) => void;
+  readonly onFailedOk?: (name: string, value: unknown, line: number, event?: ParsedEvent) => void;
+  /** Called for an incomplete last record, which is left out. A reader of long files may not know its line. May throw ParseError. */
+  readonly onIgnored?: (what: string, line: number) => void;
+  /** Called when the whole history has been read. */
+  readonly onLayout?: (layout: HistoryLayout) => void;
   /** What orders the events if their times contradict their lines. Default: both orders must give the same verdict. */
   readonly order?: 'lines' | 'time';
   /** The model that will check the history. The operations of a built-in model may have any letter case, and the result false. */
@@ -62,10 +69,21 @@ export interface RecordOptions {
   readonly mayLackInvocations?: boolean;
 }
 
+export interface HistoryLayout {
+  /** The field of each role that the history has. `index`, `node`, `error` and `seen` are listed only if they have another name. */
+  readonly fields: FieldMap;
+  /** `both`: the times contradict the lines, so each order is checked. */
+  readonly order: 'lines' | 'time' | 'both';
+  /** The initial value of every key, if the format defines it. */
+  readonly init?: unknown;
+}
+
 export interface RecordedHistory extends Located {
   readonly warnings: readonly string[];
   /** The initial value of every key, if the format defines it. */
   readonly init?: unknown;
+  /** The format is EDN or a log of Jepsen, so Jepsen's conventions apply. */
+  readonly isJepsen?: boolean;
   /** The records have no outcome, so each that returned without an error counts as `ok`. */
   readonly assumesSuccess?: true;
   /** What the file leaves open. `checkParsed` gives no verdict that depends on it. */
@@ -103,6 +121,7 @@ const numberedOperation = (f: number): string =>
   `expected a record with call and return times to name its operation, got the number ${f}; replace each number by a name such as "get", "put" or "append"`;
 
 const required = ['process', 'type', 'f'] as const;
+const listedRoles: readonly Role[] = [...required, 'key', 'value', 'input', 'output', 'time', 'call', 'return', 'final'];
 
 export class RecordReader {
   readonly events: ParsedEvent[] = [];
@@ -124,12 +143,17 @@ export class RecordReader {
   private firstCompletion: Unit | undefined;
   /** Whether any record has a field that can say how an operation ended. */
   private hasEnding = false;
+  private readonly found: Partial<Record<Role, string>> = {};
+  /** The fields that the user has named, if one of them is nested. */
+  private readonly paths: readonly string[] | undefined;
 
   constructor(options: RecordOptions, origin: Origin) {
     this.options = options;
     this.origin = origin;
     this.mapper = new FieldMapper(options.fields, options.operations);
     this.nestedMapper = new FieldMapper({}, options.operations);
+    const paths = Object.values(options.fields ?? {});
+    this.paths = paths.some((path) => path.includes('.')) ? paths : undefined;
     this.isBuiltIn = options.isBuiltIn ?? (options.model !== undefined && isBuiltIn(options.model));
   }
 
@@ -151,6 +175,8 @@ export class RecordReader {
     }
     if (isFault ? !isOperationRecord(mapped) : !this.hasOperationRecords) this.addEvent(mapped, isFault, unit);
     else if (!isFault) for (const event of eventsOfOperation(mapped, this.nestedMapper, unit)) this.addEvent(event, false, unit);
+    const event = this.events.at(-1);
+    if (!isFault && event !== undefined) this.noteRoles(mapped, event, unit.line);
   }
 
   end(): RecordedHistory {
@@ -179,6 +205,7 @@ export class RecordReader {
     const isResultMapped = (options.fields?.value ?? options.fields?.output) !== undefined;
     const resultFields = this.isBuiltIn && !isResultMapped ? possibleResults(events) : [];
     const doubts = {
+      ...this.doubtOfClock(),
       ...(resultFields.length === 0 ? {} : { resultFields }),
       ...(byTime === undefined ? {} : { byTime }),
       ...(valuelessLines.length === 0 || origin === 'memory' ? {} : { valuelessLines }),
@@ -187,13 +214,33 @@ export class RecordReader {
     };
     const isPorcupine = (origin === 'porcupine' || (first !== undefined && isNested(first))) && events.every(isOfPorcupine);
     const outcomes = this.hasOperationRecords && first?.fields.type === undefined ? { assumesSuccess: true as const } : {};
+    const start = isPorcupine ? { init: '' } : {};
+    const order = this.hasOperationRecords ? 'time' : (options.order ?? 'lines');
+    const fields = { ...this.found, ...this.mapper.renamed };
+    options.onLayout?.({ fields, order: byTime === undefined ? order : 'both', ...start });
     return {
+      ...(origin === 'jepsen' || origin === 'porcupine' ? { isJepsen: true } : {}),
       ...ordered,
       ...outcomes,
       warnings,
-      ...(isPorcupine ? { init: '' } : {}),
+      ...start,
       ...(Object.keys(doubts).length === 0 ? {} : { doubts }),
     };
+  }
+
+  /** `event` is the last one that came from the record. A field with a role is unread if another field has taken its place. */
+  private noteRoles({ record, fields }: Mapped, event: ParsedEvent, line: number): void {
+    for (const role of listedRoles) if ((fields[role] ?? null) !== null) this.found[role] ??= role;
+    const { onField } = this.options;
+    if (onField === undefined || fields === record) return;
+    const note = (role: Role): void => {
+      if ((fields[role] ?? null) !== null) onField(this.mapper.renamed[role] ?? role, fields[role], event, line);
+    };
+    if (this.paths !== undefined) for (const [path, value] of besidePaths(record, this.paths)) onField(path, value, event, line);
+    for (const role of this.hasOperationRecords ? (['time'] as const) : (['call', 'return'] as const)) note(role);
+    if (event.type !== 'ok' || (fields.value ?? null) === null || !isData(fields.output) || !isData(fields.value)) return;
+    if (saysMoreThanSuccess(event.f, event.value, fields.output)) note('output');
+    else if (needsValue('ok', event.f) && !equal(event.value, fields.value)) note('value');
   }
 
   private isSkipped({ fields }: Mapped): boolean {
@@ -228,7 +275,7 @@ export class RecordReader {
     // Each of several joined logs counts from 0, and a program's array is its own order.
     if (this.options.order !== undefined || this.origin === 'memory') delete event['index'];
     const parsed = asEvent(event, unit);
-    if (!isFault && parsed.type === 'ok') this.noteFailures(mapped, parsed.f, unit);
+    if (!isFault && parsed.type === 'ok') this.noteFailures(mapped, parsed, unit);
     if (!isFault) for (const name of others) if (!isSuccessFlag(name)) this.options.onField?.(name, record[name], parsed, unit.line);
     if (parsed.f === 'drain' && this.origin === 'jepsen' && this.isBuiltIn && this.options.model !== undefined) mustBeOrdered(parsed, unit);
     if (this.firstCompletion !== undefined && !isFault) this.addInvocationOf(parsed, this.firstCompletion, unit, exactTime);
@@ -260,14 +307,16 @@ export class RecordReader {
     throw errorAt(unit, 0, 'unclear-result', `expected an ok to report no failure, got ${excerpt(denial)}; ${remedy}`);
   }
 
-  private noteFailures({ record, fields, others }: Mapped, f: string, { line }: Unit): void {
+  private noteFailures({ record, fields, others }: Mapped, event: ParsedEvent, { line }: Unit): void {
     const { onFailedOk } = this.options;
     if (onFailedOk === undefined) return;
     const isJepsen = this.origin === 'jepsen';
-    if (reportsFailure('error', fields.error, isJepsen)) onFailedOk('error', fields.error, line);
+    if (reportsFailure('error', fields.error, isJepsen)) onFailedOk('error', fields.error, line, event);
     for (const name of others) {
-      const isResult = this.isBuiltIn && isRefusable(f) && isSuccessFlag(name);
-      if (!isResult && reportsFailure(name, record[name], isJepsen)) onFailedOk(name, record[name], line);
+      const isResult = this.isBuiltIn && isRefusable(event.f) && isSuccessFlag(name);
+      if (isResult) continue;
+      if (reportsFailure(name, record[name], isJepsen)) onFailedOk(name, record[name], line, event);
+      else if (isSuccessFlag(name) && isFalse(record[name])) this.options.onField?.(name, record[name], event, line);
     }
   }
 
@@ -320,6 +369,15 @@ export class RecordReader {
     return fields.found(warnings);
   }
 
+  /** If all operations overlap, nearly any answers are valid. A single client keeps its own order. */
+  private doubtOfClock(): Pick<Doubts, 'incomplete'> {
+    const { events, times } = this;
+    const isByTime = this.hasOperationRecords || this.options.order === 'time';
+    if (!isByTime || events.length <= 2 * exampleOperationsLimit || times.some((time) => time !== times[0])) return {};
+    if (events.every(({ process }) => process === events[0]?.process)) return {};
+    return { incomplete: `the times do not order the operations, because all are ${times[0]}; record them with a finer clock` };
+  }
+
   private ordered(history: Located, warnings: string[]): Located & { readonly byTime?: Located } {
     const { events, lines } = history;
     const { times, rules } = this;
@@ -345,10 +403,6 @@ export class RecordReader {
       const why = order === 'time' ? 'to order the events by time' : 'because the times seem to contradict the order of lines';
       const message = `expected a time as a number or in ISO 8601, ${why}; name its field with --field time=NAME, or use --order lines`;
       throw new ParseError('bad-time', message, lines[timeless] ?? 1, 1);
-    }
-    if (events.length > 2 * exampleOperationsLimit && times.every((time) => time === times[0])) {
-      const message = `expected times that order the operations, but all are ${times[0]}; record them with a finer clock`;
-      throw new ParseError('bad-time', message, lines[0] ?? 1, 1);
     }
     const { lostTies, ...byTime } = sortByTime(history, times);
     if (order === undefined) warnings.unshift(...rules.times.warnings);

@@ -56,6 +56,7 @@ export function checkCommand(): Command {
       collect,
     )
     .option('--skip-field <name>', 'a field of the history files that does not matter; repeatable', collect)
+    .option('--strict', 'refuse a history file with a field, a result or an operation that is not read')
     .option(
       '--empty-error <text>',
       'an error with which a failed dequeue in total-queue histories says that the queue is empty; repeatable',
@@ -114,6 +115,7 @@ const onlyForHistories = [
   'field',
   'operation',
   'skipField',
+  'strict',
   'emptyError',
   'order',
   'independent',

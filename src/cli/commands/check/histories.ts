@@ -13,6 +13,7 @@ import {
   messageOf,
   type Outcome,
   parseConsistency,
+  readingLines,
   unansweredDequeues,
   type Verdict,
   worstOutcome,
@@ -52,6 +53,7 @@ export interface FileFlags {
   readonly field?: readonly string[];
   readonly operation?: readonly string[];
   readonly skipField?: readonly string[];
+  readonly strict?: boolean;
   readonly emptyError?: readonly string[];
   readonly order?: string;
   readonly independent?: string;
@@ -84,7 +86,7 @@ export async function checkFiles(paths: readonly string[], flags: FileFlags, rep
       errors.push({ file, code: error.code, message: error.message, at });
     }
   }
-  if (clientsOfFiles.length === paths.length) refuseClientLogs(clientsOfFiles);
+  if (clientsOfFiles.length === paths.length) warnOfClientLogs(clientsOfFiles);
   const worst = worstOutcome(histories.map(({ checked }) => outcomes[checked.verdict]));
   const [error] = errors.map(({ code, message, at }) => ({ code, message, at }));
   const outcome = error === undefined || worst === 'violation' ? worst : 'broken';
@@ -105,19 +107,22 @@ export async function checkFiles(paths: readonly string[], flags: FileFlags, rep
         ...errors.map(({ file, code }) => `refused  ${file}  ${code}`),
       ].join('\n'),
   });
-  const results = histories.map(({ file, checked }) => ({ file, model: checked.model, result: asResult(checked) }));
+  const results = histories.map(({ file, checked }) => ({
+    file,
+    model: checked.model,
+    result: asResult(checked),
+    reading: readingLines(checked.reading),
+  }));
   for (const { file } of page) if (file !== undefined) writeReport(file, renderHistories({ format: 1, histories: results }));
   return exitCode;
 }
 
 /** The log of one client lacks the writes of the others, so neither a pass nor a violation of it says anything about the system. */
-function refuseClientLogs(clientsOfFiles: readonly ReadonlySet<unknown>[]): void {
+function warnOfClientLogs(clientsOfFiles: readonly ReadonlySet<unknown>[]): void {
   const all = new Set(clientsOfFiles.flatMap((clients) => [...clients]));
   if (all.size < clientsOfFiles.length || clientsOfFiles.some(({ size }) => size !== 1)) return;
-  const found = 'check: expected a whole history in each file, but each has a single client, and no two have the same';
-  const remedy =
-    'join the logs of one test (with cat, or JSON arrays with jq -s add) and use --order time; check separate tests one by one';
-  throw badInput('bad-history', `${found}; ${remedy}`);
+  const found = 'each file has a single client, and was checked as a test of its own';
+  warn('check', `${found}; if they are the logs of one test, join them and use --order time`);
 }
 
 /** As the checker of a run would return it. */
@@ -156,6 +161,7 @@ function optionsOf({
   field = [],
   operation,
   skipField,
+  strict,
   emptyError,
   order,
   independent,
@@ -181,6 +187,7 @@ function optionsOf({
     fields: parseFields(field),
     operations: operation === undefined ? undefined : Object.fromEntries(operation.map(parseOperation)),
     skipFields: skipField,
+    strict,
     emptyErrors: emptyError,
     order: oneOf('order', order, ['lines', 'time']),
     independent: independent === undefined ? undefined : oneOf('independent', independent, ['yes', 'no']) === 'yes',
@@ -212,7 +219,7 @@ function warn(at: string, message: string): void {
 }
 
 function asJson(file: string, checked: HistoryCheck): object {
-  const { model, verdict, reason, operations, ms, partitions, findings, warnings, minimum, hint, data } = checked;
+  const { model, verdict, reason, operations, ms, partitions, findings, warnings, minimum, hint, data, reading } = checked;
   return {
     file,
     model,
@@ -224,12 +231,12 @@ function asJson(file: string, checked: HistoryCheck): object {
     ...levelsOf(checked),
     ...(findings.length === 0 ? {} : { findings }),
     ...(warnings.length === 0 ? {} : { warnings }),
-    ...defined({ minimum, hint, data }),
+    ...defined({ minimum, hint, data, reading }),
   };
 }
 
 function formatHistory(file: string, checked: HistoryCheck): string {
-  const { verdict, operations, ms, reason, findings, minimum, hint } = checked;
+  const { verdict, operations, ms, reason, findings, minimum, hint, reading } = checked;
   const below = [
     ...(reason === undefined ? [] : [reason]),
     ...findingLines(findings),
@@ -237,6 +244,7 @@ function formatHistory(file: string, checked: HistoryCheck): string {
     ...summaryLines(asResult(checked)),
     ...(minimum?.text ?? []),
     ...(hint === undefined ? [] : [hint]),
+    ...readingLines(reading),
   ];
   return [
     `${verdict.padEnd(8)} ${file}  ${operations} ${operations === 1 ? 'operation' : 'operations'}, ${ms} ms`,

@@ -38,7 +38,7 @@ void startPage<CheckedHistories>({
   command: 'faultline check FILE --reporter html',
 });
 
-function CheckedHistory({ history: { file, model, result } }: { readonly history: History }): VNode {
+function CheckedHistory({ history: { file, model, result, reading = [] } }: { readonly history: History }): VNode {
   const { verdict, reason, findings, counts = {} } = result;
   const [first] = findings;
   const headline = first === undefined ? (reason ?? (verdict === 'valid' ? 'no violation was found' : verdict)) : describeFinding(first);
@@ -48,6 +48,11 @@ function CheckedHistory({ history: { file, model, result } }: { readonly history
         <p class="lede">
           <code>{readable(file)}</code>, as {readable(model)}. {[...levelLines(result), ...summaryLines(result)].join(' ')}
         </p>
+        {reading.map((line) => (
+          <p class="lede" key={line}>
+            {readable(capitalize(line))}.
+          </p>
+        ))}
         <ul class="chips" aria-label="Counts">
           {Object.entries(counts)
             .filter(([, count]) => count > 0)

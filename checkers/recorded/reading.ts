@@ -1,0 +1,180 @@
+/** Notes how a history is read and what is left unread. The literal reading decides, so this is all that warns of a misunderstanding. */
+import {
+  excerpt,
+  fieldNames,
+  type HistoryLayout,
+  isMetadata,
+  listed,
+  type ParsedEvent,
+  ParseError,
+  plainName,
+  type RecordedHistory,
+  reportsFailure,
+  roles,
+  saysEmpty,
+  saysFailure,
+  saysMoreThanSuccess,
+  words,
+} from 'porcupine-wasm';
+import { defined, type HistoryReading, type Json } from '../../src/core/index.ts';
+import { changed, descriptive, type Judged, remedyFor, type Vocabulary } from './vocabulary.ts';
+
+const changes: ReadonlySet<string> = new Set([
+  'write',
+  'put',
+  'cas',
+  'append',
+  'delete',
+  'add',
+  'remove',
+  'broadcast',
+  'enqueue',
+  'push',
+  'transfer',
+  'acquire',
+  'release',
+]);
+/** These can succeed and find nothing, which libraries report by a flag or an error. */
+const lookups: readonly string[] = ['read', 'get', 'dequeue', 'pop', 'delete', 'remove'];
+/** Different names that are remembered. */
+const NAMES_MAX = 1000;
+const recordOutcome = 'record an operation without effect with the type fail, and one of unknown outcome with info';
+
+interface ReadingOptions {
+  readonly strict?: boolean;
+  readonly skipFields?: readonly string[];
+}
+
+/** The methods throw ParseError for a record that contradicts itself, and with `strict` for anything unread. */
+export class ReadingLog {
+  layout: HistoryLayout = { fields: {}, order: 'lines' };
+  /** The initial value, if the checker has chosen one that fits the history. */
+  init: unknown;
+  /** The refusal of the first `ok` that may stand for a failure, in case a violation depends on it. */
+  doubt: ParseError | undefined;
+  private readonly model: string;
+  private readonly vocabulary: Vocabulary;
+  private readonly isStrict: boolean;
+  private readonly skipped: readonly string[];
+  private readonly plainNames = new Map<string, string>();
+  private readonly fields = new Set<string>();
+  /** By operation: its first unread result, with the place. */
+  private readonly results = new Map<string, string>();
+  private readonly operations = new Set<string>();
+  private readonly failureFields = new Set<string>();
+  private readonly arguments = new Map<number | string, unknown>();
+
+  constructor(model: string, vocabulary: Vocabulary, { strict = false, skipFields = [] }: ReadingOptions) {
+    this.model = model;
+    this.vocabulary = vocabulary;
+    this.isStrict = strict;
+    this.skipped = skipFields;
+  }
+
+  /** A reader that keeps only names passes no event. */
+  readonly addField = (name: string, value: unknown, event: ParsedEvent | undefined, line: number): void => {
+    if (this.skipped.includes(name) || (event !== undefined && this.readsField(name, value, event, line))) return;
+    if (this.fields.has(name) || this.fields.size >= NAMES_MAX) return;
+    this.refuseIfStrict(`the field ${listed([name])}`, line, 'give it a role with --field ROLE=NAME, or use --skip-field NAME');
+    this.fields.add(name);
+  };
+
+  readonly addFailedOk = (name: string, value: unknown, line: number, event?: ParsedEvent): void => {
+    const isLookup = lookups.includes(event?.f ?? '');
+    if (this.skipped.includes(name) || (isLookup && this.failureFields.has(name))) return;
+    if (isLookup) this.addField(name, value, event, line);
+    if (isLookup && saysNotFound(name, value)) return;
+    const found = `expected an ok to report no failure, got ${excerpt(value)} in the field ${listed([name])}`;
+    const refusal = new ParseError('unclear-result', `${found}; ${recordOutcome}, or use --skip-field ${name} if it did succeed`, line, 1);
+    if (!isLookup) throw refusal;
+    this.doubt ??= refusal;
+    this.failureFields.add(name);
+  };
+
+  readonly refuseIfStrict = (what: string, line: number, remedy = 'complete it or remove it'): void => {
+    if (this.isStrict) throw new ParseError('not-read', `--strict: the ${this.model} model does not read ${what}; ${remedy}`, line, 1);
+  };
+
+  /** Takes all events in their order. */
+  addEvent({ process, type, f, value }: ParsedEvent, line = 1): void {
+    const { operations } = this.vocabulary;
+    if (typeof process !== 'number' || operations === undefined) return;
+    if (!operations.includes(f)) {
+      this.refuseIfStrict(`the operation ${listed([f])}`, line, remedyFor(f));
+      if (this.operations.size < NAMES_MAX) this.operations.add(f);
+    } else if (type === 'invoke') this.arguments.set(process, value);
+    else if (type === 'ok') this.addResult(f, this.arguments.get(process), value, line);
+  }
+
+  addResult(f: string, argument: unknown, result: unknown, line: number): void {
+    if (!this.isUnread(f, argument, result)) return;
+    if (this.doubt === undefined && saysFailure(result)) {
+      const found = `the ok of ${f} has the result ${excerpt(result)}, and the violation needs such operations to have taken effect`;
+      this.doubt = new ParseError('unclear-result', `${found}; ${recordOutcome}`, line, 1);
+    }
+    if (this.results.has(f)) return;
+    this.refuseIfStrict(`the result of ${f}, here ${excerpt(result)}`, line, 'record the argument or null in its place');
+    this.results.set(f, `${excerpt(result)} in line ${line}`);
+  }
+
+  /** The other reading of a history with a `doubt`: each `ok` that may stand for a failure has an unknown outcome. */
+  withoutDoubtfulOks(read: RecordedHistory): RecordedHistory {
+    const names = [...this.failureFields];
+    return changed(read, (event) => {
+      const { process, type, f, value } = event;
+      if (type === 'invoke') this.arguments.set(process, value);
+      if (type !== 'ok' || typeof process !== 'number') return event;
+      const isDenied = this.isUnread(f, this.arguments.get(process), value) && saysFailure(value);
+      const isFlagged = names.some((name) => {
+        const sign = Reflect.get(event, name);
+        return reportsFailure(name, sign, false) && !saysNotFound(name, sign);
+      });
+      return isDenied || isFlagged ? { ...event, type: 'info' } : event;
+    });
+  }
+
+  /** Adds the reading, and warnings about what no other warning names. */
+  addedTo<Result extends Judged>(result: Result, init: Json | undefined): Result & { readonly reading: HistoryReading } {
+    const unread = { fields: [...this.fields].sort(), results: [...this.results.keys()], operations: [...this.operations] };
+    const warnings = [...result.warnings];
+    const [example] = this.results.values();
+    if (example !== undefined)
+      warnings.push(
+        `the results of ${listed(unread.results)} are ignored, such as ${example}; the ${this.model} model reads only the argument`,
+      );
+    const names = unread.fields
+      .filter((name) => !isMetadata(name) && !descriptive.test(plainName(name)))
+      .filter((name) => !result.warnings.some((warning) => warning.includes(listed([name]))));
+    if (names.length > 0)
+      warnings.push(`the fields ${listed(names)} are ignored; --field ROLE=NAME gives a field a role, and --skip-field NAME skips it`);
+    const { fields: found, order } = this.layout;
+    const read = roles.filter((role) => found[role] !== undefined);
+    const fields = Object.fromEntries(read.map((role) => [role, found[role]]));
+    return { ...result, warnings, reading: { fields, order, ...defined({ init }), unread } };
+  }
+
+  private readsField(name: string, value: unknown, event: ParsedEvent, line: number): boolean {
+    const { fields, resultFields, failsInFields } = this.vocabulary;
+    const plain = this.plainNames.get(name) ?? plainName(name);
+    if (this.plainNames.size < NAMES_MAX) this.plainNames.set(name, plain);
+    const isAmong = (table: Vocabulary['fields'] = {}): boolean => Object.hasOwn(table, event.f) && table[event.f]?.test(plain) === true;
+    if (event.type === 'ok' && value && isAmong(resultFields) && Number(value) !== event.value) {
+      const found = `expected one result of ${event.f}, got ${excerpt(event.value)} as its value and ${excerpt(value)} in the field ${listed([name])}`;
+      throw new ParseError('unknown-field', `${found}; use --field output=${name}, or --skip-field ${name}`, line, 1);
+    }
+    const isError = event.type === 'fail' && event.f === failsInFields && event.error === undefined && fieldNames.reason.test(plain);
+    return isError || isAmong(fields);
+  }
+
+  /** A user's model may read any result. */
+  private isUnread(f: string, argument: unknown, result: unknown): boolean {
+    const { operations, results } = this.vocabulary;
+    if (operations === undefined || !changes.has(f) || results?.includes(f)) return false;
+    return saysMoreThanSuccess(f, argument, result);
+  }
+}
+
+/** Whether the flag or error of a lookup agrees with its success, as in Go's `value, ok := get(key)`. */
+function saysNotFound(name: string, sign: unknown): boolean {
+  return plainName(name) === 'ok' || (typeof sign === 'string' && (words.missing.test(sign) || saysEmpty(sign)));
+}
