@@ -26,8 +26,6 @@ import { type Command, type Exit, Sandbox } from './sandbox.ts';
 /** Trials use a tmpfs if their files need at most this share of the free memory. */
 const MEMORY_SHARE = 1 / 8;
 const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
-/** The file with the workload's output begins with this blank line, which is gone if the workload has truncated the file. */
-const OUTPUT_HEAD = Buffer.from(' \t \n');
 /** If the output of a check is longer, only its beginning and its end are kept. */
 const KEPT_OUTPUT_BYTES = 64 * 1024;
 /** Killing a sandbox kills its first process. The kernel needs this time to kill the others. */
@@ -156,7 +154,7 @@ export class Trials {
     const { disks, workload } = this.program;
     const folder = this.#newFolder();
     const outputFile = join(folder, 'lines');
-    fs.writeFileSync(outputFile, OUTPUT_HEAD);
+    fs.writeFileSync(outputFile, '');
     const events = new Set<DiskEvent['event']>();
     let sandbox: Sandbox | undefined;
     let killed: Promise<unknown> | undefined;
@@ -165,6 +163,7 @@ export class Trials {
     const settings = { seed: 0, output: outputFile, awaitsQuiescence: !this.program.isSystem };
     const server: DiskServer = new DiskServer(settings, disks.length, ({ event }) => {
       events.add(event);
+      if (event === 'output-lost') return;
       if (event === 'reached' && watch?.effect !== 'hold') return;
       void sandbox?.kill();
       killed = Promise.allSettled([delay(KILL_SPREADS_MS).then(() => tellDisks('killed'))]);
@@ -188,7 +187,9 @@ export class Trials {
       await killed;
       const calls = await server.record();
       if (events.has('overflow') || fs.statSync(outputFile).size > OUTPUT_BYTES_MAX) throw tooLong();
-      const output = readLines(outputFile);
+      // A write that a kill interrupts can look like an overwrite.
+      if (events.has('output-lost') && code !== undefined) throw overwrittenLines();
+      const output = fs.readFileSync(outputFile);
       const record = new CrashRecord(this.#contents, calls, output, this.program.marksIn(output), startMs);
       const failure = code === 0 ? undefined : failureOf(folder, code, limitMs);
       const run = { record, failure, hasLeftProcesses, isReached: events.has('reached') };
@@ -284,17 +285,15 @@ export class Trials {
 }
 
 async function killAt({ printed, delayMs }: Moment, outputFile: string, sandbox: Sandbox): Promise<void> {
-  while (sandbox.isUsable && fs.statSync(outputFile).size < OUTPUT_HEAD.length + printed) await delay(1);
+  while (sandbox.isUsable && fs.statSync(outputFile).size < printed) await delay(1);
   const endMs = performance.now() + delayMs;
   while (sandbox.isUsable && performance.now() < endMs) await delay(1);
   await sandbox.kill();
 }
 
-function readLines(outputFile: string): Buffer {
-  const bytes = fs.readFileSync(outputFile);
-  if (OUTPUT_HEAD.equals(bytes.subarray(0, OUTPUT_HEAD.length))) return bytes.subarray(OUTPUT_HEAD.length);
+function overwrittenLines(): FaultlineError {
   const advice = 'Standard output is a file here: write `>>/dev/stdout` or `tee -a /dev/stdout`';
-  throw badInput('workload-failed', `--run: expected the workload to append its lines, but it has overwritten them. ${advice}`);
+  return badInput('workload-failed', `--run: expected the workload to append its lines, but it has overwritten them. ${advice}`);
 }
 
 const SHOWN_LINES_MAX = 12;

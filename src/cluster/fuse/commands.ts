@@ -46,8 +46,8 @@ export interface AnswerMessage {
   readonly classes?: readonly OperationClass[];
 }
 
-/** What the process reports without a question. `overflow`: the record has exceeded a limit. */
-export type DiskEvent = WatchEvent | { readonly event: 'overflow' };
+/** What the process reports without a question. `overflow`: the record has exceeded a limit. `output-lost`: printed bytes are gone. */
+export type DiskEvent = WatchEvent | { readonly event: 'overflow' | 'output-lost' };
 
 /**
  * The file with a disk's `DiskEffects`. It is replaced before the program gets its error. A message could reach the controller after the

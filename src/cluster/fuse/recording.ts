@@ -1,5 +1,6 @@
 /** The calls on all disks of one server, in the order in which they were carried out. */
-import { fstatSync, openSync } from 'node:fs';
+import { createHash, type Hash } from 'node:crypto';
+import { fstatSync, futimesSync, openSync, readSync } from 'node:fs';
 import type { FileOperation, Ms, NodeId } from '../../core/index.ts';
 import type { VolumeCall } from './calls.ts';
 
@@ -10,6 +11,7 @@ const RECORDED_CALLS_MAX = 10 * RECORDED_OPERATIONS_MAX;
 /** A line that comes this long after the last operation follows a `wait`. */
 const WAIT_MS: Ms = 3000;
 const LOOK_EVERY_MS: Ms = 100;
+const READ_BYTES_MAX = 1024 * 1024;
 
 export interface RecordedCall {
   readonly disk: NodeId;
@@ -24,8 +26,8 @@ export interface RecordedCall {
 export class Recording {
   readonly calls: RecordedCall[] = [];
   readonly #output: number;
-  /** What the file had before the program began does not count as printed. */
-  readonly #headBytes: number;
+  /** Of the printed bytes, each as it was first seen. */
+  readonly #seen: Hash = createHash('sha256');
   readonly #overflowed: () => void;
   #operationCount = 0;
   #byteCount = 0;
@@ -35,7 +37,6 @@ export class Recording {
   /** `output`: the file with the program's standard output. `overflowed` is called once, when a limit is exceeded and the record ends. */
   constructor(output: string, overflowed: () => void) {
     this.#output = openSync(output, 'r');
-    this.#headBytes = fstatSync(this.#output).size;
     this.#overflowed = overflowed;
     setInterval(() => this.look(), LOOK_EVERY_MS).unref();
   }
@@ -54,11 +55,34 @@ export class Recording {
 
   /** Changes become durable with age, so the moments before and after a long wait for a line are different points. */
   look(): void {
-    const [size, atMs, last] = [fstatSync(this.#output).size - this.#headBytes, Date.now(), this.#lastOperation];
+    const { size } = fstatSync(this.#output);
+    if (size <= this.#printed) return;
+    const atMs = Date.now();
+    const last = this.#lastOperation;
     const call = { type: 'close', inode: 1 } as const;
-    if (size > this.#printed && last !== undefined && atMs - last.atMs > WAIT_MS)
+    if (last !== undefined && atMs - last.atMs > WAIT_MS)
       this.#push({ disk: last.disk, call, operation: { call: 'wait', file: '.' }, atMs, printed: this.#printed });
+    this.#hashOutput(this.#seen, this.#printed, size);
     this.#printed = size;
+    // A line that replaces an equal one changes only this time.
+    futimesSync(this.#output, 0, 0);
+  }
+
+  /** Whether printed bytes were truncated or overwritten. To be called after the program's end and a last `look`. */
+  hasLostOutput(): boolean {
+    if (this.#printed === 0) return false;
+    if (fstatSync(this.#output).mtimeMs !== 0) return true;
+    const kept = createHash('sha256');
+    this.#hashOutput(kept, 0, this.#printed);
+    return kept.digest('hex') !== this.#seen.copy().digest('hex');
+  }
+
+  #hashOutput(hash: Hash, from: number, to: number): void {
+    for (let offset = from; offset < to; offset += READ_BYTES_MAX) {
+      const bytes = Buffer.alloc(Math.min(READ_BYTES_MAX, to - offset));
+      readSync(this.#output, bytes, 0, bytes.length, offset);
+      hash.update(bytes);
+    }
   }
 
   #push(recorded: RecordedCall): void {

@@ -69,6 +69,7 @@ async function carryOut({ node, command }: CommandMessage): Promise<AnswerMessag
       return { classes: watched.classes };
     case 'record':
       recording?.look();
+      if (recording?.hasLostOutput()) report({ event: 'output-lost' });
       return { calls: recording?.calls ?? [] };
     case 'exempt':
       disk.isExempt = command.isExempt;

@@ -1,4 +1,4 @@
-/** A pass and a control for `faultline crash`. A search tries every crash point, so the control needs no luck. */
+/** Passes and controls for `faultline crash`. A search tries every crash point, so a control needs no luck. */
 import { afterAll, describe, expect, it } from 'vitest';
 import { reportMissing } from '../../../nodes/test-programs.ts';
 import { canMountFuse } from '../../cluster/fuse/index.ts';
@@ -12,9 +12,15 @@ afterAll(() => folder.remove());
 const missing = [canUseNamespaces(), canMountFuse()].find((state) => state !== true);
 if (missing !== undefined) reportMissing(`the FUSE disk (${missing})`);
 
+const checkNote = '! grep -q saved || grep -q text {dir}/note';
+
+function shell(run: string, check: string): ReturnType<typeof search> {
+  return search(folder.path, '--run', run, '--check', check, '--jobs', '1');
+}
+
 function saveAndSync(paths: string) {
   const run = `echo text > {dir}/note && sync ${paths} && echo saved`;
-  return search(folder.path, '--run', run, '--check', '! grep -q saved || grep -q text {dir}/note', '--jobs', '1');
+  return shell(run, checkNote);
 }
 
 describe.skipIf(missing !== undefined)('a program that saves a file', () => {
@@ -26,5 +32,20 @@ describe.skipIf(missing !== undefined)('a program that saves a file', () => {
   it('is caught if it syncs only the folder', async () => {
     const result = await saveAndSync('{dir}');
     expect(result, result.stderr).toMatchObject({ code: 1, rules: ['missing-fsync power-cut'] });
+  });
+});
+
+describe.skipIf(missing !== undefined)('a workload that truncates its standard output', () => {
+  it.each([
+    ['note .', 0],
+    ['.', 1],
+  ])('is judged if no line is lost: sync %s', async (paths, code) => {
+    const result = await shell(`cd {dir}; echo text >note; sync ${paths}; echo saved >/dev/stdout`, checkNote);
+    expect(result, result.stderr).toMatchObject({ code });
+  });
+
+  it.each(['ok', 'saved', 'saved again'])('is refused if "%s" replaces a line', async (line) => {
+    const result = await shell(`echo saved; mkdir {dir}/a; echo ${line} >/dev/stdout`, 'ls {dir}');
+    expect(result).toMatchObject({ code: 254, stderr: expect.stringContaining('has overwritten them') });
   });
 });

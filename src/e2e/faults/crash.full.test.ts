@@ -367,7 +367,6 @@ elif os.listdir(folder) and os.stat('a', dir_fd=folder).st_size == 0: sys.exit('
       ],
       /buffers its output/,
     ],
-    ['the lines are overwritten', ['touch {dir}/a; echo done >/dev/stdout', 'ls {dir}'], /has overwritten them/],
     ['the work is left to the background', ['touch {dir}/a; sleep 900 &', 'ls {dir}'], /left processes running/],
     ['a command has no folder', ['touch a', 'ls {dir}'], /--run: expected \{dir\}/],
     ['the set-up fails', ['touch {dir}/a', 'ls {dir}', '--set-up', 'ls {dir}/a'], /--set-up: expected exit code 0/],
