@@ -53,7 +53,7 @@ async function tryUsersCheck(checker: StateChecker, finalState: State): Promise<
   // The workload may have removed in the end all that it had stored.
   if (needsLines) for (const lines of earlierLines(record)) findsLoss ||= !(await passes({ ...initialState, lines }));
   const findsDamage = findsLoss || !(await passes(damaged));
-  return { lacksLines, goals: checkGoals({ findsLoss, findsDamage, needsLines, lacksLines }) };
+  return { lacksLines, goals: checkGoals({ findsLoss, findsDamage, lacksLines }) };
 }
 
 /** All bytes are left in a pipe unless the check reads its input. */

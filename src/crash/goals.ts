@@ -67,9 +67,8 @@ export const writeBackGoal: Goal = {
   advice: 'If the program can write without a mapping, test that too.',
 };
 
-/** What the controls have shown of the user's check. `needsLines`: it was seen to read its input. `lacksLines`: that input is empty. */
-export function checkGoals(shown: Record<'findsLoss' | 'findsDamage' | 'needsLines' | 'lacksLines', boolean>): Goal[] {
-  const { findsLoss, findsDamage, needsLines, lacksLines } = shown;
+/** What the controls have shown of the user's check. `lacksLines`: it reads its input, and the workload has printed nothing. */
+export function checkGoals({ findsLoss, findsDamage, lacksLines }: Record<'findsLoss' | 'findsDamage' | 'lacksLines', boolean>): Goal[] {
   const ofLoss = {
     what: 'the check finds a lost write',
     test: 'durability: the check passes if all writes are lost',
@@ -85,11 +84,9 @@ export function checkGoals(shown: Record<'findsLoss' | 'findsDamage' | 'needsLin
     ),
     advice: 'Let the check read the files, and exit with 1 if they are wrong.',
   };
-  const lack = needsLines
-    ? 'The check reads the lines of the workload, but passes if all writes are lost.'
-    : 'It passes if all writes are lost.';
-  const advice = needsLines ? `${ofLoss.advice} To test only integrity, run the check with </dev/null.` : ofLoss.advice;
-  return [canFail, { ...ofLoss, advice, required: needsLines, ...outcome(findsLoss && 'it fails if all writes are lost', lack) }];
+  // A program may promise atomicity without durability.
+  const shown = outcome(findsLoss && 'it fails if all writes are lost', 'It passes if all writes are lost.');
+  return [canFail, { ...ofLoss, required: false, ...shown }];
 }
 
 /** What the recorded run of a system must have done. An application may turn an action down for reasons of its own. */

@@ -49,3 +49,11 @@ describe.skipIf(missing !== undefined)('a workload that truncates its standard o
     expect(result).toMatchObject({ code: 254, stderr: expect.stringContaining('has overwritten them') });
   });
 });
+
+describe.skipIf(missing !== undefined)('a check that reads the lines and asks only for atomicity', () => {
+  it('passes, and durability is named as not tested', async () => {
+    const run = 'cd {dir}; echo text; echo text >draft; sync draft; mv draft note';
+    const result = await shell(run, 'test ! -e {dir}/note || cmp - {dir}/note');
+    expect(result, result.stderr).toMatchObject({ code: 0, stderr: expect.stringContaining('not tested  durability') });
+  });
+});

@@ -314,11 +314,14 @@ elif sys.stdin.read(): assert os.stat(file).st_mode & 0o100 or 'user.a' in os.li
     expect(unsynced).toMatchObject({ code: 1, rules: ['missing-fsync power-cut'] });
   });
 
-  it('requires a check that reads the lines to find a lost write, at the end or earlier', async () => {
+  it('counts durability as tested only if the check finds a lost write, at the end or earlier', async () => {
     const run = 'cd {dir}; mkdir a; sync; echo stored; sync; echo removing; rmdir a; sync; echo removed';
     const check = (line: string) => `grep x {dir}/old && { test "$(tail -1)" != ${line} || test -d {dir}/a; }`;
     const setUp = ['--set-up', 'echo x >{dir}/old'];
-    expect(await shell(run, check('Stored'), ...setUp)).toMatchObject({ code: 2, stderr: expect.stringContaining('reads the lines') });
+    expect(await shell(run, check('Stored'), ...setUp)).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining('not tested  durability'),
+    });
     expect(await shell(run, check('stored'), ...setUp)).toMatchObject({ code: 0, stderr: expect.not.stringContaining('not tested') });
   });
 
