@@ -17,6 +17,15 @@ export function changeGoal({ end }: CrashRecord): Goal {
   };
 }
 
+/** A process that the workload has left may be an idle server, or may have had more to write. */
+export const backgroundGoal: Goal = {
+  what: 'all processes of the workload end',
+  test: 'later writes of the processes that the workload left running',
+  required: false,
+  lack: 'The workload left processes running, which were killed.',
+  advice: 'Let the workload stop its processes, and wait for them.',
+};
+
 /** The kind of operation that a crash at this point tests: the one that fails, or else the one before. Empty if there is none. */
 export function classAt(record: CrashRecord, point: number, kind: CrashKind): string {
   if (kind === 'io-error') return record.classOf(point);

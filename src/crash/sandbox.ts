@@ -5,6 +5,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
+import { setTimeout as delay } from 'node:timers/promises';
 import { processClock } from '../cluster/local/index.ts';
 import { pathOf, toolFailed } from '../cluster/namespaces/index.ts';
 import { Deadline, type Ms, orUndefined } from '../core/index.ts';
@@ -23,6 +24,9 @@ const WORKLOAD_PIDS_FROM = 20_000;
 const CHECK_PIDS_FROM = 100;
 /** A sandbox whose ids have passed this one runs no further check. */
 export const CHECK_PID_MAX = 10_000;
+/** With `awaitsBackground`, the processes that a command leaves get this long to end. */
+const BACKGROUND_WAIT_MS: Ms = 2000;
+const BACKGROUND_POLL_MS: Ms = 20;
 
 export interface SandboxOptions {
   /** Appears as `SANDBOX_FOLDER`. */
@@ -50,13 +54,15 @@ export interface Command {
   readonly errors?: string;
   readonly bootId: string;
   readonly limitMs: Ms;
+  /** Asked when the command has exited with 0: whether the processes that it has left get time to end. */
+  readonly awaitsBackground?: () => boolean;
 }
 
 export interface Exit {
   /** Undefined if the command was killed: by `kill`, or at its limit. */
   readonly code: number | undefined;
   readonly hasReadBootId: boolean;
-  /** Whether processes of the command were still running when it exited. */
+  /** Whether processes of the command outlived it, and had to be killed. */
   readonly hasLeftProcesses?: boolean;
 }
 
@@ -104,7 +110,7 @@ export class Sandbox {
   }
 
   /** When the promise resolves, no process of the command is left, except a resident one. */
-  async run({ text, request, input, output, errors, bootId, limitMs }: Command): Promise<Exit> {
+  async run({ text, request, input, output, errors, bootId, limitMs, awaitsBackground }: Command): Promise<Exit> {
     const bootIdFile = `/proc/${await this.#pid}/root${BOOT_ID_FILE}`;
     if (this.#isKilled) return this.#ended.then(() => ({ code: undefined, hasReadBootId: false }));
     writeFileSync(bootIdFile, `${bootId}\n`);
@@ -121,7 +127,8 @@ export class Sandbox {
     if (done === true && !this.#isKilled) throw toolFailed('a sandbox', 'its shell has ended');
     const [code, used] = done === true ? [] : String(value).split(' ');
     const hasReadBootId = done !== true && (orUndefined(() => statSync(bootIdFile).atimeMs) ?? 0) > 0;
-    const hasLeftProcesses = used !== undefined && processCountOf(await this.#pid) > this.#ownProcessCount;
+    if (code === '0' && awaitsBackground?.()) await this.#awaitBackground();
+    const hasLeftProcesses = used !== undefined && (await this.#hasBackground());
     if (code === undefined || used !== undefined) await this.kill();
     return { code: code === undefined ? undefined : Number(code), hasReadBootId, hasLeftProcesses };
   }
@@ -133,6 +140,17 @@ export class Sandbox {
     const pid = await this.#pid.catch(() => undefined);
     if (isFirst && pid !== undefined && this.#child.exitCode === null) orUndefined(() => process.kill(pid, 'SIGKILL'));
     await this.#ended;
+  }
+
+  async #awaitBackground(): Promise<void> {
+    for (let waitedMs = 0; waitedMs < BACKGROUND_WAIT_MS; waitedMs += BACKGROUND_POLL_MS) {
+      if (!(await this.#hasBackground())) return;
+      await delay(BACKGROUND_POLL_MS);
+    }
+  }
+
+  async #hasBackground(): Promise<boolean> {
+    return processCountOf(await this.#pid) > this.#ownProcessCount;
   }
 }
 

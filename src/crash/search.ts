@@ -19,7 +19,7 @@ import { busyJobsOf, jobLimitOf } from '../run/index.ts';
 import { requireFlushedLines } from './buffering.ts';
 import { Causes } from './causes.ts';
 import { runControls } from './controls.ts';
-import { changeGoal, classAt, mappingGoal, pointGoals, REAL_KILLS_MIN, writeBackGoal } from './goals.ts';
+import { backgroundGoal, changeGoal, classAt, mappingGoal, pointGoals, REAL_KILLS_MIN, writeBackGoal } from './goals.ts';
 import { keepFinding } from './kept-finding.ts';
 import { type ProgramSpec, programOf } from './program.ts';
 import type { CrashRecord, State } from './record.ts';
@@ -86,13 +86,12 @@ export async function searchCrashes(options: SearchOptions): Promise<CrashResult
     if (signal.aborted) throw new Interrupted();
     await trials.setUp(limitMs);
     const startMs = performance.now();
-    const { record, failure, hasLeftProcesses } = await trials.runWorkload({ limitMs });
+    const run = await trials.runWorkload({ limitMs });
     const workloadMs = performance.now() - startMs;
     const { isSystem } = trials.program;
     const what = isSystem ? 'expected the system to run without a fault, but the run' : '--run: expected exit code 0, but the workload';
-    if (failure !== undefined) throw badInput('workload-failed', `${what} ${failure}`);
-    if (hasLeftProcesses && record.output.length === 0) throw unfinishedWorkload();
-    search = new Search(options, trials, record, workloadMs);
+    if (run.failure !== undefined) throw badInput('workload-failed', `${what} ${run.failure}`);
+    search = new Search(options, trials, run, workloadMs);
     await search.run();
     return search.result();
   } catch (error) {
@@ -105,15 +104,6 @@ export async function searchCrashes(options: SearchOptions): Promise<CrashResult
     signal.removeEventListener('abort', close);
     await trials.close();
   }
-}
-
-/** A workload may leave its server running. But without a line, nothing shows that the work was done when that was killed. */
-function unfinishedWorkload(): Error {
-  const advice = 'Wait for them, or print a line when their work is done';
-  return badInput(
-    'workload-failed',
-    `--run: expected the workload to finish, but it printed nothing and left processes running. ${advice}`,
-  );
 }
 
 const nothingTried = { operations: 0, points: 0, coveredPoints: 0, coveredByKind: {}, states: 0, findings: [], notes: [] };
@@ -129,15 +119,18 @@ class Search {
   readonly #hangs = new Map<number, number>();
   #queue: Task[] = [];
   readonly #findings: CrashFinding[] = [];
+  readonly #workloadGoals: Goal[];
   #controlGoals: readonly Goal[] = [];
   /** How many real kills have struck a running workload. Undefined if the search needs none. */
   #realKillCount: number | undefined;
   #endMs = Number.POSITIVE_INFINITY;
 
-  constructor(options: SearchOptions, trials: Trials, record: CrashRecord, workloadMs: Ms) {
+  constructor(options: SearchOptions, trials: Trials, { record, hasLeftProcesses }: WorkloadRun, workloadMs: Ms) {
     const { kinds, shard } = options;
     const { index, count } = shard ?? { index: 1, count: 1 };
     this.#options = options;
+    this.#workloadGoals = [changeGoal(record)];
+    if (hasLeftProcesses && !trials.program.isSystem) this.#workloadGoals.push(backgroundGoal);
     this.#checker = new StateChecker(trials, record, options.limitMs ?? Math.max(FIRST_LIMIT_MS, workloadMs));
     this.#workloadLimitMs = 2 * trials.program.limitFor(workloadMs);
     const all = Array.from({ length: record.end === 0 ? 0 : record.end + 1 }, (_, point) => point);
@@ -198,7 +191,7 @@ class Search {
     const ofPoints = [...this.#covered].flatMap(([kind, covered]) => pointGoals(record, this.#points, kind, covered));
     const ofMapping = this.#realKillCount === undefined ? [] : [mappingGoal(this.#realKillCount)];
     if (this.#covered.has('power-cut') && record.hasWriteBackFrom(0)) ofMapping.push(writeBackGoal);
-    const goals = [changeGoal(record), ...this.#controlGoals, ...(Number.isFinite(this.#endMs) ? [...ofPoints, ...ofMapping] : [])];
+    const goals = [...this.#workloadGoals, ...this.#controlGoals, ...(Number.isFinite(this.#endMs) ? [...ofPoints, ...ofMapping] : [])];
     return { ...this.#progress(), goals };
   }
 

@@ -178,7 +178,9 @@ export class Trials {
       }
       sandbox = this.#open(folder, true, disks);
       const startMs = Date.now();
-      const command = { text: wrap(workload), output: 'lines', errors: 'errors', bootId: this.bootId, limitMs };
+      // Without a line, nothing shows that the work is done when the workload exits.
+      const awaitsBackground = (): boolean => !events.has('reached') && fs.statSync(outputFile).size === 0;
+      const command = { text: wrap(workload), output: 'lines', errors: 'errors', bootId: this.bootId, limitMs, awaitsBackground };
       const [{ code, hasLeftProcesses = false }] = await Promise.all([
         this.#runOnce(folder, command, sandbox),
         moment && killAt(moment, outputFile, sandbox),

@@ -57,3 +57,18 @@ describe.skipIf(missing !== undefined)('a check that reads the lines and asks on
     expect(result, result.stderr).toMatchObject({ code: 0, stderr: expect.stringContaining('not tested  durability') });
   });
 });
+
+describe.skipIf(missing !== undefined)('a silent workload that leaves a process', () => {
+  const save = 'cd {dir}; echo text >draft; sync draft; mv draft note';
+  const check = 'test ! -e {dir}/note || grep -q text {dir}/note';
+
+  it('passes if the process is idle, which is named as not tested', async () => {
+    const result = await shell(`${save}; sleep 900 &`, check);
+    expect(result, result.stderr).toMatchObject({ code: 0, stderr: expect.stringMatching(/not tested .*left running/) });
+  });
+
+  it('is caught if the process rewrites the file after the workload has exited', async () => {
+    const result = await shell(`${save}; { while kill -0 $$; do :; done; echo text >note; } &`, check);
+    expect(result, result.stderr).toMatchObject({ code: 1 });
+  });
+});

@@ -370,7 +370,6 @@ elif os.listdir(folder) and os.stat('a', dir_fd=folder).st_size == 0: sys.exit('
       ],
       /buffers its output/,
     ],
-    ['the work is left to the background', ['touch {dir}/a; sleep 900 &', 'ls {dir}'], /left processes running/],
     ['a command has no folder', ['touch a', 'ls {dir}'], /--run: expected \{dir\}/],
     ['the set-up fails', ['touch {dir}/a', 'ls {dir}', '--set-up', 'ls {dir}/a'], /--set-up: expected exit code 0/],
     ['the kind is unknown', ['touch {dir}/a', 'ls {dir}', '--nemesis', 'powercut'], /power-cut/],
