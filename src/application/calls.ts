@@ -21,6 +21,7 @@ import {
   parseJsonUnrounded,
   type RawResponse,
   type Request,
+  type ResultSet,
 } from '../core/index.ts';
 import { type Credentials, createClientConnection } from '../network/index.ts';
 import type { CallDefinition, CallValues, Computed } from '../system/index.ts';
@@ -74,6 +75,8 @@ export interface Answer {
   readonly headers?: RawResponse['headers'] | undefined;
   /** Whether a command has written nothing to its standard error. */
   readonly isQuiet?: boolean;
+  /** Of SQL. `value` is the last one. */
+  readonly resultSets?: readonly ResultSet[];
 }
 
 /** A call that did not succeed. `error` is the code for the history, `code` what `refused` of an action may name. */
@@ -95,11 +98,6 @@ export class CallFailure extends Error {
   static of(error: string, thrown: unknown): CallFailure {
     return Object.assign(new CallFailure(error, messageOf(thrown), codeIn(thrown, 'code')), { thrown });
   }
-}
-
-function severalResultSets(count: number): CallFailure {
-  const advice = 'join them with `union all`, or give each its own invariant';
-  return new CallFailure('bad-request', `expected one result set, got ${count}, and only the last would be checked; ${advice}`);
 }
 
 /** The code that a thrown value has in this field, if it has one. */
@@ -143,7 +141,7 @@ export class Caller {
       const line = given(call.request);
       return this.#request(line, requestOf(line, call, values, context), context);
     }
-    if (call.sql !== undefined) return answerOf(await this.#transaction([given(call.sql)].flat(), call.isolation, values));
+    if (call.sql !== undefined) return this.#transaction([given(call.sql)].flat(), call.isolation, values);
     if (call.redis !== undefined) {
       const words = wordsOf(given(call.redis)).map((word) => fill(word, values));
       return answerOf(await this.#inSession((session) => session.query(words)));
@@ -198,26 +196,27 @@ export class Caller {
     return createClientConnection({ address: { host: name, port }, refused: () => false }, credentials);
   }
 
-  /** A query of one statement needs no transaction. Resolves to the rows of the last result set, or to undefined if there is none. */
-  #transaction(texts: readonly string[], isolation: string | undefined, values: CallValues): Promise<unknown> {
+  /** A query of one statement needs no transaction. The answer is the last result set. */
+  #transaction(texts: readonly string[], isolation: string | undefined, values: CallValues): Promise<Answer> {
     const statements = texts.flatMap((text) => (namesIn(text).length > 0 && this.#options.driver?.split?.(text)) || text);
     const isBare = this.#isDirect && statements.length === 1 && isolation === undefined;
     return this.#inSession(async (session) => {
       for (const statement of isBare ? [] : (session.begin?.(isolation?.replace('-', ' ')) ?? [])) await session.query([statement]);
-      const sets: unknown[] = [];
+      const resultSets: ResultSet[] = [];
+      let reply: unknown;
       for (const statement of statements) {
         const { words, values: parameters } = parametersOf(statement, values);
-        sets.push(...((await session.resultSets?.(words, parameters)) ?? [await session.query(words, parameters)]));
+        if (session.resultSets === undefined) reply = await session.query(words, parameters);
+        else resultSets.push(...(await session.resultSets(words, parameters)));
         if (!this.#isDirect) await delay(STATEMENT_PAUSE_MS);
       }
-      if (this.#isDirect && session.resultSets !== undefined && sets.length > 1) throw severalResultSets(sets.length);
       if (!isBare) await session.query(['COMMIT']);
-      return sets.at(-1);
+      return { ...answerOf(resultSets.at(-1) ?? reply), resultSets };
     });
   }
 
   /** After an error the session is closed, which ends its transaction without a commit. */
-  async #inSession(act: (session: DriverSession) => Promise<unknown>): Promise<unknown> {
+  async #inSession<Result>(act: (session: DriverSession) => Promise<Result>): Promise<Result> {
     const session = this.#session ?? (await this.#open());
     try {
       if (this.#isDirect && !(await session.isPrimary())) throw new CallFailure('not-leader');

@@ -10,12 +10,22 @@ import { defaultConfig as postgresConfig, programOf as postgresProgram } from '.
 import { postgres } from '../../nodes/adapters/postgres/system.ts';
 import { redis } from '../../nodes/adapters/redis/system.ts';
 import { hasProgram } from '../../nodes/test-programs.ts';
-import { type ClientContext, type NodeLaunch, orUndefined, type ProgramCommand, type RunningCluster, type System } from '../core/index.ts';
+import {
+  type ClientContext,
+  type NodeLaunch,
+  orUndefined,
+  type ProgramCommand,
+  type QueryAnswer,
+  type RunningCluster,
+  type System,
+} from '../core/index.ts';
 import { openListener } from '../network/index.ts';
 import type { CallDefinition } from '../system/index.ts';
 import { until } from '../test-wait.ts';
-import { Caller } from './calls.ts';
+import { type Answer, Caller } from './calls.ts';
+import { Query } from './queries.ts';
 import { Cookies } from './requests.ts';
+import type { Invariant } from './workload.ts';
 
 const NOBODY = 65_534;
 const START_MS = 120_000;
@@ -35,12 +45,21 @@ function useServer(system: System, url: string) {
   const cleanUp: (() => unknown)[] = [];
   let port = 0;
 
-  async function call(definition: Omit<CallDefinition, 'service'>, isQuery = true): Promise<unknown> {
+  function ask(definition: Omit<CallDefinition, 'service'>, isQuery = true): Promise<Answer> {
     const context = { directAddress: () => ({ host: '127.0.0.1', port }) } as unknown as ClientContext;
     const urlAt = (address: string): string => url.replace('{address}', address);
     const caller = new Caller({ context, folder: '.', driver: system.driver, credentials: {}, urlAt }, 'n1', isQuery, () => {});
-    const answer = await caller.call(definition, { id: 7 }, { headers: {}, cookies: new Cookies() }).finally(() => caller.close());
-    return answer.value;
+    return caller.call(definition, { id: 7 }, { headers: {}, cookies: new Cookies() }).finally(() => caller.close());
+  }
+
+  async function call(definition: Omit<CallDefinition, 'service'>, isQuery = true): Promise<unknown> {
+    return (await ask(definition, isQuery)).value;
+  }
+
+  /** Each text stands for the same query at a later time. */
+  function reader(kind: Invariant['kind'] = 'always'): (sql: string) => Promise<QueryAnswer> {
+    const query = new Query({ kind, query: {} } as Invariant, () => expect.fail());
+    return (sql) => query.run(() => ask({ sql }), null);
   }
 
   beforeAll(async () => {
@@ -70,7 +89,7 @@ function useServer(system: System, url: string) {
     onTestFinished(session.close);
     return session;
   }
-  return Object.assign(call, { open });
+  return Object.assign(call, { open, reader });
 }
 
 const ofEverySql: readonly (readonly [sql: string | string[], rows: unknown])[] = [
@@ -95,7 +114,7 @@ const ofEverySql: readonly (readonly [sql: string | string[], rows: unknown])[] 
 const orders = `create table orders (id bigint, day date, ratio float4, details json);
   insert into orders values (7, '2020-01-02', 0.1, '{"paid": [true, null]}');`;
 
-function testSql(call: ReturnType<typeof useServer>, schema: string, own: typeof ofEverySql): void {
+function testSql(call: ReturnType<typeof useServer>, setUp: string, schema: string, own: typeof ofEverySql): void {
   beforeAll(() => call({ sql: `${orders}\n${schema}` }));
 
   it.each([...ofEverySql, ...own])('%s', async (sql, rows) => {
@@ -115,17 +134,44 @@ function testSql(call: ReturnType<typeof useServer>, schema: string, own: typeof
   });
 
   it.each([['select 1 as a; select 2 as b'], [['select 1 as a', 'select 2 as b']], ['select 1 as a where 0 > {id}; select 2 as b']])(
-    'refuses the query %s, and takes it as an action',
+    'answers %s with its last result set',
     async (sql) => {
-      await expect(call({ sql })).rejects.toThrow('expected one result set, got 2');
+      expect(await call({ sql })).toEqual([{ b: 2 }]);
       expect(await call({ sql }, false)).toEqual([{ b: 2 }]);
     },
   );
+
+  const none = 'select id from orders where id < 0';
+  const undecided = { count: 0, rows: [], doubt: expect.stringContaining('several result sets') };
+
+  it.each([
+    [`${setUp}; ${none}`, { count: 0, rows: [], hasSetUp: true }],
+    [`${setUp}; select id from orders`, { count: 1, rows: [{ id: 7 }], hasSetUp: true }],
+    [`${none}; ${none}`, { count: 0, rows: [] }],
+    [`${none}; select id from orders`, { count: 1, rows: [{ id: 7 }] }],
+    [`select id from orders; ${none}`, undecided],
+    [`select 1 union all select 2; ${none}`, undecided],
+    [`${none}; ${setUp}`, undecided],
+  ])('reads the query %s', async (sql, answer) => {
+    expect(await call.reader()(sql)).toEqual(answer);
+  });
+
+  it.each(['count(*)', 'id + 1'])('does not take select %s for a set-up if it has found nothing before', async (column) => {
+    const read = call.reader();
+    expect(await read(`select ${column} from orders where id < 0; ${none}`)).toEqual({ count: 0, rows: [] });
+    expect(await read(`select ${column} from orders; ${none}`)).toEqual(undecided);
+  });
+
+  it('reads effects after a set-up, and refuses effects in an earlier result set', async () => {
+    expect(await call.reader('once')(`${setUp}; select id from orders`)).toEqual({ count: 1, rows: ['7'], hasSetUp: true });
+    await expect(call.reader('once')(`select id from orders; ${none}`)).rejects.toThrow('several result sets');
+  });
 }
 
 describe.skipIf(!hasProgram(orUndefined(() => postgresProgram(postgresConfig, 'postgres')) ?? 'postgres'))('PostgreSQL', () => {
   const call = useServer(postgres, 'postgres://postgres@{address}/postgres');
-  testSql(call, 'create procedure total(inout n bigint) language sql as $$ select count(*) from orders $$', [
+  const setUp = "select set_config('work_mem', '8MB', true)";
+  testSql(call, setUp, 'create procedure total(inout n bigint) language sql as $$ select count(*) from orders $$', [
     ['select exists (select from orders where id = {id})', [{ exists: true }]],
     ['select from orders', [{}]],
     ['select jsonb_build_array(9007199254740993) as ids', [{ ids: ['9007199254740993'] }]],
@@ -165,7 +211,7 @@ create procedure twice() begin select '//'; select 2; end //
 create function next_of(n int) returns int deterministic begin return n + 1; end;//
 DELIMITER ;
 create view ids as select id from orders;`;
-  testSql(call, procedures, [
+  testSql(call, 'select @total := sum(id) from orders', procedures, [
     ['select json_array(9007199254740993) as ids', [{ ids: ['9007199254740993'] }]],
     ['call above(0)', [{ id: 7 }]],
     ['call above({id})', []],
@@ -176,8 +222,8 @@ create view ids as select id from orders;`;
     ['create temporary table flags (paid bit); insert into flags values (1); select paid from flags', [{ paid: 1 }]],
   ]);
 
-  it('refuses a procedure with two result sets as a query', async () => {
-    await expect(call({ sql: 'call twice()' })).rejects.toThrow('expected one result set, got 2');
+  it('reads the last result set of a procedure', async () => {
+    expect(await call.reader()('call twice()')).toEqual({ count: 1, rows: [{ 2: 2 }], hasSetUp: true });
   });
 
   it('keeps the isolation level if the statements start a transaction, and only until the commit', async () => {

@@ -2,7 +2,7 @@
  * Reads the answers of queries. A query with `{id}` is first made for an id that was never sent. That control shows that the check can
  * fail, and how the other answers are to be read: as numbers, or as rows.
  */
-import { type FinalQuery, isJsonObject, type Json, type QueryAnswer } from '../core/index.ts';
+import { type FinalQuery, isJsonObject, type Json, type QueryAnswer, type ResultSet } from '../core/index.ts';
 import type { CallValues } from '../system/index.ts';
 import { type Answer, CallFailure } from './calls.ts';
 import type { MistakeAt } from './mistakes.ts';
@@ -17,6 +17,8 @@ const ROWS_MAX = 20;
 /** An answer lists one id at most this many times, however many effects it had. */
 const EFFECTS_MAX = 1000;
 const truthValues: Readonly<Record<string, number>> = { false: 0, f: 0, true: 1, t: 1 };
+const SEVERAL_LISTS =
+  'gave several result sets that may list rows, and only the last is checked: join them with `union all`, or give each its own invariant';
 
 export type Ask = (values: CallValues) => Promise<Answer>;
 
@@ -40,6 +42,9 @@ export class Query {
   readonly #cells = new Map<number, number>();
   /** The fields that `select` compares, and that some answer had. */
   readonly #presentFields = new Set<string>();
+  /** The positions of result sets before the last one: those that have had a row, and those that have looked like a list or a count. */
+  readonly #filledSets = new Set<number>();
+  readonly #listingSets = new Set<number>();
 
   constructor(invariant: Invariant, mistakeAt: MistakeAt) {
     this.#invariant = invariant;
@@ -48,6 +53,35 @@ export class Query {
 
   /** Rejects if the query has failed, or with a mistake of the description. */
   async run(ask: Ask, final: FinalQuery | null): Promise<QueryAnswer> {
+    let lastSet: ResultSet = [];
+    const answer = await this.#read(async (values) => {
+      const given = await ask(values);
+      this.#observeEarlierSets(given);
+      lastSet = given.resultSets?.at(-1) ?? [];
+      return given;
+    }, final);
+    const hasUnreadRows = [...this.#filledSets].some((position) => this.#listingSets.has(position));
+    if (this.#invariant.kind === 'once') {
+      // The unread effects would look lost.
+      if (hasUnreadRows) throw new Error(`the query ${SEVERAL_LISTS}`);
+    } else if (this.#listingSets.size > 0 && isComputedRow(lastSet)) {
+      // The last statement may only clean up, so its row proves nothing.
+      return { count: 0, rows: [], doubt: SEVERAL_LISTS };
+    }
+    if (hasUnreadRows) return { ...answer, doubt: SEVERAL_LISTS };
+    return this.#filledSets.size > 0 ? { ...answer, hasSetUp: true } : answer;
+  }
+
+  /** A statement that only sets something up, like a lock or a variable, gives one computed row each time. */
+  #observeEarlierSets({ resultSets = [] }: Answer): void {
+    for (const [position, rows] of resultSets.slice(0, -1).entries()) {
+      const isNone = rows.length === 0 || (isComputedRow(rows) && integerIn(rows) === 0);
+      if (!isNone) this.#filledSets.add(position);
+      if (isNone || !isComputedRow(rows)) this.#listingSets.add(position);
+    }
+  }
+
+  async #read(ask: Ask, final: FinalQuery | null): Promise<QueryAnswer> {
     if (final?.ids === undefined) {
       const answer = await ask({});
       const listed = this.#list(answer);
@@ -173,6 +207,10 @@ export class Query {
     const { select } = this.#invariant.query;
     return select === undefined ? answer.value : pick(answer.json, fill(select, values));
   }
+}
+
+function isComputedRow(rows: ResultSet): boolean {
+  return rows.length === 1 && rows.isFromTable !== true;
 }
 
 /** How an answer says that its list goes on: by a link (RFC 8288), or by the usual fields of an envelope. */

@@ -88,6 +88,8 @@ export type QueryAnswer = {
   readonly control?: string;
   /** The answers only say whether an id has an effect, so they cannot show a duplicate. */
   readonly isUncounted?: true;
+  /** A statement before the last result set gave a row, which was not checked. */
+  readonly hasSetUp?: true;
   /** The answer has two readings with different verdicts. This is the end of a sentence about the query, which says how to settle it. */
   readonly doubt?: string;
 };

@@ -275,7 +275,7 @@ export interface DriverSession {
    */
   query(words: readonly string[], values?: readonly Json[]): Promise<unknown>;
   /** Like `query`, but resolves to every result set: none for an insert, and maybe several for a procedure or for several statements. */
-  resultSets?(words: readonly string[], values?: readonly Json[]): Promise<readonly (readonly JsonObject[])[]>;
+  resultSets?(words: readonly string[], values?: readonly Json[]): Promise<readonly ResultSet[]>;
   /** The statements that begin a transaction at this level, like `repeatable read`. Absent: it has no transactions. */
   begin?(isolation: string | undefined): readonly string[];
   /** False on a replica, whose data may be old. */
@@ -285,6 +285,9 @@ export interface DriverSession {
   /** Closes it at once, even during a statement. */
   close(): void;
 }
+
+/** `isFromTable`: the server says that a column comes from a table, and is not computed. */
+export type ResultSet = readonly JsonObject[] & { readonly isFromTable?: boolean };
 
 /** The speed of a system; the lengths of faults, phases and time-outs are derived from it. */
 export interface Timing {

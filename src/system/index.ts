@@ -50,6 +50,7 @@ export type {
   Reply,
   Request,
   Response,
+  ResultSet,
   RunningCluster,
   RunState,
   Scenario,

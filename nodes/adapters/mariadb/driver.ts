@@ -4,9 +4,9 @@ import type { FieldPacket } from 'mysql2/promise';
 import {
   exactNumber,
   type Json,
-  type JsonObject,
   namedRows,
   parseJsonUnrounded,
+  type ResultSet,
   type System,
   splitStatements,
 } from '../../../src/core/index.ts';
@@ -48,7 +48,7 @@ export const asService: Required<Pick<System, 'url' | 'driver'>> = {
         return Number.isSafeInteger(value) ? library.TypedParameter.BIGINT(value) : library.TypedParameter.NEWDECIMAL(String(value));
       }
 
-      async function resultSets(words: readonly string[], values: readonly Json[] = []): Promise<JsonObject[][]> {
+      async function resultSets(words: readonly string[], values: readonly Json[] = []): Promise<ResultSet[]> {
         const [rows, fields] = await (values.length === 0
           ? connection.query({ sql: withoutDelimiters(words.join('')), rowsAsArray: true })
           : connection.execute({ sql: words.join('?'), rowsAsArray: true }, values.map(parameterOf) as never));
@@ -59,7 +59,7 @@ export const asService: Required<Pick<System, 'url' | 'driver'>> = {
         resultSets,
         async query(words, values) {
           const endsOwnIsolation = hasOwnIsolation && words[0] === 'COMMIT';
-          return (await resultSets(endsOwnIsolation ? [`COMMIT; ${resetIsolation}`] : words, values)).at(-1);
+          return (await resultSets(endsOwnIsolation ? [`COMMIT; ${resetIsolation}`] : words, values)).at(-1)?.slice();
         },
         // The level of a single transaction would be lost when the statements, or a procedure, start their own.
         begin(isolation) {
@@ -95,7 +95,7 @@ function withoutDelimiters(text: string): string {
 }
 
 /** The library gives one result as it is, and those of several statements or of a procedure as two lists. Only a result set has fields. */
-function resultSetsOf(results: unknown, fields: readonly (FieldPacket | FieldPacket[] | undefined)[] | undefined): JsonObject[][] {
+function resultSetsOf(results: unknown, fields: readonly (FieldPacket | FieldPacket[] | undefined)[] | undefined): ResultSet[] {
   if (fields === undefined) return [];
   const [first] = fields;
   if (first !== undefined && !Array.isArray(first)) return resultSetsOf([results], [fields as FieldPacket[]]);
@@ -104,7 +104,7 @@ function resultSetsOf(results: unknown, fields: readonly (FieldPacket | FieldPac
     if (!Array.isArray(columns)) return [];
     const names = columns.map(({ name }) => name);
     const cells = rows.map((row) => row.map((cell, column) => cellOf(cell, columns[column])));
-    return [namedRows(names, cells)];
+    return [Object.assign(namedRows(names, cells), { isFromTable: columns.some(({ table }) => table !== '') })];
   });
 }
 

@@ -4,9 +4,9 @@ import {
   type Driver,
   exactNumber,
   type Json,
-  type JsonObject,
   namedRows,
   parseJsonUnrounded,
+  type ResultSet,
   splitStatements,
 } from '../../../src/core/index.ts';
 
@@ -45,22 +45,20 @@ export const driver: Driver = {
     client.connection.on('rowDescription', ({ fields }) => described.add(fields));
     await logIn(client);
 
-    async function resultSets(words: readonly string[], values: readonly Json[] = []): Promise<JsonObject[][]> {
+    async function resultSets(words: readonly string[], values: readonly Json[] = []): Promise<ResultSet[]> {
       const text = withParameters(words, values).replace(restriction, '');
       const results = [await client.query({ text, values: [...values], rowMode: 'array' })].flat();
       return results
         .filter(({ fields }) => described.has(fields))
-        .map(({ fields, rows }) =>
-          namedRows(
-            fields.map(({ name }) => name),
-            rows,
-          ),
-        );
+        .map(({ fields, rows }) => {
+          const names = fields.map(({ name }) => name);
+          return Object.assign(namedRows(names, rows), { isFromTable: fields.some(({ tableID }) => tableID !== 0) });
+        });
     }
 
     return {
       resultSets,
-      query: async (words, values) => (await resultSets(words, values)).at(-1),
+      query: async (words, values) => (await resultSets(words, values)).at(-1)?.slice(),
       begin: (isolation) => [isolation === undefined ? 'begin' : `begin isolation level ${isolation}`],
       isPrimary: async () => (await client.query('select pg_is_in_recovery() as standby')).rows[0].standby === false,
       // A standby, a serialization failure, a deadlock, or a violated constraint.

@@ -24,7 +24,12 @@ interface Call {
 export function applicationGoals(plan: Plan, faults: readonly FaultReport[], history: readonly HistoryEvent[]): Goal[] {
   if (plan.hasGoals !== true || plan.workload.invariants === undefined) return [];
   const calls = callsIn(history).filter(({ invocation }) => !isQuery(plan, invocation.f));
-  return [...(plan.faultsDrawn === true ? acknowledgedGoals(calls) : []), ...retryGoals(calls, faults), ...queryGoals(plan, history)];
+  return [
+    ...(plan.faultsDrawn === true ? acknowledgedGoals(calls) : []),
+    ...retryGoals(calls, faults),
+    ...queryGoals(plan, history),
+    ...setUpGoals(plan, history),
+  ];
 }
 
 /** Queries bypass the faults of clients and are made when all is calm, so they say nothing about the load. */
@@ -110,5 +115,21 @@ function queryGoals({ workload: { invariants = [] } }: Plan, history: readonly H
       advice: 'Let the query count or list the effects of an id',
     };
     return answer['isUncounted'] === true ? [ofLosses, goal(ofDuplicates, false)] : [ofLosses];
+  });
+}
+
+/** A pass names each query that began with a statement whose row was not checked. */
+function setUpGoals({ workload: { invariants = [] } }: Plan, history: readonly HistoryEvent[]): Goal[] {
+  return invariants.flatMap(({ name, f }) => {
+    const answer = history.findLast((event) => event.f === f && event.type === 'ok')?.value;
+    if (!isJsonObject(answer) || answer['hasSetUp'] !== true) return [];
+    const text = {
+      what: `each result set of "${name}" is checked`,
+      test: `the result sets of "${name}" before the last one`,
+      lack: 'their statements were read as a set-up',
+      required: false,
+      advice: 'If such a statement checks a rule, give it its own invariant',
+    };
+    return [goal(text, false)];
   });
 }

@@ -17,7 +17,7 @@ const storedWords: readonly string[] = [
   'observations role leads epoch progress stored committed applied polled atomic groups group log notEvaluated nextLevel hasFailovers scenarioFaults hasRemedy isShared roles readRetryMs longTimeoutMs statusIntervalMs',
   'format plan build startedAt durationMs wallMs dir seed outcome digest checkers ops faults reproduce results reason code note figures expected',
   'plan headline explanation vacuous verdict valid invalid unknown findings counts data',
-  'detail steps retried isWritten redirects isUncounted assertion control doubt rows ids waitedMs left',
+  'detail steps retried isWritten redirects isUncounted hasSetUp assertion control doubt rows ids waitedMs left',
   'goals required lack advice test place operation recovery load changes workers kills pauses partitions restarts delays duplicates reordering',
   'liveness crashes crash linearizability vacuity starvation loadEndMs duringLoad afterLoad',
   'ofCheckers okCount duringFaults answered asked p99Ms recovery longestMs cutShort rules operations',
