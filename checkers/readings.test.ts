@@ -68,6 +68,7 @@ describe.each([
 
   it('passes strict once everything is read or skipped', () => {
     expect(check(model, textWith({ value: 'OK', zone: 'a' }), { strict: true, skipFields: ['zone'] }).verdict).toBe('valid');
+    expect(check(model, textWith({ value: 41 }), { strict: true, skipFields: ['value'] }).verdict).toBe('valid');
   });
 
   it.runIf(model === 'register')('does not pass with a late null under an initial value, until nil is declared', () => {

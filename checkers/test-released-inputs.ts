@@ -71,6 +71,10 @@ export const releasedInputs: Readonly<Record<string, readonly ReleasedInput[]>> 
     ),
     row('reads that print integers as decimals', 'valid', 'register', table('op,value', 'write,7', 'read,7.0')),
     row('numbers beside lists in one column', 'valid', 'cas-register', table('op,value', 'write,7', 'cas,"[7,8]"', 'read,8')),
+    row('a counter with integers and floats', 'valid', 'counter', table('op,value', 'add,2', 'add,2.0', 'read,4')),
+    row('versions after an initial number', 'valid', 'register', table('op,value', 'read,3', 'write,2.5', 'write,2.50', 'read,2.50'), {
+      init: 3,
+    }),
     row('an unmarked read after the load', 'invalid', 'set-full', calls(add(7), add(8), read([8]))),
     row(
       'an unmarked read after an add that hangs',
@@ -124,6 +128,8 @@ export const releasedInputs: Readonly<Record<string, readonly ReleasedInput[]>> 
     row('null after a write, with an initial value', 'unknown', 'register', calls(write(7), read(7), read(null)), { init: 3 }),
     row('null after a write was read', 'unknown', 'register', calls(write(7, { type: 'info' }), read(7), read(null)), { init: 3 }),
     row('versions in a table', 'invalid', 'register', table('op,arg,result', 'write,2.5,', 'write,2.50,', 'read,,2.5')),
+    row('cells that may be one number', 'unknown', 'register', table('op,value', 'write,2.0', 'write,2', 'read,2.0')),
+    row('cells that a list holds as strings', 'valid', 'set-full', table('op,value', 'add,7', 'read,"[""7""]"')),
     row('hashes that look like zero', 'valid', 'unique-ids', table('op,result', 'generate,0e17', 'generate,0e42')),
     row('a hash that looks like infinity', 'valid', 'register', table('op,value', 'write,7e4410', 'read,7e4410')),
     row('a final transaction', 'invalid', 'list-append', missedAppend({ 'final?': 'yes' }), serializable),

@@ -42,7 +42,7 @@ export interface KafkaOperations {
 const repositioning = ['assign', 'subscribe', 'crash'];
 export const kafkaVocabulary: Model['vocabulary'] = {
   operations: ['send', 'poll', 'txn', 'commit-offsets', 'list-committed-offsets', ...repositioning, 'debug-topic-partitions'],
-  fields: { assign: /^seektobeginning$/, poll: /^(?:rebalancelog|pollms)$/, txn: /^rebalancelog$/ },
+  fields: { assign: /^seektobeginning$/, poll: /^rebalancelog$/, txn: /^rebalancelog$/ },
 };
 const none: readonly Polled[] = [];
 const stepsExpected = 'steps like [["send", key, message]], [["poll"]] or [["poll", {key: offset}]]';

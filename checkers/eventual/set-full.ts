@@ -360,9 +360,10 @@ function conclude(tally: Tally, violations: Violations<Rule>): Conclusion<Rule> 
   const stableCount = tally.stableMs.length;
   const [stableLatencies, lostLatencies] = [quantilesOf(tally.stableMs), quantilesOf(tally.lostMs)];
   const missingCount = violations.count('missing-element');
+  const lostCount = lost.length - tally.keptCount;
   const outcomes = [
     `${stableCount + tally.keptCount} stable (${stale.length} stale${missingCount === 0 ? '' : `, ${missingCount} missing on a node`})`,
-    `${lost.length - tally.keptCount} lost`,
+    `${lostCount} ${lostCount > 0 && violations.count('lost-element') === 0 ? 'not in the last read' : 'lost'}`,
     `${neverRead.length} never read`,
     `${duplicated.length} duplicated`,
   ];

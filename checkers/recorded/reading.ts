@@ -112,8 +112,13 @@ export class ReadingLog {
       const found = `the ok of ${f} has the result ${excerpt(result)}, and the violation needs such operations to have taken effect`;
       this.doubt = new ParseError('unclear-result', `${found}; ${recordOutcome}`, line, 1);
     }
-    if (this.results.has(f)) return;
-    this.refuseIfStrict(`the result of ${f}, here ${excerpt(result)}`, line, 'record the argument or null in its place');
+    const { output = 'value' } = this.layout.fields;
+    if (this.results.has(f) || this.skipped.includes(output)) return;
+    this.refuseIfStrict(
+      `the result of ${f}, here ${excerpt(result)}`,
+      line,
+      `use --skip-field ${output} if the results of changes do not matter`,
+    );
     this.results.set(f, `${excerpt(result)} in line ${line}`);
   }
 

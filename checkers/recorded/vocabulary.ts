@@ -32,7 +32,7 @@ export interface Judged {
 }
 
 /** Faultline and Jepsen add these to describe a call or its error. */
-export const descriptive: RegExp = /^(?:detail|exception|opindex)$/;
+export const descriptive: RegExp = /^(?:detail|exception|opindex|pollms)$/;
 
 /** Checks a history without its unknown operations, if they carry no data. Throws ParseError otherwise. */
 export function checkKnown<Result extends Judged>(
@@ -76,8 +76,9 @@ export function furtherData(event: object): [name: string, value: unknown][] {
 }
 
 export function changed(read: RecordedHistory, change: (event: ParsedEvent) => ParsedEvent): RecordedHistory {
-  const { byTime } = read.doubts ?? {};
+  const { byTime, spelled } = read.doubts ?? {};
   const doubts = { ...read.doubts, ...(byTime === undefined ? {} : { byTime: { ...byTime, events: byTime.events.map(change) } }) };
+  if (spelled !== undefined) doubts.spelled = { ...spelled, history: changed(spelled.history, change) };
   return { ...read, events: read.events.map(change), doubts };
 }
 

@@ -144,7 +144,7 @@ function withMissingKeys(check: Check, model: Model): Check {
     const late = firstLateNil(model, events.length, (event) => events[event] as HistoryEvent);
     if (late === undefined) return ignoring;
     const found = `the read of null in ${nameByLine(lines)(late)} follows a write, so the history is invalid if the key was missing`;
-    return undecided(ignoring, `${found}; use --nil value if it was, or --nil nothing if the read has no result`);
+    return undecided({ ...ignoring, ignored: [] }, `${found}; use --nil value if it was, or --nil nothing if the read has no result`);
   };
 }
 

@@ -8,7 +8,7 @@ import { inLines } from './formats/answers.ts';
 import { excerpt, linesDecide, ParseError } from './formats/event.ts';
 import type { Fields } from './formats/fields.ts';
 import { needsValue } from './formats/operations.ts';
-import type { RecordedHistory } from './formats/records.ts';
+import type { Doubts, RecordedHistory } from './formats/records.ts';
 import type { Located } from './formats/times.ts';
 import type { ParsedEvent } from './history.ts';
 import type { NilReads } from './recorded.ts';
@@ -39,7 +39,8 @@ export function checkReadings<Result>(parsed: RecordedHistory, rules: ReadingRul
   if (valuelessLines !== undefined && nil !== 'value') check = withValuelessReads({ ...rules, check }, valuelessLines);
   for (const field of resultFields) check = withResultField({ ...rules, check }, field);
   for (const field of keyFields) check = withKeyField({ ...rules, check }, field);
-  const result = byTime === undefined ? check(parsed) : inBothOrders(rules, check(byTime), check(parsed));
+  const ordered = byTime === undefined ? check(parsed) : inBothOrders(rules, check(byTime), check(parsed));
+  const result = withSpelledNumbers(rules, ordered, parsed.doubts?.spelled);
   return {
     result: incomplete === undefined || verdictOf(result) === 'invalid' ? result : undecided(result, incomplete),
     warnings: parsed.warnings.map((text) => (byTime === undefined ? text : text.replace(linesDecide, 'both orders were checked'))),
@@ -129,4 +130,18 @@ function inBothOrders<Result>({ verdictOf, undecided }: ReadingRules<Result>, by
   if (verdictOf(byTime) === verdictOf(byLines)) return byTime;
   const found = `the history is ${verdictOf(byLines)} in the order of its lines, and ${verdictOf(byTime)} in the order of its times`;
   return undecided(byLines, `${found}; use --order time if the times come from one clock, as in joined client logs, or else --order lines`);
+}
+
+function withSpelledNumbers<Result>(rules: ReadingRules<Result>, asNumbers: Result, spelled: Doubts['spelled']): Result {
+  const verdict = rules.verdictOf(asNumbers);
+  if (spelled === undefined || verdict === 'unknown') return asNumbers;
+  try {
+    if (rules.verdictOf(checkReadings(spelled.history, rules).result) === verdict) return asNumbers;
+  } catch (error) {
+    // The model needs numbers.
+    if (error instanceof ParseError) return asNumbers;
+    throw error;
+  }
+  const found = `the history is ${verdict} only if the cells ${spelled.cells} are the same value`;
+  return rules.undecided(asNumbers, `${found}; write each number in one way, or a text as a JSON string`);
 }

@@ -1,11 +1,12 @@
 /** Tables with a header row, and one event or one operation in each further row. Papa Parse splits them into cells. */
 import { asJson, Edn } from '../formats/edn.ts';
-import { excerpt, mustFit, ParseError, type Unit } from '../formats/event.ts';
+import { mustFit, ParseError, type Unit } from '../formats/event.ts';
 import { type FieldMap, type Fields, listed, plainName, type Role, roleOf, roles } from '../formats/fields.ts';
 import { parseExactJson } from '../formats/json.ts';
 import { typeOf } from '../formats/operations.ts';
 import { type RecordedHistory, type RecordOptions, RecordReader } from '../formats/records.ts';
 import { loadModule } from './bytes.ts';
+import { allAsText, asSpelled, Numerals, type Typed } from './numerals.ts';
 
 const delimiters = [',', ';', '\t', '|'];
 /** The header is searched in this many lines and characters, because a title may come before it. */
@@ -40,36 +41,20 @@ export function findHeader(text: string, fields: FieldMap = {}): Header | undefi
 /** `onRow` is called before each row, and may throw to stop reading. Throws ParseError. */
 export function readCsv(whole: string, options: RecordOptions, onRow: (line: number) => void): RecordedHistory {
   const text = whole.replace(/\r{1,2}\n/g, '\n');
-  try {
-    return readTable(text, options, onRow, new Numerals());
-  } catch (error) {
-    if (!(error instanceof LossyNumber)) throw error;
-    const history = readTable(text, options, onRow, undefined);
-    return { ...history, warnings: [`the values are read as text, because ${error.message}`, ...history.warnings] };
-  }
+  const numerals = new Numerals();
+  const asNumbers = readTable(text, options, onRow, numerals.add);
+  const asText = (typed: Typed, why: string): RecordedHistory => {
+    const history = readTable(text, options, onRow, typed);
+    return { ...history, warnings: [`the values are compared as text, because ${why}`, ...history.warnings] };
+  };
+  if (numerals.areListedAsText) return asText(allAsText, 'lists hold them as strings');
+  if (numerals.lossy !== undefined) return asText(asSpelled, `${numerals.lossy} would be the same number`);
+  if (numerals.ambiguous === undefined) return asNumbers;
+  const spelled = { history: readTable(text, options, onRow, asSpelled), cells: numerals.ambiguous };
+  return { ...asNumbers, doubts: { ...asNumbers.doubts, spelled } };
 }
 
-class LossyNumber extends Error {}
-
-/**
- * The columns of values hold numbers only if that loses nothing. They share one type, because reads are compared with writes. Each column
- * and operation may print numbers in its own way, as when a client writes `1` and the database answers `1.0`.
- */
-class Numerals {
-  private readonly cells = new Map<string, Map<number, string>>();
-
-  /** Throws LossyNumber. */
-  add(source: string, cell: string, number: number): void {
-    if (Math.abs(number) > Number.MAX_SAFE_INTEGER) throw new LossyNumber(`${excerpt(cell)} is no exact number`);
-    const cells = this.cells.get(source) ?? new Map<number, string>();
-    const earlier = cells.get(number) ?? cell;
-    if (earlier !== cell) throw new LossyNumber(`${excerpt(earlier)} and ${excerpt(cell)} would be the same number`);
-    this.cells.set(source, cells.set(number, cell));
-  }
-}
-
-/** Without `numerals`, a value that looks like a number is text. */
-function readTable(text: string, options: RecordOptions, onRow: (line: number) => void, numerals: Numerals | undefined): RecordedHistory {
+function readTable(text: string, options: RecordOptions, onRow: (line: number) => void, typed: Typed): RecordedHistory {
   const header = findHeader(text, options.fields);
   if (header === undefined)
     throw new ParseError('malformed-csv', 'expected a header row such as process,type,f,key,value, separated by , ; | or tabs', 1, 1);
@@ -91,7 +76,7 @@ function readTable(text: string, options: RecordOptions, onRow: (line: number) =
       from = cursor;
       if (table === undefined) table = new Table(cells, options.fields ?? {}, unit.line, header.delimiter === ';');
       else if (table.isData(cells)) {
-        reader.add(table.recordOf(cells, unit, numerals), unit);
+        reader.add(table.recordOf(cells, unit, typed), unit);
         for (const i of table.unnamed) if (cells[i]?.trim()) options.onField?.(`column-${i + 1}`, cells[i], undefined, unit.line);
       }
     },
@@ -139,7 +124,7 @@ class Table {
     return cells.some((cell) => cell.trim() !== '') && this.names.some((name, i) => name !== cells[i]?.trim());
   }
 
-  recordOf(cells: readonly string[], unit: Unit, numerals: Numerals | undefined): Fields {
+  recordOf(cells: readonly string[], unit: Unit, typed: Typed): Fields {
     const { names, exported } = this;
     if (cells.length < names.length || cells.slice(names.length).some((cell) => cell.trim() !== '')) {
       const message = `expected ${names.length} cells, as in the header, got ${cells.length}; write empty cells too, and quote a cell that contains the separator`;
@@ -150,9 +135,7 @@ class Table {
     const valueAt = (i: number): unknown => {
       const cell = (cells[i] ?? '').trim();
       const value = cellAs(this.roles[i], cell, this.hasDecimalCommas);
-      if (typeof value !== 'number' || !valueRoles.includes(this.roles[i])) return value;
-      numerals?.add(`${i} ${operation}`, cell, value);
-      return numerals === undefined ? cell : value;
+      return valueRoles.includes(this.roles[i]) ? typed(cell, value, `${i} ${operation}`) : value;
     };
     return Object.fromEntries(names.flatMap((name, i) => (name === '' ? [] : [[name, valueAt(i)]])));
   }

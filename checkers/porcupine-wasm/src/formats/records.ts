@@ -101,6 +101,8 @@ export interface Doubts {
   readonly resultFields?: readonly string[];
   /** The history has only completions. Each got an invocation immediately before it, which is the latest possible place. */
   readonly lacksInvocations?: boolean;
+  /** A table as it reads if two `cells` that are the same number are different values. */
+  readonly spelled?: { readonly history: RecordedHistory; readonly cells: string };
   /** Why the history may hide a violation. */
   readonly incomplete?: string;
 }
