@@ -1,5 +1,7 @@
 /** Tests the check itself, before any crash: it must pass where nothing is wrong, and fail on damaged files. */
-import { badInput, FaultlineError, type Goal } from '../core/index.ts';
+import { readdirSync, truncateSync } from 'node:fs';
+import { join } from 'node:path';
+import { badInput, FaultlineError, type Goal, orUndefined } from '../core/index.ts';
 import { formatDuration, quote } from '../report/index.ts';
 import { checkGoals, loadGoals } from './goals.ts';
 import type { CrashRecord, State } from './record.ts';
@@ -36,7 +38,7 @@ export async function runControls(checker: StateChecker, jobs: number, isLimitGi
   return { isDisturbed, ...(program.isSystem ? { goals: loadGoals(program, record) } : await tryUsersCheck(checker, finalState)) };
 }
 
-/** The user's check must pass before the first operation. It should fail if all writes are lost, and must fail if all bytes are changed. */
+/** The user's check must pass before the first operation. It should fail if all writes are lost, and must fail if the files are damaged. */
 async function tryUsersCheck(checker: StateChecker, finalState: State): Promise<Omit<Controls, 'isDisturbed'>> {
   const { record, trials } = checker;
   const passes = async (state: State, limitMs = checker.limitMs): Promise<boolean> =>
@@ -52,8 +54,26 @@ async function tryUsersCheck(checker: StateChecker, finalState: State): Promise<
   const lacksLines = needsLines && !hasLines;
   // The workload may have removed in the end all that it had stored.
   if (needsLines) for (const lines of earlierLines(record)) findsLoss ||= !(await passes({ ...initialState, lines }));
-  const findsDamage = findsLoss || !(await passes(damaged));
+  const findsDamage = findsLoss || !(await passes(damaged)) || !(await passes(emptied(finalState)));
   return { lacksLines, goals: checkGoals({ findsLoss, findsDamage, lacksLines }) };
+}
+
+/** A check of atomicity may only ask that no file is empty. A file that cannot be truncated stays, which only makes the control weaker. */
+function emptied(state: State): State {
+  return {
+    ...state,
+    writeTo(folder) {
+      state.writeTo(folder);
+      emptyFiles(folder);
+    },
+  };
+}
+
+function emptyFiles(folder: string): void {
+  for (const entry of orUndefined(() => readdirSync(folder, { withFileTypes: true })) ?? []) {
+    if (entry.isDirectory()) emptyFiles(join(folder, entry.name));
+    else if (entry.isFile()) orUndefined(() => truncateSync(join(folder, entry.name)));
+  }
 }
 
 /** All bytes are left in a pipe unless the check reads its input. */

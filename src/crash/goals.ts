@@ -88,7 +88,7 @@ export function checkGoals({ findsLoss, findsDamage, lacksLines }: Record<'finds
   const canFail: Goal = {
     ...{ what: 'the check can fail', test: 'the check', required: true },
     ...outcome(
-      findsDamage && `it fails if all ${findsLoss ? 'writes are lost' : 'bytes are changed'}`,
+      findsDamage && `it fails if all ${findsLoss ? 'writes are lost' : 'files are damaged'}`,
       'The check cannot fail: it passes if all writes are lost, and with every byte of the files changed.',
     ),
     advice: 'Let the check read the files, and exit with 1 if they are wrong.',

@@ -50,10 +50,10 @@ describe.skipIf(missing !== undefined)('a workload that truncates its standard o
   });
 });
 
-describe.skipIf(missing !== undefined)('a check that reads the lines and asks only for atomicity', () => {
-  it('passes, and durability is named as not tested', async () => {
+describe.skipIf(missing !== undefined)('a check that asks only for atomicity', () => {
+  it.each(['cmp -', 'test -s'])('passes with %s, and durability is named as not tested', async (test) => {
     const run = 'cd {dir}; echo text; echo text >draft; sync draft; mv draft note';
-    const result = await shell(run, 'test ! -e {dir}/note || cmp - {dir}/note');
+    const result = await shell(run, `test ! -e {dir}/note || ${test} {dir}/note`);
     expect(result, result.stderr).toMatchObject({ code: 0, stderr: expect.stringContaining('not tested  durability') });
   });
 });
