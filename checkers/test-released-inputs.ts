@@ -129,6 +129,7 @@ export const releasedInputs: Readonly<Record<string, readonly ReleasedInput[]>> 
     row('null after a write was read', 'unknown', 'register', calls(write(7, { type: 'info' }), read(7), read(null)), { init: 3 }),
     row('versions in a table', 'invalid', 'register', table('op,arg,result', 'write,2.5,', 'write,2.50,', 'read,,2.5')),
     row('cells that may be one number', 'unknown', 'register', table('op,value', 'write,2.0', 'write,2', 'read,2.0')),
+    row('such cells beside a list of numbers', 'unknown', 'cas-register', table('op,value', 'write,2.5', 'write,2.50', 'cas,"[2.5,3]"')),
     row('cells that a list holds as strings', 'valid', 'set-full', table('op,value', 'add,7', 'read,"[""7""]"')),
     row('hashes that look like zero', 'valid', 'unique-ids', table('op,result', 'generate,0e17', 'generate,0e42')),
     row('a hash that looks like infinity', 'valid', 'register', table('op,value', 'write,7e4410', 'read,7e4410')),

@@ -48,9 +48,10 @@ export function readCsv(whole: string, options: RecordOptions, onRow: (line: num
     return { ...history, warnings: [`the values are compared as text, because ${why}`, ...history.warnings] };
   };
   if (numerals.areListedAsText) return asText(allAsText, 'lists hold them as strings');
-  if (numerals.lossy !== undefined) return asText(asSpelled, `${numerals.lossy} would be the same number`);
-  if (numerals.ambiguous === undefined) return asNumbers;
-  const spelled = { history: readTable(text, options, onRow, asSpelled), cells: numerals.ambiguous };
+  const { lossy, ambiguous = lossy, showsTypes } = numerals;
+  if (lossy !== undefined && !showsTypes) return asText(asSpelled, `${lossy} would be the same number`);
+  if (ambiguous === undefined) return asNumbers;
+  const spelled = { history: readTable(text, options, onRow, asSpelled), cells: ambiguous };
   return { ...asNumbers, doubts: { ...asNumbers.doubts, spelled } };
 }
 

@@ -19,7 +19,7 @@ export class Numerals {
   private readonly cells = new Map<string, Map<number, string>>();
   private readonly listedStrings = new Set<string>();
   /** The file quotes its strings as JSON, or has numbers in lists. */
-  private showsTypes = false;
+  showsTypes = false;
 
   readonly add: Typed = (cell, parsed, source) => {
     this.showsTypes ||= cell.startsWith('"');
