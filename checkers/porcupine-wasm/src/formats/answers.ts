@@ -60,7 +60,15 @@ export function reportsFailure(name: string, value: unknown, isJepsen: boolean):
 /** Whether the result of a change says more than that it succeeded, like a counter's new total. */
 export function saysMoreThanSuccess(f: unknown, argument: unknown, result: unknown): boolean {
   if (result === argument || (result ?? null) === null || (result === true && f !== 'remove')) return false;
-  return !(typeof result === 'string' && words.success.test(result)) && !equal(result, argument ?? null);
+  if (typeof result === 'string') return !words.success.test(result);
+  return !repeatsFields(argument, result) && !equal(result, argument ?? null);
+}
+
+/** The usual result of a transfer. This is much faster than `equal`, which makes a text of each value. */
+function repeatsFields(argument: unknown, result: unknown): boolean {
+  if (!isFields(argument) || !isFields(result)) return false;
+  for (const name in result) if (result[name] !== argument[name]) return false;
+  return true;
 }
 
 /** The same for the operations whose result no built-in model reads. */

@@ -145,7 +145,7 @@ export class RecordReader {
   private firstCompletion: Unit | undefined;
   /** Whether any record has a field that can say how an operation ended. */
   private hasEnding = false;
-  private readonly found: Partial<Record<Role, string>> = {};
+  private readonly unseenRoles = new Set<string>(listedRoles);
   /** The fields that the user has named, if one of them is nested. */
   private readonly paths: readonly string[] | undefined;
 
@@ -218,7 +218,8 @@ export class RecordReader {
     const outcomes = this.hasOperationRecords && first?.fields.type === undefined ? { assumesSuccess: true as const } : {};
     const start = isPorcupine ? { init: '' } : {};
     const order = this.hasOperationRecords ? 'time' : (options.order ?? 'lines');
-    const fields = { ...this.found, ...this.mapper.renamed };
+    const seen = listedRoles.filter((role) => !this.unseenRoles.has(role)).map((role) => [role, role]);
+    const fields = { ...Object.fromEntries(seen), ...this.mapper.renamed };
     options.onLayout?.({ fields, order: byTime === undefined ? order : 'both', ...start });
     return {
       ...(origin === 'jepsen' || origin === 'porcupine' ? { isJepsen: true } : {}),
@@ -232,7 +233,7 @@ export class RecordReader {
 
   /** `event` is the last one that came from the record. A field with a role is unread if another field has taken its place. */
   private noteRoles({ record, fields }: Mapped, event: ParsedEvent, line: number): void {
-    for (const role of listedRoles) if ((fields[role] ?? null) !== null) this.found[role] ??= role;
+    for (const role in fields) if (this.unseenRoles.has(role) && (fields[role as Role] ?? null) !== null) this.unseenRoles.delete(role);
     const { onField } = this.options;
     if (onField === undefined || fields === record) return;
     const note = (role: Role): void => {
