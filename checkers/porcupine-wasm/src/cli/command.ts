@@ -138,7 +138,7 @@ A FILE may be gzipped, the folder of a Jepsen test, or - for standard input.
                       only that nothing was changed. Default: ignore, unless the file has the error
                       precondition-failed or the value that was found
   --nil HOW           what a read of nil proves. value: the value was nil; nothing: nothing. Default: value; with
-                      --init nothing, unless an operation writes nil
+                      --init and no write of nil, nothing in Jepsen's formats, and both must agree in the others
   --budget TIME       for each file, like 30s or 500ms (60s)
   --memory SIZE       for each file, like 512m or 1g (1g)
   --minimize          also print the smallest history found that is still invalid
