@@ -35,7 +35,8 @@ services:
           bin_dir: /usr/lib/postgresql/15/bin
           authentication: { superuser: { username: postgres }, replication: { username: postgres } }
           basebackup: [no-sync, { checkpoint: fast }]
-          parameters: { unix_socket_directories: '', shared_buffers: 16MB }
+          # Commits are synchronous only once a standby streams. By default, a standby whose first attempt fails waits 5 s.
+          parameters: { unix_socket_directories: '', shared_buffers: 16MB, wal_retrieve_retry_interval: 200ms }
 actions:
   insert: { service: pg, sql: 'insert into items values ({id})' }
 invariants:
