@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import type { ClientEvent, HistoryEvent, Plan } from '../../src/core/index.ts';
+import { ApplicationRecord } from './application-record.ts';
 import { Explainer } from './explain.ts';
 
 const service = (name: string, runs: string, needs: string[], count = 1) => ({
@@ -33,7 +34,7 @@ function explained(kind: string, target: string, fromMs: number, state = 'in-for
   const call = { invocation: event('invoke', 100), completion: event('ok', 200) };
   const invariant = { name: 'once', f: 'once', kind: 'once', action: 'order', withinMs: 0 } as const;
   const found = new Map([[call, { count: 0, query: event('ok', 9000) }]]);
-  return new Explainer(plan, history as HistoryEvent[], [call]).effects(invariant, 'effect-missing', found).message;
+  return new Explainer(new ApplicationRecord(plan, history as HistoryEvent[], [call])).effects(invariant, 'effect-missing', found).message;
 }
 
 it.each([
@@ -41,6 +42,7 @@ it.each([
   ['reset', 'db-1 -> mail-1', 150, 'during a reset between db-1 and mail-1 (f1)'],
   ['pause', 'mail-1', 150, 'during a pause of mail-1 (f1)'],
   ['kill', 'api-1', 500, '300 ms before a kill of api-1 (f1)'],
+  ['kill', 'db-1', 5000, '4800 ms before a kill of db-1 (f1)'],
   ['power-cut', 'db-1', 5000, '4800 ms before a power-cut of db-1 (f1)'],
 ])('names a %s of %s, through which the work has passed', (kind, target, fromMs, words) => {
   expect(explained(kind, target, fromMs)).toContain(words);
@@ -52,7 +54,7 @@ it.each([
   ['kill', 'admin-1', 150, 'in-force'],
   ['reset', 'db-1 -> api-1', 150, 'idle'],
   ['reset', 'db-1 -> api-1', 500, 'in-force'],
-  ['kill', 'api-1', 5000, 'in-force'],
+  ['kill', 'api-1', 50, 'in-force'],
   ['power-cut', 'db-1', 40_000, 'in-force'],
 ])('does not name a %s of %s at %d ms that was %s', (kind, target, fromMs, state) => {
   expect(explained(kind, target, fromMs, state)).not.toContain('f1');

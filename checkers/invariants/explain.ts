@@ -3,73 +3,46 @@ import {
   brief,
   type ClientEvent,
   type Finding,
-  type HistoryEvent,
   type InvariantPlan,
-  isClient,
   isJsonObject,
   type Json,
-  type NodeId,
   type OperationsEvidence,
-  type Plan,
-  parseLink,
   type QueryAnswer,
   readableFields,
-  restartsNodes,
 } from '../../src/core/index.ts';
-import { nodesOnPath } from './path.ts';
+import type { ApplicationRecord, Call } from './application-record.ts';
+import { describeSuspects, type Standstill } from './suspects.ts';
 
 /** A finding cites at most so many actions, and so many rows. */
 const CITED_MAX = 3;
 const ROW_CHARS_MAX = 120;
-const FOLLOWING_NS = 1e9;
-/** Linux writes unsynced data back after this time. */
-const UNSYNCED_NS = 30e9;
 
-export interface Call {
-  readonly invocation: ClientEvent;
-  readonly completion?: ClientEvent | undefined;
+/** What the queries have shown about the effects of a call. */
+export interface Counted {
+  readonly count: number;
+  readonly query: ClientEvent;
+  /** For a lost effect: the last answer that still had it. */
+  readonly shownBy?: ClientEvent | undefined;
 }
 
-interface Fault {
-  readonly id: string;
+interface Violation {
+  readonly rule: string;
   readonly name: string;
-  readonly target: readonly string[];
-  readonly from: number;
-  to: number;
-  isIdle?: boolean;
+  readonly title: string;
+  readonly calls: readonly Call[];
+  readonly query: ClientEvent;
+  /** The end of a sentence about the query. */
+  readonly answer: string;
+  readonly rows: readonly Json[];
+  readonly lost?: ReadonlyMap<Call, Counted> | undefined;
+  readonly standstill: Standstill | undefined;
 }
 
 export class Explainer {
-  readonly #plan: Plan;
-  readonly #actions: readonly Call[];
-  readonly #faults = new Map<string, Fault>();
+  readonly #record: ApplicationRecord;
 
-  constructor(plan: Plan, history: readonly HistoryEvent[], actions: readonly Call[]) {
-    this.#plan = plan;
-    this.#actions = actions;
-    for (const { process, f, value, time } of history) {
-      if (process !== 'nemesis' || !isJsonObject(value)) continue;
-      const id = String(value['id']);
-      const step = plan.faults.find((each) => each.id === id);
-      // The few milliseconds that a run adds to its links from beginning to end explain nothing.
-      if (step?.kind === 'delay' && step.forMs === undefined && plan.aims !== undefined) continue;
-      const losesReplies = step?.kind === 'reset' && (step.holdMs !== undefined || step.loses === 'reply');
-      const name = `${value['kind']}${step?.kind === 'reset' && step.orderly === true ? ' with FIN' : ''}${losesReplies ? ' that lost replies' : ''}`;
-      const begun = this.#faults.get(id);
-      if (f === 'fault-begin')
-        this.#faults.set(id, { id, name, target: [value['target'] ?? []].flat().map(String), from: time, to: Number.POSITIVE_INFINITY });
-      else if (f === 'fault-end' && begun !== undefined) Object.assign(begun, { to: time, isIdle: value['state'] === 'idle' });
-    }
-  }
-
-  /** When the first fault began; infinite without any. */
-  get firstFaultAt(): number {
-    return Math.min(...[...this.#faults.values()].map(({ from }) => from));
-  }
-
-  /** When the last fault ended; minus infinity without any. */
-  get lastFaultAt(): number {
-    return Math.max(...[...this.#faults.values()].map(({ to }) => to));
+  constructor(record: ApplicationRecord) {
+    this.#record = record;
   }
 
   answers(action: string, calls: readonly Call[]): Finding {
@@ -94,56 +67,41 @@ export class Explainer {
     };
   }
 
-  rows({ name, kind, withinMs }: InvariantPlan, { count, rows }: QueryAnswer, query: ClientEvent): Finding {
+  rows({ name, kind, withinMs }: InvariantPlan, { count, rows }: QueryAnswer, query: ClientEvent, standstill?: Standstill): Finding {
     const shown = rows.slice(0, CITED_MAX).map((row) => brief(readableFields(row), ROW_CHARS_MAX));
     const listed = `${count} ${count === 1 ? 'row' : 'rows'}: ${shown.join(', ')}${count > shown.length ? ', ...' : ''}`;
-    const earlier = this.#actions.filter(({ invocation }) => invocation.index < query.index);
+    const earlier = this.#record.actions.filter(({ invocation }) => invocation.index < query.index);
     const makers = [...new Set(rows.slice(0, CITED_MAX).flatMap((row) => makersOf(row, earlier)))];
     const answer =
       kind === 'always' ? `listed ${listed}` : `still listed ${listed}, ${withinMs / 1000} s after its last progress (\`within\`)`;
-    return this.#finding(kind === 'always' ? 'rows-found' : 'rows-left', name, `"${name}" does not hold`, makers, query, answer, rows);
+    const rule = kind === 'always' ? 'rows-found' : 'rows-left';
+    return this.#finding({ rule, name, title: `"${name}" does not hold`, calls: makers, query, answer, rows, standstill });
   }
 
-  effects(
-    { name, action, withinMs }: InvariantPlan,
-    rule: string,
-    found: ReadonlyMap<Call, { readonly count: number; readonly query: ClientEvent }>,
-  ): Finding {
-    const calls = [...found.keys()];
-    const cited = [...found].slice(0, CITED_MAX);
+  effects({ name, action, withinMs }: InvariantPlan, rule: string, found: ReadonlyMap<Call, Counted>, standstill?: Standstill): Finding {
+    const sorted = [...found].sort(([a], [b]) => a.invocation.index - b.invocation.index);
+    const calls = sorted.map(([call]) => call);
     const many = `${calls.length} ${calls.length === 1 ? 'call' : 'calls'} of ${action}`;
     const what =
       { 'effect-missing': `${many} had no effect, though acknowledged`, 'effect-repeated': `${many} took effect more than once` }[rule] ??
       `${many} took effect, though refused`;
-    const rows = [...found].slice(0, 20).map(([{ invocation }, { count }]) => ({ id: Object(invocation.value).id, effects: count }));
+    const rows = sorted.slice(0, 20).map(([{ invocation }, { count }]) => ({ id: Object(invocation.value).id, effects: count }));
     const counted = rows.slice(0, CITED_MAX).map(({ id, effects }) => `${effects} for id ${id}`);
     const waited =
       rule === 'effect-missing' ? `, also after ${withinMs / 1000} s without progress (for queued work, raise \`within\`)` : '';
-    const query = cited[0]?.[1].query as ClientEvent;
-    return this.#finding(
-      rule,
-      name,
-      `"${name}" does not hold: ${what}`,
-      calls,
-      query,
-      `counted the effects: ${counted.join(', ')}${waited}`,
-      rows,
-    );
+    const query = sorted[0]?.[1].query as ClientEvent;
+    const title = `"${name}" does not hold: ${what}`;
+    const answer = `counted the effects: ${counted.join(', ')}${waited}`;
+    const lost = rule === 'effect-missing' ? found : undefined;
+    return this.#finding({ rule, name, title, calls, query, answer, rows, lost, standstill });
   }
 
-  #finding(
-    rule: string,
-    name: string,
-    title: string,
-    calls: readonly Call[],
-    query: ClientEvent,
-    answer: string,
-    rows: readonly Json[],
-  ): Finding {
+  #finding({ rule, name, title, calls, query, answer, rows, lost, standstill }: Violation): Finding {
     const cited = calls.slice(0, CITED_MAX);
-    const describe = (call: Call): string => this.#describe(call, rule === 'effect-missing');
+    // Faults that only met a call on its way say nothing about a node that had stopped.
+    const describe = (call: Call): string => (standstill === undefined ? this.#describe(call, lost?.get(call)) : describeCall(call));
     const operations = cited.map((call) => citation(call, describe(call)));
-    const conclusion = `The query of "${name}" on ${query.node} ${answer}.`;
+    const conclusion = [`The query of "${name}" on ${query.node} ${answer}.`, ...(standstill?.sentences ?? [])].join(' ');
     const evidence = {
       type: 'operations',
       kind: `${rule} ${name}`,
@@ -153,33 +111,24 @@ export class Explainer {
     } satisfies OperationsEvidence;
     const message = [...cited.map((call) => `${call.invocation.f} ${describe(call)}.`), conclusion].join(' ');
     const events = [...cited.map(({ invocation }) => invocation.index), query.index];
-    return { rule, title, message, events, evidence: operations.length === 0 ? { kind: evidence.kind, rows } : { ...evidence, rows } };
+    return {
+      rule,
+      title,
+      message,
+      events,
+      ...standstill?.blame,
+      evidence: operations.length === 0 ? { kind: evidence.kind, rows } : { ...evidence, rows },
+    };
   }
 
-  #describe({ invocation, completion }: Call, isLost = false): string {
-    const node = completion?.node ?? invocation.node ?? '';
-    const steps = completion?.detail?.steps;
-    const outcome = `${outcomeOf(completion)}${steps === undefined ? '' : ` (${steps.join('; ')})`}`;
-    const asked = (steps ?? []).flatMap((step) => / at (\S+): [^:]*$/.exec(step)?.[1] ?? []);
-    const path = nodesOnPath(this.#plan, [node, ...asked]);
-    const endedAt = completion?.time ?? Number.POSITIVE_INFINITY;
-    const onPath = [...this.#faults.values()].flatMap((fault) => {
-      const text = fault.isIdle ? undefined : describeOnPath(fault, path);
-      return text === undefined ? [] : { ...fault, text };
-    });
-    const meanwhile = onPath.filter(({ from, to }) => from <= endedAt && to >= invocation.time);
-    // A delay lasts long and explains little, so it is named only if nothing else was in force.
-    const sharp = meanwhile.filter(({ name }) => name !== 'delay');
-    const during = (sharp.length > 0 ? sharp : meanwhile).slice(0, CITED_MAX).map(({ text }) => text);
-    // Work may go on in the memory of a process after its call has been answered.
-    const next = onPath.find(({ name, from }) => restartsNodes(name) && from > endedAt && from - endedAt <= FOLLOWING_NS);
-    // Nothing shows which node on the path held the unsynced write, so the first power cut of each is named.
-    const cuts = onPath.filter(({ name, from }) => isLost && name === 'power-cut' && from > endedAt && from - endedAt <= UNSYNCED_NS);
-    const firstCuts = [...path].flatMap((each) => cuts.find(({ target }) => target.includes(each)) ?? []);
-    const later = onPath.filter((fault) => fault === next || firstCuts.includes(fault));
-    const before = later.map(({ from, text }) => `, ${Math.round((from - endedAt) / 1e6)} ms before ${text}`).join('');
-    return `${readableFields(invocation.value)} ${outcome}${during.length === 0 ? '' : `, during ${during.join(' and ')}`}${before}`;
+  #describe(call: Call, lost?: Counted): string {
+    return `${describeCall(call)}${describeSuspects(call, lost, this.#record)}`;
   }
+}
+
+function describeCall({ invocation, completion }: Call): string {
+  const steps = completion?.detail?.steps;
+  return `${readableFields(invocation.value)} ${outcomeOf(completion)}${steps === undefined ? '' : ` (${steps.join('; ')})`}`;
 }
 
 /** The actions whose id is in the row. Without any: those that sent the same values as its columns of the same names. */
@@ -191,18 +140,6 @@ function makersOf(row: Json, actions: readonly Call[]): Call[] {
     const shared = Object.entries(Object(invocation.value)).filter(([name]) => Object.hasOwn(row, name));
     return completion?.type !== 'fail' && shared.length > 0 && shared.every(([name, value]) => String(row[name]) === String(value));
   });
-}
-
-/** Describes the fault if it struck one of these nodes, or a link between two of them. */
-function describeOnPath({ id, name, target }: Fault, path: ReadonlySet<NodeId>): string | undefined {
-  const isOnPath = (end: string): boolean => path.has(end) || isClient(end);
-  const link = target.flatMap((text) => parseLink(text) ?? []).find(({ from, to }) => isOnPath(from) && isOnPath(to));
-  if (link !== undefined) {
-    const [first] = [...path].filter((node) => node === link.from || node === link.to);
-    return `a ${name} between ${first} and ${first === link.from ? link.to : link.from} (${id})`;
-  }
-  const struck = target.filter((each) => path.has(each));
-  return struck.length === 0 ? undefined : `a ${name} of ${struck.join(', ')} (${id})`;
 }
 
 function citation({ invocation, completion }: Call, text: string): OperationsEvidence['operations'][number] {

@@ -28,7 +28,11 @@ const fault = (id: string, ...target: string[]): Step => [
 ];
 
 function check(invariant: InvariantPlan | InvariantPlan[], ...steps: Step[]) {
-  const plan = { workload: { invariants: [invariant].flat() }, system: { services }, faults: [] } as unknown as Plan;
+  return checkWith({}, invariant, steps);
+}
+
+function checkWith(fields: object, invariant: InvariantPlan | InvariantPlan[], steps: Step[]) {
+  const plan = { workload: { invariants: [invariant].flat() }, system: { services }, faults: [], ...fields } as unknown as Plan;
   const session = invariants.open({ plan, model: undefined, traced: false, found: () => {} });
   for (const [index, event] of steps.flat().entries()) session.history({ index, time: index, ...event } as HistoryEvent);
   return session.finish();
@@ -91,5 +95,41 @@ describe('always and eventually', () => {
     [eventually, [query([1], { waitedMs: 500 }), query([1])], 'invalid'],
   ])('%#: the queries after the faults decide', (invariant, steps, verdict) => {
     expect(check(invariant, pay(1), ...steps).verdict).toBe(verdict);
+  });
+});
+
+describe('with controls', () => {
+  const controlled = { hasControls: true, hasGoals: true, aims: {}, load: { concurrency: 1000 } };
+  const upTo = (count: number) => Array.from({ length: count }, (_, i) => i + 1);
+
+  /** A reset comes after `resetAfter` calls, and three calls follow the control. `show` gives the list for the ids so far. */
+  function verdictOf(count: number, resetAfter: number, show: (ids: number[]) => number[]) {
+    const steps = upTo(count + 3).map((id) => pay(id));
+    steps.splice(count, 0, query(show(upTo(count)).map(String), { waitedMs: 0, control: 'after-faults' }));
+    steps.splice(Math.min(count, resetAfter), 0, fault('r1', 'db-1 -> api-1'));
+    return checkWith(controlled, once, [...steps, query(show(upTo(count + 3)).map(String))]).verdict;
+  }
+
+  it('takes no full page for a loss, whatever its size and order', () => {
+    const orders = fc.oneof(fc.constantFrom(upTo(33), upTo(33).reverse()), fc.shuffledSubarray(upTo(33), { minLength: 33 }));
+    const property = fc.property(fc.integer({ min: 1, max: 29 }), fc.nat(30), orders, (size, resetAfter, order) => {
+      expect(verdictOf(30, resetAfter, (ids) => order.filter((id) => ids.includes(id)).slice(0, size))).toBe('unknown');
+    });
+    fc.assert(property, { seed: 81, numRuns: 300 });
+  });
+
+  it('takes no loss for a page, whichever calls it concerns', () => {
+    const property = fc.property(fc.subarray(upTo(30), { minLength: 1 }), fc.nat(30), (lost, resetAfter) => {
+      expect(verdictOf(30, resetAfter, (ids) => ids.filter((id) => !lost.includes(id)))).toBe('invalid');
+    });
+    fc.assert(property, { seed: 81, numRuns: 300 });
+  });
+
+  it.each([
+    ['effect-repeated', ['1', '1']],
+    ['effect-refused', ['1', '2']],
+  ])('finds %s in an answer before the last fault', (rule, rows) => {
+    const steps = [pay(1), pay(2, 'fail'), query(rows), fault('r1', 'db-1 -> api-1'), query(['1'])];
+    expect(checkWith(controlled, once, steps).findings).toMatchObject([{ rule }]);
   });
 });

@@ -1,6 +1,6 @@
 /** Calls without an effect whose answers have two readings: the service has lost them, or it has turned them down. */
 import { getOrInsert } from '../../src/core/index.ts';
-import type { Call } from './explain.ts';
+import type { Call } from './application-record.ts';
 
 /** An answer means success if this share of the calls that got it had an effect. An error may have one too, after a lost reply. */
 const SUCCESS_SHARE = 0.9;

@@ -45,6 +45,7 @@ const numbered = (name: string, from: number, to: number, meaning: string): [str
 export const callErrors: Readonly<Record<string, ErrorMeaning>> = {
   rejected: { definite: true, retry: false, meaning: 'the action lists this answer under `refused`' },
   'query-failed': { definite: true, retry: true, meaning: 'the query gave no list of rows' },
+  'control-failed': { definite: true, retry: false, meaning: 'the query gave no list of rows when it was tested' },
   'login-failed': { definite: true, retry: true, meaning: 'the client could not log in, so it did not send the call' },
   'rejected-midway': unknownOutcome('a step was refused after another one may have had an effect'),
   interrupted: unknownOutcome('a step could not be sent after another one may have had an effect'),

@@ -140,12 +140,19 @@ export class CallCheck {
     const action = once !== undefined && Object.hasOwn(actions, once) ? actions[once] : undefined;
     const sendsId = action === undefined || hasFunction(action) || namesIn(action).includes('id');
     expect(sendsId, at('once'), `an action that sends its {id}, got "${once}"`);
+    const listsIds = (query?.returns ?? 'rows') === 'rows' || namesIn(query).includes('id');
+    expect(listsIds, at('query', 'returns'), '`rows`, because a query of `once` without {id} must list the ids');
     for (const [field, call] of Object.entries({ always, eventually })) {
+      if (call?.returns !== undefined) continue;
       const last = String([call?.sql].flat().at(-1));
       const [, aggregate] = /^\s*select\s+(count|sum|min|max|avg)\s*\(/i.exec(last) ?? [];
       const isOneRow = aggregate !== undefined && !/\b(?:group\s+by|having|over|except|intersect)\b/i.test(last);
       const got = aggregate?.toLowerCase() === 'count' ? 'a count' : 'an aggregate without `having`';
-      expect(!isOneRow, at(field, 'sql'), `a query that lists the rows which break the rule, got ${got}, which is always one row`);
+      expect(
+        !isOneRow,
+        at(field, 'sql'),
+        `a query that lists the rows which break the rule, got ${got}, which is always one row. If it counts them, add \`returns: count\``,
+      );
     }
     for (const [field, call] of Object.entries({ query, always, eventually })) {
       const known = field === 'query' ? ['id'] : [];

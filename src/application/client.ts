@@ -15,7 +15,7 @@ import {
 } from '../core/index.ts';
 import { type ActionDefinition, type CallValues, error, ok } from '../system/index.ts';
 import { FunctionFailure, withThrown } from '../system/resolve.ts';
-import { CallFailure, callErrors, isMistake } from './calls.ts';
+import { type Answer, CallFailure, callErrors, isMistake } from './calls.ts';
 import { type MistakeAt, Mistakes } from './mistakes.ts';
 import { Query } from './queries.ts';
 import { Session, type Target } from './sessions.ts';
@@ -122,15 +122,26 @@ export function createClient({ actions, invariants, targets, mistakeAt }: Calls,
 
   async function ask(invariant: Invariant, node: NodeId, final: FinalQuery | null, signal: AbortSignal): Promise<AttemptResult> {
     const { f, name, query } = invariant;
+    const send = async (values: CallValues): Promise<Answer> => {
+      try {
+        return await sessionOf(query.service).call(query, values, { node, isDirect: true, signal });
+      } finally {
+        if (invariant.isForEachId && !signal.aborted) context.renewTimeout?.();
+      }
+    };
+    // Before the first write, a table or a file may not exist yet. That says nothing about how to read later answers.
+    const isBeforeLoad = final?.control === 'before-load';
+    const reader = isBeforeLoad ? new Query(invariant, mistakeAt) : getOrInsert(queries, f, () => new Query(invariant, mistakeAt));
     try {
       if ((final?.waitedMs ?? 0) > 0) await new Promise<void>((waited) => new Deadline(clock, { ms: AGAIN_MS }).onExpiry(waited));
-      const send = (values: CallValues) => sessionOf(query.service).call(query, values, { node, isDirect: true, signal });
-      return ok(await getOrInsert(queries, f, () => new Query(invariant, mistakeAt)).run(send, final));
+      return ok(await reader.run(send, final));
     } catch (cause) {
+      if (isBeforeLoad) return error<string>('control-failed');
       if (isMistake(cause)) return failedByMistake(`the query of "${name}"`, cause);
       if (cause instanceof CallFailure && cause.error === 'not-leader') return error('not-leader');
       const seen = brief(messageOf(cause), MESSAGE_CHARS_MAX);
-      return withThrown(error<string>('query-failed', { seen }), `the query of "${name}"`, cause);
+      const code = final?.control === 'before-faults' ? 'control-failed' : 'query-failed';
+      return withThrown(error<string>(code, { seen }), `the query of "${name}"`, cause);
     }
   }
 }

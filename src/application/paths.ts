@@ -43,3 +43,9 @@ function comparedIn(node: unknown, isCompared: boolean): string[] {
   if (type === 'MemberNameShorthand' || type === 'NameSelector') return isCompared ? [String(value)] : [];
   return Object.values(node).flatMap((child) => comparedIn(child, isCompared || type === 'RelSingularQuery'));
 }
+
+/** What the first filter of a path chooses from. Undefined if the path has no filter. */
+export function filteredPartOf(value: Json, path: string): Json | undefined {
+  const [parent = '$'] = singularPart.exec(path) ?? [];
+  return path.includes('?') ? pick(value, parent) : undefined;
+}

@@ -2,16 +2,17 @@
  * Reads the answers of queries. A query with `{id}` is first made for an id that was never sent. That control shows that the check can
  * fail, and how the other answers are to be read: as numbers, or as rows.
  */
-import { type FinalQuery, isJsonObject, type Json, type QueryAnswer, type ResultSet } from '../core/index.ts';
+import { FIRST_ACTION_ID, type FinalQuery, isJsonObject, type Json, type QueryAnswer, type ResultSet } from '../core/index.ts';
 import type { CallValues } from '../system/index.ts';
 import { type Answer, CallFailure } from './calls.ts';
+import { describeList } from './listing.ts';
 import type { MistakeAt } from './mistakes.ts';
 import { comparedFields, pick } from './paths.ts';
 import { showAnswer } from './sessions.ts';
 import { fill } from './templates.ts';
-import { FIRST_ID, type Invariant } from './workload.ts';
+import type { Invariant } from './workload.ts';
 
-const CONTROL_ID = FIRST_ID - 18;
+const CONTROL_ID = FIRST_ACTION_ID - 18;
 /** The history keeps at most this many of the rows that break a rule. */
 const ROWS_MAX = 20;
 /** An answer lists one id at most this many times, however many effects it had. */
@@ -53,13 +54,14 @@ export class Query {
 
   /** Rejects if the query has failed, or with a mistake of the description. */
   async run(ask: Ask, final: FinalQuery | null): Promise<QueryAnswer> {
-    let lastSet: ResultSet = [];
-    const answer = await this.#read(async (values) => {
-      const given = await ask(values);
-      this.#observeEarlierSets(given);
-      lastSet = given.resultSets?.at(-1) ?? [];
-      return given;
+    let last: Answer | undefined;
+    const read = await this.#read(async (values) => {
+      last = await ask(values);
+      this.#observeEarlierSets(last);
+      return last;
     }, final);
+    const lastSet = last?.resultSets?.at(-1) ?? [];
+    const answer = final === null || last === undefined ? read : { ...read, ...describeList(this.#invariant.query, last) };
     const hasUnreadRows = [...this.#filledSets].some((position) => this.#listingSets.has(position));
     if (this.#invariant.kind === 'once') {
       // The unread effects would look lost.
@@ -112,6 +114,10 @@ export class Query {
   #list(answer: Answer): QueryAnswer {
     const { kind, query } = this.#invariant;
     const value = query.select === undefined ? answer.value : this.#select(answer, {});
+    if (query.returns === 'count' || query.returns === 'exists') {
+      const count = declaredNumberIn(value);
+      return { count, rows: count === 0 ? [] : [value ?? null].flat() };
+    }
     const hash = query.redis !== undefined && isJsonObject(value) ? Object.entries(value) : undefined;
     const rows: readonly Json[] | undefined = hash ?? (Array.isArray(value) ? value : undefined);
     if (rows === undefined) {
@@ -119,6 +125,7 @@ export class Query {
       throw new Error(`expected the query to give a list of rows, got ${showAnswer(value ?? answer.json)}${advice}`);
     }
     if (kind !== 'once') {
+      if (query.returns === 'rows') return { count: rows.length, rows: rows.slice(0, ROWS_MAX) };
       const isZero = rows.length === 1 && integerIn(rows) === 0;
       this.#wasUntrue ||= onlyPartOf(rows) !== true;
       // `exists` says that its subquery lists rows.
@@ -128,15 +135,12 @@ export class Query {
           rows: [],
           doubt: 'gave only true, which may say that the rule holds or that it is broken: let it list the rows that break it',
         };
-      const doubt = `gave only ${showAnswer(rows[0])}, which may be a row or a count of none: let it list the rows that break the rule`;
+      const doubt = `gave only ${showAnswer(rows[0])}, which may be a row or a count of none: add \`returns: count\`, or \`returns: rows\``;
       return isZero ? { count: 0, rows: [], doubt } : { count: rows.length, rows: rows.slice(0, ROWS_MAX) };
     }
-    const more = signOfMorePages(answer);
-    if (more !== undefined)
-      throw this.#mistakeAt(this.#invariant.at, `all effects, got one page of them (${more}). Raise its size, or ask for one {id}`);
     const mayCount = hash?.some(([field, each]) => (integerIn(each) ?? 0) > 1 && String(each) !== field) === true;
     const doubt = 'gave a hash whose values may count the effects: use HKEYS if they do not, and HGET with {id} if they do';
-    return { count: rows.length, rows: rows.map(idOf), ...(mayCount && { doubt }) };
+    return { count: rows.length, rows: rows.map(idOf), ...(mayCount && query.returns === undefined && { doubt }) };
   }
 
   #doubtAboutFilter({ json }: Answer): string | undefined {
@@ -163,6 +167,8 @@ export class Query {
       const expected = `a path that matches in ${showAnswer(answer.json)}`;
       throw this.#mistakeAt([...this.#invariant.at, 'select'], expected);
     }
+    if (integerIn(value) === 0 && this.#invariant.query.returns === 'rows')
+      throw this.#mistakeAt([...this.#invariant.at, 'returns'], `no row for an id that was never sent, got ${showAnswer(value)}`);
     if (integerIn(value) === 0) return { reading: 'number', error: undefined, shown: showAnswer(value) };
     if (isNothing(value)) return { reading: 'rows', error: undefined, shown: showAnswer(value) };
     throw this.#wrongControl(showAnswer(value), answer.json);
@@ -183,6 +189,10 @@ export class Query {
     // If an id without effects gives an error, a success has found something, even without a body.
     if (error !== undefined && (answer.isEmpty === true || (isJsonObject(value) && isNothing(value)))) return 1;
     if (isNothing(value)) return 0;
+    const { returns } = this.#invariant.query;
+    if (returns === 'count') return declaredNumberIn(value);
+    if (returns === 'exists') return integer === 0 && reading === 'number' ? 0 : 1;
+    if (returns === 'rows') return [value].flat().length;
     if (reading === 'number') {
       if (integer === undefined) throw new Error(`expected a count for ${id}, as for other ids, got ${showAnswer(value)}`);
       return integer;
@@ -200,7 +210,7 @@ export class Query {
     const other = cells.find((cell) => cell !== 1);
     const looksCounted = cells.filter((cell) => cell === 1).length * 2 > cells.length || cells.every((cell) => cell === other);
     if (other === undefined || cells.length < 5 || !looksCounted) return undefined;
-    return `gave one row with the number ${other}, which may be one effect or their count: let it give the id instead, or \`select\` the count, as in $[0].n`;
+    return `gave one row with the number ${other}, which may be one effect or their count: add \`returns: rows\`, or \`returns: count\``;
   }
 
   #select(answer: Answer, values: CallValues): Json | undefined {
@@ -213,23 +223,9 @@ function isComputedRow(rows: ResultSet): boolean {
   return rows.length === 1 && rows.isFromTable !== true;
 }
 
-/** How an answer says that its list goes on: by a link (RFC 8288), or by the usual fields of an envelope. */
-function signOfMorePages({ headers, json }: Answer): string | undefined {
-  if (headers?.['link']?.some((link) => /\brel="?next\b/i.test(link))) return 'the header Link names a next one';
-  if (!isJsonObject(json)) return undefined;
-  const fields = [json, ...Object.values(json).filter(isJsonObject)].flatMap((part) => Object.entries(part));
-  const [name] = fields.find(([field, value]) => announcesPage(field, value)) ?? [];
-  return name && `the answer has \`${name}\``;
-}
-
-/** A cursor or a number is no proof, because the last page may have one too. */
-function announcesPage(field: string, value: Json | undefined): boolean {
-  if (/^has_?(?:more|next)/i.test(field)) return value === true;
-  return /^next/i.test(field) && typeof value === 'string' && /^(?:https?:|[/?])/.test(value);
-}
-
 /** Redis and MySQL say yes with a 1, which looks like a count. */
-function asksForPresence({ query: { redis, sql } }: Invariant): boolean {
+function asksForPresence({ query: { redis, sql, returns } }: Invariant): boolean {
+  if (returns !== undefined) return returns === 'exists';
   return /^\s*(?:h?exists|sm?ismember|getbit|select\s+exists)\b/i.test(String(redis ?? [sql].flat().at(-1)));
 }
 
@@ -253,6 +249,12 @@ function integerIn(value: Json | undefined): number | undefined {
   if (part === undefined || typeof part === 'object') return undefined;
   const text = String(part).trim().toLowerCase();
   return /^\d{1,15}$/.test(text) ? Number(text) : Object.hasOwn(truthValues, text) ? truthValues[text] : undefined;
+}
+
+function declaredNumberIn(value: Json | undefined): number {
+  const integer = integerIn(value);
+  if (integer === undefined) throw new Error(`expected one number or truth value, as \`returns\` says, got ${showAnswer(value)}`);
+  return integer;
 }
 
 function isNothing(value: Json | undefined): boolean {

@@ -196,7 +196,10 @@ function callSchemas(isModule: boolean): Readonly<Record<'action' | 'invariant' 
   const query = z.strictObject({
     service,
     ...call,
-    ...optional({ select: [text, 'A JSONPath that picks the list or the count from the answer'] }),
+    ...optional({
+      select: [text, 'A JSONPath that picks the list or the count from the answer'],
+      returns: [z.enum(['rows', 'count', 'exists']), 'Whether the answer is a list of rows, their count, or whether there is any'],
+    }),
   });
   const invariant = z.strictObject(
     optional({

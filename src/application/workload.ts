@@ -2,12 +2,15 @@
 import {
   areNewest,
   type Draw,
+  FIRST_ACTION_ID,
   type FinalQuery,
   type FinalRead,
   GRACE_FACTOR,
   type InvariantPlan,
   isJsonObject,
   type Json,
+  type Listing,
+  listingOf,
   type Ms,
   type OperationKind,
   type QueryAnswer,
@@ -17,8 +20,11 @@ import { type Path, parseDuration } from '../suite/index.ts';
 import type { ActionDefinition, ApplicationDefinition, QueryDefinition } from '../system/index.ts';
 import { namesIn } from './templates.ts';
 
-/** Ids are large, so that no other number in a row is taken for one. They fit a column of 32 bits. */
-export const FIRST_ID = 1_000_001;
+/** A run takes its ids from the first block of this size in which the queries show no earlier data. */
+const IDS_PER_BLOCK = 1_000_000;
+const BLOCKS_MAX = 2000;
+/** How long an effect may take by default. */
+const EFFECT_MS: Ms = 5000;
 /** This many calls in a row get the same `{key}`. */
 const CALLS_PER_KEY = 4;
 /** The share of the load that checks `always` while the faults last. */
@@ -46,7 +52,7 @@ export function invariantsOf({ invariants = {}, actions = {} }: ApplicationDefin
     const f = slug === '' || taken.has(slug) ? `query.${i + 1}` : slug;
     taken.add(f);
     const kind = once !== undefined ? 'once' : always !== undefined ? 'always' : 'eventually';
-    const withinMs = within === undefined ? { once: 5000, always: 0, eventually: 15_000 }[kind] : parseDuration(within);
+    const withinMs = within === undefined ? { once: EFFECT_MS, always: 0, eventually: 15_000 }[kind] : parseDuration(within);
     const at = ['invariants', name, kind === 'once' ? 'query' : kind];
     return query === undefined
       ? []
@@ -83,7 +89,8 @@ class ActionsOfRun {
   readonly #invariants: readonly Invariant[];
   /** The action of each acknowledged id. */
   readonly #acknowledged = new Map<number, string>();
-  #nextId = FIRST_ID;
+  readonly #usedBlocks = new Set<number>();
+  #nextId = FIRST_ACTION_ID;
   /** How often a query has seen fewer missing ids or rows than before. */
   #progress = 0;
 
@@ -120,32 +127,65 @@ class ActionsOfRun {
       value: ({ draw }) => {
         const id = this.#nextId++;
         const drawn = Object.entries(ranges).map(([name, range]) => [name, drawFrom(range, draw)]);
-        return { id, ...(hasKey && { key: 1 + Math.floor((id - FIRST_ID) / CALLS_PER_KEY) }), ...Object.fromEntries(drawn) };
+        return { id, ...(hasKey && { key: 1 + Math.floor((id - FIRST_ACTION_ID) / CALLS_PER_KEY) }), ...Object.fromEntries(drawn) };
       },
       ...(isCounted && { keys: (value) => [`${f} ${idIn(value)}`] }),
     };
   }
 
-  #query({ query, kind, action, withinMs }: Invariant, weight: number): OperationKind {
-    /** The query that follows an answer which still lacks ids or lists rows. The wait begins again whenever any query sees progress. */
+  #query(invariant: Invariant, weight: number): OperationKind {
     const again = (value: Json, answer: Json): FinalQuery | undefined => {
-      const { ids, waitedMs, left: before, progress } = value as FinalQuery;
-      const { count, rows } = answer as QueryAnswer;
-      const found = new Set(rows);
-      const isMissing = (id: number): boolean => this.#acknowledged.get(id) === action && !found.has(String(id));
-      const missing = kind === 'once' ? (ids ?? [...this.#acknowledged.keys()]).filter(isMissing) : [];
-      const left = kind === 'once' ? missing.length : count;
-      if (before !== undefined && left < before) this.#progress += 1;
-      const sinceMs = progress === this.#progress ? waitedMs : 0;
-      // The newest ids may only be late.
-      const boundMs =
-        kind === 'once' && found.size + (ids?.length ?? 0) > 0 && areNewest(missing, found) ? withinMs * GRACE_FACTOR : withinMs;
-      if (left === 0 || sinceMs >= boundMs) return undefined;
-      return { ...(ids && { ids }), left: Math.min(left, before ?? left), waitedMs: sinceMs + AGAIN_MS, progress: this.#progress };
+      const asked = value as FinalQuery;
+      if (asked.control === 'before-load') return this.#avoidUsedIds(invariant, asked, answer as QueryAnswer);
+      return asked.control === undefined ? this.#waitFurther(invariant, asked, answer as QueryAnswer) : undefined;
     };
     // Every answer counts as an observed value, even an empty one. The checker decides whether the answers prove anything.
-    return { weight, service: query.service, keyless: true, readOnly: true, observed: (_, answer) => [answer], again };
+    return { weight, service: invariant.query.service, keyless: true, readOnly: true, observed: (_, answer) => [answer], again };
   }
+
+  /** Data of an earlier run would look like duplicates, or hide losses. A query by id that finds some goes on to the next block. */
+  #avoidUsedIds(invariant: Invariant, asked: FinalQuery, answer: QueryAnswer): FinalQuery | undefined {
+    const shown = listingOf(invariant, answer)?.ids ?? (asked.ids === undefined ? [] : answer.rows);
+    for (const id of shown) this.#usedBlocks.add(blockOf(Number(id)));
+    while (this.#usedBlocks.has(blockOf(this.#nextId)) && blockOf(this.#nextId) < BLOCKS_MAX) this.#nextId += IDS_PER_BLOCK;
+    if (asked.ids === undefined || answer.count === 0 || blockOf(this.#nextId) >= BLOCKS_MAX) return undefined;
+    return { ...asked, ids: asked.ids.map((id) => id + IDS_PER_BLOCK) };
+  }
+
+  /** The query that follows an answer which still lacks ids or lists rows. The wait begins again whenever any query sees progress. */
+  #waitFurther(invariant: Invariant, asked: FinalQuery, answer: QueryAnswer): FinalQuery | undefined {
+    const { ids, waitedMs, left: before, progress } = asked;
+    const { left, boundMs } = this.#awaited(invariant, asked, answer);
+    if (before !== undefined && left < before) this.#progress += 1;
+    const sinceMs = progress === this.#progress ? waitedMs : 0;
+    if (left === 0 || sinceMs >= boundMs) return undefined;
+    return { ...(ids && { ids }), left: Math.min(left, before ?? left), waitedMs: sinceMs + AGAIN_MS, progress: this.#progress };
+  }
+
+  /** How many ids must still come or rows must still go, and for how long that may stay so. */
+  #awaited({ kind, action, withinMs }: Invariant, { ids }: FinalQuery, answer: QueryAnswer): { left: number; boundMs: Ms } {
+    if (kind !== 'once') {
+      if (answer.count > 0 || answer.unfiltered === undefined) return { left: answer.count, boundMs: withinMs };
+      return { left: this.#newestUnlisted(answer.unfiltered).length, boundMs: EFFECT_MS };
+    }
+    const found = new Set(answer.rows);
+    const isMissing = (id: number): boolean => this.#acknowledged.get(id) === action && !found.has(String(id));
+    const missing = (ids ?? [...this.#acknowledged.keys()]).filter(isMissing);
+    const mayBeLate = found.size + (ids?.length ?? 0) > 0 && areNewest(missing, found);
+    return { left: missing.length, boundMs: mayBeLate ? withinMs * GRACE_FACTOR : withinMs };
+  }
+
+  /** A filter cannot judge rows that have not arrived in its list yet. */
+  #newestUnlisted({ ids }: Listing): number[] {
+    const listed = new Set(ids.map(Number).filter((id) => this.#acknowledged.has(id)));
+    const actions = new Set([...listed].map((id) => this.#acknowledged.get(id)));
+    const unlisted = [...this.#acknowledged].flatMap(([id, action]) => (actions.has(action) && !listed.has(id) ? id : []));
+    return areNewest(unlisted, listed) ? unlisted : [];
+  }
+}
+
+function blockOf(id: number): number {
+  return Math.floor((id - FIRST_ACTION_ID) / IDS_PER_BLOCK);
 }
 
 /** A function gets all values, so it may use any. */

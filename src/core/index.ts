@@ -43,6 +43,7 @@ export * from './goal.ts';
 export { type HistoryReading, readingLines } from './history-reading.ts';
 export * from './host.ts';
 export * from './integers.ts';
+export * from './invariants.ts';
 export * from './json.ts';
 export * from './link-effects.ts';
 export * from './links.ts';

@@ -1,6 +1,7 @@
 /** What a recorded fault did to the links between nodes, as far as its step and its resolved target show. */
 import type { FaultReport, FaultStep } from './fault.ts';
-import { cutLinks, linkRuleOf } from './faults/kinds.ts';
+import { isClient } from './faults/description.ts';
+import { commonNameOf, cutLinks, linkRuleOf } from './faults/kinds.ts';
 import type { FrameMatch, Link, LinkRule } from './links.ts';
 import type { NodeId } from './operation.ts';
 import { faultStepOf, type Plan } from './plan.ts';
@@ -76,4 +77,22 @@ function effectsOn(links: readonly Link[], effect: AffectedLink['effect'], match
 export function parseLink(text: string): { readonly from: string; readonly to: string } | undefined {
   const [, from, to] = /^(\S+)\s*(?:->|>)\s*(\S+)$/.exec(text) ?? [];
   return from === undefined || to === undefined ? undefined : { from, to };
+}
+
+/** `of db-1` or `between api-1 and db-1`, if a fault's target has one of these nodes, or a link among them and the clients. */
+export function placeAmong(nodes: ReadonlySet<NodeId>, target: readonly string[]): string | undefined {
+  const isInside = (end: string): boolean => nodes.has(end) || isClient(end);
+  const link = target.flatMap((text) => parseLink(text) ?? []).find(({ from, to }) => isInside(from) && isInside(to));
+  if (link !== undefined) {
+    const first = [...nodes].find((node) => node === link.from || node === link.to);
+    return `between ${first} and ${first === link.from ? link.to : link.from}`;
+  }
+  const struck = target.filter((each) => nodes.has(each));
+  return struck.length === 0 ? undefined : `of ${struck.join(', ')}`;
+}
+
+/** Like `commonNameOf`, for a recorded fault. */
+export function commonNameIn(plan: Plan, { id, kind }: Pick<FaultReport, 'id' | 'kind'>): string {
+  const step = kind === 'drop' ? faultStepOf(plan, id) : undefined;
+  return step === undefined ? kind : commonNameOf(step);
 }

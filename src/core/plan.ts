@@ -1,11 +1,12 @@
 import type { ConsistencyLevel } from './consistency.ts';
 import type { FaultStep } from './fault.ts';
 import { type FaultSpec, randomFaults } from './faults/kinds.ts';
+import type { InvariantPlan } from './invariants.ts';
 import type { JsonObject } from './json.ts';
 import type { Link } from './links.ts';
 import type { NodeId, Operation } from './operation.ts';
 import type { QueuePromises } from './queue-promises.ts';
-import type { InvariantPlan, ServicePlan } from './services.ts';
+import type { ServicePlan } from './services.ts';
 import type { ClockRule, Ms } from './time.ts';
 import type { WorldName } from './worlds.ts';
 
@@ -38,6 +39,8 @@ export interface Plan {
   readonly aims?: AimsPlan;
   /** The load waits for the workers, and each kind of write must succeed again after the faults. Absent in plans of earlier releases. */
   readonly hasGoals?: true;
+  /** The queries of the invariants are tested before they are believed. Absent in plans of earlier releases. */
+  readonly hasControls?: true;
   /** By name. `vacuity` is always checked in addition. */
   readonly checkers: readonly string[];
   readonly limits: LimitsPlan;

@@ -1,7 +1,5 @@
-/** The services of a system as a plan stores them, and the invariants of an application. */
-import type { Json } from './json.ts';
+/** The services of a system as a plan stores them. */
 import type { NodeId } from './operation.ts';
-import type { Ms } from './time.ts';
 
 /** A named group of like nodes. */
 export interface ServicePlan {
@@ -43,6 +41,13 @@ export function nodesNeededBy(system: WithServices, node: NodeId): NodeId[][] {
     .map(({ nodes }) => [...nodes]);
 }
 
+/** This node, those that it dials, those that they dial, and so on. */
+export function withAllNeeded(system: WithServices, node: NodeId): Set<NodeId> {
+  const all = new Set([node]);
+  for (const each of all) for (const needed of nodesNeededBy(system, each).flat()) all.add(needed);
+  return all;
+}
+
 /** The nodes of all services that get the load. */
 export function nodesForClients(system: WithServices): readonly NodeId[] {
   return servicesOf(system).flatMap(({ nodes, takesClients }) => (takesClients ? nodes : []));
@@ -57,52 +62,6 @@ export function nodesWithJobs(system: WithServices): NodeId[] {
 export function variablesOf(services: readonly Pick<ServicePlan, 'variables'>[]): string[] {
   return [...new Set(services.flatMap(({ variables = [] }) => variables))].sort();
 }
-
-/** A rule about the data of an application. The operations `f` of the history are its queries. */
-export interface InvariantPlan {
-  readonly name: string;
-  readonly f: string;
-  /** `always` and `eventually`: the query lists the rows that break the rule. `once`: it lists the ids of `action`, one for each effect. */
-  readonly kind: 'once' | 'always' | 'eventually';
-  readonly action?: string;
-  /** How long after the faults the query may show the same missing ids or rows. */
-  readonly withinMs: Ms;
-}
-
-/** The argument of a query after the faults. During the load it is null. */
-export type FinalQuery = {
-  /** For a query that is made for each id: the ids that it covers. */
-  readonly ids?: readonly number[];
-  /** For how long earlier queries have shown no progress, and how many ids or rows were left then. */
-  readonly waitedMs: Ms;
-  readonly left?: number;
-  /** How often any query of the run had seen progress by then. */
-  readonly progress?: number;
-};
-
-/** `rows`: the first few of `count`, or for `once` all ids as text. */
-export type QueryAnswer = {
-  readonly count: number;
-  readonly rows: readonly Json[];
-  /** For a query that is made for each id: what it gave for an id that was never sent. */
-  readonly control?: string;
-  /** The answers only say whether an id has an effect, so they cannot show a duplicate. */
-  readonly isUncounted?: true;
-  /** A statement before the last result set gave a row, which was not checked. */
-  readonly hasSetUp?: true;
-  /** The answer has two readings with different verdicts. This is the end of a sentence about the query, which says how to settle it. */
-  readonly doubt?: string;
-};
-
-/**
- * Whether the missing ids are the newest ones, as with effects that are still on their way. Calls overlap, so a few found ids may be newer.
- */
-export function areNewest(missing: readonly number[], found: Iterable<Json>): boolean {
-  const oldest = missing.reduce((least, id) => Math.min(least, id), Number.POSITIVE_INFINITY);
-  return [...found].filter((id) => Number(id) > oldest).length <= missing.length * OVERTAKING_SHARE;
-}
-
-const OVERTAKING_SHARE = 0.2;
 
 /** Whether a system is described by a YAML file, and not by a module. */
 export function isYamlPath(path: string): boolean {

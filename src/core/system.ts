@@ -85,6 +85,8 @@ export interface ClientContext {
   warn?(message: string): void;
   /** Masks this text from now on in everything that the run stores or shows. */
   hide?(secret: string): void;
+  /** Begins the timeout of the open attempt again, for an operation that is a series of independent requests. */
+  renewTimeout?(): void;
 }
 
 /** The address of a listener. */

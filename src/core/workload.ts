@@ -1,10 +1,10 @@
 import type { About } from './about.ts';
 import type { Checker, SequentialModel } from './checker.ts';
 import { badInput } from './error.ts';
+import type { InvariantPlan } from './invariants.ts';
 import type { Json } from './json.ts';
 import type { Completion, Operation } from './operation.ts';
 import type { Plan, WorkloadPlan } from './plan.ts';
-import type { InvariantPlan } from './services.ts';
 
 /** The most client threads that a run can have. */
 const CLIENTS_MAX = 1000;

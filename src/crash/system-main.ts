@@ -45,7 +45,8 @@ type Line = Partial<ClientEvent> & {
 };
 
 const [planText = '', ...firstRequest] = process.argv.slice(2);
-const recorded = JSON.parse(planText) as Plan;
+// The calls of controls would come before the end of the set-up, when a crash may still lose everything.
+const { hasControls: _, ...recorded } = JSON.parse(planText) as Plan;
 // The output has only the lines or the verdict, whatever a module prints.
 for (const stream of [process.stdout, process.stderr]) stream.write = () => true;
 const { systems } = await openSystems(recorded.system.from === undefined ? [] : [recorded.system.from], [recorded.system.name]);

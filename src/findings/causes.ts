@@ -7,6 +7,7 @@
  * - _A lost write_ is explained by what happened to the node that acknowledged it: it was cut off from a majority at that time, or it was
  *   killed or lost power or its disk before the first answer without the write. Of several power cuts, it is the one that
  *   removed something, after the node had last shown the write. No restart is named if, since the write, a loss had shown before it.
+ * - _A service that does not serve again_ is explained by the faults at it or at what it needs, between its last success and its next failure.
  * - _A mistake of a node after a restart_ is explained by the fault that stopped the node.
  * - If a checker found an earlier mistake that explains the finding (`Finding.harm`: two nodes led at once, a node lost what it had
  *   accepted, the key was damaged), that mistake takes precedence.
@@ -17,8 +18,10 @@
  * record shows that an answer depends on them.
  */
 import {
+  addTo,
   type CheckerResult,
   type CitedOperationView,
+  commonNameIn,
   type FaultKind,
   type FaultReport,
   type Finding,
@@ -34,7 +37,10 @@ import {
   monotonicStartOf,
   type NodeId,
   type Plan,
+  pairOperations,
+  placeAmong,
   stateUnder,
+  withAllNeeded,
 } from '../core/index.ts';
 import { titleOfFinding } from './headline.ts';
 import { nodeOf, wrongAnswerOf } from './kinds/linearizability.ts';
@@ -118,6 +124,7 @@ interface Mistake {
 }
 
 class Causes {
+  readonly #plan: Plan;
   readonly #nodes: readonly NodeId[];
   readonly #faults: readonly FaultInForce[];
   readonly #history: readonly HistoryEvent[];
@@ -129,6 +136,7 @@ class Causes {
   readonly #needsNoFault: { readonly lost: boolean; readonly stale: boolean };
 
   constructor(results: Results, { plan, history, faults }: CauseInput) {
+    this.#plan = plan;
     this.#nodes = plan.system.nodes;
     this.#history = history;
     this.#faults = faults.flatMap((fault) => {
@@ -147,6 +155,7 @@ class Causes {
   }
 
   of(finding: Finding): FindingCause | undefined {
+    if (finding.rule === 'no-recovery') return this.#causeOfOutage(finding);
     const damage = this.#damageOfKey(finding);
     if (damage !== undefined) return damage;
     const absent = this.#missedAddOf(finding);
@@ -162,6 +171,28 @@ class Causes {
     if (earlier !== undefined) return earlier;
     if (!isLost) return this.#needsNoFault.stale ? undefined : this.#causeOfStaleAnswer(write, read);
     return (this.#needsNoFault.lost ? undefined : this.#causeOfLoss(miss)) ?? this.#earlierLoss(this.#nodes, write.toMs, read.toMs);
+  }
+
+  /** The faults of a service's node, its links and its stores, between its last success and the failure that followed. */
+  #causeOfOutage({ node, evidence }: Finding): FindingCause | undefined {
+    if (node === undefined || this.#plan.workload.invariants === undefined) return undefined;
+    const calls = pairOperations(this.#history).filter(
+      ({ invocation }) => invocation.node === node && invocation.f === evidence?.['operation'],
+    );
+    const lastOk = calls.findLastIndex(({ completion }) => completion?.type === 'ok' && completion.node === node);
+    const workedMs = (calls[lastOk]?.invocation.time ?? 0) / 1e6;
+    const failedMs = (calls[lastOk + 1]?.completion?.time ?? 0) / 1e6;
+    const near = withAllNeeded(this.#plan.system, node);
+
+    const idsByText = new Map<string, string[]>();
+    for (const { id, kind, target, fromMs, toMs } of this.#faults) {
+      const place = placeAmong(near, target);
+      if (place === undefined || kind === 'delay' || toMs < workedMs || fromMs > failedMs) continue;
+      addTo(idsByText, `a ${commonNameIn(this.#plan, { id, kind })} ${place}`, id);
+    }
+    return idsByText.size === 0
+      ? undefined
+      : { clause: `since ${[...idsByText.keys()].join(' or ')}`, faults: [...idsByText.values()].flat() };
   }
 
   /** The acknowledged add of an element, and the final read that lacks it. */

@@ -1,5 +1,6 @@
 import {
   type Clock,
+  commonNameOf,
   defined,
   type FaultReport,
   type FaultStep,
@@ -93,7 +94,7 @@ export class Step {
 
   /** For the progress display: the kind, and the nodes it struck. */
   get title(): string {
-    return [this.#step.kind, ...('shape' in this.#step ? [this.#step.shape] : []), ...(this.struck ?? [])].join(' ');
+    return [commonNameOf(this.#step), ...('shape' in this.#step ? [this.#step.shape] : []), ...(this.struck ?? [])].join(' ');
   }
 
   get struck(): readonly NodeId[] | undefined {

@@ -291,6 +291,7 @@ const plan = z.strictObject({
       added: z.array(name),
     }),
   ),
+  hasControls: z.exactOptional(z.literal(true)),
   hasGoals: z.exactOptional(z.literal(true)),
   checkers: z.array(name),
   limits: z.strictObject({

@@ -157,6 +157,8 @@ export interface ActionDefinition extends CallDefinition, Omit<StepDefinition, '
 export interface QueryDefinition extends CallDefinition {
   /** A JSONPath that picks the list or the count from the answer. */
   readonly select?: string;
+  /** Whether the answer is a list of rows, their count, or whether there is any. Default: what the answers show. */
+  readonly returns?: 'rows' | 'count' | 'exists';
 }
 
 export interface InvariantDefinition {

@@ -64,6 +64,9 @@ export async function scriptOperations(search: Search, scriptOf: ScriptOf): Prom
     const scripted = withScript(best, scriptOf(trial.history, best));
     // The script repeats the run exactly. Without the final reads, the failure may be missed.
     if (!(await search.attempt(withPhases(scripted, { finalReadsMs: 0 })))) await search.attempt(scripted);
+    // The calls of controls are not in the script, so nothing else would remove them.
+    const { hasControls, ...withoutControls } = search.best;
+    if (hasControls === true) await search.attempt(withoutControls);
   }
   if (search.best.phases.finalReadsMs > 0) await search.attemptAny(withoutFinalReads(search.best, search.trial.finding, trial.history));
 }

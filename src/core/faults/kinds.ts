@@ -175,3 +175,9 @@ export function needsData(kind: string): boolean {
   const described = faultKindOf(kind);
   return kind === 'power-cut' || described?.acts?.on === 'disks' || described?.damagesDisk === true;
 }
+
+/** The kind of a fault as a sentence names it. A plan stores a partition between two ends as a drop of all their messages. */
+export function commonNameOf(spec: FaultSpec): string {
+  const dropsAll = spec.kind === 'drop' && (spec.probability ?? 1) >= 1 && spec.match === undefined;
+  return dropsAll && spec.bothWays === true ? 'partition' : spec.kind;
+}

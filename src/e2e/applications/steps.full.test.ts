@@ -183,6 +183,8 @@ describe('an answer with two readings', () => {
     ['a filter that compares a misspelt field', 'good', filtered('@.reff < 0'), calm, 2, /compares `reff`, which no row had/],
     ['a filter that could match', 'good', filtered('@.ref < 0 || @.error'), calm, 0, /PASS/],
     ['a query that one replica never answers', 'one-unreadable', replicas, calm, 2, /not evaluated on api-2/],
+    ['a list with a next page', 'next-field', bank, calm, 2, /one page of 10 rows.*`next`/],
+    ['a list with a link to more', 'next-link', bank, calm, 2, /one page of 10 rows.*header Link/],
     ['a query that both replicas answer', 'good', replicas, calm, 0, /PASS/],
     ['a captured link, and an integer beyond 2^53', 'good', tickets, calm, 0, /PASS/],
   ])('is not guessed: %s', async (_, mode, text, options, code, message) => {
@@ -210,8 +212,6 @@ describe('a mistake in the description', () => {
     ['an expectation that never matches', ['$.paid', '$.payed'], /:16:\d+: .*to have \$\.payed/],
     ['a status that never comes', ['capture: { order', 'expect: { status: 200 }, capture: { order'], /:14:\d+: .*status 200, got 201/],
     ['a login that fails', ['a&b=c', 'guess'], /:8:\d+: .*a login that succeeds.*403/],
-    ['a list with a next page', ['MODE: good', 'MODE: next-field'], /:18:\d+: .*one page.*`next`/],
-    ['a list with a link to more', ['MODE: good', 'MODE: next-link'], /:18:\d+: .*one page.*header Link/],
     ['a query that answers every id', perId, /:18:\d+: .*never sent, got \{"count":0\}.*`select: \$\.count`/],
     [
       'a value in a script',

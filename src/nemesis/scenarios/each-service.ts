@@ -1,5 +1,5 @@
 /** Each kind of fault must meet each service while it works. A kill of an idle service shows little. */
-import { faultKindOf, goal, type ServicePlan } from '../../core/index.ts';
+import { commonNameIn, faultKindOf, goal, type ServicePlan } from '../../core/index.ts';
 import { underLoad } from '../combinators.ts';
 import { effectiveFaults, hasNoLinks, isAnyOf, linksOf, nameOf, type RunView } from '../run-view.ts';
 import { declaredGoals, drawKindAt, type KindGoal, usualDurationMs } from './allowed-faults.ts';
@@ -34,7 +34,9 @@ export const eachService: GoalScenario<Place> = {
       required: isPursued && declared.mayBeIdle !== true && hasTraffic,
       advice,
     };
-    const proof = effectiveFaults(kind, view).find(({ working }) => isAnyOf(working, service));
+    const drops = kind === 'partition' ? effectiveFaults('drop', view) : [];
+    const betweenEnds = drops.filter(({ report }) => commonNameIn(view.plan, report) === kind);
+    const proof = [...effectiveFaults(kind, view), ...betweenEnds].find(({ working }) => isAnyOf(working, service));
     return goal(text, proof && nameFaultAndLoad(proof));
   },
 };

@@ -1,4 +1,5 @@
 import {
+  commonNameOf,
   cutOf,
   defined,
   type FaultReport,
@@ -121,7 +122,7 @@ function labelOf(step: FaultStep): string {
 function nameOf(step: FaultStep): string {
   const type = 'match' in step && step.match?.type !== undefined ? ` ${[step.match.type].flat().join('/')}` : '';
   const share = 'probability' in step && step.probability !== undefined ? ` ${Math.round(step.probability * 100)} %` : '';
-  return `${step.kind}${type}${faultKindOf(step.kind)?.detail?.(step) ?? ''}${share}`;
+  return `${commonNameOf(step)}${type}${faultKindOf(step.kind)?.detail?.(step) ?? ''}${share}`;
 }
 
 function faultState(state: Json | undefined, begun: boolean): FaultInterval['state'] {

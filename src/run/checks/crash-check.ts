@@ -3,6 +3,7 @@ import type { NodeDeath } from '../../cluster/index.ts';
 import {
   type CheckerResult,
   type CrashEvidence,
+  commonNameIn,
   defined,
   describeExit,
   explainLog,
@@ -16,6 +17,7 @@ import {
   type Ms,
   momentOfStrike,
   type NodeId,
+  type Plan,
   parseLink,
 } from '../../core/index.ts';
 import { describeFailedNode } from '../../findings/index.ts';
@@ -36,14 +38,14 @@ const FAULTS_NAMED_MAX = 3;
 
 /**
  * One finding for each death, in their order. It contains the last lines of the log, which may be gone when somebody reads the result.
- * `logged`: the findings of `LogCheck`, which follow. `namesLinks`: for services that dial others, and often crash with their connections.
+ * `logged`: the findings of `LogCheck`, which follow. `plan`: for services, which often crash with their connections.
  */
 export function checkCrashes(
   deaths: readonly NodeDeath[],
   faults: readonly FaultReport[],
   history: readonly HistoryEvent[],
   logged: readonly Finding[] = [],
-  namesLinks = false,
+  plan?: Plan,
 ): CheckerResult {
   const described = new Set<string>();
   const findings = deaths.map((death): Finding => {
@@ -68,7 +70,7 @@ export function checkCrashes(
     return {
       rule: 'node-died',
       about: { title: 'a node crashed' },
-      message: [stopped, ...onDisk, ...(namesLinks ? whatStruckLinks(node, faults, (died?.time ?? 0) / 1e6) : [])].join(' '),
+      message: [stopped, ...onDisk, ...(plan !== undefined ? whatStruckLinks(plan, node, faults, (died?.time ?? 0) / 1e6) : [])].join(' '),
       evidence: { type: 'crash', ...failed, ...defined({ event: died?.index }) } satisfies CrashEvidence,
     };
   });
@@ -94,7 +96,7 @@ function eventOf({ node, boot }: NodeDeath, history: readonly HistoryEvent[]): H
   return history.find(({ f, value }) => f === 'node-died' && isJsonObject(value) && value['node'] === node && value['boot'] === boot);
 }
 
-function whatStruckLinks(node: NodeId, faults: readonly FaultReport[], beforeMs: Ms): string[] {
+function whatStruckLinks(plan: Plan, node: NodeId, faults: readonly FaultReport[], beforeMs: Ms): string[] {
   const linkOf = ({ target }: FaultReport): string | undefined =>
     target.find((text) => Object.values(parseLink(text) ?? {}).includes(node));
   const last = faults.findLast(
@@ -103,7 +105,7 @@ function whatStruckLinks(node: NodeId, faults: readonly FaultReport[], beforeMs:
   return last === undefined
     ? []
     : [
-        `The last fault on its connections before the crash: ${last.id} (${last.kind}, ${linkOf(last)}) at ${formatSeconds(last.beganAtMs ?? 0)}.`,
+        `The last fault on its connections before the crash: ${last.id} (${commonNameIn(plan, last)}, ${linkOf(last)}) at ${formatSeconds(last.beganAtMs ?? 0)}.`,
       ];
 }
 

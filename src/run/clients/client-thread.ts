@@ -69,10 +69,11 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, .
       ...(cluster.runState === undefined ? {} : { state: cluster.runState }),
       ...(cluster.hosts === undefined ? {} : { hosts: cluster.hosts }),
       connect: (node) => cluster.connect(name, node),
+      renewTimeout: () => opened.renewTimeout(),
       ...(cluster.address === undefined ? {} : { address: (node, done) => cluster.address?.(name, node, done) }),
       ...defined({ warn, hide, directAddress: cluster.directAddress, processEnv: cluster.processEnv, commandFor: cluster.commandFor }),
     };
-    return new ClientThread({
+    const opened: ClientThread = new ClientThread({
       thread,
       firstProcess,
       seed: plan.seed,
@@ -94,6 +95,7 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, .
         mayDiscover: servicesWithClients(system).some(({ nodes }) => nodes.ports !== undefined),
       }),
     });
+    return opened;
   });
 }
 
@@ -165,6 +167,7 @@ export class ClientThread {
   #busy = false;
   readonly #whenIdle: (() => void)[] = [];
   #stopCount = 0;
+  #setAttemptTimeout: ((timeoutMs: Ms) => void) | undefined;
 
   constructor(options: ThreadOptions) {
     this.#options = options;
@@ -231,6 +234,11 @@ export class ClientThread {
   /** The final read that continues a completed one, if any. */
   continuation(operation: Operation, completion: Completion): Operation | undefined {
     return continuation(this.#options.workload, operation, completion);
+  }
+
+  /** Gives the open attempt its whole timeout again. */
+  renewTimeout(): void {
+    this.#setAttemptTimeout?.(this.#options.load.attemptTimeoutMs);
   }
 
   close(): void {
@@ -343,10 +351,15 @@ export class ClientThread {
       if (!operation.readOnly && result.type === 'ok') this.#leader = node;
       done(result);
     };
-    timer = clock.timer(timeoutMs, () => {
-      client.abandon();
-      finish({ type: 'error', error: 'timeout' });
-    });
+    this.#setAttemptTimeout = (ms) => {
+      if (over) return;
+      if (timer !== undefined) clock.cancel(timer);
+      timer = clock.timer(ms, () => {
+        client.abandon();
+        finish({ type: 'error', error: 'timeout' });
+      });
+    };
+    this.#setAttemptTimeout(timeoutMs);
     this.#options.routes?.ask(`c${this.#options.thread}`, node);
     client.attempt(node, operation, { session: `p${this.#process}`, sequence: this.#sequence }, finish);
   }

@@ -45,7 +45,7 @@ export class LoadCounter implements LoadCounts {
   readonly #duringFault = new Set<number>();
   /** The invocation of each open operation, by process. A completion may have the answer in place of the argument. */
   readonly #invocations = new Map<number, ClientEvent>();
-  #safetyOver = false;
+  #isOutsideSafety = false;
   #isHealed = false;
   readonly #operations: Workload['operations'] | undefined;
   readonly #done = new Set<string>();
@@ -73,7 +73,7 @@ export class LoadCounter implements LoadCounts {
   history(event: HistoryEvent): void {
     if (!isClientEvent(event)) {
       const { id = '', name } = isJsonObject(event.value) ? event.value : {};
-      if (event.f === 'phase') this.#safetyOver = name !== 'set-up' && name !== 'safety';
+      if (event.f === 'phase') this.#isOutsideSafety = name !== 'safety';
       if (event.f === 'phase' && name === 'convergence') this.#isHealed = true;
       if (event.f === 'fault-begin') this.#inForce.add(String(id));
       if (event.f === 'fault-end') this.#inForce.delete(String(id));
@@ -81,9 +81,9 @@ export class LoadCounter implements LoadCounts {
     }
     if (event.type === 'invoke') {
       this.#invocations.set(event.process, event);
-      if (this.#safetyOver) this.#ofSafety.delete(event.process);
+      if (this.#isOutsideSafety) this.#ofSafety.delete(event.process);
       else this.#ofSafety.add(event.process);
-      if (this.#inForce.size > 0 && !this.#safetyOver) this.#duringFault.add(event.process);
+      if (this.#inForce.size > 0 && !this.#isOutsideSafety) this.#duringFault.add(event.process);
       else this.#duringFault.delete(event.process);
       return;
     }

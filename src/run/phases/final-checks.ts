@@ -10,6 +10,7 @@ import {
   nodesNeededBy,
   type Operation,
   type Plan,
+  type QueryAnswer,
   type ResolvedSystem,
   servicePlanOf,
   type Workload,
@@ -23,6 +24,7 @@ import { type Activity, seesLinks } from '../goals/activity.ts';
 import { convergenceBound } from './core-phase.ts';
 import { finalRounds, readEverywhere } from './final-reads.ts';
 import type { LivenessEvidence } from './liveness.ts';
+import type { QueryControls } from './query-controls.ts';
 import { WriteProbes } from './recovery.ts';
 
 const POLL_MS: Ms = 50;
@@ -35,6 +37,7 @@ interface FinalChecksOptions {
   readonly recorder: Recorder;
   readonly threads: readonly ClientThread[];
   readonly activity: Activity;
+  readonly controls: QueryControls;
   /** Receives the results. */
   readonly evidence: LivenessEvidence;
   fitNodes(): NodeId[];
@@ -101,7 +104,11 @@ export class FinalChecks {
   }
 
   /** Reads every key at every node, or makes every query. */
-  read(done: () => void, round = 0): void {
+  read(done: () => void): void {
+    this.#options.controls.afterFaults(() => this.#readRound(done, 0));
+  }
+
+  #readRound(done: () => void, round: number): void {
     const { plan, cluster, workload, recorder, threads, evidence, fitNodes, isOver } = this.#options;
     if (isOver()) return;
     const { rounds, boundMs } = finalRounds(plan, workload, recorder.keys);
@@ -116,7 +123,7 @@ export class FinalChecks {
       // A node that ended in the meantime is reported for that instead.
       evidence.answers = new Map([...answers].filter(([node]) => cluster.state(node) === 'up' && cluster.lost(node) === undefined));
       if (undone > 0) this.remarks.add(`${undone} final reads were left out after ${formatDuration(boundMs)} (\`finalReads\`)`);
-      if (round + 1 < rounds.length) this.read(done, round + 1);
+      if (round + 1 < rounds.length) this.#readRound(done, round + 1);
       else done();
     });
   }
@@ -126,6 +133,7 @@ export class FinalChecks {
     const next = threads[0]?.continuation(operation, completion);
     const invariant = plan.workload.invariants?.find(({ f }) => f === operation.f);
     if (next !== undefined || invariant === undefined || invariant.kind === 'always') return next;
+    if (invariant.kind === 'eventually' && completion.type === 'ok' && (completion.value as QueryAnswer).count === 0) return undefined;
     // A query ends when nothing is left, or when its time is over. With the time set back, only the first reason remains.
     const { ids } = operation.value as FinalQuery;
     this.#isLeft ||= threads[0]?.continuation({ ...operation, value: { ...(ids && { ids }), waitedMs: -1 } }, completion) !== undefined;

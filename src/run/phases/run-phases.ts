@@ -46,6 +46,7 @@ import {
 import { FinalChecks } from './final-checks.ts';
 import { type LivenessEvidence, livenessOf, livenessRemarks } from './liveness.ts';
 import { NodeWatch, type NodeWatchOptions } from './node-watch.ts';
+import { QueryControls } from './query-controls.ts';
 import { writeGoals } from './recovery.ts';
 import { startNodes } from './start-nodes.ts';
 import { describeOverlooked } from './statuses.ts';
@@ -160,6 +161,7 @@ class Phases implements RunPhases {
   readonly #evidence: LivenessEvidence = {};
   readonly #faults: RunFaults;
   readonly #checks: FinalChecks;
+  readonly #controls: QueryControls;
   /** Whether the final checks were made in the middle of the run, and have found a service that does not recover. */
   #isJudged = false;
   #phase: PhaseProgress['phase'] = 'set-up';
@@ -201,11 +203,19 @@ class Phases implements RunPhases {
       },
     });
     this.#watch = new NodeWatch(options, this.#nemesis, this.#evidence, activity);
-    this.#checks = new FinalChecks({
-      ...{ ...options, activity, threads: this.#threads, evidence: this.#evidence },
+    const ofChecks = {
+      ...options,
+      activity,
+      threads: this.#threads,
       fitNodes: () => this.#watch.fitNodes(),
-      timeoutFactor: () => this.#timeoutFactor(),
       isOver: () => this.#over || this.#interrupted !== undefined,
+    };
+    this.#controls = new QueryControls(ofChecks);
+    this.#checks = new FinalChecks({
+      ...ofChecks,
+      controls: this.#controls,
+      evidence: this.#evidence,
+      timeoutFactor: () => this.#timeoutFactor(),
     });
     this.#faults = new RunFaults({
       plan,
@@ -221,7 +231,7 @@ class Phases implements RunPhases {
     });
     const failed = (error: Error): void => this.#finish(error);
     cluster.observe({
-      ...this.#watch.observer(() => this.#phase === 'set-up', failed),
+      ...this.#watch.observer(() => this.#phase === 'set-up' && !this.#controls.hasCalled, failed),
       failed,
       finished: (node) => this.#nodeFinished(node),
     });
@@ -254,7 +264,10 @@ class Phases implements RunPhases {
       isStopped: (node) => ['down', 'paused'].includes(cluster.state(node)),
       isReadOnly: ({ f, value }) => isReadOnly(f, value),
     });
-    recorder.listen((event) => activity.event(event));
+    recorder.listen((event) => {
+      // The calls of controls are no load.
+      if (this.#phase !== 'set-up' || event.process === 'nemesis') activity.event(event);
+    });
     return activity;
   }
 
@@ -312,7 +325,7 @@ class Phases implements RunPhases {
     this.#watch.pollStatuses();
     this.#awaitConvergence(1, ({ state }) => {
       this.#evidence.togetherAtStart = state !== 'apart';
-      if (!this.#over) this.#checks.awaitWorkers(() => this.#safety());
+      if (!this.#over) this.#checks.awaitWorkers(() => this.#controls.beforeFaults(() => this.#safety()));
     });
   }
 
@@ -324,7 +337,7 @@ class Phases implements RunPhases {
   #safety(): void {
     const { plan, cluster } = this.#options;
     if (this.#interrupted !== undefined) return this.#finish();
-    this.#enter('safety');
+    this.#enter('safety', defined({ controls: this.#controls.effectTimes() }));
     this.#loadFromMs = cluster.clock.now();
     this.#safetyEndsAt = cluster.clock.now() + plan.phases.safetyMs;
     const startLoad = (): void => {
@@ -494,7 +507,7 @@ class Phases implements RunPhases {
     const plan = decisions.toPlan();
     const { counts, remarks: ofMessages = [] } = cluster.endMessages?.() ?? {};
     const remarks = [...this.#faults.remarks(), ...this.#checks.remarks, ...ofMessages, ...this.#watch.remarks()];
-    this.#enter('stop', defined({ counts }));
+    this.#enter('stop', defined({ counts, silentLinks: this.#controls.silentLinks() }));
     for (const thread of this.#threads) thread.close();
     const evidence = { ...this.#evidence, okCount: recorder.tally.ok, hasActed: recorder.hasChanged, late: this.#watch.late.all };
     const isOutside = ({ state, kind }: FaultReport) => state === 'in-force' && !isTolerated(system, kind, plan.system.config);

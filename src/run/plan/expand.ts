@@ -164,6 +164,7 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
       support: faultSupport(system, world, config),
     }),
     hasGoals: true,
+    ...(workload.invariants !== undefined && { hasControls: true }),
     checkers,
     limits: { ...defaultLimits, ...entry.limits },
   };

@@ -167,7 +167,7 @@ export class RunRecord {
     return {
       ...this.checkerResults(),
       liveness: withSilentNodes(liveness, this.#executedPlan(), faults, this.history),
-      crashes: checkCrashes(deaths, faults, this.history, logged.findings, hasSeveralServices),
+      crashes: checkCrashes(deaths, faults, this.history, logged.findings, hasSeveralServices ? this.#options.plan : undefined),
       ...defined({ trace: this.#traceCheck?.result(), assertions: this.assertions.result() }),
       vacuity: judgeGoals(this.#goals, faults, this.counts.okDuringFaults),
     };

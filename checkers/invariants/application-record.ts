@@ -1,0 +1,102 @@
+/** What the history of an application holds besides its queries: the calls, the faults, and what the controls have measured. */
+import {
+  type ClientEvent,
+  commonNameOf,
+  type EffectTime,
+  type FaultStep,
+  type HistoryEvent,
+  type InvariantPlan,
+  isJsonObject,
+  type JsonObject,
+  type Plan,
+  type SilentLink,
+} from '../../src/core/index.ts';
+
+export interface Call {
+  readonly invocation: ClientEvent;
+  readonly completion?: ClientEvent | undefined;
+}
+
+/** Times are in nanoseconds, like those of the history. */
+export interface Fault {
+  readonly id: string;
+  readonly kind: string;
+  /** For a sentence: `reset that lost replies`. */
+  readonly name: string;
+  readonly target: readonly string[];
+  readonly from: number;
+  to: number;
+  isIdle?: boolean;
+}
+
+export class ApplicationRecord {
+  readonly plan: Plan;
+  readonly actions: readonly Call[];
+  /** Those that had an effect, in the order in which they began. */
+  readonly faults: readonly Fault[];
+  /** When the first fault began; infinite without any. */
+  readonly firstFaultAt: number;
+  /** When the last fault ended; minus infinity without any. */
+  readonly lastFaultAt: number;
+  readonly silentLinks: readonly SilentLink[];
+  readonly #effectTimes: readonly EffectTime[];
+
+  constructor(plan: Plan, history: readonly HistoryEvent[], actions: readonly Call[]) {
+    const faults = faultsIn(history, plan);
+    this.plan = plan;
+    this.actions = actions;
+    this.faults = faults.filter(({ isIdle }) => isIdle !== true);
+    this.firstFaultAt = Math.min(...faults.map(({ from }) => from));
+    this.lastFaultAt = Math.max(...faults.map(({ to }) => to));
+    this.silentLinks = (phaseIn(history, 'stop')['silentLinks'] ?? []) as SilentLink[];
+    this.#effectTimes = (phaseIn(history, 'safety')['controls'] ?? []) as EffectTime[];
+  }
+
+  /** How long an effect took before the faults, in nanoseconds. */
+  latencyOf({ f }: InvariantPlan): number {
+    return 1e6 * (this.#effectTimes.find((time) => time.f === f)?.waitedMs ?? 0);
+  }
+
+  /** Defined if effects missed their bound before any fault, so that missing it later proves no loss. */
+  doubtAboutLatency({ f, withinMs }: InvariantPlan): string | undefined {
+    const time = this.#effectTimes.find((each) => each.f === f);
+    if (time === undefined || time.isShown || time.waitedMs < withinMs) return undefined;
+    return `Even before any fault, calls showed no effect within ${Math.round(time.waitedMs / 100) / 10} s`;
+  }
+}
+
+export function idOf({ invocation }: Call): string {
+  return String(Object(invocation.value).id);
+}
+
+function phaseIn(history: readonly HistoryEvent[], name: string): JsonObject {
+  const phases = history.flatMap(({ process, f, value }) => (process === 'nemesis' && f === 'phase' && isJsonObject(value) ? [value] : []));
+  return phases.find((phase) => phase['name'] === name) ?? {};
+}
+
+function faultsIn(history: readonly HistoryEvent[], plan: Plan): Fault[] {
+  const faults = new Map<string, Fault>();
+  for (const { process, f, value, time } of history) {
+    if (process !== 'nemesis' || !isJsonObject(value)) continue;
+    const id = String(value['id']);
+    const step = plan.faults.find((each) => each.id === id);
+    // The few milliseconds that a run adds to its links from beginning to end explain nothing.
+    if (step?.kind === 'delay' && step.forMs === undefined && plan.aims !== undefined) continue;
+    const begun = faults.get(id);
+    if (f === 'fault-begin') {
+      const kind = String(value['kind']);
+      const target = [value['target'] ?? []].flat().map(String);
+      faults.set(id, { id, kind, name: step === undefined ? kind : nameOf(step), target, from: time, to: Number.POSITIVE_INFINITY });
+    } else if (f === 'fault-end' && begun !== undefined) {
+      begun.to = time;
+      begun.isIdle = value['state'] === 'idle';
+    }
+  }
+  return [...faults.values()];
+}
+
+function nameOf(step: FaultStep): string {
+  if (step.kind !== 'reset') return commonNameOf(step);
+  const losesReplies = step.holdMs !== undefined || step.loses === 'reply';
+  return `reset${step.orderly === true ? ' with FIN' : ''}${losesReplies ? ' that lost replies' : ''}`;
+}

@@ -1,0 +1,146 @@
+/**
+ * Tells a query that shows only a part of the data from a service that has lost the rest. A page has a greatest length, so a list that
+ * shrinks or goes on growing is no page. A list of one session differs between clients.
+ */
+import { areNewest, type InvariantPlan, type Json, listingOf, restartsNodes } from '../../src/core/index.ts';
+import { type ApplicationRecord, type Call, idOf } from './application-record.ts';
+import type { Counted } from './explain.ts';
+import { lastQueries, type Query } from './queries.ts';
+
+const ADVICE = 'let it list all rows, or ask for one {id}';
+
+/** The list of one answer. */
+interface List {
+  readonly query: Query;
+  readonly count: number;
+  readonly ids: ReadonlySet<Json>;
+}
+
+/** Defined if, before any fault, a node showed one client an effect that it never showed the other, who asked before and afterwards. */
+export function doubtAboutSessions(queries: readonly Query[], { plan }: ApplicationRecord): string | undefined {
+  const controls = queries.filter(({ asked }) => asked?.control === 'before-faults');
+  const isOfFirstClient = ({ completion }: Query): boolean => completion.process % plan.load.concurrency === 0;
+  for (const { answer, completion } of controls.filter((query) => !isOfFirstClient(query))) {
+    const ofFirst = controls.filter((query) => isOfFirstClient(query) && query.completion.node === completion.node);
+    const shown = new Set(ofFirst.flatMap((query) => query.answer.rows));
+    const hidden = answer.rows.find((id) => !shown.has(id));
+    if (hidden === undefined || ofFirst.every((query) => query.completion.index < completion.index)) continue;
+    return `has a query whose answer depends on the session: before any fault, only one of two clients saw id ${hidden}. Let it show the effects of all clients`;
+  }
+  return undefined;
+}
+
+/** Defined if each answer that misses effects may be a page. */
+export function doubtAboutPage(
+  invariant: InvariantPlan,
+  queries: readonly Query[],
+  missing: ReadonlyMap<Call, Counted>,
+  record: ApplicationRecord,
+): string | undefined {
+  const nodes = new Set([...missing.values()].map(({ query }) => query.node));
+  const doubts = [...nodes].map((node) => {
+    const own = queries.filter(({ completion }) => completion.node === node);
+    const calls = [...missing].flatMap(([call, { query }]) => (query.node === node ? call : []));
+    const lists = listsOf(invariant, own);
+    const last = lists.at(-1);
+    if (last === undefined || isWhole(lists, last, calls, record)) return undefined;
+    const { nextPage } = last.query.answer;
+    if (nextPage !== undefined) return `has a query that gives one page of ${last.count} rows (${nextPage}): ${ADVICE}`;
+    return record.plan.hasControls === true ? doubtAboutFullList(invariant, lists, last, calls, record) : undefined;
+  });
+  return doubts.includes(undefined) ? undefined : doubts[0];
+}
+
+/** For a query that has listed no bad row: defined if such rows may be on another page. */
+export function doubtAboutUnseenRows(invariant: InvariantPlan, queries: readonly Query[], record: ApplicationRecord): string | undefined {
+  const acknowledged = record.actions.filter(({ completion }) => completion?.type === 'ok');
+  for (const { answer, completion } of lastQueries(queries)) {
+    const ids = new Set(answer.unfiltered?.ids);
+    const listed = acknowledged.filter((call) => ids.has(idOf(call)));
+    const actions = new Set(listed.map(({ invocation }) => invocation.f));
+    const unlisted = acknowledged.filter((call) => actions.has(call.invocation.f) && !ids.has(idOf(call)));
+    if (listed.length > 0 && unlisted.length === 0) continue;
+    if (answer.nextPage !== undefined) return `has a query that checks only one page (${answer.nextPage}): let it cover all rows`;
+
+    const own = queries.filter((query) => query.completion.node === completion.node);
+    const lists = listsOf(invariant, own);
+    const last = lists.at(-1);
+    // A table of fixed size, like that of seats, may also hold the ids of some calls.
+    if (last === undefined || listed.length === 0 || lists[0]?.count === last.count) continue;
+    if (isWhole(lists, last, unlisted, record) || !(areLater(unlisted, listed) || areLater(listed, unlisted))) continue;
+    const lack = `stopped growing at ${last.count} rows, and lacks ${unlisted.length} acknowledged calls`;
+    return `has a query whose list ${lack}. If that is a page, let it cover all rows. If those calls were turned down, \`capture\` a field that only a success has`;
+  }
+  return undefined;
+}
+
+function listsOf(invariant: InvariantPlan, queries: readonly Query[]): List[] {
+  return queries.flatMap((query) => {
+    const listing = listingOf(invariant, query.answer);
+    return listing === undefined ? [] : { query, count: listing.count, ids: new Set(listing.ids) };
+  });
+}
+
+/** Whether the lists prove that some of these calls are not missing for lack of room. */
+function isWhole(lists: readonly List[], last: List, missing: readonly Call[], { actions }: ApplicationRecord): boolean {
+  if (lists.some(({ count }) => count > last.count) || missing.some((call) => last.ids.has(idOf(call)))) return true;
+
+  // The list lacked such a call while it still had room, and then took a later one.
+  const control = lastControlOf(lists);
+  if (control === undefined || control.count === last.count) return false;
+  const isLater = ({ invocation }: Call): boolean => invocation.index > control.query.completion.index;
+  const wasLacked = missing.some((call) => !isLater(call) && !control.ids.has(idOf(call)));
+  return wasLacked && actions.some((call) => isLater(call) && last.ids.has(idOf(call)));
+}
+
+/** The last list is as long as any before it. */
+function doubtAboutFullList(
+  invariant: InvariantPlan,
+  lists: readonly List[],
+  last: List,
+  missing: readonly Call[],
+  record: ApplicationRecord,
+): string | undefined {
+  const calls = record.actions.filter(({ invocation, completion }) => invocation.f === invariant.action && completion?.type === 'ok');
+  const listed = calls.filter((call) => last.ids.has(idOf(call)));
+  const lack = `has a query whose list stopped growing at ${last.count} rows, and lacks ${missing.length} calls`;
+  const controlIndex = lastControlOf(lists)?.query.completion.index ?? Number.POSITIVE_INFINITY;
+  const isGrowthCall = ({ invocation }: Call): boolean => invocation.index > controlIndex;
+  const hasOnlyNewest = areLater(listed, missing);
+  if (listed.some(isGrowthCall) && (hasOnlyNewest || lastControlOf(lists)?.count === last.count))
+    return `${lack}. New rows replace old ones, as on a page: ${ADVICE}`;
+
+  if (hasStoppedAtFault(invariant, last, listed, missing, record)) return undefined;
+  const hasStoodStill = calls.some(isGrowthCall) && !listed.some(isGrowthCall);
+  const wasRestarted = record.faults.some(({ kind }) => restartsNodes(kind));
+  if (!hasStoodStill && !areLater(missing, listed) && (!hasOnlyNewest || wasRestarted)) return undefined;
+  return `${lack}. It may be a page: ${ADVICE}. Or they may only be late: raise \`within\``;
+}
+
+function lastControlOf(lists: readonly List[]): List | undefined {
+  return lists.findLast(({ query }) => query.asked?.control === 'after-faults');
+}
+
+/** A list also stops growing if the service that fills it is stuck. That needs a fault, and more evidence than the list. */
+function hasStoppedAtFault(
+  invariant: InvariantPlan,
+  last: List,
+  listed: readonly Call[],
+  missing: readonly Call[],
+  record: ApplicationRecord,
+): boolean {
+  const lastListedAt = listed.at(-1)?.invocation.time ?? 0;
+  const firstMissing = missing.find(({ invocation }) => invocation.time > lastListedAt);
+  if (firstMissing?.completion === undefined || record.faults.length === 0) return false;
+  if (last.query.answer.isOfDatabase === true || record.silentLinks.length > 0) return true;
+
+  const dueAt = firstMissing.completion.time + record.latencyOf(invariant);
+  // Generated resets are so frequent that one of them meets the end of any page.
+  const rare = record.faults.filter(({ kind }) => kind !== 'reset' || record.plan.aims === undefined);
+  const listedUntil = listed.at(-1)?.completion?.time ?? 0;
+  return rare.some(({ from, to }) => from <= dueAt && (lastListedAt <= from || (lastListedAt <= to && listedUntil >= to)));
+}
+
+function areLater(calls: readonly Call[], others: readonly Call[]): boolean {
+  return areNewest(calls.map(idOf).map(Number), others.map(idOf));
+}

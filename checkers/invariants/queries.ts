@@ -1,0 +1,50 @@
+/** The answered queries of one invariant. */
+import {
+  type ClientEvent,
+  type FinalQuery,
+  type Finding,
+  type InvariantPlan,
+  isJsonObject,
+  type Json,
+  type QueryAnswer,
+} from '../../src/core/index.ts';
+import type { ApplicationRecord, Call } from './application-record.ts';
+
+export interface Query {
+  /** Null during the load. */
+  readonly asked: FinalQuery | null;
+  /** Whether it came after all faults, and is no control. Only such an answer proves that something is missing. */
+  readonly isFinal: boolean;
+  readonly answer: QueryAnswer;
+  readonly completion: ClientEvent;
+}
+
+export interface Judged {
+  readonly findings: Finding[];
+  /** The end of a sentence about the invariant. */
+  readonly doubt: string | undefined;
+}
+
+export function queriesAmong(calls: readonly Call[], { plan, lastFaultAt }: ApplicationRecord): Query[] {
+  return calls.flatMap(({ invocation, completion }) => {
+    if (completion?.type !== 'ok' || !isAnswer(completion.value)) return [];
+    const asked = invocation.value as FinalQuery | null;
+    // A run that aims its faults also makes its final queries before a restart.
+    const isEarly = plan.aims !== undefined && completion.time < lastFaultAt;
+    return { asked, isFinal: asked !== null && asked.control === undefined && !isEarly, answer: completion.value, completion };
+  });
+}
+
+/** After the faults, a query is repeated on its node until nothing is left, or nothing has changed for long. */
+export function lastQueries(queries: readonly Query[]): Query[] {
+  const finals = queries.filter(({ isFinal }) => isFinal);
+  return [...new Map(finals.map((query) => [`${query.completion.node} ${query.asked?.ids?.[0]}`, query])).values()];
+}
+
+export function isExhausted({ withinMs }: InvariantPlan, { asked }: Query): boolean {
+  return (asked?.waitedMs ?? 0) >= withinMs;
+}
+
+function isAnswer(value: Json): value is QueryAnswer {
+  return isJsonObject(value) && typeof value['count'] === 'number' && Array.isArray(value['rows']);
+}

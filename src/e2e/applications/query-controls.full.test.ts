@@ -1,0 +1,125 @@
+/** Correct services whose queries mislead, each beside a wrong service that looks much the same. */
+import { cpSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { runCli } from '../support/test-cli.ts';
+import { makeProject } from '../support/test-own-project.ts';
+
+const project = makeProject();
+cpSync(new URL('./fixtures', import.meta.url), project.path, { recursive: true });
+afterAll(() => project.remove());
+
+const get = (path: string, select?: string) => ({ service: 'book', request: `GET ${path}`, select });
+const listed = { once: 'sign', query: get('/entries') };
+const byId = { once: 'sign', query: get('/entries/{id}') };
+const picked = { once: 'sign', query: get('/entries', '$[?@.id == {id}]') };
+const rated = { always: get('/entries', '$[?@.stars < 0]') };
+const drained = { eventually: get('/drafts') };
+
+const calm = {};
+const generated = { timeLimit: '8s', nemesis: { faults: ['pause', 'kill'] } };
+const schedule = (...steps: object[]) => ({
+  nemesis: { schedule: steps.map((step, i) => ({ at: `${1 + i}s`, for: '900ms', ...step })) },
+});
+const kill = schedule({ kind: 'kill', target: 'book' });
+const pause = schedule({ kind: 'pause', target: 'book' });
+const partition = schedule({ kind: 'partition', between: ['printer', 'book'] });
+
+let count = 0;
+
+async function expectVerdict(_: string, quirks: object, rule: object, keys: object, code: number, message: RegExp) {
+  count += 1;
+  const QUIRKS = JSON.stringify(quirks);
+  const book = { command: 'node guestbook.mjs', env: { PORT: '{port}', DATA: '{data}', QUIRKS } };
+  const printer = { command: 'node guestbook.mjs printer', needs: ['book'], env: { BOOK: '{book.url}', QUIRKS } };
+  const system = {
+    name: 'guestbook',
+    services: 'hasPrinter' in quirks ? { book, printer } : { book },
+    actions: { sign: { service: 'book', request: 'POST /entries/{id}' } },
+    invariants: { rule },
+  };
+  const suite = { name: 'guests', system: `./book-${count}.yaml`, timeLimit: '4s', rate: 20, limits: { minOkDuringFaults: 0 }, ...keys };
+  writeFileSync(join(project.path, suite.system), JSON.stringify(system));
+  writeFileSync(join(project.path, 'suite.yaml'), JSON.stringify(suite));
+  const result = await runCli(project.path, 'run', 'suite.yaml', '--world', 'simulated', '--seed', '1');
+  expect(result.stdout + result.stderr).toMatch(message);
+  expect(result.code, result.stdout).toBe(code);
+}
+
+type Row = Parameters<typeof expectVerdict>;
+
+describe('a list that lacks ids', () => {
+  it.each<Row>([
+    ['is a page of the newest rows', { pageSize: 17, order: 'newest' }, listed, calm, 2, /at 17 rows.*as on a page/],
+    ['is a page of the oldest rows', { pageSize: 17 }, listed, calm, 2, /at 17 rows.*may be a page/],
+    ['is a page in another order', { pageSize: 17, order: 'mixed' }, listed, kill, 2, /at 17 rows.*a page/],
+    ['is a page that fills only after a fault', { pageSize: 50 }, listed, kill, 2, /at 50 rows.*may be a page/],
+    ['is such a page of the newest rows', { pageSize: 50, order: 'newest' }, listed, generated, 2, /as on a page/],
+    ['is a page from which each id is picked', { pageSize: 17, order: 'newest' }, picked, calm, 2, /as on a page/],
+    ['belongs to a session', { isPrivate: true }, listed, calm, 2, /depends on the session/],
+    ['belongs to a session, asked by id', { isPrivate: true }, byId, pause, 2, /depends on the session/],
+    ['has lost them without a fault', { dropsEvery: 2 }, listed, calm, 1, /Lost write/],
+    ['has lost a few, and each id is picked', { dropsEvery: 40 }, picked, calm, 1, /Lost write/],
+    ['was emptied by a restart', { startsEmpty: true }, listed, kill, 1, /Lost write/],
+    ['has been stuck since a restart', { sticksAtRestart: true }, listed, kill, 1, /had no effect/],
+  ])('%s', expectVerdict);
+});
+
+describe('a filter for bad rows', () => {
+  it.each<Row>([
+    ['does not pass the first page', { pageSize: 17, badFrom: 30 }, rated, calm, 2, /stopped growing at 17 rows/],
+    ['does not pass the last page', { pageSize: 17, order: 'newest' }, rated, calm, 2, /stopped growing at 17 rows/],
+    ['finds them in the whole list', { badFrom: 30 }, rated, calm, 1, /Broken invariant/],
+    ['passes a whole list that lags', { everyMs: 3000 }, rated, calm, 0, /PASS/],
+    ['passes a list that a restart empties', { startsEmpty: true }, rated, kill, 0, /PASS/],
+  ])('%s', expectVerdict);
+});
+
+describe('data of earlier runs', () => {
+  const oldBlocks = [1_000_001, 2_000_001];
+  it.each<Row>([
+    ['is no duplicate in a list', { oldBlocks }, listed, calm, 0, /PASS/],
+    ['is no duplicate by id', { oldBlocks }, byId, calm, 0, /PASS/],
+    ['hides no loss', { oldBlocks, dropsEvery: 5 }, byId, calm, 1, /Lost write.*id 3000005/s],
+    ['breaks no rule in this run', { oldBlocks, oldStars: -1 }, rated, calm, 2, /before any call was sent/],
+    ['hides no new bad row', { oldBlocks, oldStars: -1, badFrom: 90 }, rated, calm, 1, /Broken invariant/],
+  ])('%s', expectVerdict);
+});
+
+describe('work on a timer', () => {
+  it.each<Row>([
+    ['is not called lost', { everyMs: 90_000 }, listed, pause, 2, /may only be late.*before any fault/],
+    ['is not called lost, asked by id', { everyMs: 90_000 }, byId, generated, 2, /may only be late.*before any fault/],
+    ['is not called stuck', { everyMs: 90_000 }, drained, pause, 2, /may only be late.*before any fault/],
+    ['passes with enough time', { everyMs: 90_000 }, { ...listed, within: '100s' }, pause, 0, /PASS/],
+    ['is lost if later work is done', { everyMs: 2000, dropsEvery: 7 }, listed, calm, 1, /Lost write/],
+  ])('%s', expectVerdict);
+});
+
+describe('a finding', () => {
+  const stuck = { hasPrinter: true, givesUp: true };
+  const blamed = /after printer-1 stopped working.*may be a partition between printer-1 and book-1 \(f1\)/s;
+  const kills = schedule({ kind: 'kill', target: 'printer' }, { kind: 'kill', target: 'book' }, { kind: 'kill', target: 'book' });
+  it.each<Row>([
+    ['names the worker that has stopped', stuck, listed, partition, 1, blamed],
+    ['names it for rows that are left', stuck, drained, partition, 1, blamed],
+    ['is not made for one that goes on', { hasPrinter: true }, listed, partition, 0, /PASS/],
+    ['lists the kills of the store', { hasPrinter: true, startsEmpty: true }, listed, kills, 1, / s, before a kill of book-1 \(f2, f3\)\n/],
+    [
+      'names what ended a service',
+      { hasPrinter: true, failsAfterRestart: true },
+      listed,
+      kills,
+      1,
+      /book-1 did not.*since a kill of book-1\n/,
+    ],
+    ['has a duplicate that a restart repairs', { showsTwice: 1_000_010 }, listed, generated, 1, /Duplicate write/],
+  ])('%s', expectVerdict);
+});
+
+describe('a read by id', () => {
+  it.each<Row>([
+    ['has its own timeout', { readMs: 150 }, byId, calm, 0, /PASS/],
+    ['has no more than that', { readMs: 2500 }, byId, calm, 2, /not evaluated after the faults: timeout/],
+  ])('%s', expectVerdict);
+});

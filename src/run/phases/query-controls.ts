@@ -1,0 +1,259 @@
+/**
+ * Tests the queries of an application, so that a wrong query or a slow worker is not taken for a wrong service. This file only makes the
+ * experiments. Their operations are in the history, from which `checkers/invariants` draws the conclusions.
+ */
+import type { Cluster } from '../../cluster/index.ts';
+import {
+  Deadline,
+  type EffectTime,
+  FIRST_ACTION_ID,
+  type FinalQuery,
+  finalOperations,
+  forAll,
+  GRACE_FACTOR,
+  getOrInsert,
+  type HistoryEvent,
+  type InvariantPlan,
+  isJsonObject,
+  type Link,
+  listingOf,
+  type Ms,
+  type NodeId,
+  type Operation,
+  type Plan,
+  type QueryAnswer,
+  type SilentLink,
+  servicePlanOf,
+  type Workload,
+} from '../../core/index.ts';
+import type { ClientThread } from '../clients/client-thread.ts';
+import type { Recorder } from '../clients/recorder.ts';
+import type { Activity } from '../goals/activity.ts';
+
+/** The calls of each action in one round before the faults. */
+const CALLS_PER_ROUND = 4;
+/** The calls that show whether a list still grows, even if the service loses most of them. */
+const GROWTH_CALLS = 12;
+const EFFECT_WAIT_MAX_MS: Ms = 15_000;
+/** The pause between two polls is a fifth of the time so far, within these bounds. */
+const POLL_MIN_MS: Ms = 20;
+const POLL_MAX_MS: Ms = 250;
+/** The other probes of a run have lower numbers. */
+const FIRST_PROBE = 50_000;
+
+interface QueryControlsOptions {
+  readonly plan: Plan;
+  readonly cluster: Cluster;
+  readonly workload: Workload;
+  readonly recorder: Recorder;
+  readonly threads: readonly ClientThread[];
+  readonly activity: Activity;
+  fitNodes(): NodeId[];
+  /** Whether the run has ended. No callback is called then. */
+  isOver(): boolean;
+}
+
+/** The phases of a run use no promises. Each yielded function calls `resume` when its wait is over. */
+type Task<Result = void> = Generator<(resume: () => void) => void, Result, void>;
+
+/** By action. */
+type Ids = Map<string, number[]>;
+
+export class QueryControls {
+  readonly #options: QueryControlsOptions;
+  readonly #invariants: readonly InvariantPlan[];
+  readonly #actions: readonly string[];
+  readonly #acknowledged: Ids = new Map();
+  /** By action: when the last call began that was acknowledged. */
+  readonly #calledAtMs = new Map<string, Ms>();
+  readonly #openSinceMs = new Map<number, Ms>();
+  readonly #effectTimes = new Map<InvariantPlan, EffectTime>();
+  readonly #rowCounts = new Map<InvariantPlan, number>();
+  #workingLinks: readonly Link[] = [];
+  #callCount = 0;
+
+  constructor(options: QueryControlsOptions) {
+    const { plan, workload, recorder } = options;
+    const { invariants = [], mix } = plan.workload;
+    this.#options = options;
+    this.#invariants = plan.hasControls === true ? invariants : [];
+    this.#actions = Object.keys(mix).filter((f) => mix[f] !== 0 && workload.operations[f]?.readOnly !== true);
+    if (this.#invariants.length > 0) recorder.listen((event) => this.#noteCall(event));
+  }
+
+  /** Whether any action has been sent. */
+  get hasCalled(): boolean {
+    return this.#callCount > 0;
+  }
+
+  /** Makes each query before any call, and then measures how long effects take. All threads must be idle. */
+  beforeFaults(done: () => void): void {
+    this.#run(this.#beforeFaults(), done);
+  }
+
+  /** If a list lacks ids, more calls follow, so that the final queries show whether it can still grow. All threads must be idle. */
+  afterFaults(done: () => void): void {
+    this.#run(this.#afterFaults(), done);
+  }
+
+  effectTimes(): EffectTime[] | undefined {
+    return this.#effectTimes.size === 0 ? undefined : [...this.#effectTimes.values()];
+  }
+
+  /** The links between two services that carried the work of the controls, and no request since the last call of any action. */
+  silentLinks(): SilentLink[] | undefined {
+    const { plan, activity } = this.#options;
+    const servicesOf = ({ from, to }: Link): string => [from, to].map((node) => servicePlanOf(plan.system, node)?.name).join(' ');
+    const calledAtMs = Math.min(...this.#calledAtMs.values());
+    const silent = [...new Set(this.#workingLinks.map(servicesOf))].flatMap((services) => {
+      const links = activity.links().filter((link) => servicesOf(link) === services);
+      return links.every(({ lastRequestAtMs }) => lastRequestAtMs < calledAtMs) ? links : [];
+    });
+    return silent.length === 0 ? undefined : silent.map(({ from, to, lastRequestAtMs }) => ({ from, to, lastRequestAtMs }));
+  }
+
+  *#beforeFaults(): Task {
+    const { cluster, activity } = this.#options;
+    const firstIds = Array.from({ length: CALLS_PER_ROUND * this.#actions.length }, (_, i) => FIRST_ACTION_ID + i);
+    for (const invariant of this.#invariants) {
+      const [answer] = yield* this.#ask(invariant, 'before-load', firstIds);
+      this.#rowCounts.set(invariant, answer?.count ?? 0);
+    }
+    const awaited = this.#invariants.filter(({ kind }) => kind !== 'always');
+    if (awaited.length === 0) return;
+
+    // The second round begins just when a worker on a timer has run, so it takes a whole period.
+    yield* this.#measureEffects(awaited);
+    const secondRoundMs = cluster.clock.now();
+    yield* this.#measureEffects(awaited.filter((invariant) => this.#effectTimes.get(invariant)?.isShown !== false));
+    this.#workingLinks = activity.links().filter(({ lastRequestAtMs }) => lastRequestAtMs > secondRoundMs);
+
+    for (const invariant of awaited.filter(({ kind }) => kind === 'once')) yield* this.#compareClients(invariant);
+  }
+
+  *#measureEffects(invariants: readonly InvariantPlan[]): Task {
+    const { plan, cluster, fitNodes } = this.#options;
+    const ids: Ids = new Map();
+    for (const action of this.#actions) {
+      const acknowledged = yield* this.#call(action, CALLS_PER_ROUND);
+      if (acknowledged.length > 0) ids.set(action, acknowledged);
+    }
+    const deadline = new Deadline(cluster.clock, { ms: EFFECT_WAIT_MAX_MS });
+    const waiting = new Set(invariants.filter(({ action }) => (action === undefined ? ids.size > 0 : ids.has(action))));
+    while (waiting.size > 0 && fitNodes().length === plan.system.nodes.length) {
+      for (const invariant of waiting) {
+        const waitedMs = Math.round(deadline.elapsedMs());
+        const isShown = yield* this.#showsEffect(invariant, ids);
+        const boundMs = invariant.withinMs * (invariant.kind === 'once' ? GRACE_FACTOR : 1);
+        if (!isShown && waitedMs < Math.min(boundMs, deadline.limitMs)) continue;
+        this.#effectTimes.set(invariant, { f: invariant.f, waitedMs, isShown });
+        waiting.delete(invariant);
+      }
+      const pauseMs = Math.min(POLL_MAX_MS, Math.max(POLL_MIN_MS, Math.round(deadline.elapsedMs() / 5)));
+      if (waiting.size > 0) yield (resume) => void cluster.clock.timer(pauseMs, resume);
+    }
+  }
+
+  /** Whether the work of any of these calls is done. A service may lose the others even without a fault. */
+  *#showsEffect(invariant: InvariantPlan, ids: Ids): Task<boolean> {
+    const own = ids.get(invariant.action ?? '') ?? [];
+    const answers = yield* this.#ask(invariant, 'before-faults', own);
+    if (invariant.kind === 'once') return answers.some(({ rows }) => own.some((id) => rows.includes(String(id))));
+
+    const [answer] = answers;
+    if (answer === undefined) return false;
+    const newRowCount = answer.count - (this.#rowCounts.get(invariant) ?? 0);
+    const isShown = [...ids.values()].every(({ length }) => newRowCount < length);
+    if (isShown) this.#rowCounts.set(invariant, answer.count);
+    return isShown;
+  }
+
+  /** If the first client misses ids, the second one asks, and then the first again. */
+  *#compareClients(invariant: InvariantPlan): Task {
+    const [, second] = this.#options.threads;
+    const ids = this.#acknowledged.get(invariant.action ?? '') ?? [];
+    const shown = new Set((yield* this.#ask(invariant, 'before-faults', ids)).flatMap(({ rows }) => rows));
+    if (second === undefined || ids.every((id) => shown.has(String(id)))) return;
+    yield* this.#ask(invariant, 'before-faults', ids, second);
+    yield* this.#ask(invariant, 'before-faults', ids);
+  }
+
+  *#afterFaults(): Task {
+    const incomplete = new Set<string>();
+    for (const invariant of this.#invariants) {
+      const lastId = this.#acknowledged.get(invariant.action ?? '')?.slice(-1) ?? [];
+      const answers = yield* this.#ask(invariant, 'after-faults', lastId);
+      for (const listing of answers.flatMap((answer) => listingOf(invariant, answer) ?? [])) {
+        const listed = new Set(listing.ids.map(Number));
+        for (const [action, ids] of this.#acknowledged) {
+          const belongsThere = invariant.action === undefined ? ids.some((id) => listed.has(id)) : action === invariant.action;
+          if (belongsThere && ids.some((id) => !listed.has(id))) incomplete.add(action);
+        }
+      }
+    }
+    for (const action of incomplete) yield* this.#call(action, GROWTH_CALLS);
+  }
+
+  /** Shares the calls among the threads. Returns the ids of those that were acknowledged. */
+  *#call(action: string, count: number): Task<number[]> {
+    const { threads, isOver } = this.#options;
+    const countBefore = this.#acknowledged.get(action)?.length ?? 0;
+    let left = count;
+    const callNext = (thread: ClientThread, idle: () => void): void => {
+      const operation = left > 0 && !isOver() ? thread.probeWrite(FIRST_PROBE + this.#callCount, undefined, action) : undefined;
+      if (operation === undefined) return idle();
+      left -= 1;
+      this.#callCount += 1;
+      thread.perform(operation, undefined, () => callNext(thread, idle));
+    };
+    yield (resume) => forAll(threads, callNext, resume);
+    return this.#acknowledged.get(action)?.slice(countBefore) ?? [];
+  }
+
+  /** Makes the query at each node of its service, and returns the answers. A query by id is made for `ids`. */
+  *#ask(
+    { f, action }: InvariantPlan,
+    control: NonNullable<FinalQuery['control']>,
+    ids: readonly number[],
+    thread: ClientThread | undefined = this.#options.threads[0],
+  ): Task<QueryAnswer[]> {
+    const { workload, fitNodes } = this.#options;
+    if (thread === undefined) return [];
+    const answers: QueryAnswer[] = [];
+    const send = (operation: Operation, node: NodeId, done: () => void): void =>
+      thread.performFinal(operation, node, (completion) => {
+        if (completion.type === 'ok') answers.push(completion.value as QueryAnswer);
+        const next = thread.continuation(operation, completion);
+        if (next === undefined) done();
+        else send(next, node, done);
+      });
+
+    const keys = ids.map((id) => `${action} ${id}`);
+    for (const query of finalOperations(workload, keys).filter((operation) => operation.f === f)) {
+      const value = { ...(query.value as FinalQuery), control };
+      for (const node of thread.nodesOf(query).filter((each) => fitNodes().includes(each))) {
+        yield (resume) => send({ ...query, value }, node, resume);
+      }
+    }
+    return answers;
+  }
+
+  #noteCall({ process, type, f, value, time }: HistoryEvent): void {
+    if (process === 'nemesis' || !this.#actions.includes(f) || !isJsonObject(value)) return;
+    if (type === 'invoke') this.#openSinceMs.set(process, time / 1e6);
+    if (type !== 'ok') return;
+    getOrInsert(this.#acknowledged, f, () => []).push(Number(value['id']));
+    this.#calledAtMs.set(f, this.#openSinceMs.get(process) ?? 0);
+  }
+
+  #run(task: Task, done: () => void): void {
+    if (this.#invariants.length === 0) return done();
+    const resume = (): void => {
+      if (this.#options.isOver()) return;
+      const next = task.next();
+      if (next.done === true) done();
+      else next.value(resume);
+    };
+    resume();
+  }
+}
