@@ -30,7 +30,7 @@ export function judgeOnce(invariant: InvariantPlan, queries: readonly Query[], r
   for (const call of unclear?.calls ?? []) missing.delete(call);
   const doubt = excuseMissing(invariant, queries, tally, record);
 
-  const standstill = isTail(tally) ? findStandstill(invariant, record) : undefined;
+  const standstill = isTail(tally, queries) ? findStandstill(invariant, record) : undefined;
   const findings = [
     ...(missing.size === 0 ? [] : [explainer.effects(invariant, 'effect-missing', missing, standstill)]),
     ...(repeated.size === 0 ? [] : [explainer.effects(invariant, 'effect-repeated', repeated)]),
@@ -92,9 +92,9 @@ function excuseMissing(invariant: InvariantPlan, queries: readonly Query[], tall
   const isAfterFaults = record.plan.hasGoals === true && calls.every(({ invocation }) => invocation.time > record.lastFaultAt);
 
   let doubt = doubtAboutSessions(queries, record);
-  if (slowness !== undefined && isTail(tally)) doubt ??= `${mayBeLate}. ${slowness}`;
+  if (slowness !== undefined && isTail(tally, queries)) doubt ??= `${mayBeLate}. ${slowness}`;
   doubt ??= doubtAboutPage(invariant, queries, missing, record);
-  if (isAfterFaults && isTail(tally) && findStandstill(invariant, record) === undefined) doubt ??= mayBeLate;
+  if (isAfterFaults && isTail(tally, queries) && findStandstill(invariant, record) === undefined) doubt ??= mayBeLate;
   if (doubt !== undefined) missing.clear();
 
   // A slow worker has lost only what it has passed over.
@@ -104,7 +104,11 @@ function excuseMissing(invariant: InvariantPlan, queries: readonly Query[], tall
 }
 
 /** Whether just the newest calls are missing, and no answer has had them before the last ones. */
-function isTail({ missing, shown }: Tally): boolean {
+function isTail({ missing, shown }: Tally, queries: readonly Query[]): boolean {
+  // No call is open during a control, so the calls after it cannot overtake earlier ones by chance.
+  const controlIndex = queries.findLast(({ asked }) => asked?.control === 'after-faults')?.completion.index ?? 0;
+  const isAfterControl = ({ invocation }: Call): boolean => invocation.index > controlIndex;
+  if ([...shown.keys()].some(isAfterControl) && ![...missing.keys()].every(isAfterControl)) return false;
   const hasVanished = [...missing.values()].some(({ query, shownBy }) => shownBy !== undefined && shownBy.node === query.node);
   return !hasVanished && areNewest([...missing.keys()].map(idOf).map(Number), [...shown.keys()].map(idOf));
 }

@@ -77,7 +77,7 @@ export function findStandstill(invariant: InvariantPlan, record: ApplicationReco
   const [first] = stops;
   if (first === undefined) return undefined;
 
-  const clause = `after ${stops.map(({ node }) => node).join(' and ')} stopped working`;
+  const clause = `and ${stops.map(({ node }) => node).join(' and ')} stopped working`;
   const faults = [...new Set(stops.flatMap(({ suspects }) => suspects.map(({ id }) => id)))];
   const sentences = stops.flatMap(({ node, targets, silentAt, suspects }) => [
     `${node} sent its last request to ${targets.join(' and ')} at ${seconds(silentAt)}.`,

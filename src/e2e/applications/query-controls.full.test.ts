@@ -98,7 +98,7 @@ describe('work on a timer', () => {
 
 describe('a finding', () => {
   const stuck = { hasPrinter: true, givesUp: true };
-  const blamed = /after printer-1 stopped working.*may be a partition between printer-1 and book-1 \(f1\)/s;
+  const blamed = /and printer-1 stopped working.*may be a partition between printer-1 and book-1 \(f1\)/s;
   const kills = schedule({ kind: 'kill', target: 'printer' }, { kind: 'kill', target: 'book' }, { kind: 'kill', target: 'book' });
   it.each<Row>([
     ['names the worker that has stopped', stuck, listed, partition, 1, blamed],
