@@ -94,7 +94,7 @@ const knobs = {
   core: duration('Duration of the core phase, in which only a majority is healed; 0: none'),
   convergence: duration('Time limit after the heal until all nodes have the same data'),
   settle: duration('Time without load or faults before the final reads; default: that of the workload, or none'),
-  finalReads: duration('Time limit for reading every key on every node; failed reads are tried again until then'),
+  finalReads: duration('How long the reads of every key on every node may make no progress; failed reads are tried again until then'),
   stopTimeout: duration('Time limit until all nodes have stopped'),
   nemesis: nemesisSchema([]),
   checkers: z.array(name).min(1).describe('Checkers, instead of those of the workload and the system'),

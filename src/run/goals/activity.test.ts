@@ -24,7 +24,7 @@ function afterPartition(...counts: number[]) {
   };
   report(...counts);
   fault('f1', 'partition');
-  return { activity, report, fault, answer: () => activity.attempt('n1', 'not-leader') };
+  return { activity, report, fault, answer: () => activity.attempt('n1', 'not-leader', 0) };
 }
 
 it('a node has recovered once it has what the others had when its fault ended', () => {

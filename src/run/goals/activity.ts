@@ -25,6 +25,7 @@ import {
 import type { FaultStart, NodeActivity } from '../../nemesis/index.ts';
 import { isQuery, isUnanswered } from './application-goals.ts';
 import { CatchUp } from './catch-up.ts';
+import { ReadRouting } from './read-routing.ts';
 
 /** The time of a fault's event may differ by this much from the time at which its process really ends or starts. */
 const DYING_MS: Ms = 80;
@@ -80,6 +81,7 @@ export class Activity implements NodeActivity {
   readonly unanswered: Map<string, Map<NodeId, Ms>> = new Map();
   readonly acknowledgedAtMs: Map<NodeId, Ms> = new Map();
   readonly failovers: Set<string> = new Set();
+  readonly readRouting: ReadRouting = new ReadRouting();
   lastFaultEndMs: Ms = 0;
   /** The active faults without a failover so far, and when they began. */
   readonly #awaitingFailover = new Map<string, Ms>();
@@ -130,7 +132,10 @@ export class Activity implements NodeActivity {
   }
 
   /** Must be called for each attempt that was not answered `ok`. The history names only the last node of an operation. */
-  attempt(node: NodeId, error: string): void {
+  attempt(node: NodeId, error: string, process: number): void {
+    const invocation = this.#open.get(process)?.invocation;
+    if (error === 'not-leader' && invocation !== undefined && this.#options.isReadOnly(invocation))
+      this.readRouting.referredRead(node, invocation, this.faultStarts.size > 0);
     this.#hasReferred ||= error === 'not-leader';
     if (isAnswer(error, this.#options.errors)) this.#answered(node);
   }
@@ -218,7 +223,11 @@ export class Activity implements NodeActivity {
     if (event.type !== 'ok' || invocation === undefined) return;
     if (!isQuery(this.#options.plan, event.f)) this.#okCount += 1;
     for (const node of event.node === undefined ? nodesForClients(this.#options.plan.system) : [event.node]) this.#answered(node);
-    if (this.#options.isReadOnly(invocation)) return;
+    if (this.#options.isReadOnly(invocation)) {
+      if (event.node !== undefined) this.readRouting.servedRead(event.node, invocation);
+      return;
+    }
+    if (event.node !== undefined) this.readRouting.servedWrite(event.node);
     if (event.node !== undefined) this.lastWriters.set(event.node, event.process % this.#options.plan.load.concurrency);
     const beganAtMs = invocation.time / 1e6;
     this.acknowledgedAtMs.set(event.node ?? '', event.time / 1e6);

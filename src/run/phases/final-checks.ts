@@ -109,7 +109,7 @@ export class FinalChecks {
   }
 
   #readRound(done: () => void, round: number): void {
-    const { plan, cluster, workload, recorder, threads, evidence, fitNodes, isOver } = this.#options;
+    const { plan, cluster, workload, recorder, threads, activity, evidence, fitNodes, isOver } = this.#options;
     if (isOver()) return;
     const { rounds, boundMs } = finalRounds(plan, workload, recorder.keys);
     const again = (operation: Operation, completion: Completion): Operation | undefined => this.#continue(operation, completion);
@@ -117,11 +117,18 @@ export class FinalChecks {
     // More time changes nothing if the nodes have not converged, or if the module's client has never been answered.
     const isOpen = () => evidence.convergence?.state !== 'apart' && (recorder.tally.ok > 0 || plan.system.from === undefined);
     const mayRecover = (node: NodeId) => !isOver() && isOpen() && cluster.state(node) !== 'down';
-    readEverywhere({ ...reads, mayRecover }, ({ undone, answers, bypassed }) => {
+    // Queries are no part of the load, which therefore does not show who must answer them.
+    const mustServe = (node: NodeId, f: string, answerers: readonly NodeId[]): boolean =>
+      plan.workload.invariants === undefined && activity.readRouting.mustServe(node, f, answerers);
+    if (round === 0) evidence.unreadNodes = new Set();
+    readEverywhere({ ...reads, mayRecover, mustServe }, ({ undone, answers, bypassed }) => {
       if (isOver()) return;
       evidence.bypassed = bypassed;
       // A node that ended in the meantime is reported for that instead.
       evidence.answers = new Map([...answers].filter(([node]) => cluster.state(node) === 'up' && cluster.lost(node) === undefined));
+      for (const [node, { leftOutCount = 0 }] of evidence.answers) {
+        if (leftOutCount > 0) evidence.unreadNodes?.add(node);
+      }
       if (undone > 0) this.remarks.add(`${undone} final reads were left out after ${formatDuration(boundMs)} (\`finalReads\`)`);
       if (round + 1 < rounds.length) this.#readRound(done, round + 1);
       else done();

@@ -93,8 +93,15 @@ function withBound(plan: Plan, finalReadsMs: number): Plan {
 
 function livenessOfRun(plan: Plan, change: (system: System) => System = (system) => system) {
   const { verdict, history } = runPlan(plan, (expansion) => ({ ...expansion, system: resolved(change(flat(expansion.system))) }));
-  const { verdict: liveness, findings } = verdict.results['liveness'] ?? expect.fail();
-  return { outcome: verdict.outcome, liveness, findings, note: verdict.note ?? '', finalReads: clientEventsIn(history, 'final-reads') };
+  const { verdict: liveness, findings, reason } = verdict.results['liveness'] ?? expect.fail();
+  return {
+    outcome: verdict.outcome,
+    liveness,
+    findings,
+    reason,
+    note: verdict.note ?? '',
+    finalReads: clientEventsIn(history, 'final-reads'),
+  };
 }
 
 describe('a node that answers no client once every fault has ended', () => {
@@ -177,5 +184,53 @@ describe('final reads that fail', () => {
   it('are no finding at a node that recovers, and then refers them', () => {
     const follower = failingAtTheEnd((node, nowMs) => (node !== 'n2' ? undefined : nowMs < 40_000 ? 'refused' : 'not-leader'));
     expect(livenessOfRun(patient, follower)).toMatchObject({ outcome: 'pass', findings: [] });
+  });
+});
+
+describe('a follower that served before its kill, and then says not-leader', () => {
+  const referringUntil = (untilMs: number, nodes: readonly NodeId[]) =>
+    failingAtTheEnd((node, nowMs) => (nodes.includes(node) && nowMs < untilMs ? 'not-leader' : undefined));
+
+  it.each([[['n2']], [['n2', 'n3']]])('makes the run inconclusive: %s', (nodes) => {
+    const { outcome, reason } = livenessOfRun(killed('n2'), referringUntil(Number.POSITIVE_INFINITY, nodes));
+    expect(outcome).toBe('inconclusive');
+    expect(reason).toMatch(/^n2 used to serve clients.*within 5 s \(`finalReads`\)/);
+  });
+
+  it('has until the bound to serve again', () => {
+    expect(livenessOfRun(withBound(killed('n2'), 60_000), referringUntil(40_000, ['n2'])).outcome).toBe('pass');
+  });
+});
+
+describe('final reads that outlast their bound', () => {
+  const hurried = withBound(simulatedPlan, 1);
+
+  it('go on while they are answered', () => {
+    const { outcome, finalReads } = livenessOfRun(hurried);
+    expect(outcome).toBe('pass');
+    expect(finalReads).toEqual(livenessOfRun(simulatedPlan).finalReads);
+  });
+
+  it('make the run inconclusive if a read has failed, and no time is left to repeat it', () => {
+    const oneKey: Plan = { ...hurried, workload: { ...hurried.workload, keyCount: 1, operationsPerRotation: 10_000 } };
+    const failing = failingAtTheEnd((node) => (node === 'n3' ? 'refused' : undefined));
+    expect(livenessOfRun(withBound(oneKey, 500), failing)).toMatchObject({
+      outcome: 'inconclusive',
+      reason: expect.stringContaining('n3 answered no read of k0'),
+    });
+  });
+
+  it('make the run inconclusive if some were left out, although all others were answered', () => {
+    let failureCount = 0;
+    const failingOnce = failingAtTheEnd((node, nowMs) => {
+      if (node !== 'n3' || nowMs < 10_000) return undefined;
+      failureCount += 1;
+      return failureCount === 1 ? 'rolled-back' : undefined;
+    });
+    const settled: Plan = { ...simulatedPlan, phases: { ...simulatedPlan.phases, settleMs: 10_000 } };
+    expect(livenessOfRun(withBound(settled, 0.5), failingOnce)).toMatchObject({
+      outcome: 'inconclusive',
+      reason: expect.stringContaining('final reads at n3 were left out'),
+    });
   });
 });

@@ -1,5 +1,6 @@
 /** The reads at the end of a run, which show what each node holds. */
 import {
+  addTo,
   type Clock,
   type Completion,
   Deadline,
@@ -24,17 +25,23 @@ interface FinalReads {
   readonly boundMs: Ms;
   /** Whether the failed reads of this node are still worth another try. Default: true. */
   readonly mayRecover?: (node: NodeId) => boolean;
+  /** Whether the node may not refer a read of the kind `f` to the nodes that have answered it. Default: false. */
+  readonly mustServe?: (node: NodeId, f: string, answerers: readonly NodeId[]) => boolean;
 }
 
-/** Results of the reads that were tried at one node. Reads that the bound left out do not count. */
+/** Results of the reads at one node. */
 export interface NodeAnswers {
   readonly okCount: number;
   /** Errors of the reads that were not answered `ok`, in order. */
   readonly errors: readonly OperationError[];
   /** The last error of each read that was still owed at the end. */
   readonly unanswered: readonly OperationError[];
-  /** The keys of those that were tried again, and failed each time. */
+  /** The keys of those reads, without the changes that the node has refused. */
   readonly unreadable?: readonly string[];
+  /** Number of reads that the bound left out. */
+  readonly leftOutCount?: number;
+  /** Whether it has only referred its readers to other nodes, although it must serve them. */
+  readonly hasStoppedServing?: boolean;
 }
 
 export interface FinalReadsResult {
@@ -72,44 +79,65 @@ export function finalRounds(plan: Plan, workload: Workload, keys: readonly strin
 /**
  * Reads every key at every node, because nothing else detects a write that was lost on one node only. A node is read by the threads whose
  * home it is, or by all threads in turn if there are none. Reads that fail are then tried again until the bound, one at a time, because so
- * many reads at once may be too much for a slow cluster. A read that a node refers to another one is owed only until some node answers it.
+ * many reads at once may be too much for a slow cluster. A read that a node refers to another one is owed only until some node answers it,
+ * unless the node must serve and has answered none.
+ *
+ * A long run has many keys, so a thread gets the bound again as long as it finishes reads within it.
  */
 export function readEverywhere(reads: FinalReads, done: (result: FinalReadsResult) => void): void {
   const { threads, nodes, clock, mayRecover = () => true } = reads;
-  const deadline = new Deadline(clock, { setting: 'finalReads', ms: reads.boundMs });
+  const bound = { setting: 'finalReads', ms: reads.boundMs };
+  let retryDeadline = new Deadline(clock, bound);
   const queues = assignReads(reads);
   const tallies = new Map(nodes.map((node): [NodeId, Tally] => [node, { okCount: 0, errors: [], failed: [] }]));
   const bypassed = new Set<NodeId>();
-  const answered = new Set<Operation>();
+  /** The nodes that have answered each read. */
+  const answered = new Map<Operation, NodeId[]>();
+  let wasExtended = false;
   let running = threads.length;
-  for (const queue of queues) readAll(queue);
+  for (const queue of queues) readAll(queue, new Deadline(clock, bound), false);
 
-  function readAll(queue: Read[]): void {
+  function readAll(queue: Read[], deadline: Deadline, hasProgressed: boolean): void {
+    if (hasProgressed && deadline.isExpired()) {
+      wasExtended = true;
+      return readAll(queue, new Deadline(clock, bound), false);
+    }
     const read = deadline.isExpired() ? undefined : queue.shift();
-    if (read !== undefined) return perform(read, queue, () => readAll(queue));
+    if (read === undefined) return threadDone();
+    perform(read, queue, (completion) => {
+      const isAnswered = completion.type === 'ok' || completion.error === 'not-leader';
+      // A read may be continued for ever, so only its last part counts.
+      const isContinued = queue[0]?.first === read.first && queue[0].node === read.node;
+      readAll(queue, deadline, hasProgressed || (isAnswered && !isContinued && mayRecover(read.node)));
+    });
+  }
+
+  function threadDone(): void {
     running -= 1;
-    if (running === 0) retryAll(PAUSE_MS);
+    if (running > 0) return;
+    if (wasExtended) retryDeadline = new Deadline(clock, bound);
+    retryAll(PAUSE_MS);
   }
 
   /** `queue` gets the read that continues this one. */
-  function perform(read: Read, queue: Read[], next: (isOk: boolean) => void): void {
+  function perform(read: Read, queue: Read[], next: (completion: Completion) => void): void {
     const { thread, node, operation } = read;
     thread.performFinal(operation, node, (completion, answerer) => {
       const tally = tallies.get(node);
       const counted = answerer === node ? tally : undefined;
       if (counted === undefined) bypassed.add(node);
       if (completion.type === 'ok') {
-        answered.add(read.first);
+        if (answered.get(read.first)?.includes(node) !== true) addTo(answered, read.first, node);
         if (counted !== undefined) counted.okCount += 1;
       } else {
         // A replica that refuses a change, such as a dequeue, refers its client to another node, whichever error it uses for that.
         const error = isReferral(operation, completion) ? 'not-leader' : completion.error;
         counted?.errors.push(error);
-        tally?.failed.push({ ...read, error, hasFailedAgain: read.error !== undefined });
+        tally?.failed.push({ ...read, error });
       }
       const further = reads.again?.(operation, completion);
-      if (further !== undefined) queue.unshift({ ...read, operation: further, hasFailedAgain: false });
-      next(completion.type === 'ok');
+      if (further !== undefined) queue.unshift({ ...read, operation: further });
+      next(completion);
     });
   }
 
@@ -129,24 +157,34 @@ export function readEverywhere(reads: FinalReads, done: (result: FinalReadsResul
     const failed = tallies.get(node)?.failed ?? [];
     const [read] = isWaitedFor(node) ? failed.splice(failed.findIndex(isOwed), 1) : [];
     if (read === undefined) return retryEach(others, next);
-    perform(read, failed, (isOk) => retryEach(isOk ? waiting : others, next));
+    perform(read, failed, ({ type }) => retryEach(type === 'ok' ? waiting : others, next));
   }
 
   function isWaitedFor(node: NodeId): boolean {
-    return !deadline.isExpired() && tallies.get(node)?.failed.some(isOwed) === true && mayRecover(node);
+    return !retryDeadline.isExpired() && tallies.get(node)?.failed.some(isOwed) === true && mayRecover(node);
   }
 
-  function isOwed({ error, first, isOwn }: Read): boolean {
-    return error !== 'not-leader' || (isOwn ? answered.size === 0 : !answered.has(first));
+  function isOwed(read: Read): boolean {
+    if (read.error !== 'not-leader' || isWronglyReferred(read)) return true;
+    return read.isOwn ? answered.size === 0 : !answered.has(read.first);
+  }
+
+  function isWronglyReferred({ node, error, first }: Read): boolean {
+    const answerers = answered.get(first);
+    if (error !== 'not-leader' || !first.readOnly || answerers === undefined || bypassed.size > 0) return false;
+    return tallies.get(node)?.okCount === 0 && reads.mustServe?.(node, first.f, answerers) === true;
   }
 
   function finish(): void {
     const answers = [...tallies].map(([node, { okCount, errors, failed }]): [NodeId, NodeAnswers] => {
       const owed = failed.filter(isOwed);
-      const unreadable = owed.flatMap(({ operation: { key, readOnly }, hasFailedAgain }) =>
-        readOnly && hasFailedAgain ? (key ?? 'some keys') : [],
-      );
-      return [node, { okCount, errors, unanswered: owed.flatMap(({ error }) => error ?? []), unreadable }];
+      const unanswered = owed.flatMap(({ error }) => error ?? []);
+      const unreadable = owed
+        .filter(({ operation, error }) => operation.readOnly || error !== 'not-leader')
+        .map(({ operation }) => operation.key ?? 'some keys');
+      const leftOutCount = queues.flat().filter((read) => read.node === node).length;
+      const hasStoppedServing = owed.some(isWronglyReferred);
+      return [node, { okCount, errors, unanswered, unreadable, leftOutCount, hasStoppedServing }];
     });
     done({ undone: queues.flat().length, answers: new Map(answers), bypassed: nodes.filter((node) => bypassed.has(node)) });
   }
@@ -162,7 +200,6 @@ interface Read {
   readonly isOwn: boolean;
   /** Why it failed last time. */
   readonly error?: OperationError;
-  readonly hasFailedAgain?: boolean;
 }
 
 interface Tally {

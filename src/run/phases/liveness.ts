@@ -41,6 +41,8 @@ export interface LivenessEvidence {
   convergence?: Convergence | { readonly state: 'unavailable'; readonly why: string };
   /** Results of the final reads, for nodes that are up. */
   answers?: ReadonlyMap<NodeId, NodeAnswers>;
+  /** Those of them at which final reads were left out, in any round. */
+  unreadNodes?: Set<NodeId>;
   /** The writes after the faults. */
   writes?: readonly Probed[];
   /** The nodes whose final reads a driver has sent where it liked. */
@@ -112,7 +114,7 @@ export function livenessOf(evidence: LivenessEvidence, plan: Plan, system: Resol
     const reason = `not one operation of the run was answered ok: nothing shows that the client of ${plan.system.from} can talk to the system`;
     return { verdict: 'unknown', reason, findings: [] };
   }
-  const doubt = describeUnreadable(evidence, plan) ?? describeBlindness(evidence, plan);
+  const doubt = describeUnreadable(evidence, plan) ?? describeLeftOut(evidence) ?? describeBlindness(evidence, plan);
   if (doubt !== undefined) return { verdict: 'unknown', reason: doubt, findings: [] };
   // Nodes that need time to settle may differ, and only their own final reads show that they no longer do.
   if (plan.phases.settleMs !== undefined && (evidence.bypassed ?? []).length > 0)
@@ -148,7 +150,10 @@ function exceptionIn({ core, convergence, late = [] }: LivenessEvidence): string
 /** A key that cannot be read may be lost, and no checker would see that. Queries have goals of their own. */
 function describeUnreadable({ answers, hasAnswered }: LivenessEvidence, { workload, phases }: Plan): string | undefined {
   if (workload.invariants !== undefined) return undefined;
-  for (const [node, { unreadable = [], unanswered }] of answers ?? []) {
+  for (const [node, { unreadable = [], unanswered, hasStoppedServing }] of answers ?? []) {
+    // A system may demote a node on purpose, so this is no finding.
+    if (hasStoppedServing === true)
+      return `${node} used to serve clients, but after the faults it said not-leader and served no read ${withinBound({ setting: 'finalReads', ms: phases.finalReadsMs })}. Followers of this system do serve reads, so it may not have rejoined`;
     const errors = [...new Set(unanswered)].join(', ');
     if (hasAnswered?.(node) === false && unanswered.length > 0)
       return `${node} answered no client in the whole run (${errors}). If it is a witness or a standby, let the client return not-leader`;
@@ -156,6 +161,11 @@ function describeUnreadable({ answers, hasAnswered }: LivenessEvidence, { worklo
       return `after the faults, ${node} answered no read of ${unreadable[0]} within ${formatDuration(phases.finalReadsMs)} (${errors}), so data may be lost. If it needs longer to recover, raise \`finalReads\` in the suite`;
   }
   return undefined;
+}
+
+function describeLeftOut({ unreadNodes = new Set() }: LivenessEvidence): string | undefined {
+  if (unreadNodes.size === 0) return undefined;
+  return `final reads at ${[...unreadNodes].join(', ')} were left out for lack of time, so data may be lost. Raise \`finalReads\` in the suite`;
 }
 
 function describeBlindness({ overlooked }: LivenessEvidence, { system }: Plan): string | undefined {
@@ -268,7 +278,7 @@ function differing(convergence: LivenessEvidence['convergence']): string {
 
 /**
  * Nodes that hold the same data may still not serve: status requests bypass the clients' links, and a node may answer nothing else. A node
- * that refers readers to the leader behaves as designed, as long as another node answers.
+ * that refers readers to the leader is no finding, as long as another node answers.
  */
 function answerFindings(evidence: LivenessEvidence, plan: Plan): Finding[] {
   const { convergence, answers } = evidence;

@@ -198,7 +198,7 @@ class Phases implements RunPhases {
     this.#threads = openThreads({
       ...options,
       note(note) {
-        activity.attempt(String(note['node']), String(note['error']));
+        activity.attempt(String(note['node']), String(note['error']), Number(note['process']));
         options.note(note);
       },
     });
