@@ -54,9 +54,11 @@ export interface Cluster {
   resume(node: NodeId, done: Done): void;
   /**
    * Stops all nodes at one instant and kills them. Their disks keep what was durable, plus a part of the rest that the seed chooses.
-   * `hasData`, only for real processes: the nodes whose disk held bytes that they had written.
+   * `hasData`, only for real processes: the nodes that had written to their disk under load.
    */
   powerCut(nodes: readonly NodeId[], done: (error: Error | undefined, loss?: PowerCutLoss, hasData?: readonly NodeId[]) => void): void;
+  /** Only for real processes. To be called before each operation of the load, so that `powerCut` knows what was written under load. */
+  noteLoad?(): void;
   /** Only for real processes. Equal texts mean that the node runs the same program. Undefined if it is not ready, or cannot be inspected. */
   readonly identifyProgram?: (node: NodeId, done: (program: string | undefined) => void) => void;
   /** Sets how a node's clock runs from now on, also after restarts. Undefined restores the clock of the plan. */

@@ -126,7 +126,7 @@ function isBrokenLink(value: Json): value is BrokenLink {
   return [from, to].every((end) => typeof end === 'string') && [connections, requestsOpen, repliesLost].every(Number.isInteger);
 }
 
-/** The nodes whose disk held bytes that they had written when a power cut struck it. Undefined if that was not observed. */
+/** The nodes that had written to their disk under load when a power cut struck it. Undefined if that was not observed. */
 export function nodesWithDataOf(effect: Json | undefined): NodeId[] | undefined {
   return observedNodes(effect, 'hasData');
 }

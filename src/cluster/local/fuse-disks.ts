@@ -95,6 +95,7 @@ export function withFuseDisks(folders: NodeDisks, { runFolder, nodes, seed, file
     await Promise.all(victims.map(({ node }) => server.switchOff(node)));
     const failure = (await Promise.all(ends)).find((error) => error !== undefined);
     if (failure !== undefined) throw new FaultlineError(notRestoredCode, `A power-cut could not end its nodes. ${failure.message}`);
+    await events.beforeLoss?.();
     return Object.fromEntries(await Promise.all(victims.map(async ({ node }) => [node, await server.cutPower(node)])));
   }
 

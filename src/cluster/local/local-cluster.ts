@@ -112,7 +112,7 @@ export function createLocalCluster(options: LocalClusterOptions, done: (error: E
         proxies,
         calls: moduleCallsOf(parts, proxies),
         containers: new NodeContainers(parts, proxies),
-        writtenData: new WrittenData(),
+        writtenData: new WrittenData(parts.runClock, parts.table),
         ends: new Map(),
         finished: new Set(),
       };
@@ -195,7 +195,7 @@ function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
     },
     spawned() {
       open.outages.end(node);
-      open.writtenData.spawned(node);
+      noteStart(open, node);
       open.containers.explainWait(node);
       proxies.setRunning(node, true);
       open.containers.refuseUntilOpen(node);
@@ -209,6 +209,7 @@ function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
     },
     restarted({ how }) {
       getOrInsert(open.ends, node, () => []).push({ how, atMs: open.clock.now() });
+      noteStart(open, node);
       open.containers.refuseUntilOpen(node);
     },
     isServer: () => open.containers.isServer(node),
@@ -240,6 +241,11 @@ function connectNodes({ addresses, portPool, machines, proxies }: OpenCluster, d
   });
 }
 
+function noteStart({ localNodes, writtenData }: OpenCluster, node: NodeId): void {
+  const localNode = localNodes.get(node);
+  if (localNode !== undefined) writtenData.started(localNode);
+}
+
 function clusterOf(open: OpenCluster): LocalCluster {
   const { nodes, runClock, machines, stdio, localNodes, observers, drive } = open;
   return {
@@ -261,6 +267,7 @@ function clusterOf(open: OpenCluster): LocalCluster {
       const answer = drive.bound(done);
       callBack(programOf(open, node), (_, program) => answer(program));
     },
+    noteLoad: () => open.writtenData.noteLoad((node) => localNodes.get(node)?.state() === 'up'),
     poweredWith: (victims) => nodesPoweredWith(open.system, victims),
     images: () => open.containers.images(),
     restarts: () => (open.ends.size === 0 ? undefined : Object.fromEntries([...open.ends].map(([node, all]) => [node, all.length]))),
@@ -392,12 +399,16 @@ function diskCalls(
         if (wrong !== undefined) return void setImmediate(() => answer(wrong));
         if (!(localNode instanceof Error)) struck.push(localNode);
       }
+      const hasData: NodeId[] = [];
       const events = {
         stopped: (node: NodeId) => outages.begin(node, 'without power', 'stopped'),
         lostPower: (node: NodeId) => proxies.losePower(node),
         killed(node: NodeId) {
           outages.begin(node, 'without power', 'ended');
           open.machines?.lostPower(node);
+        },
+        async beforeLoss() {
+          for (const victim of struck) if (await open.writtenData.inspect(victim)) hasData.push(victim.node);
         },
       };
       const cut = (): void =>
@@ -406,7 +417,7 @@ function diskCalls(
           // A node that started from a disk which is not restored could lose data through no fault of its own.
           if (error instanceof FaultlineError && error.code === notRestoredCode) drive.abandon(error);
           if (loss === undefined) answer(error);
-          else callBack(open.writtenData.struckIn(struck, loss), (_, hasData) => answer(error, loss, hasData));
+          else answer(error, loss, hasData);
         });
       withAbility(open, 'power-cut', answer, () =>
         open.containers.requireData(victims, (none) => (none === undefined ? cut() : answer(none))),

@@ -59,6 +59,8 @@ export interface PowerCutEvents {
   lostPower(node: NodeId): void;
   /** Called for each node once its processes have ended. */
   killed(node: NodeId): void;
+  /** Awaited once all processes have ended, while the disks still show their unsynced changes. */
+  beforeLoss?(): Promise<void>;
 }
 
 /** Error code of a power cut that has killed its nodes, but not restored their disks. */
@@ -196,10 +198,14 @@ function cutPower(
         failure = error ?? failure;
         killed();
       });
-    const restoreAll = (): void => callBack(Promise.all(victims.map(restore)).then(Object.fromEntries), done);
-    forAll(victims, killOne, () => (failure === undefined ? restoreAll() : done(failure)));
+    forAll(victims, killOne, () => (failure === undefined ? callBack(restoreAll(), done) : done(failure)));
     // A traced process has ended only when its tracer has noticed, and a tracer first waits until its delays are over.
     signalTracers('SIGKILL');
+  }
+
+  async function restoreAll(): Promise<PowerCutLoss> {
+    await events.beforeLoss?.();
+    return Object.fromEntries(await Promise.all(victims.map(restore)));
   }
 
   async function restore({ node, dataFolder, notesFolder, boot }: LocalNode): Promise<[NodeId, { lostBytes: number; torn: boolean }]> {

@@ -7,7 +7,7 @@ const processes: FaultFamily = {
     property: 'Acknowledged data survives, and a node that was stopped does not act as if no time had passed.',
     broken: 'Lost writes, two votes in one term, or stale reads.',
     proof:
-      'For a kill, the exit and a later boot; for a power cut, the lost bytes, and on a FUSE disk their files; for a pause, the stopped state of every thread; for a restart, the exit and the next boot. On real processes, `hasData` lists the nodes whose disk held bytes of their own when it lost power, and `unchanged` those that run the same executables and scripts after a restart with `binary`.',
+      'For a kill, the exit and a later boot; for a power cut, the lost bytes, and on a FUSE disk their files; for a pause, the stopped state of every thread; for a restart, the exit and the next boot. On real processes, `hasData` lists the nodes that had written to their disk under load when it lost power, and `unchanged` those that run the same executables and scripts after a restart with `binary`.',
     cannotSee:
       'Data that a process had written but not synced survives a kill in the page cache. So a kill only reveals data that was never written, and a power cut reveals data that was never synced. These faults do not show disks that confirm a sync without doing it (`skipped-fsync`), or that damage their data (`bit-rot`, `misdirected-write`).',
     from: "Jepsen's kill and pause; power cuts after LazyFS, which also removes unsynced data.",

@@ -18,7 +18,7 @@ const short = { timeLimit: '1s', limits: { minOkDuringFaults: 0 } };
 
 async function effectOfRun(...args: string[]): Promise<Json | undefined> {
   const { stdout, stderr } = await runBuilt(folder.path, 'run', ...args, '--reporter', 'json');
-  const [fault] = (JSON.parse(stdout) as CampaignSummary).runs[0]?.faults ?? [];
+  const fault = (JSON.parse(stdout) as CampaignSummary).runs[0]?.faults?.at(-1);
   expect(fault?.state, stdout + stderr).toBe('in-force');
   return fault?.effect;
 }
@@ -42,8 +42,22 @@ describe.for([
     ['bytes that the node has not synced', write, ['n1']],
     ['bytes that the node has synced', `${write}; ${sync("dataFolder + '/data'")}; ${sync('dataFolder')}`, ['n1']],
     ['no data if the node writes elsewhere', "fs.writeFileSync(dataFolder + '/lock', ''); fs.writeFileSync(dataFolder + '-x', 'x')", []],
-  ])('finds %s', async (_, atStart, nodes) => {
-    expect(nodesWithDataOf(await effectOn({ atStart, fields }, { kind: 'power-cut' }, world))).toEqual(nodes);
+  ])('finds %s', async (_, atOperation, nodes) => {
+    expect(nodesWithDataOf(await effectOn({ atOperation, fields }, { kind: 'power-cut' }, world))).toEqual(nodes);
+  });
+
+  it.skipIf(isPossible !== true).each([
+    ['no data in a file that each start writes', '', []],
+    ['the data of an earlier process, although a start has rewritten it', `if (isFirst) ${write}`, ['n1']],
+  ])('finds %s', async (_, atOperation, nodes) => {
+    const atStart = `const isFirst = !fs.existsSync(dataFolder + '/data'); ${write}`;
+    const schedule = [
+      { kind: 'kill', target: 'n1', at: '500ms', for: '100ms' },
+      { kind: 'power-cut', target: 'n1', at: '2500ms', for: '100ms' },
+    ];
+    const suite = { ...short, timeLimit: '3s', nemesis: { schedule }, checkers: ['statistics'] };
+    writeSmallSystem(folder.path, 'db', { atStart, atOperation }, suite);
+    expect(nodesWithDataOf(await effectOfRun('db.yaml', '--world', world))).toEqual(nodes);
   });
 });
 

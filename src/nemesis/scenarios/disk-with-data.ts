@@ -50,7 +50,7 @@ function goalOfService(service: ServicePlan, { kind, declared, advice }: Place, 
     what: `${name} ${declared.event} while its disk holds data`,
     test: declared.test,
     place: name,
-    lack: wasEmpty ? `${name} had written nothing to its disk` : `no ${kind} had an effect on ${untouched.join(', ')}`,
+    lack: wasEmpty ? `${name} had written nothing to its disk during the load` : `no ${kind} had an effect on ${untouched.join(', ')}`,
     required: false,
     advice: wasEmpty ? ADVICE_IF_EMPTY : advice,
   };
@@ -62,7 +62,7 @@ function goalOfSystem({ kind, declared, isPursued }: Place, view: RunView): Goal
   const text = {
     what: `a ${kind} strikes data that a node has written`,
     test: `${declared.test} of data`,
-    lack: `no ${kind} struck a disk to which its node had written`,
+    lack: `no ${kind} struck a disk to which its node had written during the load`,
     // A node that had no such fault may have the data.
     required: isPursued || untouchedNodes(view.plan.system.nodes, kind, view).length === 0,
     advice: ADVICE_IF_EMPTY,

@@ -14,7 +14,7 @@ it('meets both goals with a power cut', () => {
 it('does not count a power cut of empty disks', () => {
   const run = new ScriptedRun({ faults: ['power-cut-all'], react: () => ({ effect: { hasData: [] } }) });
   run.attempt(powerCut);
-  expect(run.goal(powerCut)?.lack).toBe('no node had written to its disk');
+  expect(run.goal(powerCut)?.lack).toBe('no node had written to its disk during the load');
 });
 
 it('names the remedy for a missing promise, and for a machine without power cuts', () => {

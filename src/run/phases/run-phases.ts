@@ -267,6 +267,7 @@ class Phases implements RunPhases {
     recorder.listen((event) => {
       // The calls of controls are no load.
       if (this.#phase !== 'set-up' || event.process === 'nemesis') activity.event(event);
+      if (event.type === 'invoke' && this.#phase === 'safety') cluster.noteLoad?.();
     });
     return activity;
   }
