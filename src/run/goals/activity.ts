@@ -127,6 +127,7 @@ export class Activity implements NodeActivity {
       this.#loadFromMs = atMs;
       this.#linksBeforeLoad = this.links().map((use) => ({ ...use }));
     }
+    if (event.f === 'phase' && ['core', 'heal'].includes(String(event.value['name']))) this.readRouting.loadEnded();
     if (event.f === 'fault-begin') this.#faultBegan(event.value, atMs);
     if (event.f === 'fault-end') this.#faultEnded(String(event.value['id']), event.value['state'] === 'in-force', atMs);
   }
@@ -135,7 +136,7 @@ export class Activity implements NodeActivity {
   attempt(node: NodeId, error: string, process: number): void {
     const invocation = this.#open.get(process)?.invocation;
     if (error === 'not-leader' && invocation !== undefined && this.#options.isReadOnly(invocation))
-      this.readRouting.referredRead(node, invocation, this.faultStarts.size > 0);
+      this.readRouting.referredRead(node, invocation);
     this.#hasReferred ||= error === 'not-leader';
     if (isAnswer(error, this.#options.errors)) this.#answered(node);
   }
@@ -227,7 +228,6 @@ export class Activity implements NodeActivity {
       if (event.node !== undefined) this.readRouting.servedRead(event.node, invocation);
       return;
     }
-    if (event.node !== undefined) this.readRouting.servedWrite(event.node);
     if (event.node !== undefined) this.lastWriters.set(event.node, event.process % this.#options.plan.load.concurrency);
     const beganAtMs = invocation.time / 1e6;
     this.acknowledgedAtMs.set(event.node ?? '', event.time / 1e6);
@@ -279,6 +279,7 @@ export class Activity implements NodeActivity {
     const working = targets.filter((node) => this.workedAtMs(node, links) > (this.#startedAtMs.get(node) ?? this.#loadFromMs));
     this.faultStarts.set(String(id), { kind: String(kind), targets, working, leaders: leaders(), okCount: this.#okCount });
     this.#awaitingFailover.set(String(id), atMs);
+    this.readRouting.faultBegan(String(kind));
     for (const node of stateUnder(String(kind)) === undefined ? [] : targets) this.#downSinceMs.set(node, atMs);
     if (!restartsNodes(String(kind))) return;
     for (const node of targets) {

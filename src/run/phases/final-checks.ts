@@ -7,6 +7,7 @@ import {
   forAll,
   type Ms,
   type NodeId,
+  nodesForClients,
   nodesNeededBy,
   type Operation,
   type Plan,
@@ -117,9 +118,11 @@ export class FinalChecks {
     // More time changes nothing if the nodes have not converged, or if the module's client has never been answered.
     const isOpen = () => evidence.convergence?.state !== 'apart' && (recorder.tally.ok > 0 || plan.system.from === undefined);
     const mayRecover = (node: NodeId) => !isOver() && isOpen() && cluster.state(node) !== 'down';
-    // Queries are no part of the load, which therefore does not show who must answer them.
-    const mustServe = (node: NodeId, f: string, answerers: readonly NodeId[]): boolean =>
-      plan.workload.invariants === undefined && activity.readRouting.mustServe(node, f, answerers);
+    // The load does not show who must answer queries. A node that is gone may have taken the place of one that refers its readers.
+    const servers = nodesForClients(plan.system);
+    const areRolesKnown = plan.workload.invariants === undefined && servers.every((node) => reads.nodes.includes(node));
+    const mustServe = (node: NodeId, read: Operation, answerers: readonly NodeId[]): boolean =>
+      areRolesKnown && activity.readRouting.mustServe(node, read, answerers, servers.length);
     if (round === 0) evidence.unreadNodes = new Set();
     readEverywhere({ ...reads, mayRecover, mustServe }, ({ undone, answers, bypassed }) => {
       if (isOver()) return;

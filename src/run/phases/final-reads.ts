@@ -25,8 +25,8 @@ interface FinalReads {
   readonly boundMs: Ms;
   /** Whether the failed reads of this node are still worth another try. Default: true. */
   readonly mayRecover?: (node: NodeId) => boolean;
-  /** Whether the node may not refer a read of the kind `f` to the nodes that have answered it. Default: false. */
-  readonly mustServe?: (node: NodeId, f: string, answerers: readonly NodeId[]) => boolean;
+  /** Whether the node may not refer a read to the nodes that have answered it. Default: false. */
+  readonly mustServe?: (node: NodeId, read: Operation, answerers: readonly NodeId[]) => boolean;
 }
 
 /** Results of the reads at one node. */
@@ -172,7 +172,7 @@ export function readEverywhere(reads: FinalReads, done: (result: FinalReadsResul
   function isWronglyReferred({ node, error, first }: Read): boolean {
     const answerers = answered.get(first);
     if (error !== 'not-leader' || !first.readOnly || answerers === undefined || bypassed.size > 0) return false;
-    return tallies.get(node)?.okCount === 0 && reads.mustServe?.(node, first.f, answerers) === true;
+    return tallies.get(node)?.okCount === 0 && reads.mustServe?.(node, first, answerers) === true;
   }
 
   function finish(): void {
