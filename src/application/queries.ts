@@ -5,9 +5,10 @@
 import { FIRST_ACTION_ID, type FinalQuery, isJsonObject, type Json, type QueryAnswer, type ResultSet } from '../core/index.ts';
 import type { CallValues } from '../system/index.ts';
 import { type Answer, CallFailure } from './calls.ts';
+import { FilterControl } from './filter-control.ts';
 import { describeList } from './listing.ts';
 import type { MistakeAt } from './mistakes.ts';
-import { comparedFields, pick } from './paths.ts';
+import { pick } from './paths.ts';
 import { showAnswer } from './sessions.ts';
 import { fill } from './templates.ts';
 import type { Invariant } from './workload.ts';
@@ -41,8 +42,7 @@ export class Query {
   #hasCounted = false;
   /** By id: the integer that was the only cell of its only row. */
   readonly #cells = new Map<number, number>();
-  /** The fields that `select` compares, and that some answer had. */
-  readonly #presentFields = new Set<string>();
+  #filter: FilterControl | undefined;
   /** The positions of result sets before the last one: those that have had a row, and those that have looked like a list or a count. */
   readonly #filledSets = new Set<number>();
   readonly #listingSets = new Set<number>();
@@ -144,10 +144,9 @@ export class Query {
   }
 
   #doubtAboutFilter({ json }: Answer): string | undefined {
-    const fields = comparedFields(json, fill(this.#invariant.query.select ?? '$', {}));
-    for (const [name, isPresent] of fields) if (isPresent) this.#presentFields.add(name);
-    const [absent] = fields.find(([name]) => !this.#presentFields.has(name)) ?? [];
-    return absent && `compares \`${absent}\`, which no row had: correct the name, or if only bad rows have it, filter with [?@.${absent}]`;
+    this.#filter ??= new FilterControl(fill(this.#invariant.query.select ?? '$', {}));
+    this.#filter.observe(json);
+    return this.#filter.doubt;
   }
 
   async #askControl(ask: Ask): Promise<Control> {
