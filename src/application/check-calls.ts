@@ -6,14 +6,12 @@ import { hasPort } from './addresses.ts';
 import { callKinds, dialPlaceholders } from './calls.ts';
 import { driverOf } from './database.ts';
 import { whyNoPath } from './paths.ts';
+import { scriptsIn } from './scripts.ts';
 import { stepsOf } from './steps.ts';
 import { fill, namesIn, shellSyntaxIn, wordsOf } from './templates.ts';
 import { hasFunction } from './workload.ts';
 
 const valueName = /^[A-Za-z][\w-]{0,39}$/;
-const interpreter = /(?:^|\/)(?:\w*sh|python[\d.]*|node|ruby|perl|psql|mysql|mariadb|su)$/;
-/** The options after which an interpreter takes a script. */
-const scriptOption = /^(?:-[a-z]*[ce]|--(?:command|eval|execute))$/;
 
 /** The ways to note a problem. `expect` and `oneOf` return whether there is none. */
 export interface Expectations {
@@ -198,19 +196,11 @@ export class CallCheck {
     expect(typeof call.redis !== 'string' || shellSyntaxIn(call.redis, /['"]/) === undefined, at(kind), 'each quote to be closed');
   }
 
-  /** The interpreter may stand anywhere, as in `timeout 5 sh -c`. */
   #command(command: CallDefinition['command'], known: readonly string[], at: Path): void {
     this.#is.command(command, [...known, ...dialPlaceholders], at);
     const words = typeof command === 'function' || command === undefined ? [] : wordsOf(command);
-    const scripts = words.flatMap((word, from) => {
-      if (!interpreter.test(word)) return [];
-      const rest = words.slice(from + 1);
-      const option = rest.findIndex((each) => scriptOption.test(each));
-      const script = option < 0 ? [] : rest.slice(option + 1).filter((each) => !each.startsWith('-'));
-      return [...script.slice(0, 1), ...rest.filter((each) => /^--(?:command|eval|execute)=/.test(each))];
-    });
     // {id} and {key} are integers, which mean nothing else in any language.
-    const parsed = namesIn(scripts).find((name) => known.includes(name) && name !== 'id' && name !== 'key');
+    const parsed = namesIn(scriptsIn(words)).find((name) => known.includes(name) && name !== 'id' && name !== 'key');
     this.#is.expect(
       parsed === undefined,
       at,

@@ -1,0 +1,72 @@
+/** Finds the words of a command line that an interpreter reads as code. Options are read as `getopt` does, so `-tAc` ends with `-c`. */
+
+interface Interpreter {
+  readonly name: RegExp;
+  /** The options that take a script. */
+  readonly script: RegExp;
+  /** The options that take another value, in the same word or the next. */
+  readonly valued?: RegExp;
+  /** The options that take a value only in the same word. */
+  readonly attached?: RegExp;
+  /** Whether options may follow an operand. If not, the later words are arguments of the user's program. */
+  readonly permutes?: true;
+  /** Whether the script is the first operand, and its option only a flag, as in `sh -ce`. */
+  readonly takesOperand?: true;
+}
+
+const interpreters: readonly Interpreter[] = [
+  { name: /^(?:a|ba|da|m?k|z)?sh$/, script: /^-c$/, valued: /^(?:[-+][oO]|--rcfile|--init-file)$/, takesOperand: true },
+  { name: /^python[\d.]*$/, script: /^-c$/, valued: /^-[WX]$/, attached: /^-m$/ },
+  {
+    name: /^node(?:js)?$/,
+    script: /^(?:-[ep]|--eval|--print)$/,
+    valued: /^(?:-[rC]|--(?:require|import|(?:experimental-)?loader|input-type|conditions|env-file|disable-warning|title))$/,
+    takesOperand: true,
+  },
+  { name: /^ruby[\d.]*$/, script: /^-e$/, valued: /^-[rICE]$/, attached: /^-[FiWx]$/ },
+  { name: /^perl[\d.]*$/, script: /^-[eE]$/, valued: /^-I$/, attached: /^-[CFimMx]$/ },
+  { name: /^psql$/, script: /^(?:-c|--command)$/, valued: /^-[dfFhLopPRTUv]$/, permutes: true },
+  { name: /^(?:mysql|mariadb)$/, script: /^(?:-e|--execute|--init-command)$/, valued: /^-[DhPSu]$/, attached: /^-p$/, permutes: true },
+  { name: /^su$/, script: /^(?:-c|--(?:session-)?command)$/, valued: /^-[gGsw]$/, permutes: true },
+  // Other shells, like fish, mongosh and cqlsh.
+  { name: /^\w*sh$/, script: /^(?:-[ce]|--command|--eval|--execute)$/, permutes: true },
+];
+
+/** The interpreter may stand anywhere, as in `timeout 5 sh -c`. */
+export function scriptsIn(words: readonly string[]): string[] {
+  return words.flatMap((word, i) => {
+    const interpreter = interpreters.find(({ name }) => name.test(word.slice(word.lastIndexOf('/') + 1)));
+    return interpreter === undefined ? [] : scriptsOf(interpreter, words.slice(i + 1));
+  });
+}
+
+function scriptsOf({ script, valued, attached, permutes, takesOperand }: Interpreter, args: readonly string[]): string[] {
+  const scripts: string[] = [];
+  const left = [...args];
+  let awaitsOperand = false;
+  for (let word = left.shift(); word !== undefined; word = left.shift()) {
+    if (!/^[-+]/.test(word) && !permutes) return awaitsOperand ? [...scripts, word] : scripts;
+    for (const { option, rest } of optionsIn(word)) {
+      if (script.test(option) && takesOperand && !word.includes('=')) {
+        awaitsOperand = true;
+      } else if (script.test(option) || valued?.test(option)) {
+        const value = rest || (left.shift() ?? '');
+        if (script.test(option)) scripts.push(value);
+        break;
+      } else if (attached?.test(option)) {
+        break;
+      }
+    }
+  }
+  return scripts;
+}
+
+/** The options that a word may hold, each with the text after it. */
+function optionsIn(word: string): { option: string; rest: string }[] {
+  if (word.startsWith('--')) {
+    const [option = ''] = word.split('=');
+    return [{ option, rest: word.slice(option.length + 1) }];
+  }
+  const [, sign, letters = ''] = /^([-+])(\w+)/.exec(word) ?? [];
+  return [...letters].map((letter, i) => ({ option: `${sign}${letter}`, rest: word.slice(i + 2) }));
+}
