@@ -27,7 +27,7 @@ import { type Credentials, createClientConnection } from '../network/index.ts';
 import type { CallDefinition, CallValues, Computed } from '../system/index.ts';
 import { partsOf } from './addresses.ts';
 import { type RequestContext, requestOf } from './requests.ts';
-import { fill, namesIn, parametersOf, programOf, wordsOf } from './templates.ts';
+import { fill, namesIn, parametersOf, programOf, withLiteralComments, wordsOf } from './templates.ts';
 
 export const callKinds = ['request', 'sql', 'redis', 'command', 'exec', 'call'] as const;
 /** The placeholders that tell a program where to dial. */
@@ -199,7 +199,9 @@ export class Caller {
 
   /** A query of one statement needs no transaction. The answer is the last result set. */
   #transaction(texts: readonly string[], isolation: string | undefined, values: CallValues): Promise<Answer> {
-    const statements = texts.flatMap((text) => (namesIn(text).length > 0 && this.#options.driver?.split?.(text)) || text);
+    const { driver } = this.#options;
+    const templates = texts.map((text) => withLiteralComments(text, driver?.syntax));
+    const statements = templates.flatMap((text) => (namesIn(text).length > 0 && driver?.split?.(text)) || text);
     const isBare = this.#isDirect && statements.length === 1 && isolation === undefined;
     return this.#inSession(async (session) => {
       for (const statement of isBare ? [] : (session.begin?.(isolation?.replace('-', ' ')) ?? [])) await session.query([statement]);

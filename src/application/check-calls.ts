@@ -8,7 +8,7 @@ import { driverOf } from './database.ts';
 import { whyNoPath } from './paths.ts';
 import { scriptsIn } from './scripts.ts';
 import { stepsOf } from './steps.ts';
-import { fill, namesIn, shellSyntaxIn, wordsOf } from './templates.ts';
+import { fill, namesIn, quotedNamesIn, shellSyntaxIn, withLiteralComments, wordsOf } from './templates.ts';
 import { hasFunction } from './workload.ts';
 
 const valueName = /^[A-Za-z][\w-]{0,39}$/;
@@ -182,12 +182,13 @@ export class CallCheck {
     if (service === undefined || kind === undefined || kind === 'call') return;
     expect(kind !== 'exec' || service.image !== undefined, at(kind), '`exec` only for a service with an `image`; use `command`', 'key');
     if (kind === 'command' || kind === 'exec') return this.#command(call[kind], known, at(kind));
-    const language = driverOf(service, this.#shipped)?.language;
+    const { language, syntax } = driverOf(service, this.#shipped) ?? {};
     if (kind === 'request') expect(hasPort(service), at('service'), 'a service with a port: give {port} to it in `command` or `env`');
     else expect(language === kind, at('service'), `a service that understands ${kind}, by \`use\` or \`speaks\`, got "${call.service}"`);
-    for (const field of [kind, 'body', 'form', 'headers'] as const) this.#is.placeholders(call[field], known, at(field));
-    const [inText] =
-      kind === 'sql' ? [call.sql].flat().flatMap((text) => namesIn(typeof text === 'string' ? text.match(/'[^']*'/g) : [])) : [];
+    const sql = [call.sql].flat().flatMap((text) => (typeof text === 'string' ? withLiteralComments(text, syntax) : []));
+    for (const field of [kind, 'body', 'form', 'headers'] as const)
+      this.#is.placeholders(field === 'sql' ? sql : call[field], known, at(field));
+    const [inText] = sql.flatMap((text) => quotedNamesIn(text, syntax));
     expect(
       inText === undefined,
       at(kind),

@@ -129,6 +129,31 @@ function testSql(call: ReturnType<typeof useServer>, setUp: string, schema: stri
     expect(await query(["select 1 as n where concat('7') = ", ''], [7])).toEqual([{ n: 1 }]);
   });
 
+  it.each([
+    ['select least(?, ?) as n', [100, 20], 20],
+    ['select case when true then ? else ? end + 1 as n', [2, 3], 3],
+    ['select max(n) as n from (select ? as n union select ?) as t', [100, 20], 100],
+    ["select ? * ? + ? * ? as n where concat('7') = ?", [1, 2, 3, 4, 7], 14],
+    ['select least(?, ?) + least(?, ?) as n', [100, 20, 30, 4], 24],
+    ['select 4 * ? as n', [0.5], 2],
+    ['select case when false then ? else ? end as n', [1, 'none'], 'none'],
+  ])('gives the numbers in %s their type, inside a transaction', async (sql, values, n) => {
+    const { query } = await call.open();
+    await query(['begin']);
+    expect(await query(sql.split('?'), values)).toEqual([{ n }]);
+  });
+
+  it('sends no parameter for a comment', async () => {
+    expect(await call({ sql: "-- Who's {id}?\nselect {id} as n /* {other} */" })).toEqual([{ n: 7 }]);
+  });
+
+  it('takes a violated constraint for a refusal only if nothing was committed', async () => {
+    await call({ sql: 'create table seats (id int primary key)' });
+    const insert = 'insert into seats values ({id})';
+    await expect(call({ sql: [insert, insert] }, false)).rejects.toMatchObject({ error: 'rolled-back' });
+    await expect(call({ sql: [insert, 'commit', insert] }, false)).rejects.toMatchObject({ error: 'rejected-midway' });
+  });
+
   it('keeps the first column first', async () => {
     expect(JSON.stringify(await call({ sql: 'select id, 1 as "1" from orders' }))).toBe('[{"id":7,"_1":1}]');
   });
@@ -174,6 +199,7 @@ describe.skipIf(!hasProgram(orUndefined(() => postgresProgram(postgresConfig, 'p
   testSql(call, setUp, 'create procedure total(inout n bigint) language sql as $$ select count(*) from orders $$', [
     ['select exists (select from orders where id = {id})', [{ exists: true }]],
     ['select from orders', [{}]],
+    ["select jsonb_build_object('7', {id}) -> {id} as n", [{ n: 7 }]],
     ['select jsonb_build_array(9007199254740993) as ids', [{ ids: ['9007199254740993'] }]],
     ['\\restrict a1\nselect id from orders;\n\\unrestrict a1\n', [{ id: 7 }]],
     ['select from orders where id < 0', []],
@@ -233,6 +259,17 @@ create view ids as select id from orders;`;
     expect(await reader.query(['start transaction; select id from drafts'])).toEqual([{ id: 1 }]);
     await reader.query(['COMMIT']);
     expect(await reader.query(['select id from drafts'])).toEqual([]);
+  });
+
+  it.each([
+    ['committed', 'innodb', 'commit;', 'rejected-midway'],
+    ['unlogged', 'myisam', '', 'rejected-midway'],
+    ['undone', 'innodb', '', 'rolled-back'],
+  ])('knows whether the first write of a procedure stays: %s', async (name, engine, between, error) => {
+    const insert = `insert into ${name} values (1);`;
+    await call({ sql: `create table ${name} (id int primary key) engine ${engine}` });
+    await call({ sql: `create procedure fill_${name}() begin start transaction; ${insert} ${between} ${insert} commit; end` });
+    await expect(call({ sql: `call fill_${name}()` }, false)).rejects.toMatchObject({ error });
   });
 
   it('does not take an ambiguous column for a violated constraint', async () => {

@@ -28,6 +28,8 @@ const RETRY_PAUSE_MS: Ms = 20;
 const RETRY_PAUSE_MS_MAX: Ms = 100;
 /** An attempt that has no answer after this long gets the next one beside it. */
 const UNANSWERED_MS: Ms = 500;
+/** These errors are the service's answer, so the step is not sent again. */
+const finalErrors = ['rejected', 'rejected-midway', 'rolled-back', 'unexpected', 'assertion'];
 
 export interface ActionContext {
   readonly clock: Clock;
@@ -118,7 +120,7 @@ export class ActionCall {
         };
         const failed = (error: unknown): void => {
           openCount -= 1;
-          const isFinal = !(error instanceof CallFailure) || ['rejected', 'rolled-back', 'unexpected', 'assertion'].includes(error.error);
+          const isFinal = !(error instanceof CallFailure) || finalErrors.includes(error.error);
           if (!isFinal && !isDefinite(error.error)) isUnknown = true;
           else if (!isFinal && isUnknown) numberMax += 1;
           const pauseMs = Math.min(RETRY_PAUSE_MS * sentCount, RETRY_PAUSE_MS_MAX);

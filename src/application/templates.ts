@@ -1,10 +1,11 @@
 /** Placeholders like `{db.url}`, and the words of a command line. A value is filled in after the words are split, so it is never parsed. */
 import { resolve } from 'node:path';
-import { isJsonObject, type Json, type ProgramCommand } from '../core/index.ts';
+import { type Driver, isJsonObject, type Json, type ProgramCommand, sqlTokens } from '../core/index.ts';
 import type { CallValues, Words } from '../system/index.ts';
 
 /** `{{name}}` stands for the text `{name}`. `${NAME}` is left to a shell. */
 const placeholder = /\{(\{[A-Za-z][\w.-]*\})\}|(?<!\$)\{([A-Za-z][\w.-]*)\}/g;
+const standardSql = { quoted: /'[^']*'|"[^"]*"/, comment: /--.*|\/\*[\s\S]*?\*\// };
 
 /** The placeholders in all texts of a value. */
 export function namesIn(value: unknown): string[] {
@@ -42,6 +43,20 @@ export function fillJson(value: Json, values: CallValues): Json {
 export function parametersOf(statement: string, values: CallValues): { words: string[]; values: Json[] } {
   const words = fill(statement, values, () => '\0').split('\0');
   return { words, values: namesIn(statement).map((name) => valueNamed(name, values)) };
+}
+
+/** The template of a statement in whose comments a name in braces is only text. */
+export function withLiteralComments(statement: string, { quoted, comment }: Driver['syntax'] = standardSql): string {
+  return statement.replace(sqlTokens(quoted, comment), (token, ...rest) => {
+    const groups: Record<string, string | undefined> = rest.at(-1);
+    return groups['comment'] === undefined ? token : literally(token);
+  });
+}
+
+/** The placeholders of a statement that stand in quotes, where a server sees no parameter. MySQL's executable comments may have some. */
+export function quotedNamesIn(statement: string, { quoted, comment }: Driver['syntax'] = standardSql): string[] {
+  const texts = [...statement.matchAll(sqlTokens(quoted, comment))].flatMap(({ groups }) => groups?.['quoted'] ?? []);
+  return namesIn(texts.filter((text) => !text.startsWith('/*')));
 }
 
 function valueNamed(name: string, values: CallValues): CallValues[string] {

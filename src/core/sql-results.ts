@@ -25,7 +25,7 @@ export function exactNumber(digits: string): number | string {
 export function splitStatements(text: string, quoted: RegExp, comment: RegExp): string[] {
   const statements: string[] = [];
   let [start, isEmpty] = [0, true];
-  for (const { 0: token, index, groups } of text.matchAll(new RegExp(`${quoted.source}|(?<comment>${comment.source})|[\\w$]+|\\S`, 'g'))) {
+  for (const { 0: token, index, groups } of text.matchAll(sqlTokens(quoted, comment))) {
     if (token !== ';') {
       isEmpty &&= groups?.['comment'] !== undefined;
       continue;
@@ -34,4 +34,9 @@ export function splitStatements(text: string, quoted: RegExp, comment: RegExp): 
     [start, isEmpty] = [index + 1, true];
   }
   return isEmpty ? statements : [...statements, text.slice(start)];
+}
+
+/** Matches each token of a statement. The groups `comment` and `quoted` say what it is. */
+export function sqlTokens(quoted: RegExp, comment: RegExp): RegExp {
+  return new RegExp(`(?<quoted>${quoted.source})|(?<comment>${comment.source})|[\\w$]+|\\S`, 'g');
 }

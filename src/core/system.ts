@@ -264,6 +264,8 @@ export interface Driver {
   };
   /** The URL, with `{address}`, of the database that the server's official image creates for these variables and this command. */
   urlInImage?(env: Readonly<Record<string, string>>, command: readonly string[]): string;
+  /** What a quoted text or name and a comment look like, as patterns without flags. Neither can hold a parameter. Default: standard SQL. */
+  readonly syntax?: { readonly quoted: RegExp; readonly comment: RegExp };
   /** The statements in a text. A server takes parameters only for a single one. */
   split?(text: string): readonly string[];
   open(url: string): Promise<DriverSession>;
@@ -282,8 +284,8 @@ export interface DriverSession {
   begin?(isolation: string | undefined): readonly string[];
   /** False on a replica, whose data may be old. */
   isPrimary(): Promise<boolean>;
-  /** What an error of `query` means if it proves that nothing was changed. */
-  meaningOf(error: unknown): 'rolled-back' | 'not-leader' | undefined;
+  /** What an error of `query` means if it proves that nothing was changed. `rejected-midway`: such an error, but earlier writes may stay. */
+  meaningOf(error: unknown): 'rolled-back' | 'not-leader' | 'rejected-midway' | undefined;
   /** Closes it at once, even during a statement. */
   close(): void;
 }

@@ -182,6 +182,7 @@ export const fieldGroups: Table = {
         { language: aName, open: aFunction },
         {
           create: is.shape('a database to create', { url: aString, statement: aString }, { unless: aString }),
+          syntax: is.shape('a syntax', { quoted: is.that('a pattern', types.isRegExp), comment: is.that('a pattern', types.isRegExp) }),
           split: aFunction,
           urlInImage: aFunction,
         },

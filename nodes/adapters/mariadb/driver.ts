@@ -10,6 +10,7 @@ import {
   type System,
   splitStatements,
 } from '../../../src/core/index.ts';
+import { BEGIN, Commits } from './commits.ts';
 
 const quoted = /'(?:[^'\\]|\\[\s\S])*'|"(?:[^"\\]|\\[\s\S])*"|`[^`]*`|\/\*M?![\s\S]*?\*\//;
 const comment = /(?:--(?!\S)|#).*|\/\*[\s\S]*?\*\//;
@@ -28,6 +29,7 @@ export const asService: Required<Pick<System, 'url' | 'driver'>> = {
       const login = user !== undefined && password !== undefined ? [user, password] : ['root', setting('ROOT_PASSWORD') ?? []].flat();
       return `mysql://${login.map(encodeURIComponent).join(':')}@{address}/${encodeURIComponent(setting('DATABASE') ?? 'mysql')}`;
     },
+    syntax: { quoted, comment },
     split(text) {
       const statements = splitStatements(text, quoted, comment);
       const first = statements.findIndex((statement) => compound.test(statement));
@@ -41,6 +43,8 @@ export const asService: Required<Pick<System, 'url' | 'driver'>> = {
       // Each statement reports its own error.
       connection.on('error', () => {});
       let hasOwnIsolation = false;
+      const commits = new Commits();
+      let isUndone = true;
 
       /** The library would send a number as a DOUBLE, which rounds every DECIMAL or BIGINT that it is added to. */
       function parameterOf(value: Json): unknown {
@@ -49,10 +53,17 @@ export const asService: Required<Pick<System, 'url' | 'driver'>> = {
       }
 
       async function resultSets(words: readonly string[], values: readonly Json[] = []): Promise<ResultSet[]> {
-        const [rows, fields] = await (values.length === 0
-          ? connection.query({ sql: withoutDelimiters(words.join('')), rowsAsArray: true })
-          : connection.execute({ sql: words.join('?'), rowsAsArray: true }, values.map(parameterOf) as never));
-        return resultSetsOf(rows, fields);
+        const sql = words.join('?');
+        try {
+          const [rows, fields] = await (values.length === 0
+            ? connection.query({ sql: withoutDelimiters(words.join('')), rowsAsArray: true })
+            : connection.execute({ sql, rowsAsArray: true }, values.map(parameterOf) as never));
+          commits.observe(sql, rows);
+          return resultSetsOf(rows, fields);
+        } catch (error) {
+          if (refusalOf(error) !== undefined) isUndone = await commits.rollBack(connection, sql);
+          throw error;
+        }
       }
 
       return {
@@ -64,23 +75,25 @@ export const asService: Required<Pick<System, 'url' | 'driver'>> = {
         // The level of a single transaction would be lost when the statements, or a procedure, start their own.
         begin(isolation) {
           hasOwnIsolation = isolation !== undefined;
-          return [...(hasOwnIsolation ? [`set session transaction isolation level ${isolation}`] : []), 'start transaction'];
+          return [...(hasOwnIsolation ? [`set session transaction isolation level ${isolation}`] : []), BEGIN];
         },
         // The setting is a number before MariaDB 12, and a name since.
         isPrimary: async () => [0, 'OFF'].includes(Object((await connection.query('select @@read_only as setting'))[0])[0].setting),
-        meaningOf(error) {
-          const { errno, sqlState } = Object(error);
-          // An ambiguous column is a mistake, but has the SQLSTATE of a violated constraint.
-          if (errno === 1052) return undefined;
-          // A read-only server; a row that has changed since the snapshot, a deadlock, or a violated constraint.
-          if (errno === 1290) return 'not-leader';
-          return errno === 1020 || sqlState === '40001' || sqlState === '23000' ? 'rolled-back' : undefined;
-        },
+        meaningOf: (error) => (isUndone ? refusalOf(error) : 'rejected-midway'),
         close: () => connection.destroy(),
       };
     },
   },
 };
+
+function refusalOf(error: unknown): 'not-leader' | 'rolled-back' | undefined {
+  const { errno, sqlState } = Object(error);
+  // An ambiguous column is a mistake, but has the SQLSTATE of a violated constraint.
+  if (errno === 1052) return undefined;
+  // A read-only server; a row that has changed since the snapshot, a deadlock, or a violated constraint.
+  if (errno === 1290) return 'not-leader';
+  return errno === 1020 || sqlState === '40001' || sqlState === '23000' ? 'rolled-back' : undefined;
+}
 
 /** Files with procedures have `DELIMITER`, which is a command of the program `mariadb`. The server finds the end of a procedure itself. */
 function withoutDelimiters(text: string): string {

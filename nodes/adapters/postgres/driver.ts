@@ -9,14 +9,15 @@ import {
   type ResultSet,
   splitStatements,
 } from '../../../src/core/index.ts';
+import { withParameters } from './parameters.ts';
 
 export const url = 'postgres://postgres@{address}/app';
 
 const quoted = /[eE]'(?:[^'\\]|\\[\s\S]|'')*'|'[^']*'|"[^"]*"|(?<tag>\$(?:[A-Za-z_]\w*)?\$)[\s\S]*?\k<tag>/;
-const comment = /--.*|\/\*[\s\S]*?\*\//;
+const COMMENT_DEPTH_MAX = 8;
+const comment = new RegExp(`--.*|${blockComment(COMMENT_DEPTH_MAX)}`);
 /** Each file of `pg_dump` has these two commands, which only concern `psql`. */
 const restriction = /^\\(?:un)?restrict \w+$/gm;
-const numericOperator = /^[\s)]*(?:[<>]=?|[-+*/%]|(?:not\s+)?between)[\s(]*$/i;
 
 export const driver: Driver = {
   language: 'sql',
@@ -32,6 +33,7 @@ export const driver: Driver = {
     const login = [user, ...(password ? [password] : [])].map(encodeURIComponent).join(':');
     return `postgres://${login}@{address}/${encodeURIComponent(env['POSTGRES_DB'] || user)}`;
   },
+  syntax: { quoted, comment },
   split: (text) => splitStatements(text, quoted, comment),
   async open(connectionString) {
     const { default: library } = await import('pg');
@@ -43,10 +45,19 @@ export const driver: Driver = {
     // A result without columns looks the same for `select from t` and `create table t as`. Only the first is described.
     const described = new WeakSet<object>();
     client.connection.on('rowDescription', ({ fields }) => described.add(fields));
+    let isInTransaction = false;
+    client.connection.on('readyForQuery', ({ status }) => {
+      isInTransaction = status !== 'I';
+    });
+    // The statements of an action may have a COMMIT of their own.
+    let hasCommitted = false;
+    client.connection.on('commandComplete', ({ text }) => {
+      hasCommitted ||= text === 'COMMIT';
+    });
     await logIn(client);
 
     async function resultSets(words: readonly string[], values: readonly Json[] = []): Promise<ResultSet[]> {
-      const text = withParameters(words, values).replace(restriction, '');
+      const text = (await withParameters(client, { words, values }, isInTransaction)).replace(restriction, '');
       const results = [await client.query({ text, values: [...values], rowMode: 'array' })].flat();
       return results
         .filter(({ fields }) => described.has(fields))
@@ -59,11 +70,18 @@ export const driver: Driver = {
     return {
       resultSets,
       query: async (words, values) => (await resultSets(words, values)).at(-1)?.slice(),
-      begin: (isolation) => [isolation === undefined ? 'begin' : `begin isolation level ${isolation}`],
+      begin(isolation) {
+        hasCommitted = false;
+        return [isolation === undefined ? 'begin' : `begin isolation level ${isolation}`];
+      },
       isPrimary: async () => (await client.query('select pg_is_in_recovery() as standby')).rows[0].standby === false,
-      // A standby, a serialization failure, a deadlock, or a violated constraint.
-      meaningOf: (error) =>
-        Object(error).code === '25006' ? 'not-leader' : /^(?:40001|40P01|23\w{3})$/.test(Object(error).code) ? 'rolled-back' : undefined,
+      meaningOf(error) {
+        const { code } = Object(error);
+        // A standby; a serialization failure, a deadlock, or a violated constraint.
+        if (code === '25006') return 'not-leader';
+        if (!/^(?:40001|40P01|23\w{3})$/.test(code)) return undefined;
+        return hasCommitted ? 'rejected-midway' : 'rolled-back';
+      },
       close: () => disconnect(client),
     };
   },
@@ -86,20 +104,10 @@ export function disconnect(client: Client): void {
   client.connection.stream.destroy();
 }
 
-/**
- * A parameter takes the type of what it meets, so that a number also fits a column of texts. Two parameters that meet each other would be
- * texts, with 10 before 9. So two numbers get the types that they would have as literals.
- */
-function withParameters([first = '', ...words]: readonly string[], values: readonly Json[]): string {
-  const meetsNext = (i: number): boolean =>
-    typeof values[i] === 'number' && typeof values[i + 1] === 'number' && numericOperator.test(words[i] ?? '');
-  const castOf = (i: number): string => (meetsNext(i - 1) || meetsNext(i) ? `::${typeOfLiteral(Number(values[i]))}` : '');
-  return first + words.map((word, i) => `$${i + 1}${castOf(i)}${word}`).join('');
-}
-
-function typeOfLiteral(value: number): string {
-  if (!Number.isSafeInteger(value)) return 'numeric';
-  return Math.abs(value) < 2 ** 31 ? 'int4' : 'int8';
+/** The pattern of a block comment, which may contain others. */
+function blockComment(depth: number): string {
+  const inner = depth > 1 ? `|${blockComment(depth - 1)}` : '';
+  return String.raw`/\*(?:[^*/]|\*(?!/)|/(?!\*)${inner})*\*/`;
 }
 
 type Parse = (text: string) => Json;
