@@ -178,13 +178,17 @@ function hostAndPort(address = ''): [host: string, port: string] {
 async function attempt(connection: Redis, operation: Operation, config: RedisConfig): Promise<AttemptResult> {
   // The server closed the idle connection, so nothing would be sent.
   if (connection.status === 'end') return error('refused');
+  let isCarriedOut = false;
   try {
     const result = await carryOut(connection, operation, config);
+    isCarriedOut = true;
     if (result.type !== 'ok' || operation.readOnly === true || config.waitForReplicas === 0) return result;
     const reached = Number(await connection.wait(config.waitForReplicas, config.downAfterMs));
     // The primary keeps the write, whether the replicas have it or not.
     return reached >= config.waitForReplicas ? result : error('internal');
   } catch (cause) {
+    // A server that has become a replica may refuse WAIT, which does not undo the write.
+    if (isCarriedOut) throw cause;
     const [code = ''] = cause instanceof Error ? cause.message.split(' ') : [];
     if (code === 'READONLY') return error('not-leader');
     if (['LOADING', 'MASTERDOWN', 'NOREPLICAS'].includes(code)) return error('temporarily-unavailable');
