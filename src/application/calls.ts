@@ -73,6 +73,8 @@ export interface Answer {
   /** Whether a response has no body, or a command no output. */
   readonly isEmpty?: boolean;
   readonly status?: number;
+  /** Of the request. */
+  readonly path?: string;
   readonly headers?: RawResponse['headers'] | undefined;
   /** Whether a command has written nothing to its standard error. */
   readonly isQuiet?: boolean;
@@ -173,8 +175,8 @@ export class Caller {
       this.#connection?.send(request, (reply) => {
         if (!reply.ok) return reject(new CallFailure(reply.error));
         const { status, body, raw } = reply.response;
-        for (const value of cookies.keep(raw?.headers['set-cookie'] ?? [], request.path)) this.#hide(value);
-        const answer = { value: body, json: body, status, headers: raw?.headers, isEmpty: raw?.isEmpty === true };
+        for (const value of cookies.keep(raw?.headers['set-cookie'] ?? [], request.path, raw?.headers['date']?.[0])) this.#hide(value);
+        const answer = { value: body, json: body, status, path: request.path, headers: raw?.headers, isEmpty: raw?.isEmpty === true };
         if (status >= 200 && status < 300) resolve(answer);
         else
           reject(

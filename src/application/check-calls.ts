@@ -5,10 +5,10 @@ import type { ActionDefinition, ApplicationDefinition, CallDefinition, StepDefin
 import { hasPort } from './addresses.ts';
 import { callKinds, dialPlaceholders } from './calls.ts';
 import { driverOf } from './database.ts';
-import { whyNoPath } from './paths.ts';
+import { fillPath, whyNoPath } from './paths.ts';
 import { scriptsIn } from './scripts.ts';
 import { stepsOf } from './steps.ts';
-import { fill, namesIn, quotedNamesIn, shellSyntaxIn, withLiteralComments, wordsOf } from './templates.ts';
+import { namesIn, quotedNamesIn, shellSyntaxIn, withLiteralComments, wordsOf } from './templates.ts';
 import { hasFunction } from './workload.ts';
 
 const valueName = /^[A-Za-z][\w-]{0,39}$/;
@@ -101,7 +101,8 @@ export class CallCheck {
   #answer({ capture = {}, expect = {}, request }: StepDefinition, known: readonly string[], at: At): string[] {
     for (const [name, source] of Object.entries(capture)) {
       this.#newName(name, at('capture', name));
-      if (!/^(?:header|cookie) +\S+$/.test(source)) this.#path(source, [], at('capture', name), ', `header NAME` or `cookie NAME`');
+      if (!/^(?:header +\S+|cookie +\S+(?: +decoded)?)$/.test(source))
+        this.#path(source, [], at('capture', name), ', `header NAME` or `cookie NAME`');
       else this.#is.expect(request !== undefined, at('capture', name), 'a JSONPath, because only a request has headers and cookies');
     }
     for (const [path, value] of Object.entries(expect)) {
@@ -121,7 +122,7 @@ export class CallCheck {
 
   #path(path: string, known: readonly string[], at: Path, others = ''): void {
     this.#is.placeholders(path, known, at);
-    const example = fill(path, Object.fromEntries(namesIn(path).map((name) => [name, 1])));
+    const example = fillPath(path, Object.fromEntries(namesIn(path).map((name) => [name, 1])));
     this.#is.expect(whyNoPath(example) === undefined, at, `a JSONPath like $.items[0].id${others}, got "${path}"`);
   }
 

@@ -1,25 +1,46 @@
 /** The HTTP request of a call, and the cookies of a client. */
+import { isUtf8 } from 'node:buffer';
 import { Cookie, CookieJar } from 'tough-cookie';
-import { isJsonObject, type Json, type Request } from '../core/index.ts';
+import { isJsonObject, type Json, type Ms, type Request } from '../core/index.ts';
+import { escapedPath } from '../network/index.ts';
 import type { CallDefinition, CallValues } from '../system/index.ts';
-import { fill, fillJson } from './templates.ts';
+import { fill, fillJson, namesIn } from './templates.ts';
 
 const FORM_TYPE = 'application/x-www-form-urlencoded';
 /** All replicas of a service are one site, as behind a load balancer that also ends TLS. */
 const SITE = 'https://service.example';
+/** The cookie library would trim the byte 0xA0 as a space, so it gets this character in its place. */
+const BYTE_A0 = '\ue0a0';
+
+/** Where a captured value came from. */
+export interface Origin {
+  /** The path of the request that was answered with it. A relative link is resolved against that (RFC 9110, 10.2.2). */
+  readonly path: string | undefined;
+  /** If it came in a header: its bytes, one character for each. They go back unchanged, whatever their encoding. */
+  readonly bytes: string | undefined;
+}
+
+export type Origins = Readonly<Record<string, Origin>>;
 
 /** What a client adds to the requests for one service. */
 export interface RequestContext {
   readonly headers: Readonly<Record<string, string>>;
   readonly cookies: Cookies;
+  readonly origins?: Origins | undefined;
 }
 
 /** `line`: the method and the path. A header of the call replaces one of the service, whatever the case of its name. */
 export function requestOf(line: string, call: Omit<CallDefinition, 'service'>, values: CallValues, context: RequestContext): Request {
-  const [method = '', template = ''] = line.split(' ');
-  const path = template.startsWith('{') ? targetOf(fill(template, values)) : fill(template, values, encodeURIComponent);
+  const { origins = {} } = context;
+  const [method = ''] = line.split(' ');
+  const template = line.slice(method.length).trim();
+  const bytes = Object.fromEntries(Object.entries(values).map(([name, value]) => [name, origins[name]?.bytes ?? bytesOf(String(value))]));
+  const [link = ''] = namesIn(template);
+  const path = template.startsWith('{')
+    ? targetOf(escapedPath(fill(bytesOf(template), bytes), 'latin1'), origins[link]?.path)
+    : fill(template, values, encodeURIComponent);
   const given = Object.entries({ ...lowerCase(context.headers), ...lowerCase(call.headers ?? {}) });
-  const headers = Object.fromEntries(given.map(([name, value]) => [name, headerValue(fill(value, values))]));
+  const headers = Object.fromEntries(given.map(([name, value]) => [name, fill(bytesOf(value), bytes)]));
   const cookie = [headers['cookie'] ?? [], context.cookies.headerFor(path) ?? []].flat().join('; ');
   const type = headers['content-type'] ?? (call.form === undefined ? undefined : FORM_TYPE);
   return {
@@ -29,9 +50,34 @@ export function requestOf(line: string, call: Omit<CallDefinition, 'service'>, v
   };
 }
 
+/** The UTF-8 of a text, with one character for each byte, as headers have it. */
+export function bytesOf(text: string): string {
+  return Buffer.from(text).toString('latin1');
+}
+
+/** A header that is not UTF-8 is read as ISO 8859-1. */
+export function textOfHeader(bytes: string): string {
+  const buffer = Buffer.from(bytes, 'latin1');
+  return isUtf8(buffer) ? buffer.toString() : bytes;
+}
+
+/** Resolves a link in the answer to a request for `path`. Null if it is no link. */
+export function urlOf(link: string, path = '/'): URL | null {
+  return URL.parse(link, `${SITE}${path}`);
+}
+
+/** Whether a `Location` leads to the expected place. Its host matters only if the expectation names one. */
+export function isSameLocation(found: string, expected: string, path: string | undefined): boolean {
+  const actual = urlOf(found, path);
+  const wanted = urlOf(expected, path);
+  if (actual === null || wanted === null) return found === expected;
+  if (wanted.origin !== SITE) return actual.href === wanted.href;
+  return actual.pathname === wanted.pathname && actual.search === wanted.search && actual.hash === wanted.hash;
+}
+
 /** The path and query of a captured link. The request goes to the step's service, whichever host the link names. */
-function targetOf(link: string): string {
-  const { pathname, search } = new URL(link, SITE);
+function targetOf(link: string, path = '/'): string {
+  const { pathname, search } = new URL(link, `${SITE}${path}`);
   return pathname + search;
 }
 
@@ -53,20 +99,26 @@ function lowerCase(headers: Readonly<Record<string, string>>): Record<string, st
   return Object.fromEntries(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), String(value)]));
 }
 
-/** A captured value must not begin another header. */
-function headerValue(text: string): string {
-  return text.replace(/[\r\n]+/g, ' ');
-}
-
+/** Cookies expire by the clock of the run, which may be simulated. The library only knows the real one. */
 export class Cookies {
+  readonly #now: () => Ms;
+  readonly #expiries = new WeakMap<Cookie, Ms>();
   #jar: CookieJar | undefined;
 
-  /** Returns the values. A cookie is kept for the service, whichever domain it names. */
-  keep(lines: readonly string[], path: string): string[] {
+  constructor(now: () => Ms = Date.now) {
+    this.#now = now;
+  }
+
+  /** Returns the values. A cookie is kept for the service, whichever domain it names. `date`: that header of the answer. */
+  keep(lines: readonly string[], path: string, date = ''): string[] {
     return lines.flatMap((line) => {
-      const cookie = Cookie.parse(line, { loose: true });
+      const cookie = Cookie.parse(line.replaceAll('\xa0', BYTE_A0), { loose: true });
       if (cookie === undefined) return [];
+      cookie.value = cookie.value.replaceAll(BYTE_A0, '\xa0');
       cookie.domain = null;
+      const serverMs = Date.parse(date) || Date.now();
+      const lifetimeMs = (cookie.expiryTime(new Date(serverMs)) ?? Number.POSITIVE_INFINITY) - serverMs;
+      this.#expiries.set(cookie, this.#now() + lifetimeMs);
       this.#jar ??= new CookieJar(undefined, { looseMode: true });
       this.#jar.setCookieSync(cookie, `${SITE}${path}`, { ignoreError: true });
       return cookie.value;
@@ -74,10 +126,16 @@ export class Cookies {
   }
 
   headerFor(path: string): string | undefined {
-    return this.#jar?.getCookieStringSync(`${SITE}${path}`) || undefined;
+    const pairs = this.#unexpired(path).map((cookie) => cookie.cookieString());
+    return pairs.join('; ') || undefined;
   }
 
   valueOf(name: string): string | undefined {
-    return this.#jar?.getCookiesSync(SITE, { allPaths: true }).find(({ key }) => key === name)?.value;
+    return this.#unexpired().find(({ key }) => key === name)?.value;
+  }
+
+  #unexpired(path?: string): Cookie[] {
+    const cookies = this.#jar?.getCookiesSync(`${SITE}${path ?? ''}`, { allPaths: path === undefined, expire: false, sort: true }) ?? [];
+    return cookies.filter((cookie) => this.#now() < (this.#expiries.get(cookie) ?? 0));
   }
 }

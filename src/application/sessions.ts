@@ -1,11 +1,12 @@
 /** What one client keeps for each service: its connections, its cookies, and what its login has captured. */
+import { unescape as percentDecoded } from 'node:querystring';
 import { brief, type ClientContext, getOrInsert, type Json, type Ms, type NodeId } from '../core/index.ts';
 import type { Path } from '../suite/index.ts';
 import type { CallDefinition, CallValues, StepDefinition } from '../system/index.ts';
 import { type Answer, Caller, CallFailure, type CallOptions } from './calls.ts';
 import type { Mistakes } from './mistakes.ts';
-import { pick } from './paths.ts';
-import { Cookies } from './requests.ts';
+import { matchesOf, pick } from './paths.ts';
+import { Cookies, isSameLocation, type Origin, type Origins, textOfHeader, urlOf } from './requests.ts';
 import { fill } from './templates.ts';
 
 const ANSWER_CHARS_MAX = 200;
@@ -27,19 +28,30 @@ export interface Route {
   readonly node: NodeId;
   readonly isDirect: boolean;
   readonly signal: AbortSignal;
+  /** Of the call's values that earlier steps have captured. */
+  readonly origins?: Origins;
+}
+
+interface Captured {
+  readonly values: Record<string, CallValues[string]>;
+  readonly origins: Record<string, Origin>;
 }
 
 export function showAnswer(value: unknown): string {
   return brief(JSON.stringify(value) ?? 'nothing', ANSWER_CHARS_MAX);
 }
 
-export function expectedLocationOf({ expect = {} }: StepDefinition): Json | undefined {
-  return Object.entries(expect).find(([source]) => /^header +location$/i.test(source))?.[1];
+export function isLocation(source: string): boolean {
+  return /^header +location$/i.test(source);
 }
 
-/** Without a slash at its end. */
-export function pathOf(url: string): string | undefined {
-  return URL.parse(url, 'http://service')?.pathname.replace(/\/$/, '');
+export function expectedLocationOf({ expect = {} }: StepDefinition): Json | undefined {
+  return Object.entries(expect).find(([source]) => isLocation(source))?.[1];
+}
+
+/** Without a slash at its end. `base`: the path of the request whose answer has the link. */
+export function pathOf(link: string, base?: string): string | undefined {
+  return urlOf(link, base)?.pathname.replace(/\/$/, '');
 }
 
 export class Session {
@@ -47,11 +59,11 @@ export class Session {
   readonly #name: string;
   readonly #options: CallOptions;
   readonly #mistakes: Mistakes;
-  readonly #cookies = new Cookies();
+  readonly #cookies = new Cookies(() => this.#options.context.clock.now());
   readonly #idle = new Map<string, Caller[]>();
   /** With the signal of each call. */
   readonly #busy = new Map<Caller, AbortSignal>();
-  #login: Promise<CallValues> | undefined;
+  #login: Promise<Captured> | undefined;
   #openLogin: { readonly sinceMs: Ms; readonly attempt: AbortController } | undefined;
 
   constructor(name: string, target: Target, context: ClientContext, mistakes: Mistakes) {
@@ -77,8 +89,10 @@ export class Session {
       forget();
       throw error;
     });
+    const ofLogin = Object.entries(captured.origins).filter(([name]) => !Object.hasOwn(values, name));
+    const origins = { ...Object.fromEntries(ofLogin), ...route.origins };
     try {
-      return await this.#sendStep(call, { ...captured, ...values }, route);
+      return await this.#sendStep(call, { ...captured.values, ...values }, { ...route, origins });
     } catch (error) {
       if (!(error instanceof CallFailure) || !['http-401', 'http-403', 'redirected'].includes(error.error)) throw error;
       if (error.error === 'http-403' && call.expect?.['status'] === 403) throw error;
@@ -89,9 +103,10 @@ export class Session {
   }
 
   /** The values that a step captures from its answer. `at`: where the description has the step. */
-  capture({ capture = {} }: StepDefinition, answer: Answer, at: Path): CallValues {
-    const entries = Object.entries(capture).map(([name, source]) => {
-      const value = this.find(source, answer);
+  capture({ capture = {} }: StepDefinition, answer: Answer, at: Path): Captured {
+    const captured: Captured = { values: {}, origins: {} };
+    for (const [name, source] of Object.entries(capture)) {
+      const value = onlyMatchOf(source, answer) ?? this.find(source, answer);
       const path = [...at, 'capture', name];
       if (value === undefined || typeof value === 'object') {
         const message = `a text or a number at ${source} of some answer, got ${showAnswer(value)} in ${showAnswer(answer.json)}`;
@@ -99,9 +114,11 @@ export class Session {
         throw new CallFailure('unmatched', `expected ${message}`);
       }
       this.#mistakes.worked(path);
-      return [name, value];
-    });
-    return Object.fromEntries(entries);
+      captured.values[name] = value;
+      captured.origins[name] = { path: answer.path, bytes: isDecoded(source) ? undefined : this.#bytesAt(source, answer) };
+      if (isDecoded(source)) this.#hide(String(value));
+    }
+    return captured;
   }
 
   /** Ends the calls that are open, except those of a login that may still succeed. */
@@ -120,14 +137,21 @@ export class Session {
     for (const caller of [...this.#idle.values()].flat()) caller.close();
   }
 
-  /** `source` is a JSONPath, `header NAME` or `cookie NAME`. */
-  find(source: string, { json, headers }: Answer): Json | undefined {
-    const [kind, name = ''] = source.split(/ +/);
-    if (kind === 'header') return headers?.[name.toLowerCase()]?.[0];
-    return kind === 'cookie' ? this.#cookies.valueOf(name) : pick(json, source);
+  /** `source` is a JSONPath, `header NAME`, `cookie NAME` or `cookie NAME decoded`. */
+  find(source: string, answer: Answer): Json | undefined {
+    if (source.startsWith('$')) return pick(answer.json, source);
+    const bytes = this.#bytesAt(source, answer);
+    if (bytes === undefined) return undefined;
+    return isDecoded(source) ? percentDecoded(textOfHeader(bytes)) : textOfHeader(bytes);
   }
 
-  #beginLogin(login: NonNullable<Target['login']>, route: Route): Promise<CallValues> {
+  #bytesAt(source: string, { headers }: Answer): string | undefined {
+    const [kind, name = ''] = source.split(/ +/);
+    if (kind === 'header') return headers?.[name.toLowerCase()]?.[0];
+    return kind === 'cookie' ? this.#cookies.valueOf(name) : undefined;
+  }
+
+  #beginLogin(login: NonNullable<Target['login']>, route: Route): Promise<Captured> {
     const open = { sinceMs: this.#options.context.clock.now(), attempt: new AbortController() };
     this.#openLogin = open;
     return this.#logIn(login, { ...route, signal: open.attempt.signal }).finally(() => {
@@ -143,21 +167,22 @@ export class Session {
     this.#login = undefined;
   }
 
-  /** A form that has accepted the password usually redirects, so a login also takes 3xx for success. */
-  async #logIn(login: NonNullable<Target['login']>, route: Route): Promise<CallValues> {
-    const values: Record<string, CallValues[string]> = {};
+  async #logIn(login: NonNullable<Target['login']>, route: Route): Promise<Captured> {
+    const { values, origins }: Captured = { values: {}, origins: {} };
     for (const [i, step] of [login].flat().entries()) {
       const at = ['services', this.#name, 'login', ...(Array.isArray(login) ? [i] : [])];
       try {
-        const answer = await this.#send(step, values, route, {}).catch((error: unknown) => {
-          if (error instanceof CallFailure && error.answer !== undefined && /^http-3/.test(error.error)) return error.answer;
+        const answer = await this.#send(step, values, { ...route, origins }, {}).catch((error: unknown) => {
+          if (error instanceof CallFailure && error.answer !== undefined && isLoginRedirect(step, error.answer)) return error.answer;
           throw error;
         });
         const status = step.expect?.['status'] ?? answer.status;
         if (status !== answer.status)
           throw new CallFailure(`http-${answer.status}`, `the status was ${answer.status}, not ${status}`, 0, answer);
         this.#mistakes.worked(at);
-        Object.assign(values, this.capture(step, answer, at));
+        const captured = this.capture(step, answer, at);
+        Object.assign(values, captured.values);
+        Object.assign(origins, captured.origins);
         for (const value of Object.values(values)) this.#hide(String(value));
       } catch (error) {
         if (!(error instanceof CallFailure)) throw error;
@@ -166,7 +191,7 @@ export class Session {
         throw new CallFailure('login-failed', `the login failed: ${error.message}`);
       }
     }
-    return values;
+    return { values, origins };
   }
 
   /** A redirect to the login has the same status as one that acknowledges a form, so its target tells them apart. */
@@ -175,26 +200,28 @@ export class Session {
       if (!(error instanceof CallFailure) || error.answer === undefined || !/^http-3/.test(error.error)) throw error;
       const location = String(this.find('header location', error.answer) ?? '');
       const expected = expectedLocationOf(step);
-      const isElsewhere = expected === undefined ? this.#isLoginPage(location) : location !== fill(String(expected), values);
+      const { path } = error.answer;
+      const isElsewhere =
+        expected === undefined ? this.#isLoginPage(location, path) : !isSameLocation(location, fill(String(expected), values), path);
       throw isElsewhere ? new CallFailure('redirected', `the request was redirected to ${location}`) : error;
     });
   }
 
-  #isLoginPage(location: string): boolean {
+  #isLoginPage(location: string, base: string | undefined): boolean {
     const targets = [this.target.login ?? []]
       .flat()
       .flatMap(({ request }) => (typeof request === 'string' ? request.split(/ +/).at(-1) : []));
-    return location !== '' && targets.some((target = '') => pathOf(target) === pathOf(location));
+    return location !== '' && targets.some((target = '') => pathOf(target) === pathOf(location, base));
   }
 
   async #send(call: Omit<CallDefinition, 'service'>, values: CallValues, route: Route, headers: Target['headers']): Promise<Answer> {
-    const { node, isDirect, signal } = route;
+    const { node, isDirect, signal, origins } = route;
     if (signal.aborted) throw new CallFailure('timeout');
     const idle = getOrInsert(this.#idle, `${node} ${isDirect}`, () => []);
     const caller = idle.pop() ?? new Caller(this.#options, node, isDirect, (secret) => this.#hide(secret));
     this.#busy.set(caller, signal);
     try {
-      return await caller.call(call, values, { headers, cookies: this.#cookies });
+      return await caller.call(call, values, { headers, cookies: this.#cookies, origins });
     } finally {
       if (this.#busy.delete(caller)) idle.push(caller);
     }
@@ -203,4 +230,23 @@ export class Session {
   #hide(value: string): void {
     if (token.test(value)) this.#options.context.hide?.(value);
   }
+}
+
+/** Undefined unless `source` is a JSONPath that selects exactly one value. */
+export function onlyMatchOf(source: string, { json }: Answer): Json | undefined {
+  const matches = source.startsWith('$') ? matchesOf(json, source) : [];
+  return matches.length === 1 ? matches[0] : undefined;
+}
+
+function isDecoded(source: string): boolean {
+  return /^cookie +\S+ +decoded$/.test(source);
+}
+
+/**
+ * A form that has accepted the password usually redirects. A 307 or 308 asks for the same request at another place (RFC 9110, 15.4), so
+ * it counts only if it sets a cookie, or if the step says what a success has.
+ */
+function isLoginRedirect({ expect, capture }: StepDefinition, { status = 0, headers }: Answer): boolean {
+  if (status !== 307 && status !== 308) return status >= 300 && status < 400;
+  return headers?.['set-cookie'] !== undefined || expect?.['status'] === status || capture !== undefined;
 }

@@ -18,8 +18,10 @@ import type { Path } from '../suite/index.ts';
 import type { ActionDefinition, CallValues, StepDefinition } from '../system/index.ts';
 import { type Answer, CallFailure, codeIn, isDefinite, isMistake } from './calls.ts';
 import type { Mistakes } from './mistakes.ts';
-import { expectedLocationOf, pathOf, type Session, showAnswer } from './sessions.ts';
-import { fill, fillJson } from './templates.ts';
+import { fillPath, matchesOf } from './paths.ts';
+import { bytesOf, isSameLocation, type Origin } from './requests.ts';
+import { expectedLocationOf, isLocation, onlyMatchOf, pathOf, type Session, showAnswer } from './sessions.ts';
+import { fill, fillJson, namesIn } from './templates.ts';
 
 /** The share of the steps with `retry` whose second attempt does not wait for the first, like a double click. */
 const OVERLAP_SHARE = 0.25;
@@ -38,6 +40,13 @@ export interface ActionContext {
   /** The shape of the first answer that each step got in this run. */
   readonly firstShapes: Map<StepDefinition, string>;
   sessionOf(service: string): Session;
+}
+
+/** One entry of `expect`. `path` is its place in the description. */
+interface Expectation {
+  readonly source: string;
+  readonly path: Path;
+  readonly expected: Json;
 }
 
 /** An action without `steps` is its own only step. */
@@ -60,6 +69,9 @@ export class ActionCall {
   readonly #node: NodeId;
   readonly #values: Record<string, CallValues[string]>;
   readonly #context: ActionContext;
+  readonly #origins: Record<string, Origin> = {};
+  /** The steps that were sent more than once before they were acknowledged. */
+  readonly #repeated = new Set<StepDefinition>();
   #mayHaveEffect = false;
 
   constructor(name: string, action: ActionDefinition, node: NodeId, values: CallValues, context: ActionContext) {
@@ -81,14 +93,16 @@ export class ActionCall {
           .every(isSafe);
       this.#noteRedirect(step, answer);
       this.#expect(step, answer, at, session);
-      Object.assign(this.#values, session.capture(step, answer, at));
+      const { values, origins } = session.capture(step, answer, at);
+      Object.assign(this.#values, values);
+      Object.assign(this.#origins, origins);
     }
   }
 
-  #noteRedirect(step: StepDefinition, { status = 0, headers }: Answer): void {
+  #noteRedirect(step: StepDefinition, { status = 0, headers, path }: Answer): void {
     const [location] = headers?.['location'] ?? [];
     if (status < 300 || location === undefined || expectedLocationOf(step) !== undefined) return;
-    const segments = (pathOf(location) ?? '').split('/');
+    const segments = (pathOf(location, path) ?? '').split('/');
     this.redirects.push(segments.map((segment) => (/\d/.test(segment) ? '*' : segment)).join('/') || '/');
   }
 
@@ -113,6 +127,7 @@ export class ActionCall {
       const send = (number: number): void => {
         if (isOver || signal.aborted || number !== sentCount || number > numberMax) return;
         [sentCount, openCount] = [sentCount + 1, openCount + 1];
+        if (number > 0) this.#repeated.add(step);
         const acknowledged = (answer: Answer): void => {
           if (isUnknown && !isOver) this.retriedCount += 1;
           isOver = true;
@@ -151,7 +166,12 @@ export class ActionCall {
     };
     note('still open');
     try {
-      const answer = await session.call(step, this.#values, { node, isDirect: false, signal: this.#context.signal });
+      const answer = await session.call(step, this.#values, {
+        node,
+        isDirect: false,
+        signal: this.#context.signal,
+        origins: this.#origins,
+      });
       const shape = shapeOf(answer, step);
       const isOther = shape !== undefined && shape !== getOrInsert(this.#context.firstShapes, step, () => shape);
       this.hasOtherShape ||= isOther;
@@ -179,28 +199,69 @@ export class ActionCall {
     return refused.some((code) => String(code) === String(failure.code)) ? new CallFailure('rejected', failure.message) : failure;
   }
 
-  /** A path that has never matched may be misspelt, and a status that has never come may be the wrong one: that is no violation yet. */
   #expect(step: StepDefinition, answer: Answer, at: Path, session: Session): void {
-    const { mistakes } = this.#context;
     for (const [source, template] of Object.entries(step.expect ?? {})) {
       const path = [...at, 'expect', source];
-      const found = source === 'status' ? answer.status : session.find(fill(source, this.#values), answer);
-      if (source === 'status' ? found === template : found !== undefined) mistakes.worked(path);
-      else if (!mistakes.hasWorked(path)) {
-        const got = source === 'status' ? ` ${template}, got ${found}` : `, got ${showAnswer(answer.json)}`;
-        const message = `some answer to have ${source}${got}`;
-        mistakes.failed(path, message);
-        throw new CallFailure('unmatched', `expected ${message}`);
-      }
-      // A form that has failed is shown again with a 200, and so is an error of PHP.
-      if (source === 'status' && found !== template && /^3/.test(String(template)) && !isSafe(step))
-        throw new CallFailure('unmatched', `expected the redirect ${template}, got ${found}`);
-      const expected = fillJson(template, this.#values);
-      if (found !== undefined && isExpected(found, expected)) continue;
-      if (source.startsWith('$') && mayBeCutOff(answer, source === '$' ? expected : undefined)) throw new CallFailure('reset');
-      throw new CallFailure('unexpected', `${titleOf(step)} answered ${showAnswer(found)} for ${source}, not ${showAnswer(expected)}`);
+      if (source === 'status') this.#expectStatus(step, answer, path);
+      else this.#expectValue(step, answer, session, { source, path, expected: fillJson(template, this.#values) });
     }
   }
+
+  #expectStatus(step: StepDefinition, { status }: Answer, path: Path): void {
+    const expected = step.expect?.['status'];
+    if (status === expected) return this.#context.mistakes.worked(path);
+    // Of two equal PUTs, one gets a 201 and the other a 200 or 204 (RFC 9110, 9.3.4). Either may arrive first.
+    if (this.#repeated.has(step) && /^2/.test(String(expected))) return;
+    this.#demandWorked(path, `status ${expected}, got ${status}`);
+    // A form that has failed is shown again with a 200, and so is an error of PHP.
+    if (/^3/.test(String(expected)) && !isSafe(step))
+      throw new CallFailure('unmatched', `expected the redirect ${expected}, got ${status}`);
+    throw wrongAnswer(step, 'status', status, expected);
+  }
+
+  #expectValue(step: StepDefinition, answer: Answer, session: Session, { source, path, expected }: Expectation): void {
+    const { mistakes } = this.#context;
+    const isPath = source.startsWith('$');
+    const filled = isPath ? fillPath(source, this.#values) : fill(source, this.#values);
+    const found = session.find(filled, answer);
+    const onlyMatch = onlyMatchOf(filled, answer);
+    const wantsOneMatch = isPath && !Array.isArray(expected);
+    const withStatus = [...path, answer.status ?? 0];
+    if ((wantsOneMatch ? onlyMatch : found) !== undefined) {
+      mistakes.worked(path);
+      mistakes.worked(withStatus);
+    } else {
+      this.#demandWorked(path, `${found === undefined ? '' : 'exactly one match of '}${source}, got ${showAnswer(answer.json)}`);
+      // Our own repeat may get another status, like a 204, that never comes with this value.
+      const isAbsent = !isPath || matchesOf(answer.json, filled).length === 0;
+      if (isAbsent && this.#repeated.has(step) && !mistakes.hasWorked(withStatus)) return;
+    }
+    if ([found, onlyMatch].some((value) => value !== undefined && isExpected(value, expected))) return;
+    if (isLocation(source) && typeof found === 'string' && isSameLocation(found, String(expected), answer.path)) return;
+    if (this.#isHeaderAsLatin1(onlyMatch ?? found, expected, session)) return;
+    if (isPath && mayBeCutOff(answer, source === '$' ? expected : undefined)) throw new CallFailure('reset');
+    throw wrongAnswer(step, source, wantsOneMatch ? (onlyMatch ?? found) : found, expected);
+  }
+
+  /** A path that has never matched may be misspelt, and a status that has never come may be the wrong one: that is no violation yet. */
+  #demandWorked(path: Path, what: string): void {
+    const { mistakes } = this.#context;
+    if (mistakes.hasWorked(path)) return;
+    mistakes.failed(path, `some answer to have ${what}`);
+    throw new CallFailure('unmatched', `expected some answer to have ${what}`);
+  }
+
+  /** HTTP gives headers no encoding (RFC 9110, 5.5), so a server may read the UTF-8 that this action has sent in one as ISO 8859-1. */
+  #isHeaderAsLatin1(found: Json | undefined, expected: Json, { target }: Session): boolean {
+    const templates = [target, ...stepsOf(this.#action)].flatMap(({ headers = {} }) => Object.values(headers));
+    const sent = [...templates, ...namesIn(templates).map((name) => this.#values[name])].join();
+    const misread = JSON.stringify(expected).replace(/\P{ASCII}+/gu, (letters) => (sent.includes(letters) ? bytesOf(letters) : letters));
+    return found !== undefined && isExpected(found, JSON.parse(misread));
+  }
+}
+
+function wrongAnswer(step: StepDefinition, source: string, found: unknown, expected: unknown): CallFailure {
+  return new CallFailure('unexpected', `${titleOf(step)} answered ${showAnswer(found)} for ${source}, not ${showAnswer(expected)}`);
 }
 
 function titleOf({ request, sql, redis, command, exec }: StepDefinition): string {

@@ -153,3 +153,8 @@ it('gives the reason why a framing does not support a fault', () => {
   expect(stream.refusals.duplicate).toMatch(/not damaged/);
   expect(stream.refusals.reset).toBeUndefined();
 });
+
+it('turns no character of a header into another one, or into a line feed', () => {
+  const bytes = encodeRequest({ method: 'GET', path: '/', headers: { a: 'čĊ', b: 'x\r\ny' } });
+  expect(bytes.toString()).toContain('a: čĊ\r\nb: x y\r\n');
+});

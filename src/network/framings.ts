@@ -251,10 +251,24 @@ export function encodeRequest({ method, path, headers = {}, body, text }: Reques
   // Without a body the length 0 is still sent, unless the method is GET, so that no server waits for a body.
   if (payload !== undefined || method !== 'GET') all.set('content-length', `content-length: ${payload?.length ?? 0}`);
   for (const [name, value] of Object.entries(headers))
-    if (name.toLowerCase() !== 'content-length') all.set(name.toLowerCase(), `${name}: ${value}`);
-  const lines = [`${method} ${path} HTTP/1.1`, ...all.values()];
+    if (name.toLowerCase() !== 'content-length') all.set(name.toLowerCase(), `${name}: ${headerBytesOf(String(value))}`);
+  const lines = [`${method} ${escapedPath(path)} HTTP/1.1`, ...all.values()];
   const head = Buffer.from(`${lines.join('\r\n')}\r\n\r\n`, 'latin1');
   return payload === undefined ? head : Buffer.concat([head, payload]);
+}
+
+/**
+ * As in `fetch`, each character of a header stands for one byte. A text for which that is impossible is sent as UTF-8. No value can begin
+ * another header (RFC 9110, 5.5).
+ */
+function headerBytesOf(value: string): string {
+  const bytes = /[\u0100-\uffff]/.test(value) ? Buffer.from(value).toString('latin1') : value;
+  return bytes.replace(/[\r\n\0]+/g, ' ');
+}
+
+/** Percent-encodes the characters that a request line cannot have. */
+export function escapedPath(path: string, encoding: 'utf8' | 'latin1' = 'utf8'): string {
+  return path.replace(/[^!-~]+/g, (text) => Buffer.from(text, encoding).toString('hex').toUpperCase().replace(/../g, '%$&'));
 }
 
 export interface DecodedResponse {
@@ -295,7 +309,8 @@ function headersOf(bytes: Buffer, { headBytes }: Head): Record<string, string[]>
     .slice(1)) {
     const colon = line.indexOf(':');
     const name = line.slice(0, colon).toLowerCase();
-    headers[name] = [...(headers[name] ?? []), line.slice(colon + 1).trim()];
+    // `trim` would also remove the byte 0xA0, with which `à` ends in UTF-8.
+    headers[name] = [...(headers[name] ?? []), line.slice(colon + 1).replace(/^[ \t]+|[ \t]+$/g, '')];
   }
   return headers;
 }

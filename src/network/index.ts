@@ -12,7 +12,7 @@ export {
   type ServiceCredentials,
 } from './client-connection.ts';
 export type { Conversation, Strike } from './conversations.ts';
-export { type Framing, http1, lengthPrefixed, stream, UNDESCRIBED } from './framings.ts';
+export { escapedPath, type Framing, http1, lengthPrefixed, stream, UNDESCRIBED } from './framings.ts';
 export {
   cutsLink,
   type Delivery,

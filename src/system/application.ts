@@ -136,7 +136,7 @@ export interface CallPlace {
 export interface StepDefinition extends Omit<CallDefinition, 'service'> {
   /** Default: that of the action. */
   readonly service?: string;
-  /** Values for later steps, by name: a JSONPath, `header NAME` or `cookie NAME`. */
+  /** Values for later steps, by name: a JSONPath, `header NAME`, `cookie NAME`, or `cookie NAME decoded` without its percent-encoding. */
   readonly capture?: Readonly<Record<string, string>>;
   /** What the answer must have at each JSONPath or `header NAME`. `status` names the status that acknowledges a request. */
   readonly expect?: JsonObject;
