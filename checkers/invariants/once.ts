@@ -27,7 +27,10 @@ export function judgeOnce(invariant: InvariantPlan, queries: readonly Query[], r
 
   const withoutEffect = calls.filter((call) => !shown.has(call) && !unasked.has(call));
   const unclear = findUnclearCalls(withoutEffect, [...shown.keys()]);
-  for (const call of unclear?.calls ?? []) missing.delete(call);
+  for (const call of unclear?.calls ?? []) {
+    missing.delete(call);
+    refused.delete(call);
+  }
   const doubt = excuseMissing(invariant, queries, tally, record);
 
   const standstill = isTail(tally, queries) ? findStandstill(invariant, record) : undefined;

@@ -1,9 +1,14 @@
-/** Calls without an effect whose answers have two readings: the service has lost them, or it has turned them down. */
-import { getOrInsert } from '../../src/core/index.ts';
+/**
+ * Calls whose answers have two readings. Without an effect, the service may have lost them or turned them down. With an effect in spite of
+ * a refusal, an earlier GET may have written.
+ */
+import { addTo, VARIANTS_MAX } from '../../src/core/index.ts';
 import type { Call } from './application-record.ts';
 
 /** An answer means success if this share of the calls that got it had an effect. An error may have one too, after a lost reply. */
 const SUCCESS_SHARE = 0.9;
+const DESCRIBE_REDIRECT = 'give `expect` the `header Location` that acknowledges the request';
+const DESCRIBE_SUCCESS = '`capture` a field that only a success has, or `expect` one that every answer must have';
 
 export interface UnclearCalls {
   readonly calls: readonly Call[];
@@ -12,9 +17,14 @@ export interface UnclearCalls {
 }
 
 export function findUnclearCalls(withoutEffect: readonly Call[], withEffect: readonly Call[]): UnclearCalls | undefined {
-  return (
-    redirectedElsewhere(withoutEffect, withEffect) ?? answeredOtherwise(withoutEffect, withEffect) ?? writtenButNotFound(withoutEffect)
-  );
+  const fields = new Set([...withoutEffect, ...withEffect].flatMap(({ completion }) => Object.keys(completion?.detail?.variants ?? {})));
+  const all = [
+    redirectedElsewhere(withoutEffect, withEffect) ?? answeredOtherwise(withoutEffect, withEffect) ?? writtenButNotFound(withoutEffect),
+    ...[...fields].map((field) => withOtherValue(field, withoutEffect, withEffect)),
+    refusedAfterRead(withEffect),
+  ].filter((unclear) => unclear !== undefined);
+  const [first] = all;
+  return first && { calls: [...new Set(all.flatMap(({ calls }) => calls))], doubt: first.doubt };
 }
 
 /** A form that has failed may redirect with the same status as one that has succeeded: to a login, or back to itself. */
@@ -25,37 +35,62 @@ function redirectedElsewhere(withoutEffect: readonly Call[], withEffect: readonl
   const calls = withoutEffect.filter((call) => targetOf(call) !== undefined && !usual.has(targetOf(call)));
   const [first] = calls;
   if (first === undefined) return undefined;
-  const advice = 'give `expect` the `header Location` that acknowledges the request';
   return {
     calls,
-    doubt: `lacks the effects of calls that were redirected to ${targetOf(first)}, unlike all calls with an effect: ${advice}`,
+    doubt: `lacks the effects of calls that were redirected to ${targetOf(first)}, unlike all calls with an effect: ${DESCRIBE_REDIRECT}`,
   };
 }
 
-/** Many APIs report an error with a 200. A step's line names the shape of its answer if it differs from that of the first one. */
+/** Many APIs report an error with a 200. */
 function answeredOtherwise(withoutEffect: readonly Call[], withEffect: readonly Call[]): UnclearCalls | undefined {
-  const effective = byShape(withEffect);
-  const countOf = (shape: string): number => effective.get(shape)?.length ?? 0;
-  const [usual] = [...effective.keys()].sort((a, b) => countOf(b) - countOf(a));
-  const unclear = [...byShape(withoutEffect)].filter(
-    ([shape, calls]) => shape !== usual && countOf(shape) < SUCCESS_SHARE * (countOf(shape) + calls.length),
-  );
-  const [first] = unclear;
-  if (first === undefined || usual === undefined) return undefined;
-  const advice = '`capture` a field that only a success has, or `expect` one that every answer must have';
+  const { usual, calls } = compareAnswers(withoutEffect, withEffect, shapeOf);
+  const [first] = calls;
+  if (first === undefined) return undefined;
+  const shape = shapeOf(first) || `not ${usual}`;
   return {
-    calls: unclear.flatMap(([, calls]) => calls),
-    doubt: `lacks the effects of calls whose answer (${first[0] || `not ${usual}`}) was unlike that of most calls with an effect: ${advice}`,
+    calls,
+    doubt: `lacks the effects of calls whose answer (${shape}) was unlike that of most calls with an effect: ${DESCRIBE_SUCCESS}`,
   };
 }
 
-/** Only acknowledged calls are kept. */
-function byShape(calls: readonly Call[]): Map<string, Call[]> {
-  const groups = new Map<string, Call[]>();
-  for (const call of calls.filter(({ completion }) => completion?.type === 'ok')) {
-    const shapes = call.completion?.detail?.steps?.flatMap((step) => /: (\d+ with [^:]*)$/.exec(step)?.[1] ?? []);
-    getOrInsert(groups, [...new Set(shapes)].join('; '), () => []).push(call);
-  }
+/** Histories of earlier releases have the shapes only in the lines of their steps. */
+function shapeOf({ completion }: Call): string {
+  const { steps = [], shapes } = completion?.detail ?? {};
+  return [...new Set(shapes ?? steps.flatMap((step) => /: (\d+ with [^:]*)$/.exec(step)?.[1] ?? []))].join('; ');
+}
+
+/** A field can tell successes from errors only if successes repeat its value, unlike an id or a time. */
+function withOtherValue(field: string, withoutEffect: readonly Call[], withEffect: readonly Call[]): UnclearCalls | undefined {
+  const variantOf = ({ completion }: Call): number => completion?.detail?.variants?.[field] ?? 0;
+  const { usual, areAllDifferent, calls } = compareAnswers(withoutEffect, withEffect, variantOf);
+  if (calls.length === 0 || usual === VARIANTS_MAX || areAllDifferent) return undefined;
+  const advice = calls[0]?.completion?.detail?.redirects === undefined ? DESCRIBE_SUCCESS : DESCRIBE_REDIRECT;
+  return { calls, doubt: `lacks the effects of calls whose answer was unlike that of most calls with an effect at ${field}: ${advice}` };
+}
+
+interface Comparison<Kind> {
+  /** The most frequent kind of answer among the calls with an effect. */
+  readonly usual: Kind | undefined;
+  /** Whether there are several calls with an effect, and no two got the same kind. */
+  readonly areAllDifferent: boolean;
+  /** The calls without an effect whose kind of answer may be an error. */
+  readonly calls: readonly Call[];
+}
+
+function compareAnswers<Kind>(withoutEffect: readonly Call[], withEffect: readonly Call[], kindOf: (call: Call) => Kind): Comparison<Kind> {
+  const effective = acknowledgedBy(withEffect, kindOf);
+  const countOf = (kind: Kind): number => effective.get(kind)?.length ?? 0;
+  const [usual] = [...effective.keys()].sort((a, b) => countOf(b) - countOf(a));
+  if (usual === undefined) return { usual, areAllDifferent: false, calls: [] };
+  const unclear = [...acknowledgedBy(withoutEffect, kindOf)].filter(
+    ([kind, calls]) => kind !== usual && countOf(kind) < SUCCESS_SHARE * (countOf(kind) + calls.length),
+  );
+  return { usual, areAllDifferent: effective.size > 1 && countOf(usual) === 1, calls: unclear.flatMap(([, calls]) => calls) };
+}
+
+function acknowledgedBy<Kind>(calls: readonly Call[], kindOf: (call: Call) => Kind): Map<Kind, Call[]> {
+  const groups = new Map<Kind, Call[]>();
+  for (const call of calls) if (call.completion?.type === 'ok') addTo(groups, kindOf(call), call);
   return groups;
 }
 
@@ -68,4 +103,11 @@ function writtenButNotFound(withoutEffect: readonly Call[]): UnclearCalls | unde
   if (steps === undefined) return undefined;
   const advice = 'if the write promises the effect, end the action with it; if not, list that status under `refused`';
   return { calls, doubt: `lacks the effects of calls whose write was acknowledged, but then not found (${steps}): ${advice}` };
+}
+
+function refusedAfterRead(withEffect: readonly Call[]): UnclearCalls | undefined {
+  const calls = withEffect.filter(({ completion }) => completion?.type === 'fail' && completion.detail?.followsRead === true);
+  if (calls.length === 0) return undefined;
+  const advice = 'if that GET writes, do not list the later answer under `refused`; if not, leave the GET out';
+  return { calls, doubt: `shows effects of calls that were refused after a GET with their {id}: ${advice}` };
 }

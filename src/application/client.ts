@@ -97,9 +97,12 @@ export function createClient({ actions, invariants, targets, mistakeAt }: Calls,
     const call = new ActionCall(f, action, node, values, { clock, mistakes, signal, firstShapes, sessionOf });
     const detailOf = (more: CallDetail = {}): { detail?: CallDetail } => {
       const detail = {
-        ...((action.steps !== undefined || call.log.length > 1 || call.hasOtherShape) && { steps: [...call.log] }),
+        ...((action.steps !== undefined || call.log.length > 1 || call.shapes.length > 0) && { steps: [...call.log] }),
         ...(stepsOf(action).some(({ retry = 0 }) => retry > 0) && { retried: call.retriedCount }),
         ...(call.redirects.length > 0 && { redirects: [...call.redirects] }),
+        ...(call.shapes.length > 0 && { shapes: [...call.shapes] }),
+        ...(call.variants.size > 0 && { variants: Object.fromEntries(call.variants) }),
+        ...(call.followsRead && { followsRead: true as const }),
         ...more,
       };
       return Object.keys(detail).length === 0 ? {} : { detail };

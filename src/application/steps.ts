@@ -19,9 +19,10 @@ import type { ActionDefinition, CallValues, StepDefinition } from '../system/ind
 import { type Answer, CallFailure, codeIn, isDefinite, isMistake } from './calls.ts';
 import type { Mistakes } from './mistakes.ts';
 import { fillPath, matchesOf } from './paths.ts';
-import { bytesOf, isSameLocation, type Origin } from './requests.ts';
+import { bytesOf, isSameLocation, type Origin, urlOf } from './requests.ts';
 import { expectedLocationOf, isLocation, onlyMatchOf, pathOf, type Session, showAnswer } from './sessions.ts';
 import { fill, fillJson, namesIn } from './templates.ts';
+import { fieldsOf, fieldsOfLocation, storableName, Variants } from './variants.ts';
 
 /** The share of the steps with `retry` whose second attempt does not wait for the first, like a double click. */
 const OVERLAP_SHARE = 0.25;
@@ -37,9 +38,14 @@ export interface ActionContext {
   readonly clock: Clock;
   readonly mistakes: Mistakes;
   readonly signal: AbortSignal;
-  /** The shape of the first answer that each step got in this run. */
-  readonly firstShapes: Map<StepDefinition, string>;
+  /** The shape of the first answer that each step got in this run, and the values of its answers. */
+  readonly firstShapes: Map<StepDefinition, SeenAnswers>;
   sessionOf(service: string): Session;
+}
+
+interface SeenAnswers {
+  shape?: string;
+  readonly variants: Variants;
 }
 
 /** One entry of `expect`. `path` is its place in the description. */
@@ -59,10 +65,11 @@ export class ActionCall {
   readonly log: string[] = [];
   /** The steps that were acknowledged after an attempt with an unknown outcome. */
   retriedCount = 0;
-  /** Whether the log names the shape of an answer. */
-  hasOtherShape = false;
   /** See `CallDetail`. */
   isWritten = false;
+  followsRead = false;
+  readonly shapes: string[] = [];
+  readonly variants: Map<string, number> = new Map();
   readonly redirects: string[] = [];
   readonly #name: string;
   readonly #action: ActionDefinition;
@@ -73,6 +80,8 @@ export class ActionCall {
   /** The steps that were sent more than once before they were acknowledged. */
   readonly #repeated = new Set<StepDefinition>();
   #mayHaveEffect = false;
+  /** Whether a safe request has carried the id. HTTP does not prevent a service from storing it (RFC 9110, 9.2.1). */
+  #mayHaveStoredId = false;
 
   constructor(name: string, action: ActionDefinition, node: NodeId, values: CallValues, context: ActionContext) {
     [this.#name, this.#action, this.#node, this.#values, this.#context] = [name, action, node, { ...values }, context];
@@ -85,18 +94,48 @@ export class ActionCall {
       const at = ['actions', this.#name, ...(action.steps === undefined ? [] : ['steps', i])];
       const session = this.#context.sessionOf(step.service ?? action.service);
       const answer = await this.#attempts(step, i, session).catch((error: unknown) => Promise.reject(this.#ofAction(error)));
-      this.#mayHaveEffect ||= !isSafe(step);
+      this.#noteCarriedOut(step);
       this.isWritten =
         this.#mayHaveEffect &&
         stepsOf(action)
           .slice(i + 1)
           .every(isSafe);
       this.#noteRedirect(step, answer);
+      this.#noteVariants(step, i, answer);
       this.#expect(step, answer, at, session);
       const { values, origins } = session.capture(step, answer, at);
       Object.assign(this.#values, values);
       Object.assign(this.#origins, origins);
     }
+  }
+
+  #noteCarriedOut(step: StepDefinition): void {
+    if (isSafe(step)) this.#mayHaveStoredId ||= namesIn([step.request, step.headers, step.body, step.form]).includes('id');
+    else this.#mayHaveEffect = true;
+  }
+
+  #noteVariants(step: StepDefinition, index: number, { status, json, headers, path }: Answer): void {
+    if (status === undefined || readsBody(step) || expectedLocationOf(step) !== undefined) return;
+    const location = status < 300 ? null : urlOf(headers?.['location']?.[0] ?? '', path);
+    const fields = location === null ? fieldsOf(json, this.#values) : fieldsOfLocation(location, this.#values);
+    const place = this.#action.steps === undefined ? '' : ` in step ${index + 1}`;
+    for (const [name, variant] of this.#seenOf(step).variants.numbersOf(fields)) this.variants.set(name + place, variant);
+  }
+
+  /** The status, with the shape of the answer if that differs from the first one. */
+  #noteShape(step: StepDefinition, answer: Answer): string | number {
+    if (answer.status === undefined || readsBody(step)) return answer.status ?? 'ok';
+    const shape = shapeOf(answer);
+    const seen = this.#seenOf(step);
+    seen.shape ??= shape;
+    if (shape === seen.shape) return answer.status;
+    const shown = `${answer.status} with ${shape}`;
+    this.shapes.push(shown);
+    return shown;
+  }
+
+  #seenOf(step: StepDefinition): SeenAnswers {
+    return getOrInsert(this.#context.firstShapes, step, () => ({ variants: new Variants() }));
   }
 
   #noteRedirect(step: StepDefinition, { status = 0, headers, path }: Answer): void {
@@ -108,8 +147,12 @@ export class ActionCall {
 
   /** A step that is refused does not undo the steps before it. */
   #ofAction(error: unknown): unknown {
-    if (!(error instanceof CallFailure) || !this.#mayHaveEffect || !isDefinite(error.error)) return error;
-    return new CallFailure(['rejected', 'rolled-back'].includes(error.error) ? 'rejected-midway' : 'interrupted', error.message);
+    if (!(error instanceof CallFailure) || !isDefinite(error.error)) return error;
+    const isRejected = ['rejected', 'rolled-back'].includes(error.error);
+    if (this.#mayHaveEffect) return new CallFailure(isRejected ? 'rejected-midway' : 'interrupted', error.message);
+    if (this.#mayHaveStoredId && !isRejected) return new CallFailure('interrupted', error.message);
+    this.followsRead = this.#mayHaveStoredId;
+    return error;
   }
 
   /**
@@ -172,17 +215,14 @@ export class ActionCall {
         signal: this.#context.signal,
         origins: this.#origins,
       });
-      const shape = shapeOf(answer, step);
-      const isOther = shape !== undefined && shape !== getOrInsert(this.#context.firstShapes, step, () => shape);
-      this.hasOtherShape ||= isOther;
-      note(isOther ? `${answer.status} with ${shape}` : (answer.status ?? 'ok'));
+      note(this.#noteShape(step, answer));
       return answer;
     } catch (cause) {
       const failure = this.#failureOf(cause, step);
       const { answer, error } = failure;
       note(answer?.status ?? error);
       if (answer?.status !== undefined && answer.status === step.expect?.['status']) return answer;
-      this.#mayHaveEffect ||= !isSafe(step) && !isDefinite(error);
+      if (!isDefinite(error)) this.#noteCarriedOut(step);
       // A step for another service has not chosen its node, so it looks for the one that leads.
       const next = session.target.nodes[session.target.nodes.indexOf(node) + 1];
       if (error === 'not-leader' && next !== undefined && !session.target.nodes.includes(this.#node))
@@ -269,19 +309,18 @@ function titleOf({ request, sql, redis, command, exec }: StepDefinition): string
   return typeof first === 'string' ? first.slice(0, 60) : 'call';
 }
 
-/**
- * What tells a success from an error if both come with a 2xx: the names of the fields, truth values, and a short status. Other values may be
- * secrets. Undefined if the step itself says what the body of a success has.
- */
-function shapeOf({ status, json, isEmpty }: Answer, { expect = {}, capture = {} }: StepDefinition): string | undefined {
-  const readsBody = [...Object.keys(expect), ...Object.values(capture)].some((source) => source.startsWith('$'));
-  if (status === undefined || readsBody) return undefined;
+/** Whether the step itself says what the body of a success has. */
+function readsBody({ expect = {}, capture = {} }: StepDefinition): boolean {
+  return [...Object.keys(expect), ...Object.values(capture)].some((source) => source.startsWith('$'));
+}
+
+/** The names of an answer's fields, and its truth values. Other values may be secrets. */
+function shapeOf({ json, isEmpty }: Answer): string {
   if (isEmpty === true) return 'no body';
-  if (!isJsonObject(json)) return /^[a-z]{1,7}$/i.exec(String(json).trim())?.[0] ?? 'a body';
+  if (!isJsonObject(json)) return 'a body';
   const fields = Object.entries(json).flatMap(([name, value]) => {
-    if (value === null || !/^[a-z_]+$/i.test(name)) return [];
-    const isStatus = /^(?:status|code|result)$/i.test(name) && /^(?:[a-z]{1,7}|-?\d{1,3})$/i.test(String(value));
-    return isStatus || typeof value === 'boolean' ? `${name}=${value}` : name;
+    if (value === null || !storableName.test(name)) return [];
+    return typeof value === 'boolean' ? `${name}=${value}` : name;
   });
   return `{${fields.sort().join(', ')}}`;
 }

@@ -44,11 +44,20 @@ export type CallDetail = {
   readonly isWritten?: true;
   /** The paths to which acknowledged steps were redirected, unless they expect a path. `*` stands for each segment with a digit. */
   readonly redirects?: readonly string[];
+  /** The shapes of answers that differ from the first one of their step, like `200 with {error, ok=false}`. */
+  readonly shapes?: readonly string[];
+  /** By field of the answers: the number of its value, in the order in which the run saw them. Left out if it is 0. */
+  readonly variants?: Readonly<Record<string, number>>;
+  /** The call was refused after a GET, HEAD or OPTIONS with its id may have been carried out. */
+  readonly followsRead?: true;
   /** Why an answer was wrong. */
   readonly violation?: string;
   /** The message of an assertion that has failed. */
   readonly assertion?: string;
 };
+
+/** In the `variants` of a call, this number stands for all further values. */
+export const VARIANTS_MAX = 16;
 
 /**
  * All client errors. `definite`: the attempt certainly had no effect. `retry`: another attempt of the same operation makes sense. An
