@@ -7,6 +7,8 @@ import type { Call } from './application-record.ts';
 
 /** An answer means success if this share of the calls that got it had an effect. An error may have one too, after a lost reply. */
 const SUCCESS_SHARE = 0.9;
+/** At most this many of the first successes are compared with the last ones. */
+const SAMPLE_MAX = 8;
 const DESCRIBE_REDIRECT = 'give `expect` the `header Location` that acknowledges the request';
 const DESCRIBE_SUCCESS = '`capture` a field that only a success has, or `expect` one that every answer must have';
 
@@ -59,11 +61,15 @@ function shapeOf({ completion }: Call): string {
   return [...new Set(shapes ?? steps.flatMap((step) => /: (\d+ with [^:]*)$/.exec(step)?.[1] ?? []))].join('; ');
 }
 
-/** A field can tell successes from errors only if successes repeat its value, unlike an id or a time. */
+/** A field can tell successes from errors only if the last successes repeat a value of the first, unlike an id, a pid or a time. */
 function withOtherValue(field: string, withoutEffect: readonly Call[], withEffect: readonly Call[]): UnclearCalls | undefined {
   const variantOf = ({ completion }: Call): number => completion?.detail?.variants?.[field] ?? 0;
-  const { usual, areAllDifferent, calls } = compareAnswers(withoutEffect, withEffect, variantOf);
-  if (calls.length === 0 || usual === VARIANTS_MAX || areAllDifferent) return undefined;
+  const { usual, calls } = compareAnswers(withoutEffect, withEffect, variantOf);
+  const successes = withEffect.filter(({ completion }) => completion?.type === 'ok');
+  const variants = successes.sort((a, b) => a.invocation.index - b.invocation.index).map(variantOf);
+  const sampleSize = Math.min(SAMPLE_MAX, Math.ceil(variants.length / 4));
+  const isSteady = variants.slice(0, sampleSize).some((variant) => variants.slice(-sampleSize).includes(variant));
+  if (calls.length === 0 || usual === VARIANTS_MAX || !isSteady) return undefined;
   const advice = calls[0]?.completion?.detail?.redirects === undefined ? DESCRIBE_SUCCESS : DESCRIBE_REDIRECT;
   return { calls, doubt: `lacks the effects of calls whose answer was unlike that of most calls with an effect at ${field}: ${advice}` };
 }
@@ -71,8 +77,6 @@ function withOtherValue(field: string, withoutEffect: readonly Call[], withEffec
 interface Comparison<Kind> {
   /** The most frequent kind of answer among the calls with an effect. */
   readonly usual: Kind | undefined;
-  /** Whether there are several calls with an effect, and no two got the same kind. */
-  readonly areAllDifferent: boolean;
   /** The calls without an effect whose kind of answer may be an error. */
   readonly calls: readonly Call[];
 }
@@ -81,11 +85,11 @@ function compareAnswers<Kind>(withoutEffect: readonly Call[], withEffect: readon
   const effective = acknowledgedBy(withEffect, kindOf);
   const countOf = (kind: Kind): number => effective.get(kind)?.length ?? 0;
   const [usual] = [...effective.keys()].sort((a, b) => countOf(b) - countOf(a));
-  if (usual === undefined) return { usual, areAllDifferent: false, calls: [] };
+  if (usual === undefined) return { usual, calls: [] };
   const unclear = [...acknowledgedBy(withoutEffect, kindOf)].filter(
     ([kind, calls]) => kind !== usual && countOf(kind) < SUCCESS_SHARE * (countOf(kind) + calls.length),
   );
-  return { usual, areAllDifferent: effective.size > 1 && countOf(usual) === 1, calls: unclear.flatMap(([, calls]) => calls) };
+  return { usual, calls: unclear.flatMap(([, calls]) => calls) };
 }
 
 function acknowledgedBy<Kind>(calls: readonly Call[], kindOf: (call: Call) => Kind): Map<Kind, Call[]> {

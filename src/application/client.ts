@@ -36,7 +36,7 @@ export interface Calls {
 interface Shared {
   readonly mistakes: Mistakes;
   readonly queries: Map<Invariant['f'], Query>;
-  readonly firstShapes: ActionContext['firstShapes'];
+  readonly seenAnswers: ActionContext['seenAnswers'];
 }
 
 /** By the `state` of a run. */
@@ -44,10 +44,10 @@ const sharedOfRun = new WeakMap<object, Shared>();
 
 export function createClient({ actions, invariants, targets, mistakeAt }: Calls, context: ClientContext): Client {
   const { clock, warn } = context;
-  const { mistakes, queries, firstShapes } = getOrInsert(sharedOfRun, context.state ?? context, () => ({
+  const { mistakes, queries, seenAnswers } = getOrInsert(sharedOfRun, context.state ?? context, () => ({
     mistakes: new Mistakes(mistakeAt),
     queries: new Map(),
-    firstShapes: new Map(),
+    seenAnswers: new Map(),
   }));
   const sessions = new Map<string, Session>();
   let current: AbortController | undefined;
@@ -94,7 +94,7 @@ export function createClient({ actions, invariants, targets, mistakeAt }: Calls,
 
   async function act(f: string, node: NodeId, values: CallValues, signal: AbortSignal): Promise<AttemptResult> {
     const action = actions[f] ?? { service: '' };
-    const call = new ActionCall(f, action, node, values, { clock, mistakes, signal, firstShapes, sessionOf });
+    const call = new ActionCall(f, action, node, values, { clock, mistakes, signal, seenAnswers, sessionOf });
     const detailOf = (more: CallDetail = {}): { detail?: CallDetail } => {
       const detail = {
         ...((action.steps !== undefined || call.log.length > 1 || call.shapes.length > 0) && { steps: [...call.log] }),

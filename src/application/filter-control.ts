@@ -20,6 +20,7 @@ export class FilterControl {
   readonly #proven = new Set<string>();
   /** Why each other part has failed. */
   readonly #doubts = new Map<string, string>();
+  readonly #inequalities = new Set<string>();
 
   constructor(path: string) {
     this.#path = path;
@@ -28,6 +29,11 @@ export class FilterControl {
   /** Why no answer so far could have matched, as the end of a sentence about the query. */
   get doubt(): string | undefined {
     return [...this.#doubts.values()][0];
+  }
+
+  /** Whether `!=` has only met different types. It then matches every row, however good. */
+  get matchesAnyValue(): boolean {
+    return [...this.#inequalities].some((part) => this.#doubts.has(part));
   }
 
   observe(answer: Json): void {
@@ -86,7 +92,9 @@ export class FilterControl {
     // `@.paid == false || @.paid == 0` allows for two types, so one of them is enough.
     const fields = operands.filter((operand) => !(operand instanceof FilterExpressionLiteral));
     const doubt = `compares ${left} with ${right} in \`${comparison}\`, so the values never mattered: compare two numbers or two texts`;
-    this.#note(`${isEquality ? 'equality' : 'order'} of ${fields.join()}`, isComparable, doubt);
+    const part = `${isEquality ? 'equality' : 'order'} of ${fields.join()}`;
+    if (comparison.operator === '!=') this.#inequalities.add(part);
+    this.#note(part, isComparable, doubt);
   }
 
   #operand(operand: Expression, row: Row): Kind | undefined {

@@ -88,6 +88,8 @@ export class Query {
       const answer = await ask({});
       const listed = this.#list(answer);
       const doubt = this.#doubtAboutFilter(answer);
+      const provesNothing = this.#invariant.kind !== 'once' && this.#filter?.matchesAnyValue === true;
+      if (doubt !== undefined && provesNothing) return { count: 0, rows: [], doubt };
       return doubt !== undefined && final !== null && listed.count === 0 ? { ...listed, doubt } : listed;
     }
     this.#control ??= await this.#askControl(ask);

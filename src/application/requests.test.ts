@@ -58,6 +58,18 @@ it.each([
 });
 
 it.each([
+  ['abc', '/abc'],
+  ['./abc', '/v1/abc'],
+])('follows %s from a body to %s', async (link, path) => {
+  const steps = [
+    { request: 'POST /v1/shorten', capture: { link: '$.link' } },
+    { request: 'GET {link}', expect: { '$.url': path } },
+  ];
+  const act = await serveAction({ steps }, ({ url }, response) => response.end(JSON.stringify({ link, url })));
+  expect(await act()).toMatchObject(ok);
+});
+
+it.each([
   ['http://127.0.0.1/rooms/done', ok],
   ['done', ok],
   ['/done', { error: 'redirected' }],

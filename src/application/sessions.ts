@@ -115,7 +115,12 @@ export class Session {
       }
       this.#mistakes.worked(path);
       captured.values[name] = value;
-      captured.origins[name] = { path: answer.path, bytes: isDecoded(source) ? undefined : this.#bytesAt(source, answer) };
+      // A bare name in a body, like the code of a short link, need not be a relative link.
+      const isFromRoot = source.startsWith('$') && !['.', '?'].includes(String(value).charAt(0));
+      captured.origins[name] = {
+        path: isFromRoot ? '/' : answer.path,
+        bytes: isDecoded(source) ? undefined : this.#bytesAt(source, answer),
+      };
       if (isDecoded(source)) this.#hide(String(value));
     }
     return captured;

@@ -39,7 +39,7 @@ export interface ActionContext {
   readonly mistakes: Mistakes;
   readonly signal: AbortSignal;
   /** The shape of the first answer that each step got in this run, and the values of its answers. */
-  readonly firstShapes: Map<StepDefinition, SeenAnswers>;
+  readonly seenAnswers: Map<StepDefinition, SeenAnswers>;
   sessionOf(service: string): Session;
 }
 
@@ -135,7 +135,7 @@ export class ActionCall {
   }
 
   #seenOf(step: StepDefinition): SeenAnswers {
-    return getOrInsert(this.#context.firstShapes, step, () => ({ variants: new Variants() }));
+    return getOrInsert(this.#context.seenAnswers, step, () => ({ variants: new Variants() }));
   }
 
   #noteRedirect(step: StepDefinition, { status = 0, headers, path }: Answer): void {

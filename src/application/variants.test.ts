@@ -7,14 +7,14 @@ const ids = Array.from({ length: 60 }, (_, i) => 7001 + i);
 const hasEffect = (id: number): boolean => id % 4 !== 1;
 
 /** Checks `once` for calls of which three in four have an effect. */
-async function judge(act: Awaited<ReturnType<typeof serveAction>>) {
+async function judge(act: Awaited<ReturnType<typeof serveAction>>, isKept = hasEffect) {
   const events: object[] = [];
   for (const id of ids) {
     const call = { process: 1, f: 'act', value: { id }, node: 'api-1' };
     const result = await act({ id });
     events.push({ ...call, type: 'invoke' }, { ...result, ...call, type: result.type === 'ok' ? 'ok' : 'fail' });
   }
-  const rows = ids.filter(hasEffect).map(String);
+  const rows = ids.filter(isKept).map(String);
   events.push({ process: 0, f: 'q', type: 'invoke', value: { waitedMs: 9000 } });
   events.push({ process: 0, f: 'q', type: 'ok', value: { count: rows.length, rows } });
   const workload = { invariants: [{ name: 'booked', f: 'q', kind: 'once', action: 'act', withinMs: 1000 }] };
@@ -57,4 +57,12 @@ it.each([
     response.writeHead(method === 'GET' || url === '/7002' ? 200 : 409).end(),
   );
   expect(await judge(act)).toMatchObject({ verdict });
+});
+
+it('does not take the second in which calls were lost for an error code', async () => {
+  const secondOf = (id: number): number => Math.floor(id / 10);
+  const act = await serveAction({ request: 'POST /{id}' }, ({ url = '' }, response) =>
+    response.end(JSON.stringify({ created: secondOf(Number(url.slice(1))) })),
+  );
+  expect(await judge(act, (id) => secondOf(id) !== 703)).toMatchObject({ verdict: 'invalid' });
 });

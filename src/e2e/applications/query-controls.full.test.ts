@@ -70,6 +70,7 @@ describe('a filter for bad rows', () => {
     ['does not pass the first page', { pageSize: 17, badFrom: 30 }, rated, calm, 2, /stopped growing at 17 rows/],
     ['does not pass the last page', { pageSize: 17, order: 'newest' }, rated, calm, 2, /stopped growing at 17 rows/],
     ['finds them in the whole list', { badFrom: 30 }, rated, calm, 1, /Broken invariant/],
+    ['blames no row for its type', {}, { always: get('/entries', "$[?@.stars != '1']") }, calm, 2, /compares a number with a text/],
     ['passes a whole list that lags', { everyMs: 3000 }, rated, calm, 0, /PASS/],
     ['passes a list that a restart empties', { startsEmpty: true }, rated, kill, 0, /PASS/],
   ])('%s', expectVerdict);
