@@ -19,8 +19,8 @@ export type FileCall = (typeof fileCalls)[number];
 
 /** Paths are relative to the data folder, which itself is `.`. */
 export type FileOperation = {
-  /** Only a record of `faultline crash` has `sync`, which is also `syncfs`, and `wait`: seconds without an operation, and then a line. */
-  readonly call: FileCall | 'sync' | 'wait';
+  /** Only a record of `faultline crash` has `sync`, `syncfs` and `wait`: seconds without an operation, and then a line. */
+  readonly call: FileCall | 'sync' | 'syncfs' | 'wait';
   /** For `rename`, the new name. */
   readonly file: string;
   /** The old name of a renamed file. */

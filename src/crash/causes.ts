@@ -46,7 +46,7 @@ export class Causes {
     this.#options = options;
     this.#checker = options.checker;
     this.#synced = new Set(
-      options.checker.record.operations.flatMap(({ call, file }) => (call.endsWith('sync') ? patternOfFile(file) : [])),
+      options.checker.record.operations.flatMap(({ call, file }) => (call.includes('sync') ? patternOfFile(file) : [])),
     );
   }
 

@@ -3,8 +3,9 @@
 # Arguments: NUMBERS JOB ARGUMENT... NUMBERS is `name=number` for each call, with commas between them.
 
 my %number = map { split /=/ } split /,/, shift;
+my %name_of = reverse %number;
 my $job = shift;
-my ($AT_FDCWD, $AT_SYMLINK_NOFOLLOW, $S_IFSOCK) = (-100, 0x100, 0140000);
+my ($AT_FDCWD, $AT_SYMLINK_NOFOLLOW, $S_IFSOCK, $EBADF) = (-100, 0x100, 0140000, 9);
 
 sub call {
   my ($name, @arguments) = @_;
@@ -44,7 +45,7 @@ if ($job eq 'filter') {
   my ($filter, $own, $xattr) = splice @ARGV, 0, 3;
   my ($bpf, @disks) = pack 'H*', $filter;
   while ((my $disk = shift) ne '--') { push @disks, $disk }
-  my ($SET_MODE_FILTER, $SPEC_ALLOW, $NEW_LISTENER, $RECEIVE, $SEND, $EBADF) = (1, 4, 8, 0xc0502100, 0xc0182101, 9);
+  my ($SET_MODE_FILTER, $SPEC_ALLOW, $NEW_LISTENER, $RECEIVE, $SEND) = (1, 4, 8, 0xc0502100, 0xc0182101);
   my $program = pack 'S x6 P', length($bpf) / 8, $bpf;
   my $fd = syscall($number{seccomp}, $SET_MODE_FILTER, $SPEC_ALLOW | (@disks ? $NEW_LISTENER : 0), $program);
   die "seccomp: $!\n" if $fd < 0;
@@ -55,14 +56,31 @@ if ($job eq 'filter') {
   while (1) {
     my $notice = "\0" x 80;
     next if syscall($number{ioctl}, $fd, $RECEIVE, $notice) < 0;
-    my ($id, $pid, $call, $descriptor) = unpack 'Q L x4 l x12 l', $notice;
-    my ($device) = $call == $number{syncfs} ? stat "/proc/$pid/fd/$descriptor" : ();
-    for my $disk (grep { $call == $number{sync} || (stat)[0] == $device } @disks) {
-      # The kernel first sends the dirty pages of mappings.
-      syscall($number{syncfs}, fileno FOLDER, 0 + $own) if open FOLDER, '<', $disk;
-      syscall($number{removexattr}, $disk, $xattr);
-    }
-    my $answer = pack 'Q q l L', $id, 0, $call == $number{syncfs} && !defined $device ? -$EBADF : 0, 0;
+    my ($id, $pid, $call, @arguments) = unpack 'Q L x4 l x12 Q4', $notice;
+    my $error = report_sync($name_of{$call}, $pid, $arguments[0], $own, $xattr, @disks);
+    my $answer = pack 'Q q l L', $id, 0, -$error, 0;
     syscall($number{ioctl}, $fd, $SEND, $answer);
   }
+}
+
+# Returns the error number of the call, or 0. Only `syncfs` can fail.
+sub report_sync {
+  my ($name, $pid, $descriptor, $own, $xattr, @disks) = @_;
+  if ($name eq 'syncfs') {
+    my ($device) = stat path_of_descriptor($pid, $descriptor) or return $EBADF;
+    @disks = grep { (stat)[0] == $device } @disks;
+  }
+  for my $disk (@disks) {
+    # The kernel first sends the dirty pages of mappings.
+    syscall($number{syncfs}, fileno FOLDER, 0 + $own) if open FOLDER, '<', $disk;
+    my $attribute = "$xattr$name";
+    return 0 + $! if syscall($number{removexattr}, $disk, $attribute) < 0 && $name eq 'syncfs';
+  }
+  return 0;
+}
+
+sub path_of_descriptor {
+  my ($pid, $register) = @_;
+  my $descriptor = unpack 'l', pack 'Q', $register;
+  return $descriptor == $AT_FDCWD ? "/proc/$pid/cwd" : "/proc/$pid/fd/$descriptor";
 }

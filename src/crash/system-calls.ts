@@ -1,7 +1,7 @@
 /** What a crash search needs of the kernel beyond Node: a seccomp filter, sockets, exact times and extended attributes. Perl makes these calls. */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { type Inode, SYNC_XATTR } from '../cluster/fuse/index.ts';
+import { type Inode, SYNC_XATTR_PREFIX } from '../cluster/fuse/index.ts';
 import { auditArchitecture, encodeFilter, findTool, pathOf, toolFailed } from '../cluster/namespaces/index.ts';
 
 /** The kernel's numbers on x86-64 and on 64-bit Arm. */
@@ -65,7 +65,7 @@ export function filterCommand(disks: readonly string[], refusesChown: boolean): 
     ...(refusesChown ? ofChowns : []),
     result(ALLOW),
   ]);
-  return [...perlCommand('filter'), filter.toString('hex'), `${OWN_CALL}`, SYNC_XATTR, ...disks, '--'];
+  return [...perlCommand('filter'), filter.toString('hex'), `${OWN_CALL}`, SYNC_XATTR_PREFIX, ...disks, '--'];
 }
 
 /** A call, the path of its file, and its other arguments. */

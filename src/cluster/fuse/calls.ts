@@ -32,8 +32,8 @@ export type VolumeCall =
   | { readonly type: 'attributes'; readonly inode: number; readonly attributes: Attributes }
   /** `range`: of the write with `O_SYNC` or `O_DSYNC` that has asked for this. */
   | { readonly type: 'fsync' | 'fdatasync'; readonly inode: number; readonly range?: Range | undefined }
-  /** `sync` is also `syncfs`, and names the root. */
-  | { readonly type: 'sync' | 'failed-sync' | 'close'; readonly inode: number };
+  /** `sync` and `syncfs` name the root. */
+  | { readonly type: 'sync' | 'syncfs' | 'failed-sync' | 'close'; readonly inode: number };
 
 /** Returns the inode that the call has created or changed; for a removal or a rename, the directory. `atMs`: since 1970. */
 export function applyCall(volume: Volume, call: VolumeCall, atMs: Ms): Inode {
@@ -74,6 +74,7 @@ export function applyCall(volume: Volume, call: VolumeCall, atMs: Ms): Inode {
       volume.sync(inode, volume.mark(inode, call.type === 'fdatasync', call.range));
       break;
     case 'sync':
+    case 'syncfs':
       volume.syncAll();
       break;
     case 'failed-sync':
@@ -112,6 +113,7 @@ export function operationOf(volume: Volume, call: VolumeCall): FileOperation | u
     case 'fsync':
     case 'fdatasync':
     case 'sync':
+    case 'syncfs':
       return { call: call.type, file };
     default:
       return undefined;

@@ -10,4 +10,4 @@ export { canMountFuse } from './mount.ts';
 export { RECORDED_BYTES_MAX, RECORDED_OPERATIONS_MAX, type RecordedCall } from './recording.ts';
 export { SECTOR_BYTES, Volume } from './volume.ts';
 export type { NodeChange, Watch } from './watches.ts';
-export { SYNC_XATTR } from './xattrs.ts';
+export { SYNC_XATTR_PREFIX } from './xattrs.ts';

@@ -34,7 +34,7 @@ import {
 import type { Quiescence } from './quiescence.ts';
 import { INODES_MAX, NAME_BYTES_MAX, type Volume } from './volume.ts';
 import type { WatchedDisk } from './watches.ts';
-import { changeXattrs, readXattrs, SYNC_XATTR } from './xattrs.ts';
+import { changeXattrs, readXattrs, SYNC_XATTR_PREFIX } from './xattrs.ts';
 
 const { S_IFDIR, S_IFLNK, O_DIRECT, O_DSYNC } = constants;
 const setFlags = { mode: 1, uid: 2, gid: 4, size: 8, accessed: 16, modified: 32 } as const;
@@ -239,8 +239,7 @@ export class Session {
         return [readXattrs(inode, request)];
       case opcodes.setxattr:
       case opcodes.removexattr:
-        if (request.opcode === opcodes.removexattr && nameAt(0).name === SYNC_XATTR) this.#apply({ type: 'sync', inode: inode.number });
-        else this.#apply({ type: 'attributes', inode: inode.number, attributes: { xattrs: changeXattrs(inode, request) } });
+        this.#changeXattr(inode, request);
         return [];
       default:
         // The kernel does not ask again. It does the work itself, as for `lseek` and `copy_file_range`.
@@ -277,6 +276,28 @@ export class Session {
     return this.#apply({ type: 'create', ...(at && { at }), mode, owner: { uid, gid }, target });
   }
 
+  #changeXattr(inode: Inode, request: Request): void {
+    const [removed] = request.opcode === opcodes.removexattr ? request.names(0) : [];
+    if (removed === `${SYNC_XATTR_PREFIX}sync`) this.#syncAll({ type: 'sync', inode: inode.number });
+    else if (removed === `${SYNC_XATTR_PREFIX}syncfs`) this.#syncAll({ type: 'syncfs', inode: inode.number });
+    else this.#apply({ type: 'attributes', inode: inode.number, attributes: { xattrs: changeXattrs(inode, request) } });
+  }
+
+  #syncAll(call: VolumeCall): void {
+    const { operation, error } = this.#admit(call);
+    if (this.#watchers.watched.isRefusing) refuse('EIO');
+    if (error !== undefined) {
+      for (const file of this.#volume.unsyncedFiles) this.#failSync(file);
+      refuse(error);
+    }
+    this.#carryOut(call, operation);
+  }
+
+  #failSync(inode: Inode): void {
+    this.#disk.failSync(inode);
+    this.#watchers.carriedOut({ type: 'failed-sync', inode: inode.number }, undefined, Date.now());
+  }
+
   #sync(inode: Inode, request: Request): undefined {
     const { unique, thread } = request;
     const [handle, isDataOnly] = [request.u64(0), (request.u32(8) & SYNC_DATA_ONLY) !== 0];
@@ -286,10 +307,7 @@ export class Session {
     const { operation, error } = this.#admit(call);
     this.#syncWrites.delete(thread);
     if (this.#watchers.watched.isRefusing) refuse('EIO');
-    if (error !== undefined) {
-      this.#disk.failSync(inode);
-      this.#watchers.carriedOut({ type: 'failed-sync', inode: inode.number }, undefined, Date.now());
-    }
+    if (error !== undefined) this.#failSync(inode);
     this.#disk.sync(unique, inode, handle, this.#volume.mark(inode, isDataOnly, range), (failure) => {
       if (failure === undefined) this.#watchers.carriedOut(call, operation, Date.now());
       this.#send(encodeReply(unique, failure === undefined ? 0 : -system.errno[failure], []));

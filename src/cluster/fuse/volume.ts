@@ -125,6 +125,10 @@ export class Volume {
     return this.#undoBytes;
   }
 
+  get unsyncedFiles(): Inode[] {
+    return [...this.#dirty.keys()];
+  }
+
   /** The order of the changes of names. */
   get names(): Pick<NameJournal<unknown>, 'mark' | 'keepAtMost' | 'lose'> {
     return this.#names;

@@ -2,8 +2,8 @@
 import { type Inode, refuse } from './inode.ts';
 import { encodeWritten, opcodes, type Request } from './protocol.ts';
 
-/** Linux does not pass `sync` and `syncfs` to a FUSE disk. Whoever sees such a call removes this attribute of the root instead. */
-export const SYNC_XATTR = 'user.faultline.sync';
+/** Linux does not pass `sync` and `syncfs` to a FUSE disk. Their observer removes the root's attribute with this prefix and the call's name. */
+export const SYNC_XATTR_PREFIX = 'user.faultline.';
 const setFlags = { create: 1, replace: 2 } as const;
 
 /** Answers `getxattr` and `listxattr`. A request without room asks for the size. */

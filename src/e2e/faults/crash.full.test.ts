@@ -122,6 +122,16 @@ describe.skipIf(missing !== undefined).concurrent('faultline crash', () => {
     expect(await shell(run('sync -f /proc'), check)).toMatchObject({ code: 1 });
   });
 
+  it.each([
+    ['sync -f . || exit', []],
+    ['sync', []],
+    ['sync -f . || sync', ['unhandled-io-error io-error']],
+  ])('lets syncfs fail, but not sync, which reports no error: %s', async (sync, rules) => {
+    const run = `cd {dir}; echo x >gone && rm gone && echo x >a || exit; ${sync}; echo done`;
+    const result = await shell(run, '! read -r line || grep x {dir}/a', '--nemesis', 'io-error');
+    expect(result, result.stderr).toMatchObject({ code: rules.length, rules });
+  });
+
   it('has a point before a sync, and one right after a line', async () => {
     const replaced = await shell('cd {dir}; echo x >new; mv new a; sync; echo done', 'cd {dir}; grep x a', '--set-up', 'echo xx >{dir}/a');
     expect(replaced, replaced.stderr).toMatchObject({ code: 1, rules: ['missing-fsync power-cut'] });
