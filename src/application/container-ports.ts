@@ -2,7 +2,7 @@
  * Chooses the port for which the first start of a service with an address of its own waits, if any. No run can observe that a port will
  * never open, so this follows from the description. `NodeContainers` then observes which ports are really opened and dialled.
  */
-import type { DeclaredPorts, ServiceLife } from '../core/index.ts';
+import { type DeclaredPorts, type ServiceLife, withNetworks } from '../core/index.ts';
 import type { Image } from '../images/index.ts';
 import type { CallDefinition, ServiceDefinition } from '../system/index.ts';
 import { namesIn, wordsOf } from './templates.ts';
@@ -78,7 +78,8 @@ function addressesIn(settings: readonly unknown[]): { readonly host: string | un
 }
 
 function hostsOf({ name, service }: Member): readonly string[] {
-  return service.aliases ?? [name];
+  const { aliases = [name], naming } = service;
+  return withNetworks([...aliases, ...(naming?.containers ?? [])], naming);
 }
 
 /** Whether the port of the image belongs to another service, which runs another command. Options alone make no other command. */

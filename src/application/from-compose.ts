@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type ComposeService, composeFilesAt, readCompose } from '../compose/index.ts';
-import { defined, type Mount, mapValues, orUndefined, type Systems } from '../core/index.ts';
+import { defined, type Mount, mapValues, orUndefined, type Systems, withNetworks } from '../core/index.ts';
 import { reservedNames } from '../suite/index.ts';
 import type { ActionDefinition, ApplicationDefinition, CallDefinition, InvariantDefinition, ServiceDefinition } from '../system/index.ts';
 import { mountsIn } from './compose-mounts.ts';
@@ -121,6 +121,7 @@ function describe(name: string, project: Project, changes: ServiceDefinition): S
   const awaited = Object.values(project).flatMap(({ dependsOn }) => dependsOn[name] ?? []);
   const common = defined({
     aliases,
+    naming: service.naming,
     hostname,
     address,
     restart,
@@ -174,8 +175,9 @@ function needsOf(project: Project, isQueriedFor: (name: string, other: string) =
   return needs;
 }
 
-function dials({ environment, command = [], entrypoint = [] }: ComposeService, { aliases }: ComposeService): boolean {
-  const host = `(?:${aliases.map((alias) => alias.replaceAll('.', '\\.')).join('|')})`;
+function dials({ environment, command = [], entrypoint = [] }: ComposeService, { aliases, naming }: ComposeService): boolean {
+  const names = withNetworks([...aliases, ...naming.containers], naming);
+  const host = `(?:${names.map((name) => name.replaceAll('.', '\\.')).join('|')})`;
   const address = new RegExp(`(?<![\\w.-])${host}:\\d|(?:@|//)${host}(?:[/?]|$)|^\\S*(?:HOST|ADDR|SERVER)\\w*=${host}$`, 'i');
   return [...Object.entries(environment).map((pair) => pair.join('=')), ...entrypoint, ...command].some((text) => address.test(text));
 }

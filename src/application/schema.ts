@@ -66,6 +66,7 @@ const derivedKeys = [
   'buildContext',
   'ending',
   'life',
+  'naming',
   'variables',
 ];
 const keysOfServices = new Set([...Object.keys(serviceKeys(false)), ...derivedKeys]);

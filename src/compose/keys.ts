@@ -24,7 +24,7 @@ export const keys: Readonly<Record<Section, { readonly used?: string; readonly i
     ignored: 'priority gw_priority',
     refused: 'ipv6_address link_local_ips mac_address interface_name driver_opts',
   },
-  network: { ignored: 'name driver_opts ipam external internal enable_ipv4 enable_ipv6 attachable labels', refused: 'driver' },
+  network: { used: 'name external', ignored: 'driver_opts ipam internal enable_ipv4 enable_ipv6 attachable labels', refused: 'driver' },
   port: { used: 'target protocol', ignored: 'published host_ip mode name app_protocol' },
   dependency: { used: 'condition required', ignored: 'restart' },
   healthcheck: { used: 'test disable interval retries start_period', ignored: 'timeout start_interval' },

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { isIPv4 } from 'node:net';
 import { constants } from 'node:os';
-import { type ContainerEnding, defined, type Mount } from '../core/index.ts';
+import { type ContainerEnding, type ContainerNaming, defined, type Mount } from '../core/index.ts';
 import { splitCommand } from './command.ts';
 import type { Field } from './field.ts';
 import { variableIn } from './merge.ts';
@@ -33,6 +33,7 @@ export interface ComposeService extends ContainerEnding {
   readonly hostname?: string;
   /** The names by which others dial it: its own, `container_name`, `hostname`, network aliases, and aliases in the `links` of others. */
   readonly aliases: readonly string[];
+  readonly naming: ContainerNaming;
   /** Its fixed IPv4 address. */
   readonly address?: string;
   /** In the container: those of `ports` in order, then those of `expose`. */
@@ -55,14 +56,16 @@ export function serviceOf(name: string, service: Field, root: Field, project: st
   // A refused key such as `provider` may stand in place of the image.
   if ((buildContext ?? text('image')) === undefined && service.source.problems.length === 0)
     service.fail('expected "image" or "build", got neither');
-  const { aliases, address } = networksOf(service.at('networks'), root);
+  const { names: networks, aliases, address } = networksOf(service.at('networks'), root, project);
   const replicas = replicasOf(service);
   if ((replicas ?? 1) > 1 && (address ?? text('container_name')) !== undefined)
     service.fail(`expected one replica with "container_name" or "ipv4_address", got ${replicas}`);
+  const containers = Array.from({ length: replicas ?? 1 }, (_, i) => text('container_name') ?? `${project}-${name}-${i + 1}`);
   return {
     image: text('image') ?? `${project}-${name}`,
     environment: environmentOf(service),
     aliases: [name, ...[service.at('container_name'), service.at('hostname'), ...aliases].flatMap(hostNameOf)],
+    naming: { containers, networks },
     tcpPorts: [...new Set(['ports', 'expose'].flatMap((key) => service.at(key).items().flatMap(tcpPortsOf)))],
     mounts: mountsOf(service, root),
     ...defined({
@@ -96,18 +99,28 @@ function contextOf(build: Field): string | undefined {
   return /:\/\/|^git@|^github\.com\//.test(context) ? context : build.hostPath(context);
 }
 
-function networksOf(networks: Field, root: Field): { aliases: Field[]; address: string | undefined } {
+function networksOf(networks: Field, root: Field, project: string): { names: string[]; aliases: Field[]; address: string | undefined } {
   const attached = networks.isMap ? networks.entries() : networks.items().map((item) => [item.text(), item] as const);
+  const names: string[] = [];
   for (const [name, field] of attached.length > 0 ? attached : [['default', networks] as const]) {
     const network = (name === 'default' ? root.at('networks').at(name) : declared(field, root, 'networks', name)).checked('network');
     // The flag has no effect here, but Compose refuses a file in which it is empty.
     network.at('internal').given?.flag();
+    names.push(networkNameOf(name, network, project));
   }
   const options = networks.isMap ? attached.map(([, field]) => field.checked('attachment')) : [];
   const [address, second] = options.map((field) => field.at('ipv4_address')).filter((field) => field.optionalText() !== undefined);
   if (address !== undefined && !isIPv4(address.text())) address.expected('an IPv4 address');
   second?.refuse('a second "ipv4_address"');
-  return { aliases: options.flatMap((field) => field.at('aliases').items()), address: address?.text() };
+  return { names: names.sort(), aliases: options.flatMap((field) => field.at('aliases').items()), address: address?.text() };
+}
+
+function networkNameOf(key: string, network: Field, project: string): string {
+  const external = network.at('external');
+  const given = network.at('name').optionalText();
+  if (given !== undefined) return given;
+  if (external.isMap) return external.at('name').optionalText() ?? key;
+  return external.given?.flag() ? key : `${project}_${key}`;
 }
 
 function hostNameOf(field: Field): string[] {

@@ -14,6 +14,7 @@ type Definition = { name?: string; file?: string; environment?: string; content?
 interface Config {
   name: string;
   services: ByName<Service>;
+  networks?: ByName<{ name: string }>;
   volumes?: ByName<Definition>;
   secrets?: ByName<Definition>;
   configs?: ByName<Definition>;
@@ -106,6 +107,7 @@ function translate(name: string, service: Service, config: Config, variable: (na
     stopSignal: signal && (Object.entries(constants.signals).find(([, n]) => `${n}` === signal)?.[0] ?? signal.replace(/^(SIG)?/, 'SIG')),
     hostname: service.hostname,
     aliases: [...new Set([...aliases, ...links.map(([target, alias]) => target === name && alias)].filter(Boolean))].sort(),
+    naming: naming(name, service, config),
     address: networks.find((network) => network?.ipv4_address)?.ipv4_address,
     tcpPorts: [...new Set([...published, ...(service.expose ?? []).flatMap(exposed)])],
     dependsOn: Object.fromEntries(
@@ -120,6 +122,15 @@ function translate(name: string, service: Service, config: Config, variable: (na
     hasOpenInput: service.stdin_open || service.tty || undefined,
     replicas: service.deploy?.replicas ?? service.scale,
     mounts: mounts(service, config, variable),
+  };
+}
+
+function naming(name: string, service: Service, config: Config): unknown {
+  const length = service.deploy?.replicas ?? service.scale ?? 1;
+  const keys = Object.keys(service.networks ?? { default: null });
+  return {
+    containers: Array.from({ length }, (_, i) => service.container_name ?? `${config.name}-${name}-${i + 1}`),
+    networks: keys.map((key) => config.networks?.[key]?.name ?? `${config.name}_${key}`).sort(),
   };
 }
 

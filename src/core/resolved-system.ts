@@ -46,6 +46,7 @@ export interface ServiceLayout extends Omit<ServicePlan, 'name' | 'nodes'> {
   /** The nodes on whose disks its shared volumes are. */
   readonly sharedDisks?: readonly NodeId[];
   readonly life?: ServiceLife;
+  readonly naming?: ContainerNaming;
 }
 
 /** What a Compose file says about when a container ends. */
@@ -56,6 +57,20 @@ export interface ContainerEnding {
   readonly stopGraceMs?: number;
   /** Its standard input never ends. Shells and watchers exit when it does. */
   readonly hasOpenInput?: true;
+}
+
+/** The names that Compose gives to a service, besides its aliases. */
+export interface ContainerNaming {
+  /** One host name for each replica: `container_name`, or PROJECT-SERVICE-NUMBER. */
+  readonly containers: readonly string[];
+  /** Like PROJECT_default. Each host name also resolves with one of these as its domain. */
+  readonly networks: readonly string[];
+}
+
+/** These host names, alone and in the domain of each network. */
+export function withNetworks(names: readonly string[], naming: ContainerNaming | undefined): string[] {
+  const qualified = naming?.networks.flatMap((network) => names.map((name) => `${name}.${network}`)) ?? [];
+  return [...names, ...qualified];
 }
 
 /** What an image or a Compose file leaves open about a service, so that a run has to observe it. */

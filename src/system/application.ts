@@ -1,6 +1,7 @@
 /** The description of a system with services, as a YAML file or a module gives it. docs/reference/applications.md explains each field. */
 import type {
   ContainerEnding,
+  ContainerNaming,
   Json,
   JsonObject,
   Mount,
@@ -56,6 +57,7 @@ interface DerivedFields {
   readonly isBuilt?: boolean;
   readonly buildContext?: string;
   readonly ending?: ContainerEnding;
+  readonly naming?: ContainerNaming;
   readonly life?: ServiceLife;
   readonly variables?: readonly string[];
 }

@@ -10,7 +10,7 @@
 import { chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { addTo, type Listening, type NodeId, type ResolvedSystem, serviceOf } from '../../core/index.ts';
+import { addTo, type Listening, type NodeId, type ResolvedSystem, serviceOf, withNetworks } from '../../core/index.ts';
 import type { MachinesOptions, Wiring } from '../local/index.ts';
 import type { Addresses } from './addresses.ts';
 import { cutChains, followCuts } from './cuts.ts';
@@ -136,7 +136,8 @@ export function createNetwork(options: NetworkOptions, addresses: Addresses, tra
   };
 
   async function startResolver(): Promise<number> {
-    const names = { nodesByName: nodesByName(system, nodes), addressOf: (node: NodeId) => addresses.node(node), isRunning };
+    const namesByAddress = new Map(nodes.map((node) => [addresses.node(node), reverseNameOf(system, node)]));
+    const names = { nodesByName: nodesByName(system, nodes), addressOf: (node: NodeId) => addresses.node(node), namesByAddress, isRunning };
     const resolver = await openResolver(names, failed);
     undo.push(resolver.close);
     return resolver.port;
@@ -195,13 +196,31 @@ export function hostLines(system: ResolvedSystem, addresses: Addresses, containe
       !hasImage(system, container) ||
       byName.get(name.toLowerCase())?.length === 1 ||
       (node === container && name === hostnameOf(system, node));
-    return `${addresses.node(node)} ${namesOf(system, node).filter(isListed).join(' ')}\n`;
+    const names = namesOf(system, node).filter(isListed);
+    const line = (name: string): string => `${addresses.node(node)} ${name}\n`;
+    if (serviceOf(system, node).layout.naming === undefined) return line(names.join(' '));
+    // As under Docker, each name is its own canonical name. The first line answers reverse lookups.
+    const isOfOther = container !== undefined && container !== node;
+    return [...new Set(isOfOther ? [reverseNameOf(system, node), ...names] : names)].map(line).join('');
   });
   return `${lines.join('')}${addresses.router} faultline\n`;
 }
 
 function namesOf(system: ResolvedSystem, node: NodeId): string[] {
-  return [...new Set([hostnameOf(system, node), node, ...(serviceOf(system, node).nodes.aliases ?? [])])];
+  const { nodes, layout } = serviceOf(system, node);
+  const names = new Set([hostnameOf(system, node), node, containerNameOf(system, node), ...(nodes.aliases ?? [])]);
+  return withNetworks([...names], layout.naming);
+}
+
+function containerNameOf(system: ResolvedSystem, node: NodeId): string {
+  const { nodes = [], naming } = serviceOf(system, node).layout;
+  return naming?.containers[nodes.indexOf(node)] ?? node;
+}
+
+/** Docker answers a reverse lookup with CONTAINER.NETWORK. */
+function reverseNameOf(system: ResolvedSystem, node: NodeId): string {
+  const network = serviceOf(system, node).layout.naming?.networks[0];
+  return network === undefined ? hostnameOf(system, node) : `${containerNameOf(system, node)}.${network}`;
 }
 
 function nodesByName(system: ResolvedSystem, nodes: readonly NodeId[]): Map<string, NodeId[]> {

@@ -4,12 +4,13 @@
  */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { AUTHORITATIVE_ANSWER, decode, encode, type Question, RECURSION_AVAILABLE, RECURSION_DESIRED } from 'dns-packet';
+import { type Answer, AUTHORITATIVE_ANSWER, decode, encode, type Question, RECURSION_AVAILABLE, RECURSION_DESIRED } from 'dns-packet';
 import { type NodeId, orUndefined } from '../../core/index.ts';
 
 export const RESOLVER = '127.0.0.11';
 /** As in Docker's answers. */
 const TTL_SECONDS = 600;
+const REVERSE_DOMAIN = '.in-addr.arpa';
 const NAME_ERROR = 3;
 /** More addresses would not fit the 512 bytes of an answer over UDP. */
 const ANSWER_BYTES_MAX = 512;
@@ -17,6 +18,8 @@ const ANSWER_BYTES_MAX = 512;
 export interface Names {
   /** By a name in lower case. */
   readonly nodesByName: ReadonlyMap<string, readonly NodeId[]>;
+  /** The answers to reverse lookups. */
+  readonly namesByAddress: ReadonlyMap<string, string>;
   addressOf(node: NodeId): string;
   isRunning(node: NodeId): boolean;
 }
@@ -39,15 +42,27 @@ export async function openResolver(names: Names, failed: (error: unknown) => voi
   return { port: socket.address().port, close: () => socket.close() };
 
   function answerTo(id: number | undefined, question: Question): Buffer {
-    const name = question.name.toLowerCase();
-    const nodes = names.nodesByName.get(name);
-    const flags = AUTHORITATIVE_ANSWER | RECURSION_DESIRED | RECURSION_AVAILABLE | (nodes === undefined ? NAME_ERROR : 0);
-    const addresses = nodes !== undefined && question.type === 'A' ? inTurn(name, nodes).map(names.addressOf) : [];
-    const answers = addresses.map((data) => ({ type: 'A', name: question.name, ttl: TTL_SECONDS, data }) as const);
+    const records = recordsFor(question);
+    const flags = AUTHORITATIVE_ANSWER | RECURSION_DESIRED | RECURSION_AVAILABLE | (records === undefined ? NAME_ERROR : 0);
+    const answers = records ?? [];
     for (; ; answers.pop()) {
       const packet = encode({ type: 'response', id, flags, questions: [question], answers });
       if (packet.length <= ANSWER_BYTES_MAX || answers.length === 0) return packet;
     }
+  }
+
+  /** Undefined if the name does not exist. */
+  function recordsFor({ name, type }: Question): Answer[] | undefined {
+    const key = name.toLowerCase();
+    if (key.endsWith(REVERSE_DOMAIN)) {
+      const address = key.slice(0, -REVERSE_DOMAIN.length).split('.').reverse().join('.');
+      const data = names.namesByAddress.get(address);
+      if (data === undefined) return undefined;
+      return type === 'PTR' ? [{ type, name, ttl: TTL_SECONDS, data }] : [];
+    }
+    const nodes = names.nodesByName.get(key);
+    if (nodes === undefined) return undefined;
+    return type === 'A' ? inTurn(key, nodes).map((node) => ({ type, name, ttl: TTL_SECONDS, data: names.addressOf(node) })) : [];
   }
 
   /** Each answer begins with the next replica. Those that are down are left out, unless all are. */

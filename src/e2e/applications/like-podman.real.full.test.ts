@@ -24,6 +24,8 @@ const differences: Readonly<Record<string, Record<string, { podman: string; faul
   names: {
     'other-network': { podman: 'no', faultline: 'yes' },
     'name-in-hosts': { podman: 'no', faultline: 'yes' },
+    // Docker resolves NAME.NETWORK.
+    'name-with-network': { podman: 'no', faultline: 'yes' },
     // Docker has its resolver at this address.
     resolver: { podman: 'no', faultline: 'yes' },
   },

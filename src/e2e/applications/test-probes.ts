@@ -161,6 +161,7 @@ export const probes: Readonly<Record<string, Probe>> = {
       can own-address 'ip address show eth0 | grep "inet $(hostname -i)/"'
       can resolver 'grep 127.0.0.11 /etc/resolv.conf'
       see answers 'addresses my_web | wc -l'
+      can name-with-network 'addresses front.names_default | grep .'
       can other-network 'addresses apart | grep .'
       can name-in-hosts 'grep my_web /etc/hosts'
       can localhost-of-other 'nc 127.0.0.1 80'`,
@@ -171,6 +172,8 @@ export const probes: Readonly<Record<string, Probe>> = {
     top: { volumes: { both: {} } },
     script: `await 'test $(cat /both/* | wc -l) = 2'; await 'nc web 80'
       see addresses 'addresses web | wc -l'
+      see container-names '(addresses replicas-web-1; addresses replicas-web-2) | sort -u | wc -l'
+      can reverse-lookup 'nslookup $(addresses replicas-web-2) | grep "name = replicas-web-2"'
       see files-in-own-volumes 'cat /both/*'`,
   },
   order: {
