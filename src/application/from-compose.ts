@@ -143,7 +143,7 @@ function describe(name: string, project: Project, changes: ServiceDefinition): S
       command: command?.length ? command.map(literally) : undefined,
     }),
     ...defined({ healthCheck: healthCheck === false ? false : healthCheck?.command?.map(literally) }),
-    ...(healthCheck && { healthyWithinMs: healthCheck.withinMs }),
+    ...(healthCheck && defined({ healthyWithinMs: healthCheck.withinMs, healthTimeoutMs: healthCheck.timeoutMs })),
     // The health of a cluster's first member may depend on those that wait only for its start.
     ...(awaited.includes('started') && !awaited.includes('healthy') && { isAwaitedUnhealthy: true }),
     ...(buildContext !== undefined && { isBuilt: true, buildContext }),

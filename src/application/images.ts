@@ -14,6 +14,7 @@ import { literally, namesIn } from './templates.ts';
 
 /** A first start may initialize a database. */
 const READY_MS: Ms = 60_000;
+const DOCKER_HEALTH_TIMEOUT_MS: Ms = 30_000;
 
 /** Fetches the images, one after the other. */
 export async function withImages(
@@ -81,7 +82,9 @@ function adviceFor({ isBuilt }: ServiceDefinition): string {
 
 function ofImage(service: ServiceDefinition, image: Image): ServiceDefinition {
   const { use, entrypoint, command, env, data = [], mounts = [], ready, status, speaks, job, isAwaitedUnhealthy } = service;
-  const { healthCheck = image.healthCheck?.command.map(literally), healthyWithinMs = image.healthCheck?.withinMs ?? 0 } = service;
+  const { healthCheck = image.healthCheck?.command.map(literally), healthTimeoutMs = image.healthCheck?.timeoutMs } = service;
+  // The times that a Compose file leaves out are those of the image.
+  const healthyWithinMs = Math.max(service.healthyWithinMs ?? 0, image.healthCheck?.withinMs ?? 0) + (healthTimeoutMs ?? 0);
   if (use !== undefined) return { image: image.reference };
   const health = healthCheck === false || healthCheck === undefined || job === true ? undefined : { exec: healthCheck };
   const hasVolume = Array.isArray(mounts) && mounts.some((mount: Mount) => mount.type === 'volume' && mount.name === undefined);
@@ -89,6 +92,7 @@ function ofImage(service: ServiceDefinition, image: Image): ServiceDefinition {
   return defined({
     image: image.reference,
     readyTimeout: service.readyTimeout ?? `${Math.max(READY_MS, healthyWithinMs)}ms`,
+    healthTimeoutMs: health && (healthTimeoutMs ?? DOCKER_HEALTH_TIMEOUT_MS),
     command: command ?? (entrypoint?.length === 0 ? image.command.map(literally) : undefined),
     ready: ready ?? (health && isAwaitedUnhealthy === true && speaks === undefined ? () => true : health),
     status: status ?? (speaks === undefined ? (ready ?? health) : undefined),

@@ -59,6 +59,7 @@ export function applicationSchema(isModule: boolean): z.ZodType {
 const derivedKeys = [
   'exposed',
   'healthyWithinMs',
+  'healthTimeoutMs',
   'isAwaitedUnhealthy',
   'isDiskless',
   'hasInit',

@@ -80,7 +80,13 @@ function layoutOf(name: string, service: ServiceDefinition, fields: System, { ac
     runs: job ? 'job' : hasPort(service) ? 'server' : 'worker',
     takesClients: actions === undefined ? clients : Object.values(actions).some((action) => action.service === name),
     hasLeader,
-    ...defined({ life: service.life, naming: service.naming, isDiskless, variables: variables?.length === 0 ? undefined : variables }),
+    ...defined({
+      life: service.life,
+      naming: service.naming,
+      healthTimeoutMs: service.healthTimeoutMs,
+      isDiskless,
+      variables: variables?.length === 0 ? undefined : variables,
+    }),
     sharedDisks: composedMounts(service).flatMap(({ disk }) => disk?.node ?? []),
     // Placeholders give a node the addresses of all three.
     dialledPorts: ['peer', 'client', 'status'],

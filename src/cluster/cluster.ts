@@ -5,6 +5,7 @@ import type {
   Clock,
   ClockRule,
   Connection,
+  Deadline,
   Done,
   FileOperation,
   FilePattern,
@@ -96,6 +97,8 @@ export interface Cluster {
    * `refusedNow` if the node answered that it cannot do this now, `tooLate` if it did not answer in time, and `probeThrew`.
    */
   ask(node: NodeId, probe: Probe, done: (error: Error | undefined, answer?: Json) => void): void;
+  /** When the node must be healthy. Undefined without a health check, and once its current program has answered an `ask`. */
+  startPeriodOf?(node: NodeId): Deadline | undefined;
   /** The observer gets trace items as the harness reads them, nodes that ended by themselves, and late starts. */
   observe(observer: ClusterObserver): void;
   state(node: NodeId): NodeState;

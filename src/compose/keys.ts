@@ -27,7 +27,7 @@ export const keys: Readonly<Record<Section, { readonly used?: string; readonly i
   network: { used: 'name external', ignored: 'driver_opts ipam internal enable_ipv4 enable_ipv6 attachable labels', refused: 'driver' },
   port: { used: 'target protocol', ignored: 'published host_ip mode name app_protocol' },
   dependency: { used: 'condition required', ignored: 'restart' },
-  healthcheck: { used: 'test disable interval retries start_period', ignored: 'timeout start_interval' },
+  healthcheck: { used: 'test disable interval retries start_period timeout', ignored: 'start_interval' },
   deploy: {
     used: 'replicas restart_policy resources',
     ignored: 'endpoint_mode labels placement rollback_config update_config',

@@ -41,7 +41,7 @@ export interface ComposeService extends ContainerEnding {
   /** From `depends_on` and `links`. */
   readonly dependsOn: Readonly<Record<string, 'started' | 'healthy' | 'completed'>>;
   /** False if disabled. Without `command`, the image's is meant. `withinMs` is `start_period` + `retries` * `interval`. */
-  readonly healthCheck?: { readonly command?: readonly string[]; readonly withinMs: number } | false;
+  readonly healthCheck?: { readonly command?: readonly string[]; readonly withinMs: number; readonly timeoutMs?: number } | false;
   readonly restart?: 'always' | 'on-failure';
   /** At least 1. */
   readonly replicas?: number;
@@ -189,7 +189,12 @@ function healthCheckOf(check: Field): ComposeService['healthCheck'] {
   // Docker takes 0 for its default.
   const retries = check.at('retries').given?.count() || DOCKER_RETRIES;
   const withinMs = durationMs(check.at('start_period')) + retries * (durationMs(check.at('interval')) || DOCKER_INTERVAL_MS);
-  return { ...(kind !== undefined && { command: kind === 'CMD' ? words : ['/bin/sh', '-c', ...words] }), withinMs: Math.round(withinMs) };
+  const timeoutMs = Math.round(durationMs(check.at('timeout')));
+  return {
+    ...(timeoutMs > 0 && { timeoutMs }),
+    ...(kind !== undefined && { command: kind === 'CMD' ? words : ['/bin/sh', '-c', ...words] }),
+    withinMs: Math.round(withinMs),
+  };
 }
 
 const unitsMs: Readonly<Record<string, number>> = { ns: 1e-6, us: 1e-3, µs: 1e-3, ms: 1, s: 1e3, m: 6e4, h: 36e5, d: 864e5, w: 6048e5 };

@@ -40,7 +40,7 @@ interface Service {
   ports?: { target: number; protocol: string }[];
   expose?: string[];
   depends_on?: ByName<{ condition: string }>;
-  healthcheck?: { test?: string[]; disable?: boolean; interval?: string; retries?: number; start_period?: string };
+  healthcheck?: { test?: string[]; disable?: boolean; interval?: string; retries?: number; start_period?: string; timeout?: string };
   restart?: string;
   scale?: number;
   deploy?: { replicas?: number; restart_policy?: { condition?: string; max_attempts?: number } };
@@ -140,10 +140,11 @@ function exposed(text: string): number[] {
   return protocol === 'tcp' ? Array.from({ length: last - first + 1 }, (_, i) => first + i) : [];
 }
 
-function healthCheck({ test = [], disable, interval, retries, start_period }: NonNullable<Service['healthcheck']>): unknown {
+function healthCheck({ test = [], disable, interval, retries, start_period, timeout }: NonNullable<Service['healthcheck']>): unknown {
   if (disable || test[0] === 'NONE') return false;
   const command = test.length === 0 ? undefined : [...(test[0] === 'CMD' ? [] : ['/bin/sh', '-c']), ...test.slice(1)];
-  return { command, withinMs: Math.round(ms(start_period) + (retries || 3) * (ms(interval) || 30_000)) };
+  const timeoutMs = Math.round(ms(timeout)) || undefined;
+  return { command, timeoutMs, withinMs: Math.round(ms(start_period) + (retries || 3) * (ms(interval) || 30_000)) };
 }
 
 function ms(text = ''): number {

@@ -47,6 +47,8 @@ export interface ServiceLayout extends Omit<ServicePlan, 'name' | 'nodes'> {
   readonly sharedDisks?: readonly NodeId[];
   readonly life?: ServiceLife;
   readonly naming?: ContainerNaming;
+  /** Given if the service has a health check: the time limit of one run of it. */
+  readonly healthTimeoutMs?: number;
 }
 
 /** What a Compose file says about when a container ends. */

@@ -65,6 +65,7 @@ describe('the config', () => {
       { Shell: ['bash', '-c'], Healthcheck: { Test: ['CMD-SHELL', 'a'], Retries: 1 } },
       { command: ['bash', '-c', 'a'], withinMs: 30_000 },
     ],
+    [{ Healthcheck: { Test: ['CMD', 'a'], Timeout: 45e9 } }, { command: ['a'], withinMs: 90_000, timeoutMs: 45_000 }],
     [{ Healthcheck: { Test: ['CMD', 'a'], Interval: 1e9, StartPeriod: 5e9, Retries: 0 } }, { command: ['a'], withinMs: 8000 }],
     [{ Healthcheck: { Test: ['NONE'] } }, undefined],
   ])('has the health check of %j', async (config, expected) => {

@@ -27,7 +27,7 @@ export interface Image {
   /** Ascending. */
   readonly tcpPorts: readonly number[];
   /** `withinMs` is the start period and one interval for each retry. */
-  readonly healthCheck?: { readonly command: readonly string[]; readonly withinMs: number };
+  readonly healthCheck?: { readonly command: readonly string[]; readonly withinMs: number; readonly timeoutMs?: number };
   /** From the tar headers, for each of `volumes` and `workingDir` that exists, after following links inside the image. */
   readonly owners: Readonly<Record<string, { readonly uid: number; readonly gid: number }>>;
 }
@@ -47,7 +47,7 @@ export interface ImageUser {
 const [text, count] = [z.string().nullish(), z.number().nullish()];
 const words = z.union([z.array(z.string()), z.string().transform((word) => [word])]).nullish();
 const keys = z.record(z.string(), z.unknown()).nullish();
-const health = z.object({ Test: words, Interval: count, StartPeriod: count, Retries: count }).nullish();
+const health = z.object({ Test: words, Interval: count, StartPeriod: count, Retries: count, Timeout: count }).nullish();
 const launch = { Entrypoint: words, Cmd: words, Env: words, Shell: words, WorkingDir: text, User: text, StopSignal: text };
 const configSchema = z.object({
   os: z.string(),
@@ -64,6 +64,7 @@ export function readConfig(bytes: Buffer): { settings: Settings; diffIds: readon
   const command = kind === 'CMD-SHELL' ? [...(Shell?.length ? Shell : ['/bin/sh', '-c']), ...test] : kind === 'CMD' ? test : [];
   // Durations are nanoseconds, and zero stands for Docker's default.
   const withinMs = Math.ceil(((Healthcheck?.StartPeriod || 0) + (Healthcheck?.Retries || 3) * (Healthcheck?.Interval || 30e9)) / 1e6);
+  const timeoutMs = Math.ceil((Healthcheck?.Timeout || 0) / 1e6);
   const settings = {
     entrypoint: Entrypoint ?? [],
     command: Cmd ?? [],
@@ -74,7 +75,7 @@ export function readConfig(bytes: Buffer): { settings: Settings; diffIds: readon
       workingDir: WorkingDir ? resolve('/', WorkingDir) : undefined,
       user: User || undefined,
       stopSignal: StopSignal ? signalName(StopSignal) : undefined,
-      healthCheck: command.length > 0 ? { command, withinMs } : undefined,
+      healthCheck: command.length > 0 ? { command, withinMs, ...(timeoutMs > 0 && { timeoutMs }) } : undefined,
     }),
   };
   return { settings, diffIds: rootfs.diff_ids ?? [] };

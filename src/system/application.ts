@@ -50,6 +50,7 @@ type Shortened = 'setUp' | 'ports' | 'ready' | 'status' | 'converged' | 'logPatt
 interface DerivedFields {
   readonly exposed?: readonly number[];
   readonly healthyWithinMs?: Ms;
+  readonly healthTimeoutMs?: Ms;
   /** Those that need it wait only for its port. */
   readonly isAwaitedUnhealthy?: boolean;
   readonly isDiskless?: true;

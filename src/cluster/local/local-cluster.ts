@@ -169,12 +169,13 @@ function moduleCallsOf(parts: ClusterParts, proxies: Proxies): ModuleCalls {
 function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
   const { addresses, proxies, disks, observers } = open;
   const service = serviceOf(open.system, node);
+  const readyTimeoutMs = open.readyTimeoutMsOf?.[service.name] ?? open.readyTimeoutMs;
   return {
     ...open,
     service,
     user: open.userOf(node),
     credentials: open.credentialsOf(node),
-    readyTimeoutMs: open.readyTimeoutMsOf?.[service.name] ?? open.readyTimeoutMs,
+    readyTimeoutMs,
     otherPorts: () => (service.layout.dialledPorts.includes('client') ? addresses.otherPorts(proxies, node) : undefined),
     output: open.outputs.of(node),
     peers: () => addresses.peers(proxies, node),
@@ -199,6 +200,7 @@ function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
       open.containers.explainWait(node);
       proxies.setRunning(node, true);
       open.containers.refuseUntilOpen(node);
+      open.containers.beginStartPeriod(node, readyTimeoutMs);
     },
     signalled: (change) => disks.changed?.(node, change),
     exited() {
@@ -211,6 +213,7 @@ function nodeContextOf(open: OpenCluster, node: NodeId): NodeContext {
       getOrInsert(open.ends, node, () => []).push({ how, atMs: open.clock.now() });
       noteStart(open, node);
       open.containers.refuseUntilOpen(node);
+      open.containers.beginStartPeriod(node, readyTimeoutMs);
     },
     isServer: () => open.containers.isServer(node),
     finished() {
@@ -272,6 +275,7 @@ function clusterOf(open: OpenCluster): LocalCluster {
     images: () => open.containers.images(),
     restarts: () => (open.ends.size === 0 ? undefined : Object.fromEntries([...open.ends].map(([node, all]) => [node, all.length]))),
     remarks: () => remarksOf(open),
+    startPeriodOf: (node) => open.containers.startPeriodOf(node),
     unstruckFolders: () => open.containers.unstruckFolders(),
     workerInCrashLoop: () => nodes.find((node) => isInCrashLoop(open, node)),
     directAddress(node) {
@@ -501,8 +505,9 @@ function clientCalls(open: OpenCluster): Pick<Cluster, 'connect' | 'address' | '
       };
       const giveUp = probeNode(probe, target, open.clock, (result) => {
         probes.delete(giveUp);
-        if ('answer' in result) answer(undefined, result.answer);
-        else answer(notAnswered(result.code ?? 'node-silent', node, result.reason));
+        if (!('answer' in result)) return answer(notAnswered(result.code ?? 'node-silent', node, result.reason));
+        open.containers.endStartPeriod(node);
+        answer(undefined, result.answer);
       });
       probes.add(giveUp);
     },

@@ -70,6 +70,8 @@ export interface Container {
   whyNoData(heldFile: string | undefined): Promise<string | undefined>;
   /** The folders beside its disk to which it has written what may be meant to last. */
   unstruck(): Promise<string[]>;
+  /** The time limit of its health check, if it has one. */
+  readonly healthTimeoutMs?: number | undefined;
 }
 
 /** Begins the last line of a container that could not be set up. That is no failure of the node. */

@@ -25,10 +25,26 @@ export class NodeContainers {
   readonly #unstruck = new Map<NodeId, readonly string[]>();
   /** The declared ports that each node has opened in its first start. */
   readonly #opened = new Map<NodeId, Set<number>>();
+  readonly #startPeriods = new Map<NodeId, Deadline>();
 
   constructor(parts: ClusterParts, proxies: Proxies) {
     this.#parts = parts;
     this.#proxies = proxies;
+  }
+
+  /** To be called at each start of a node's program, also by `restart`. */
+  beginStartPeriod(node: NodeId, ms: Ms): void {
+    const { system, runClock } = this.#parts;
+    if (serviceOf(system, node).layout.healthTimeoutMs === undefined) return;
+    this.#startPeriods.set(node, new Deadline(runClock, { setting: 'readyTimeout', ms }));
+  }
+
+  endStartPeriod(node: NodeId): void {
+    this.#startPeriods.delete(node);
+  }
+
+  startPeriodOf(node: NodeId): Deadline | undefined {
+    return this.#startPeriods.get(node);
   }
 
   /** A proxy accepts before it dials its target. Entrypoints that wait with `nc -z` would take that for a server that has started. */

@@ -242,7 +242,7 @@ type ProbeResult = { readonly answer: Json } | { readonly reason: string; readon
  * time limit. The returned function cancels the probe; then there is no callback.
  */
 export function probeNode(probe: Probe, node: ProbedNode, clock: Clock, done: (result: ProbeResult) => void): () => void {
-  const timeoutMs = typeof probe === 'function' || 'file' in probe ? PROGRAM_TIMEOUT_MS : REQUEST_TIMEOUT_MS;
+  const timeoutMs = timeoutOf(probe, node);
   const controller = new AbortController();
   let isOver = false;
   const conclude = (result: ProbeResult): void => {
@@ -269,6 +269,13 @@ export function probeNode(probe: Probe, node: ProbedNode, clock: Clock, done: (r
     deadline.cancel();
     controller.abort();
   };
+}
+
+function timeoutOf(probe: Probe, { container }: ProbedNode): Ms {
+  if (typeof probe === 'function') return PROGRAM_TIMEOUT_MS;
+  if (!('file' in probe)) return REQUEST_TIMEOUT_MS;
+  // Docker does not count the time to enter the container, so a short timeout would be stricter here.
+  return Math.max(PROGRAM_TIMEOUT_MS, probe.inContainer === true ? (container?.healthTimeoutMs ?? 0) : 0);
 }
 
 /** Completes the sentence `it must answer ...`. */

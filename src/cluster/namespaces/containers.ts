@@ -114,6 +114,7 @@ export class Containers {
     this.#running.set(node, {
       image: used,
       stopSignal: image.stopSignal,
+      healthTimeoutMs: serviceOf(this.#options.system, node).layout.healthTimeoutMs,
       exec: (other) =>
         this.#holderOf(node) === undefined
           ? undefined

@@ -159,6 +159,27 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a Compose project', () => {
     expect(project.read('ids')).toBe('old');
   });
 
+  it.each([
+    ['sleep 6', undefined, 'pass'],
+    ['sleep 999', '8s', 'violation'],
+  ])('gives a restarted service its start period, and no more (%s)', async (warmUp, readyTimeout, outcome) => {
+    const cache = {
+      ...sh(`httpd -p 80; mkdir /again || ${warmUp}; touch /run/up; sleep 999`),
+      expose: [80],
+      tmpfs: '/run',
+      healthcheck: { test: 'ls /run/up', start_period: '1m' },
+    };
+    const options = { fault: { kind: 'kill', target: 'cache' }, convergence: '1s', changes: { cache: { readyTimeout } } };
+    const [run] = await project.run(suiteOf({ db: { ...db, depends_on: ['cache'] }, cache }, options));
+    expect(run?.outcome, run?.explanation).toBe(outcome);
+  });
+
+  it('lets a health check take longer than other probes', async () => {
+    const healthcheck = { test: 'ls /checked || { sleep 11; touch /checked; }', timeout: '1m' };
+    const [run] = await project.run(suiteOf({ db: { ...db, healthcheck } }));
+    expect(run?.outcome, run?.explanation).toBe('pass');
+  });
+
   it('refuses connections to a server until it listens, though they pass a proxy', async () => {
     const api = { ...db, ...sh('touch /data/started; await "ls /data/dialled"; serve') };
     const script = 'await "ls /data/started"; nc api 80; touch /data/dialled; await "nc api 80"; serve';

@@ -29,7 +29,7 @@ import {
 } from '../../core/index.ts';
 import type { ClientThread } from '../clients/client-thread.ts';
 import { Backlog } from './backlog.ts';
-import { askNodes, divergedServices, type StatusResponses } from './statuses.ts';
+import { askNodes, awaitHealth, divergedServices, type StatusResponses } from './statuses.ts';
 
 /** The core is held for this many times the longest failover. */
 const HELD_FAILOVERS = 3;
@@ -328,6 +328,10 @@ interface ConvergenceOptions {
 
 /** Waits until all nodes hold the same data, as the system's `converged` decides: for example, the same applied index and state hash. */
 export function awaitConvergence(options: ConvergenceOptions, done: (result: Convergence) => void): void {
+  awaitHealth(options.cluster, options.system, options.asked(), () => pollConvergence(options, done));
+}
+
+function pollConvergence(options: ConvergenceOptions, done: (result: Convergence) => void): void {
   const { cluster, system, bound } = options;
   const { clock } = cluster;
   const deadline = new Deadline(clock, bound);

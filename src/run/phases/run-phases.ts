@@ -49,7 +49,7 @@ import { NodeWatch, type NodeWatchOptions } from './node-watch.ts';
 import { QueryControls } from './query-controls.ts';
 import { writeGoals } from './recovery.ts';
 import { startNodes } from './start-nodes.ts';
-import { describeOverlooked } from './statuses.ts';
+import { awaitHealth, describeOverlooked } from './statuses.ts';
 
 export interface RunPhasesOptions extends NodeWatchOptions {
   /** Receives messages from clients to the person who configured them. */
@@ -366,7 +366,14 @@ class Phases implements RunPhases {
         done(hasRecovered);
       });
     };
-    forAll(this.#threads, (thread, idle) => thread.stop(idle), judge);
+    const judgeWhenHealthy = (): void => this.#awaitHealth(judge);
+    forAll(this.#threads, (thread, idle) => thread.stop(idle), judgeWhenHealthy);
+  }
+
+  #awaitHealth(next: () => void): void {
+    awaitHealth(this.#options.cluster, this.#options.system, this.#watch.fitNodes(), () => {
+      if (!this.#over) next();
+    });
   }
 
   #endSafety(): void {
@@ -384,7 +391,7 @@ class Phases implements RunPhases {
         aloneSinceMs = clock.now();
         done(error);
       });
-    this.#whenIdleAnd(isolate, () => this.#checkCore(core, clock.now() - aloneSinceMs));
+    this.#whenIdleAnd(isolate, () => this.#awaitHealth(() => this.#checkCore(core, clock.now() - aloneSinceMs)));
   }
 
   #checkCore(core: CorePlan, aloneMs: Ms): void {

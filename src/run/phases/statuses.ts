@@ -2,6 +2,7 @@
 import type { Cluster, ProbeFailure } from '../../cluster/index.ts';
 import {
   brief,
+  forAll,
   getOrInsert,
   isJsonObject,
   type Json,
@@ -12,6 +13,7 @@ import {
   serviceOf,
 } from '../../core/index.ts';
 
+const HEALTH_POLL_MS = 100;
 const REASON_CHARS_MAX = 240;
 const VALUE_CHARS_MAX = 40;
 const FIELDS_MAX = 3;
@@ -43,6 +45,26 @@ export function askNodes(
       if (left === 0) done(bodies);
     });
   }
+}
+
+/**
+ * Waits until these nodes have passed their health checks, or their start periods are over. A node can be up before that: if others wait
+ * only for its port, or if `restart` has started its program.
+ */
+export function awaitHealth(cluster: Cluster, system: ResolvedSystem, nodes: readonly NodeId[], done: () => void): void {
+  const awaitOne = (node: NodeId, healthy: () => void): void => {
+    // A program that keeps restarting gets no further periods.
+    const period = cluster.startPeriodOf?.(node);
+    const poll = (): void => {
+      if (period === undefined || period.isExpired() || cluster.state(node) !== 'up') return healthy();
+      askNodes(cluster, system, [node], (bodies) => {
+        if (bodies.get(node) === undefined) cluster.clock.timer(HEALTH_POLL_MS, poll);
+        else healthy();
+      });
+    };
+    poll();
+  };
+  forAll(nodes, awaitOne, done);
 }
 
 type Statuses = ReadonlyMap<NodeId, Json>;

@@ -16,10 +16,19 @@ export const DEFAULT_READY_MS: Ms = 20_000;
 
 /** Undefined if a suite chooses the nodes: the plan then needs only those. */
 export function plannedServices({ services }: ResolvedSystem): ServicePlan[] | undefined {
-  const planned = services.flatMap(
-    ({ name, layout: { nodes, dialledPorts: _ports, targets: _targets, sharedDisks: _disks, life: _life, ...stored } }) =>
-      nodes === undefined ? [] : { name, nodes, ...stored },
-  );
+  const planned = services.flatMap(({ name, layout }) => {
+    const {
+      nodes,
+      dialledPorts: _ports,
+      targets: _targets,
+      sharedDisks: _disks,
+      life: _life,
+      naming: _naming,
+      healthTimeoutMs: _timeout,
+      ...stored
+    } = layout;
+    return nodes === undefined ? [] : { name, nodes, ...stored };
+  });
   return planned.length === 0 ? undefined : planned;
 }
 
