@@ -141,8 +141,11 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a Compose project', () => {
     expect(await project.faultline('run', suiteOf({ db: failing }, { changes: { db: { restart: own } } }))).toMatchObject({ exitCode });
   });
 
-  it('lets a program use its grace period, beyond the default `stopTimeout`', async () => {
-    const slow = { ...db, ...sh('trap "sleep 6; echo drained; exit" TERM; serve & wait'), stop_grace_period: '1m' };
+  it.each([
+    [6, undefined],
+    [11, '1m'],
+  ])('lets a program drain for %i s (stop_grace_period: %s)', async (seconds, grace) => {
+    const slow = { ...db, ...sh(`trap "sleep ${seconds}; echo drained; exit" TERM; serve & wait`), stop_grace_period: grace };
     const [run] = await project.run(suiteOf({ db: slow }, { fault: { kind: 'restart', target: 'db' } }));
     expect(run?.log('db-1')).toMatch(/^drained$/m);
   });

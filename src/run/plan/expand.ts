@@ -76,6 +76,9 @@ export const defaultPhases: PhasesPlan = {
   stopMs: 5000,
 };
 
+/** Docker's time between the stop signal and SIGKILL. */
+const CONTAINER_STOP_MS: Ms = 10_000;
+
 const defaultLimits: LimitsPlan = {
   minOkDuringFaults: 50,
   checkerBudgetMs: 30_000,
@@ -118,7 +121,13 @@ export function impossibleFaults(entry: SuiteEntry, systems: Systems, world: Wor
  */
 export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world: WorldName = 'local'): Plan {
   const { system, workload } = subjectsOf(entry, systems);
-  const phases = { ...defaultPhases, ...defined({ settleMs: workload.settleMs }), ...readyTimeoutsOf(system, entry), ...entry.phases };
+  const stopMs = system.services.some(({ nodes }) => nodes.image !== undefined) ? CONTAINER_STOP_MS : undefined;
+  const phases = {
+    ...defaultPhases,
+    ...defined({ settleMs: workload.settleMs, stopMs }),
+    ...readyTimeoutsOf(system, entry),
+    ...entry.phases,
+  };
   const config = { ...system.config, ...entry.system.config };
   const lies = liesIn(system.catalog.faults);
   for (const { observation } of system.services) {
