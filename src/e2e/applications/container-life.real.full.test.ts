@@ -190,6 +190,15 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a Compose project', () => {
     expect(run?.log('db-1')).toMatch(/Connection refused\nserving/);
   });
 
+  it.each([
+    ['sleep 5', undefined, 254, 'Give seed `job: true` if it runs once'],
+    ['sleep 999', '8s', 1, 'seed-1 exited with code 3'],
+  ])('observes whether a program that a fault has failed runs once (%s)', async (rest, readyTimeout, exitCode, text) => {
+    const seed = { ...sh(`mkdir /again || exec ${rest}; while nc db 80; do sleep 0.05; done; exit 3`), depends_on: ['db'] };
+    const suite = suiteOf({ db, seed }, { fault: { kind: 'kill', target: 'db', for: '1s' }, changes: { seed: { readyTimeout } } });
+    expect(await project.faultline('run', suite)).toMatchObject({ exitCode, all: expect.stringContaining(text) });
+  });
+
   it('needs no field for a script that ends before the faults', async () => {
     const [run] = await project.run(
       suiteOf({ db: { ...db, depends_on: ['seed'] }, seed: sh('true') }, { changes: { seed: { ready: { exec: 'false' } } }, fault: cut }),

@@ -1,10 +1,12 @@
 import type { Cluster, ClusterObserver, NodeDeath } from '../../cluster/index.ts';
 import {
+  Deadline,
   defined,
   describeExit,
   Elections,
   explainLog,
   FaultlineError,
+  forAll,
   leadingService,
   type Ms,
   type NodeId,
@@ -54,6 +56,8 @@ export class NodeWatch {
   readonly #excused: NodeId[] = [];
   readonly #halted = new Set<NodeId>();
   readonly #unstarted = new Set<NodeId>();
+  /** The deaths, after a fault, of programs that may be meant to run only once. */
+  readonly #ofPossibleJobs = new Set<NodeDeath>();
   readonly #elections = new Elections();
   #isOver = false;
 
@@ -89,11 +93,45 @@ export class NodeWatch {
         if (lackedNeed) this.#unstarted.add(death.node);
         else if (cluster.lost(death.node) === undefined && death.diskFailed !== true) this.deaths.push(death);
         else this.#excused.push(death.node);
+        if (this.deaths.includes(death) && this.#mayBeDisturbedJob(death.node)) this.#ofPossibleJobs.add(death);
         recorder.nemesis('node-died', { node: death.node, boot: death.boot, how: death.how });
         this.#nemesis.died(death.node, death.diskFailed);
       },
       late: (start) => this.late.add(start, this.#nemesis.reports(), this.deaths),
     };
+  }
+
+  /**
+   * A script that runs once need not survive faults, but a worker must. So a program that may be either, and has failed, gets the time of a
+   * job to finish after its restart.
+   */
+  awaitPossibleJobs(done: () => void): void {
+    const { plan, cluster, system } = this.#options;
+    const awaitOne = ({ node }: NodeDeath, decided: () => void): void => {
+      const ms = plan.phases.readyTimeoutMsOf?.[serviceOf(system, node).name] ?? plan.phases.readyTimeoutMs;
+      const deadline = new Deadline(cluster.clock, { setting: 'readyTimeout', ms });
+      const poll = (): void => {
+        if (this.#isOver) return;
+        if (cluster.state(node) === 'down' || deadline.isExpired()) decided();
+        else cluster.clock.timer(STATUS_INTERVAL_MS, poll);
+      };
+      poll();
+    };
+    forAll([...this.#ofPossibleJobs], awaitOne, done);
+  }
+
+  /** The node has ended with exit code 0, so its failures after faults are no proven crashes. */
+  finished(node: NodeId): void {
+    for (const death of this.#ofPossibleJobs) {
+      if (death.node !== node) continue;
+      this.deaths.splice(this.deaths.indexOf(death), 1);
+      this.#ofPossibleJobs.delete(death);
+    }
+  }
+
+  #mayBeDisturbedJob(node: NodeId): boolean {
+    const hasFaultBegun = this.#nemesis.active().length > 0 || this.#nemesis.reports().some(({ beganAtMs }) => beganAtMs !== undefined);
+    return hasFaultBegun && serviceOf(this.#options.system, node).layout.life?.mayFinish === true;
   }
 
   /** Reads the status of nodes until `stopPolling`, for a system without a trace. */
@@ -149,7 +187,9 @@ export class NodeWatch {
 
   remarks(): string[] {
     const excused = this.#excused;
+    const unfinished = new Set([...this.#ofPossibleJobs].map(({ node }) => node));
     const others = [
+      ...[...unfinished].map((node) => `${node} never finished, so it counts as a worker; if it runs once, give it \`job: true\``),
       ...[...this.#unstarted].map((node) => `${node} exited while it started during the faults, which is no violation`),
       ...[...this.#halted].map((node) => `${node} halted after a fault had made the disk fail and needed a restart, which is no violation`),
     ];

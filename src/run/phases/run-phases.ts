@@ -251,8 +251,9 @@ class Phases implements RunPhases {
       this.#options = { ...this.#options, system: withJob(system, node) };
       return this.#faults.retireServiceOf(node);
     }
+    this.#watch.finished(node);
     const advice = `Give ${serviceOf(system, node).name} \`job: true\` if it runs once, or \`job: false\` if it must keep running.`;
-    this.#finish(new FaultlineError(descriptionMistake, `${node} ended with exit code 0 during the faults. ${advice}`, { exitCode: 254 }));
+    this.#finish(new FaultlineError(descriptionMistake, `${node} ended with exit code 0 after a fault. ${advice}`, { exitCode: 254 }));
   }
 
   #watchActivity(): Activity {
@@ -503,7 +504,7 @@ class Phases implements RunPhases {
   }
 
   #holdAndFinish(): void {
-    this.#options.hold(() => this.#finish());
+    this.#watch.awaitPossibleJobs(() => this.#options.hold(() => this.#finish()));
   }
 
   #finish(broken?: Error): void {
