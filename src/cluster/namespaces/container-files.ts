@@ -21,11 +21,13 @@ import { dirname, join, relative } from 'node:path';
 import { badInput, getOrInsert, type Mount, type NodeCommand, type NodeId, orUndefined } from '../../core/index.ts';
 import { type Image, resolveInImage } from '../../images/index.ts';
 import type { Binding } from './container-root.ts';
-import { withSystemCalls } from './system-calls.ts';
+import { type SystemCall, withSystemCalls } from './system-calls.ts';
 import { pathOf, runTool, TOOL_MAX_MS, toolEnvironment, toolFailed } from './tools.ts';
 
 /** Bounds on the files of other owners that are copied into memory from one folder. */
 const FOREIGN_MAX = { count: 10_000, bytes: 256 * 2 ** 20 } as const;
+/** Bounds on the folders of one mount that are copied into memory, so that they can be renamed. */
+const RENAMABLE_MAX = { folders: 500, count: 5000, bytes: 64 * 2 ** 20 } as const;
 
 /** A folder that shows another one, and takes the changes to it. */
 export interface Overlay {
@@ -131,22 +133,20 @@ export class ContainerFiles {
 
   /** An overlay needs a folder, so a single file is copied. */
   #writableViewOf(path: string): Overlay {
-    if (statSync(path).isDirectory()) return this.#overlay(`folder ${path}`, path, (layer) => copyForeignFiles(path, layer));
+    if (statSync(path).isDirectory()) return this.#overlay(`folder ${path}`, path, (layer) => copyForeignFiles(path, layer), mountLikeBind);
     const file = filled(this.#pathOf(`file ${path}`), path);
     return { merged: file, upper: file };
   }
 
-  #overlay(key: string, lower: string, fill: (upper: string) => void): Overlay {
+  #overlay(key: string, lower: string, fill: (upper: string) => void, mount = mountLikeImage): Overlay {
     return getOrInsert(this.#overlays, key, () => {
       const cwd = this.#pathOf(key);
       const [merged = '', upper = ''] = ['merged', 'upper', 'work'].map((name) => filled(join(cwd, name)));
       // The options cannot hold a path with a comma or a colon.
       symlinkSync(lower, join(cwd, 'lower'));
       fill(upper);
-      const options = `lowerdir=lower,upperdir=upper,workdir=work${process.geteuid?.() === 0 ? '' : ',userxattr'}`;
-      const { file, args, env } = withSystemCalls([['mount', 'overlay', 'merged', 'overlay', 0, options]]);
-      const { status, stderr, error } = spawnSync(file, args, { cwd, env, encoding: 'utf8' });
-      if (status !== 0) throw toolFailed(`an overlay on ${lower} (Linux 5.11 or newer)`, error?.message ?? stderr);
+      const failure = mount(cwd);
+      if (failure !== undefined) throw toolFailed(`an overlay on ${lower} (Linux 5.11 or newer)`, failure);
       return { merged, upper };
     });
   }
@@ -154,6 +154,73 @@ export class ContainerFiles {
   #pathOf(key: string): string {
     return getOrInsert(this.#paths, key, () => join(this.#folder, `${this.#paths.size}`));
   }
+}
+
+/** As under Docker and Podman, the kernel's default decides whether a folder of the lower layer can be renamed. */
+function mountLikeImage(cwd: string): string | undefined {
+  return mountOverlay(cwd, process.geteuid?.() === 0 ? [] : ['userxattr']);
+}
+
+/** The folders of a bind mount can be renamed. An overlay needs redirects for that, which only the machine's root may use. */
+function mountLikeBind(cwd: string): string | undefined {
+  if (process.geteuid?.() === 0 && mountOverlay(cwd, ['redirect_dir=on']) === undefined) return undefined;
+  return mountOverlay(cwd, ['userxattr'], copyFolders(join(cwd, 'lower'), join(cwd, 'upper')));
+}
+
+/** Mounts the layers in `cwd`, after the calls `before`. Returns the error, if any. */
+function mountOverlay(cwd: string, options: readonly string[], before: readonly SystemCall[] = []): string | undefined {
+  const all = ['lowerdir=lower', 'upperdir=upper', 'workdir=work', ...options].join();
+  const { file, args, env } = withSystemCalls([...before, ['mount', 'overlay', 'merged', 'overlay', 0, all]]);
+  const { status, stderr, error } = spawnSync(file, args, { cwd, env, encoding: 'utf8' });
+  return status === 0 ? undefined : (error?.message ?? stderr);
+}
+
+/**
+ * Without redirects, the rename of a folder fails with EXDEV unless the folder is wholly in the upper layer. So the folders of a mount are
+ * copied there, the smallest first. Returns the calls that make the copies hide their originals, which a tmpfs allows since Linux 6.6.
+ */
+function copyFolders(lower: string, upper: string): SystemCall[] {
+  const entries = orUndefined(() => readdirSync(lower, { withFileTypes: true })) ?? [];
+  const folders = entries.filter((entry) => entry.isDirectory()).slice(0, RENAMABLE_MAX.folders);
+  const trees = folders.flatMap(({ name }) => orUndefined(() => listTree(lower, name)) ?? []);
+  const calls: SystemCall[] = [];
+  let freeCount: number = RENAMABLE_MAX.count;
+  let freeBytes: number = RENAMABLE_MAX.bytes;
+  for (const { name, paths, bytes } of trees.sort((a, b) => a.paths.length - b.paths.length)) {
+    if (paths.length > freeCount || bytes > freeBytes) continue;
+    freeCount -= paths.length;
+    freeBytes -= bytes;
+    try {
+      for (const path of paths) copyEntry(join(lower, path), join(upper, path));
+      calls.push(['lsetxattr?', join(upper, name), 'user.overlay.opaque', 'y', 1, 0]);
+    } catch {
+      // The original still shows what could not be copied, such as a socket or an unreadable file.
+    }
+  }
+  return calls;
+}
+
+/** The paths of a folder in `root` and of all below it, the outermost first. Undefined if they are too many, or cross a mount. */
+function listTree(root: string, name: string): { name: string; paths: string[]; bytes: number } | undefined {
+  const { dev } = statSync(root);
+  const paths = [name];
+  let bytes = 0;
+  for (const path of paths) {
+    const stats = lstatSync(join(root, path));
+    bytes += stats.size;
+    if (!stats.isDirectory()) continue;
+    if (stats.dev !== dev) return undefined;
+    for (const entry of readdirSync(join(root, path))) paths.push(join(path, entry));
+    if (paths.length > RENAMABLE_MAX.count) return undefined;
+  }
+  return { name, paths, bytes };
+}
+
+/** Copies a file, a link, or a folder without its content, unless the copy exists. */
+function copyEntry(from: string, to: string): void {
+  const stats = lstatSync(from);
+  if (stats.isDirectory()) chmodSync(filled(to), stats.mode);
+  else if (lstatSync(to, { throwIfNoEntry: false }) === undefined) copy(from, to);
 }
 
 /**

@@ -11,6 +11,7 @@ import { findTool } from './tools.ts';
 const numbers = {
   capset: [126, 91],
   chdir: [80, 49],
+  lsetxattr: [189, 6],
   mkdirat: [258, 34],
   mknodat: [259, 33],
   mount: [165, 40],

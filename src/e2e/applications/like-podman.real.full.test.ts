@@ -20,7 +20,7 @@ const differences: Readonly<Record<string, Record<string, { podman: string; faul
   init: { terminal: { podman: '0', faultline: '1' } },
   user: { 'write-folder-of-root': { podman: 'no', faultline: 'yes' }, owner: { podman: '0', faultline: '70' } },
   root: { 'new-owner': { podman: '70', faultline: '0' }, 'random-host-name': { podman: 'yes', faultline: 'no' } },
-  folders: { 'rename-in-place': { podman: 'yes', faultline: 'no' }, 'user-of-volume': { podman: '0', faultline: '70' } },
+  folders: { 'user-of-volume': { podman: '0', faultline: '70' } },
   names: {
     'other-network': { podman: 'no', faultline: 'yes' },
     'name-in-hosts': { podman: 'no', faultline: 'yes' },

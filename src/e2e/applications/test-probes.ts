@@ -146,6 +146,8 @@ export const probes: Readonly<Record<string, Probe>> = {
       see missing 'cat /site/made/file'
       see over-volume 'ls /site/db; cat /site/db/file'
       can rename-in-place 'cd /site; ls -i old > /tmp/before; mv old new; ls -i new | cmp /tmp/before'
+      can rename-in-image 'ls -i /bin > /tmp/before; mv /bin /moved; PATH=/moved; mv /moved /bin; PATH=/bin; ls -i /bin | cmp /tmp/before'
+      can rename-in-volume 'cd /data; mkdir a; touch a/file; ls -i a > /tmp/before; mv a b; ls -i b | cmp /tmp/before'
       see user-of-volume 'id -u'`,
   },
   names: {
