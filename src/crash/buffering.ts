@@ -1,8 +1,69 @@
 /** Recognizes a workload that buffers its output. Its check would miss the lines of steps that are done. */
+import { lstatSync, truncateSync } from 'node:fs';
+import { join } from 'node:path';
 import { BLOCK_BYTES } from '../cluster/disk-model/index.ts';
-import { badInput, type FaultlineError, type Ms } from '../core/index.ts';
+import { badInput, type FaultlineError, type Ms, orUndefined } from '../core/index.ts';
 import { quote } from '../report/index.ts';
+import type { CrashRecord } from './record.ts';
 import type { Crash, StateChecker } from './state-checker.ts';
+import type { Trials, WorkloadRun } from './trials.ts';
+
+/** The executables that read PYTHONUNBUFFERED. */
+const python = /python|pypy/;
+
+/**
+ * Records the workload. Our PYTHONUNBUFFERED is meant for its lines, but also flushes a standard stream that is a data file. Such a workload
+ * is recorded again without the variable, which then stays unset unless the lines need it. Throws if it matters to both lines and data.
+ */
+export async function recordWithOwnBuffers(trials: Trials, limitMs: Ms, record: () => Promise<WorkloadRun>): Promise<WorkloadRun> {
+  const unbuffered = await record();
+  const streams = unbuffered.record.streamsOf(python);
+  if (!trials.unbuffersPython || streams.length === 0) return unbuffered;
+  trials.unbuffersPython = false;
+  const plain = await record();
+  if (unbuffered.failure !== undefined) return plain;
+  if (plain.failure === undefined && !printsLater(plain.record, unbuffered.record, streams)) return plain;
+  trials.unbuffersPython = true;
+  if (outlineOf(plain.record) === outlineOf(unbuffered.record)) return unbuffered;
+  if (await checkIgnores(streams, trials, unbuffered.record, limitMs)) return unbuffered;
+  throw bufferedOutput(`Python prints them in time only with PYTHONUNBUFFERED, which would also change how it writes ${streams[0]}`);
+}
+
+/** Whether a line follows more operations in one record than in the other. Writes to streams are not counted, because buffers join them. */
+function printsLater(one: CrashRecord, other: CrashRecord, streams: readonly string[]): boolean {
+  const countsOf = (record: CrashRecord): number[] => {
+    const files = new Set([...streams, ...record.streamsOf(python)]);
+    return record.operations.flatMap(({ call, file }, point) => (call === 'write' && files.has(file) ? [] : record.linesAt(point).length));
+  };
+  const [own, others] = [countsOf(one), countsOf(other)];
+  // Unless both runs did the same, only the number of moments with new lines can be compared.
+  if (own.length !== others.length || !one.output.equals(other.output)) return new Set(own).size < new Set(others).size;
+  return own.some((count, i) => count < (others[i] ?? 0));
+}
+
+/** The calls in their order, with consecutive writes to a file as one. Names are left out, because they may be random. */
+function outlineOf({ operations }: CrashRecord): string {
+  const isContinued = (i: number): boolean => operations[i + 1]?.call === 'write' && operations[i + 1]?.file === operations[i]?.file;
+  const joined = operations.filter(({ call }, i) => call !== 'write' || !isContinued(i));
+  return joined.map(({ call, offset = 0, size = 0 }) => `${call} ${offset + size}`).join();
+}
+
+/** Whether the check passes with a single zero in each of these files, as it does for a server's log. */
+async function checkIgnores(files: readonly string[], trials: Trials, record: CrashRecord, limitMs: Ms): Promise<boolean> {
+  const state = record.stateAt(record.end);
+  let damagedCount = 0;
+  const writeTo = (folder: string): void => {
+    state.writeTo(folder);
+    for (const path of files.map((file) => join(folder, file))) {
+      if (orUndefined(() => lstatSync(path).isFile()) !== true) continue;
+      truncateSync(path, 0);
+      truncateSync(path, 1);
+      damagedCount += 1;
+    }
+  };
+  const { verdict } = await trials.check({ ...state, writeTo }, { limitMs });
+  return verdict === 'valid' && damagedCount === files.length;
+}
 
 /** Throws if the lines came only in blocks and at the end, or if they come earlier when C's library is told to flush each one. */
 export async function requireFlushedLines(checker: StateChecker, limitMs: Ms): Promise<void> {

@@ -94,6 +94,12 @@ export class CrashRecord {
     return [...new Set([...this.#points.map(({ printed }) => printed), this.output.length])];
   }
 
+  /** The files that were written as the standard output or error of an executable with such a name. */
+  streamsOf(program: RegExp): string[] {
+    const writes = this.operations.filter((_, index) => program.test(posix.basename(this.#points[index]?.streamOf ?? '')));
+    return [...new Set(writes.map(({ file }) => file))];
+  }
+
   isCrashPoint(point: number): boolean {
     const { disk, printed = Number.POSITIVE_INFINITY } = this.#points[point] ?? {};
     const isWriting = ({ writer, ...mark }: DurableMark): boolean =>

@@ -38,6 +38,7 @@ export interface SandboxOptions {
   readonly isPrivileged: boolean;
   /** Whether commands see their `bootId` instead of the kernel's. */
   readonly setsBootId: boolean;
+  readonly unbuffersPython: boolean;
 }
 
 export interface Command {
@@ -76,7 +77,7 @@ export class Sandbox {
   #isKilled = false;
   #hasResident = false;
 
-  constructor({ folder, isWorkload, disks, isPrivileged, setsBootId }: SandboxOptions) {
+  constructor({ folder, isWorkload, disks, isPrivileged, setsBootId, unbuffersPython }: SandboxOptions) {
     const namespaces = ['--net', '--ipc', '--mount', '--pid', '--fork', '--kill-child'];
     const drop = isPrivileged || process.getuid?.() === 0 ? [] : [pathOf('setpriv'), '--inh-caps=-all', '--'];
     const folders = disks.map((disk) => `${DATA_FOLDER}/${disk}`);
@@ -84,8 +85,7 @@ export class Sandbox {
     const firstPid = isWorkload ? WORKLOAD_PIDS_FROM : CHECK_PIDS_FROM;
     const settings = [pathOf('mount'), pathOf('ip'), folder, SANDBOX_FOLDER, setsBootId ? BOOT_ID_FILE : '', `${firstPid}`];
     const shell = ['/bin/sh', '-ec', readScript('sandbox-set-up.sh'), 'sh', ...settings];
-    // Python would print its lines only when it exits.
-    const env = { ...process.env, TMPDIR: TEMPORARY_FOLDER, PYTHONUNBUFFERED: '1' };
+    const env = { ...process.env, TMPDIR: TEMPORARY_FOLDER, ...(unbuffersPython && { PYTHONUNBUFFERED: '1' }) };
     const args = ['--pdeathsig=KILL', '--', pathOf('unshare'), ...namespaces, '--', ...shell, ...filter, ...drop];
     const child = spawn(pathOf('setpriv'), args, { detached: true, env });
     let errors = '';

@@ -16,7 +16,7 @@ import {
   type Shard,
 } from '../core/index.ts';
 import { busyJobsOf, jobLimitOf } from '../run/index.ts';
-import { requireFlushedLines } from './buffering.ts';
+import { recordWithOwnBuffers, requireFlushedLines } from './buffering.ts';
 import { Causes } from './causes.ts';
 import { runControls } from './controls.ts';
 import { backgroundGoal, changeGoal, classAt, mappingGoal, pointGoals, REAL_KILLS_MIN, writeBackGoal } from './goals.ts';
@@ -86,7 +86,7 @@ export async function searchCrashes(options: SearchOptions): Promise<CrashResult
     if (signal.aborted) throw new Interrupted();
     await trials.setUp(limitMs);
     const startMs = performance.now();
-    const run = await trials.runWorkload({ limitMs });
+    const run = await recordWithOwnBuffers(trials, limitMs, () => trials.runWorkload({ limitMs }));
     const workloadMs = performance.now() - startMs;
     const { isSystem } = trials.program;
     const what = isSystem ? 'expected the system to run without a fault, but the run' : '--run: expected exit code 0, but the workload';

@@ -78,6 +78,8 @@ export class Trials {
   readonly bootId: string;
   /** Undefined: one trial at a time. */
   jobLimit: JobLimit | undefined;
+  /** Whether commands get a PYTHONUNBUFFERED that the user has not set. Python would otherwise print its lines only when it exits. */
+  unbuffersPython: boolean;
   readonly #work: string;
   readonly #fileSystem: Model;
   readonly #sandboxes = new Set<Sandbox>();
@@ -96,6 +98,7 @@ export class Trials {
   constructor(program: Program, work: string, fileSystem: Model, bootId: string = randomUUID()) {
     this.program = program;
     this.bootId = bootId;
+    this.unbuffersPython = !program.isSystem && !process.env['PYTHONUNBUFFERED'];
     this.#work = work;
     this.#fileSystem = fileSystem;
     this.#root = work;
@@ -275,7 +278,14 @@ export class Trials {
   #open(folder: string, isWorkload: boolean, disks: readonly string[] = []): Sandbox {
     if (this.#isClosed) throw new Interrupted();
     const setsBootId = this.bootId !== hostBootId();
-    const sandbox = new Sandbox({ folder, isWorkload, disks, isPrivileged: this.program.isPrivileged, setsBootId });
+    const sandbox = new Sandbox({
+      folder,
+      isWorkload,
+      disks,
+      isPrivileged: this.program.isPrivileged,
+      setsBootId,
+      unbuffersPython: this.unbuffersPython,
+    });
     this.#sandboxes.add(sandbox);
     return sandbox;
   }

@@ -1,7 +1,7 @@
 /** The calls on all disks of one server, in the order in which they were carried out. */
 import { createHash, type Hash } from 'node:crypto';
-import { fstatSync, futimesSync, openSync, readSync } from 'node:fs';
-import type { FileOperation, Ms, NodeId } from '../../core/index.ts';
+import { fstatSync, futimesSync, openSync, readlinkSync, readSync } from 'node:fs';
+import { type FileOperation, type Ms, type NodeId, orUndefined } from '../../core/index.ts';
 import type { VolumeCall } from './calls.ts';
 
 export const RECORDED_OPERATIONS_MAX = 50_000;
@@ -21,6 +21,8 @@ export interface RecordedCall {
   readonly atMs: Ms;
   /** How many bytes the program had printed before the call. */
   readonly printed: number;
+  /** For a write to the standard output or error of a process: the path of its executable. */
+  readonly streamOf?: string | undefined;
 }
 
 export class Recording {
@@ -42,14 +44,15 @@ export class Recording {
   }
 
   /** To be called before the program gets its reply. */
-  add(disk: NodeId, call: VolumeCall, operation: FileOperation | undefined, atMs: Ms): void {
+  add(disk: NodeId, call: VolumeCall, operation: FileOperation | undefined, atMs: Ms, writingThread?: number): void {
     if (this.#isFull()) return;
     this.look();
     if (operation !== undefined && operation.isRest !== true) this.#operationCount += 1;
     if (call.type === 'write') this.#byteCount += call.bytes.length;
     // The bytes of a write are in the buffer of the next request.
     const kept = call.type === 'write' ? { ...call, bytes: new Uint8Array(call.bytes) } : call;
-    this.#push({ disk, call: kept, operation, atMs, printed: this.#printed });
+    const streamOf = operation && writingThread ? programWithStream(writingThread, operation.file) : undefined;
+    this.#push({ disk, call: kept, operation, atMs, printed: this.#printed, streamOf });
     if (this.#isFull()) this.#overflowed();
   }
 
@@ -93,4 +96,10 @@ export class Recording {
   #isFull(): boolean {
     return this.#operationCount > RECORDED_OPERATIONS_MAX || this.#byteCount > RECORDED_BYTES_MAX || this.calls.length > RECORDED_CALLS_MAX;
   }
+}
+
+/** The executable of a thread whose standard output or error is this file. A `stat` would ask the disk, and so wait for this process. */
+function programWithStream(thread: number, file: string): string | undefined {
+  const read = (link: string): string | undefined => orUndefined(() => readlinkSync(`/proc/${thread}/${link}`));
+  return ['fd/1', 'fd/2'].some((link) => read(link)?.endsWith(`/${file}`)) ? read('exe') : undefined;
 }

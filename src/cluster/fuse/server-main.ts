@@ -126,7 +126,7 @@ function mount(node: NodeId, { folder, storage, settings, content }: Extract<Dis
     watched,
     quiescence: settings.awaitsQuiescence && settings.output !== undefined ? new Quiescence(settings.output) : undefined,
     splitsWrites: recording !== undefined,
-    carriedOut: (call, operation, atMs) => recording?.add(node, call, operation, atMs),
+    carriedOut: (call, operation, atMs, writingThread) => recording?.add(node, call, operation, atMs, writingThread),
   });
   return { volume, disk, session, watched };
 }

@@ -63,7 +63,7 @@ interface Watchers {
   /** Given if changes wait for the other threads of the workload. */
   readonly quiescence: Quiescence | undefined;
   /** Gets each call that was carried out, before the program gets its reply. */
-  carriedOut(call: VolumeCall, operation: FileOperation | undefined, atMs: Ms): void;
+  carriedOut(call: VolumeCall, operation: FileOperation | undefined, atMs: Ms, writingThread?: number): void;
 }
 
 export class Session {
@@ -264,10 +264,10 @@ export class Session {
     return { operation, error: effect };
   }
 
-  #carryOut(call: VolumeCall, operation: FileOperation | undefined): Inode {
+  #carryOut(call: VolumeCall, operation: FileOperation | undefined, writingThread?: number): Inode {
     const atMs = Date.now();
     const inode = applyCall(this.#volume, call, atMs);
-    this.#watchers.carriedOut(call, operation, atMs);
+    this.#watchers.carriedOut(call, operation, atMs, writingThread);
     return inode;
   }
 
@@ -334,7 +334,7 @@ export class Session {
       error = admitted.error ?? (room < part.bytes.length && !isMapped && this.#disk.deniesSpace() ? 'ENOSPC' : undefined);
       const written = error === undefined ? part.bytes : part.bytes.subarray(0, room);
       const operation = admitted.operation && count > 0 ? { ...admitted.operation, isRest: true as const } : admitted.operation;
-      if (written.length > 0) this.#carryOut({ ...part, bytes: written }, operation);
+      if (written.length > 0) this.#carryOut({ ...part, bytes: written }, operation, request.thread);
       count += written.length;
       if (error !== undefined) break;
     }
