@@ -13,13 +13,13 @@ has_processes() {
   kill -0 -1
 }
 
-# The sandbox's own folder and TMPDIR are always there.
+# The sandbox's own folder is always there.
 has_temporary_files() {
   for file in "$TMPDIR"/* "$TMPDIR"/.[!.]*; do
     if [ -e "$file" ] || [ -L "$file" ]; then return 0; fi
   done
   set -- /dev/shm/*
-  [ $# != 2 ]
+  [ $# != 1 ]
 }
 
 # The first line of the table is its heading.

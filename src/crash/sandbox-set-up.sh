@@ -11,9 +11,10 @@ exec 3<"$folder"
 "$mount" -t tmpfs tmpfs /dev/shm
 "$ip" link set lo up
 
-mkdir -m 1777 "$sandbox_folder" "$TMPDIR"
+mkdir -m 1777 "$sandbox_folder"
 "$mount" --no-canonicalize --rbind /proc/self/fd/3 "$sandbox_folder"
 exec 3<&-
+mkdir -m 1777 "$TMPDIR"
 
 if [ -n "$boot_id_file" ]; then
   : >"$boot_id_file"

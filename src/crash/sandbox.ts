@@ -3,7 +3,8 @@
  * quick check. A command that leaves a process or a temporary file behind ends its sandbox, so each command finds an empty one.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { processClock } from '../cluster/local/index.ts';
@@ -15,8 +16,11 @@ import { canMakeSystemCalls, filterCommand } from './system-calls.ts';
 /** Programs store absolute paths, so every command sees its folder here. This tmpfs is private, so nothing is left behind on the host. */
 export const SANDBOX_FOLDER = '/dev/shm/faultline';
 export const DATA_FOLDER: string = `${SANDBOX_FOLDER}/data`;
-/** It must not contain the data folder: programs empty it, and take less care of the files in it. The scripts name it `$TMPDIR`. */
-export const TEMPORARY_FOLDER = '/dev/shm/tmp';
+/**
+ * It must not contain the data folder: programs empty it, and take less care of the files in it. It is on the same mount, so that a set-up
+ * and a check can rename files from it. The scripts name it `$TMPDIR`.
+ */
+export const TEMPORARY_FOLDER: string = `${SANDBOX_FOLDER}/tmp`;
 const BOOT_ID_FILE = '/dev/shm/.boot_id';
 
 /** The processes of a workload and of a check get different ids, so a stale pid file names no process of a check. */
@@ -39,6 +43,8 @@ export interface SandboxOptions {
   /** Whether commands see their `bootId` instead of the kernel's. */
   readonly setsBootId: boolean;
   readonly unbuffersPython: boolean;
+  /** Whether `crossings` is needed. */
+  readonly watchesRenames: boolean;
 }
 
 export interface Command {
@@ -68,6 +74,7 @@ export interface Exit {
 }
 
 export class Sandbox {
+  readonly #folder: string;
   readonly #child: ChildProcess;
   readonly #lines: AsyncIterator<string>;
   readonly #ended: Promise<unknown>;
@@ -77,11 +84,14 @@ export class Sandbox {
   #isKilled = false;
   #hasResident = false;
 
-  constructor({ folder, isWorkload, disks, isPrivileged, setsBootId, unbuffersPython }: SandboxOptions) {
+  constructor({ folder, isWorkload, disks, isPrivileged, setsBootId, unbuffersPython, watchesRenames }: SandboxOptions) {
+    this.#folder = folder;
+    rmSync(join(folder, 'tmp'), { recursive: true, force: true });
+    const crossingsFile = watchesRenames ? `${SANDBOX_FOLDER}/crossings` : '';
     const namespaces = ['--net', '--ipc', '--mount', '--pid', '--fork', '--kill-child'];
     const drop = isPrivileged || process.getuid?.() === 0 ? [] : [pathOf('setpriv'), '--inh-caps=-all', '--'];
     const folders = disks.map((disk) => `${DATA_FOLDER}/${disk}`);
-    const filter = disks.length + drop.length > 0 && canMakeSystemCalls() ? filterCommand(folders, drop.length > 0) : [];
+    const filter = disks.length + drop.length > 0 && canMakeSystemCalls() ? filterCommand(folders, drop.length > 0, crossingsFile) : [];
     const firstPid = isWorkload ? WORKLOAD_PIDS_FROM : CHECK_PIDS_FROM;
     const settings = [pathOf('mount'), pathOf('ip'), folder, SANDBOX_FOLDER, setsBootId ? BOOT_ID_FILE : '', `${firstPid}`];
     const shell = ['/bin/sh', '-ec', readScript('sandbox-set-up.sh'), 'sh', ...settings];
@@ -107,6 +117,12 @@ export class Sandbox {
 
   get isUsable(): boolean {
     return !this.#isKilled;
+  }
+
+  /** The paths in the data folder whose rename or link has failed, because the other path was outside the mount of their disk. */
+  crossings(): string[] {
+    const paths = orUndefined(() => readFileSync(join(this.#folder, 'crossings'), 'utf8').split('\0')) ?? [];
+    return [...new Set(paths.slice(0, -1))].map((path) => relative(DATA_FOLDER, path));
   }
 
   /** When the promise resolves, no process of the command is left, except a resident one. */

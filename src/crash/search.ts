@@ -19,6 +19,7 @@ import { busyJobsOf, jobLimitOf } from '../run/index.ts';
 import { recordWithOwnBuffers, requireFlushedLines } from './buffering.ts';
 import { Causes } from './causes.ts';
 import { runControls } from './controls.ts';
+import { Crossings, crossingAdvice, describeCrossing, recordWithCrossings } from './crossings.ts';
 import { backgroundGoal, changeGoal, classAt, mappingGoal, pointGoals, REAL_KILLS_MIN, writeBackGoal } from './goals.ts';
 import { keepFinding } from './kept-finding.ts';
 import { type ProgramSpec, programOf } from './program.ts';
@@ -86,11 +87,13 @@ export async function searchCrashes(options: SearchOptions): Promise<CrashResult
     if (signal.aborted) throw new Interrupted();
     await trials.setUp(limitMs);
     const startMs = performance.now();
-    const run = await recordWithOwnBuffers(trials, limitMs, () => trials.runWorkload({ limitMs }));
+    const run = await recordWithOwnBuffers(trials, limitMs, () => recordWithCrossings(trials, limitMs));
     const workloadMs = performance.now() - startMs;
     const { isSystem } = trials.program;
     const what = isSystem ? 'expected the system to run without a fault, but the run' : '--run: expected exit code 0, but the workload';
-    if (run.failure !== undefined) throw badInput('workload-failed', `${what} ${run.failure}`);
+    const [crossing] = run.crossings;
+    const hint = crossing === undefined ? '' : `\n${describeCrossing(crossing)} ${crossingAdvice}`;
+    if (run.failure !== undefined) throw badInput('workload-failed', `${what} ${run.failure}${hint}`);
     search = new Search(options, trials, run, workloadMs);
     await search.run();
     return search.result();
@@ -112,6 +115,7 @@ class Search {
   readonly #options: SearchOptions;
   readonly #checker: StateChecker;
   readonly #causes: Causes;
+  readonly #crossings: Crossings;
   readonly #workloadLimitMs: Ms;
   readonly #points: readonly number[];
   readonly #covered: ReadonlyMap<CrashKind, Set<number>>;
@@ -125,10 +129,12 @@ class Search {
   #realKillCount: number | undefined;
   #endMs = Number.POSITIVE_INFINITY;
 
-  constructor(options: SearchOptions, trials: Trials, { record, hasLeftProcesses }: WorkloadRun, workloadMs: Ms) {
+  constructor(options: SearchOptions, trials: Trials, run: WorkloadRun, workloadMs: Ms) {
+    const { record, hasLeftProcesses } = run;
     const { kinds, shard } = options;
     const { index, count } = shard ?? { index: 1, count: 1 };
     this.#options = options;
+    this.#crossings = new Crossings(run);
     this.#workloadGoals = [changeGoal(record)];
     if (hasLeftProcesses && !trials.program.isSystem) this.#workloadGoals.push(backgroundGoal);
     this.#checker = new StateChecker(trials, record, options.limitMs ?? Math.max(FIRST_LIMIT_MS, workloadMs));
@@ -142,6 +148,7 @@ class Search {
       ...{ checker: this.#checker, kinds, workloadLimitMs: this.#workloadLimitMs },
       isOver: () => performance.now() > this.#endMs && this.#findings.some(({ isConfirmed }) => isConfirmed !== false),
       found: (example) => {
+        if (this.#crossings.excuse(example)) return;
         const finding = keepFinding(join(options.folder, `finding-${this.#findings.length + 1}`), options.program, this.#checker, example);
         this.#findings.push(finding);
         options.found(finding);
@@ -192,7 +199,7 @@ class Search {
     const ofMapping = this.#realKillCount === undefined ? [] : [mappingGoal(this.#realKillCount)];
     if (this.#covered.has('power-cut') && record.hasWriteBackFrom(0)) ofMapping.push(writeBackGoal);
     const goals = [...this.#workloadGoals, ...this.#controlGoals, ...(Number.isFinite(this.#endMs) ? [...ofPoints, ...ofMapping] : [])];
-    return { ...this.#progress(), goals };
+    return { ...this.#progress(), goals: [...this.#crossings.goals(), ...goals] };
   }
 
   #progress(): CrashResult {

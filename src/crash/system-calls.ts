@@ -1,17 +1,23 @@
 /** What a crash search needs of the kernel beyond Node: a seccomp filter, sockets, exact times and extended attributes. Perl makes these calls. */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { release } from 'node:os';
 import { type Inode, SYNC_XATTR_PREFIX } from '../cluster/fuse/index.ts';
 import { auditArchitecture, encodeFilter, findTool, pathOf, toolFailed } from '../cluster/namespaces/index.ts';
 
-/** The kernel's numbers on x86-64 and on 64-bit Arm. */
+/** The kernel's numbers on x86-64 and on 64-bit Arm, or -1 if there is no such call. */
 const numbers = {
   ioctl: [16, 29],
   lgetxattr: [192, 9],
+  link: [86, -1],
+  linkat: [265, 37],
   llistxattr: [195, 12],
   lsetxattr: [189, 6],
   mknodat: [259, 33],
   removexattr: [197, 14],
+  rename: [82, -1],
+  renameat: [264, 38],
+  renameat2: [316, 276],
   seccomp: [317, 277],
   sync: [162, 81],
   syncfs: [306, 267],
@@ -41,8 +47,9 @@ export function canMakeSystemCalls(): boolean {
 /**
  * The beginning of a command that runs the rest under a filter. `disks`: the folders of the FUSE disks that are told of `sync` and `syncfs`.
  * `refusesChown`: giving a file away fails with EPERM, and not with the EINVAL of a user namespace that has no other user.
+ * `crossingsFile`: gets the path on a disk of each rename or link from or to another file system, with a zero after it.
  */
-export function filterCommand(disks: readonly string[], refusesChown: boolean): string[] {
+export function filterCommand(disks: readonly string[], refusesChown: boolean, crossingsFile = ''): string[] {
   const [LOAD, IF_EQUAL, RETURN, ALLOW, NOTIFY, EPERM, UNCHANGED] = [0x20, 0x15, 0x06, 0x7fff_0000, 0x7fc0_0000, 0x0005_0001, 0xffff_ffff];
   const result = (action: number): number[] => [RETURN, 0, 0, action];
   const ofCall = (number: number, body: number[][]): number[][] => [[IF_EQUAL, 0, body.length, number], ...body];
@@ -55,6 +62,9 @@ export function filterCommand(disks: readonly string[], refusesChown: boolean): 
     ...ofCall(numbers.sync[cpu], [result(NOTIFY)]),
     ...ofCall(numbers.syncfs[cpu], [...unless(1, [OWN_CALL], NOTIFY), result(ALLOW)]),
   ];
+  const renames = [numbers.rename, numbers.renameat, numbers.renameat2, numbers.link, numbers.linkat].map((each) => each[cpu]);
+  const ofRenames = renames.filter((number) => number >= 0).flatMap((number) => ofCall(number, [result(NOTIFY)]));
+  const canResumeCalls = release().localeCompare('5.5', 'en', { numeric: true }) >= 0;
   const ids = [process.getuid?.() ?? 0, process.getgid?.() ?? 0];
   const ofChowns = Object.entries(chowns[cpu]).flatMap(([number, first]) =>
     ofCall(Number(number), [...ids.flatMap((id, i) => unless(first + i, [id, UNCHANGED], EPERM)), result(ALLOW)]),
@@ -62,10 +72,11 @@ export function filterCommand(disks: readonly string[], refusesChown: boolean): 
   const filter = encodeFilter([
     ...[[LOAD, 0, 0, 4], [IF_EQUAL, 1, 0, auditArchitecture], result(ALLOW), [LOAD, 0, 0, 0]],
     ...(disks.length > 0 ? ofSyncs : []),
+    ...(crossingsFile !== '' && canResumeCalls ? ofRenames : []),
     ...(refusesChown ? ofChowns : []),
     result(ALLOW),
   ]);
-  return [...perlCommand('filter'), filter.toString('hex'), `${OWN_CALL}`, SYNC_XATTR_PREFIX, ...disks, '--'];
+  return [...perlCommand('filter'), filter.toString('hex'), `${OWN_CALL}`, SYNC_XATTR_PREFIX, crossingsFile, ...disks, '--'];
 }
 
 /** A call, the path of its file, and its other arguments. */

@@ -74,7 +74,7 @@ function nextRequest(): string[] {
 function isSandboxEmpty(): boolean {
   const processCount = readdirSync('/proc').filter((name) => /^\d+$/.test(name)).length;
   const fileCount = readdirSync('/dev/shm').filter((name) => !name.startsWith('.')).length;
-  const hasFiles = fileCount !== 2 || orUndefined(() => readdirSync(TEMPORARY_FOLDER).length) !== 0;
+  const hasFiles = fileCount !== 1 || orUndefined(() => readdirSync(TEMPORARY_FOLDER).length) !== 0;
   const hasSharedMemory = orUndefined(() => readFileSync('/proc/sysvipc/shm', 'utf8').trim().includes('\n')) === true;
   const lastPid = Number(readFileSync('/proc/loadavg', 'utf8').split(' ')[4]);
   return processCount === 2 && !hasFiles && !hasSharedMemory && lastPid <= CHECK_PID_MAX;

@@ -58,6 +58,7 @@ export interface WorkloadOptions extends Pick<CheckOptions, 'wrap'> {
   readonly watch?: Watch;
   /** Given if the check is to run on the same disks, once the watch has met its operation. */
   readonly check?: CheckOptions;
+  readonly watchesRenames?: boolean;
 }
 
 export interface WorkloadRun extends Pick<Exit, 'hasLeftProcesses'> {
@@ -66,6 +67,9 @@ export interface WorkloadRun extends Pick<Exit, 'hasLeftProcesses'> {
   readonly failure: string | undefined;
   /** Whether the watch has met its operation, or the moment has come before the end. */
   readonly isReached: boolean;
+  readonly isKilled: boolean;
+  /** With `watchesRenames`: see `Sandbox.crossings`. */
+  readonly crossings: readonly string[];
   /** Absent if no check has run. */
   readonly checked?: CheckResult;
 }
@@ -153,7 +157,7 @@ export class Trials {
     this.#contents = new Map([['.', contentOf(join(folder, 'data'))]]);
   }
 
-  async runWorkload({ limitMs, watch, moment, check, wrap = String }: WorkloadOptions): Promise<WorkloadRun> {
+  async runWorkload({ limitMs, watch, moment, check, watchesRenames, wrap = String }: WorkloadOptions): Promise<WorkloadRun> {
     const { disks, workload } = this.program;
     const folder = this.#newFolder();
     const outputFile = join(folder, 'lines');
@@ -179,7 +183,7 @@ export class Trials {
         await server.setWatch('crash', watch);
         await tellDisks('up');
       }
-      sandbox = this.#open(folder, true, disks);
+      sandbox = this.#open(folder, true, disks, watchesRenames);
       const startMs = Date.now();
       // Without a line, nothing shows that the work is done when the workload exits.
       const awaitsBackground = (): boolean => !events.has('reached') && fs.statSync(outputFile).size === 0;
@@ -197,7 +201,14 @@ export class Trials {
       const output = fs.readFileSync(outputFile);
       const record = new CrashRecord(this.#contents, calls, output, this.program.marksIn(output), startMs);
       const failure = code === 0 ? undefined : failureOf(folder, code, limitMs);
-      const run = { record, failure, hasLeftProcesses, isReached: events.has('reached') };
+      const run = {
+        record,
+        failure,
+        hasLeftProcesses,
+        isReached: events.has('reached'),
+        isKilled: code === undefined,
+        crossings: sandbox.crossings(),
+      };
       if (check === undefined || !run.isReached) return run;
       await tellDisks('ended');
       fs.writeFileSync(outputFile, output.subarray(0, output.lastIndexOf('\n') + 1));
@@ -275,7 +286,7 @@ export class Trials {
     return folder;
   }
 
-  #open(folder: string, isWorkload: boolean, disks: readonly string[] = []): Sandbox {
+  #open(folder: string, isWorkload: boolean, disks: readonly string[] = [], watchesRenames = false): Sandbox {
     if (this.#isClosed) throw new Interrupted();
     const setsBootId = this.bootId !== hostBootId();
     const sandbox = new Sandbox({
@@ -284,6 +295,7 @@ export class Trials {
       disks,
       isPrivileged: this.program.isPrivileged,
       setsBootId,
+      watchesRenames,
       unbuffersPython: this.unbuffersPython,
     });
     this.#sandboxes.add(sandbox);

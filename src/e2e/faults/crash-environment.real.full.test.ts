@@ -40,3 +40,29 @@ describe.skipIf(!isPossible)("Python's buffers", () => {
     expect(result, result.stderr).toMatchObject({ code });
   });
 });
+
+describe.skipIf(!isPossible)('a rename across the mount', () => {
+  const move = (from: string, to: string) => `cd {dir}; echo new >${from}/x; sync ${from}/x; mv ${from}/x ${to}`;
+  it.each([
+    ['is undecided if the copy fails the check', `${move('$TMPDIR', 'a')}; sync .`, 2],
+    ['is undecided if it leaves the folder', 'cd {dir}; mv a $TMPDIR; echo new >a; sync', 2],
+    [
+      'is undecided if the program has a fallback',
+      `${move('$TMPDIR', '$TMPDIR/y')}; cp $TMPDIR/y b; sync; ln $TMPDIR/y c || mv b c; mv c a; sync`,
+      2,
+    ],
+    ['is named if the workload fails', 'touch $TMPDIR/x; ln $TMPDIR/x {dir}/b || exit', 254],
+    ['passes if a copy is as good', `${move('$TMPDIR', 'b')}; sync b; mv b a; sync .`, 0],
+    ['hides no other bug', `${move('$TMPDIR', 'b')}; sync b; mv b a`, 1],
+    ['is a bug if it comes from /dev/shm', `${move('/dev/shm', 'a')}; sync .`, 1],
+  ])('%s', async (_, run, code) => {
+    const result = await searchWith(`${run}; echo done`);
+    expect(result, result.stderr).toMatchObject({ code });
+    expect(result.stderr.includes('TMPDIR={dir}')).toBe(code > 1);
+  });
+
+  it('does not happen in a check', async () => {
+    const check = 'touch $TMPDIR/x && ln $TMPDIR/x {dir}/x && { ! read -r line || test -d {dir}/a; }';
+    expect(await search(folder.path, '--run', 'mkdir {dir}/a; sync; echo done', '--check', check)).toMatchObject({ code: 0 });
+  });
+});
