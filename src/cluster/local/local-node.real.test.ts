@@ -41,6 +41,13 @@ afterEach(async () => {
 afterAll(() => ground.remove());
 
 describe('a node as a process', () => {
+  it('keeps a time zone that the user has given it', async () => {
+    node = createLocalNode('n1', context({ secrets: { environment: { TZ: 'Asia/Tokyo' }, filter: (line) => line } }));
+    await started();
+    const { pid } = await status();
+    expect(readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0')).toContain('TZ=Asia/Tokyo');
+  });
+
   it('starts, reports its ports, counts its boots and registers its processes with the guard', async () => {
     expect(await started()).toEqual({ boot: 1 });
     expect(node.state()).toBe('up');

@@ -231,7 +231,7 @@ function commandToSpawn({ node, command, environment, user, wrap }: SpawnOptions
   }
   const cwd = defined({ cwd: folderOf(command, user) });
   const program = { file: programOf(node, command), args: command.args, ...cwd };
-  return { ...(wrap?.(program) ?? program), ...cwd, env: { ...inherited(user), ...own, TZ: 'UTC', ...marks } };
+  return { ...(wrap?.(program) ?? program), ...cwd, env: { ...inherited(user), TZ: 'UTC', ...own, ...marks } };
 }
 
 /** Settings of the machine that a node may need. Nodes get no other variable of the controller. */
