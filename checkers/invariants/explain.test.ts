@@ -40,6 +40,7 @@ function explained(kind: string, target: string, fromMs: number, state = 'in-for
 it.each([
   ['reset', 'db-1 -> api-1', 150, 'during a reset between api-1 and db-1 (f1)'],
   ['reset', 'db-1 -> mail-1', 150, 'during a reset between db-1 and mail-1 (f1)'],
+  ['reset', 'db-1 -> mail-1', 500, '300 ms before a reset between db-1 and mail-1 (f1)'],
   ['pause', 'mail-1', 150, 'during a pause of mail-1 (f1)'],
   ['kill', 'api-1', 500, '300 ms before a kill of api-1 (f1)'],
   ['kill', 'db-1', 5000, '4800 ms before a kill of db-1 (f1)'],

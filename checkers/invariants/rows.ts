@@ -24,7 +24,11 @@ export function judgeRows(invariant: InvariantPlan, queries: readonly Query[], r
   if (proof === undefined) return undecided(`${left} when the time for final reads was over: raise \`within\``);
   const slowness = record.doubtAboutLatency(invariant);
   if (slowness !== undefined) return undecided(`${left}, whose work may only be late: raise \`within\`. ${slowness}`);
-  return { findings: [explainer.rows(invariant, proof.answer, proof.completion, findStandstill(invariant, record))], doubt: undefined };
+  const standstill = findStandstill(invariant, record);
+  const { nextPage } = proof.answer;
+  if (nextPage !== undefined && standstill === undefined)
+    return undecided(`${left} on one page (${nextPage}), which may hide progress: let its query list or count all rows`);
+  return { findings: [explainer.rows(invariant, proof.answer, proof.completion, standstill)], doubt: undefined };
 }
 
 function undecided(doubt: string | undefined): Judged {

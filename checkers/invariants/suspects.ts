@@ -6,15 +6,17 @@ import {
   type InvariantPlan,
   type NodeId,
   nodesNeededBy,
+  parseLink,
   placeAmong,
   restartsNodes,
   type SilentLink,
+  servicePlanOf,
   withAllNeeded,
 } from '../../src/core/index.ts';
 import type { ApplicationRecord, Call, Fault } from './application-record.ts';
 import { nodesOnPath } from './path.ts';
 
-/** Of the same fault at the same place, this many are named. */
+/** Of similar faults, this many are named. */
 const NAMED_MAX = 4;
 /** How long a call's work is taken to go on after its answer, and a node to notice a fault. */
 const FOLLOWING_NS = 1e9;
@@ -50,8 +52,19 @@ export function describeSuspects({ invocation, completion }: Call, loss: Loss | 
   const isFirstAt = (fault: Suspect, node: NodeId): boolean =>
     fault === restarts.find(({ kind, target }) => kind === fault.kind && target.includes(node));
   const later = restarts.filter((fault) => [...path].some((node) => isFirstAt(fault, node)));
-  const before = later.map(({ id, from, text }) => `, ${Math.round((from - endedAt) / 1e6)} ms before ${text} (${id})`);
+  const ofWorkers = laterFaultsOfWorkers(onPath, endedAt, untilAt, record);
+  const before = [...new Set([...ofWorkers, ...later])]
+    .sort((a, b) => a.from - b.from)
+    .map(({ id, from, text }) => `, ${Math.round((from - endedAt) / 1e6)} ms before ${text} (${id})`);
   return `${during.length === 0 ? '' : `, during ${listOf(during, 'and')}`}${before.join('')}`;
+}
+
+/** A worker takes a call up after its answer. These are the faults at workers and their links soon afterwards, or else the next one. */
+function laterFaultsOfWorkers(onPath: readonly Suspect[], endedAt: number, untilAt: number, { plan }: ApplicationRecord): Suspect[] {
+  const isWorker = (node: string): boolean => servicePlanOf(plan.system, node)?.runs === 'worker';
+  const isAtWorker = ({ target }: Fault): boolean => target.flatMap((text) => Object.values(parseLink(text) ?? { text })).some(isWorker);
+  const later = withoutDelays(onPath.filter((fault) => isAtWorker(fault) && fault.from > endedAt && fault.from <= untilAt));
+  return later.filter(({ from }, i) => i === 0 || from <= endedAt + FOLLOWING_NS).slice(0, NAMED_MAX);
 }
 
 /** An effect that a node has shown can only be lost where that node keeps its data. */

@@ -2,7 +2,7 @@
 import { defined, FIRST_ACTION_ID, isJsonObject, type Json, type Listing, type QueryAnswer } from '../core/index.ts';
 import type { QueryDefinition } from '../system/index.ts';
 import type { Answer } from './calls.ts';
-import { filteredPartOf } from './paths.ts';
+import { fillPath, filteredPartOf } from './paths.ts';
 import { namesIn } from './templates.ts';
 
 const ID_MAX = 2 ** 31;
@@ -14,7 +14,7 @@ export function describeList(query: QueryDefinition, answer: Answer): Pick<Query
 
 function unfilteredList({ select, ...call }: QueryDefinition, { json }: Answer): Listing | undefined {
   if (select === undefined || namesIn(call).includes('id')) return undefined;
-  const list = filteredPartOf(json, select);
+  const list = filteredPartOf(json, fillPath(select, { id: FIRST_ACTION_ID }));
   return Array.isArray(list) ? { count: list.length, ids: [...new Set(idsIn(list))] } : undefined;
 }
 

@@ -11,6 +11,7 @@ import type { MistakeAt } from './mistakes.ts';
 import { pick } from './paths.ts';
 import { showAnswer } from './sessions.ts';
 import { fill } from './templates.ts';
+import { keyOf } from './turnover.ts';
 import type { Invariant } from './workload.ts';
 
 const CONTROL_ID = FIRST_ACTION_ID - 18;
@@ -142,7 +143,7 @@ export class Query {
     }
     const mayCount = hash?.some(([field, each]) => (integerIn(each) ?? 0) > 1 && String(each) !== field) === true;
     const doubt = 'gave a hash whose values may count the effects: use HKEYS if they do not, and HGET with {id} if they do';
-    return { count: rows.length, rows: rows.map(idOf), ...(mayCount && query.returns === undefined && { doubt }) };
+    return { count: rows.length, rows: rows.map(keyOf), ...(mayCount && query.returns === undefined && { doubt }) };
   }
 
   #doubtAboutFilter({ json }: Answer): string | undefined {
@@ -271,10 +272,4 @@ function suggestedPath(json: object, wanted: 'count' | 'list'): string {
   const list = entries.find(([, value]) => Array.isArray(value))?.[0];
   const count = entries.find(([, value]) => value === 0 || value === false || value === null)?.[0];
   return `${prefix}.${wanted === 'list' ? (list ?? 'rows') : (count ?? list ?? 'count')}`;
-}
-
-/** The field `id` of a row, or else its first column. */
-function idOf(row: Json): string {
-  const [first = row] = Array.isArray(row) || isJsonObject(row) ? Object.values(row) : [];
-  return String(isJsonObject(row) ? (row['id'] ?? first) : first);
 }

@@ -19,6 +19,7 @@ import {
 import { type Path, parseDuration } from '../suite/index.ts';
 import type { ActionDefinition, ApplicationDefinition, QueryDefinition } from '../system/index.ts';
 import { namesIn } from './templates.ts';
+import { Turnover } from './turnover.ts';
 
 /** A run takes its ids from the first block of this size in which the queries show no earlier data. */
 const IDS_PER_BLOCK = 1_000_000;
@@ -89,6 +90,7 @@ class ActionsOfRun {
   readonly #invariants: readonly Invariant[];
   /** The action of each acknowledged id. */
   readonly #acknowledged = new Map<number, string>();
+  readonly #turnovers = new Map<Invariant, Turnover>();
   readonly #usedBlocks = new Set<number>();
   #nextId = FIRST_ACTION_ID;
   /** How often a query has seen fewer missing ids or rows than before. */
@@ -156,7 +158,9 @@ class ActionsOfRun {
   #waitFurther(invariant: Invariant, asked: FinalQuery, answer: QueryAnswer): FinalQuery | undefined {
     const { ids, waitedMs, left: before, progress } = asked;
     const { left, boundMs } = this.#awaited(invariant, asked, answer);
-    if (before !== undefined && left < before) this.#progress += 1;
+    if (invariant.kind === 'eventually' && waitedMs === 0) this.#turnovers.set(invariant, new Turnover());
+    const haveRowsLeft = this.#turnovers.get(invariant)?.hasProgressed(answer.rows) === true;
+    if (before !== undefined && (left < before || haveRowsLeft)) this.#progress += 1;
     const sinceMs = progress === this.#progress ? waitedMs : 0;
     if (left === 0 || sinceMs >= boundMs) return undefined;
     return { ...(ids && { ids }), left: Math.min(left, before ?? left), waitedMs: sinceMs + AGAIN_MS, progress: this.#progress };

@@ -93,6 +93,7 @@ describe('work on a timer', () => {
     ['is not called lost, asked by id', { everyMs: 90_000 }, byId, generated, 2, /may only be late.*before any fault/],
     ['is not called stuck', { everyMs: 90_000 }, drained, pause, 2, /may only be late.*before any fault/],
     ['passes with enough time', { everyMs: 90_000 }, { ...listed, within: '100s' }, pause, 0, /PASS/],
+    ['shows its progress on a full page', { everyMs: 300, batchSize: 1, pageSize: 5 }, drained, calm, 0, /PASS/],
     ['is lost if later work is done', { everyMs: 2000, dropsEvery: 7 }, listed, calm, 1, /Lost write/],
   ])('%s', expectVerdict);
 });

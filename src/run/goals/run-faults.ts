@@ -7,6 +7,7 @@ import {
   type Goal,
   type Ms,
   type NodeId,
+  openGoals,
   type Plan,
   type ResolvedSystem,
   type Script,
@@ -103,7 +104,10 @@ export class RunFaults {
   /** To be called at the end of the run. */
   goals(faults: readonly FaultReport[], core: CoreResult | undefined): Goal[] {
     this.#final = { faults, core };
-    return [...this.#generator.goals(), ...unseenLinkGoals(this.#options.plan)];
+    const goals = this.#generator.goals();
+    const cutShort = this.isStuck && this.#options.plan.workload.invariants !== undefined ? openGoals(goals) : [];
+    const advice = 'Follow the advice of the other checks first: the faults ended early because of them';
+    return [...goals.map((goal) => (cutShort.includes(goal) ? { ...goal, advice } : goal)), ...unseenLinkGoals(this.#options.plan)];
   }
 
   #createView(): RunView {
