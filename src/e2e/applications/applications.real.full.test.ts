@@ -115,10 +115,13 @@ describe('services', () => {
   });
 
   it('what happens while an eventually waits is checked too', async () => {
-    // The last of the pending jobs stores a payment again.
-    const pending =
-      "if (request.url === '/pending') { if (--pending === 0) entries.push(entries[0]); return response.end(JSON.stringify(Array(pending).fill(1))); }";
-    write('late.mjs', `let pending = 4;\n${read('ledger.mjs').replace("if (request.method === 'GET')", `${pending}\n$&`)}`);
+    // The load leaves jobs pending. Each query finishes one, and the last of them stores a payment again.
+    const pending = `if (request.url === '/pending') {
+      const isBusy = entries.length > 20 && pending > 0;
+      if (isBusy && --pending === 0) entries.push(entries[0]);
+      return response.end(JSON.stringify(Array(isBusy ? pending : 0).fill(1)));
+    }`;
+    write('late.mjs', `let pending = 5;\n${read('ledger.mjs').replace("if (request.method === 'GET')", `${pending}\n$&`)}`);
     const system = `${read('shop.yaml').replace('node ledger.mjs', 'node late.mjs')}  drained: { eventually: { service: ledger, request: GET /pending } }`;
     const { headline } = await run(
       '--system',

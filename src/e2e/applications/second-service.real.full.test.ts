@@ -132,7 +132,8 @@ describe('in simulation', () => {
   });
 
   itCovers('url, driver', 'carry out its queries', async () => {
-    const session = '{ query: async () => [url], isPrimary: async () => true, meaningOf() {}, close() {} }';
+    // The first query is the control, which must find no rows.
+    const session = '{ query: async () => (calls++ === 0 ? [] : [url]), isPrimary: async () => true, meaningOf() {}, close() {} }';
     const top = `${salesAt('a').split('invariants')[0]} invariants: { empty: { always: { service: 'b', sql: 'select 1' } } }`;
     const { verdict } = await simulate(`url: 'till://{host}', driver: { language: 'sql', open: async (url) => (${session}) }`, { top });
     expect(JSON.stringify(verdict.results['invariants'])).toContain('till://127.0.0.1');
