@@ -85,9 +85,11 @@ function listsOf(invariant: InvariantPlan, queries: readonly Query[]): List[] {
 function isWhole(lists: readonly List[], last: List, missing: readonly Call[], { actions }: ApplicationRecord): boolean {
   if (lists.some(({ count }) => count > last.count) || missing.some((call) => last.ids.has(idOf(call)))) return true;
 
-  // The list lacked such a call while it still had room, and then took a later one.
   const control = lastControlOf(lists);
-  if (control === undefined || control.count === last.count) return false;
+  if (control === undefined) return false;
+  if (control.count === last.count) return isOverwritten(control, last);
+
+  // The list lacked such a call while it still had room, and then took a later one.
   const isLater = ({ invocation }: Call): boolean => invocation.index > control.query.completion.index;
   const wasLacked = missing.some((call) => !isLater(call) && !control.ids.has(idOf(call)));
   return wasLacked && actions.some((call) => isLater(call) && last.ids.has(idOf(call)));
@@ -104,10 +106,11 @@ function doubtAboutFullList(
   const calls = record.actions.filter(({ invocation, completion }) => invocation.f === invariant.action && completion?.type === 'ok');
   const listed = calls.filter((call) => last.ids.has(idOf(call)));
   const lack = `has a query whose list stopped growing at ${last.count} rows, and lacks ${missing.length} calls`;
-  const controlIndex = lastControlOf(lists)?.query.completion.index ?? Number.POSITIVE_INFINITY;
+  const control = lastControlOf(lists);
+  const controlIndex = control?.query.completion.index ?? Number.POSITIVE_INFINITY;
   const isGrowthCall = ({ invocation }: Call): boolean => invocation.index > controlIndex;
   const hasOnlyNewest = areLater(listed, missing);
-  if (listed.some(isGrowthCall) && (hasOnlyNewest || lastControlOf(lists)?.count === last.count))
+  if (listed.some(isGrowthCall) && (hasOnlyNewest || control?.count === last.count))
     return `${lack}. New rows replace old ones, as on a page: ${ADVICE}`;
 
   if (hasStoppedAtFault(invariant, last, listed, missing, record)) return undefined;
@@ -115,6 +118,15 @@ function doubtAboutFullList(
   const wasRestarted = record.faults.some(({ kind }) => restartsNodes(kind));
   if (!hasStoodStill && !areLater(missing, listed) && (!hasOnlyNewest || wasRestarted)) return undefined;
   return `${lack}. It may be a page: ${ADVICE}. Or they may only be late: raise \`within\``;
+}
+
+/** Whether rows in the middle were replaced, most rows stayed, and none moved. New rows push those of a page towards an end. */
+function isOverwritten(before: List, after: List): boolean {
+  const idsAfter = [...after.ids];
+  const keptPlace = [...before.ids].map((id, i) => id === idsAfter[i]);
+  const stayedCount = idsAfter.filter((id) => before.ids.has(id)).length;
+  if (keptPlace.filter(Boolean).length < Math.max(stayedCount, before.count / 2)) return false;
+  return keptPlace.slice(keptPlace.indexOf(true), keptPlace.lastIndexOf(true)).includes(false);
 }
 
 function lastControlOf(lists: readonly List[]): List | undefined {

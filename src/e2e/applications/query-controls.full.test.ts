@@ -22,6 +22,7 @@ const schedule = (...steps: object[]) => ({
   nemesis: { schedule: steps.map((step, i) => ({ at: `${1 + i}s`, for: '900ms', ...step })) },
 });
 const kill = schedule({ kind: 'kill', target: 'book' });
+const lateKill = schedule({ kind: 'kill', target: 'book', at: '3500ms', for: '100ms' });
 const pause = schedule({ kind: 'pause', target: 'book' });
 const partition = schedule({ kind: 'partition', between: ['printer', 'book'] });
 
@@ -61,6 +62,7 @@ describe('a list that lacks ids', () => {
     ['has lost them without a fault', { dropsEvery: 2 }, listed, calm, 1, /Lost write/],
     ['has lost a few, and each id is picked', { dropsEvery: 40 }, picked, calm, 1, /Lost write/],
     ['was emptied by a restart', { startsEmpty: true }, listed, kill, 1, /Lost write/],
+    ['is being overwritten since a restart', { restartsNumbers: true }, listed, lateKill, 1, /Lost write/],
     ['has been stuck since a restart', { sticksAtRestart: true }, listed, kill, 1, /had no effect/],
   ])('%s', expectVerdict);
 });
