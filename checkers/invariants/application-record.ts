@@ -96,7 +96,10 @@ function faultsIn(history: readonly HistoryEvent[], plan: Plan): Fault[] {
 }
 
 function nameOf(step: FaultStep): string {
+  if (step.kind === 'fragment') return 'split of messages';
   if (step.kind !== 'reset') return commonNameOf(step);
+  const reset = step.orderly === true ? 'reset with FIN' : 'reset';
+  if (step.keeps !== undefined) return `${reset} in the middle of a reply`;
   const losesReplies = step.holdMs !== undefined || step.loses === 'reply';
-  return `reset${step.orderly === true ? ' with FIN' : ''}${losesReplies ? ' that lost replies' : ''}`;
+  return `${reset}${losesReplies ? ' that lost replies' : ''}`;
 }

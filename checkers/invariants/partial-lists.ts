@@ -147,8 +147,8 @@ function hasStoppedAtFault(
   if (last.query.answer.isOfDatabase === true || record.silentLinks.length > 0) return true;
 
   const dueAt = firstMissing.completion.time + record.latencyOf(invariant);
-  // Generated resets are so frequent that one of them meets the end of any page.
-  const rare = record.faults.filter(({ kind }) => kind !== 'reset' || record.plan.aims === undefined);
+  // Generated resets and splits are so frequent that one of them meets the end of any page.
+  const rare = record.faults.filter(({ kind }) => (kind !== 'reset' && kind !== 'fragment') || record.plan.aims === undefined);
   const listedUntil = listed.at(-1)?.completion?.time ?? 0;
   return rare.some(({ from, to }) => from <= dueAt && (lastListedAt <= from || (lastListedAt <= to && listedUntil >= to)));
 }

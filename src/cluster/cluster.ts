@@ -218,6 +218,8 @@ export interface NodeDeath {
   readonly lastLines: readonly string[];
   /** It was not ready yet. */
   readonly isStarting?: true;
+  /** Its `restart` would start it again, which this world cannot do. The run must fail with this error, unless it starts the node itself. */
+  readonly restartRefusal?: Error;
   /** A fault had made a disk call of this boot fail. The node was right to end. */
   readonly diskFailed?: true;
   /** Only for real processes. */

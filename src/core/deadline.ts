@@ -14,6 +14,8 @@ export interface Bound {
   readonly ms: Ms;
   /** The deadline expires after this many times `ms`. Default: 1. */
   readonly factor?: number;
+  /** Added once, for a wait that the system is entitled to, like a backoff. */
+  readonly extraMs?: Ms;
 }
 
 /** Begins when it is constructed. It sets no timer unless `onExpiry` is called. */
@@ -32,7 +34,7 @@ export class Deadline {
 
   /** The value of `elapsedMs` at which the deadline expires. */
   get limitMs(): Ms {
-    return this.bound.ms * (this.bound.factor ?? 1) * this.#periodCount;
+    return this.bound.ms * (this.bound.factor ?? 1) * this.#periodCount + (this.bound.extraMs ?? 0);
   }
 
   /** Grants an expired deadline its time once more, for a system that makes progress. */

@@ -48,6 +48,7 @@ export * from './json.ts';
 export * from './link-effects.ts';
 export * from './links.ts';
 export * from './operation.ts';
+export * from './outage-depths.ts';
 export * from './package-url.ts';
 export * from './plan.ts';
 export * from './quantities.ts';

@@ -50,7 +50,7 @@ function effectOf(rule: LinkRule): AffectedLink['effect'] {
     case 'delay':
       return 'delayed';
     case 'hold':
-      return rule.count === undefined ? 'held' : 'maybe';
+      return rule.count === undefined && rule.distinct !== true ? 'held' : 'maybe';
     default:
       return 'maybe';
   }

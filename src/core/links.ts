@@ -53,8 +53,15 @@ export type LinkRule =
   | { readonly kind: 'reorder'; readonly probability?: number; readonly withinMs: Ms; readonly match?: FrameMatch }
   /** One byte of the payload is changed. */
   | { readonly kind: 'corrupt'; readonly probability?: number; readonly match?: FrameMatch }
-  /** Held until the rule ends, then delivered in order, after the messages that passed meanwhile. At most `count` messages, default all. */
-  | { readonly kind: 'hold'; readonly count?: number; readonly match?: FrameMatch }
+  /**
+   * Held until the rule ends, then delivered in order, after the messages that passed meanwhile. At most `count` messages, default all.
+   * With `distinct`, only the first message of each length.
+   */
+  | { readonly kind: 'hold'; readonly count?: number; readonly distinct?: boolean; readonly match?: FrameMatch }
+  /** A chunk of a stream is delivered in two parts. */
+  | { readonly kind: 'fragment' }
+  /** The open connections between the two ends lose every packet, also after the rule has ended. */
+  | { readonly kind: 'blackhole' }
   /**
    * The link carries only `bytesPerSecond`: a message arrives once all earlier messages and all of its own bytes have passed. Messages that
    * still wait when the rule ends are delivered at once.
@@ -74,6 +81,8 @@ export interface ResetRule {
   readonly orderly?: boolean;
   /** Breaks only the connection on which this arrives, and does not deliver it. Absent: all open connections break when the rule begins. */
   readonly loses?: 'request' | 'reply';
+  /** With `loses: reply`: this share of the chunk is delivered first. Any chunk of the target counts then, since a reply may have several. */
+  readonly keeps?: number;
   /** With `loses`: this many requests or replies pass before each strike. Default 0. */
   readonly skip?: number;
   /** With `loses`: the largest number of strikes for each pair of dialler and target. Default 1. */
@@ -118,6 +127,8 @@ export interface LinkUse {
   /** On the cluster's clock. 0 if the target has only pushed. */
   readonly lastRequestAtMs: Ms;
   readonly lastReplyAtMs?: Ms;
+  /** When the dialler has last closed a connection whose request had not reached the target. */
+  readonly lastAbandonedAtMs?: Ms;
 }
 
 /** The rules of every directed link, including those of client threads. */

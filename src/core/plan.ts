@@ -59,6 +59,8 @@ export interface AimsPlan {
   readonly intervalMs?: Ms;
   /** The failover scenarios fill the time limit, instead of a schedule that was drawn before the run. */
   readonly hasFailovers?: true;
+  /** Only if a system with services gets the scenarios for applications: the longest outage of each depth, in rising order. */
+  readonly outagesMs?: readonly Ms[];
   /** The names of further random faults, which only the scenarios that need them inject. They have no goals of their own. */
   readonly scenarioFaults?: readonly string[];
   /** For how long faults may be added after `safetyMs`. 0 if the user's time limit is short: goals are then not required. */

@@ -198,7 +198,8 @@ export function defaultWorkloadOf({ catalog: { defaultWorkload, workloads } }: P
 
 /** Whether the system promises to survive this kind of fault with these settings. A fault may strike any service, so each must. */
 export function isTolerated(system: WithServices, kind: string, settings: JsonObject): boolean {
-  const { isUnnoticeable, damagesDisk } = faultKindOf(kind) ?? {};
+  const { isUnnoticeable, damagesDisk, acts } = faultKindOf(kind) ?? {};
+  if (acts?.on === 'load') return true;
   if (isUnnoticeable === true) return false;
   return lastingServices(system).every(
     ({ promises }) => promises.tolerates?.(kind, settings) ?? (promises.whoServes !== undefined || damagesDisk !== true),

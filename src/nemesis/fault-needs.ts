@@ -262,6 +262,8 @@ function unmetByMessages(step: FaultSpec, support: FaultSupport): UnmetNeed | un
   if (!('from' in step) || rule === undefined) return undefined;
   if (rule.kind === 'reset') return unmetByReset(rule, support);
   if (rule.kind === 'drop' && rule.packets === true) return unmetByPackets(step, rule.match !== undefined, support);
+  if (rule.kind === 'blackhole') return unmetByBlackhole(step, support);
+  if (rule.kind === 'fragment') return unmetByFragment(support);
   if (support.clientMessages && rule.kind !== 'duplicate') return undefined;
   const from = whoseEnd(step.from);
   const to = whoseEnd(step.to);
@@ -295,7 +297,24 @@ function unmetByMessages(step: FaultSpec, support: FaultSupport): UnmetNeed | un
   return { path: ['kind'], expected: wholeLinks, got, why };
 }
 
-function unmetByReset({ loses, skip, count }: ResetRule, { system, connections }: FaultSupport): UnmetNeed | undefined {
+function unmetByBlackhole({ from, to }: { from: LinkEnd; to: LinkEnd }, { packets }: FaultSupport): UnmetNeed | undefined {
+  const unmet = (expected: string, why: string): UnmetNeed => ({ path: ['kind'], expected, got: '"blackhole"', why });
+  const ofWorld =
+    'it drops packets, so that TCP keepalive works, and only sockets of real processes in `--world namespaces` can lose packets';
+  if (!packets) return unmet('a fault that is possible in this world', ofWorld);
+  return whoseEnd(from).clients || whoseEnd(to).clients ? unmet('links between nodes', 'the packets of clients pass no router') : undefined;
+}
+
+function unmetByFragment({ system, messages }: FaultSupport): UnmetNeed | undefined {
+  if (!messages) return undefined;
+  const why = `the nodes of "${system}" exchange whole messages, and only a stream can be split`;
+  return { path: ['kind'], expected: 'a fault of messages or links', got: '"fragment"', why };
+}
+
+function unmetByReset({ loses, skip, count, keeps }: ResetRule, { system, connections }: FaultSupport): UnmetNeed | undefined {
+  if (keeps !== undefined && loses !== 'reply') {
+    return { path: ['keeps'], expected: '`loses: reply` beside it', got: '`keeps` without that', why: 'only a reply can be cut short' };
+  }
   if (loses === undefined && (skip ?? count) !== undefined) {
     const field = skip === undefined ? 'count' : 'skip';
     const why = 'without `loses` a reset breaks all connections at once, and waits for nothing';

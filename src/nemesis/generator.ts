@@ -17,6 +17,7 @@ import {
   worldNamed,
 } from '../core/index.ts';
 import { onlyWhile, whileAgreeing } from './combinators.ts';
+import { longerOutageGoals } from './dependencies/index.ts';
 import { FailoverRounds } from './failovers/index.ts';
 import { type ScenarioGoal, scenarioGoals } from './goals.ts';
 import type { ModuleScenario } from './module-scenario.ts';
@@ -63,7 +64,8 @@ export class FaultGenerator {
       if (this.#pursuedLinks === undefined) return link;
       return this.#pursuedLinks.find(({ place }) => place === link.place) ?? { ...link, isBusy: false };
     });
-    const builtIn = scenarioGoals({ ...this.#view, links: () => links }).map(({ goal }) => goal);
+    const builtIn: Goal[] = scenarioGoals({ ...this.#view, links: () => links }).map(({ goal }) => goal);
+    builtIn.push(...longerOutageGoals(this.#view));
     return [...builtIn, ...(this.#failovers?.goals() ?? []), ...this.#ofModule.flatMap((scenario) => scenario.goals())];
   }
 

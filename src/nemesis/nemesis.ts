@@ -24,6 +24,7 @@ import { createClockSkews, type Proof } from './active-fault.ts';
 import { checkSchedule } from './check-schedule.ts';
 import { holdOf, isControl } from './cluster-fault.ts';
 import { Leaderships } from './leadership.ts';
+import { LoadGate } from './load-gate.ts';
 import { createNodeKeeper, type NodeKeeper } from './node-keeper.ts';
 import { createSeenOperations } from './seen-operations.ts';
 import { isByLeader } from './service-fault.ts';
@@ -72,6 +73,10 @@ export interface Nemesis {
    * Must be called when a node ends by itself. It stays down until the heal phase, or until the end of the fault that made its disk fail.
    */
   died(node: NodeId, diskFailed?: true): void;
+  /** Starts such a node before the heal phase. */
+  revive(node: NodeId): void;
+  /** Each operation of the load must pass it. */
+  readonly loadGate: Pick<LoadGate, 'pass'>;
   /** To be called when a node has stopped serving because a fault made its disk fail. It is restarted once its disk works again. */
   halted(node: NodeId): void;
   /**
@@ -127,12 +132,10 @@ export function createNemesis(options: NemesisOptions): Nemesis {
   });
   const context: StepContext = {
     ...worldOfSteps(options, leaderships, keeper, steps),
-    whenBegun: (after, begun, never) =>
-      waiting.add(
-        steps.find(({ id }) => id === after),
-        phaseAtMs,
-        { begun, never },
-      ),
+    whenBegun(after, begun, never) {
+      const earlier = steps.find(({ id }) => id === after);
+      waiting.add(earlier, phaseAtMs, { begun, never });
+    },
     ...(plan.faultsDrawn === true ? { endOfDrawn: () => phaseAtMs + plan.phases.safetyMs } : {}),
     seenOperations: createSeenOperations(plan, cluster.files),
     begun(step) {
@@ -179,6 +182,8 @@ export function createNemesis(options: NemesisOptions): Nemesis {
       for (const step of steps) step.disturb();
       keeper.died(node, diskFailed);
     },
+    revive: keeper.revive,
+    loadGate: context.loadGate,
     halted: keeper.halted,
     beginCore(done, core) {
       if (core !== undefined) ofCore = coreSteps(core);
@@ -280,6 +285,7 @@ function worldOfSteps(options: NemesisOptions, leaderships: Leaderships, keeper:
     keeper,
     clocks: createClockSkews(cluster, plan.simulation?.clocks ?? {}),
     disks: cluster,
+    loadGate: new LoadGate(),
     cluster,
     failed: options.failed,
     leadership: leaderships.of(),

@@ -3,14 +3,14 @@
  * otherwise up. The end of a fault removes only its own hold. A power cut waits until all of its targets are free, to strike them at the
  * same time.
  *
- * A node that ended by itself stays down until the heal, because no fault ended that could restart it. If it ended because its disk failed,
+ * A node that ended by itself stays down until the heal, unless the run revives it. If it ended because its disk failed,
  * it stays down only until no fault makes its disk fail. One that has halted instead of exiting is killed and restarted at that time. A node
  * that is lost (its disk is gone, or the node reported it as damaged) stays down permanently; the heal does not wait for it and does not
  * fail because of it. A node that was ready before but does not become ready after a restart does not fail the heal either, and the next
  * heal tries it again: it may be waiting for something that the faults took away.
  */
 import { type Cluster, notBack, type PowerCutLoss, type StartOptions } from '../cluster/index.ts';
-import { type Done, FaultlineError, type JsonObject, type LastingDiskRule, type NodeId } from '../core/index.ts';
+import { type Done, FaultlineError, GRACE_FACTOR, type JsonObject, type LastingDiskRule, type NodeId } from '../core/index.ts';
 import type { Strike, Strikes } from './targets.ts';
 import { createNodeStates, type Hold } from './targets.ts';
 import { createTurns } from './turns.ts';
@@ -38,6 +38,10 @@ export interface NodeKeeper {
   /** Calls the listener once, at the node's next boot. */
   onceStarted(node: NodeId, listener: (boot: number) => void): void;
   died(node: NodeId, diskFailed?: true): void;
+  /** Starts a node that has ended by itself, as soon as nothing holds it down. */
+  revive(node: NodeId): void;
+  /** The next start of these nodes does not wait for the services that they need. */
+  ignoreNeedsOnce(nodes: readonly NodeId[]): void;
   halted(node: NodeId): void;
   /**
    * Removes every hold except those of the faults `kept`, and starts all nodes without holds. Calls `done` when these are up, except lost
@@ -93,6 +97,17 @@ export function createNodeKeeper(
       events.down(node);
       events.changed();
       settle();
+    },
+    revive(node) {
+      // A start that has just failed must still see that the node has crashed.
+      turns.take([node], (finish) => {
+        stateOf(node).crashed = false;
+        finish();
+        settle();
+      });
+    },
+    ignoreNeedsOnce(targets) {
+      for (const node of targets) stateOf(node).ignoresNeeds = true;
     },
     halted(node) {
       stateOf(node).haltedBoot = cluster.boot(node);
@@ -237,7 +252,8 @@ function createMover(cluster: Cluster, nodes: readonly NodeId[], startOptions: (
 
   function startMove(node: NodeId): void {
     const move = moveOf(node);
-    if (move === 'none' || (move === 'start' && events.neededBy?.(node).some(isAwaited) === true)) return;
+    const heedsNeeds = healing || stateOf(node).ignoresNeeds !== true;
+    if (move === 'none' || (move === 'start' && heedsNeeds && events.neededBy?.(node).some(isAwaited) === true)) return;
     turns.take([node], (finish) => {
       const answer = (error?: Error, started?: { readonly boot: number }): void => {
         if (error !== undefined) moveFailed(node, move, error);
@@ -260,7 +276,9 @@ function createMover(cluster: Cluster, nodes: readonly NodeId[], startOptions: (
     own.crashed = false;
     if (healing) own.healStarts += 1;
     if (own.healStarts > healStartsMax) return answer(keepsDying(node));
-    const options = startOptions(node);
+    // A program that finds its dependency down may back off before it is ready.
+    const options = { ...startOptions(node), ...(own.ignoresNeeds === true && { timeoutFactor: GRACE_FACTOR }) };
+    own.ignoresNeeds = false;
     cluster.start(node, { ...options, config: Object.assign({}, options.config, ...own.settings.values()) }, answer);
   }
 

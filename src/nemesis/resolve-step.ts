@@ -27,6 +27,7 @@ import {
   rulesFor,
 } from './active-fault.ts';
 import { type ClusterFaultContext, createClusterFault, isControl } from './cluster-fault.ts';
+import type { LoadGate } from './load-gate.ts';
 import { createServiceFault, type ServiceFaultContext } from './service-fault.ts';
 import { readReference, resolveEnd, resolveReference, resolveTarget, type TargetContext } from './targets.ts';
 
@@ -34,6 +35,7 @@ export interface ResolveContext extends TargetContext, ServiceFaultContext, Clus
   readonly cluster: ServiceFaultContext['cluster'] & ClusterFaultContext['cluster'] & Pick<Cluster, 'identifyProgram' | 'poweredWith'>;
   readonly clocks: ClockSkews;
   readonly disks: Disks;
+  readonly loadGate: LoadGate;
   /** The kinds of faults that the system defines. */
   readonly faults: Readonly<Record<string, ServiceFault>>;
 }
@@ -48,14 +50,16 @@ export interface ResolvedStep {
 }
 
 type LinkStep = Extract<FaultStep, { from: LinkEnd }>;
-type NodeStep = Exclude<FaultStep, LinkStep | { kind: 'partition' }>;
+type NodeStep = Exclude<FaultStep, LinkStep | { kind: 'partition' | 'pause-load' }>;
 
 /** `impossible`: waiting would not help. */
 export type StepResolution = ResolvedStep | { readonly waitsFor: string } | { readonly impossible: string };
 
 export function resolveStep(step: FaultStep, order: number, context: ResolveContext): StepResolution {
   if (step.kind === 'partition') return resolvePartition(step, order, context);
-  return 'from' in step ? resolveLinkFault(step, order, context) : resolveNodeFault(step, order, context);
+  if ('from' in step) return resolveLinkFault(step, order, context);
+  if (step.target === undefined) return { struck: [], target: ['clients'], fault: context.loadGate.createFault() };
+  return resolveNodeFault(step as NodeStep, order, context);
 }
 
 function resolveNodeFault(step: NodeStep, order: number, context: ResolveContext): StepResolution {
@@ -72,6 +76,7 @@ function createOnNodes(step: NodeStep, order: number, struck: readonly NodeId[],
   switch (acts?.on) {
     case 'processes': {
       const { how } = acts;
+      if (step.kind === 'kill' && step.ignoresNeeds === true) keeper.ignoreNeedsOnce(struck);
       if (how !== 'restart') return createNodeFault(step.id, { ...acts, how }, struck, keeper, disks);
       const { binary, allAtOnce } = step as NodeStep & { kind: 'restart' };
       const turns = allAtOnce === true ? [struck] : drawOrder(struck, context.seed, 'restart', step.id).map((node) => [node]);

@@ -85,6 +85,8 @@ export interface ServiceLink {
   /** How many requests one operation of a client causes, as seen before the first fault; 1 if that is unknown. */
   readonly roundTrips: number;
   readonly hasReplies: boolean;
+  /** When a caller has last closed a connection whose request was stuck, or answered a client with a 5xx. On the cluster's clock. */
+  readonly gaveUpAtMs?: Ms;
 }
 
 /** The nodes of a system without services are one service without a name. */

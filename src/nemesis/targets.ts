@@ -158,6 +158,8 @@ interface NodeState {
   readonly settings: Map<string, JsonObject>;
   /** The node ended by itself. */
   crashed: boolean;
+  /** Its next start does not wait for the services that it needs. */
+  ignoresNeeds?: boolean;
   /** The boot in which the node has stopped serving because its disk failed, without exiting. */
   haltedBoot?: number;
   /** The node could not be started or resumed, and is not tried again until the heal. */

@@ -10,6 +10,14 @@ import type { FaultRecord } from './link-decision.ts';
 export interface Strike {
   readonly fault: FaultRecord;
   readonly isOrderly: boolean;
+  /** The share of the struck chunk that is delivered before the connection breaks. */
+  readonly keeps?: number | undefined;
+}
+
+/** The part of a chunk that a strike delivers: at least one byte, unless that is all. */
+export function keptPart(chunk: Buffer, keeps: number): Buffer {
+  const byteCount = Math.max(1, Math.floor(chunk.length * keeps));
+  return chunk.subarray(0, Math.min(chunk.length - 1, byteCount));
 }
 
 /** All connections that one endpoint has dialled to another. */
@@ -47,7 +55,7 @@ export class Conversations {
   arm({ from, to }: Link, fault: FaultRecord, rule: ResetRule): void {
     for (const pair of [this.#pair({ from, to }), this.#pair({ from: to, to: from })]) {
       if (pair.waitingResets.some((reset) => reset.fault === fault)) continue;
-      const reset = { fault, rule, isOrderly: rule.orderly === true, passed: 0, strikesLeft: rule.count ?? 1 };
+      const reset = { fault, rule, isOrderly: rule.orderly === true, keeps: rule.keeps, passed: 0, strikesLeft: rule.count ?? 1 };
       pair.waitingResets = [...pair.waitingResets, reset];
     }
   }
@@ -98,7 +106,7 @@ export class Conversation {
     const { use } = this.#pair;
     if (!this.#isReplyOwed) {
       use.pushes += 1;
-      return undefined;
+      return this.#meet('push');
     }
     use.replies += 1;
     use.lastReplyAtMs = this.#now();
@@ -109,6 +117,10 @@ export class Conversation {
 
   diallerReceives(): void {
     this.#isReplyOnItsWay = false;
+  }
+
+  diallerCloses(): void {
+    if (this.#isRequestOnItsWay) this.#pair.use.lastAbandonedAtMs = this.#now();
   }
 
   /** Adds this connection to the effect of the fault that broke it. A dialler that has closed its socket waits for nothing. */
@@ -127,10 +139,11 @@ export class Conversation {
   }
 
   /** A chunk is struck by at most one reset. Another one whose turn it is strikes the next chunk. */
-  #meet(what: NonNullable<ResetRule['loses']>): Strike | undefined {
+  #meet(what: 'request' | 'reply' | 'push'): Strike | undefined {
     let strike: Strike | undefined;
     for (const reset of this.#pair.waitingResets) {
-      if (reset.rule.loses !== what || reset.strikesLeft === 0) continue;
+      const isAwaited = what === 'push' ? reset.keeps !== undefined : reset.rule.loses === what;
+      if (!isAwaited || reset.strikesLeft === 0) continue;
       reset.fault.seen += 1;
       if (strike !== undefined || reset.passed < (reset.rule.skip ?? 0)) {
         reset.passed += 1;

@@ -12,10 +12,12 @@ export {
   type ServiceCredentials,
 } from './client-connection.ts';
 export type { Conversation, Strike } from './conversations.ts';
+export { keptPart } from './conversations.ts';
 export { escapedPath, type Framing, http1, lengthPrefixed, stream, UNDESCRIBED } from './framings.ts';
 export {
   cutsLink,
   type Delivery,
+  FRAGMENT_GAP_MS,
   type Held,
   type LinkDecision,
   type MessageOptions,
@@ -23,6 +25,7 @@ export {
   packetShareOf,
   ruleApplies,
 } from './link-decision.ts';
+export type { Blackhole, ProxySocket } from './link-table.ts';
 export { createLinkTable, type LinkTable } from './link-table.ts';
 export { type Listener, openListener } from './listener.ts';
 export { type FaultProxy, openProxy } from './proxy.ts';

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import type { Frame, Link, Ms } from '../core/index.ts';
 import { type Framing, type Message, type Splitter, UNDESCRIBED } from './framings.ts';
-import { type Delivery, type Dropped, type LinkDecision, ruleApplies } from './link-decision.ts';
+import { type Delivery, type Dropped, FRAGMENT_GAP_MS, type LinkDecision, ruleApplies } from './link-decision.ts';
 import type { LinkTable } from './link-table.ts';
 
 /**
@@ -272,7 +272,13 @@ export class Lane {
     if (delivery === undefined) return;
     const { framing, replay } = this.#options;
     const sent = delivery.corruptAt === undefined ? bytes : damage(bytes, framing.headerBytes + delivery.corruptAt);
-    this.#write(sent, destination);
+    const { splitAt } = delivery;
+    this.#write(splitAt === undefined ? sent : sent.subarray(0, splitAt), destination);
+    if (splitAt !== undefined) {
+      // The gap counts from the time at which the first part was due, so that the gaps of many chunks do not add up.
+      const dueMs = Math.max(delivery.dueMs + FRAGMENT_GAP_MS, this.#options.table.now() + 1);
+      this.#queue.putBack({ bytes: sent.subarray(splitAt), delivery: { ...delivery, dueMs, copies: 1, splitAt: undefined } });
+    }
     if (delivery.copies === 1) return;
     if (framing.losesNothing) replay(sent);
     else destination.write(sent);
@@ -345,6 +351,12 @@ class LaneQueue {
     }
     this.#messages.splice(index, 0, message);
     this.#bytes += message.bytes.length;
+  }
+
+  /** The rest of a message leaves before all others. */
+  putBack(rest: QueuedMessage): void {
+    this.#messages.unshift(rest);
+    this.#bytes += rest.bytes.length;
   }
 
   hold(message: QueuedMessage): void {

@@ -12,6 +12,8 @@ export interface FaultOnLink {
   readonly ordinals: Map<string, number>;
   /** Number of messages that each `hold` rule has held, by the index of the rule in `rules`. */
   readonly heldCounts: Map<number, number>;
+  /** The lengths of the messages that a `hold` with `distinct` has held. */
+  heldLengths?: Set<number>;
   /** When a throttled link has transmitted all earlier messages. */
   freeMs: Ms;
 }
@@ -38,10 +40,11 @@ export interface RuleEffects {
   lateMs: number;
   copies: 1 | 2;
   corruptAt: number | undefined;
+  splitAt: number | undefined;
 }
 
 export function noEffects(): RuleEffects {
-  return { dropped: false, holders: [], throttles: [], delayMs: 0, lateMs: 0, copies: 1, corruptAt: undefined };
+  return { dropped: false, holders: [], throttles: [], delayMs: 0, lateMs: 0, copies: 1, corruptAt: undefined, splitAt: undefined };
 }
 
 /**
@@ -63,8 +66,8 @@ export function applyRules(
     let picked = false;
     for (let ruleIndex = 0; ruleIndex < there.rules.length; ruleIndex += 1) {
       const linkRule = there.rules[ruleIndex] as LinkRule;
-      if (linkRule.kind === 'refuse' || linkRule.kind === 'reset' || packetShareOf(linkRule) !== undefined) continue;
-      if (appliesTo?.(linkRule) === false || !matches(frame, linkRule.match)) continue;
+      if (!isMessageRule(linkRule) || packetShareOf(linkRule) !== undefined) continue;
+      if (appliesTo?.(linkRule) === false || (linkRule.kind !== 'fragment' && !matches(frame, linkRule.match))) continue;
       picked = true;
       const draw = (purpose: string): number =>
         drawUnit(seed, there.fault.id, there.linkKey, frame.type, ordinal, ruleIndex === 0 ? purpose : `${purpose}#${ruleIndex}`);
@@ -89,7 +92,11 @@ function addOnce(faults: FaultRecord[], fault: FaultRecord): void {
   if (!faults.includes(fault)) faults.push(fault);
 }
 
-type MessageRule = Exclude<LinkRule, { kind: 'refuse' | 'reset' }>;
+type MessageRule = Exclude<LinkRule, { kind: 'refuse' | 'reset' | 'blackhole' }>;
+
+function isMessageRule(rule: LinkRule): rule is MessageRule {
+  return rule.kind !== 'refuse' && rule.kind !== 'reset' && rule.kind !== 'blackhole';
+}
 
 interface Act {
   readonly there: FaultOnLink;
@@ -120,6 +127,10 @@ function perform(effects: RuleEffects, frame: Frame, { there, ruleIndex, rule: l
       // A second corruption of the same byte could undo the first: one changed byte is enough.
       effects.corruptAt ??= Math.floor(draw('position') * frame.bytes);
       return true;
+    case 'fragment':
+      if (frame.bytes < 2) return false;
+      effects.splitAt ??= 1 + Math.floor(draw('position') * (frame.bytes - 1));
+      return true;
     case 'throttle':
       addOnce(effects.holders, there.fault);
       effects.throttles.push({ there, transmitMs: (frame.bytes * 1000) / linkRule.bytesPerSecond });
@@ -127,6 +138,11 @@ function perform(effects: RuleEffects, frame: Frame, { there, ruleIndex, rule: l
     case 'hold': {
       const held = there.heldCounts.get(ruleIndex) ?? 0;
       if (linkRule.count !== undefined && held >= linkRule.count) return false;
+      if (linkRule.distinct === true) {
+        there.heldLengths ??= new Set();
+        if (there.heldLengths.has(frame.bytes)) return false;
+        there.heldLengths.add(frame.bytes);
+      }
       there.heldCounts.set(ruleIndex, held + 1);
       addOnce(effects.holders, there.fault);
       return true;
@@ -182,6 +198,7 @@ function matchesFields(fields: Frame['fields'], expected: FrameMatch['fields']):
  */
 export function ruleApplies(framing: Framing, rule: LinkRule, type: string): boolean {
   if (framing.refusals[rule.kind] !== undefined || (framing.losesNothing && cutsLink(rule))) return false;
+  if (rule.kind === 'fragment') return framing.losesNothing;
   if (type === UNDESCRIBED) return isOfWholeLink(rule, framing);
   // Only a request can be duplicated: a second response would answer the next request.
   return !(framing.losesNothing && rule.kind === 'duplicate' && type !== 'request');
@@ -219,7 +236,12 @@ export interface Delivery {
   readonly late: boolean;
   /** The payload byte to change. */
   readonly corruptAt: number | undefined;
+  /** The bytes from this offset on follow `FRAGMENT_GAP_MS` later. */
+  readonly splitAt?: number | undefined;
 }
+
+/** Long enough for the receiver to read the first part by itself. */
+export const FRAGMENT_GAP_MS: Ms = 4;
 
 /** Held until each of these faults has ended or, if it throttles the link, has transmitted the message. */
 export interface Held {

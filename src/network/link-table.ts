@@ -1,4 +1,5 @@
 import {
+  type Address,
   addTo,
   type Endpoint,
   FaultlineError,
@@ -59,6 +60,25 @@ export interface LinkTable extends Links {
   converse(link: Link): Conversation;
   /** The listener is called for each `reset` without `loses` that begins. */
   onReset(listener: ResetListener): () => void;
+  /** The listener is called when a `blackhole` begins. A proxy adds the sockets of the connections that it gives up. */
+  onBlackhole(listener: (blackhole: Blackhole) => void): () => void;
+  /** All that have begun, in that order. Only a network outside the table can drop their packets. */
+  blackholes(): readonly Blackhole[];
+}
+
+export interface Blackhole {
+  readonly fault: string;
+  readonly links: readonly Link[];
+  /** From callers to proxies. */
+  readonly accepted: ProxySocket[];
+  /** From proxies to targets. */
+  readonly dialled: ProxySocket[];
+}
+
+/** One of the two TCP connections that a proxy joins. */
+export interface ProxySocket {
+  readonly source: Address;
+  readonly targetPort: number;
 }
 
 /** Breaks the open connections that carry the link, and returns their number. */
@@ -114,6 +134,8 @@ class RuledLinks implements LinkTable {
   readonly #orders = new Map<FaultRecord, number>();
   readonly #watchers = new Set<(frame: Frame) => void>();
   readonly #resetListeners = new Set<ResetListener>();
+  readonly #blackholeListeners = new Set<(blackhole: Blackhole) => void>();
+  readonly #blackholes: Blackhole[] = [];
   readonly #conversations: Conversations;
   readonly #changeListeners = new Set<(begun: string | undefined) => void>();
   #applyCount = 0;
@@ -144,7 +166,26 @@ class RuledLinks implements LinkTable {
       const reset = linkRules.find((rule) => rule.kind === 'reset');
       if (reset !== undefined) this.#beginReset(state.link, entry.record, reset);
     }
+    const silenced = rules.filter(({ rule }) => rule.kind === 'blackhole').map(({ link }) => link);
+    if (silenced.length > 0) this.#beginBlackhole(silenced, entry.record);
     this.#changed(fault);
+  }
+
+  #beginBlackhole(links: readonly Link[], record: FaultRecord): void {
+    const blackhole: Blackhole = { fault: record.id, links, accepted: [], dialled: [] };
+    for (const listener of this.#blackholeListeners) listener(blackhole);
+    record.seen += blackhole.accepted.length;
+    record.affected += blackhole.accepted.length;
+    this.#blackholes.push(blackhole);
+  }
+
+  onBlackhole(listener: (blackhole: Blackhole) => void): () => void {
+    this.#blackholeListeners.add(listener);
+    return () => this.#blackholeListeners.delete(listener);
+  }
+
+  blackholes(): readonly Blackhole[] {
+    return this.#blackholes;
   }
 
   #beginReset(link: Link, fault: FaultRecord, rule: ResetRule): void {
@@ -272,13 +313,13 @@ class RuledLinks implements LinkTable {
     if (state !== undefined) state.lastDueMs = 0;
   }
 
-  #deliver(state: LinkState, { delayMs, lateMs, copies, corruptAt }: RuleEffects): Delivery {
+  #deliver(state: LinkState, { delayMs, lateMs, copies, corruptAt, splitAt }: RuleEffects): Delivery {
     const now = this.now();
     const earliest = delayMs === 0 ? now : roundMs(now + delayMs);
     const inOrderMs = Math.max(earliest, state.lastDueMs);
     if (lateMs > 0) return { kind: 'delivered', copies, corruptAt, dueMs: roundMs(inOrderMs + lateMs), late: true };
     if (inOrderMs > now) state.lastDueMs = inOrderMs;
-    return { kind: 'delivered', copies, corruptAt, dueMs: inOrderMs, late: false };
+    return { kind: 'delivered', copies, corruptAt, splitAt, dueMs: inOrderMs, late: false };
   }
 
   #hold(state: LinkState, message: HeldMessage): void {

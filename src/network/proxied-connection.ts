@@ -1,10 +1,11 @@
 import { connect, type Socket } from 'node:net';
 import type { Address, Endpoint, Frame, Link } from '../core/index.ts';
-import type { Conversation, Strike } from './conversations.ts';
+import { type Conversation, keptPart, type Strike } from './conversations.ts';
 import type { Framing } from './framings.ts';
 import { isHeldOpen, listSockets, lookUpLater } from './kernel-sockets.ts';
 import { Lane } from './lane.ts';
-import type { LinkTable } from './link-table.ts';
+import { FRAGMENT_GAP_MS } from './link-decision.ts';
+import type { Blackhole, LinkTable } from './link-table.ts';
 
 /** Time limit for a dial that the target neither accepts nor refuses: its queue of new connections is full. */
 const DIAL_TIMEOUT_MS = 10_000;
@@ -59,8 +60,10 @@ export class ProxiedConnection {
   #isOpen = false;
   #isCut = false;
   #isOver = false;
-  /** A reset has broken the connection. */
+  /** A reset has broken the connection, or a blackhole has silenced it. */
   #isStruck = false;
+  /** The reset that breaks the connection once the first part of a reply has arrived. */
+  #dueStrike: Strike | undefined;
   #callerHasEnded = false;
   #destroyed: (() => void) | undefined;
 
@@ -101,7 +104,7 @@ export class ProxiedConnection {
       splitter: splitters.back,
       delivered: () => this.#conversation.diallerReceives(),
       silenced: () => this.#forward.silence(),
-      finished: () => this.#passEnd(this.#target, caller, this.#forward),
+      finished: () => (this.#dueStrike === undefined ? this.#passEnd(this.#target, caller, this.#forward) : this.#close(this.#dueStrike)),
     });
     this.#back.deliverTo(caller);
     this.#sockets.add(caller);
@@ -157,7 +160,9 @@ export class ProxiedConnection {
   }
 
   #fromTarget(chunk: Buffer): void {
+    if (this.#dueStrike !== undefined) return;
     const strike = this.#back.isDiscarded ? undefined : this.#conversation.targetSends();
+    if (strike?.keeps !== undefined) return this.#breakOffAfter(keptPart(chunk, strike.keeps), strike);
     if (strike !== undefined) return void this.breakOff(strike);
     if (!this.#isStruck) this.#options.heard?.();
     this.#back.receive(chunk);
@@ -166,13 +171,46 @@ export class ProxiedConnection {
   /** Resets or ends both sides, and drops the pending data. Returns whether a side was still open. */
   breakOff(strike: Strike): boolean {
     if (this.#isStruck || (this.#caller.destroyed && (this.#target?.destroyed ?? true))) return false;
-    this.#isStruck = true;
     this.#conversation.noteBroken(strike, this.#caller.destroyed || (this.#callerHasEnded && this.#hasGivenUp()));
     // The connection was still being dialled, so it is certain for the caller that nothing was forwarded.
     if (!this.#isOpen) this.#options.refused('the connection was reset');
-    for (const lane of [this.#forward, this.#back]) lane.discard();
-    for (const socket of this.#sockets) (strike.isOrderly ? closeInOrder : reset)(socket);
+    this.#close(strike);
     return true;
+  }
+
+  /** The part passes the link like any other bytes, behind those that are on their way. */
+  #breakOffAfter(part: Buffer, strike: Strike): void {
+    this.#dueStrike = strike;
+    this.#conversation.noteBroken(strike, this.#caller.destroyed);
+    this.#forward.discard();
+    if (this.#target !== undefined) (strike.isOrderly ? closeInOrder : reset)(this.#target);
+    this.#back.receive(part);
+    this.#back.end();
+  }
+
+  #close({ isOrderly }: Strike): void {
+    this.#stopCarrying();
+    for (const socket of this.#sockets) {
+      if (isOrderly) closeInOrder(socket);
+      else if (this.#dueStrike === undefined) reset(socket);
+      // Node takes a reset that arrives together with bytes for an orderly end.
+      else setTimeout(() => reset(socket), FRAGMENT_GAP_MS);
+    }
+  }
+
+  #stopCarrying(): void {
+    this.#isStruck = true;
+    for (const lane of [this.#forward, this.#back]) lane.discard();
+  }
+
+  /** Leaves both sockets open, and names them to the router, which drops their packets from now on. */
+  fallInto({ accepted, dialled }: Blackhole): void {
+    const caller = this.#caller;
+    const target = this.#target;
+    if (this.#isStruck || !this.#isOpen || caller.remoteAddress === undefined || target?.localAddress === undefined) return;
+    this.#stopCarrying();
+    accepted.push({ source: { host: caller.remoteAddress, port: caller.remotePort ?? 0 }, targetPort: caller.localPort ?? 0 });
+    dialled.push({ source: { host: target.localAddress, port: target.localPort ?? 0 }, targetPort: target.remotePort ?? 0 });
   }
 
   /** One of the two endpoints has lost power: data that it sent and the link has not delivered never arrives. */
@@ -228,6 +266,7 @@ export class ProxiedConnection {
 
   #callerEnded(): void {
     this.#callerHasEnded = true;
+    if (!this.#isStruck) this.#conversation.diallerCloses();
     // Nothing is dialled before the heal, which looks again. So until then, the answer only frees the socket.
     if (this.#isCut && this.#target === undefined) lookUpLater(() => this.#dropIfGivenUp());
     else this.#dropIfGivenUp();
@@ -247,6 +286,7 @@ export class ProxiedConnection {
   }
 
   #callerClosed(): void {
+    if (!this.#isStruck && !this.#callerHasEnded) this.#conversation.diallerCloses();
     this.#back.discard();
     if (this.#isOpen) this.#forward.end();
     else this.#target?.destroy();

@@ -60,6 +60,10 @@ export function openProxy(options: ProxyOptions, done: (error: Error | undefined
   let lastRefusal: string | undefined;
 
   const stopResets = table.onReset(resetAll);
+  const stopBlackholes = table.onBlackhole((blackhole) => {
+    if (!blackhole.links.some(carries)) return;
+    for (const connection of connections) connection.fallInto(blackhole);
+  });
   const stopChanges = table.onChange((begun) => {
     for (const connection of connections) connection.linksChanged(begun);
   });
@@ -84,6 +88,7 @@ export function openProxy(options: ProxyOptions, done: (error: Error | undefined
 
   function failed(error: Error | undefined): void {
     stopResets();
+    stopBlackholes();
     stopChanges();
     done(error);
   }
@@ -121,9 +126,12 @@ export function openProxy(options: ProxyOptions, done: (error: Error | undefined
     if (refusals.size > MAX_REMEMBERED_REFUSALS && oldest !== undefined) refusals.delete(oldest);
   }
 
+  function carries({ from, to }: Link): boolean {
+    return (from === dialler && to === target) || (from === target && to === dialler);
+  }
+
   function resetAll(link: Link, strike: Strike): number {
-    const carries = (link.from === dialler && link.to === target) || (link.from === target && link.to === dialler);
-    if (!carries) return 0;
+    if (!carries(link)) return 0;
     let resetCount = 0;
     for (const connection of connections) if (connection.breakOff(strike)) resetCount += 1;
     return resetCount;
@@ -134,6 +142,7 @@ export function openProxy(options: ProxyOptions, done: (error: Error | undefined
     if (closing !== undefined) return void closing.push(closed);
     closing = [closed];
     stopResets();
+    stopBlackholes();
     stopChanges();
     let open = 1;
     const oneClosed = (): void => {

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import {
   badInput,
+  builtInKindOf,
   type CorePlan,
   canServe,
   consistencyLevels,
@@ -10,7 +11,6 @@ import {
   type FaultSpec,
   type FaultStep,
   faultKinds,
-  isFaultlinesKind,
   isJsonObject,
   type Json,
   type JsonObject,
@@ -104,7 +104,8 @@ function withFaultsOfSystem(parsed: ReturnType<typeof planSchema.safeParse>, val
 }
 
 function isOfSystem(step: unknown): step is JsonObject & { readonly kind: string } {
-  if (!isJsonObject(step) || typeof step['kind'] !== 'string' || isFaultlinesKind(step['kind'])) return false;
+  if (!isJsonObject(step) || typeof step['kind'] !== 'string') return false;
+  if (builtInKindOf({ ...step, kind: step['kind'] }) !== undefined) return false;
   // A step with a field like `shape` has a misspelt kind of Faultline's.
   return !Object.values(faultKinds).some(({ fields }) => Object.keys(fields).some((field) => field !== 'target' && field in step));
 }
@@ -286,6 +287,7 @@ const plan = z.strictObject({
       durationMs: ms,
       intervalMs: z.exactOptional(ms),
       hasFailovers: z.exactOptional(z.literal(true)),
+      outagesMs: z.exactOptional(z.array(ms).min(1)),
       scenarioFaults: z.exactOptional(z.array(name)),
       overtimeMs: ms,
       added: z.array(name),

@@ -82,7 +82,8 @@ export function stepUnion(
         return [where === 'suite' ? nameInSuite(name) : name, mayMiss ? z.exactOptional(schema) : schema];
       }),
     );
-  const kinds = [...Object.entries(faultKinds), ...systemFaults.map((kind) => [kind, { fields: onNodes }] as const)];
+  const builtIn = Object.entries(faultKinds).filter(([kind]) => !systemFaults.includes(kind));
+  const kinds = [...builtIn, ...systemFaults.map((kind) => [kind, { fields: onNodes }] as const)];
   const betweenOf = (kind: string, fields: object): z.ZodRawShape =>
     where === 'suite' && ('from' in fields || kind === 'partition') ? { between } : {};
   const [first, ...others] = kinds.map(([kind, { fields }]) =>

@@ -172,7 +172,7 @@ function nemesisSchema(systemFaults: readonly string[]): z.ZodType<'none' | File
             z
               .boolean()
               .describe(
-                'A cluster gets the failover scenarios instead of a random schedule, as without a suite; they add delayed and held links to `faults`. Needs a time limit of 10s or more; default false',
+                'As without a suite, a cluster gets the failover scenarios instead of a random schedule, and a system with services those for applications, unless it has an `interval`. They add to `faults`, and choose their own durations. Needs a time limit of 10s, or 20s for services; default false',
               ),
           ),
           schedule: z.exactOptional(z.array(z.lazy(() => stepSchema(systemFaults))).describe('A list of steps, instead of `faults`')),

@@ -71,7 +71,7 @@ export type SuiteNemesis =
       readonly randomFaults: readonly string[];
       readonly intervalMs: Ms;
       readonly durationMs: Ms;
-      /** A cluster gets the scenarios of failovers and of an outage of all nodes, as far as its promises go. */
+      /** A cluster gets the scenarios of failovers and of an outage of all nodes, as far as its promises go. Services get those for applications. */
       readonly hasScenarios?: true;
     }
   | { readonly kind: 'schedule'; readonly steps: readonly FaultStep[] };

@@ -2,7 +2,7 @@
 #
 # The suite that `faultline run --system ./shop.yaml` uses for a system with services, with that system instead of raft.
 name: services
-description: Frequent resets between the services, then partitions, pauses and kills of each; about 30 seconds.
+description: Frequent resets between the services, then partitions, pauses and kills of each, with outages that outlast timeouts; about 45 seconds.
 
 system: raft
 workload: register
@@ -15,6 +15,7 @@ timeLimit: 20s
 nemesis:
   faults: [reset, kill, pause, partition-isolate]
   duration: 1s
+  scenarios: true
 
 limits:
   minOkDuringFaults: 5

@@ -96,7 +96,7 @@ function randomFaultNamed(text: string, { nodes, warn }: NemesisRequest): Random
 }
 
 function ofType(spec: FaultSpec, type: string, text: string): FaultSpec {
-  if ('from' in spec && spec.kind !== 'reset') return { ...spec, match: { type } };
+  if ('from' in spec && spec.kind !== 'reset' && spec.kind !== 'fragment' && spec.kind !== 'blackhole') return { ...spec, match: { type } };
   throw badInput(
     'unknown-fault',
     `--nemesis: expected a type of messages only after drop, duplicate, reorder, delay or hold; got "${text}"`,

@@ -6,6 +6,7 @@
 import { getOrInsert, type Link, type NodeId } from '../../core/index.ts';
 import type { LinkTable } from '../../network/index.ts';
 import type { Addresses } from './addresses.ts';
+import { blackholeRules } from './blackholes.ts';
 import { runNft } from './tools.ts';
 
 /** The chains that send all packets of the router to the chain `cuts`. The controller's own connections are those of clients. */
@@ -77,6 +78,7 @@ export function followCuts(table: LinkTable, { rules, addresses, proxyPorts }: R
       ];
     });
     const next = [
+      ...blackholeRules(table.blackholes(), { rules, counterOf, pairsOf }),
       ...counting,
       ...rule(onlyReversed(all), 'meta l4proto tcp drop'),
       ...rule(all, 'drop'),

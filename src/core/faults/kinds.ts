@@ -3,6 +3,7 @@ import type { LinkRule } from '../links.ts';
 import type { NodeId } from '../operation.ts';
 import { drawItem, drawOrder } from '../random.ts';
 import { clock } from './clock.ts';
+import { blackhole, fragment } from './connections.ts';
 import {
   type FaultDescription,
   type FaultField,
@@ -14,6 +15,7 @@ import {
   strikesService,
 } from './description.ts';
 import { bitRot, diskLoss, failedFsync, fullDisk, misdirectedWrite, skippedFsync, slowDisk, truncatedFile } from './disks.ts';
+import { pauseLoad } from './load.ts';
 import { corrupt, delay, drop, duplicate, hold, links, reorder, reset } from './messages.ts';
 import { cutLinks, partition } from './partition.ts';
 import { kill, pause, powerCut, restart } from './processes.ts';
@@ -48,6 +50,9 @@ const kinds = {
   'bit-rot': bitRot as typeof bitRot,
   'truncated-file': truncatedFile as typeof truncatedFile,
   'disk-loss': diskLoss as typeof diskLoss,
+  fragment: fragment as typeof fragment,
+  blackhole: blackhole as typeof blackhole,
+  'pause-load': pauseLoad as typeof pauseLoad,
 };
 
 type SpecOf<Description> = Description extends FaultDescription<infer Spec> ? Spec : never;
@@ -131,8 +136,18 @@ export function isFaultlinesKind(name: string): name is FaultKind {
 
 /** Finds a kind among Faultline's and those in `faults`. Undefined for a kind of another system, or of another build. */
 export function faultKindOf(name: string, faults: SystemFaults = {}): AnyFault | undefined {
-  if (isFaultlinesKind(name)) return faultKinds[name];
-  return Object.hasOwn(faults, name) ? describedOf(faults).kinds.get(name) : undefined;
+  if (Object.hasOwn(faults, name) && !isReservedKind(name)) return describedOf(faults).kinds.get(name);
+  return isFaultlinesKind(name) ? faultKinds[name] : undefined;
+}
+
+/** Whether no system may define a fault of this name. */
+export function isReservedKind(name: string): boolean {
+  return isFaultlinesKind(name) && faultKinds[name]?.yieldsToSystem !== true;
+}
+
+/** Faultline's description of a step's kind, for code that lacks the system. Undefined for a fault of the system. */
+export function builtInKindOf(step: { readonly kind: string }): AnyFault | undefined {
+  return 'target' in step && !isReservedKind(step.kind) ? undefined : faultKindOf(step.kind);
 }
 
 /** Whether the nodes of this fault start again, which repairs whatever was stuck in their memory. */

@@ -149,6 +149,11 @@ export const hold: FaultDescription<LinkFault<'hold'>> = {
       optional: true,
       about: 'Maximum number of held messages on each link; a held piece of a stream stalls only its own connection',
     },
+    distinct: {
+      holds: 'flag',
+      optional: true,
+      about: 'Holds only the first message of each length, so that the connections of a pool stall at different statements',
+    },
   },
   isolates: true,
   drawn: {
@@ -200,6 +205,11 @@ export const reset: FaultDescription<LinkFault<'reset'> & { readonly holdMs?: Ms
       optional: true,
       about: 'Waits while the step lasts, and breaks only the connection on which this arrives, without delivering it',
     },
+    keeps: {
+      holds: 'share',
+      optional: true,
+      about: 'With `loses: reply`: this share of its bytes still arrives, so the reply ends in its middle',
+    },
     skip: {
       holds: 'count or zero',
       optional: true,
@@ -208,9 +218,11 @@ export const reset: FaultDescription<LinkFault<'reset'> & { readonly holdMs?: Ms
     count: { holds: 'count', optional: true, about: 'With `loses`: maximum number of strikes on each link; default 1' },
     holdMs: { holds: 'duration', optional: true, about: 'First holds what `from` sends for this long, so that just its replies are lost' },
   },
-  detail({ orderly, holdMs, loses }) {
+  detail({ orderly, holdMs, loses, keeps }) {
+    const ending = orderly === true ? ' with FIN' : '';
+    if (keeps !== undefined) return `${ending} in the middle of a reply`;
     const lost = loses !== undefined ? ` losing a ${loses}` : holdMs === undefined ? '' : ' losing replies';
-    return `${orderly === true ? ' with FIN' : ''}${lost}`;
+    return `${ending}${lost}`;
   },
   isInstant: true,
   drawn: {

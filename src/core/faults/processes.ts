@@ -16,11 +16,14 @@ const processes: FaultFamily = {
 
 const longOutage = { of: 'failover', test: 'long outages', event: 'is down or paused' } as const;
 
-export const kill: FaultDescription<NodeFault<'kill'>> = {
+export const kill: FaultDescription<NodeFault<'kill'> & { readonly ignoresNeeds?: boolean }> = {
   family: processes,
   does: 'kills the process, which restarts from its disk when the fault ends',
   goals: [{ of: 'service', test: 'kills', event: 'is killed' }, longOutage],
-  fields: onNodes,
+  fields: {
+    ...onNodes,
+    ignoresNeeds: { holds: 'flag', optional: true, about: 'The node starts again even while a service that it `needs` is down' },
+  },
   acts: { on: 'processes', how: 'kill' },
   drawn: {
     kill: hard('kills one node', 1, () => ({ kind: 'kill', target: 'one' })),

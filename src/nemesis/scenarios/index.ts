@@ -1,4 +1,5 @@
 /** The registry of the scenarios that observe the run. `../generator.ts` says when each one runs. */
+import { applicationScenarios, silentConnections } from '../dependencies/index.ts';
 import { failoverScenarios } from '../failovers/index.ts';
 import { plannedScenarios } from '../planned/index.ts';
 import { brokenLink } from './broken-link.ts';
@@ -29,6 +30,7 @@ export const goalScenarios: readonly GoalScenario<GoalPlace>[] = [
   rollingPause,
   brokenLink,
   eachRoundTrip,
+  ...applicationScenarios,
   eachNode,
   recovery,
   majorityServes,
@@ -39,6 +41,7 @@ const scenariosWithoutGoals: readonly LiveScenario<never>[] = [
   serviceRounds,
   resetStorm,
   sleepingWorker,
+  silentConnections,
   repeatedKills,
   pacedFaults,
   loadDuringFaults,
@@ -73,6 +76,12 @@ export const scenarioGroups: readonly ScenarioGroup[] = [
     title: 'With goals',
     introduction:
       'Each of these has a [goal](goals.md) at each service or link where it applies. The faults of any scenario or schedule can meet it, and a pass lists the open ones under `not tested`.',
-    scenarios: goalScenarios,
+    scenarios: goalScenarios.filter((scenario) => !applicationScenarios.includes(scenario)),
+  },
+  {
+    title: 'For applications',
+    introduction:
+      'These are part of [the default of a system with services](applications.md#faults), and of a suite with `nemesis.scenarios: true`. Each has a goal at each service or link where it applies.',
+    scenarios: applicationScenarios,
   },
 ];

@@ -30,23 +30,31 @@ const endings: readonly ResetRule[] = [
   { kind: 'reset', loses: 'request', orderly: true },
 ];
 
-export const resetStorm: LiveScenario<{ readonly untilMs: Ms }> = {
+interface Storm {
+  readonly untilMs: Ms;
+  /** The places of the links to break. Default: all. */
+  readonly only?: readonly string[];
+  /** Default: `nextReset`. */
+  ruleFor?(link: ServiceLink, view: RunView): ResetRule;
+}
+
+export const resetStorm: LiveScenario<Storm> = {
   name: 'reset-storm',
   description:
     'The links between services get a few milliseconds of latency, and are broken several times a second: with RST or FIN, at a request, at a reply, or while they wait.',
 
-  *run({ untilMs }, view) {
+  *run({ untilMs, only, ruleFor = nextReset }, view) {
     // A link is reset again only when it has been used since the end of its last reset.
     const useCountsAfterReset = new Map<string, number>();
     const isInUseAgain = ({ place, useCount }: ServiceLink): boolean => useCount > (useCountsAfterReset.get(place) ?? 0);
     for (let turn = 0; view.elapsedMs() < untilMs; turn += 1) {
-      const candidates = linksToReset(view).filter(isInUseAgain);
+      const candidates = linksToReset(view).filter((link) => isInUseAgain(link) && only?.includes(link.place) !== false);
       const [link] = candidates.sort((a, b) => resetCount(a, view) - resetCount(b, view));
       if (link !== undefined) {
         yield* slowDown(link, view);
         useCountsAfterReset.set(link.place, Number.POSITIVE_INFINITY);
         const onEnd = (): void => void useCountsAfterReset.set(link.place, useCountNow(link, view));
-        const { spec, forMs } = resetOf(link, nextReset(link, view));
+        const { spec, forMs } = resetOf(link, ruleFor(link, view));
         yield* inject(spec, { forMs, onEnd });
       }
       yield* sleep(drawInteger(GAP_MIN_MS, GAP_MAX_MS, view.plan.seed, 'gap', turn));
@@ -61,7 +69,8 @@ export function linksToReset(view: RunView): readonly ServiceLink[] {
   return betweenServices.length > 0 ? betweenServices : all;
 }
 
-function* slowDown(link: ServiceLink, view: RunView): Script {
+/** Gives the link its latency, unless an earlier reset has done so. */
+export function* slowDown(link: ServiceLink, view: RunView): Script {
   if (resetCount(link, view) > 0) return;
   const ends = { from: link.to.name, to: link.from.name, bothWays: true };
   yield* inject({ kind: 'delay', ...ends, ...latency }, { isBackground: true });

@@ -4,11 +4,20 @@
  */
 import { drawnFaultsMax, type Ms, pursuesGoals, restartsNodes, type Script, sleep } from '../../core/index.ts';
 import { underLoad } from '../combinators.ts';
+import {
+  deeperOutages,
+  dependencyStall,
+  furtherScenario,
+  gracefulStop,
+  outagesOfFirstRound,
+  partialReplies,
+  silentConnections,
+} from '../dependencies/index.ts';
 import { instantMs } from '../planned/index.ts';
-import type { RunView } from '../run-view.ts';
-import { type AllowedFault, allowedFaults, drawAt } from './allowed-faults.ts';
+import { linksOf, type RunView } from '../run-view.ts';
+import { type AllowedFault, allowedFaults, drawAt, usualDurationMs } from './allowed-faults.ts';
 import { repeatedKills } from './repeated-kills.ts';
-import { resetStorm } from './reset-storm.ts';
+import { linksToReset, resetStorm } from './reset-storm.ts';
 import { rollingPause } from './rolling-pause.ts';
 import type { LiveScenario } from './scenario.ts';
 import { awaitLoad, durationAt, type ServiceTurn, turnsOf } from './service-turns.ts';
@@ -36,10 +45,13 @@ interface Slot {
 export const serviceRounds: LiveScenario<{ readonly untilMs: Ms }> = {
   name: 'service-rounds',
   description:
-    'The default of a system with services: resets, then a partition and a pause of each service, then its kills. A longer time limit gives more rounds.',
+    'The default of a system with services: resets, then a partition and a pause of each service, then its kills. The first round also has the scenarios for applications, and each later one ends with one of them. A longer time limit gives longer outages, and more rounds.',
 
   *run({ untilMs }, view) {
-    const parts = partsOf(allowedFaults(view));
+    // A system's own fault of this name is treated like any other.
+    const blackhole = view.system.catalog.faults?.['blackhole'] === undefined ? 'blackhole' : undefined;
+    const parts = partsOf(allowedFaults(view).filter(({ kind }) => kind !== blackhole));
+    let owesBlackholes = allowedFaults(view).some(({ kind }) => kind === blackhole);
     const roundMs = Math.min(untilMs, ROUND_MAX_MS);
     const shareSum = parts.reduce((sum, { share }) => sum + share, 0);
     let isWholeRound = pursuesGoals(view.plan);
@@ -49,7 +61,11 @@ export const serviceRounds: LiveScenario<{ readonly untilMs: Ms }> = {
       for (const { faults, share, run } of parts) {
         yield* run({ faults, lengthMs: (roundMs / shareSum) * share, isWholeRound }, view);
       }
+      if (isWholeRound) yield* outagesOfFirstRound(view);
+      if (owesBlackholes) for (const link of linksToReset(view)) yield* silentConnections.run(link, view);
+      yield* isWholeRound ? deeperOutages(view) : furtherScenario(view);
       isWholeRound = false;
+      owesBlackholes = false;
       // A very long run rests between rounds, so that its faults last until its end.
       const usedShare = Math.min(1, view.decided().faults.length / FAULTS_MAX);
       const nextMs = Math.max(fromMs + instantMs, usedShare * untilMs);
@@ -76,6 +92,7 @@ function* resetLinks({ lengthMs, isWholeRound }: Slot, view: RunView): Script {
   const untilMs = Math.min(view.plan.phases.safetyMs, view.elapsedMs() + lengthMs);
   yield* resetStorm.run({ untilMs }, view);
   if (!isWholeRound) return;
+  yield* partialReplies(view);
   for (const link of linksOfSleepingWorkers(view)) yield* sleepingWorker.run(link, view);
 }
 
@@ -92,11 +109,26 @@ function* visitServices({ faults, lengthMs, isWholeRound }: Slot, view: RunView)
   }
 }
 
-function wholeFault({ service, fault }: ServiceTurn, view: RunView): Script {
+function* wholeFault({ service, fault }: ServiceTurn, view: RunView): Script {
   const isPause = fault.kind === 'pause' && fault.isBurst !== true;
   const rolling = rollingPause.places(view).find((place) => place.service === service);
-  if (isPause && rolling !== undefined) return rollingPause.run(rolling, view);
-  return underLoad(drawAt(service, fault, view), durationAt(service, fault, view));
+  if (isPause && rolling !== undefined) return yield* rollingPause.run(rolling, view);
+
+  // A scenario takes the place of the usual fault, unless that has more to show: a failover, or the only downtime of the service.
+  const forMs = durationAt(service, fault, view);
+  const scenario = scenarioOfTurn({ service, fault }, view);
+  const showsMore = service.nodes.length > 1 || forMs > usualDurationMs(view) || linksOf(service, view).length === 0;
+  if (scenario === undefined || showsMore) yield* underLoad(drawAt(service, fault, view), forMs);
+  if (scenario !== undefined) yield* scenario;
+}
+
+/** A stall goes with the first partition of a service, and a stop signal with its first kill. */
+function scenarioOfTurn({ service, fault }: ServiceTurn, view: RunView): Script | undefined {
+  if (view.hasViolation() || fault !== allowedFaults(view).find(({ kind }) => kind === fault.kind)) return undefined;
+  const stall = dependencyStall.places(view).find(({ services }) => services.includes(service));
+  if (fault.kind === 'partition' && stall !== undefined) return dependencyStall.run(stall, view);
+  const stop = gracefulStop.places(view).find((place) => place.service === service);
+  return fault.kind === 'kill' && stop !== undefined ? gracefulStop.run(stop, view) : undefined;
 }
 
 function shortenedFault({ service, fault }: ServiceTurn, maxMs: Ms, view: RunView): Script {

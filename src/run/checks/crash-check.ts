@@ -12,8 +12,8 @@ import {
   type FaultReport,
   type Finding,
   type HistoryEvent,
-  isFaultlinesKind,
   isJsonObject,
+  isReservedKind,
   type Ms,
   momentOfStrike,
   type NodeId,
@@ -81,7 +81,7 @@ export function checkCrashes(
 
 /** A fault that a user's module defines may do anything to a node, so the finding names it. */
 function blamed(node: NodeId, faults: readonly FaultReport[]): string {
-  const own = new Set(faults.flatMap(({ kind, target }) => (isFaultlinesKind(kind) || !target.includes(node) ? [] : [kind])));
+  const own = new Set(faults.flatMap(({ kind, target }) => (isReservedKind(kind) || !target.includes(node) ? [] : [kind])));
   return own.size === 0
     ? 'Nothing in this run'
     : `Nothing in this run but perhaps ${[...own].join(' or ')}, a fault of the system's module,`;

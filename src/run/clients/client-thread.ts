@@ -47,11 +47,12 @@ interface ThreadsOptions {
   readonly hide?: (secret: string) => void;
   /** The process number of the first thread, a multiple of the concurrency. Default: 0. */
   readonly firstProcess?: number;
+  readonly loadGate?: ThreadOptions['loadGate'];
 }
 
 /** Opens the client threads of a run. Each has its own client of the system and its own connections. */
 export function openThreads({ plan, cluster, system, workload, recorder, note, ...more }: ThreadsOptions): ClientThread[] {
-  const { warn, hide, firstProcess = 0 } = more;
+  const { warn, hide, loadGate, firstProcess = 0 } = more;
   const { clock } = cluster;
   const { config } = plan.system;
   const nodes = nodesForClients(plan.system);
@@ -87,6 +88,7 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, .
       load: plan.load,
       role: roleOf(thread, nodes.length, plan.load),
       keyPool,
+      loadGate,
       ...clientRulesOf(system),
       note,
       // Actions and queries go to the node that they are given.
@@ -133,6 +135,8 @@ interface ThreadOptions extends ClientRules {
   readonly role?: ClientRole | undefined;
   /** The keys of the clients that have a role. */
   readonly keyPool?: KeyPool;
+  /** May hold back the next operation of the load. */
+  readonly loadGate?: { pass(proceed: () => void): void } | undefined;
   /** Writes an attempt that was not answered `ok` to notes.jsonl. */
   readonly note: (note: { readonly [field: string]: Json }) => void;
   /** Absent: every attempt goes to the node that it names, unless its result says otherwise. */
@@ -247,12 +251,12 @@ export class ClientThread {
   }
 
   #waitForNext(): void {
-    const { clock, role, keyPool, workload } = this.#options;
+    const { clock, role, keyPool, workload, loadGate } = this.#options;
     const nextAtMs = this.#source.nextAtMs();
     if (nextAtMs === undefined) return;
     const stopCount = this.#stopCount;
     const isCurrent = (): boolean => this.#generating && stopCount === this.#stopCount;
-    clock.timer(roundMs(Math.max(0, nextAtMs - clock.now())), () => {
+    const send = (): void => {
       if (!isCurrent()) return;
       const operation = this.#source.take();
       const completed: Completed = (completion) => {
@@ -261,7 +265,8 @@ export class ClientThread {
         if (isCurrent()) this.#waitForNext();
       };
       this.#run(operation, undefined, false, completed, role);
-    });
+    };
+    clock.timer(roundMs(Math.max(0, nextAtMs - clock.now())), () => (loadGate === undefined ? send() : loadGate.pass(send)));
   }
 
   #run(operation: Operation, at: NodeId | undefined, stays: boolean, done: Completed, role?: ClientRole): void {

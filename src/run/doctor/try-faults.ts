@@ -8,7 +8,7 @@ import {
   type FaultStep,
   faultKindOf,
   type HistoryEvent,
-  isFaultlinesKind,
+  isReservedKind,
   type Json,
   type Ms,
   messageOf,
@@ -80,7 +80,7 @@ export async function tryFaults(
     const { isInstant, needsSeparateDisk } = faultKindOf(kind, system.catalog.faults) ?? {};
     if (needsSeparateDisk === true && !separateDisks && notesDurable(system)) continue;
     const struck = [trial.serving, ...nodes].find((node) => !needsData(kind) || servicePlanOf(plan.system, node)?.isDiskless !== true);
-    const target = isFaultlinesKind(kind) ? { target: [struck] } : {};
+    const target = isReservedKind(kind) ? { target: [struck] } : {};
     const step = { ...drawn, ...target, id: name, when: { atMs: 0 }, forMs: isInstant === true ? 0 : FAULT_MS } as FaultStep;
     const unmet =
       struck === undefined ? 'No service has a volume. Name the folders with its data in `data`.' : unmetNeed(step, support)?.why;

@@ -43,11 +43,11 @@ interface ActivityOptions {
 
 /** Whether the connections between nodes pass the proxies, which count their requests. */
 export function seesLinks(plan: Plan): boolean {
-  return !worldNamed(plan.world).privateNamespaces || possibleFaults(plan).some(({ kind }) => kind === 'reset');
+  return !worldNamed(plan.world).privateNamespaces || possibleFaults(plan).some(({ kind }) => kind === 'reset' || kind === 'blackhole');
 }
 
 /** The nodes that a fault's target names, by themselves or as ends of links. */
-function nodesIn(target: readonly string[]): string[] {
+export function nodesIn(target: readonly string[]): string[] {
   return [...new Set(target.flatMap((text) => Object.values(parseLink(text) ?? { text })))];
 }
 
@@ -80,6 +80,8 @@ export class Activity implements NodeActivity {
   /** Like `writes`: when the last call began that got no answer, or a 5xx. */
   readonly unanswered: Map<string, Map<NodeId, Ms>> = new Map();
   readonly acknowledgedAtMs: Map<NodeId, Ms> = new Map();
+  /** When each node has last answered with a 5xx. */
+  readonly serverErrorAtMs: Map<NodeId, Ms> = new Map();
   readonly failovers: Set<string> = new Set();
   readonly readRouting: ReadRouting = new ReadRouting();
   lastFaultEndMs: Ms = 0;
@@ -137,6 +139,7 @@ export class Activity implements NodeActivity {
     const invocation = this.#open.get(process)?.invocation;
     if (error === 'not-leader' && invocation !== undefined && this.#options.isReadOnly(invocation))
       this.readRouting.referredRead(node, invocation);
+    if (error.startsWith('http-5')) this.serverErrorAtMs.set(node, this.#options.clock.now());
     this.#hasReferred ||= error === 'not-leader';
     if (isAnswer(error, this.#options.errors)) this.#answered(node);
   }
@@ -150,6 +153,13 @@ export class Activity implements NodeActivity {
   /** To be called when probes and queries have shown that every node works. */
   allRecovered(): void {
     for (const node of this.awaitingRecovery.keys()) this.#recoverIfCaughtUp(node);
+  }
+
+  /** To be called when a node that has ended by itself is started again. */
+  revived(node: NodeId): void {
+    const nowMs = this.#options.clock.now();
+    this.#stoppedAtMs.set(node, nowMs - DYING_MS);
+    this.#startedAtMs.set(node, nowMs);
   }
 
   hasAnswered(node: NodeId): boolean {

@@ -43,6 +43,8 @@ interface FinalChecksOptions {
   readonly evidence: LivenessEvidence;
   fitNodes(): NodeId[];
   timeoutFactor(): number;
+  /** For how much longer a correct service may still back off after an outage. */
+  backoffLeftMs(): Ms;
   /** Whether the run has ended. No callback is called then. */
   isOver(): boolean;
 }
@@ -97,7 +99,8 @@ export class FinalChecks {
   probeWrites(done: (hasSent: boolean) => void): void {
     const { plan, evidence, fitNodes, timeoutFactor, isOver } = this.#options;
     const sentBefore = this.#probes.sentCount;
-    this.#probes.probe(fitNodes(), convergenceBound(plan, timeoutFactor()), (probed) => {
+    const bound = { ...convergenceBound(plan, timeoutFactor()), extraMs: this.#options.backoffLeftMs() };
+    this.#probes.probe(fitNodes(), bound, (probed) => {
       if (isOver()) return;
       evidence.writes = probed;
       done(this.#probes.sentCount > sentBefore);
@@ -112,7 +115,8 @@ export class FinalChecks {
   #readRound(done: () => void, round: number): void {
     const { plan, cluster, workload, recorder, threads, activity, evidence, fitNodes, isOver } = this.#options;
     if (isOver()) return;
-    const { rounds, boundMs } = finalRounds(plan, workload, recorder.keys);
+    const { rounds, boundMs: usualMs } = finalRounds(plan, workload, recorder.keys);
+    const boundMs = usualMs + this.#options.backoffLeftMs();
     const again = (operation: Operation, completion: Completion): Operation | undefined => this.#continue(operation, completion);
     const reads = { threads, nodes: fitNodes(), operations: rounds[round] ?? [], again, clock: cluster.clock, boundMs };
     // More time changes nothing if the nodes have not converged, or if the module's client has never been answered.
@@ -142,6 +146,10 @@ export class FinalChecks {
     const { plan, threads } = this.#options;
     const next = threads[0]?.continuation(operation, completion);
     const invariant = plan.workload.invariants?.find(({ f }) => f === operation.f);
+    if (next !== undefined && invariant !== undefined && this.#options.backoffLeftMs() > 0) {
+      // `within` begins after the backoff. A time of 0 would mark the first query of a wait.
+      return { ...next, value: { ...(next.value as FinalQuery), waitedMs: 1 } };
+    }
     if (next !== undefined || invariant === undefined || invariant.kind === 'always') return next;
     if (invariant.kind === 'eventually' && completion.type === 'ok' && (completion.value as QueryAnswer).count === 0) return undefined;
     // A query ends when nothing is left, or when its time is over. With the time set back, only the first reason remains.

@@ -1,5 +1,7 @@
 import type { Cluster, ClusterObserver, NodeDeath } from '../../cluster/index.ts';
 import {
+  brief,
+  CONDITION_POLL_MS,
   Deadline,
   defined,
   describeExit,
@@ -7,6 +9,7 @@ import {
   explainLog,
   FaultlineError,
   forAll,
+  formatDuration,
   leadingService,
   type Ms,
   type NodeId,
@@ -24,12 +27,14 @@ import type { Nemesis } from '../../nemesis/index.ts';
 import type { Recorder } from '../clients/recorder.ts';
 import { type Activity, seesLinks } from '../goals/activity.ts';
 import { LateStarts, type LivenessEvidence } from './liveness.ts';
+import type { Outages } from './outages.ts';
 import { answersIn, askNodes, describeException, type StatusResponses } from './statuses.ts';
 
 /** Time between two status requests. */
 const STATUS_INTERVAL_MS = 200;
 /** How long the start of a worker is taken to last if its links pass no proxy. */
 const UNSEEN_START_MS: Ms = 5000;
+const QUOTED_CHARS_MAX = 120;
 
 export interface NodeWatchOptions {
   readonly plan: Plan;
@@ -54,6 +59,10 @@ export class NodeWatch {
   readonly #activity: Activity;
   readonly #evidence: LivenessEvidence;
   readonly #excused: NodeId[] = [];
+  readonly #outages: Outages;
+  /** For each node that an outage has made exit: a sentence about the first time. */
+  readonly #gaveUp = new Map<string, string>();
+  readonly #revivedAtMs = new Map<NodeId, Ms>();
   readonly #halted = new Set<NodeId>();
   readonly #unstarted = new Set<NodeId>();
   /** The deaths, after a fault, of programs that may be meant to run only once. */
@@ -61,7 +70,8 @@ export class NodeWatch {
   readonly #elections = new Elections();
   #isOver = false;
 
-  constructor(options: NodeWatchOptions, nemesis: Nemesis, evidence: LivenessEvidence, activity: Activity) {
+  constructor(options: NodeWatchOptions, nemesis: Nemesis, evidence: LivenessEvidence, activity: Activity, outages: Outages) {
+    this.#outages = outages;
     this.#activity = activity;
     this.#options = options;
     this.#nemesis = nemesis;
@@ -86,19 +96,47 @@ export class NodeWatch {
         this.#nemesis.trace(event);
       },
       died: (death) => {
+        const excuse = this.#hasNewOutage(death.node) ? this.#outages.excuseFor(death) : undefined;
+        if (excuse === undefined && death.restartRefusal !== undefined) return failed(death.restartRefusal);
         if (isSettingUp() && servicePlanOf(plan.system, death.node)?.runs === 'worker') return failed(failedStart(death));
         // Many programs exit if they cannot connect at their start. The node must start once the faults have ended.
         const isStarting = death.isStarting === true || this.#isWorkerStarting(death.node);
         const lackedNeed = isStarting && nodesNeededBy(plan.system, death.node).length > 0 && !this.late.isHealed;
-        if (lackedNeed) this.#unstarted.add(death.node);
+        if (excuse !== undefined) this.#noteGivingUp(death, excuse);
+        else if (lackedNeed) this.#unstarted.add(death.node);
         else if (cluster.lost(death.node) === undefined && death.diskFailed !== true) this.deaths.push(death);
         else this.#excused.push(death.node);
         if (this.deaths.includes(death) && this.#mayBeDisturbedJob(death.node)) this.#ofPossibleJobs.add(death);
         recorder.nemesis('node-died', { node: death.node, boot: death.boot, how: death.how });
         this.#nemesis.died(death.node, death.diskFailed);
+        if (excuse !== undefined || lackedNeed) this.#reviveAfterOutage(death.node);
       },
       late: (start) => this.late.add(start, this.#nemesis.reports(), this.deaths),
     };
+  }
+
+  #noteGivingUp({ node, how, lastLines }: NodeDeath, { id, kind, fromMs }: { id: string; kind: string; fromMs: Ms }): void {
+    if (this.#gaveUp.has(node)) return;
+    const after = formatDuration(this.#options.cluster.clock.now() - fromMs);
+    const error = explainLog(lastLines).why ?? lastLines.at(-1);
+    const log = error === undefined ? '' : ` (its log ends with "${brief(error, QUOTED_CHARS_MAX)}")`;
+    const exit = `${node} ${describeExit(how)}, ${after} after ${id} (${kind}) took a dependency away${log}`;
+    this.#gaveUp.set(node, `${exit}, and was started again, which is no violation`);
+  }
+
+  /** A node is started again only once for each outage, since the next exit must have another cause. */
+  #hasNewOutage(node: NodeId): boolean {
+    return this.#outages.lastAwayMs(node) > (this.#revivedAtMs.get(node) ?? 0);
+  }
+
+  #reviveAfterOutage(node: NodeId): void {
+    const { cluster } = this.#options;
+    const { clock } = cluster;
+    if (this.#isOver || !this.#hasNewOutage(node) || cluster.state(node) !== 'down') return;
+    if (!Number.isFinite(this.#outages.lastAwayMs(node))) return void clock.timer(CONDITION_POLL_MS, () => this.#reviveAfterOutage(node));
+    this.#revivedAtMs.set(node, clock.now());
+    this.#activity.revived(node);
+    this.#nemesis.revive(node);
   }
 
   /**
@@ -190,6 +228,7 @@ export class NodeWatch {
     const unfinished = new Set([...this.#ofPossibleJobs].map(({ node }) => node));
     const others = [
       ...[...unfinished].map((node) => `${node} never finished, so it counts as a worker; if it runs once, give it \`job: true\``),
+      ...this.#gaveUp.values(),
       ...[...this.#unstarted].map((node) => `${node} exited while it started during the faults, which is no violation`),
       ...[...this.#halted].map((node) => `${node} halted after a fault had made the disk fail and needed a restart, which is no violation`),
     ];

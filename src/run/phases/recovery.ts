@@ -48,6 +48,8 @@ export interface Probed extends Owed {
   readonly errors: readonly string[];
   /** The successes between these errors. */
   readonly okCount?: number;
+  /** The part of `waitedMs` that was granted for a backoff. */
+  readonly extraMs?: Ms | undefined;
 }
 
 interface Tries {
@@ -144,7 +146,7 @@ export class WriteProbes {
       if (isDeclined(completion.error)) return this.#write(thread, owed, tries, done);
       if (waitedMs < deadline.limitMs || errors.length < ATTEMPTS)
         return void clock.timer(RETRY_MS, () => this.#write(thread, owed, tries, done));
-      done({ ...owed, state: errors.some(isDeclined) ? 'declined' : 'failed', waitedMs, errors, okCount });
+      done({ ...owed, state: errors.some(isDeclined) ? 'declined' : 'failed', waitedMs, errors, okCount, extraMs: deadline.bound.extraMs });
     };
     if (owed.mustStay) thread.performFinal(operation, owed.node, completed);
     else thread.perform(operation, owed.node, completed);
@@ -183,7 +185,8 @@ export function recoveryFindings(probed: readonly Probed[], plan: Plan): { findi
   const findings = certain
     .filter(({ node }, i) => certain.findIndex((other) => other.node === node) === i)
     .map((each): Finding => {
-      const { node, f, mustStay, errors } = each;
+      const { node, f, mustStay, errors, extraMs = 0 } = each;
+      const backoff = extraMs > 0 ? `, plus ${formatDuration(extraMs)} for a backoff or a keepalive` : '';
       const isAnyNode = !mustStay && system.nodes.length > 1;
       const about = isApplication ? 'a replica did not serve again after the faults' : 'writes did not succeed again after the faults';
       const ofWrite = `${isAnyNode ? 'no node took a' : `${node} took no`} ${f} after the faults`;
@@ -192,7 +195,7 @@ export function recoveryFindings(probed: readonly Probed[], plan: Plan): { findi
         rule: 'no-recovery',
         ...(!isAnyNode && { node }),
         title: isApplication ? `${node} did not serve again after the faults` : ofWrite,
-        message: `With every fault ended and ${state}, ${describe(each, plan)}. The suite's \`convergence\` sets this bound.${unasked(node)}`,
+        message: `With every fault ended and ${state}, ${describe(each, plan)}. The suite's \`convergence\` sets this bound${backoff}.${unasked(node)}`,
         about: {
           title: about,
           advice: {

@@ -46,6 +46,7 @@ import {
 import { FinalChecks } from './final-checks.ts';
 import { type LivenessEvidence, livenessOf, livenessRemarks } from './liveness.ts';
 import { NodeWatch, type NodeWatchOptions } from './node-watch.ts';
+import { Outages } from './outages.ts';
 import { QueryControls } from './query-controls.ts';
 import { writeGoals } from './recovery.ts';
 import { startNodes } from './start-nodes.ts';
@@ -158,6 +159,7 @@ class Phases implements RunPhases {
   readonly #nemesis: Nemesis;
   readonly #threads: ReturnType<typeof openThreads>;
   readonly #watch: NodeWatch;
+  readonly #outages: Outages;
   readonly #evidence: LivenessEvidence = {};
   readonly #faults: RunFaults;
   readonly #checks: FinalChecks;
@@ -197,12 +199,15 @@ class Phases implements RunPhases {
     this.#evidence.hasAnswered = (node) => activity.hasAnswered(node);
     this.#threads = openThreads({
       ...options,
+      loadGate: this.#nemesis.loadGate,
       note(note) {
         activity.attempt(String(note['node']), String(note['error']), Number(note['process']));
         options.note(note);
       },
     });
-    this.#watch = new NodeWatch(options, this.#nemesis, this.#evidence, activity);
+    this.#outages = new Outages({ clock: cluster.clock, plan: () => options.decisions.toPlan(), links: () => activity.links() });
+    recorder.listen((event) => this.#outages.event(event));
+    this.#watch = new NodeWatch(options, this.#nemesis, this.#evidence, activity, this.#outages);
     const ofChecks = {
       ...options,
       activity,
@@ -216,6 +221,7 @@ class Phases implements RunPhases {
       controls: this.#controls,
       evidence: this.#evidence,
       timeoutFactor: () => this.#timeoutFactor(),
+      backoffLeftMs: () => this.#outages.backoffLeftMs(),
     });
     this.#faults = new RunFaults({
       plan,
@@ -333,7 +339,8 @@ class Phases implements RunPhases {
 
   #awaitConvergence(timeoutFactor: number, done: Parameters<typeof awaitConvergence>[1]): void {
     const { plan, cluster, system } = this.#options;
-    awaitConvergence({ cluster, system, asked: () => this.#watch.fitNodes(), bound: convergenceBound(plan, timeoutFactor) }, done);
+    const bound = { ...convergenceBound(plan, timeoutFactor), extraMs: this.#outages.backoffLeftMs() };
+    awaitConvergence({ cluster, system, asked: () => this.#watch.fitNodes(), bound }, done);
   }
 
   #safety(): void {

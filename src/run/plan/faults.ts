@@ -1,15 +1,17 @@
 /** The faults of a plan: those that are known before the run, and the bounds for those that it adds to meet its goals. */
 import {
+  type AimsPlan,
   declaredTimingOf,
   type JsonObject,
   type Ms,
+  outagesWithin,
   type Plan,
   type ResolvedSystem,
   type ServicePlan,
   unroll,
   type Workload,
 } from '../../core/index.ts';
-import { type FaultSupport, maintenance, randomFaultsScenario, requireDrawable } from '../../nemesis/index.ts';
+import { type FaultSupport, maintenance, randomFaultsScenario, requireDrawable, unmetByRandomFault } from '../../nemesis/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { scenarioAimsOf } from './cluster-scenarios.ts';
 
@@ -43,13 +45,22 @@ export function faultsOf(
   const isPaced = request.services !== undefined && open?.includes('interval') !== true;
   const pace = isPaced ? { durationMs, intervalMs } : { durationMs };
   const overtimeMs = overtimeMsOf(request);
-  const hasScenarios = nemesis.hasScenarios === true && request.services === undefined && overtimeMs > 0;
-  const ofScenarios = hasScenarios ? scenarioAimsOf(schedule) : {};
+  const hasScenarios = nemesis.hasScenarios === true && !isPaced && overtimeMs > 0;
+  const aimsOf = request.services === undefined ? scenarioAimsOf : applicationAimsOf;
+  const ofScenarios: Partial<AimsPlan> = hasScenarios ? aimsOf(schedule) : {};
   return {
     faults: request.services === undefined && ofScenarios.hasFailovers !== true ? unroll(script) : [],
     faultsDrawn: true,
     ...(randomFaults.length > 0 && { aims: { randomFaults: [...randomFaults], ...pace, ...ofScenarios, overtimeMs, added: [] } }),
   };
+}
+
+/** A system that names its `defaultFaults` gets the scenarios with these alone. A pause of the load strikes no node. */
+function applicationAimsOf({ system, support, safetyMs }: FaultsRequest): Pick<AimsPlan, 'outagesMs' | 'scenarioFaults'> {
+  const wanted = system.catalog.defaultFaults === undefined ? ['hold', 'fragment', 'restart'] : [];
+  const possible = wanted.filter((kind) => support.tolerates(kind) && unmetByRandomFault(kind, support) === undefined);
+  const scenarioFaults = [...possible, 'pause-load'].filter((kind) => !Object.hasOwn(support.faults, kind));
+  return { outagesMs: outagesWithin(safetyMs, support.isSimulated), scenarioFaults };
 }
 
 function overtimeMsOf({ system, config, services, safetyMs }: FaultsRequest): Ms {

@@ -12,7 +12,7 @@ import {
   defined,
   FaultlineError,
   formatLocation,
-  isFaultlinesKind,
+  isReservedKind,
   isYamlPath,
   type Json,
   liesIn,
@@ -236,7 +236,7 @@ const replaceableWorkloads: readonly string[] = [...transactionNames, 'watch'];
 const replaceableCheckers: readonly string[] = [...replaceableWorkloads, 'invariants'];
 
 /** Random faults whose names a module of an earlier release may have taken. The module's own fault then wins. */
-const replaceableFaults: readonly string[] = ['packet-loss', 'short-pauses', 'resets', 'kill-all'];
+const replaceableFaults: readonly string[] = ['packet-loss', 'short-pauses', 'resets', 'kill-all', 'fragment', 'blackhole'];
 
 /** Whether the name stands for one of Faultline's checkers that hold transactions to a consistency level. */
 export function checksTransactions(checker: string, system: SystemPlugins): boolean {
@@ -253,7 +253,7 @@ function takenNames(system: ResolvedSystem): string[] {
       builtInWorkloads.has(name) && !replaceableWorkloads.includes(name) ? [`workload "${name}"`] : [],
     ),
     ...Object.keys(system.catalog.faults ?? {}).flatMap((name) =>
-      isFaultlinesKind(name) || (randomFaults.has(name) && !replaceableFaults.includes(name)) ? [`fault "${name}"`] : [],
+      isReservedKind(name) || (randomFaults.has(name) && !replaceableFaults.includes(name)) ? [`fault "${name}"`] : [],
     ),
     ...checkersOf(system).flatMap((checker) => {
       const other = checkersFor().get(checker.name) ?? builtInChecks.find(({ name }) => name === checker.name);

@@ -6,8 +6,10 @@ import { DrawSequence, drawItem, getOrInsert, isClient, type Link, type NodeId }
 import {
   type Conversation,
   cutsLink,
+  FRAGMENT_GAP_MS,
   type Framing,
   http1,
+  keptPart,
   type LinkDecision,
   type LinkTable,
   ruleApplies,
@@ -204,6 +206,8 @@ interface Segment {
   /** Undefined while a fault holds it. */
   dueUs: number | undefined;
   isDropped?: boolean;
+  /** Where a fault splits it. */
+  splitAt?: number | undefined;
 }
 
 /** One end of a connection, as its kernel sees it. It calls `changed` when there is something to read, or room to write. */
@@ -228,6 +232,8 @@ export class StreamEnd {
   #isClosed = false;
   /** An orderly reset has closed the other side. */
   #isSevered = false;
+  /** A reset has cut a reply short. Nothing more leaves this end. */
+  #isCutOff = false;
 
   constructor(network: Network, options: EndOptions) {
     this.#network = network;
@@ -250,8 +256,9 @@ export class StreamEnd {
     const taken = bytes.subarray(0, Math.max(0, WINDOW_BYTES - this.#unreadBytes));
     if (taken.length === 0) return 0;
     // A kernel takes bytes for a closed socket, whose kernel answers them with a reset.
-    if (this.#isSevered) this.#network.world.loop.after(aheadUs + DIRECT_US, () => this.#reset());
-    else this.#sendUnlessStruck(taken, aheadUs);
+    const isGone = this.#isSevered || (this.#isCutOff && this.hasEnded && this.#outgoing.length === 0);
+    if (isGone) this.#network.world.loop.after(aheadUs + DIRECT_US, () => this.#reset());
+    else if (!this.#isCutOff) this.#sendUnlessStruck(taken, aheadUs);
     return taken.length;
   }
 
@@ -267,6 +274,7 @@ export class StreamEnd {
   shutdown(aheadUs: number): void {
     if (this.#isShut) return;
     this.#isShut = true;
+    if (this.options.isDialler) this.options.conversation?.diallerCloses();
     this.options.splitter.end((message) => this.#send(message.bytes, message.isComplete, aheadUs));
     this.#queue({ content: 'end', dueUs: this.#arrivalUs(aheadUs) });
   }
@@ -305,7 +313,25 @@ export class StreamEnd {
     const { conversation, isDialler, splitter } = this.options;
     const strike = isDialler ? conversation?.diallerSends() : conversation?.targetSends();
     if (strike === undefined) splitter.push(bytes, (message) => this.#send(message.bytes, message.isComplete, aheadUs));
-    else this.breakOff(strike);
+    else if (strike.keeps === undefined) this.breakOff(strike);
+    else this.#breakOffAfter(keptPart(bytes, strike.keeps), strike, aheadUs);
+  }
+
+  /** This end breaks at once, and the other one when the part has arrived. */
+  #breakOffAfter(part: Buffer, strike: Strike, aheadUs: number): void {
+    const { conversation, splitter } = this.options;
+    conversation?.noteBroken(strike, this.peer.#isClosed);
+    splitter.push(part, (message) => this.#send(message.bytes, message.isComplete, aheadUs));
+    splitter.end((message) => this.#send(message.bytes, message.isComplete, aheadUs));
+    const dueUs = (this.#outgoing.at(-1)?.dueUs ?? this.#arrivalUs(aheadUs)) + FRAGMENT_GAP_MS * 1000;
+    this.#queue({ content: strike.isOrderly ? 'end' : 'reset', dueUs });
+    this.peer.#outgoing = [];
+    this.peer.#isCutOff = true;
+    this.#isCutOff = true;
+    if (strike.isOrderly) this.hasEnded = true;
+    else this.error ??= 'ECONNRESET';
+    for (const end of [this, this.peer]) this.#network.ends.delete(end);
+    this.changed();
   }
 
   #sendReset(aheadUs: number): void {
@@ -345,6 +371,7 @@ export class StreamEnd {
       if (decision.kind === 'held') return;
       segment.isDropped = decision.kind === 'dropped';
       segment.dueUs = decision.kind === 'dropped' ? 0 : Math.round(decision.dueMs * 1000) + latencyUs;
+      if (decision.kind === 'delivered') segment.splitAt = decision.splitAt;
       if (decision.kind === 'delivered' && decision.copies > 1) world.loop.at(segment.dueUs, () => this.#sendCopy(bytes));
       this.#carry();
     };
@@ -362,7 +389,7 @@ export class StreamEnd {
   }
 
   #queue(segment: Segment): void {
-    if (this.#isSevered) return;
+    if (this.#isSevered || this.#isCutOff) return;
     this.#outgoing.push(segment);
     this.#carry();
   }
@@ -391,8 +418,9 @@ export class StreamEnd {
       journal.record(loop.nowUs, 'drop', who, 0, content);
       this.#acknowledge(content.length);
     } else {
-      const at = this.#network.splitAt(who, content.length);
-      if (at > 0) this.#outgoing.unshift({ content: content.subarray(at), dueUs: loop.nowUs + PIECE_GAP_US });
+      const at = segment.splitAt ?? this.#network.splitAt(who, content.length);
+      const fragmentDueUs = segment.splitAt === undefined ? 0 : (segment.dueUs ?? 0) + FRAGMENT_GAP_MS * 1000;
+      if (at > 0) this.#outgoing.unshift({ content: content.subarray(at), dueUs: Math.max(fragmentDueUs, loop.nowUs + PIECE_GAP_US) });
       const piece = at > 0 ? content.subarray(0, at) : content;
       journal.record(loop.nowUs, 'deliver', who, 0, piece);
       this.peer.#receive(piece);

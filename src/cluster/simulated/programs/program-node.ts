@@ -266,10 +266,8 @@ export class ProgramNode {
     // If the first start fails, the set-up is wrong. If a later start fails, the node cannot use its own data, and the system has failed.
     const hasDied = this.lost === undefined && (started === undefined || this.#boot > 1);
     const { restart = 'no' } = this.#options.service.nodes;
-    if (hasDied && (restart === 'always' || (restart === 'on-failure' && how !== 'exit code 0'))) {
-      const message = `${node} ${describeExit(how)}, and \`restart\` cannot be simulated. Use \`faultline run\`, or remove \`restart\`.`;
-      return this.#options.failed(new FaultlineError('cannot-simulate', message));
-    }
+    const wouldRestart = restart === 'always' || (restart === 'on-failure' && how !== 'exit code 0');
+    const message = `${node} ${describeExit(how)}, and \`restart\` cannot be simulated. Use \`faultline run\`, or remove \`restart\`.`;
     if (hasDied)
       died({
         node,
@@ -277,6 +275,7 @@ export class ProgramNode {
         how,
         lastLines: this.#lastLines,
         ...(started && { isStarting: true }),
+        ...(wouldRestart && { restartRefusal: new FaultlineError('cannot-simulate', message) }),
         ...(hasFailed ? { diskFailed: true } : {}),
       });
     started?.(

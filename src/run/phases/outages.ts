@@ -1,0 +1,139 @@
+/**
+ * What a correct service may do about an outage of its dependency: exit, or back off. Both rules
+ * follow from the faults that have happened, so they hold for a written schedule and a shrunk plan too.
+ */
+import type { NodeDeath } from '../../cluster/index.ts';
+import {
+  type Clock,
+  explainLog,
+  type FaultStep,
+  type HistoryEvent,
+  isJsonObject,
+  type Link,
+  linkRuleOf,
+  type Ms,
+  type NodeId,
+  nodesNeededBy,
+  type Plan,
+  restartsNodes,
+  servicePlanOf,
+  stateUnder,
+} from '../../core/index.ts';
+import { cutsLink } from '../../network/index.ts';
+import { nodesIn } from '../goals/activity.ts';
+
+/** An earlier exit is a reaction to the broken connection, which any restart of the dependency would cause. */
+const STAYS_AWAY_MS: Ms = 1000;
+/** A service that has given up may finish its shutdown this long after the outage. */
+const SHUTDOWN_MS: Ms = 1000;
+/** The usual bounds of the checks cover the backoff after a shorter outage. */
+const LONG_OUTAGE_MS: Ms = 2000;
+/** A client that triples its wait after each attempt makes the next one within this many times the outage. */
+const BACKOFF_FACTOR = 2;
+/** The time for keepalive probes or a timeout to find a silent connection. */
+const SILENCE_MS: Ms = 60_000;
+
+interface Outage {
+  readonly id: string;
+  readonly kind: string;
+  readonly nodes: readonly NodeId[];
+  /** Whether the fault cuts the links of these nodes, which keep running. */
+  readonly isOfLinks: boolean;
+  readonly fromMs: Ms;
+  /** Infinite while it lasts. */
+  toMs: Ms;
+}
+
+interface OutagesOptions {
+  readonly clock: Pick<Clock, 'now'>;
+  /** The plan with the faults that the run has added so far. */
+  plan(): Pick<Plan, 'faults' | 'system'>;
+  /** Who was seen to dial whom. */
+  links(): readonly Link[];
+}
+
+export class Outages {
+  readonly #options: OutagesOptions;
+  readonly #outages: Outage[] = [];
+  #silenceEndMs: Ms = 0;
+
+  constructor(options: OutagesOptions) {
+    this.#options = options;
+  }
+
+  event({ process, f, value, time }: HistoryEvent): void {
+    if (process !== 'nemesis' || !isJsonObject(value)) return;
+    const atMs = time / 1e6;
+    const begun = this.#outages.find(({ id }) => id === value['id']);
+    if (f === 'fault-end' && begun !== undefined) begun.toMs = atMs;
+    if (f !== 'fault-begin') return;
+
+    const { faults, system } = this.#options.plan();
+    const step = faults.find(({ id }) => id === value['id']);
+    if (step === undefined) return;
+    const rule = linkRuleOf(step);
+    if (rule?.kind === 'blackhole') this.#silenceEndMs = atMs + SILENCE_MS;
+    if (system.services === undefined || !isOutage(step)) return;
+    const nodes = nodesIn([value['target'] ?? []].flat().map(String));
+    const { id, kind } = step;
+    this.#outages.push({ id, kind, nodes, isOfLinks: rule !== undefined, fromMs: atMs, toMs: Number.POSITIVE_INFINITY });
+  }
+
+  /** For how much longer a correct caller may not have connected again. The bounds of the checks begin after that. */
+  backoffLeftMs(): Ms {
+    const { clock, plan } = this.#options;
+    const felt = plan().system.nodes.flatMap((node) => this.#feltBy(node));
+    const long = felt.filter(({ fromMs, toMs }) => Number.isFinite(toMs) && toMs - fromMs > LONG_OUTAGE_MS);
+    const endsMs = long.map(({ fromMs, toMs }) => toMs + BACKOFF_FACTOR * (toMs - fromMs));
+    return Math.max(0, Math.ceil(Math.max(this.#silenceEndMs, ...endsMs) - clock.now()));
+  }
+
+  /** When the dependencies of this node were last away. Infinite while one is, and 0 if none ever was. */
+  lastAwayMs(node: NodeId): Ms {
+    return Math.max(0, ...this.#feltBy(node).map(({ toMs }) => toMs));
+  }
+
+  /** The outage because of which the node may have exited just now. */
+  excuseFor({ node, how, lastLines }: NodeDeath): Outage | undefined {
+    if (!how.startsWith('exit code')) return undefined;
+    const nowMs = this.#options.clock.now();
+    const restarts = this.#outages.filter(({ kind, nodes }) => restartsNodes(kind) && nodes.includes(node));
+    return this.#feltBy(node).findLast(({ fromMs, toMs }) => {
+      if (nowMs > toMs + SHUTDOWN_MS) return false;
+      const hasStartedMeanwhile = restarts.some((restart) => restart.fromMs < toMs && restart.toMs > fromMs);
+      if (hasStartedMeanwhile) return true;
+      if (nowMs <= toMs) return nowMs - fromMs > STAYS_AWAY_MS;
+      // An uncaught error at the dependency's return is a crash.
+      return toMs - fromMs > LONG_OUTAGE_MS && explainLog(lastLines).why === undefined;
+    });
+  }
+
+  #feltBy(node: NodeId): Outage[] {
+    const needed = this.#dependenciesOf(node);
+    if (needed.length === 0) return [];
+    const isFelt = ({ nodes, isOfLinks }: Outage): boolean => {
+      const isNeeded = (other: NodeId): boolean => needed.includes(other);
+      return nodes.some(isNeeded) || (isOfLinks && nodes.includes(node));
+    };
+    return this.#outages.filter(isFelt);
+  }
+
+  /** The nodes of other services that it needs or dials, directly or through these. */
+  #dependenciesOf(node: NodeId): NodeId[] {
+    const { system } = this.#options.plan();
+    const links = this.#options.links();
+    const all = new Set([node]);
+    for (const each of all) {
+      const dialled = links.filter(({ from }) => from === each).map(({ to }) => to);
+      for (const needed of [...nodesNeededBy(system, each).flat(), ...dialled]) all.add(needed);
+    }
+    const replicas = servicePlanOf(system, node)?.nodes ?? [];
+    return [...all].filter((other) => !replicas.includes(other));
+  }
+}
+
+function isOutage(step: FaultStep): boolean {
+  const rule = linkRuleOf(step);
+  if (rule === undefined) return stateUnder(step.kind) !== undefined || restartsNodes(step.kind);
+  return cutsLink(rule) || rule.kind === 'hold';
+}
