@@ -96,6 +96,7 @@ function faultsIn(history: readonly HistoryEvent[], plan: Plan): Fault[] {
 }
 
 function nameOf(step: FaultStep): string {
+  if (step.kind === 'hold' && step.distinct === true) return 'stall';
   if (step.kind === 'fragment') return 'split of messages';
   if (step.kind !== 'reset') return commonNameOf(step);
   const reset = step.orderly === true ? 'reset with FIN' : 'reset';

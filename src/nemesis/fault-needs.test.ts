@@ -48,12 +48,12 @@ describe('faults drawn for a minimal system', () => {
   it('exclude exactly the random faults that can never come into force', () => {
     const ofLeader = ['partition-leader', 'kill-leader', 'pause-leader'];
     // None of these worlds is `namespaces`.
-    const all = [...randomFaults.keys()].filter((name) => name !== 'packet-loss');
+    const all = [...randomFaults.keys()].filter((name) => name !== 'packet-loss' && name !== 'blackhole');
     const without = (...impossible: string[]): string[] => all.filter((name) => !impossible.includes(name));
-    expect(possible(inSimulation(whole))).toEqual(without());
-    expect(possible(inSimulation(plain))).toEqual(without(...ofLeader));
+    expect(possible(inSimulation(whole))).toEqual(without('fragment'));
+    expect(possible(inSimulation(plain))).toEqual(without('fragment', ...ofLeader));
     const others = ['clock', 'clock-jump', 'clock-drift', 'skipped-fsync', 'full-disk', 'misdirected-write'];
-    expect(possible(supportOf(resolved(whole), processes))).toEqual(without(...others));
+    expect(possible(supportOf(resolved(whole), processes))).toEqual(without('fragment', ...others));
     const ofMessages = ['drop', 'duplicate', 'reorder', 'corrupt'];
     const ofPower = ['power-cut', 'power-cut-majority', 'power-cut-all'];
     expect(possible(supportOf(resolved(plain), processes))).toEqual(without(...others, ...ofLeader, ...ofMessages, ...ofPower));

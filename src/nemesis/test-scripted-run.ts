@@ -68,6 +68,7 @@ export class ScriptedRun {
   readonly #decisions: DecisionLog;
   readonly #reports: FaultReport[] = [];
   readonly #faultStarts = new Map<string, FaultStart>();
+  readonly #unhealed = new Set<string>();
   readonly #endings = new Map<() => void, Ms>();
 
   constructor(setting: Setting) {
@@ -142,6 +143,7 @@ export class ScriptedRun {
     this.commands.push(command.type);
     const lastEndMs = Math.max(this.nowMs, ...this.#reports.map(({ endedAtMs = 0 }) => endedAtMs));
     if (command.type === 'inject') return this.#inject(command);
+    if (command.type === 'heal') this.#heal(command.id);
     if (command.type === 'sleep') this.#advanceTo(this.nowMs + command.ms);
     if (command.type === 'await-end') this.#advanceTo(lastEndMs);
     if (command.type === 'await-work') this.#advanceTo(lastEndMs + REST_MS);
@@ -150,6 +152,13 @@ export class ScriptedRun {
     const endMs = this.nowMs + command.bound.ms;
     while (!command.condition() && this.nowMs < endMs) this.#advanceTo(this.nowMs + command.pollMs);
     return command.condition();
+  }
+
+  /** Only the report gets the end of such a fault. Its step stays as the script has injected it. */
+  #heal(id: string | undefined): void {
+    for (const [index, report] of this.#reports.entries()) {
+      if ((id ?? report.id) === report.id && this.#unhealed.delete(report.id)) this.#reports[index] = { ...report, endedAtMs: this.nowMs };
+    }
   }
 
   #advanceTo(nowMs: Ms): void {
@@ -170,6 +179,7 @@ export class ScriptedRun {
     this.#decisions.injected(step);
     this.#faultStarts.set(id, { kind, targets, working: targets, leaders: this.view.leaders(), okCount: 10 });
     this.#reports.push({ id, kind, target: targets, state: 'in-force', ...times, ...this.#setting.react?.(step, this.nowMs) });
+    if (forMs === undefined) this.#unhealed.add(id);
     if (onEnd !== undefined) this.#endings.set(onEnd, times.endedAtMs);
     return id;
   }
@@ -180,7 +190,7 @@ export class ScriptedRun {
     if (typeof target !== 'string') return target;
     if (target === 'all') return this.view.plan.system.nodes;
     if (target.endsWith('leader')) return this.view.leaders();
-    const { nodes } = this.view.services().find(({ name }) => target.startsWith(`${name}.`)) ?? this.view.plan.system;
+    const { nodes } = this.view.services().find(({ name }) => target.split('.')[0] === name) ?? this.view.plan.system;
     if (nodes.includes(target)) return [target];
     return nodes.filter((node) => !this.view.leaders().includes(node)).slice(0, 1);
   }

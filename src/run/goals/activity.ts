@@ -47,7 +47,7 @@ export function seesLinks(plan: Plan): boolean {
 }
 
 /** The nodes that a fault's target names, by themselves or as ends of links. */
-export function nodesIn(target: readonly string[]): string[] {
+function nodesIn(target: readonly string[]): string[] {
   return [...new Set(target.flatMap((text) => Object.values(parseLink(text) ?? { text })))];
 }
 

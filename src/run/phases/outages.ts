@@ -6,10 +6,10 @@ import type { NodeDeath } from '../../cluster/index.ts';
 import {
   type Clock,
   explainLog,
-  type FaultStep,
   type HistoryEvent,
   isJsonObject,
   type Link,
+  linkEffects,
   linkRuleOf,
   type Ms,
   type NodeId,
@@ -19,8 +19,6 @@ import {
   servicePlanOf,
   stateUnder,
 } from '../../core/index.ts';
-import { cutsLink } from '../../network/index.ts';
-import { nodesIn } from '../goals/activity.ts';
 
 /** An earlier exit is a reaction to the broken connection, which any restart of the dependency would cause. */
 const STAYS_AWAY_MS: Ms = 1000;
@@ -36,9 +34,10 @@ const SILENCE_MS: Ms = 60_000;
 interface Outage {
   readonly id: string;
   readonly kind: string;
+  /** The nodes that are down or paused. */
   readonly nodes: readonly NodeId[];
-  /** Whether the fault cuts the links of these nodes, which keep running. */
-  readonly isOfLinks: boolean;
+  /** The links that stall. */
+  readonly links: readonly Link[];
   readonly fromMs: Ms;
   /** Infinite while it lasts. */
   toMs: Ms;
@@ -71,12 +70,14 @@ export class Outages {
     const { faults, system } = this.#options.plan();
     const step = faults.find(({ id }) => id === value['id']);
     if (step === undefined) return;
-    const rule = linkRuleOf(step);
-    if (rule?.kind === 'blackhole') this.#silenceEndMs = atMs + SILENCE_MS;
-    if (system.services === undefined || !isOutage(step)) return;
-    const nodes = nodesIn([value['target'] ?? []].flat().map(String));
+    if (linkRuleOf(step)?.kind === 'blackhole') this.#silenceEndMs = atMs + SILENCE_MS;
+    if (system.services === undefined) return;
     const { id, kind } = step;
-    this.#outages.push({ id, kind, nodes, isOfLinks: rule !== undefined, fromMs: atMs, toMs: Number.POSITIVE_INFINITY });
+    const target = [value['target'] ?? []].flat().map(String);
+    const nodes = stateUnder(kind) !== undefined || restartsNodes(kind) ? target : [];
+    const mayStall = kind === 'hold' || kind === 'partition';
+    const links = linkEffects(step, target, system.nodes).filter(({ effect }) => effect === 'cut' || mayStall);
+    if (nodes.length + links.length > 0) this.#outages.push({ id, kind, nodes, links, fromMs: atMs, toMs: Number.POSITIVE_INFINITY });
   }
 
   /** For how much longer a correct caller may not have connected again. The bounds of the checks begin after that. */
@@ -111,11 +112,8 @@ export class Outages {
   #feltBy(node: NodeId): Outage[] {
     const needed = this.#dependenciesOf(node);
     if (needed.length === 0) return [];
-    const isFelt = ({ nodes, isOfLinks }: Outage): boolean => {
-      const isNeeded = (other: NodeId): boolean => needed.includes(other);
-      return nodes.some(isNeeded) || (isOfLinks && nodes.includes(node));
-    };
-    return this.#outages.filter(isFelt);
+    const isOnPath = ({ from, to }: Link): boolean => [from, to].every((end) => end === node || needed.includes(end));
+    return this.#outages.filter(({ nodes, links }) => nodes.some((each) => needed.includes(each)) || links.some(isOnPath));
   }
 
   /** The nodes of other services that it needs or dials, directly or through these. */
@@ -130,10 +128,4 @@ export class Outages {
     const replicas = servicePlanOf(system, node)?.nodes ?? [];
     return [...all].filter((other) => !replicas.includes(other));
   }
-}
-
-function isOutage(step: FaultStep): boolean {
-  const rule = linkRuleOf(step);
-  if (rule === undefined) return stateUnder(step.kind) !== undefined || restartsNodes(step.kind);
-  return cutsLink(rule) || rule.kind === 'hold';
 }

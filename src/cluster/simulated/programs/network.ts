@@ -178,6 +178,8 @@ export class Network {
     const keptBack = this.#keptBack;
     if (begun !== undefined) {
       for (const { links } of keptBack) this.table.countKeptBack(links, begun);
+      // As in a proxy, a cut also counts the bytes that another fault holds.
+      for (const end of this.ends) if (end.isHeld) this.table.countKeptBack(end.options.links, begun);
       return;
     }
     this.#keptBack = [];
@@ -244,6 +246,12 @@ export class StreamEnd {
 
   get hasData(): boolean {
     return this.#received.length > 0;
+  }
+
+  /** Whether a fault holds the next bytes that this end has sent. */
+  get isHeld(): boolean {
+    const [next] = this.#outgoing;
+    return next !== undefined && next.dueUs === undefined;
   }
 
   /** Whether a write would make progress, or fail. */

@@ -1,0 +1,46 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, it } from 'vitest';
+import { copierProject } from './test-copier.ts';
+
+const { path, system, suite, cli } = copierProject();
+const latest = (file: string) => readFileSync(join(path, 'results/latest', file), 'utf8');
+
+it('carries out a written schedule with each fault of the scenarios, and starts again a service that gives up', async () => {
+  const schedule = [
+    { kind: 'fragment', from: 'source', to: 'copier', at: '0s', for: '1s' },
+    { kind: 'reset', between: ['source', 'copier'], loses: 'reply', keeps: 0.5, at: '1s', for: '500ms' },
+    { kind: 'hold', from: 'copier', to: 'source', distinct: true, at: '2s', for: '300ms' },
+    { kind: 'pause-load', at: '3s', for: '4s' },
+    { kind: 'kill', target: 'source', at: '4s', for: '2s' },
+    { kind: 'kill', target: 'copier', ignoresNeeds: true, at: '4100ms', for: '100ms' },
+  ];
+  const file = suite(system({ atStart: 'exit' }), { timeLimit: '8s', nemesis: { schedule } });
+  const { code, stdout, stderr } = await cli('run', file, '--world', 'simulated', '--seed', '1');
+  expect(code, stdout + stderr).toBe(0);
+  expect(stdout).toContain('6 of 6 in force');
+  expect(stdout).toMatch(/copier-1 exited with code 1, .* after f5 \(kill\) .* started again/);
+
+  const [, paused, resumed] = latest('history.jsonl').split('"id":"f4"');
+  expect(paused).not.toContain('"invoke"');
+  expect(resumed?.split('"heal"')[0]).toContain('"invoke"');
+});
+
+it.each(['local', 'simulated'])('refuses a blackhole in the world %s with the reason', async (world) => {
+  const { code, stderr } = await cli('run', '--system', system({}), '--nemesis', 'blackhole', '--world', world);
+  expect(stderr).toMatch(/drops packets.*--world namespaces/s);
+  expect(code).toBe(254);
+});
+
+it.each(['blackhole', 'fragment', 'pause-load'])('leaves the name %s to a module that has such a fault of its own', async (kind) => {
+  const faults = { [kind]: { description: 'lists the ids', begin: { method: 'GET', path: '/ids' } } };
+  const described = { ...JSON.parse(readFileSync(join(path, system({})), 'utf8')), faults };
+  const module = `import { defineSystem } from 'faultline/system';\nexport default defineSystem(${JSON.stringify(described)});`;
+  writeFileSync(join(path, `${kind}.mjs`), module);
+  const schedule = [{ kind, target: 'source', at: '100ms', for: '500ms' }];
+  const first = await cli('run', suite(`./${kind}.mjs`, { timeLimit: '1s', nemesis: { schedule } }), '--world', 'simulated');
+  expect(first.code, first.stdout + first.stderr).toBe(0);
+  const again = await cli('run', 'results/latest/plan.json');
+  expect(again.code, again.stderr).toBe(0);
+  expect(JSON.parse(latest('verdict.json')).faults).toMatchObject([{ kind, state: 'in-force', effect: { answers: {} } }]);
+});

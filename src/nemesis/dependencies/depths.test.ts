@@ -1,0 +1,67 @@
+import { expect, it } from 'vitest';
+import { isMet, outagesWithin } from '../../core/index.ts';
+import { scenarioGoals } from '../goals.ts';
+import { serviceRounds } from '../scenarios/service-rounds.ts';
+import { link, ScriptedRun, service } from '../test-scripted-run.ts';
+import { independentGroups } from './callers.ts';
+import { longerOutageGoals } from './depths.ts';
+
+const db = service('db');
+const api = service('api', 1, { needs: ['db'] });
+
+function scripted(timeLimitMs: number, more: Partial<ConstructorParameters<typeof ScriptedRun>[0]> = {}) {
+  return new ScriptedRun({
+    faults: ['kill', 'pause', 'reset', 'partition-isolate'],
+    services: [db, api],
+    links: [link(api, db)],
+    timeLimitMs,
+    aims: { outagesMs: outagesWithin(timeLimitMs, false), scenarioFaults: ['hold', 'fragment', 'restart', 'pause-load'] },
+    ...more,
+  });
+}
+
+it.each([
+  [20_000, 5500, /30 s.*--time-limit 2m/],
+  [120_000, 30_900, /--time-limit 10m/],
+  [600_000, 65_000, /--time-limit 30m/],
+])('meets the goals of outages within a time limit of %i ms, and names the next depth', (untilMs, longestMs, advice) => {
+  const run = scripted(untilMs);
+  const goals = () => scenarioGoals(run.view).flatMap(({ goal }) => (/dependency|graceful/.test(goal.id) ? goal : []));
+  expect(goals().filter(isMet)).toEqual([]);
+  run.play(serviceRounds.run({ untilMs }, run.view));
+  expect(goals().filter((goal) => !isMet(goal))).toEqual([]);
+  expect(goals().some(({ id }) => id.endsWith('/idle'))).toBe(untilMs > 20_000);
+  expect(
+    Math.max(...run.view.reports().map(({ kind, beganAtMs = 0, endedAtMs = 0 }) => (kind === 'kill' ? endedAtMs - beganAtMs : 0))),
+  ).toBe(longestMs);
+  expect(longerOutageGoals(run.view)[0]?.advice).toMatch(advice);
+});
+
+it.each([
+  ['never', Number.POSITIVE_INFINITY, 30_900],
+  ['after 10 s', 10_000, 21_000],
+  ['at once', 400, 15_750],
+])('ends a stall by a caller that gives up %s', (_, afterMs, lengthMs) => {
+  const run: ScriptedRun = scripted(120_000, {
+    view: { links: () => [link(api, db, { gaveUpAtMs: run.nowMs - (run.startsMs[0] ?? 0) >= afterMs ? run.nowMs : 0 })] },
+  });
+  run.attempt('dependency-stall/db/30900');
+  expect(run.nowMs - (run.startsMs[0] ?? 0)).toBe(lengthMs);
+});
+
+it('keeps to the kinds of fault that are allowed', () => {
+  const run = scripted(20_000, { faults: ['partition-isolate'], aims: { outagesMs: [5500] } });
+  run.play(serviceRounds.run({ untilMs: 20_000 }, run.view));
+  expect(new Set(run.steps.map(({ kind }) => kind))).toEqual(new Set(['partition']));
+});
+
+it('silences each link only once, however long the run is', () => {
+  const run = scripted(600_000, { faults: ['blackhole'], aims: {} });
+  expect(run.play(serviceRounds.run({ untilMs: 600_000 }, run.view))).toEqual(['delay api>db lasting', 'blackhole db>api 5000']);
+});
+
+it('never takes a service away together with one that it calls', () => {
+  const cache = service('cache');
+  const { view } = scripted(20_000, { services: [db, cache, api] });
+  expect(independentGroups([db, cache, api], view)).toEqual([[api, cache], [db]]);
+});
