@@ -18,17 +18,17 @@ export interface Pair {
   readonly trigger: string;
   /** A violation is this bug only if its text matches. */
   readonly symptom: RegExp;
-  /** Drivers that the package leaves to its user to install, with their versions. */
+  /** Further packages to install, such as a driver, with their versions. */
   readonly companions?: Readonly<Record<string, string>>;
   /** The option that the buggy variant lacks, if the fix is a setting. */
   readonly setting?: string;
   readonly needsBlackhole?: true;
 }
 
-const CRASH = /exited/;
+const CRASH = /exited with code/;
 const UNAVAILABLE = /did not serve again/;
-const UNFINISHED = /"each ticket is closed" does not hold/;
-const WRONG_ANSWER = /wrong answer/;
+const UNFINISHED = /"(?:each ticket is closed|the queue drains)" does not hold/;
+const WRONG_ANSWER = /got a wrong answer/;
 /** A client that matches replies with the wrong commands answers wrongly, hangs or throws. */
 const OUT_OF_STEP = new RegExp(`${WRONG_ANSWER.source}|${UNAVAILABLE.source}|${CRASH.source}`);
 
@@ -38,7 +38,7 @@ export const pairs: readonly Pair[] = [
     package: 'bull',
     versions: { buggy: '3.18.0', fixed: '4.16.5', current: '4.16.5' },
     report: 'https://github.com/OptimalBits/bull/issues/1873',
-    trigger: 'Redis restarts while the worker waits for a job',
+    trigger: 'a connection breaks, and the next one breaks during its ready check',
     symptom: UNFINISHED,
   },
   {
@@ -53,7 +53,8 @@ export const pairs: readonly Pair[] = [
   {
     name: 'got-aborted',
     package: 'got',
-    versions: { buggy: '10.6.0', fixed: '11.8.6', current: '14.6.6' },
+    // The report is from the time of version 10, which gets an error event from Node 20.
+    versions: { buggy: '9.6.0', fixed: '11.8.6', current: '14.6.6' },
     report: 'https://github.com/sindresorhus/got/issues/1096',
     trigger: 'a chunked reply ends within its body',
     symptom: UNFINISHED,
@@ -82,7 +83,8 @@ export const pairs: readonly Pair[] = [
     versions: { buggy: '3.11.3', fixed: '3.14.0', current: '3.27.0' },
     report: 'https://github.com/sidorares/node-mysql2/issues/1066',
     trigger: 'the database refuses five connections in a row',
-    symptom: UNAVAILABLE,
+    // Removing the node ends its pool, which throws the error of any connection still being opened.
+    symptom: /did not serve again|exited with code 1: Error: (?:\w+ ECONN|Connection lost)/,
   },
   {
     name: 'node-fetch-chunked',
@@ -155,6 +157,8 @@ export const pairs: readonly Pair[] = [
     report: 'https://github.com/redis/node-redis/issues/1764',
     trigger: 'the connection of a subscriber breaks',
     symptom: UNFINISHED,
+    // Version 4.0.0 would otherwise get a later client, which has the fix.
+    companions: { '@node-redis/client': '1.0.0' },
   },
   {
     name: 'sequelize-rollback',
