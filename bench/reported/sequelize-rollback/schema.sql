@@ -1,0 +1,1 @@
+create table entries (transfer bigint, amount int, primary key (transfer, amount));

@@ -1,0 +1,2 @@
+create table tickets (id bigint primary key);
+create table closed (id bigint primary key);
