@@ -56,6 +56,8 @@ export const otherRuns: Readonly<Record<string, TinyRun>> = {
     args: ['--only=stale-read', '--seeds=1', '--jobs=2'],
     prints: /\| 1 \| this (\| 1 of 1 \| [\d.]+ s ){2}\| 0 \| 0 \| passed \|/,
   },
+  // A run would install packages from the registry.
+  'bench:reported': { args: ['--list'], prints: /\| pg-end \| pg \| 8\.9\.0 \|/ },
   'bench:coverage': { args: ['--seeds=2'], prints: /snapshots\.ts:\d+ .*2 seeds: \d+ blocks/s },
   'bench:report': { args: ['--operations=1000', '--only-build'], prints: /1,000 operations: [\d.]+ MB/ },
   'bench:merge': { args: ['--shards=2', '--runs=100', '--samples=2'], prints: /[\d.]+ times as long\n.*200/s },
