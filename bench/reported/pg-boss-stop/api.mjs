@@ -25,9 +25,12 @@ serve({
 });
 
 process.once('SIGTERM', async () => {
+  // Only jobs that have begun count: no version waits for a fetch that is under way.
+  const begun = [...running];
   try {
     await queue.stop();
-    await abandoned.append([...running].flat().map((id) => ({ id })));
+    const unfinished = begun.filter((ids) => running.has(ids));
+    await abandoned.append(unfinished.flat().map((id) => ({ id })));
   } catch (error) {
     logError(error);
   }
