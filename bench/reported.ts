@@ -14,7 +14,7 @@
  *   --cache FOLDER         for the packages; default: faultline-reported in the user's cache
  *   --list                 prints the pairs, and runs nothing
  */
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -88,17 +88,12 @@ async function prepareRows(builds: readonly Build[]): Promise<Row[]> {
   const chosenVariants = choose('variants', options.variants, variants);
   const rows: Row[] = [];
   for (const pair of choosePairs()) {
-    if (options.proofs && !existsSync(fileOf(pair, 'proof.yaml'))) {
-      console.log(`${pair.name} has no proof.yaml, and is left out`);
-      continue;
-    }
     for (const variant of chosenVariants) {
       if (interrupted()) return rows;
       const packagesFolder = await install(options.cache, pair, variant);
       for (const build of builds) rows.push({ pair, variant, build, packagesFolder, results: [] });
     }
   }
-  if (rows.length === 0) refuse('none of these pairs has a proof');
   return rows;
 }
 

@@ -39,7 +39,8 @@ export const pairs: readonly Pair[] = [
     versions: { buggy: '3.18.0', fixed: '4.16.5', current: '4.16.5' },
     report: 'https://github.com/OptimalBits/bull/issues/1873',
     trigger: 'a connection breaks, and the next one breaks during its ready check',
-    symptom: UNFINISHED,
+    // This version also loses single jobs, which is not the reported bug.
+    symptom: /"the queue drains" does not hold/,
   },
   {
     name: 'bullmq-idle',
@@ -137,7 +138,8 @@ export const pairs: readonly Pair[] = [
   {
     name: 'redis-decoder',
     package: 'redis',
-    versions: { buggy: '4.6.4', fixed: '4.6.5', current: '6.4.0' },
+    // Version 4.6.5 has the fix, but fails after a truncated reply (docs/findings.md).
+    versions: { buggy: '4.6.4', fixed: '6.2.1', current: '6.4.0' },
     report: 'https://github.com/redis/node-redis/issues/2419',
     trigger: 'a reply is split within the header of a nested empty array',
     symptom: OUT_OF_STEP,

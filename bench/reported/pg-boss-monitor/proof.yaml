@@ -4,4 +4,5 @@ timeLimit: 9s
 limits: { minOkDuringFaults: 0 }
 nemesis:
   schedule:
-    - { kind: kill, target: db, at: 2s, for: 5s }
+    # An exit during a long outage would be no violation, so each query fails by a reset instead.
+    - { kind: reset, between: [api, db], loses: request, count: 10000, at: 2s, for: 5s }

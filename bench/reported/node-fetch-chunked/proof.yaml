@@ -1,0 +1,7 @@
+name: node-fetch-chunked
+system: ./system.yaml
+timeLimit: 6s
+limits: { minOkDuringFaults: 0 }
+nemesis:
+  schedule:
+    - { kind: reset, between: [worker, desk], loses: reply, keeps: 0.95, orderly: true, skip: 2, count: 5, at: 2s, for: 3s }
