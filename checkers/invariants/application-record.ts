@@ -96,8 +96,6 @@ function faultsIn(history: readonly HistoryEvent[], plan: Plan): Fault[] {
 }
 
 function nameOf(step: FaultStep): string {
-  if (step.kind === 'hold' && step.distinct === true) return 'stall';
-  if (step.kind === 'fragment') return 'split of messages';
   if (step.kind !== 'reset') return commonNameOf(step);
   const reset = step.orderly === true ? 'reset with FIN' : 'reset';
   if (step.keeps !== undefined) return `${reset} in the middle of a reply`;

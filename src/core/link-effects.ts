@@ -93,6 +93,6 @@ export function placeAmong(nodes: ReadonlySet<NodeId>, target: readonly string[]
 
 /** Like `commonNameOf`, for a recorded fault. */
 export function commonNameIn(plan: Plan, { id, kind }: Pick<FaultReport, 'id' | 'kind'>): string {
-  const step = kind === 'drop' ? faultStepOf(plan, id) : undefined;
+  const step = ['drop', 'hold', 'fragment'].includes(kind) ? faultStepOf(plan, id) : undefined;
   return step === undefined ? kind : commonNameOf(step);
 }

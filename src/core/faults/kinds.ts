@@ -193,6 +193,8 @@ export function needsData(kind: string): boolean {
 
 /** The kind of a fault as a sentence names it. A plan stores a partition between two ends as a drop of all their messages. */
 export function commonNameOf(spec: FaultSpec): string {
+  if (spec.kind === 'hold' && spec.distinct === true) return 'stall';
+  if (spec.kind === 'fragment' && 'from' in spec) return 'split of messages';
   const dropsAll = spec.kind === 'drop' && (spec.probability ?? 1) >= 1 && spec.match === undefined;
   return dropsAll && spec.bothWays === true ? 'partition' : spec.kind;
 }

@@ -33,6 +33,19 @@ describe('a wrong service', () => {
     expect(code).toBe(1);
   });
 
+  it('hangs without any fault', async () => {
+    const { code, stdout } = await cli('run', suite(system({ hangsAtCount: 30 }), { timeLimit: '4s' }), ...simulated);
+    expect(stdout).toMatch(/source-1 did not serve again/);
+    expect(code).toBe(1);
+  });
+
+  it('is waited for to the end of a long `within`', async () => {
+    const schedule = [{ kind: 'kill', target: 'source', at: '1s', for: '1s' }];
+    const file = suite(system({ awayMs: 0, whenAway: 'stop' }, {}, '60s'), { timeLimit: '4s', nemesis: { schedule } });
+    const { code, stdout } = await cli('run', file, ...simulated);
+    expect(code, stdout).toBe(1);
+  });
+
   it('is shrunk to the outage', async () => {
     const schedule = [
       { kind: 'fragment', from: 'source', to: 'copier', at: '0s', for: '1s' },

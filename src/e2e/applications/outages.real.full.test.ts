@@ -1,16 +1,23 @@
 import { expect, it } from 'vitest';
+import { reportMissing } from '../../../nodes/test-programs.ts';
+import { canUseNamespaces } from '../../cluster/namespaces/index.ts';
+import { runBuilt } from '../support/test-cli.ts';
 import { copierProject } from './test-copier.ts';
 
-const { system, suite, cli } = copierProject();
+const { path, system, suite } = copierProject();
+const cli = (...words: string[]) => runBuilt(path, ...words);
+const possible = canUseNamespaces();
+if (possible !== true) reportMissing(`the world namespaces (${possible})`);
+
 const blackhole = { timeLimit: '3s', nemesis: { schedule: [{ kind: 'blackhole', between: ['copier', 'source'], at: '1s', for: '1s' }] } };
 
-it('finds a subscriber that never notices a silent connection', async () => {
+it.runIf(possible === true)('finds a subscriber that never notices a silent connection', async () => {
   const { code, stdout, stderr } = await cli('run', suite(system({ subscribes: true }), blackhole), '--world', 'namespaces');
   expect(code, stdout + stderr).toBe(1);
   expect(stdout).toMatch(/during a blackhole between/);
 });
 
-it('passes a subscriber that relies on TCP keepalive alone', async () => {
+it.runIf(possible === true)('passes a subscriber that relies on TCP keepalive alone', async () => {
   const file = system({ subscribes: true, keepAlive: true });
   const { code, stdout, stderr } = await cli('run', '--system', file, '--nemesis', 'blackhole', '--world', 'namespaces', '--rate', '20');
   expect(code, stdout + stderr).toBe(0);

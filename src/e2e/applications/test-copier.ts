@@ -8,7 +8,7 @@ import { makeProject } from '../support/test-own-project.ts';
 interface CopierProject {
   readonly path: string;
   /** Writes a system file, and returns its path. `fields` are added to the service `copier`. */
-  system(quirks: object, fields?: object): string;
+  system(quirks: object, fields?: object, within?: string): string;
   suite(system: string, keys: object): string;
   cli(...words: string[]): ReturnType<typeof runCli>;
 }
@@ -25,14 +25,14 @@ export function copierProject(): CopierProject {
   };
   return {
     path,
-    system(quirks, fields = {}) {
-      const source = { command: 'node copier.mjs', env: { PORT: '{port}', DATA: '{data}' } };
-      const env = { ...source.env, SOURCE_PORT: '{source.port}', QUIRKS: JSON.stringify(quirks) };
+    system(quirks, fields = {}, within = undefined) {
+      const source = { command: 'node copier.mjs', env: { PORT: '{port}', DATA: '{data}', QUIRKS: JSON.stringify(quirks) } };
+      const env = { ...source.env, SOURCE_PORT: '{source.port}' };
       return write({
         name: 'copies',
         services: { source, copier: { ...source, needs: ['source'], env, ...fields } },
         actions: { add: { service: 'source', request: 'POST /ids/{id}' } },
-        invariants: { copied: { once: 'add', query: { service: 'copier', request: 'GET /ids' } } },
+        invariants: { copied: { once: 'add', within, query: { service: 'copier', request: 'GET /ids' } } },
       });
     },
     suite: (system, keys) => write({ name: 'copies', system, rate: 20, limits: { minOkDuringFaults: 0 }, ...keys }),

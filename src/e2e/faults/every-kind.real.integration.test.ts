@@ -4,7 +4,6 @@
  */
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { afterAll, assert, expect, it, type TestContext } from 'vitest';
 import { reportMissing } from '../../../nodes/test-programs.ts';
 import { canMountFuse } from '../../cluster/fuse/index.ts';
@@ -44,6 +43,9 @@ const cases: Readonly<Record<string, Case>> = {
   hold: { step: { ...link, until: overdue }, shows: ['overdue', 'late'], never: ['gap'] },
   reset: { step: link, shows: ['disconnected'], never: ['restarted'] },
   throttle: { step: { ...link, bytesPerSecond: 50 }, shows: ['late'], never: ['gap'] },
+  fragment: { step: link, shows: ['split'], never: ['gap', 'bad-checksum'] },
+  blackhole: { step: { ...link, for: '1ms' }, shows: ['overdue'], never: ['disconnected', 'gap'] },
+  'pause-load': { step: {}, shows: ['no-clients'], never: ['overdue'] },
   kill: { step: outage, shows: ['restarted'], never: ['terminated', 'unsynced-data-lost', 'synced-data-lost'] },
   pause: { step: { ...node, until: logged('symptom stopped') }, shows: ['stopped', 'continued'], never: ['restarted'] },
   'power-cut': { step: outage, shows: ['restarted', 'unsynced-data-lost'], never: ['terminated', 'synced-data-lost'] },
@@ -71,11 +73,13 @@ it.for(realKinds)('%s is in force, and the server notices it', async (kind, { sk
   const { step, revealedBy, shows, never = [] } = testCase;
   const needsDisk = kind === 'power-cut' || needsFuseDisk(kind);
   skipUnless(needsDisk ? [canUseNamespaces(), canMountFuse()] : [localCapabilities().can(kind)], skip);
+  if (kind === 'blackhole') skipUnless([canUseNamespaces()], skip);
   const first = { kind, on: logged('appended', 5), ...step };
   const schedule = revealedBy === undefined ? [first] : [first, revealedBy];
 
+  const world = needsDisk || kind === 'blackhole' ? 'namespaces' : 'local';
   const hasShownAll = (log: string) => shows.every((symptom) => symptomsIn(log).includes(symptom));
-  const { symptoms, faults } = await runUntil(needsDisk ? 'namespaces' : 'local', { schedule }, hasShownAll);
+  const { symptoms, faults } = await runUntil(world, { schedule }, hasShownAll, kind === 'fragment' ? 'stream' : 'system');
   expect(faults).toMatchObject(schedule.map((each) => ({ kind: each.kind, state: 'in-force' })));
   expect(symptoms.filter((symptom) => never.includes(symptom))).toEqual([]);
 });
@@ -102,8 +106,8 @@ function skipUnless(capabilities: readonly (true | string)[], skip: TestContext[
 }
 
 /** Fails unless the logs meet the condition. The symptoms are those before the interruption, since stopping the nodes causes some too. */
-async function runUntil(world: string, nemesis: object | 'none', isEnough: (log: string) => boolean) {
-  const { cwd, args } = prepare(world, nemesis);
+async function runUntil(world: string, nemesis: object | 'none', isEnough: (log: string) => boolean, module = 'system') {
+  const { cwd, args } = prepare(world, nemesis, module);
   const { child, ended } = startCli(cwd, args);
   // The assertions below explain a timeout better.
   await until('the symptoms', () => child.exitCode !== null || isEnough(readLogs(cwd))).catch(() => undefined);
@@ -119,11 +123,11 @@ async function runUntil(world: string, nemesis: object | 'none', isEnough: (log:
   return { symptoms, faults: runs[0]?.faults };
 }
 
-function prepare(world: string, nemesis: object | 'none'): { cwd: string; args: string[] } {
+function prepare(world: string, nemesis: object | 'none', module = 'system'): { cwd: string; args: string[] } {
   const cwd = mkdtempSync(join(folder.path, 'run '));
   const suite = {
     name: 'symptoms',
-    system: fileURLToPath(new URL('./fixtures/symptoms-system.mjs', import.meta.url)),
+    system: join(import.meta.dirname, 'fixtures', `symptoms-${module}.mjs`),
     nodes: 3,
     config: { copyFolder: cwd },
     workload: 'register',

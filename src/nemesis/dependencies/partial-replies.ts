@@ -72,7 +72,7 @@ function placesFor(kind: string, view: RunView): Place[] {
 function truncate(links: readonly ServiceLink[], view: RunView): Script {
   const ruleFor = (link: ServiceLink): ResetRule => {
     const ordinal = truncationsOf(link, view).length;
-    const skip = link.gapMs > SKIPPING_GAP_MAX_MS ? 0 : drawInteger(0, SKIP_MAX, view.plan.seed, 'truncation', link.place, ordinal);
+    const skip = link.gapMs > SKIPPING_GAP_MAX_MS ? 0 : drawInteger(0, SKIP_MAX, view.plan.seed, 'partial reply', link.place, ordinal);
     return { kind: 'reset', loses: 'reply', keeps: keptShares[ordinal % keptShares.length] ?? 0, orderly: ordinal % 2 === 0, skip };
   };
   return resetStorm.run({ untilMs: view.elapsedMs() + TRUNCATION_MS, only: links.map(({ place }) => place), ruleFor }, view);

@@ -5,6 +5,7 @@ import {
   type Completion,
   Deadline,
   finalOperations,
+  GRACE_FACTOR,
   type Ms,
   type NodeId,
   type Operation,
@@ -70,9 +71,11 @@ export function finalRounds(plan: Plan, workload: Workload, keys: readonly strin
   const { invariants } = plan.workload;
   const all = finalOperations(workload, keys);
   const ofKind = (kind: string): Operation[] => all.filter(({ f }) => invariants?.some((each) => each.f === f && each.kind === kind));
+  // A query of `once` waits longer for the newest ids.
+  const waitsMs = (invariants ?? []).map(({ kind, withinMs }) => withinMs * (kind === 'once' ? GRACE_FACTOR : 2));
   return {
     rounds: invariants === undefined ? [all] : ['eventually', 'once', 'always'].map(ofKind),
-    boundMs: plan.phases.finalReadsMs + 2 * Math.max(0, ...(invariants ?? []).map(({ withinMs }) => withinMs)),
+    boundMs: plan.phases.finalReadsMs + Math.max(0, ...waitsMs),
   };
 }
 

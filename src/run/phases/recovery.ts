@@ -92,7 +92,7 @@ export class WriteProbes {
         next(thread, idle);
       };
       const times = [...(activity.writes.get(owed.f) ?? [])].flatMap(([node, atMs]) => (node === owed.node || !owed.mustStay ? atMs : []));
-      if (Math.max(0, ...times) > activity.lastFaultEndMs && !this.#needsStreak(owed))
+      if (Math.max(0, ...times) > this.#lastDoubtMs(owed) && !this.#needsStreak(owed))
         goOn({ ...owed, state: 'acknowledged', waitedMs: 0, errors: [] });
       else this.#write(thread, owed, { deadline, errors: [], okCount: 0, streak: 0 }, goOn);
     };
@@ -150,6 +150,13 @@ export class WriteProbes {
     };
     if (owed.mustStay) thread.performFinal(operation, owed.node, completed);
     else thread.perform(operation, owed.node, completed);
+  }
+
+  /** A write before this time does not show that the node still works. A replica may also get stuck without any fault. */
+  #lastDoubtMs({ f, node }: Owed): Ms {
+    const { plan, activity } = this.#options;
+    const unansweredMs = plan.workload.invariants === undefined ? undefined : activity.unanswered.get(f)?.get(node);
+    return Math.max(activity.lastFaultEndMs, unansweredMs ?? 0);
   }
 
   #needsStreak({ f, node }: Owed): boolean {
