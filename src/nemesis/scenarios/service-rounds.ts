@@ -92,8 +92,10 @@ function* resetLinks({ lengthMs, isWholeRound }: Slot, view: RunView): Script {
   const untilMs = Math.min(view.plan.phases.safetyMs, view.elapsedMs() + lengthMs);
   yield* resetStorm.run({ untilMs }, view);
   if (!isWholeRound) return;
+  // Truncated replies would count as lost ones, although they strike only a worker's first round trips.
+  const sleeping = linksOfSleepingWorkers(view);
   yield* partialReplies(view);
-  for (const link of linksOfSleepingWorkers(view)) yield* sleepingWorker.run(link, view);
+  for (const link of sleeping) yield* sleepingWorker.run(link, view);
 }
 
 /** Half of a turn's time is for its fault, and half for the repeats. */
