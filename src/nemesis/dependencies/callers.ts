@@ -20,11 +20,14 @@ export function dependenciesIn(view: RunView): ServicePlan[] {
   return view.services().filter((service) => callersOf(service, view).length > 0);
 }
 
-/** Dependencies that do not call each other can share one outage, which saves its time. A caller must be up to notice one. */
+/**
+ * Dependencies that do not call each other can share one outage, which saves its time. A caller
+ * must be up to notice one. The first group has those that need nothing.
+ */
 export function independentGroups(services: readonly ServicePlan[], view: RunView): ServicePlan[][] {
   const links = view.links();
   const groups: ServicePlan[][] = [];
-  for (const service of services.toReversed()) {
+  for (const service of services) {
     const isUnrelated = (other: ServicePlan): boolean => !dials(service, other, links) && !dials(other, service, links);
     const group = groups.find((members) => members.every(isUnrelated));
     if (group === undefined) groups.push([service]);

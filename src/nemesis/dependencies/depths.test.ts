@@ -63,5 +63,15 @@ it('silences each link only once, however long the run is', () => {
 it('never takes a service away together with one that it calls', () => {
   const cache = service('cache');
   const { view } = scripted(20_000, { services: [db, cache, api] });
-  expect(independentGroups([db, cache, api], view)).toEqual([[api, cache], [db]]);
+  expect(independentGroups([db, cache, api], view)).toEqual([[db, cache], [api]]);
+});
+
+it('has one stall and one downtime in a default run of a chain, and leaves the goal of its middle open', () => {
+  const web = service('web', 1, { needs: ['api'] });
+  const run = scripted(20_000, { services: [db, api, web], links: [link(api, db), link(web, api)] });
+  run.play(serviceRounds.run({ untilMs: 20_000 }, run.view));
+  const long = run.view.reports().filter(({ kind, beganAtMs = 0, endedAtMs = 0 }) => kind !== 'delay' && endedAtMs - beganAtMs > 5000);
+  expect(new Set(long.map(({ endedAtMs }) => endedAtMs)).size).toBe(2);
+  const ids = ['stall/db', 'stall/api', 'down/db', 'down/api'];
+  expect(ids.map((id) => run.goal(`dependency-${id}/5500`)?.evidence !== undefined)).toEqual([true, true, true, false]);
 });

@@ -28,13 +28,20 @@ const variants = [
   { scenario: dependencyStall, isIdle: true },
 ] as const;
 
-/** These follow the kills of the round. Its stalls have taken the place of partitions. */
+/** All dependencies share the first stall. Its connections stall one by one, so that calls get stuck on each link. */
+export function stallOfFirstRound(view: RunView): Outage | undefined {
+  const [first] = dependencyStall.places(view);
+  return first && { ...first, services: dependenciesIn(view) };
+}
+
+/** These follow the kills of the round. A run without further depths has time for only one group of dependencies. */
 export function* outagesOfFirstRound(view: RunView): Script {
-  const [boundMs = 0] = view.plan.aims?.outagesMs ?? [];
-  for (const outage of sharedOutages(dependencyDown, boundMs, false, view)) {
+  const [boundMs = 0, ...deeper] = view.plan.aims?.outagesMs ?? [];
+  const groupCount = deeper.length === 0 ? 1 : Number.POSITIVE_INFINITY;
+  for (const outage of sharedOutages(dependencyDown, boundMs, false, view).slice(0, groupCount)) {
     if (!view.hasViolation()) yield* dependencyDown.run(outage, view);
   }
-  for (const place of shared(startWithoutDependency.places(view), view)) {
+  for (const place of shared(startWithoutDependency.places(view), view).slice(0, groupCount)) {
     if (!view.hasViolation()) yield* startWithoutDependency.run(place, view);
   }
 }

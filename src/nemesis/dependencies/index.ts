@@ -4,7 +4,7 @@ import { gracefulStop, startWithoutDependency } from './life-cycle.ts';
 import { dependencyDown, dependencyStall } from './outages.ts';
 import { splitReplies, truncatedReplies } from './partial-replies.ts';
 
-export { deeperOutages, furtherScenario, longerOutageGoals, outagesOfFirstRound } from './depths.ts';
+export { deeperOutages, furtherScenario, longerOutageGoals, outagesOfFirstRound, stallOfFirstRound } from './depths.ts';
 export { partialReplies } from './partial-replies.ts';
 export { silentConnections } from './silent-connections.ts';
 export { dependencyStall, gracefulStop };

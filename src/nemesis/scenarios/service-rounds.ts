@@ -12,6 +12,7 @@ import {
   outagesOfFirstRound,
   partialReplies,
   silentConnections,
+  stallOfFirstRound,
 } from '../dependencies/index.ts';
 import { instantMs } from '../planned/index.ts';
 import { linksOf, type RunView } from '../run-view.ts';
@@ -24,6 +25,8 @@ import { awaitLoad, durationAt, type ServiceTurn, turnsOf } from './service-turn
 import { linksOfSleepingWorkers, sleepingWorker } from './sleeping-worker.ts';
 
 const ROUND_MAX_MS: Ms = 20_000;
+/** Truncated replies break connections too, so they replace this much of the other resets. */
+const TRUNCATIONS_CREDIT_MS: Ms = 1000;
 /** The rounds leave the other faults of a plan for open goals. */
 const FAULTS_MAX = drawnFaultsMax * 0.8;
 
@@ -89,7 +92,9 @@ function partsOf(faults: readonly AllowedFault[]): Part[] {
 }
 
 function* resetLinks({ lengthMs, isWholeRound }: Slot, view: RunView): Script {
-  const untilMs = Math.min(view.plan.phases.safetyMs, view.elapsedMs() + lengthMs);
+  const hasTruncations = isWholeRound && view.plan.aims?.outagesMs !== undefined;
+  const stormMs = hasTruncations ? lengthMs - TRUNCATIONS_CREDIT_MS : lengthMs;
+  const untilMs = Math.min(view.plan.phases.safetyMs, view.elapsedMs() + stormMs);
   yield* resetStorm.run({ untilMs }, view);
   if (!isWholeRound) return;
   // Truncated replies would count as lost ones, although they strike only a worker's first round trips.
@@ -124,11 +129,14 @@ function* wholeFault({ service, fault }: ServiceTurn, view: RunView): Script {
   if (scenario !== undefined) yield* scenario;
 }
 
-/** A stall goes with the first partition of a service, and a stop signal with its first kill. */
+/** The shared stall stands for the partition of each dependency, and comes in the turn of the last. A stop signal goes with each first kill. */
 function scenarioOfTurn({ service, fault }: ServiceTurn, view: RunView): Script | undefined {
   if (view.hasViolation() || fault !== allowedFaults(view).find(({ kind }) => kind === fault.kind)) return undefined;
-  const stall = dependencyStall.places(view).find(({ services }) => services.includes(service));
-  if (fault.kind === 'partition' && stall !== undefined) return dependencyStall.run(stall, view);
+  const stall = stallOfFirstRound(view);
+  if (fault.kind === 'partition' && stall?.services.includes(service) === true) {
+    const last = turnsOf([fault], view).findLast((turn) => stall.services.includes(turn.service));
+    return last?.service === service ? dependencyStall.run(stall, view) : sleep(0);
+  }
   const stop = gracefulStop.places(view).find((place) => place.service === service);
   return fault.kind === 'kill' && stop !== undefined ? gracefulStop.run(stop, view) : undefined;
 }
