@@ -7,7 +7,7 @@ it("every kind of fault declares what it must strike, also a system's own", () =
   const kinds = [...Object.entries(faultKinds), ...own];
   expect(kinds.length).toBeGreaterThan(20);
   const without = kinds.filter(([, { goals }]) => !goals.some(({ of }) => of === 'service' || of === 'disk' || of === 'link'));
-  // A pause of the load strikes no node. The outages during it have the goals.
+  // A pause of the load breaks nothing. The outages during it have the goals.
   expect(without.map(([kind]) => kind)).toEqual(['pause-load']);
 });
 

@@ -1,20 +1,22 @@
 /** Holds the clients back while a `pause-load` is active. Probes and final reads do not pass this gate. */
+import type { NodeId } from '../core/index.ts';
 import type { ActiveFault } from './active-fault.ts';
 
 export class LoadGate {
-  /** For each active fault: the clients that it has held. */
-  readonly #holds = new Set<{ count: number }>();
+  /** For each active fault: its nodes, and the clients that it has held. */
+  readonly #holds = new Set<{ readonly nodes: readonly NodeId[]; count: number }>();
   readonly #waiting: (() => void)[] = [];
 
-  /** Calls `proceed` at once, or when the last fault has ended. */
-  pass(proceed: () => void): void {
-    if (this.#holds.size === 0) return proceed();
-    this.#waiting.push(proceed);
-    for (const hold of this.#holds) hold.count += 1;
+  /** Calls `proceed` at once, or when the last fault of this node has ended. */
+  pass(node: NodeId, proceed: () => void): void {
+    const holds = [...this.#holds].filter(({ nodes }) => nodes.includes(node));
+    if (holds.length === 0) return proceed();
+    this.#waiting.push(() => this.pass(node, proceed));
+    for (const hold of holds) hold.count += 1;
   }
 
-  createFault(): ActiveFault {
-    const hold = { count: 0 };
+  createFault(nodes: readonly NodeId[]): ActiveFault {
+    const hold = { nodes, count: 0 };
     return {
       begin: (done) => {
         this.#holds.add(hold);
@@ -23,7 +25,7 @@ export class LoadGate {
       end: (done) => {
         this.#holds.delete(hold);
         done();
-        for (const proceed of this.#waiting.splice(0)) this.pass(proceed);
+        for (const tryAgain of this.#waiting.splice(0)) tryAgain();
       },
       proof: () => ({ state: hold.count > 0 ? 'in-force' : 'idle', effect: { heldClients: hold.count } }),
     };

@@ -50,16 +50,14 @@ export interface ResolvedStep {
 }
 
 type LinkStep = Extract<FaultStep, { from: LinkEnd }>;
-type NodeStep = Exclude<FaultStep, LinkStep | { kind: 'partition' | 'pause-load' }>;
+type NodeStep = Exclude<FaultStep, LinkStep | { kind: 'partition' }>;
 
 /** `impossible`: waiting would not help. */
 export type StepResolution = ResolvedStep | { readonly waitsFor: string } | { readonly impossible: string };
 
 export function resolveStep(step: FaultStep, order: number, context: ResolveContext): StepResolution {
   if (step.kind === 'partition') return resolvePartition(step, order, context);
-  if ('from' in step) return resolveLinkFault(step, order, context);
-  if (step.target === undefined) return { struck: [], target: ['clients'], fault: context.loadGate.createFault() };
-  return resolveNodeFault(step as NodeStep, order, context);
+  return 'from' in step ? resolveLinkFault(step, order, context) : resolveNodeFault(step, order, context);
 }
 
 function resolveNodeFault(step: NodeStep, order: number, context: ResolveContext): StepResolution {
@@ -82,6 +80,8 @@ function createOnNodes(step: NodeStep, order: number, struck: readonly NodeId[],
       const turns = allAtOnce === true ? [struck] : drawOrder(struck, context.seed, 'restart', step.id).map((node) => [node]);
       return createRestartFault(step.id, turns, context, binary === undefined ? undefined : { settings: { binary }, isLasting: true });
     }
+    case 'load':
+      return context.loadGate.createFault(struck);
     case 'clocks':
       return createClockFault(step.id, acts.rule(step), struck, clocks, disks);
     case 'disks': {

@@ -16,6 +16,7 @@ const FAILOVERS_PER_FAULT = 1.5;
 
 /** Returns when nothing more can be removed, or the search has stopped. */
 export async function reduceRealPlan(search: Search, timing: Timing): Promise<void> {
+  await keepLastScenario(search);
   await endAfterFinding(search);
   if (search.best.faults.length > 0)
     await search.attempt(withoutIdleTime(withCore(withFaults(search.best, []), undefined), timelineOf(search.trial.history)));
@@ -65,6 +66,24 @@ async function keepOneFault(search: Search, { failoverMs }: Timing): Promise<voi
       return withPhases(withFaults(best, [{ ...rest, when: { atMs: CALM_MS }, forMs }]), { safetyMs: forMs + 2 * CALM_MS });
     });
   await search.attemptAny(alone);
+}
+
+/** The faults of an application end when it has failed, so the last ones are often enough. Overlapping ones form one scenario. */
+export async function keepLastScenario(search: Search): Promise<void> {
+  const { best } = search;
+  if (best.system.services === undefined || best.load.script !== undefined) return;
+  const timeline = timelineOf(search.trial.history);
+  const scenarios: Set<string>[] = [];
+  let endMs = Number.NEGATIVE_INFINITY;
+  for (const { id, when, forMs } of best.faults) {
+    if (forMs === undefined || !('atMs' in when)) continue;
+    if (when.atMs > endMs) scenarios.unshift(new Set());
+    scenarios[0]?.add(id);
+    endMs = Math.max(endMs, when.atMs + forMs);
+  }
+  if (scenarios.length <= SUSPECTS_MAX) return;
+  // A stall is followed by a pause before the recovery is checked.
+  await search.attemptAny(scenarios.slice(0, 2).map((ids) => withoutIdleTime(keepSteps(best, ids, timeline), timeline)));
 }
 
 /** Without steps that differ from an earlier one only in their times. */

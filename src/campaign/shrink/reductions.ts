@@ -64,9 +64,9 @@ export async function scriptOperations(search: Search, scriptOf: ScriptOf): Prom
     const scripted = withScript(best, scriptOf(trial.history, best));
     // The script repeats the run exactly. Without the final reads, the failure may be missed.
     if (!(await search.attempt(withPhases(scripted, { finalReadsMs: 0 })))) await search.attempt(scripted);
-    // The calls of controls are not in the script, so nothing else would remove them.
+    // The calls of controls are not in the script, so nothing else would remove them. But only they show which node has stopped.
     const { hasControls, ...withoutControls } = search.best;
-    if (hasControls === true) await search.attempt(withoutControls);
+    if (hasControls === true && search.trial.finding.cause === undefined) await search.attempt(withoutControls);
   }
   if (search.best.phases.finalReadsMs > 0) await search.attemptAny(withoutFinalReads(search.best, search.trial.finding, trial.history));
 }

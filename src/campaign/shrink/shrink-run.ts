@@ -24,6 +24,7 @@ import {
 } from '../../run/index.ts';
 import { classOfRun, describeClass, type FailureClass, findingOf } from './failure-class.ts';
 import { reduceRoles, withoutMinOk } from './plan-edits.ts';
+import { keepLastScenario } from './real-reductions.ts';
 import {
   cutOperations,
   drawnSettings,
@@ -193,6 +194,7 @@ interface ShrunkPlan {
 export async function shrinkPlan(options: ShrinkPlanOptions): Promise<ShrunkPlan> {
   const search = new Search(options.plan, options.trial, options);
   const reductions: readonly ((search: Search) => Promise<void>)[] = [
+    keepLastScenario,
     (now) => scriptOperations(now, options.scriptOf),
     reduceCore,
     cutOperations,

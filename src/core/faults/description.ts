@@ -120,7 +120,7 @@ export type FaultAction<Spec> =
   | StopAction
   | { readonly on: 'clocks'; rule(spec: Spec): ClockRule }
   | { readonly on: 'disks'; rule(spec: Spec): LastingDiskRule }
-  /** It has no target, and holds back the clients. */
+  /** Holds back their clients. */
   | { readonly on: 'load' }
   /** The system says how: `System.faults`. */
   | { readonly on: 'services' };

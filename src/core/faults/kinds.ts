@@ -145,7 +145,7 @@ export function isReservedKind(name: string): boolean {
   return isFaultlinesKind(name) && faultKinds[name]?.yieldsToSystem !== true;
 }
 
-/** Faultline's description of a step's kind, for code that lacks the system. Undefined for a fault of the system. */
+/** Faultline's description of a step's kind, for code that lacks the system. Undefined if the step may be a fault of the system. */
 export function builtInKindOf(step: { readonly kind: string }): AnyFault | undefined {
   return 'target' in step && !isReservedKind(step.kind) ? undefined : faultKindOf(step.kind);
 }

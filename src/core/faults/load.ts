@@ -1,13 +1,7 @@
-import type { FaultDescription, FaultFields, Target } from './description.ts';
-
-interface PauseLoad {
-  readonly kind: 'pause-load';
-  /** Only a system's own fault of this name has one. */
-  readonly target?: Target;
-}
+import { type FaultDescription, type NodeFault, onNodes } from './description.ts';
 
 /** A step like any fault, so that a schedule can hold it and `shrink` can remove it. */
-export const pauseLoad: FaultDescription<PauseLoad> = {
+export const pauseLoad: FaultDescription<NodeFault<'pause-load'>> = {
   family: {
     title: 'The load',
     about: {
@@ -18,10 +12,11 @@ export const pauseLoad: FaultDescription<PauseLoad> = {
       from: "The `sleep` generator of Jepsen's clients.",
     },
   },
-  does: 'keeps all clients from beginning operations',
+  does: 'makes each client wait whose next operation is for one of these nodes',
   goals: [],
-  fields: {} as FaultFields<PauseLoad>,
+  fields: onNodes,
   acts: { on: 'load' },
   yieldsToSystem: true,
   drawn: {},
+  befell: { one: 'got no calls', several: 'got no calls' },
 };

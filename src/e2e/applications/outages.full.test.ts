@@ -50,7 +50,7 @@ describe('a wrong service', () => {
     const schedule = [
       { kind: 'fragment', from: 'source', to: 'copier', at: '0s', for: '1s' },
       { kind: 'reset', between: ['source', 'copier'], loses: 'reply', keeps: 0.5, at: '0s', for: '1s' },
-      { kind: 'pause-load', at: '1s', for: '2s' },
+      { kind: 'pause-load', target: 'source', at: '1s', for: '2s' },
       { kind: 'kill', target: 'source', at: '1s', for: '1s' },
       { kind: 'kill', target: 'copier', ignoresNeeds: true, at: '1100ms', for: '100ms' },
     ];
@@ -74,6 +74,7 @@ describe('a correct service', () => {
     ['retries for ever', {}, {}, /outages of up to 3\d\.\d s\n {2}not tested {2}longer outages\n.*--time-limit 10m/],
     ['doubles its wait without a limit', { backoff: 2 }, {}, /PASS/],
     ['exits if its dependency stays down', { awayMs: 3000, whenAway: 'exit' }, {}, mention],
+    ['does so, and needs many round trips for one success', { greetings: 5, backoff: 2, awayMs: 3000, whenAway: 'exit' }, {}, mention],
     ['exits if its dependency stalls', { timeoutMs: 3000, atTimeout: 'exit' }, {}, mention],
     ['exits if it cannot connect at its start', { atStart: 'exit' }, {}, mention],
     ['leaves that to its `restart`', { atStart: 'exit' }, { restart: 'always' }, mention],

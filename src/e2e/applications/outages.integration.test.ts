@@ -11,7 +11,7 @@ it('carries out a written schedule with each fault of the scenarios, and starts 
     { kind: 'fragment', from: 'source', to: 'copier', at: '0s', for: '1s' },
     { kind: 'reset', between: ['source', 'copier'], loses: 'reply', keeps: 0.5, at: '1s', for: '500ms' },
     { kind: 'hold', from: 'copier', to: 'source', distinct: true, at: '2s', for: '300ms' },
-    { kind: 'pause-load', at: '3s', for: '4s' },
+    { kind: 'pause-load', target: 'source', at: '3s', for: '4s' },
     { kind: 'kill', target: 'source', at: '4s', for: '2s' },
     { kind: 'kill', target: 'copier', ignoresNeeds: true, at: '4100ms', for: '100ms' },
   ];

@@ -45,7 +45,7 @@ const cases: Readonly<Record<string, Case>> = {
   throttle: { step: { ...link, bytesPerSecond: 50 }, shows: ['late'], never: ['gap'] },
   fragment: { step: link, shows: ['split'], never: ['gap', 'bad-checksum'] },
   blackhole: { step: { ...link, for: '1ms' }, shows: ['overdue'], never: ['disconnected', 'gap'] },
-  'pause-load': { step: {}, shows: ['no-clients'], never: ['overdue'] },
+  'pause-load': { step: { target: 'n1' }, shows: ['no-clients'], never: ['overdue'] },
   kill: { step: outage, shows: ['restarted'], never: ['terminated', 'unsynced-data-lost', 'synced-data-lost'] },
   pause: { step: { ...node, until: logged('symptom stopped') }, shows: ['stopped', 'continued'], never: ['restarted'] },
   'power-cut': { step: outage, shows: ['restarted', 'unsynced-data-lost'], never: ['terminated', 'synced-data-lost'] },

@@ -8,14 +8,17 @@ const systems = new GoalSystems();
 afterAll(() => systems.remove());
 
 describe('the default run of an application', () => {
+  const leftToOtherSeeds = 'not tested  downtime (30 s), idle downtime (30 s), idle stalls (30 s) of store; longer outages\n';
+
   it('passes a correct one with every goal met, and its plan repeats it', async () => {
     const run = await systems.simulate(systems.shop());
     expect(run.verdict.outcome).toBe('pass');
-    expect(run.stdout).not.toContain('not tested');
+    expect(run.stdout).toContain(leftToOtherSeeds);
     const testsAt = (place: string) => run.verdict.goals?.filter((goal) => goal.place === place && goal.evidence).map(({ test }) => test);
     for (const service of ['store', 'api', 'worker'])
       expect(testsAt(service)).toEqual(expect.arrayContaining(['kills', 'pauses', 'partitions', 'recovery']));
-    for (const link of ['api > store', 'worker > store']) expect(testsAt(link)).toEqual(['resets (RST)', 'closes (FIN)', 'lost replies']);
+    for (const link of ['api > store', 'worker > store'])
+      expect(testsAt(link)).toEqual(['resets (RST)', 'closes (FIN)', 'lost replies', 'split replies', 'truncated replies']);
     expect(run.plan.faults.map(({ id }) => id)).toEqual(run.verdict.faults.map(({ id }) => id));
 
     const again = await systems.run('results/latest/plan.json');
@@ -82,7 +85,7 @@ describe('the default run of an application', () => {
   it('strikes each request of a worker that runs on a timer', async () => {
     const correct = await systems.simulate(systems.shop({ TIMER_MS: '5000' }), '--rate', '10');
     expect(correct.code, correct.stdout).toBe(0);
-    expect(correct.stdout).not.toContain('not tested');
+    expect(correct.stdout).toContain(leftToOtherSeeds);
     const wrong = await systems.simulate(systems.shop({ TIMER_MS: '5000', BUG: 'second-reply' }), '--rate', '10');
     expect(wrong.verdict.results['crashes']?.verdict).toBe('invalid');
   });
@@ -109,7 +112,7 @@ describe('a worker that exits', () => {
   it('is excused while it starts', async () => {
     const { verdict } = await simulate({ BUG: 'exits' }, '2s');
     expect(verdict.outcome).toBe('pass');
-    expect(verdict.note).toContain('worker-1 exited while it started');
+    expect(verdict.note).toMatch(/worker-1 exited .* took a dependency away.*started again/);
   });
 
   it('has failed to start if the load has not begun', async () => {

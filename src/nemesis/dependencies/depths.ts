@@ -54,8 +54,9 @@ export function* deeperOutages(view: RunView): Script {
     const chosen = variants.filter((_, index) => !isSample || index === seed % variants.length);
     for (const { scenario, isIdle } of chosen) {
       for (const outage of sharedOutages(scenario, boundMs, isIdle, view)) {
+        yield* awaitRecovery();
         if (view.hasViolation() || (!isSample && view.elapsedMs() > OVERRUN_FACTOR * phases.safetyMs)) return;
-        yield* afterRecovery(scenario.run(outage, view));
+        yield* scenario.run(outage, view);
       }
     }
   }
@@ -75,7 +76,8 @@ export function* furtherScenario(view: RunView): Script {
     ...fitting(dependencyStall),
     ...fitting(dependencyDown),
   ];
-  yield* afterRecovery(drawItem(scripts, seed, 'further scenario', view.decided().faults.length));
+  yield* awaitRecovery();
+  yield* drawItem(scripts, seed, 'further scenario', view.decided().faults.length);
   yield* awaitWork();
 }
 
@@ -103,10 +105,9 @@ export function longerOutageGoals(view: RunView): Goal[] {
 }
 
 /** A long outage would be blamed for what the faults before it have broken, or would repair that. */
-function* afterRecovery(script: Script): Script {
+function* awaitRecovery(): Script {
   yield* awaitWork();
   yield* checkRecovery();
-  yield* script;
 }
 
 function sharedOutages(scenario: GoalScenario<Outage>, boundMs: Ms, isIdle: boolean, view: RunView): Outage[] {

@@ -5,8 +5,8 @@ import { dependencyDown, dependencyStall } from './outages.ts';
 import { splitReplies, truncatedReplies } from './partial-replies.ts';
 
 export { deeperOutages, furtherScenario, longerOutageGoals, outagesOfFirstRound, stallOfFirstRound } from './depths.ts';
-export { partialReplies } from './partial-replies.ts';
-export { silentConnections } from './silent-connections.ts';
+export { partialReplies, withSplitReplies } from './partial-replies.ts';
+export { isBlackhole, silentConnections } from './silent-connections.ts';
 export { dependencyStall, gracefulStop };
 
 export const applicationScenarios: readonly GoalScenario<GoalPlace>[] = [

@@ -8,7 +8,7 @@ import { type GoalPlace, type GoalScenario, nameFault, nameFaultAndLoad } from '
 import { callersOf, dependenciesIn, mayUse } from './callers.ts';
 import { isActiveAt } from './outages.ts';
 
-/** The callers are killed first, in the middle of their work. They stay down for this long, in which the dependency is killed. */
+/** The callers are killed first, in the middle of their work. Each stays down this long for every kill that follows. */
 const CALLER_DOWN_MS: Ms = 300;
 const START_MAX_MS: Ms = 10_000;
 /** The time for a first attempt to connect, and a few retries. */
@@ -49,11 +49,12 @@ export const startWithoutDependency: GoalScenario<GoalPlace & { readonly service
     const callers = [...new Set(services.flatMap((service) => callersOf(service, view)))];
     const startMs = Math.max(...callers.map((caller) => usualStartMs(caller, view)));
     yield* awaitWork();
-    for (const caller of callers) {
-      yield* inject({ kind: 'kill', target: roleIn(caller, 'one'), ignoresNeeds: true }, { forMs: CALLER_DOWN_MS });
+    for (const [index, caller] of callers.entries()) {
+      const forMs = CALLER_DOWN_MS * (callers.length - index);
+      yield* inject({ kind: 'kill', target: roleIn(caller, 'one'), ignoresNeeds: true }, { forMs });
     }
     yield* inject({ kind: 'kill', target: services.flatMap(({ nodes }) => nodes) });
-    yield* sleep(CALLER_DOWN_MS + startMs + ATTEMPTS_MS);
+    yield* sleep(CALLER_DOWN_MS * callers.length + startMs + ATTEMPTS_MS);
     yield* heal();
     yield* awaitEnd();
   },

@@ -67,7 +67,7 @@ function outagesWith(kind: string, view: RunView): Outage[] {
 function* during({ isIdle }: Outage, faults: Script<string[]>): Script {
   yield* awaitWork();
   if (isIdle) {
-    yield* inject({ kind: 'pause-load' });
+    yield* inject({ kind: 'pause-load', target: 'all' });
     yield* sleep(DRAIN_MS);
   }
   const ids = yield* faults;

@@ -9,16 +9,18 @@ import {
   dependencyStall,
   furtherScenario,
   gracefulStop,
+  isBlackhole,
   outagesOfFirstRound,
   partialReplies,
   silentConnections,
   stallOfFirstRound,
+  withSplitReplies,
 } from '../dependencies/index.ts';
 import { instantMs } from '../planned/index.ts';
 import { linksOf, type RunView } from '../run-view.ts';
 import { type AllowedFault, allowedFaults, drawAt, usualDurationMs } from './allowed-faults.ts';
 import { repeatedKills } from './repeated-kills.ts';
-import { linksToReset, resetStorm } from './reset-storm.ts';
+import { resetStorm } from './reset-storm.ts';
 import { rollingPause } from './rolling-pause.ts';
 import type { LiveScenario } from './scenario.ts';
 import { awaitLoad, durationAt, type ServiceTurn, turnsOf } from './service-turns.ts';
@@ -51,10 +53,8 @@ export const serviceRounds: LiveScenario<{ readonly untilMs: Ms }> = {
     'The default of a system with services: resets, then a partition and a pause of each service, then its kills. The first round also has the scenarios for applications, and each later one ends with one of them. A longer time limit gives longer outages, and more rounds.',
 
   *run({ untilMs }, view) {
-    // A system's own fault of this name is treated like any other.
-    const blackhole = view.system.catalog.faults?.['blackhole'] === undefined ? 'blackhole' : undefined;
-    const parts = partsOf(allowedFaults(view).filter(({ kind }) => kind !== blackhole));
-    let owesBlackholes = allowedFaults(view).some(({ kind }) => kind === blackhole);
+    const parts = partsOf(allowedFaults(view).filter((fault) => !isBlackhole(fault, view)));
+    let isFirstRound = true;
     const roundMs = Math.min(untilMs, ROUND_MAX_MS);
     const shareSum = parts.reduce((sum, { share }) => sum + share, 0);
     let isWholeRound = pursuesGoals(view.plan);
@@ -65,10 +65,10 @@ export const serviceRounds: LiveScenario<{ readonly untilMs: Ms }> = {
         yield* run({ faults, lengthMs: (roundMs / shareSum) * share, isWholeRound }, view);
       }
       if (isWholeRound) yield* outagesOfFirstRound(view);
-      if (owesBlackholes) for (const link of linksToReset(view)) yield* silentConnections.run(link, view);
+      if (isFirstRound) for (const place of silentConnections.places(view)) yield* silentConnections.run(place, view);
       yield* isWholeRound ? deeperOutages(view) : furtherScenario(view);
       isWholeRound = false;
-      owesBlackholes = false;
+      isFirstRound = false;
       // A very long run rests between rounds, so that its faults last until its end.
       const usedShare = Math.min(1, view.decided().faults.length / FAULTS_MAX);
       const nextMs = Math.max(fromMs + instantMs, usedShare * untilMs);
@@ -100,7 +100,7 @@ function* resetLinks({ lengthMs, isWholeRound }: Slot, view: RunView): Script {
   // Truncated replies would count as lost ones, although they strike only a worker's first round trips.
   const sleeping = linksOfSleepingWorkers(view);
   yield* partialReplies(view);
-  for (const link of sleeping) yield* sleepingWorker.run(link, view);
+  for (const link of sleeping) yield* withSplitReplies(link, sleepingWorker.run(link, view), view);
 }
 
 /** Half of a turn's time is for its fault, and half for the repeats. */

@@ -1,11 +1,22 @@
 /** A worker that runs on a timer sleeps through short faults. These resets wait for it. */
-import { awaitEnd, brokenLinksOf, type FaultReport, inject, type Ms, type ServicePlan } from '../../core/index.ts';
+import {
+  awaitEnd,
+  brokenLinksOf,
+  type FaultReport,
+  inject,
+  type Ms,
+  type Script,
+  type ServicePlan,
+  sleep,
+  waitFor,
+} from '../../core/index.ts';
 import type { RunView, ServiceLink } from '../run-view.ts';
 import { resetOf } from './allowed-faults.ts';
-import { SKIP_MAX } from './reset-storm.ts';
+import { REST_MS, SKIP_MAX, useCountNow } from './reset-storm.ts';
 import type { LiveScenario } from './scenario.ts';
 
 const WAIT_MAX_MS: Ms = 12_000;
+const RETRY_MAX_MS: Ms = 1000;
 
 export const sleepingWorker: LiveScenario<ServiceLink> = {
   name: 'sleeping-worker',
@@ -14,6 +25,7 @@ export const sleepingWorker: LiveScenario<ServiceLink> = {
   *run(link, view) {
     yield* awaitEnd();
     for (let skip = 0; skip <= SKIP_MAX; skip += 1) {
+      if (skip % 2 === 0) yield* rest(link, view);
       const lostBefore = repliesLostBy(link.from, view.reports());
       const orderly = skip % 2 === 1;
       const { spec } = resetOf(link, { kind: 'reset', loses: 'reply', orderly, skip, count: 1 });
@@ -23,6 +35,12 @@ export const sleepingWorker: LiveScenario<ServiceLink> = {
     }
   },
 };
+
+/** The worker may only be backing off. If it retries soon, that attempt gets through. */
+function* rest(link: ServiceLink, view: RunView): Script {
+  const countBefore = useCountNow(link, view);
+  if (yield* waitFor(() => useCountNow(link, view) > countBefore, { ms: RETRY_MAX_MS })) yield* sleep(REST_MS);
+}
 
 /** The links of workers that have lost only a few replies so far. */
 export function linksOfSleepingWorkers(view: RunView): ServiceLink[] {

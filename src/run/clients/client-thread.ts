@@ -136,7 +136,7 @@ interface ThreadOptions extends ClientRules {
   /** The keys of the clients that have a role. */
   readonly keyPool?: KeyPool;
   /** May hold back the next operation of the load. */
-  readonly loadGate?: { pass(proceed: () => void): void } | undefined;
+  readonly loadGate?: { pass(node: NodeId, proceed: () => void): void } | undefined;
   /** Writes an attempt that was not answered `ok` to notes.jsonl. */
   readonly note: (note: { readonly [field: string]: Json }) => void;
   /** Absent: every attempt goes to the node that it names, unless its result says otherwise. */
@@ -256,7 +256,7 @@ export class ClientThread {
     if (nextAtMs === undefined) return;
     const stopCount = this.#stopCount;
     const isCurrent = (): boolean => this.#generating && stopCount === this.#stopCount;
-    const send = (): void => {
+    clock.timer(roundMs(Math.max(0, nextAtMs - clock.now())), () => {
       if (!isCurrent()) return;
       const operation = this.#source.take();
       const completed: Completed = (completion) => {
@@ -264,9 +264,12 @@ export class ClientThread {
         this.#source.ended(clock.now());
         if (isCurrent()) this.#waitForNext();
       };
-      this.#run(operation, undefined, false, completed, role);
-    };
-    clock.timer(roundMs(Math.max(0, nextAtMs - clock.now())), () => (loadGate === undefined ? send() : loadGate.pass(send)));
+      const send = (): void => {
+        if (isCurrent()) this.#run(operation, undefined, false, completed, role);
+      };
+      if (loadGate === undefined) send();
+      else loadGate.pass(homeOf(this.#options.thread, this.nodesOf(operation)), send);
+    });
   }
 
   #run(operation: Operation, at: NodeId | undefined, stays: boolean, done: Completed, role?: ClientRole): void {

@@ -55,6 +55,8 @@ export class FinalChecks {
   readonly #probes: WriteProbes;
   /** The workers that are not waited for again. */
   readonly #silent = new Set<NodeId>();
+  /** The remarks about the latest reads. Later reads outdate them. */
+  readonly #ofReads: string[] = [];
   /** Whether a query has waited in vain for rows to come or to go. */
   #isLeft = false;
 
@@ -109,6 +111,7 @@ export class FinalChecks {
 
   /** Reads every key at every node, or makes every query. */
   read(done: () => void): void {
+    for (const remark of this.#ofReads.splice(0)) this.remarks.delete(remark);
     this.#options.controls.afterFaults(() => this.#readRound(done, 0));
   }
 
@@ -136,7 +139,8 @@ export class FinalChecks {
       for (const [node, { leftOutCount = 0 }] of evidence.answers) {
         if (leftOutCount > 0) evidence.unreadNodes?.add(node);
       }
-      if (undone > 0) this.remarks.add(`${undone} final reads were left out after ${formatDuration(boundMs)} (\`finalReads\`)`);
+      if (undone > 0) this.#ofReads.push(`${undone} final reads were left out after ${formatDuration(boundMs)} (\`finalReads\`)`);
+      for (const remark of this.#ofReads) this.remarks.add(remark);
       if (round + 1 < rounds.length) this.#readRound(done, round + 1);
       else done();
     });

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { FaultStep } from '../../core/index.ts';
+import { type FaultStep, parseLink } from '../../core/index.ts';
 import { service } from '../../nemesis/test-scripted-run.ts';
 import { raftSmokePlan } from '../plan/test-plan.ts';
 import { Outages } from './outages.ts';
@@ -10,7 +10,9 @@ const system = { ...raftSmokePlan.system, services, nodes: services.flatMap(({ n
 type Fault = [kind: string, node: string, fromMs: number, toMs?: number];
 
 function outagesAt(nowMs: number, faults: Fault[]) {
-  const steps = faults.map(([kind, target], index) => ({ id: `f${index}`, kind, target, shape: 'isolate' }) as FaultStep);
+  const steps = faults.map(
+    ([kind, target], index) => ({ id: `f${index}`, kind, shape: 'isolate', ...(parseLink(target) ?? { target }) }) as FaultStep,
+  );
   const links = () => [{ from: 'web-1', to: 'api-1' }];
   const outages = new Outages({ clock: { now: () => nowMs }, plan: () => ({ system, faults: steps }), links });
   for (const [index, [, node, fromMs, toMs]] of faults.entries()) {
@@ -30,6 +32,7 @@ it.each<[string, number, Fault[], object, boolean]>([
   ['while it is partitioned', 3000, [['partition', 'api-1', 0]], {}, true],
   ['at its start without the dependency', 400, [down, ['kill', 'api-1', 100, 300]], {}, true],
   ['at the end of a shutdown that has waited for the dependency', 5200, [back], {}, true],
+  ['when keepalive has found a silent connection', 11_000, [['blackhole', 'api-1 -> db-1', 0, 1000]], {}, true],
   ['as soon as the connection breaks', 50, [down], {}, false],
   ['by a signal', 3000, [down], { how: 'SIGSEGV' }, false],
   ['with an uncaught error when the dependency returns', 5200, [back], { lastLines: ['TypeError: x', '    at f (a.js:1:1)'] }, false],

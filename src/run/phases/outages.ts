@@ -75,7 +75,7 @@ export class Outages {
     const { id, kind } = step;
     const target = [value['target'] ?? []].flat().map(String);
     const nodes = stateUnder(kind) !== undefined || restartsNodes(kind) ? target : [];
-    const mayStall = kind === 'hold' || kind === 'partition';
+    const mayStall = kind === 'hold' || kind === 'partition' || kind === 'blackhole';
     const links = linkEffects(step, target, system.nodes).filter(({ effect }) => effect === 'cut' || mayStall);
     if (nodes.length + links.length > 0) this.#outages.push({ id, kind, nodes, links, fromMs: atMs, toMs: Number.POSITIVE_INFINITY });
   }
@@ -99,7 +99,9 @@ export class Outages {
     if (!how.startsWith('exit code')) return undefined;
     const nowMs = this.#options.clock.now();
     const restarts = this.#outages.filter(({ kind, nodes }) => restartsNodes(kind) && nodes.includes(node));
-    return this.#feltBy(node).findLast(({ fromMs, toMs }) => {
+    return this.#feltBy(node).findLast(({ kind, fromMs, toMs }) => {
+      // Its connections stay silent after its end.
+      if (kind === 'blackhole') return nowMs - fromMs > STAYS_AWAY_MS && nowMs - fromMs < SILENCE_MS;
       if (nowMs > toMs + SHUTDOWN_MS) return false;
       const hasStartedMeanwhile = restarts.some((restart) => restart.fromMs < toMs && restart.toMs > fromMs);
       if (hasStartedMeanwhile) return true;

@@ -55,7 +55,7 @@ export function faultsOf(
   };
 }
 
-/** A system that names its `defaultFaults` gets the scenarios with these alone. A pause of the load strikes no node. */
+/** A system that names its `defaultFaults` gets the scenarios with these alone. A pause of the load breaks nothing. */
 function applicationAimsOf({ system, support, safetyMs }: FaultsRequest): Pick<AimsPlan, 'outagesMs' | 'scenarioFaults'> {
   const wanted = system.catalog.defaultFaults === undefined ? ['hold', 'fragment', 'restart'] : [];
   const possible = wanted.filter((kind) => support.tolerates(kind) && unmetByRandomFault(kind, support) === undefined);

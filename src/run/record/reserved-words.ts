@@ -10,7 +10,7 @@ const storedWords: readonly string[] = [
   'invoke ok fail info nemesis phase fault-begin fault-end lag node-died set-up safety core heal convergence final-reads stop',
   'get put append cas delete read write',
   'id kind target state effect exited wiped boots damaged refused offset affected connectionsRefused connectionsReset loss',
-  'struckBefore struckAfter broken connections requestsOpen repliesLost hasData unchanged heldClients clients pause-load fragment blackhole restart restarted stalls',
+  'struckBefore struckAfter broken connections requestsOpen repliesLost hasData unchanged heldClients pause-load fragment blackhole restart restarted stalls',
   'lostBytes torn files isBack isReordered hasZeros filesOmitted undone undoneOmitted in-force idle merged missing beganAtMs endedAtMs up down paused lost',
   'invocation attempt hint atMs',
   'boot seq at event send receive persist file length records from to why count session sequence hash entries other history fault names reply',
