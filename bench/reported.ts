@@ -7,6 +7,7 @@
  *   --only NAME,NAME       default: all pairs
  *   --variants buggy,fixed `current` is the latest version, with the fixed setting
  *   --time-limit 2m        also gives `blackhole` to the pairs that need it
+ *   --rate 20              calls per second, for many jobs on few cores; default: that of `run`
  *   --proofs               runs each pair's proof.yaml instead of the default faults
  *   --against BUILD        another checkout that is installed and built
  *   --builds this,other    default: `other` only with --against
@@ -42,6 +43,7 @@ const { values: options } = parseArgs({
     only: { type: 'string' },
     variants: { type: 'string', default: 'buggy,fixed' },
     'time-limit': { type: 'string' },
+    rate: { type: 'string' },
     proofs: { type: 'boolean', default: false },
     against: { type: 'string' },
     builds: { type: 'string' },
@@ -112,7 +114,8 @@ async function run(row: Row, seed: number, folder: string): Promise<void> {
   const runFolder = join(folder, `${pair.name}-${variant}-${build.name}-${seed}`);
   mkdirSync(runFolder);
   const env = ['--env', `VARIANT=${variant}`, '--env', `PACKAGES=${row.packagesFolder}`];
-  const args = ['run', ...suiteArguments(pair), ...env, '--seed', `${seed}`, '--results', runFolder];
+  const rate = options.rate === undefined ? [] : ['--rate', options.rate];
+  const args = ['run', ...suiteArguments(pair), ...rate, ...env, '--seed', `${seed}`, '--results', runFolder];
   const { exitCode, all, durationMs } = await faultline(build, args);
   if (interrupted()) return rmSync(runFolder, { recursive: true });
   writeFileSync(join(runFolder, 'output.txt'), `faultline ${args.join(' ')}\n\n${all}\n`);

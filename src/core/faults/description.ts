@@ -235,7 +235,7 @@ export interface FaultField {
 
 /** A description for each field of the type, optional if the field is optional. */
 export type FaultFields<Spec> = {
-  readonly [Name in Exclude<keyof Spec, 'kind'>]-?: FaultField &
+  readonly [Name in Exclude<keyof Spec, 'kind'> as Spec[Name] extends undefined ? never : Name]-?: FaultField &
     (Record<never, never> extends Pick<Spec, Name> ? { readonly optional: true } : { readonly optional?: never });
 };
 
