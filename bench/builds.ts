@@ -2,6 +2,7 @@
  * What the benchmarks that compare builds have in common: their options, the queue of runs, and
  * the table. A build is used only through its command line, so it may be of any version.
  */
+import { setMaxListeners } from 'node:events';
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -29,6 +30,8 @@ export type Outcome = 'passed' | 'violation' | 'inconclusive' | 'broken';
 export const root: string = fileURLToPath(new URL('..', import.meta.url));
 
 const stopping = new AbortController();
+// Each job listens to it.
+setMaxListeners(0, stopping.signal);
 onInterrupt(() => stopping.abort());
 
 /** The builds that `--against` and `--builds` select. */

@@ -57,7 +57,7 @@ export function takesNodeAway(kind: FaultStep['kind'], own: SystemFaults): boole
 export function aimedAt(step: FaultStep, target: Target, own: SystemFaults): FaultStep {
   const { aimAt, damagesDisk, isInstant } = faultKindOf(step.kind, own) ?? {};
   if (damagesDisk || isInstant) return step;
-  if (aimAt !== undefined) return { ...step, ...aimAt(step, target) };
+  if (aimAt !== undefined) return { ...step, ...aimAt(step, target) } as FaultStep;
   return 'from' in step ? { ...step, from: target, to: 'nodes' } : { ...step, target };
 }
 
