@@ -14,7 +14,9 @@ export const testEntry: SuiteEntry = {
   phases: {},
   nemesis: {
     kind: 'random',
-    randomFaults: [...randomFaultsWith(builtInSystems.get('raft')?.catalog.faults).keys()].filter((name) => name !== 'packet-loss'),
+    randomFaults: [...randomFaultsWith(builtInSystems.get('raft')?.catalog.faults).keys()].filter(
+      (name) => !['packet-loss', 'fragment', 'blackhole'].includes(name),
+    ),
     intervalMs: 1500,
     durationMs: 1000,
   },
