@@ -37,7 +37,9 @@ describe.each(strategies)('plans drawn by %s', (strategy) => {
     const possible = [...Object.entries(faultKinds), ...describeFaults(builtInSystems.get('raft')?.catalog.faults)].filter(([, kind]) =>
       isDrawn(kind),
     );
-    expect([...kinds].sort()).toEqual(possible.map(([kind]) => kind).sort());
+    // Simulated Raft has neither streams nor packets.
+    const refused = ['fragment', 'blackhole'];
+    expect([...kinds, ...refused].sort()).toEqual(possible.map(([kind]) => kind).sort());
   });
 });
 
