@@ -5,7 +5,6 @@
 import type { NodeDeath } from '../../cluster/index.ts';
 import {
   type Clock,
-  explainLog,
   type HistoryEvent,
   isJsonObject,
   type Link,
@@ -95,7 +94,7 @@ export class Outages {
   }
 
   /** The outage because of which the node may have exited just now. */
-  excuseFor({ node, how, lastLines }: NodeDeath): Outage | undefined {
+  excuseFor({ node, how }: NodeDeath): Outage | undefined {
     if (!how.startsWith('exit code')) return undefined;
     const nowMs = this.#options.clock.now();
     const restarts = this.#outages.filter(({ kind, nodes }) => restartsNodes(kind) && nodes.includes(node));
@@ -106,8 +105,7 @@ export class Outages {
       const hasStartedMeanwhile = restarts.some((restart) => restart.fromMs < toMs && restart.toMs > fromMs);
       if (hasStartedMeanwhile) return true;
       if (nowMs <= toMs) return nowMs - fromMs > STAYS_AWAY_MS;
-      // An uncaught error at the dependency's return is a crash.
-      return toMs - fromMs > LONG_OUTAGE_MS && explainLog(lastLines).why === undefined;
+      return toMs - fromMs > LONG_OUTAGE_MS;
     });
   }
 
