@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { runCli } from '../support/test-cli.ts';
@@ -75,9 +75,10 @@ describe('the default run of an application', () => {
   });
 
   it('lists a link that becomes busy only after the load as not tested', async () => {
-    const quiet = await systems.simulate(systems.shop({ BUSY_FROM_BOOT: '9' }));
-    const kills = quiet.verdict.faults.filter(({ kind, target }) => kind === 'kill' && target.includes('store-1'));
-    const { verdict, stdout } = await systems.simulate(systems.shop({ BUSY_FROM_BOOT: `${kills.length + 1}` }));
+    await systems.simulate(systems.shop({ BUSY_FROM_ID: 'Infinity' }));
+    const history = readFileSync(join(systems.folder, 'results/latest/history.jsonl'), 'utf8');
+    const firstAfterLoad = /"name":"heal".*?"invoke"[^\n]*"id":(\d+)/s.exec(history)?.[1] ?? expect.fail('no call after the load');
+    const { verdict, stdout } = await systems.simulate(systems.shop({ BUSY_FROM_ID: firstAfterLoad }));
     expect(verdict.outcome).toBe('pass');
     expect(stdout).toMatch(/not tested .*worker > api/);
   });

@@ -30,8 +30,8 @@ export class GoalSystems {
         store: role('store', server),
         api: { ...role('api', { ...server, STORE: '{store.url}' }), needs: ['store'] },
         worker: {
-          ...role('worker', { STORE: '{store.url}', ...('BUSY_FROM_BOOT' in env && { API: '{api.url}' }) }),
-          needs: 'BUSY_FROM_BOOT' in env ? ['store', 'api'] : ['store'],
+          ...role('worker', { STORE: '{store.url}', ...('BUSY_FROM_ID' in env && { API: '{api.url}' }) }),
+          needs: 'BUSY_FROM_ID' in env ? ['store', 'api'] : ['store'],
           replicas: workerCount,
         },
       },
