@@ -160,7 +160,7 @@ export class Field {
           code: 'unknown-key',
           path: field.path,
           at: 'key',
-          message: `expected no key "${key}"${didYouMean(key, known)}`,
+          message: `unknown key "${key}"${didYouMean(key, known)}`,
         });
       if (!refused.split(/\s+/).includes(key)) continue;
       const isHarmless =

@@ -474,7 +474,7 @@ function listEntries(file: SuiteFile, problems: Problem[]): Listed[] {
   for (const key of entryKeys()) {
     // A gate at the top applies to the whole suite.
     if (key === 'gate' || !Object.hasOwn(own, key)) continue;
-    const message = `expected no key "${key}" beside \`entries\`; put it into \`defaults\`, or into an entry`;
+    const message = `misplaced key "${key}" beside \`entries\`; put it into \`defaults\`, or into an entry`;
     problems.push({ code: 'unknown-key', path: [key], at: 'key', message });
   }
   return entries.map((entry, i) => ({ entry, path: ['entries', i], name: `${name}-${entry.name ?? i + 1}` }));

@@ -46,7 +46,7 @@ function translate(issue: Issue, outer: Path, value: unknown, jsonSchema: unknow
 
 function unknownKey(key: string, path: Path, known: readonly string[]): Problem {
   const hint = didYouMean(key, known) || `; possible keys: ${known.join(', ')}`;
-  return { code: 'unknown-key', path: [...path, key], at: 'key', message: `expected no key "${key}"${hint}` };
+  return { code: 'unknown-key', path: [...path, key], at: 'key', message: `unknown key "${key}"${hint}` };
 }
 
 function unknownKind(issue: UnionIssue, path: Path, got: unknown): Problem {

@@ -113,10 +113,10 @@ describe('parsePlan', () => {
 
   it('refuses an unknown key with its position and the key that was probably meant', () => {
     const seeds = change('"seed":', '"sed":');
-    expect(refusal(seeds)).toContain(`plan-unknown-key 254 ${at(seeds, '"sed"')} expected no key "sed"; did you mean "seed"?`);
+    expect(refusal(seeds)).toContain(`plan-unknown-key 254 ${at(seeds, '"sed"')} unknown key "sed"; did you mean "seed"?`);
     expect(refusal(seeds)).toContain('\n  plan.json:1:1: seed: expected a number, got nothing');
     const count = change('"count": 2', '"cuont": 2');
-    expect(refusal(count)).toBe(`plan-unknown-key 254 ${at(count, '"cuont"')} faults[6]: expected no key "cuont"; did you mean "count"?`);
+    expect(refusal(count)).toBe(`plan-unknown-key 254 ${at(count, '"cuont"')} faults[6]: unknown key "cuont"; did you mean "count"?`);
     const target = change('"kind": "hold"', '"kind": "drop"');
     expect(refusal(target)).toContain(`plan-unknown-key 254 ${at(target, '"count"')}`);
   });
@@ -209,7 +209,7 @@ describe('parsePlan', () => {
 
   it('refuses contradictory settings of the simulated world', () => {
     const cases: [string, string, string][] = [
-      ['"driftPpm": -20', '"driftPmm": -20', 'expected no key "driftPmm"; did you mean "driftPpm"?'],
+      ['"driftPpm": -20', '"driftPmm": -20', 'unknown key "driftPmm"; did you mean "driftPpm"?'],
       ['"n2": {\n        "offsetMs"', '"n8": {\n        "offsetMs"', 'simulation.clocks: expected names of nodes (n1, n2, n3), got "n8"'],
       ['"lossProbability": 0', '"lossProbability": 1.5', 'simulation.network.lossProbability: expected a number of at most 1, got 1.5'],
       ['"meanLatencyMs": 1.5', '"meanLatencyMs": 0.25', 'simulation.network.meanLatencyMs: expected at least minLatencyMs (0.5), got 0.25'],

@@ -42,7 +42,7 @@ describe('a suite with a mistake', () => {
   it('reports each mistake once, and at most ten of them', () => {
     const message = refusal(`${minimal}rate: fast\nconcurency: 1\n`);
     expect(message).toBe(
-      'suite-wrong-type 4:7 rate: expected a number, got "fast"\n  s.yaml:5:1: expected no key "concurency"; did you mean "concurrency"?',
+      'suite-wrong-type 4:7 rate: expected a number, got "fast"\n  s.yaml:5:1: unknown key "concurency"; did you mean "concurrency"?',
     );
     expect(refusal('name: s\ndefaults: { system: rafft, workload: kv }\nentries: [{}, {}]\n').split('\n').length).toBe(1);
     const many = refusal(minimal + Array.from({ length: 15 }, (_, i) => `x${i}: 1\n`).join('')).split('\n');

@@ -124,8 +124,8 @@ const table: readonly Expected[] = [
     },
     code: 254,
     outcome: 'broken',
-    sentence: /^faultline: typo\.yaml:4:9: gate: expected no key "p95"; did you mean "p99"\?/m,
-    annotation: /^::error file=typo\.yaml,line=4,col=9,title=Faultline%3A faultline run%3A broken::gate: expected no key "p95"/,
+    sentence: /^faultline: typo\.yaml:4:9: gate: unknown key "p95"; did you mean "p99"\?/m,
+    annotation: /^::error file=typo\.yaml,line=4,col=9,title=Faultline%3A faultline run%3A broken::gate: unknown key "p95"/,
     junit: [{ kind: 'error', name: 'suite-unknown-key' }],
   },
   {
