@@ -68,7 +68,7 @@ export interface SearchFolder {
   remove(): void;
 }
 
-/** Like `createRun`, for a search of crash points. It has no plan or history, so of the other commands only `clean` sees it. */
+/** Like `createRun`, for a search of crash points. It has no plan or history, so of the other commands only `clean` sees it. It becomes `latest` when it is closed. */
 export function createSearchFolder(root: string, name: string, startedAt: Date, seed: number): SearchFolder {
   const parent = join(resolve(root), name);
   orUnwritable(parent, () => mkdirSync(parent, { recursive: true }));
@@ -81,6 +81,7 @@ export function createSearchFolder(root: string, name: string, startedAt: Date, 
       write(dir, runFiles.search, { format: 1, ...run });
       replace(join(dir, runFiles.report), report);
       rmSync(join(dir, runFiles.running), { force: true });
+      pointLatest(resolve(root), dir);
     },
     remove: () => removeRuns(root, [dir]),
   };

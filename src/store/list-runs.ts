@@ -66,6 +66,7 @@ const SHOWN_MAX = 10;
 export function findRun(root: string, reference: string): string {
   if (isRunFolder(reference)) return realpathSync(reference);
   if (reference === latestLink) return findLatest(root);
+  refuseCrashSearch(reference);
   const runs = listRuns(root);
   const ofPlan = runs.find(({ plan }) => plan === reference);
   if (ofPlan !== undefined) return ofPlan.dir;
@@ -86,9 +87,17 @@ export function findRun(root: string, reference: string): string {
 function findLatest(root: string): string {
   const link = join(resolve(root), latestLink);
   if (isRunFolder(link)) return realpathSync(link);
+  refuseCrashSearch(link);
   const [newest] = listRuns(root);
   if (newest === undefined) throw notFound(root, latestLink, []);
   return newest.dir;
+}
+
+/** An earlier run must not be taken for the search that the user means. */
+function refuseCrashSearch(path: string): void {
+  if (path === '' || !existsSync(join(path, runFiles.search))) return;
+  const message = `Expected a run, got a search of \`faultline crash\`, which has no plan or history. Its page is ${join(path, runFiles.report)}; \`faultline list runs\` shows the runs.`;
+  throw badInput('run-not-found', message, { file: resolve(path) });
 }
 
 function isRunFolder(path: string): boolean {
