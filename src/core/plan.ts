@@ -41,6 +41,8 @@ export interface Plan {
   readonly hasGoals?: true;
   /** The queries of the invariants are tested before they are believed. Absent in plans of earlier releases. */
   readonly hasControls?: true;
+  /** The result of `shrink`. If it has a script, the load outlasts `safetyMs` until all of it is sent. Absent in plans of earlier releases. */
+  readonly isShrunk?: true;
   /** By name. `vacuity` is always checked in addition. */
   readonly checkers: readonly string[];
   readonly limits: LimitsPlan;
@@ -75,6 +77,11 @@ export interface AimsPlan {
 /** Whether the run goes on after its time limit until the goals of its faults are met. */
 export function pursuesGoals({ aims }: Pick<Plan, 'aims'>): boolean {
   return aims !== undefined && aims.overtimeMs > 0;
+}
+
+/** The operations that a run must send, however long they take. Undefined if the time limit ends the load. */
+export function requiredScriptOf({ isShrunk, load }: Plan): LoadPlan['script'] {
+  return isShrunk === true ? load.script : undefined;
 }
 
 /** The names of all random faults that a run may add. */

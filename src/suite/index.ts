@@ -9,6 +9,7 @@ export { isPlanFile, nestingProblem, readInputFile, readInputText } from './inpu
 export { problemsOf } from './issues.ts';
 export { loadSuite, modulesOfSuite, parseSuite, suiteFaultError, systemsOfSuite } from './load-suite.ts';
 export { parseFault, parsePlan, planFaultError } from './parse-plan.ts';
+export { localPlan, portablePlan, workingFolderMark } from './portable-plan.ts';
 export {
   errorOf,
   type FaultProblem,

@@ -294,6 +294,7 @@ const plan = z.strictObject({
     }),
   ),
   hasControls: z.exactOptional(z.literal(true)),
+  isShrunk: z.exactOptional(z.literal(true)),
   hasGoals: z.exactOptional(z.literal(true)),
   checkers: z.array(name),
   limits: z.strictObject({

@@ -24,8 +24,18 @@ export function withScript(plan: Plan, script: readonly ScriptedOperation[]): Pl
 export function withoutMinOk(plan: Plan, history: readonly HistoryEvent[]): Plan {
   const { minOk, ...limits } = plan.limits;
   if (minOk === undefined) return plan;
-  const safetyMs = Math.max(plan.phases.safetyMs, Math.ceil(timelineOf(history).lastInvokedMs) + 1);
-  return withPhases({ ...plan, limits }, { safetyMs });
+  return withLoadUntil({ ...plan, limits }, timelineOf(history).lastInvokedMs);
+}
+
+/** The same for a plan that was shrunk before, whose script would outlast each shorter load. */
+export function withoutScriptOvertime({ isShrunk, ...plan }: Plan, history: readonly HistoryEvent[]): Plan {
+  if (isShrunk !== true) return plan;
+  const { lastInvokedMs } = timelineOf(history);
+  return lastInvokedMs > plan.phases.safetyMs ? withLoadUntil(plan, lastInvokedMs) : plan;
+}
+
+function withLoadUntil(plan: Plan, lastInvokedMs: number): Plan {
+  return withPhases(plan, { safetyMs: Math.max(plan.phases.safetyMs, Math.ceil(lastInvokedMs) + 1) });
 }
 
 export function withFaults(plan: Plan, faults: readonly FaultStep[]): Plan {

@@ -1,5 +1,5 @@
 /** Shrinks a run on real processes. Each trial is an ordinary run in the results folder, which is removed when it is no longer needed. */
-import { resolve } from 'node:path';
+import { relative, resolve } from 'node:path';
 import {
   defined,
   FaultlineError,
@@ -13,15 +13,16 @@ import {
   withoutAims,
 } from '../../core/index.ts';
 import { quote } from '../../report/index.ts';
-import { buildId, builtInSystems, type Expansion, requireEnvironment, resolvePlan } from '../../run/index.ts';
+import { builtInSystems, type Expansion, requireEnvironment, resolvePlan } from '../../run/index.ts';
 import { openRun, pointLatest, removeRuns } from '../../store/index.ts';
 import { parsePlan } from '../../suite/index.ts';
 import { runCampaign } from '../run-campaign.ts';
 import { classOfRun, describeClass, type FailureClass, findingsOf } from './failure-class.ts';
 import { withoutMinOk } from './plan-edits.ts';
+import { asShrunk, makePortable } from './regression-plan.ts';
 import { type Candidate, type FailedRun, RepeatedSearch } from './repeated-search.ts';
 import { describeShrink, describeSteps, type PlanSize, sizeOf } from './search.ts';
-import { noViolation, resolvable, type ShrinkResult, type ShrinkRunOptions, shrunkName } from './shrink-result.ts';
+import { noViolation, resolvable, type ShrinkResult, type ShrinkRunOptions } from './shrink-result.ts';
 import { isSound } from './soundness.ts';
 
 interface StoredFailure extends FailedRun {
@@ -77,6 +78,7 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
   if (failures === 0) return { notReproduced: describeMiss(failure, trials.count, interrupted()) };
 
   const { dir, finding, history } = best.run;
+  makePortable(dir);
   const problem = pointLatest(resolve(root), dir);
   if (problem !== undefined) process.stderr.write(`faultline: ${problem}\n`);
   const after = sizeOfCandidate(best);
@@ -132,7 +134,7 @@ class RealTrials {
   async #runAtOnce({ plan, ...expansion }: Expansion, count: number): Promise<RunVerdict[]> {
     const { root, environment, jobs, interrupted } = this.#options;
     const run = {
-      expansion: { ...expansion, plan: { ...plan, name: shrunkName(plan.name), build: buildId() } },
+      expansion: { ...expansion, plan: asShrunk(plan) },
       reproduce: (dir = '') => reproduceCommand(dir, plan),
     };
     const finished = new Map<number, RunVerdict>();
@@ -197,7 +199,7 @@ function withCitedOperations(history: readonly HistoryEvent[], { events = [] }: 
 }
 
 function reproduceCommand(dir: string, { system: { env = [] } }: Plan): string {
-  return `npx faultline run ${quote(`${dir}/plan.json`)}${env.map((name) => ` --env ${name}`).join('')}`;
+  return `npx faultline run ${quote(relative('', `${dir}/plan.json`))}${env.map((name) => ` --env ${name}`).join('')}`;
 }
 
 function describeMiss(failure: FailureClass, trials: number, wasInterrupted: boolean): string {

@@ -1,3 +1,4 @@
+import { relative } from 'node:path';
 import {
   FaultlineError,
   type Finding,
@@ -23,7 +24,7 @@ import {
   simulateRun,
 } from '../../run/index.ts';
 import { classOfRun, describeClass, type FailureClass, findingOf } from './failure-class.ts';
-import { reduceRoles, withoutMinOk } from './plan-edits.ts';
+import { reduceRoles, withoutMinOk, withoutScriptOvertime } from './plan-edits.ts';
 import { keepLastScenario } from './real-reductions.ts';
 import {
   cutOperations,
@@ -41,6 +42,7 @@ import {
   type ScriptOf,
   scriptOperations,
 } from './reductions.ts';
+import { asShrunk, makePortable, withNeededFinalReads, withoutUnsent } from './regression-plan.ts';
 import {
   describeShrink,
   describeSize,
@@ -80,8 +82,8 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
   if (!worldNamed(options.plan.world).deterministic) return shrinkRealRun(options);
   const aimed = await simulate(resolvePlan(options.plan, systems));
   // A run would put back each fault that the search removes.
-  const plan = withoutMinOk(withoutAims(aimed.plan), aimed.history);
-  const isUnchanged = aimed.plan.aims === undefined && aimed.plan.limits.minOk === undefined;
+  const plan = withoutScriptOvertime(withoutMinOk(withoutAims(aimed.plan), aimed.history), aimed.history);
+  const isUnchanged = aimed.plan.aims === undefined && aimed.plan.limits.minOk === undefined && aimed.plan.isShrunk !== true;
   const first = isUnchanged ? aimed : await simulate(resolvePlan(plan, systems));
   const failure = recorded === undefined ? classOfRun(first.verdict) : classOfRun(recorded);
   if (failure === undefined) throw noViolation(plan, first.verdict);
@@ -102,7 +104,8 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
     interrupted,
     progress: (state) => progress?.(progressOf(state)),
   });
-  const kept = await keep(shrunk.plan, failure, before, options.root, systems);
+  const regression = await regressionPlanOf(shrunk.plan, resolvePlan(plan, systems), failure, systems);
+  const kept = await keep(regression, failure, before, options.root, systems);
   return { shrunk: { before, end: shrunk.end, trials: shrunk.trials, ...kept } };
 }
 
@@ -131,6 +134,17 @@ function oracleFor(original: Plan, failure: FailureClass, systems: Systems): (pl
   };
 }
 
+/** Adds what a pass needs to the smallest plan, as far as it then still fails. */
+async function regressionPlanOf(smallest: Plan, original: Expansion, failure: FailureClass, systems: Systems): Promise<Plan> {
+  const { history } = await simulate(resolvePlan(smallest, systems));
+  const shrunk = asShrunk(withoutUnsent(smallest, scriptOf(history, smallest, original.system)));
+  for (const plan of [withNeededFinalReads(shrunk, original), shrunk]) {
+    const { verdict } = await simulate(resolvePlan(plan, systems));
+    if (findingOf(failure, verdict.results) !== undefined) return plan;
+  }
+  return smallest;
+}
+
 /** Runs the shrunk plan with all of its checkers, twice: the description made from the first run is stored with the second. */
 async function keep(
   shrunk: Plan,
@@ -155,12 +169,13 @@ async function keep(
       'not-deterministic',
       `the shrunk plan was run twice, with ${finding === undefined ? 'another failure' : `the digests ${first.verdict.digest ?? 'none'} and ${digest}`}: the simulation has a defect, or a node uses more than its Env. See ${dir}`,
     );
+  makePortable(dir);
   return { after, dir, digest, story, reproduce };
 }
 
 function simulate(expansion: Expansion, how: { root?: string; note?: string; stopOnViolation?: boolean } = {}): Promise<SimulatedRun> {
   const reproduce = (dir: string | undefined): string =>
-    dir === undefined ? 'npx faultline replay' : `npx faultline replay ${quote(dir)}`;
+    dir === undefined ? 'npx faultline replay' : `npx faultline replay ${quote(relative('', dir))}`;
   return inNewTask(expansion.system, () => simulateRun({ expansion, reproduce, ...how }));
 }
 

@@ -47,6 +47,7 @@ import {
   type KnownModule,
   type KnownNames,
   loadSuite,
+  localPlan,
   misspeltSettings,
   modulesOfSuite,
   parseDuration,
@@ -312,7 +313,7 @@ export async function readPlan(file: string, world?: WorldName): Promise<Runnabl
   const text = readPlanText(file);
   const { name, from } = parsePlan(text, file).system;
   const opened = await openSystems(from === undefined ? [] : [from], [name]);
-  const plan = parsePlan(text, file, knownNames(opened, [from ?? name]));
+  const plan = localPlan(parsePlan(text, file, knownNames(opened, [from ?? name])));
   requirePossiblePlan(plan, text, file, opened.systems, world);
   return { plan, systems: opened.systems };
 }

@@ -152,6 +152,8 @@ type Completed = (completion: Completion, node: NodeId | undefined, detail?: Cal
 export class ClientThread {
   /** The node that its reads are sent to, whatever happens to that node. */
   readonly home: NodeId;
+  /** How many operations of the load it has sent. */
+  sentCount = 0;
   readonly #options: ThreadOptions;
   readonly #lastSeen = new Map<string, Json>();
   readonly #source: LoadSource;
@@ -265,7 +267,9 @@ export class ClientThread {
         if (isCurrent()) this.#waitForNext();
       };
       const send = (): void => {
-        if (isCurrent()) this.#run(operation, undefined, false, completed, role);
+        if (!isCurrent()) return;
+        this.sentCount += 1;
+        this.#run(operation, undefined, false, completed, role);
       };
       if (loadGate === undefined) send();
       else loadGate.pass(homeOf(this.#options.thread, this.nodesOf(operation)), send);

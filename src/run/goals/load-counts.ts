@@ -12,7 +12,7 @@ import {
 } from '../../core/index.ts';
 
 /** Unlike a failed precondition, these definite errors say nothing about the data. */
-const rejections: readonly string[] = ['bad-request', 'too-large', 'refused', 'not-leader', 'no-leader', 'temporarily-unavailable'];
+export const rejections: readonly string[] = ['bad-request', 'too-large', 'refused', 'not-leader', 'no-leader', 'temporarily-unavailable'];
 
 /** Counts of a run's operations that show whether anything was tested. */
 export interface LoadCounts {

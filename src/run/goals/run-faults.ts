@@ -10,6 +10,7 @@ import {
   openGoals,
   type Plan,
   type ResolvedSystem,
+  requiredScriptOf,
   type Script,
   type ServicePlan,
   sleep,
@@ -22,6 +23,7 @@ import { unseenLinkGoals } from './cluster-goals.ts';
 import type { LoadCounts } from './load-counts.ts';
 import { lastingServicesOf, linksInUse } from './places.ts';
 import { scenarioChecks } from './scenario-checks.ts';
+import { sentGoal } from './script-goals.ts';
 import { loadOwedMs, UPGRADE_OVERTIME_MAX_MS } from './upgrades.ts';
 
 /** How much longer the load may go on to reach `limits.minOk`. */
@@ -34,6 +36,8 @@ interface RunFaultsOptions extends Omit<ExecutorOptions, 'view'> {
   readonly counts: LoadCounts;
   /** Whether a violation is certain, so that open goals no longer matter. */
   isDecided(): boolean;
+  /** How many operations of the load the clients have sent. */
+  sentCount(): number;
 }
 
 export class RunFaults {
@@ -105,6 +109,8 @@ export class RunFaults {
   goals(faults: readonly FaultReport[], core: CoreResult | undefined): Goal[] {
     this.#final = { faults, core };
     const goals = this.#generator.goals();
+    const script = requiredScriptOf(this.#options.plan);
+    if (script !== undefined) goals.push(sentGoal(script.length, script.length - this.#options.sentCount()));
     const cutShort = this.isStuck && this.#options.plan.workload.invariants !== undefined ? openGoals(goals) : [];
     const advice = 'Follow the advice of the other checks first: the faults ended early because of them';
     return [...goals.map((goal) => (cutShort.includes(goal) ? { ...goal, advice } : goal)), ...unseenLinkGoals(this.#options.plan)];
@@ -138,6 +144,16 @@ export class RunFaults {
     // On a slow machine, the time limit may pass before the wanted number of operations has succeeded.
     const { minOk = 0 } = plan.limits;
     yield* waitFor(() => counts.okInSafety >= minOk || isDecided(), LOAD_OVERTIME);
+    yield* this.#finishScript();
+  }
+
+  /** A client sends one operation at a time, so a slower program delays the rest of the script. */
+  *#finishScript(): Script {
+    const { plan, sentCount } = this.#options;
+    const script = requiredScriptOf(plan);
+    if (script === undefined) return;
+    const bound = { ms: LOAD_OVERTIME.ms + script.length * plan.load.operationTimeoutMs };
+    yield* waitFor(() => sentCount() === script.length, bound);
   }
 
   /** Graceful stops and other faults can make an upgrade outlast the time limit. */

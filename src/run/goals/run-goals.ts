@@ -2,13 +2,22 @@
  * The goals that concern a run as a whole. They follow from its history and its faults, so they also apply to runs of earlier releases.
  * Operations after the safety phase (probes, final reads) say nothing about the load, and the stops of the core phase need no traffic.
  */
-import { type FaultReport, type FaultStep, faultKindOf, type Goal, type HistoryEvent, type Plan } from '../../core/index.ts';
+import {
+  type FaultReport,
+  type FaultStep,
+  faultKindOf,
+  type Goal,
+  type HistoryEvent,
+  type Plan,
+  requiredScriptOf,
+} from '../../core/index.ts';
 import { isAddedTask } from '../../nemesis/index.ts';
 import { formatCount, plural } from '../../report/index.ts';
 import { applicationGoals } from './application-goals.ts';
 import { goal } from './goal.ts';
 import type { LoadCounts } from './load-counts.ts';
 import { reachGoals } from './reach.ts';
+import { answerGoals } from './script-goals.ts';
 import { upgradeGoals } from './upgrades.ts';
 
 /** So many failures without a fault, and no success, are not bad luck. */
@@ -23,14 +32,17 @@ export function runGoals(
   history: readonly HistoryEvent[] = [],
 ): Goal[] {
   const counted = countedFaults(plan, faults);
+  const script = requiredScriptOf(plan);
   const isServed = counts.okInSafety > 0 && !unavailable;
   return [
     ...inForceGoals(faults),
     ...effectGoals(plan, counted),
-    loadGoal(counts),
+    ...(script === undefined ? [loadGoal(counts)] : answerGoals(script, faults, history)),
     ...loadSizeGoals(plan, counts),
     ...(isServed && counted.length > 0 ? [serviceGoal(plan, counts)] : []),
-    ...(isServed ? [...dataGoals(counts), ...operationGoals(plan, counts), ...reachGoals(plan, faults, history)] : []),
+    ...(isServed && script === undefined
+      ? [...dataGoals(counts), ...operationGoals(plan, counts), ...reachGoals(plan, faults, history)]
+      : []),
     ...applicationGoals(plan, faults, history),
     ...upgradeGoals(faults, counts.lastChangeMs ?? 0),
   ];

@@ -233,6 +233,7 @@ class Phases implements RunPhases {
       decisions: options.decisions,
       failed: (error) => this.#scenarioFailed(error),
       isDecided: () => options.violationFound() || this.#watch.deaths.length > 0,
+      sentCount: () => this.#threads.reduce((sum, thread) => sum + thread.sentCount, 0),
       judgeRecovery: (judged) => this.#judgeRecovery(judged),
     });
     const failed = (error: Error): void => this.#finish(error);
