@@ -20,6 +20,7 @@ import {
   type When,
 } from '../core/index.ts';
 import { checkNames, reservedNames } from './check-steps.ts';
+import { findPlanFiles } from './plan-files.ts';
 import { badValue, type Path, type Problem } from './problems.ts';
 import { nameInSuite } from './shared-schema.ts';
 import {
@@ -45,6 +46,7 @@ import {
   type SuiteEntry,
   type SuiteFile,
   type SuiteNemesis,
+  type SuitePlans,
 } from './suite.ts';
 import { entryKeys } from './suite-schema.ts';
 import { isModulePath, knownSystem } from './system-module.ts';
@@ -97,6 +99,17 @@ export function buildEntry(expanded: ExpandedEntry, file: string, builtIn: Known
     ...defined({ place: expanded.place }),
     ...openOf(entry),
   };
+}
+
+/** The keys at the top of a suite that also apply to its stored plans. */
+const keysForPlans: readonly string[] = ['gate'];
+
+/** Undefined if the suite names no stored plans. */
+export function buildPlans(suite: SuiteFile, file: string, problems: Problem[]): SuitePlans | undefined {
+  if (suite.plans === undefined) return undefined;
+  const { defaults: _, ...withoutDefaults } = suite;
+  const top = merge(withoutDefaults, {}, [], suite.name);
+  return { files: findPlanFiles([suite.plans].flat(), dirname(file), problems), gate: buildGate(top, file, problems) };
 }
 
 function buildSystem({ entry, path, pathOf }: ExpandedEntry, file: string, known: KnownNames, problems: Problem[]): EntrySystem {
@@ -469,7 +482,9 @@ interface Listed {
 }
 
 function listEntries(file: SuiteFile, problems: Problem[]): Listed[] {
-  const { name, description: _description, defaults: _defaults, entries, ...own } = file;
+  const { name, description: _description, defaults, entries, plans, ...own } = file;
+  const describesRuns = (entries ?? defaults) !== undefined || Object.keys(own).some((key) => !keysForPlans.includes(key));
+  if (plans !== undefined && !describesRuns) return [];
   if (entries === undefined) return [{ entry: own, path: [], name }];
   for (const key of entryKeys()) {
     // A gate at the top applies to the whole suite.

@@ -9,6 +9,7 @@ export { isPlanFile, nestingProblem, readInputFile, readInputText } from './inpu
 export { problemsOf } from './issues.ts';
 export { loadSuite, modulesOfSuite, parseSuite, suiteFaultError, systemsOfSuite } from './load-suite.ts';
 export { parseFault, parsePlan, planFaultError } from './parse-plan.ts';
+export { findPlanFiles, namesPlans } from './plan-files.ts';
 export { localPlan, portablePlan, workingFolderMark } from './portable-plan.ts';
 export {
   errorOf,
@@ -23,7 +24,7 @@ export {
   throwProblems,
   type YamlDialect,
 } from './problems.ts';
-export type { KnownModule, KnownNames, Suite, SuiteEntry } from './suite.ts';
+export type { KnownModule, KnownNames, Suite, SuiteEntry, SuitePlans } from './suite.ts';
 export { suiteJsonSchema } from './suite-schema.ts';
 export { isLikePath, isModulePath, moduleFrom } from './system-module.ts';
 export {

@@ -1,5 +1,5 @@
 import { badInput, defined, type FaultlineError, formatLocation, messageOf } from '../core/index.ts';
-import { buildEntry, expandEntries, filePathOf } from './build-entry.ts';
+import { buildEntry, buildPlans, expandEntries, filePathOf } from './build-entry.ts';
 import { upgradeSuite } from './deprecated.ts';
 import { nestingProblem, readInputFile } from './input-file.ts';
 import { problemsOf } from './issues.ts';
@@ -60,10 +60,11 @@ export function parseSuite(text: string, file: string, known: KnownNames): Suite
   const { entries, problems } = expandEntries(suite);
   const found: Problem[] = [...problems];
   const built = entries.map((entry) => buildEntry(entry, file, known, found));
+  const plans = buildPlans(suite, file, found);
   throwProblems(placeProblems(found, 'suite', document.placeOf));
   const { name, description } = suite;
   const warnings = document.warnings.map(({ place, message }) => `${formatLocation(place)}: ${message}`);
-  return { file, name, ...defined({ description }), entries: built, ...(warnings.length === 0 ? {} : { warnings }) };
+  return { file, name, ...defined({ description, plans }), entries: built, ...(warnings.length === 0 ? {} : { warnings }) };
 }
 
 /** The mistakes in faults of a suite that was loaded, as one error at the first place. `entry` is the zero-based index of the entry. */

@@ -46,7 +46,7 @@ function unwrap({ jsonSchema: node }: { readonly jsonSchema: { allOf?: unknown[]
 
 /** The keys of an entry, which may also be at the top of a file with one entry. */
 export function entryKeys(): readonly string[] {
-  return Object.keys(buildSuiteSchema([]).shape).filter((key) => key !== 'defaults' && key !== 'entries');
+  return Object.keys(buildSuiteSchema([]).shape).filter((key) => !['defaults', 'entries', 'plans'].includes(key));
 }
 
 const name = z.string().min(1);
@@ -152,6 +152,11 @@ function buildSuiteSchema(systemFaults: readonly string[]) {
     name: planName.describe('Name of the suite, and of the folder with its runs'),
     defaults: z.exactOptional(entry.describe('Default values for each key of every entry')),
     entries: z.exactOptional(z.array(entry).min(1).describe('The entries; a suite with one entry may have its keys at the top instead')),
+    plans: z.exactOptional(
+      z
+        .union([name, z.array(name).min(1)], { error: 'expected the path of a plan or of a folder of plans, or a list of those' })
+        .describe('Stored plans, or folders of them, relative to this file. `run` runs them unchanged before the entries'),
+    ),
   });
 }
 

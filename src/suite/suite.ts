@@ -21,8 +21,15 @@ export interface Suite {
   readonly name: string;
   readonly description?: string;
   readonly entries: readonly SuiteEntry[];
+  readonly plans?: SuitePlans;
   /** About deprecated spellings, each with its place. */
   readonly warnings?: readonly string[];
+}
+
+/** The stored plans of a suite, and what the top of its file requires of them. */
+export interface SuitePlans extends Pick<SuiteEntry, 'gate'> {
+  /** Relative to the working folder, or absolute. */
+  readonly files: readonly string[];
 }
 
 /**
@@ -131,6 +138,7 @@ export interface SuiteFile extends FileEntry {
    */
   readonly defaults?: FileEntry;
   readonly entries?: readonly FileEntry[];
+  readonly plans?: string | readonly string[];
 }
 
 export interface FileEntry extends FileKnobs {

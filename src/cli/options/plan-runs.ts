@@ -10,7 +10,6 @@ import {
   type ExploreStrategy,
   gatedEntries,
   lineageOf,
-  movePlan,
   type NewBaseline,
   outstandingRuns,
   type PlannedRun,
@@ -26,7 +25,6 @@ import {
   kebabCase,
   type Ms,
   messageOf,
-  type Plan,
   type Shard,
   type Systems,
   unroll,
@@ -45,21 +43,19 @@ import {
   resolvePlan,
 } from '../../run/index.ts';
 import { readCampaigns } from '../../store/index.ts';
-import { isPlanFile, parseSeeds, type SuiteEntry } from '../../suite/index.ts';
+import { isPlanFile, namesPlans, parseSeeds, type SuiteEntry } from '../../suite/index.ts';
 import { enterWorld } from '../enter-world.ts';
-import { reportLeftOut } from '../output/run-view.ts';
 import type { RunFlags, SelectionFlags, SimFlags, SubjectFlags } from './options.ts';
 import { rerunTemplate, SHARDS_MAX, shareOf } from './shard.ts';
+import { expandStored, isStored, optionsThatChangePlans, storedEntries, subjectOfPlans } from './stored-plans.ts';
 import {
   fixedBy,
   parsePositiveDuration,
   readPlan,
   requirePossibleFaults,
   sameArguments,
-  splitList,
   strategyOf,
-  subjectArguments,
-  subjectOf,
+  subjectWithPlans,
   worldOf,
 } from './subject.ts';
 
@@ -86,18 +82,23 @@ const LISTED_RUNS_MAX = 5_000_000;
 /** The plans of more runs take seconds, so they are announced. */
 const QUIET_RUNS_MAX = 2000;
 
-export async function planCampaign(suite: string | undefined, flags: RunFlags, environment: NodeEnvironment): Promise<PlannedCampaign> {
+/** `paths`: a suite, or stored plans and folders of them. None: the built-in suite. */
+export async function planCampaign(paths: readonly string[], flags: RunFlags, environment: NodeEnvironment): Promise<PlannedCampaign> {
   const { world: wanted = 'local', shard } = flags;
   if (flags.keepRunning === true && !worldNamed(wanted).realProcesses)
     throw badInput('nothing-to-keep', '--keep-running: a simulated cluster has no processes that could keep running');
   requireRealJobs(flags, wanted);
   const budgetMs = flags.budget === undefined ? undefined : parsePositiveDuration(flags.budget, '--budget');
   await enterWorld(wanted);
-  if (suite !== undefined && isPlanFile(suite)) return planFile(suite, flags);
-  const subject = await subjectOf(suite, flags, wanted);
+  const [suite, another] = paths;
+  if (suite !== undefined && another === undefined && isPlanFile(suite)) return planFile(suite, flags);
+  const arePlans = another !== undefined || paths.some(namesPlans);
+  const subject = arePlans ? subjectOfPlans(paths) : await subjectWithPlans(suite, flags, wanted);
+  if (subject.entries.length === 0) requireUnchangedPlans(flags, entryFlags);
   const world = worldOf(subject, flags.world);
   await enterWorld(world);
-  const entries = subject.entries.map((entry) => withVariables(entry, Object.keys(environment)));
+  const stored = await storedEntries(subject, flags);
+  const entries = [...stored, ...subject.entries.map((entry) => withVariables(entry, Object.keys(environment)))];
   requireListableRuns(entries, flags, world);
   const definition = definitionOf(entries, { kind: 'run', world, strategy: strategyOf(flags) });
   const isContinuing = flags.lastFailed === true;
@@ -127,8 +128,8 @@ export async function planCampaign(suite: string | undefined, flags: RunFlags, e
       '--update-baseline: the suite has no baseline file. Add `gate: { baseline: baseline.json }` to the suite',
     );
   const runOf = (job: Job): PlannedRun => ({
-    expansion: expand(job),
-    reproduce: reproducer(suite, { ...flags, ...defined({ explore: job.explore }) }, entries.length === 1, job, world),
+    expansion: isStored(job.entry) ? job.entry.expand() : expand(job),
+    reproduce: reproducer(paths, { ...flags, ...defined({ explore: job.explore }) }, entries.length === 1, job, world),
   });
   const { grep, grepInvert, seed: seeds, repeat } = flags;
   const ofShards = [
@@ -146,7 +147,7 @@ export async function planCampaign(suite: string | undefined, flags: RunFlags, e
     gated: gatedEntries(selectedEntries, { planned, world, measures, measureAnew: measureAnew(suite, flags, world) }),
     newBaselines,
     world,
-    ...defined({ shard, part, rerun: shard && rerunTemplate(`run ${sameArguments(suite, flags, ofShards)}`) }),
+    ...defined({ shard, part, rerun: shard && rerunTemplate(`run ${sameArguments(paths, flags, ofShards)}`) }),
     ...(isContinuing ? { continues: true } : {}),
     definition,
     selection: selectionOf(definition, { grep, grepInvert, seeds, repeat, budgetMs }),
@@ -162,8 +163,8 @@ function requireRealJobs({ jobs = 1 }: RunFlags, world: WorldName): void {
 }
 
 /** Whether a budget gives the entry new seeds. An expected violation is found with the suite's own. */
-function isSearched({ expect }: SuiteEntry): boolean {
-  return expect === undefined;
+function isSearched(entry: SuiteEntry): boolean {
+  return entry.expect === undefined && !isStored(entry);
 }
 
 /** The rest of a budget: the entries take turns, each with its next seed. Those with scenarios go deeper instead of repeating. */
@@ -238,6 +239,7 @@ function jobsOf(entries: readonly SuiteEntry[], flags: RunFlags, world: WorldNam
       `--shard: ${withoutSeeds.name} has no seeds, and each shard would draw a different one: add \`seeds\` to the suite, or use --seed`,
     );
   return entries.flatMap((entry) => {
+    if (isStored(entry)) return repeated([{ entry, seed: entry.storedPlan.seed }], flags, world);
     const drawn = randomInt(1, DRAWN_SEED_MAX);
     if (flags.budget !== undefined && isSearched(entry)) return [{ entry, seed: drawn }];
     return repeated(
@@ -258,15 +260,15 @@ function timesOf(entry: SuiteEntry, { repeat }: RunFlags, world: WorldName): num
 }
 
 /** The same arguments, narrowed to this run. The command names no run folder, which may be on another machine or deleted. */
-function reproducer(suite: string | undefined, flags: RunFlags, single: boolean, job: Job, world: WorldName): PlannedRun['reproduce'] {
+function reproducer(paths: readonly string[], flags: RunFlags, single: boolean, job: Job, world: WorldName): PlannedRun['reproduce'] {
   const more: (readonly [string, string | number | undefined])[] = [
     ['--world', flags.world],
-    ['--seed', job.seed],
+    ['--seed', isStored(job.entry) ? undefined : job.seed],
     ['--grep', single ? undefined : patternOf(job)],
     ['--repeat', !worldNamed(world).deterministic && job.entry.repeat > 1 ? 1 : undefined],
     ...variables(flags),
   ];
-  return () => `npx faultline run ${sameArguments(suite, flags, more)}`;
+  return () => `npx faultline run ${sameArguments(paths, flags, more)}`;
 }
 
 /** Names without values, because the values are not stored. A repeated run takes them from the environment. */
@@ -307,36 +309,36 @@ function binaryFor(given: string): string {
   throw badInput('no-such-binary', `--upgrade-to: expected a program, but there is no ${found ?? `${given} in PATH`}`);
 }
 
-const suiteFlags = ['seed', 'grep', 'grepInvert', 'shard', 'lastFailed', 'updateBaseline', 'budget'] as const;
+const entryFlags = ['updateBaseline', 'budget'] as const;
+const selectionFlags = ['grep', 'grepInvert', 'shard', 'lastFailed'] as const;
 
+function requireUnchangedPlans(flags: RunFlags, refused: readonly (keyof RunFlags)[]): void {
+  const given = refused.filter((name) => flags[name] !== undefined).map((name) => `--${kebabCase(name)}`);
+  const conflicting = [...optionsThatChangePlans(flags), ...given];
+  if (conflicting.length > 0)
+    throw badInput('plan-is-whole', `a plan.json is run unchanged; edit the file instead of using ${conflicting.join(', ')}`);
+}
+
+/** A single plan keeps its name. */
 async function planFile(file: string, flags: RunFlags): Promise<PlannedCampaign> {
-  const conflicting = new Set([
-    ...subjectArguments(flags).flatMap(([option]) => (option === '--checkers' ? [] : option)),
-    ...suiteFlags.filter((name) => flags[name] !== undefined).map((name) => `--${kebabCase(name)}`),
-  ]);
-  if (conflicting.size > 0)
-    throw badInput('plan-is-whole', `a plan.json is run unchanged; edit the file instead of using ${[...conflicting].join(', ')}`);
+  requireUnchangedPlans(flags, [...selectionFlags, ...entryFlags]);
   const { plan: read, systems } = await readPlan(file, flags.world);
   requireRealJobs(flags, flags.world ?? read.world);
   await enterWorld(flags.world ?? read.world);
   if (read.build !== buildId()) process.stderr.write(`faultline: ${file} was made by build ${read.build}; this is ${buildId()}\n`);
-  const { plan, left } = movePlan(read, flags.world ?? read.world, systems);
-  reportLeftOut(left);
-  const checkers = flags.checkers === undefined ? plan.checkers : splitList(flags.checkers);
+  const expansion = expandStored(read, systems, flags);
+  const { plan } = expansion;
   const world = flags.world === undefined ? '' : ` --world ${flags.world}`;
   const env = variables(flags).map(([option, name]) => ` ${option} ${name}`);
-  const names = [...new Set([...(plan.system.env ?? []), ...variables(flags).map(([, name]) => name)])];
-  // The run belongs to this build, whichever build made the plan: a replay compares with this build.
-  const now: Plan = { ...plan, build: buildId(), checkers, system: { ...plan.system, ...(names.length === 0 ? {} : { env: names }) } };
-  const definition = definitionOf([], now);
-  const run = { expansion: resolvePlan(now, systems), reproduce: () => `npx faultline run ${quote(file)}${world}${env.join('')}` };
+  const definition = definitionOf([], plan);
+  const run = { expansion, reproduce: () => `npx faultline run ${quote(file)}${world}${env.join('')}` };
   return {
-    suite: now.name,
+    suite: plan.name,
     file,
     runs: Array.from({ length: flags.repeat ?? 1 }, () => run),
     gated: [],
     newBaselines: [],
-    world: now.world,
+    world: plan.world,
     definition,
     selection: definition,
   };

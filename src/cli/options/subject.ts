@@ -55,6 +55,7 @@ import {
   planFaultError,
   readInputFile,
   type SuiteEntry,
+  type SuitePlans,
   suiteFaultError,
   systemsOfSuite,
 } from '../../suite/index.ts';
@@ -65,21 +66,32 @@ const smokeSuite = shippedSuite('smoke');
 /** For a system from a user's module: contains nothing that only our own nodes support. */
 const ownSystemSuite = shippedSuite('own');
 
-interface Subject {
+export interface Subject {
   /** The suite's name, or that of the requested plan or bug. */
   readonly name: string;
   /** The suite's file, if one was given. */
   readonly file?: string;
   readonly entries: readonly SuiteEntry[];
+  readonly plans?: SuitePlans | undefined;
   /** Contains the systems of the entries. */
   readonly systems: Systems;
 }
 
-/** What to run, changed by the options. With `--bug`, the simulation searches for the bug, and real processes run its directed plan. */
+/** Like `subjectWithPlans`, for the commands that run no stored plans. */
 export async function subjectOf(suite: string | undefined, flags: SubjectFlags, world: WorldName): Promise<Subject> {
+  const { plans, ...subject } = await subjectWithPlans(suite, flags, world);
+  if (plans === undefined) return subject;
+  if (subject.entries.length === 0)
+    throw badInput('only-plans', `expected a suite with entries, got ${suite}, which has only plans; \`faultline run\` runs those`);
+  process.stderr.write(`faultline: the plans of ${suite} are left out; \`faultline run\` runs them\n`);
+  return subject;
+}
+
+/** What to run, changed by the options. With `--bug`, the simulation searches for the bug, and real processes run its directed plan. */
+export async function subjectWithPlans(suite: string | undefined, flags: SubjectFlags, world: WorldName): Promise<Subject> {
   const { system, opened } = await openSubject(suite, flags);
   const { systems } = opened;
-  const { name, entries } = namedEntries(suite, flags, world, system, opened);
+  const { name, entries, plans } = namedEntries(suite, flags, world, system, opened);
   const overrides = overridesOf(flags, system);
   const changed = entries.map((entry) => {
     const found = findSystem(systems, system ?? entry.system);
@@ -97,7 +109,7 @@ export async function subjectOf(suite: string | undefined, flags: SubjectFlags, 
   requireRandomFaults(overrides.randomFaults ?? [], knownNames(opened, used).faultKinds);
   return {
     name,
-    ...defined({ file: suite }),
+    ...defined({ file: suite, plans }),
     // The user did not ask for the faults of a built-in suite.
     entries:
       suite === undefined && flags.nemesis === undefined ? changed.map((entry) => withSuitableFaults(entry, systems, world)) : changed,
@@ -165,16 +177,16 @@ export function fixedBy(suite: string | undefined, flags: SubjectFlags): Fixed {
   };
 }
 
-/** The arguments for the same runs: the suite, the options that decide what runs, and `more`. Options for the output are left out. */
+/** The arguments for the same runs: the suite or the plans, the options that decide what runs, and `more`. Options for the output are left out. */
 export function sameArguments(
-  suite: string | undefined,
+  suite: string | readonly string[] | undefined,
   flags: SubjectFlags,
   more: readonly (readonly [string, string | number | undefined])[],
 ): string {
   const options = [...subjectArguments(flags), ...more].flatMap(([name, value]) =>
     value === undefined ? [] : [String(value).startsWith('-') ? `${name}=${quote(String(value))}` : `${name} ${quote(String(value))}`],
   );
-  return [...(suite === undefined ? [] : [quote(suite)]), ...options].join(' ');
+  return [...[suite ?? []].flat().map((path) => quote(path)), ...options].join(' ');
 }
 
 /** The given options that decide what runs, with their values. */
@@ -204,7 +216,7 @@ function namedEntries(
   world: WorldName,
   system: SystemRef = { name: defaultSystemName },
   opened: OpenedSystems,
-): Pick<Subject, 'name' | 'entries'> {
+): Pick<Subject, 'name' | 'entries' | 'plans'> {
   const { systems } = opened;
   const [bug] = flags.bug.map((text) => text.split('@')[0] ?? '');
   if (flags.plan !== undefined) {
@@ -219,13 +231,18 @@ function namedEntries(
     return { name: `bug-${bug}`, entries: [directedEntry(system, bug, `bug-${bug}`, systems)] };
   const file = suite ?? defaultSuite(system, systems);
   if (!existsSync(file)) throw badInput('no-such-suite', `expected a suite file, got "${file}", which does not exist`, { file });
-  const { name, entries, warnings = [] } = loadSuite(file, knownNames(opened, [...systemsOfSuite(file), system.from ?? system.name]));
+  const {
+    name,
+    entries,
+    plans,
+    warnings = [],
+  } = loadSuite(file, knownNames(opened, [...systemsOfSuite(file), system.from ?? system.name]));
   for (const warning of warnings) process.stderr.write(`faultline: ${warning}\n`);
-  if (bug === undefined) return { name, entries };
+  if (bug === undefined) return { name, entries, plans };
   // With several entries, their names stay part of the new names, to identify their results.
   const named = (entry: SuiteEntry): string =>
     entries.length === 1 ? `bug-${bug}` : `bug-${bug}-${entry.name}`.slice(0, planNameLengthMax);
-  return { name: `bug-${bug}`, entries: entries.map((entry) => ({ ...entry, name: named(entry) })) };
+  return { name: `bug-${bug}`, entries: entries.map((entry) => ({ ...entry, name: named(entry) })), plans };
 }
 
 /** A built-in system may have a suite of its name, with times that fit it. */

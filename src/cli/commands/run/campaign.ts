@@ -12,10 +12,10 @@ import { withProgress } from '../../output/progress.ts';
 import { campaignReporters, outputForPeople, parseReporters, type Reporter, textsOfRuns } from '../../output/reporters.ts';
 import { createRunView } from '../../output/run-view.ts';
 
-export async function run(suite: string | undefined, flags: RunFlags): Promise<number> {
+export async function run(paths: readonly string[], flags: RunFlags): Promise<number> {
   const reporters = parseReporters(flags.reporter, campaignReporters);
   const environment = readEnvironment(flags.env);
-  return runPlanned(await planCampaign(suite, flags, environment), flags, reporters, environment);
+  return runPlanned(await planCampaign(paths, flags, environment), flags, reporters, environment);
 }
 
 type CampaignFlags = Pick<RunFlags, 'results' | 'keepRunning' | 'stopOnViolation' | 'bail' | 'open' | 'verbose' | 'jobs'>;

@@ -11,7 +11,7 @@ import {
 } from '../../options/options.ts';
 import { reporterOption, verboseOption } from '../../output/reporters.ts';
 
-/** `faultline run`: runs a suite, a directed plan or a plan.json, on real processes or in the simulation. */
+/** `faultline run`: runs a suite, a directed plan or stored plans, on real processes or in the simulation. */
 export function runCommand(): Command {
   const own = [
     worldOption('real processes on loopback (local, the default) or with an address each (namespaces), or a deterministic simulation'),
@@ -27,9 +27,9 @@ export function runCommand(): Command {
     verboseOption(),
   ];
   return addCampaignOptions(new Command('run'), 'a new one', 'runs that did not pass', own)
-    .argument('[suite]', 'suite (YAML) or plan.json; default: the smoke suite')
-    .action(async (suite: string | undefined, flags: RunFlags) => {
+    .argument('[suite...]', 'a suite (YAML), or plans (JSON) and folders of them; default: the smoke suite')
+    .action(async (paths: string[], flags: RunFlags) => {
       const { run } = await import('./campaign.ts');
-      process.exitCode = await run(suite, flags);
+      process.exitCode = await run(paths, flags);
     });
 }
