@@ -3,11 +3,12 @@
  * not need, which includes what a run of the fixed program needs to pass.
  */
 import { join } from 'node:path';
-import type { Plan, ScriptedOperation } from '../../core/index.ts';
+import type { FaultReport, Plan, ScriptedOperation } from '../../core/index.ts';
 import { buildId, type Expansion } from '../../run/index.ts';
 import { openRun, runFiles, writeAtomically } from '../../store/index.ts';
 import { parsePlan, portablePlan } from '../../suite/index.ts';
-import { withPhases, withScript } from './plan-edits.ts';
+import { keepSteps, withPhases, withScript } from './plan-edits.ts';
+import type { Timeline } from './search.ts';
 import { shrunkName } from './shrink-result.ts';
 
 /** The limit on operations during faults was chosen for the whole load and all its faults. */
@@ -27,6 +28,16 @@ export function withoutUnsent(plan: Plan, sent: readonly ScriptedOperation[]): P
     return leftCount > 0 && atMs <= plan.phases.safetyMs;
   });
   return withScript(plan, script);
+}
+
+/** Such a search also leaves faults that never begin or have no effect. Those would make each run without the bug inconclusive. */
+export function withoutMissingFaults(plan: Plan, faults: readonly FaultReport[], timeline: Timeline): Plan {
+  const begun = faults.filter(({ state, ofCore }) => state !== 'missing' && ofCore !== true);
+  const kept = keepSteps(plan, new Set(begun.map(({ id }) => id)), timeline);
+  const idleCount = begun.filter(({ state }) => state === 'idle').length;
+  if (idleCount <= begun.length * (plan.limits.maxIdleFaults ?? 0.5)) return kept;
+  const maxIdleFaults = Math.ceil((100 * idleCount) / begun.length) / 100;
+  return { ...kept, limits: { ...kept.limits, maxIdleFaults } };
 }
 
 /** A model decides any history. Other checkers, like those of sets and invariants, need the final reads for a pass. */

@@ -42,7 +42,7 @@ import {
   type ScriptOf,
   scriptOperations,
 } from './reductions.ts';
-import { asShrunk, makePortable, withNeededFinalReads, withoutUnsent } from './regression-plan.ts';
+import { asShrunk, makePortable, withNeededFinalReads, withoutMissingFaults, withoutUnsent } from './regression-plan.ts';
 import {
   describeShrink,
   describeSize,
@@ -55,6 +55,7 @@ import {
   sizeOf,
   sizeOfTrial,
   type Trial,
+  timelineOf,
 } from './search.ts';
 import { shrinkRealRun } from './shrink-real-run.ts';
 import {
@@ -136,9 +137,10 @@ function oracleFor(original: Plan, failure: FailureClass, systems: Systems): (pl
 
 /** Adds what a pass needs to the smallest plan, as far as it then still fails. */
 async function regressionPlanOf(smallest: Plan, original: Expansion, failure: FailureClass, systems: Systems): Promise<Plan> {
-  const { history } = await simulate(resolvePlan(smallest, systems));
+  const { history, verdict: ofSmallest } = await simulate(resolvePlan(smallest, systems));
   const shrunk = asShrunk(withoutUnsent(smallest, scriptOf(history, smallest, original.system)));
-  for (const plan of [withNeededFinalReads(shrunk, original), shrunk]) {
+  const trimmed = withoutMissingFaults(shrunk, ofSmallest.faults, timelineOf(history));
+  for (const plan of [withNeededFinalReads(trimmed, original), trimmed, shrunk]) {
     const { verdict } = await simulate(resolvePlan(plan, systems));
     if (findingOf(failure, verdict.results) !== undefined) return plan;
   }

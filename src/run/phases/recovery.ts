@@ -14,7 +14,9 @@ import {
   type Ms,
   type NodeId,
   nodesNeededBy,
+  type Operation,
   type Plan,
+  requiredScriptOf,
   servicePlanOf,
 } from '../../core/index.ts';
 import { formatDuration } from '../../report/index.ts';
@@ -31,6 +33,8 @@ const ATTEMPTS = 3;
 const STREAK = 8;
 /** The probes of the core phase have lower numbers. */
 const FIRST_PROBE = 5000;
+/** So many writes are drawn to learn their kinds. One is too few, because a compare-and-swap may never succeed. */
+const SAMPLED_WRITES = 16;
 
 /** One kind of write at one node. */
 interface Owed {
@@ -80,7 +84,7 @@ export class WriteProbes {
   /** All threads must be idle. A write that the load has made since the last fault ended is not repeated. */
   probe(nodes: readonly NodeId[], bound: Bound, done: (probed: readonly Probed[]) => void): void {
     const { threads, activity, clock } = this.#options;
-    const waiting = this.#owed(nodes);
+    const waiting = [...this.#owed(nodes), ...this.#owedByScript(nodes)];
     const probed: Probed[] = [];
     const deadline = new Deadline(clock, bound);
     const next = (thread: ClientThread, idle: () => void): void => {
@@ -116,6 +120,26 @@ export class WriteProbes {
       const own = nodes.filter((node) => writers.has(node));
       if (activity.hasSeveralWriters && !writers.has('')) return own.map((node) => ({ f, node, mustStay: true }));
       const node = own[0] ?? nodes.find((each) => servicePlanOf(plan.system, each)?.takesClients);
+      return node === undefined ? [] : [{ f, node, mustStay: false }];
+    });
+  }
+
+  /** A fixed program may refuse the few writes of a shrunk script. Each of its actions must still succeed once, or else any write. */
+  #owedByScript(nodes: readonly NodeId[]): Owed[] {
+    const { plan, activity, threads } = this.#options;
+    const script = requiredScriptOf(plan);
+    const [thread] = threads;
+    if (script === undefined || thread === undefined) return [];
+    const writes: Operation[] = script.filter(({ f, readOnly }) => !readOnly && !activity.writes.has(f));
+    const hasActions = plan.workload.invariants !== undefined && writes.length > 0;
+    const sampleCount = hasActions || activity.writes.size > 0 ? 0 : SAMPLED_WRITES;
+    for (let attempt = 0; attempt < sampleCount; attempt += 1) {
+      const write = thread.probeWrite(attempt, undefined);
+      if (write !== undefined) writes.push(write);
+    }
+    const byKind = new Map(writes.map((write) => [write.f, write]));
+    return [...byKind].flatMap(([f, write]) => {
+      const node = thread.nodesOf(write).find((each) => nodes.includes(each));
       return node === undefined ? [] : [{ f, node, mustStay: false }];
     });
   }

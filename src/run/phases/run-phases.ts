@@ -21,6 +21,7 @@ import {
   type NodeId,
   type PhaseName,
   readsStatus,
+  requiredScriptOf,
   type Span,
   serviceOf,
   type Workload,
@@ -456,9 +457,22 @@ class Phases implements RunPhases {
       if (result.bodies !== undefined) this.#watch.noteProgress(result.bodies);
       const { plan, system } = this.#options;
       if (plan.system.from !== undefined) this.#evidence.overlooked = describeOverlooked(system, result.bodies);
-      if (plan.phases.finalReadsMs === 0 || this.#isJudged) this.#holdAndFinish();
+      if (this.#isJudged) this.#holdAndFinish();
+      else if (plan.phases.finalReadsMs === 0) this.#finishWithoutReads();
       else this.#checks.awaitWorkers(() => this.#finalChecks());
     });
+  }
+
+  #finishWithoutReads(): void {
+    if (this.#isScriptVacuous()) this.#probeWrites(() => this.#holdAndFinish());
+    else this.#holdAndFinish();
+  }
+
+  /** A shrunk script may be empty, or a fixed program may refuse all of it. Only a probe then shows that the program works. */
+  #isScriptVacuous(): boolean {
+    const { plan, recorder, violationFound } = this.#options;
+    const hasFailed = violationFound() || this.#watch.deaths.length > 0;
+    return requiredScriptOf(plan) !== undefined && recorder.tally.ok === 0 && !hasFailed;
   }
 
   /** If too many disks are lost, the nodes cannot converge, and the remaining phases are skipped. */
@@ -498,7 +512,8 @@ class Phases implements RunPhases {
   #probeWrites(next: (hasSent: boolean) => void): void {
     const { plan } = this.#options;
     const { convergence, answers = new Map() } = this.#evidence;
-    const isOwed = plan.workload.invariants !== undefined || (plan.hasGoals === true && plan.load.script === undefined);
+    const isDrawn = plan.hasGoals === true && plan.load.script === undefined;
+    const isOwed = plan.workload.invariants !== undefined || isDrawn || this.#isScriptVacuous();
     const isSilent = [...answers.values()].some(({ okCount, unanswered }) => okCount === 0 && unanswered.length > 0);
     if (!isOwed || convergence?.state === 'apart' || (isSilent && this.#phase === 'final-reads')) return next(false);
     this.#checks.probeWrites((hasSent) => {
