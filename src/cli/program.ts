@@ -15,7 +15,7 @@ interface CommandEntry {
 const commands: readonly CommandEntry[] = [
   {
     name: 'run',
-    arguments: '[suite]',
+    arguments: '[suite...]',
     description: 'test a system: run a suite on real processes or in simulation',
     load: async () => (await import('./commands/run/command.ts')).runCommand,
   },

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { FaultlineError, type HistoryEvent, type Plan, type RunVerdict } from '../core/index.ts';
-import { cleanRuns, createRun, findRun, listRuns, openRun, type RunReader } from './index.ts';
+import { cleanRuns, createRun, createSearchFolder, findRun, listRuns, openRun, type RunReader } from './index.ts';
 
 const parsePlan = (text: string): Plan => JSON.parse(text);
 const verdict = { format: 1, outcome: 'pass', seed: 1, plan: 'smoke' } as RunVerdict;
@@ -231,4 +231,14 @@ describe('findRun', () => {
     expect(() => findRun(root, 'nothing')).toThrow('smoke/20261121T060002.000Z-1');
     expect(() => findRun(root, root)).toThrow('got one without a plan.json in it');
   });
+});
+
+it('makes a finished search of crash points the latest, and takes no earlier run for it', () => {
+  const run = record();
+  const search = createSearchFolder(root, 'crash', new Date(), 1);
+  expect(findRun(root, 'latest')).toBe(run);
+  search.close(verdict, 'page');
+  expect(readdirSync(join(root, 'latest'))).toEqual(['crash.json', 'report.html']);
+  expect(() => findRun(root, 'latest')).toThrow('got a search of `faultline crash`');
+  expect(() => findRun(root, join(root, 'latest'))).toThrow('got a search of `faultline crash`');
 });
