@@ -4,6 +4,7 @@
  */
 
 export { buildId, packedFile } from './build-id.ts';
+export { writeBundle } from './bundle/write-bundle.ts';
 export { AssertionCheck } from './checks/assertion-check.ts';
 export { builtInChecks } from './checks/built-in-checks.ts';
 export { openCheckers, withRules } from './checks/open-checkers.ts';

@@ -243,7 +243,7 @@ interface FileLine {
 }
 
 /** Reads the lines of a file lazily, so that a long history is never completely in memory. */
-function* readLines(path: string): Generator<FileLine> {
+export function* readLines(path: string): Generator<FileLine> {
   let rest: Buffer[] = [];
   let restBytes = 0;
   let number = 0;

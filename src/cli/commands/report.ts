@@ -9,6 +9,7 @@ import { findCampaign, findRun, temporaryBeside, writeAll } from '../../store/in
 import { parseDuration } from '../../suite/index.ts';
 import { standardOutput } from '../ending.ts';
 import { resultsOption } from '../options/options.ts';
+import { exportBundle } from '../output/bundle-folder.ts';
 import { escapeDocument, escapeForLog } from '../output/job-log.ts';
 import { openBrowser } from '../output/reporters.ts';
 import { orUnwritable } from '../output/write-file.ts';
@@ -22,12 +23,13 @@ interface ReportFlags extends ExportFlags {
 /** `faultline report`: creates report.html of recorded runs again, or exports runs in the format of another tool. */
 export function reportCommand(): Command {
   const formats = Object.entries(exportFormats).map(([name, { description }]) => `${name} (${description})`);
+  formats.push('bundle (a folder for a bug report: plan, system, versions, logs, page and text)');
   return new Command('report')
     .argument('[run...]', 'run folders, run names, or campaign files (SUITE/TIME.campaign.json); default: latest')
     .addOption(resultsOption())
     .option('--open', 'open the report in a browser')
-    .addOption(new Option('--export <format>', `export format: ${formats.join('; ')}`).choices(Object.keys(exportFormats)))
-    .option('--output <file>', 'export file, a folder for several runs, or - for standard output; default: the run’s folder')
+    .addOption(new Option('--export <format>', `export format: ${formats.join('; ')}`).choices([...Object.keys(exportFormats), 'bundle']))
+    .option('--output <file>', 'export file, a folder for several runs or a bundle, or - for standard output; default: the run’s folder')
     .option('--from <time>', 'start of the exported part of the run, like 12s')
     .option('--to <time>', 'end of the exported part of the run, like 13.5s')
     .action(async (runs: string[], flags: ReportFlags) => {
@@ -65,6 +67,11 @@ const WRITE_CHARS = 256 * 1024;
 
 /** Writes each run as one file of the format, and prints its path. */
 async function exportRuns(folders: readonly string[], name: string, flags: ExportFlags): Promise<void> {
+  if (name === 'bundle') {
+    if ((flags.from ?? flags.to) !== undefined)
+      throw badInput('whole-export', 'report: --from and --to: expected the whole run for a bundle');
+    return exportBundle(folders, flags.output);
+  }
   const format = exportFormats[name];
   if (format === undefined)
     throw badInput('unknown-export', `report: --export: expected ${Object.keys(exportFormats).join(', ')}, got "${name}"`);

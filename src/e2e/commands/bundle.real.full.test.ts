@@ -1,0 +1,59 @@
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import { afterAll, describe, expect, it } from 'vitest';
+import { makeFolder, runBuilt } from '../support/test-cli.ts';
+import { password, writeShop, writeShopPrograms } from '../support/test-shop.ts';
+
+/** All files of a folder, and the data inside its page. */
+function contentOf(folder: string): string {
+  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+  const [embedded = ''] = /H4sI[\w+/=]{100,}/.exec(readFileSync(join(folder, 'report.html'), 'utf8')) ?? [];
+  const texts = files.map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'utf8'));
+  return [...texts, gunzipSync(Buffer.from(embedded, 'base64'))].join('\n');
+}
+
+describe.each(['simulated', 'local'])('the double charge of the shop in the %s world', (world) => {
+  const sender = makeFolder('faultline sender ');
+  const receiver = makeFolder();
+  const exportBundle = () => runBuilt(sender.path, 'report', '--export', 'bundle', '--output', receiver.path);
+  const hidden = new RegExp(`.{0,60}(?:${password}|faultline(?: |%20)sender|/tmp/)`, 'g');
+  afterAll(() => {
+    sender.remove();
+    receiver.remove();
+  });
+
+  it('is shrunk, and exported without secrets and paths', async () => {
+    writeShop(sender.path, true);
+    expect(await runBuilt(sender.path, 'run', 'suite.yaml', '--world', world)).toMatchObject({ code: 1 });
+    const shrunk = await runBuilt(sender.path, 'shrink', 'results/latest', '--budget', '45s');
+    expect(shrunk.stdout, shrunk.stderr).toMatch(/again +npx faultline \w+ results\//);
+    expect(contentOf(join(sender.path, 'results/latest')).includes(password)).toBe(true);
+
+    expect(await exportBundle()).toMatchObject({ code: 0 });
+    expect(contentOf(receiver.path).match(hidden)).toBeNull();
+    expect(readFileSync(join(receiver.path, 'logs/ledger-1.log'), 'utf8')).toContain('ledger uses ***');
+    const issue = readFileSync(join(receiver.path, 'ISSUE.md'), 'utf8');
+    expect(issue).toContain('## Files to supply\n\n- app/api.mjs\n- app/ledger.mjs\n\n## Versions');
+    expect(issue).toMatch(/^\d\. Run `npx faultline run plan.json`/m);
+  });
+
+  it('is not exported over an edited bundle', async () => {
+    writeFileSync(join(receiver.path, 'ISSUE.md'), 'edited');
+    expect(await exportBundle()).toMatchObject({ code: 254, stderr: expect.stringContaining('a new or empty folder') });
+    expect(readFileSync(join(receiver.path, 'ISSUE.md'), 'utf8')).toBe('edited');
+  });
+
+  it('repeats in the bundle', async () => {
+    writeShopPrograms(receiver.path);
+    const result = await runBuilt(receiver.path, 'run', 'plan.json', '--repeat', '3', '--bail');
+    expect(result).toMatchObject({ code: 1, stdout: expect.stringContaining('each payment is stored once') });
+    if (world === 'simulated') expect(await runBuilt(receiver.path, 'replay', '.')).toMatchObject({ code: 0 });
+  });
+
+  it('passes after the fix', async () => {
+    writeShop(receiver.path, false);
+    const { code, stdout } = await runBuilt(receiver.path, 'run', 'plan.json');
+    expect(code, stdout).toBe(0);
+  });
+});

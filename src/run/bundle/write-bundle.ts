@@ -1,0 +1,136 @@
+/**
+ * A bundle hands a run to the maintainers of the tested program. It is a redacted copy of the run's
+ * folder, with the system's description and a text for an issue, and it is the working folder of its plan.
+ */
+import { appendFileSync, existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { release, type } from 'node:os';
+import { basename, dirname, join, relative, resolve } from 'node:path';
+import { badInput, defined, messageOf, type Plan, type RunVerdict, variablesOf } from '../../core/index.ts';
+import { type BundleVersions, renderIssue } from '../../report/index.ts';
+import { openRun, type RunReader, readLines, runFiles } from '../../store/index.ts';
+import { parsePlan, readInputFile } from '../../suite/index.ts';
+import { rebuildReport } from '../recheck-run.ts';
+import { summarize } from '../record/verdict.ts';
+import { stepsOf } from '../record/write-report.ts';
+import { EXTERNAL } from './local-paths.ts';
+import { filesNamedBy, isInProject, type ProjectFile, variablesReadBy } from './project-files.ts';
+import { Redactor } from './redactor.ts';
+import { isSecretName, REDACTED } from './written-secrets.ts';
+
+/** Lines are collected up to this size before they are written. */
+const WRITE_CHARS = 256 * 1024;
+
+/** Writes the bundle of the run in `dir` into the folder `target`. Returns the files that the receiver must supply. */
+export function writeBundle(dir: string, target: string, warn: (warning: string) => void): string[] {
+  const reader = openRun(dir, parsePlan);
+  const recorded = reader.verdict();
+  if (recorded === undefined)
+    throw badInput('run-unfinished', 'Expected a finished run for a bundle, got one without a verdict.', { file: dir });
+  const description = readDescription(reader.plan, recorded, warn);
+  const named = description === undefined ? [] : filesNamedBy(description);
+  const files = description === undefined ? [] : [description, ...named];
+  const { env = [], services = [] } = reader.plan.system;
+  const secretNames = variablesReadBy(files).filter(isSecretName);
+  const secretValues = [...env, ...secretNames].flatMap((name) => process.env[name] ?? []);
+  const redactor = new Redactor(reader.plan, files, secretValues, [reader.dir, recorded.dir ?? reader.dir]);
+
+  const inputs = inputsOf(description, redactor);
+  for (const [path, text] of inputs) write(join(target, path), text);
+  copyRecord(reader, target, redactor);
+  const reproduce = ['npx faultline run plan.json', ...env.map((name) => `--env ${name}`)].join(' ');
+  const verdict: RunVerdict = { ...redactor.record(recorded), dir: '.', reproduce };
+  write(join(target, runFiles.verdict), jsonText(verdict));
+  // The page embeds compressed data, so it is built again from the redacted files.
+  rebuildReport(target);
+
+  const versions = versionsOf(verdict);
+  write(join(target, 'versions.json'), jsonText(versions));
+  const places = description === undefined ? [] : named.map(({ path }) => placeOf(path, description));
+  const missingFiles = [...new Set([...places, ...redactor.neededPaths])].sort();
+  const issue = renderIssue({
+    plan: openRun(target, parsePlan).plan,
+    run: summarize(verdict),
+    steps: stepsOf({ ...verdict, dir: target })[0] ?? [],
+    versions,
+    missingFiles,
+    variables: [...new Set([...env, ...secretNames, ...variablesOf(services)])],
+    maskedFiles: [...inputs].filter(([, text]) => text.includes(REDACTED)).map(([path]) => path),
+  });
+  write(join(target, 'ISSUE.md'), issue);
+  return missingFiles;
+}
+
+/** Undefined for a built-in system. Only the description shows which secrets the logs may hold, so a bundle needs it. */
+function readDescription({ system: { from } }: Plan, { startedAt }: RunVerdict, warn: (warning: string) => void): ProjectFile | undefined {
+  if (from === undefined) return undefined;
+  try {
+    if (statSync(from).mtime > new Date(startedAt)) warn(`${from} is newer than the run, and the bundle has it as it is now`);
+    return { path: resolve(from), text: readInputFile(from) };
+  } catch (error) {
+    const advice = 'Export it from the working folder of the run';
+    throw badInput('system-module-missing', `expected the description ${from} for the bundle, got: ${messageOf(error)}. ${advice}`);
+  }
+}
+
+/** The texts of the plan and the description, by their paths in the bundle. */
+function inputsOf(description: ProjectFile | undefined, redactor: Redactor): Map<string, string> {
+  const { plan } = redactor;
+  if (description === undefined) return new Map([[runFiles.plan, jsonText(plan)]]);
+  const place = placeOf(description.path, description);
+  return new Map([
+    [runFiles.plan, jsonText({ ...plan, system: { ...plan.system, from: `./${place}` } })],
+    [place, redactor.description(description, relative(dirname(place), '') || '.')],
+  ]);
+}
+
+/** Files keep their places relative to the description. */
+function placeOf(path: string, description: ProjectFile): string {
+  return isInProject(description.path) ? relative('', path) : join(EXTERNAL, relative(dirname(description.path), path));
+}
+
+/** The nodes' data and earlier exports are left out. */
+function copyRecord(reader: RunReader, target: string, redactor: Redactor): void {
+  const copy = (path: string): boolean => copyLines(join(reader.dir, path), join(target, path), redactor);
+  for (const name of readdirSync(reader.dir).filter((each) => each.endsWith('.jsonl'))) copy(name);
+  for (const node of reader.traces().keys()) copy(join(runFiles.trace, `${node}.jsonl`));
+  for (const { path } of reader.logs()) copy(join(runFiles.logs, basename(path)));
+  if (!existsSync(join(reader.dir, runFiles.events))) return;
+  // `replay` would report each redacted event as a difference. Without the file, it compares the digests.
+  const isChanged = copy(runFiles.events);
+  if (isChanged) rmSync(join(target, runFiles.events));
+}
+
+/** Returns whether a line was changed. */
+function copyLines(from: string, to: string, redactor: Redactor): boolean {
+  write(to, '');
+  let isChanged = false;
+  let chunk = '';
+  for (const { text, complete } of readLines(from)) {
+    const line = redactor.line(text);
+    if (line !== text) isChanged = true;
+    chunk += complete ? `${line}\n` : line;
+    if (chunk.length < WRITE_CHARS) continue;
+    appendFileSync(to, chunk);
+    chunk = '';
+  }
+  appendFileSync(to, chunk);
+  return isChanged;
+}
+
+function versionsOf({ build, systemVersion, images = [] }: RunVerdict): BundleVersions {
+  return {
+    faultline: build,
+    ...defined({ system: systemVersion }),
+    images: Object.fromEntries(images.map(({ reference, digest }) => [reference, digest])),
+    exportedOn: { node: process.version, os: `${type()} ${release()} ${process.arch}` },
+  };
+}
+
+function jsonText(value: unknown): string {
+  return `${JSON.stringify(value, null, 2)}\n`;
+}
+
+function write(file: string, text: string): void {
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, text);
+}
