@@ -62,7 +62,7 @@ it('varies the order of the scenarios within a budget', async () => {
 
 async function runsOfBudget(options: object) {
   const flags = { bug: [], env: [], reporter: [], results: 'results', budget: '10m', ...options };
-  const { more } = await planCampaign(undefined, flags, {});
+  const { more } = await planCampaign([], flags, {});
   return Array.from({ length: 150 }).flatMap(() => more?.next().value ?? []);
 }
 

@@ -22,9 +22,12 @@ it.each([
   expect(found).toEqual(['hunter-22']);
 });
 
-it.each(['key: k0', "Idempotency-Key: '{id}'", "Authorization: 'Bearer {token}'", 'token: $.token', 'fencing token=17'])('keeps %j', (text) => {
-  expect(maskWritten(text, false)).toBe(text);
-});
+it.each(['key: k0', "Idempotency-Key: '{id}'", "Authorization: 'Bearer {token}'", 'token: $.token', 'fencing token=17'])(
+  'keeps %j',
+  (text) => {
+    expect(maskWritten(text, false)).toBe(text);
+  },
+);
 
 it('keeps the expressions of code', () => {
   const code = 'const token = await login({ password: config.password }); tokens.map(token=>token);';
@@ -33,7 +36,9 @@ it('keeps the expressions of code', () => {
 
 it('shortens the paths of files in a log, but not those of requests', () => {
   const shorten = recordWithoutPaths(['/ci/my runs/7']);
-  expect(shorten(`at ${pathToFileURL('src/a.mjs')}:3, /ci/my runs/7/work/n1, /home/someone/lib/b.so`)).toBe('at ./src/a.mjs:3, ./work/n1, .../b.so');
+  expect(shorten(`at ${pathToFileURL('src/a.mjs')}:3, /ci/my runs/7/work/n1, /home/someone/lib/b.so`)).toBe(
+    'at ./src/a.mjs:3, ./work/n1, .../b.so',
+  );
   expect(shorten('POST /payments/7 http://api/tmp/7')).toBe('POST /payments/7 http://api/tmp/7');
 });
 
