@@ -107,7 +107,8 @@ class AtomicCommitmentSession implements TraceReader {
     for (const transaction of this.#transactions.values()) {
       for (const [rule, violation] of evaluate(transaction, blindSpot === undefined)) {
         counts[rule] += 1;
-        if (violation !== undefined && findings.length < FINDINGS_MAX) findings.push({ rule, ...violation });
+        const hasRoom = findings.length < FINDINGS_MAX || !findings.some((each) => each.rule === rule);
+        if (violation !== undefined && hasRoom) findings.push({ rule, ...violation });
       }
     }
     counts.blockedMs = roundMs(this.#outages.blockedMs([...this.#transactions.values()]));

@@ -136,7 +136,8 @@ export function checkLog(
   const broken = findings.map(({ rule }) => `${rule} (${counted(violations.count(rule), 'case')})`);
   const reason = findings.length > 0 ? `violated: ${broken.join(', ')}` : doubt;
   const verdict = findings.length > 0 ? 'invalid' : doubt === undefined ? 'valid' : 'unknown';
-  return { verdict, ...defined({ reason, figures }), findings, counts, data: { ...data, summary } };
+  const undecided = findings.length > 0 ? doubt : undefined;
+  return { verdict, ...defined({ reason, figures, undecided }), findings, counts, data: { ...data, summary } };
 }
 
 /** The tables of a model, estimated. */

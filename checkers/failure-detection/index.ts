@@ -1,5 +1,6 @@
 import {
   type About,
+  boundFindings,
   type Checker,
   type CheckerResult,
   type CheckerRule,
@@ -152,10 +153,11 @@ class FailureDetectionSession implements TraceReader {
     const findings: Finding[] = [
       ...crashes.flatMap(({ afterMs, down, watcher }) => (afterMs === undefined ? [unnoticed(down, watcher)] : [])).slice(0, FINDINGS_MAX),
       ...suspicions.flatMap(({ watcher, suspicion }) => this.#provenWrong(watcher, suspicion)).slice(0, FINDINGS_MAX),
-      ...this.#findings.slice(0, FINDINGS_MAX),
+      ...boundFindings(this.#findings, FINDINGS_MAX, ({ rule }) => rule),
     ];
     return {
       verdict: findings.length === 0 ? 'valid' : 'invalid',
+      ...(reason !== undefined && { undecided: reason }),
       findings,
       counts: {
         'crash-unnoticed': crashes.length,

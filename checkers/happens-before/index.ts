@@ -1,5 +1,6 @@
 import {
   type About,
+  boundFindings,
   type Checker,
   type CheckerResult,
   type CheckerRule,
@@ -91,7 +92,8 @@ class HappensBeforeSession implements TraceReader {
     if (reason !== undefined && this.#findings.length === 0) return { verdict: 'unknown', reason, findings: [] };
     return {
       verdict: this.#findings.length === 0 ? 'valid' : 'invalid',
-      findings: this.#findings.slice(0, FINDINGS_MAX),
+      ...(reason !== undefined && { undecided: reason }),
+      findings: boundFindings(this.#findings, FINDINGS_MAX, ({ rule }) => rule),
       counts: { 'lamport-order': this.#count, 'vector-order': this.#count },
     };
   }

@@ -113,6 +113,7 @@ export class Explainer {
     const events = [...cited.map(({ invocation }) => invocation.index), query.index];
     return {
       rule,
+      invariant: name,
       title,
       message,
       events,

@@ -37,6 +37,7 @@ export const invariants: Checker = {
   name: 'invariants',
   description: 'The invariants of an application hold, as its queries show.',
   about,
+  findingNames: { anomalies: ['missing effect'] },
   rules: {
     'effect-missing': {
       holds: 'An acknowledged action has an effect.',
@@ -84,6 +85,7 @@ export const invariants: Checker = {
       anomaly: 'broken invariant',
       title: 'rows were left after the faults',
       isLiveness: true,
+      mayHide: 'missing effects, which are not judged while work is pending',
       rank: 4,
       advice: stuckAdvice,
     },
@@ -127,9 +129,10 @@ function judge(plan: Plan, history: readonly HistoryEvent[]): CheckerResult {
     (result, i) => all[i]?.kind === 'eventually' && (result.findings.length > 0 || result.doubt !== undefined),
   );
   const findings = found.filter(({ rule }) => !isPending || rule !== 'effect-missing');
-  if (findings.length > 0)
-    return { verdict: 'invalid', reason: [...new Set(findings.map(({ title }) => title))].join('; '), findings, counts };
   const doubts = [...results.flatMap(({ doubt }) => doubt ?? []), ...neverAcknowledged(actions)];
+  const undecided = doubts.length > 0 && { undecided: doubts.join('; ') };
+  if (findings.length > 0)
+    return { verdict: 'invalid', reason: [...new Set(findings.map(({ title }) => title))].join('; '), findings, counts, ...undecided };
   if (doubts.length > 0) return { verdict: 'unknown', reason: doubts.join('; '), findings, counts };
   return { verdict: 'valid', findings, data: { summary: [...all.map(({ name }) => `"${name}" holds.`), ...answers.remarks] } };
 }

@@ -1,5 +1,6 @@
 import {
   type About,
+  boundFindings,
   type Checker,
   type CheckerResult,
   type CheckerRule,
@@ -114,10 +115,11 @@ class LeaderElectionSession implements TraceReader {
     const count = this.#leaderships.length;
     return {
       verdict: this.#findings.length + overlaps.length === 0 ? 'valid' : 'invalid',
+      ...(reason !== undefined && { undecided: reason }),
       ...(overlaps.length === 0
         ? {}
         : { reason: `two nodes led at the same time (transient: ${overlaps.length - lasting}, lasting: ${lasting})` }),
-      findings: [...this.#findings.slice(0, FINDINGS_MAX), ...overlaps.slice(0, FINDINGS_MAX)],
+      findings: [...boundFindings(this.#findings, FINDINGS_MAX, ({ rule }) => rule), ...overlaps.slice(0, FINDINGS_MAX)],
       counts: { 'one-per-epoch': this.#epochs.size, 'two-leaders': count, transient: overlaps.length - lasting, lasting },
     };
   }

@@ -28,6 +28,7 @@ import {
 import { freeMemoryBytes, mustFitMemory, readLongHistory } from 'porcupine-wasm/files';
 import {
   badInput,
+  boundFindings,
   type ClientEvent,
   defined,
   type Finding,
@@ -39,7 +40,7 @@ import {
 } from '../../src/core/index.ts';
 import type { HistoryChecker, ReadingLog, Vocabulary } from '../recorded/index.ts';
 import { type EventSource, numbered, sourceOf, sourceOfColumns } from './event-source.ts';
-import { asFinding, type ExplainedKey, explainWorst, worstKeys } from './finding.ts';
+import { asFinding, type ExplainedKey, explainWorst, findingsLimit, worstKeys } from './finding.ts';
 
 /** Names of the models that a history can be checked against. */
 export const modelNames: readonly string[] = Object.keys(models);
@@ -239,12 +240,17 @@ export function budgetsOf({
   return defined({ timeMs: budgetMs, memoryBytes: memoryBytes && Math.min(memoryBytes, freeMemoryBytes()), configurations });
 }
 
+interface ExplainOptions extends Pick<HistoryCheckOptions, 'budgetMs' | 'memoryBytes' | 'configurations'> {
+  /** Explains every invalid key, which takes longer, so that keys with a known anomaly cannot crowd out one with another. */
+  readonly explainsAll?: boolean;
+}
+
 /** Explains a result. `source` is the history that was checked. */
 export function explainResult(
   model: Model,
   result: CheckResult,
   source: EventSource,
-  options: Pick<HistoryCheckOptions, 'budgetMs' | 'memoryBytes' | 'configurations'>,
+  options: ExplainOptions,
   prove?: Prove,
 ): ExplainedResult {
   const findings = result.verdict === 'invalid' ? findingsOf(model, result, source, options, prove) : [];
@@ -256,12 +262,14 @@ export function explainResult(
 type Prove = (result: CheckResult, events: readonly ClientEvent[]) => ReadonlyMap<string, SmallestProof>;
 
 /** One finding for each of the worst invalid keys, the worst first. `source` is the history that was checked. */
-function findingsOf(model: Model, result: CheckResult, source: EventSource, options: HistoryCheckOptions, prove?: Prove): Finding[] {
-  const explained = worstKeys(model, result, source).flatMap((key, i) => explainWorst(model, key, source, budgetsOf(options), i) ?? []);
+function findingsOf(model: Model, result: CheckResult, source: EventSource, options: ExplainOptions, prove?: Prove): Finding[] {
+  const keys = worstKeys(model, result, source, options.explainsAll);
+  const explained = keys.flatMap((key, i) => explainWorst(model, key, source, budgetsOf(options), i) ?? []);
   // Proofs must come from the same events as the evidence.
   const partitions = explained.map(({ examined, evidence }) => ({ ...examined.part, evidence }));
   const smallest = prove?.({ ...result, partitions }, eventsFor(explained, source));
-  return explained.map((key) => asFinding(model, key, source, smallest?.get(key.examined.part.key)));
+  const findings = explained.map((key) => asFinding(model, key, source, smallest?.get(key.examined.part.key)));
+  return boundFindings(findings, findingsLimit, ({ evidence }) => Object(evidence?.['anomaly']).kind);
 }
 
 /** The client events of a history, each at its own index. Events that were left out to explain a key are empty slots. */

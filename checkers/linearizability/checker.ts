@@ -23,6 +23,7 @@ export const linearizability: Checker = {
   name: 'linearizability',
   description: 'Every operation takes effect at one moment between its call and its answer, as the model says.',
   about,
+  findingNames: { rules: ['not-linearizable'] },
   open(context: CheckContext): CheckerSession {
     const events: ClientEvent[] = [];
     return {
@@ -47,7 +48,8 @@ function finish({ model, plan, found }: CheckContext, events: readonly ClientEve
   try {
     const budget = budgetOf(plan);
     const result = check(watched, events, budgetsOf(budget));
-    const explained = explainResult(watched, result, sourceOf(events), budget, (invalid, relevant) =>
+    const options = { ...budget, explainsAll: plan.known !== undefined };
+    const explained = explainResult(watched, result, sourceOf(events), options, (invalid, relevant) =>
       smallestProofs(watched, relevant, invalid, plan),
     );
     for (const finding of explained.findings) found(finding);
@@ -77,7 +79,9 @@ function asResult(
     return { ...unknown('no operation was answered `ok`, so nothing was observed'), counts };
   }
   const data: Json = { keys: partitions.slice(0, listedKeysLimit), keysOmitted: Math.max(0, partitions.length - listedKeysLimit) };
-  return { verdict, ...defined({ reason }), findings, counts, data };
+  const open = verdict === 'invalid' ? partitions.find((partition) => partition.verdict === 'unknown') : undefined;
+  const undecided = open && (open.reason ?? `key ${open.key} was not checked`);
+  return { verdict, ...defined({ reason, undecided }), findings, counts, data };
 }
 
 function countsOf({ partitions }: CheckResult, events: readonly ClientEvent[]): Readonly<Record<string, number>> {

@@ -31,7 +31,7 @@ import { viewOf } from './operation-view.ts';
 import { completeProof } from './proof.ts';
 
 /** Maximum number of findings of one check; the reason says how many more keys are invalid. */
-const findingsLimit = 10;
+export const findingsLimit = 10;
 /**
  * Maximum number of operations in all explained keys together, because explaining a long key takes longer than checking it. The worst key
  * is always explained.
@@ -64,9 +64,9 @@ export interface ExaminedKey {
  * The invalid keys that get a finding, the worst first. All invalid keys are examined, because a key with a lost write may come after many
  * with stale reads.
  */
-export function worstKeys(model: Model, { partitions }: CheckResult, source: EventSource): ExaminedKey[] {
+export function worstKeys(model: Model, { partitions }: CheckResult, source: EventSource, keepsAll = false): ExaminedKey[] {
   const invalid = partitions.filter(({ verdict }) => verdict === 'invalid');
-  if (!isRegister(model)) return invalid.slice(0, findingsLimit).map((part) => ({ part, severity: 0 }));
+  if (!isRegister(model)) return invalid.slice(0, keepsAll ? undefined : findingsLimit).map((part) => ({ part, severity: 0 }));
   const positions = positionsOfKeys(
     source,
     invalid.map(({ key }) => key),
@@ -77,7 +77,7 @@ export function worstKeys(model: Model, { partitions }: CheckResult, source: Eve
     worst.push(examine(model, part, new KeyOperations(source, positions.get(part.key) ?? new Int32Array(0), model), nodes));
     // Only the worst keys are kept, because each needs as much memory as its operations.
     worst.sort((a, b) => a.severity - b.severity);
-    if (worst.length <= findingsLimit) continue;
+    if (keepsAll || worst.length <= findingsLimit) continue;
     // Each kind of anomaly keeps a place.
     const lastRepeat = worst.findLastIndex(({ severity }, i) => severity === worst[i - 1]?.severity);
     worst.splice(lastRepeat, 1);
@@ -85,7 +85,7 @@ export function worstKeys(model: Model, { partitions }: CheckResult, source: Eve
   let operations = 0;
   return worst.filter(({ part }, i) => {
     operations += part.operations;
-    return i === 0 || operations <= EXPLAINED_OPERATIONS_MAX;
+    return keepsAll || i === 0 || operations <= EXPLAINED_OPERATIONS_MAX;
   });
 }
 

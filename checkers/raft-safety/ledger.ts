@@ -161,7 +161,8 @@ export class Ledger {
       blindSpotCount: this.#blindSpotCount,
     };
     const shared = { findings: this.#findings, counts, data: data as unknown as JsonObject };
-    if (violated.length > 0) return { verdict: 'invalid', reason: `broken: ${violated.join(', ')}`, ...shared };
+    const undecided = this.hasBlindSpots && { undecided: this.#blindSpotReason() };
+    if (violated.length > 0) return { verdict: 'invalid', reason: `broken: ${violated.join(', ')}`, ...shared, ...undecided };
     if (this.hasBlindSpots) return { verdict: 'unknown', reason: this.#blindSpotReason(), ...shared };
     if (Object.values(counts).every((count) => count === 0))
       return { verdict: 'unknown', reason: 'the trace has no event that a rule checks', ...shared };

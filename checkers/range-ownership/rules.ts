@@ -158,7 +158,7 @@ export class Evaluation {
   }
 
   #found(rule: RuleName, key: string | undefined, title: string, steps: readonly (Step | undefined)[]): void {
-    if (this.#findings.size >= FINDINGS_MAX) return;
+    if (this.#findings.size >= FINDINGS_MAX && [...this.#findings.values()].some((each) => each.rule === rule)) return;
     const trace = steps.flatMap((step) => (step === undefined ? [] : [{ node: step.node, boot: step.boot, seq: step.seq, at: step.at }]));
     const about = key === undefined ? {} : ({ key, harm: 'key' } as const);
     getOrInsert(this.#findings, `${rule} ${key}`, () => ({ rule, title, message: `${title}.`, trace, ...about }));

@@ -240,6 +240,13 @@ export function nameOfAnomaly({ rule, order }: Pick<Anomaly, 'rule' | 'order'>):
   return order === 'data' || rule === 'cyclic-versions' ? name : `${name}-${order}`;
 }
 
+/** Each name that a finding of this rule can have: `write skew (G2-item)`. */
+export function namesOfRule(rule: Rule): string[] {
+  const { commonName, commonNameWithOrder = commonName } = anomalyKinds[rule];
+  const orders = ['data', 'process', 'realtime'] as const;
+  return orders.map((order) => `${order === 'data' ? commonName : commonNameWithOrder} (${nameOfAnomaly({ rule, order })})`);
+}
+
 export function forbiddenBy({ rule, order, presumesCommit }: Omit<Anomaly, keyof Witness>): readonly ConsistencyLevel[] {
   return anomalyKinds[presumesCommit ? 'g1c' : rule].forbiddenBy[order] ?? [];
 }

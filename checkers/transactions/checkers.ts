@@ -8,7 +8,7 @@ import {
   defined,
   worldNamed,
 } from '../../src/core/index.ts';
-import { anomalyKinds, type Rule, rules } from './anomalies.ts';
+import { namesOfRule, anomalyKinds, type Rule, rules } from './anomalies.ts';
 import { Bank, bankRules, totalOf } from './bank.ts';
 import { conclude, infer, isolationOf } from './check.ts';
 import { NONE } from './columns.ts';
@@ -67,10 +67,11 @@ export const bank: Checker = {
   },
 };
 
-function checkerOf(model: TransactionModel, own: readonly Rule[]): Pick<Checker, 'rules' | 'open'> {
+function checkerOf(model: TransactionModel, own: readonly Rule[]): Pick<Checker, 'rules' | 'findingNames' | 'open'> {
   const describe = (rule: Rule): CheckerRule => ({ holds: anomalyKinds[rule].holds, title: anomalyKinds[rule].title });
   return {
     rules: Object.fromEntries(own.map((rule) => [rule, describe(rule)])),
+    findingNames: { anomalies: own.flatMap(namesOfRule) },
     open({ plan }) {
       const history = new TransactionHistory(model);
       return sessionOf(history, () => {

@@ -8,19 +8,22 @@
  * of the report and the command that repeats the run. So every test framework shows the reason when the assertion fails. A promise is
  * rejected with a `FaultlineError` only if nothing was tested: a wrong option, a suite with a mistake, a module that cannot be loaded.
  */
-import type { CampaignSummary, ConsistencyLevel, CrashKind, WorldName } from '../core/index.ts';
+import type { CampaignSummary, ConsistencyLevel, CrashKind, KnownFinding, WorldName } from '../core/index.ts';
 import { formatCrashSearch, formatRuns } from '../report/index.ts';
 import { runProgram } from './run-program.ts';
 
 export type {
+  CampaignFinding,
   CampaignSummary,
   CheckerResult,
   CrashFinding,
   CrashResult,
+  DistinctFinding,
   FaultReport,
   Finding,
   GateResult,
   Json,
+  KnownFinding,
   Outcome,
   RunSummary,
   Verdict,
@@ -59,6 +62,8 @@ interface CommonOptions {
   readonly bug?: string | readonly string[];
   readonly plan?: string;
   readonly checkers?: string | readonly string[];
+  /** Findings that do not fail: entries as in a suite, or files with the key `known`. The result's `findings` list the matches. */
+  readonly known?: string | readonly (string | KnownFinding)[];
   /** `7`, `1..5000` or `7,9..12`. Default: those of the suite; otherwise a random one for `run`, and `1..100` for `simulate`. */
   readonly seed?: number | string;
   /** The same as `seed`. */
@@ -115,7 +120,7 @@ export interface SimulateOptions extends CommonOptions {
 type SystemOption = 'system' | 'binary' | 'isolation' | 'workload' | 'nodes' | 'concurrency' | 'rate' | 'timeLimit' | 'bug' | 'nodeArg';
 
 /** Either `run` and `check`, or `system`. Commands are for `sh`, with `{dir}` for the data folder. */
-export interface CrashOptions extends Pick<CommonOptions, SystemOption | 'shard' | 'results' | 'signal'> {
+export interface CrashOptions extends Pick<CommonOptions, SystemOption | 'known' | 'shard' | 'results' | 'signal'> {
   /** Prints a line after each step that it believes durable. */
   readonly run?: string;
   /** Gets the lines printed before the crash on standard input, and exits with 0 if all is well. */

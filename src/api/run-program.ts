@@ -4,7 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { type CampaignSummary, FaultlineError, kebabCase, packageUrl, parseJson } from '../core/index.ts';
+import { type CampaignSummary, FaultlineError, isJsonObject, kebabCase, packageUrl, parseJson } from '../core/index.ts';
 
 /** How much of standard error is kept, for the error message if the program ends without a document. */
 const STDERR_CHARS_MAX = 2000;
@@ -47,7 +47,7 @@ function optionsOf(options: Readonly<Record<string, unknown>>): string[] {
     if (value === undefined || value === false) return [];
     if (value === true) return [option];
     const values: readonly unknown[] = Array.isArray(value) && !listed.has(name) ? value : [value];
-    return values.map((each) => `${option}=${each}`);
+    return values.map((each) => `${option}=${name === 'known' && isJsonObject(each) ? JSON.stringify(each) : each}`);
   });
 }
 

@@ -151,7 +151,18 @@ export abstract class Campaign {
 
 /** The result of a campaign that consists of this run, and has no gate. */
 export function campaignOf(run: RunSummary): CampaignResult {
-  return { summary: { ...checkCampaign(new Gate([]), [run.outcome]), runs: [run] }, left: () => [], reasons: [] };
+  return {
+    summary: { ...checkCampaign(new Gate([]), [run.outcome]), ...overviewOf([run], run.outcome), runs: [run] },
+    left: () => [],
+    reasons: [],
+  };
+}
+
+/** The findings and gaps of runs that have no gate. */
+export function overviewOf(runs: readonly RunSummary[], outcome: Outcome): ReturnType<Gate['overview']> {
+  const gate = new Gate([]);
+  for (const run of runs) gate.add(run);
+  return gate.overview(outcome);
 }
 
 /** The reason why a campaign with planned runs that were not carried out is inconclusive. */

@@ -1,7 +1,7 @@
 /** Many runs: draws their plans (`explore`), runs seeds (`sim`), shrinks failures, searches for planted bugs, gates and merges the results. */
 
 export { findSlowerBugs, searchOnProcesses, summarizeTrials } from './bug-search.ts';
-export { type CampaignResult, campaignOf } from './campaign.ts';
+export { type CampaignResult, campaignOf, overviewOf } from './campaign.ts';
 export {
   type CampaignIdentity,
   type CampaignKeeper,

@@ -229,6 +229,7 @@ const compared = [
   'figures',
   'sometimes',
   'vacuous',
+  'findings',
 ] as const satisfies readonly (keyof RunSummary)[];
 
 /** `sim` stores no figures and fewer details of faults, because it has so many runs. */

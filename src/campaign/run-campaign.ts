@@ -218,10 +218,10 @@ class RunCampaign extends Campaign {
     const { root, stopOnViolation, keepsLatest, keepRunning, observer, signal, environment, jobs, gated = [] } = this.#options;
     const { expansion, reproduce, position, remark } = slot;
     const { plan } = expansion;
-    const isExpected = (run: RunSummary): boolean => this.gate.isExpected(run);
+    const askGate = this.gate.judgeAlone.bind(this.gate);
     if (!worldNamed(plan.world).realProcesses) {
       observer.started?.(position, undefined);
-      return await inNewTask(expansion.system, () => simulateRun({ expansion, root, reproduce, isExpected, warn: printWarning }).verdict);
+      return await inNewTask(expansion.system, () => simulateRun({ expansion, root, reproduce, askGate, warn: printWarning }).verdict);
     }
     const common = { root, stopOnViolation, ...defined({ environment, keepsLatest, remark }) };
     const found = (checker: string, finding: Finding): void => observer.found?.(position, checker, finding);
@@ -240,7 +240,7 @@ class RunCampaign extends Campaign {
       });
     if (jobs === undefined)
       return await runLocally({
-        ...{ ...expansion, ...common, reproduce, isExpected, found, ...defined({ keepRunning: hold }) },
+        ...{ ...expansion, ...common, reproduce, askGate, found, ...defined({ keepRunning: hold }) },
         started: (dir) => observer.started?.(position, dir),
         control: ({ interrupt, progress }) => running(interrupt, progress),
       });

@@ -40,7 +40,7 @@ async function carryOut({ gated, ...job }: WorkerJob): Promise<RunVerdict> {
       ...job,
       ...resolvePlan(job.plan, systems),
       reproduce: () => command,
-      isExpected: (summary) => gate.isExpected(summary),
+      askGate: (summary) => gate.judgeAlone(summary),
       async started(dir) {
         send({ kind: 'started', dir });
         command = await new Promise((resolve) => {

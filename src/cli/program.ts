@@ -126,7 +126,7 @@ export async function runCommandLine(argv: readonly string[]): Promise<number> {
 export async function createProgram(argv: readonly string[]): Promise<Command> {
   const { version } = JSON.parse(readFileSync(packageUrl('package.json'), 'utf8')) as { version: string };
   const program = new Command('faultline')
-    .description('Breaks a replicated system on purpose, records what its clients saw, and checks the guarantees that it claims.')
+    .description('Breaks a replicated system or an application on purpose, records what its clients saw, and checks the guarantees that it claims.')
     .version(version)
     .exitOverride()
     .configureHelp({ showGlobalOptions: true, subcommandTerm: (command) => `${command.name()} ${command.usage()}` })
@@ -139,6 +139,7 @@ Exit codes: 0 pass, 1 violation, 2 inconclusive, 254 bad usage or input, 255 bro
 Examples:
   faultline run                               # the smoke suite: five Raft nodes, partitions, kills, pauses, power cuts
   faultline run --bug stale-read              # plant a bug and find it
+  faultline run --system ./app.yaml           # test your services with their database
   faultline run --reporter json               # one JSON document on standard output
   faultline sim --seeds 1..2000               # thousands of simulated runs, each reproducible
   faultline crash --system etcd               # restart etcd on what a crash leaves at each file operation

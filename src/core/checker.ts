@@ -1,5 +1,6 @@
 import type { About } from './about.ts';
 import type { Json, JsonObject } from './json.ts';
+import { isKnown } from './known.ts';
 import type { HistoryEvent, NodeId } from './operation.ts';
 import type { Plan } from './plan.ts';
 import type { NodeObservation, TraceEvent, TraceItem } from './trace.ts';
@@ -57,6 +58,8 @@ export interface Checker {
   readonly impliesDurability?: true;
   /** Its rules by name; `counts` in its result contains how often each was evaluated. Absent: it has no rules of its own. */
   readonly rules?: Readonly<Record<string, CheckerRule>>;
+  /** The rules and anomalies of its findings that `rules` does not list. Entries of `known` may name them. */
+  readonly findingNames?: { readonly rules?: readonly string[]; readonly anomalies?: readonly string[] };
   /** Words in trace events that the checker must be able to read. They are never masked as values of secret variables. */
   readonly words?: readonly string[];
   open(context: CheckContext): CheckerSession;
@@ -124,6 +127,10 @@ export interface Finding {
   /** Findings of the same topic belong together: one about a single node explains those about several nodes. */
   readonly topic?: string;
   readonly key?: string;
+  /** The name of the invariant or assertion that does not hold. */
+  readonly invariant?: string;
+  /** The reason of the entry of `known` that accepts it. Only `run` sets this. */
+  readonly knownReason?: string;
   /** Indexes into the history. */
   readonly events?: readonly number[];
   /** Trace events that contradict each other. `at` is the event's own time, where the checker gives it. */
@@ -160,6 +167,8 @@ export interface RuleExplanation {
   readonly isConsequence?: true;
   /** A violation says only that something did not happen in time, so it does not count if the run was starved meanwhile. */
   readonly isLiveness?: true;
+  /** The findings that a violation can hide, as a noun phrase. It is printed if the violation is known. */
+  readonly mayHide?: string;
 }
 
 /** The earliest event that is known to have caused a finding. */
@@ -192,6 +201,8 @@ export interface CheckerResult {
   /** The reason for `unknown`, or the meaning of `invalid` in one sentence. */
   readonly reason?: string;
   readonly findings: readonly Finding[];
+  /** With `invalid`: why the verdict would be `unknown` without the findings. If they are all known, the run is then inconclusive. */
+  readonly undecided?: string;
   /** What was counted. */
   readonly counts?: Readonly<Record<string, number>>;
   /**
@@ -218,9 +229,19 @@ export type LaneSpan = { readonly fromMs: number; readonly toMs: number; readonl
 /** The outcome of one run according to its checkers. */
 export function outcomeOf(results: Iterable<CheckerResult>): Outcome {
   let outcome: Outcome = 'pass';
-  for (const { verdict } of results) {
-    if (verdict === 'invalid') return 'violation';
-    if (verdict === 'unknown') outcome = 'inconclusive';
+  for (const result of results) {
+    if (result.verdict === 'invalid' && !hasOnlyKnown(result)) return 'violation';
+    if (whyUndecided(result) !== undefined) outcome = 'inconclusive';
   }
   return outcome;
+}
+
+export function hasOnlyKnown({ verdict, findings }: CheckerResult): boolean {
+  return verdict === 'invalid' && findings.length > 0 && findings.every(isKnown);
+}
+
+/** Why this result keeps a run from passing, although it is no violation. */
+export function whyUndecided(result: CheckerResult): string | undefined {
+  if (result.verdict === 'unknown') return result.reason ?? 'no reason given';
+  return hasOnlyKnown(result) ? result.undecided : undefined;
 }

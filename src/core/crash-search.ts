@@ -1,8 +1,38 @@
 /** The result of `faultline crash`. A point is the moment before one file operation, or the end of the workload. */
 import type { Goal } from './goal.ts';
+import type { FindingClass } from './known.ts';
 
 export const crashKinds = ['kill', 'power-cut', 'io-error'] as const;
 export type CrashKind = (typeof crashKinds)[number];
+
+/** The causes that a search tells apart. The rule of a finding is made of its name, so names must not change. */
+export const crashAnomalies = [
+  'file rewritten in place',
+  'interrupted write',
+  'non-atomic creation',
+  'non-atomic update',
+  'early acknowledgement',
+  'missing msync',
+  'missing fsync',
+  'missing directory sync',
+  'torn write',
+  'zeros after append',
+  'reordered writes',
+  'unhandled I/O error',
+] as const;
+
+export function ruleOfCrashAnomaly(anomaly: string): string {
+  return anomaly.toLowerCase().replace('/', '').replaceAll(' ', '-');
+}
+
+/** A kill that no real kill has confirmed is no violation, and neither is a known finding. */
+export function isCrashViolation({ isConfirmed, knownReason }: CrashFinding): boolean {
+  return isConfirmed !== false && knownReason === undefined;
+}
+
+export function classOfCrash({ rule, anomaly }: CrashFinding): FindingClass {
+  return { checker: 'crash-points', rule, anomaly };
+}
 
 export interface CrashResult {
   /** File operations in the record. */
@@ -13,6 +43,8 @@ export interface CrashResult {
   readonly coveredByKind: Readonly<Partial<Record<CrashKind, number>>>;
   /** Different states that were checked. */
   readonly states: number;
+  /** Ranges of the points at which a check failed, with both ends. A cause is not tried again once it is found. */
+  readonly failingPoints?: readonly (readonly [number, number])[];
   readonly findings: readonly CrashFinding[];
   /** What the search had to show, with the evidence. Absent in searches of earlier releases. */
   readonly goals?: readonly Goal[];
@@ -43,6 +75,10 @@ export interface CrashFinding {
   readonly models?: Readonly<Record<string, boolean>>;
   /** For a kill: whether the check also failed after the program was really killed there. Otherwise the finding is no violation. */
   readonly isConfirmed?: boolean;
+  /** The reason of the entry of `--known` that accepts it. */
+  readonly knownReason?: string;
+  /** The first few files that the crash has left, each with its size. */
+  readonly files?: readonly string[];
   /** How the check ended, and what it printed. */
   readonly ending: string;
   readonly output: readonly string[];

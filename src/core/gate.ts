@@ -145,6 +145,11 @@ export type GateLimitName =
   | 'baseline-ok'
   | 'baseline-availability';
 
+/** Whether the limit is measured over all runs of an entry, and not in each. */
+export function isOverAllRuns(limit: GateLimitName): boolean {
+  return /^(?:baseline|expected|coverage)-/.test(limit);
+}
+
 /**
  * `unmeasured`: there was nothing to measure, so nothing is proven. `deferred`: other shards have the remaining runs, and `faultline merge`
  * decides.

@@ -45,6 +45,7 @@ export * from './host.ts';
 export * from './integers.ts';
 export * from './invariants.ts';
 export * from './json.ts';
+export * from './known.ts';
 export * from './link-effects.ts';
 export * from './links.ts';
 export * from './operation.ts';

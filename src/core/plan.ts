@@ -3,6 +3,7 @@ import type { FaultStep } from './fault.ts';
 import { type FaultSpec, randomFaults } from './faults/kinds.ts';
 import type { InvariantPlan } from './invariants.ts';
 import type { JsonObject } from './json.ts';
+import type { KnownFinding } from './known.ts';
 import type { Link } from './links.ts';
 import type { NodeId, Operation } from './operation.ts';
 import type { QueuePromises } from './queue-promises.ts';
@@ -43,6 +44,8 @@ export interface Plan {
   readonly hasControls?: true;
   /** The result of `shrink`. If it has a script, the load outlasts `safetyMs` until all of it is sent. Absent in plans of earlier releases. */
   readonly isShrunk?: true;
+  /** The findings that are no violation of this run. */
+  readonly known?: readonly KnownFinding[];
   /** By name. `vacuity` is always checked in addition. */
   readonly checkers: readonly string[];
   readonly limits: LimitsPlan;

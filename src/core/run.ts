@@ -5,6 +5,7 @@ import type { FailedNode } from './failed-node.ts';
 import type { FaultReport } from './fault.ts';
 import type { GatedEntry, GateResult, RunFigures } from './gate.ts';
 import type { Goal } from './goal.ts';
+import type { CampaignFinding, DistinctFinding, KnownFinding } from './known.ts';
 import type { Ms } from './time.ts';
 import type { WorldName } from './worlds.ts';
 
@@ -49,6 +50,10 @@ export interface RunSummary {
     readonly rank?: number;
     readonly advice?: Advice;
   };
+  /** One for each class of findings that count or are known, the worst first. Absent if there are none, and in runs of earlier releases. */
+  readonly findings?: readonly DistinctFinding[];
+  /** The entries of `known` that matched nothing. */
+  readonly unmatched?: readonly KnownFinding[];
   /** Measurements for gates. Absent if the run did not come to its end; `sim` stores them only for a suite with a gate. */
   readonly figures?: RunFigures;
   /** For each `sometimes` assertion that the system declares or a node wrote: whether it was reached. Absent if there are none. */
@@ -84,6 +89,8 @@ export interface RunVerdict extends RunSummary {
   readonly code?: string;
   /** Absent unless a run on real processes was starved. */
   readonly starvation?: Starvation;
+  /** The limits of the suite's gate that do not hold because of this run alone. */
+  readonly missedLimits?: readonly GateResult[];
 }
 
 /** How the machine kept a run from working. A part of the run has a clause if it was starved. */
@@ -107,6 +114,12 @@ export interface CampaignSummary {
   /** Of very many merged runs, only the first of each result are listed. Then `counts` has the number of all runs by outcome. */
   readonly runs: readonly RunSummary[];
   readonly counts?: Readonly<Record<Outcome | 'expected', number>>;
+  /** One for each class of findings in all runs, with those that are known or expected. Absent if there are none. */
+  readonly findings?: readonly CampaignFinding[];
+  /** The entries of `known` that matched nothing in any run. */
+  readonly unmatched?: readonly KnownFinding[];
+  /** For a pass: what no run has tested. */
+  readonly notTested?: string;
   /** For merged shards: the commands that run what is missing. */
   readonly rerun?: readonly string[];
   /** For a suite: each limit, with the measured and the allowed value. */

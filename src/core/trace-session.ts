@@ -32,6 +32,7 @@ export function referTo({ node, boot, seq, at }: TraceEvent): TraceReference {
 /** Adds the verdict. A finding outranks `unknownBecause`. */
 export function withVerdict(result: Omit<CheckerResult, 'verdict' | 'reason'>, unknownBecause: string | undefined): CheckerResult {
   const [first] = result.findings;
-  if (first !== undefined) return { verdict: 'invalid', reason: first.message, ...result };
+  const undecided = unknownBecause !== undefined && { undecided: unknownBecause };
+  if (first !== undefined) return { verdict: 'invalid', reason: first.message, ...result, ...undecided };
   return unknownBecause === undefined ? { verdict: 'valid', ...result } : { verdict: 'unknown', reason: unknownBecause, ...result };
 }

@@ -1,11 +1,11 @@
-/** The names of causes, and the words for what a crash has lost. The rule of a finding is made of its name, so names must not change. */
-import { describeOperation } from '../core/index.ts';
+/** The names of causes, and the words for what a crash has lost. */
+import { type crashAnomalies, describeOperation } from '../core/index.ts';
 import { formatCount } from '../report/index.ts';
 import type { CrashRecord, Loss } from './record.ts';
 import type { UnsyncedSteps } from './smallest-loss.ts';
 
 /** Each cause, and what usually fixes it. */
-export const fixes = {
+export const fixes: Readonly<Record<Anomaly, string>> = {
   'file rewritten in place': 'Write a new file, fsync it, rename it over the old one, and fsync the directory.',
   'interrupted write': 'Give each record a length and a checksum, and let the recovery drop an incomplete last one.',
   'non-atomic creation':
@@ -19,9 +19,9 @@ export const fixes = {
   'zeros after append': 'Let the recovery treat zeros at the end of the file like an incomplete record. A checksum shows both.',
   'reordered writes': 'Call fsync between the two writes, or let a checksum in the later one cover the earlier one.',
   'unhandled I/O error': 'Check the result of each write and sync, and stop after a failed sync: a repeated one succeeds without the data.',
-} as const;
+};
 
-export type Anomaly = keyof typeof fixes;
+export type Anomaly = (typeof crashAnomalies)[number];
 
 /** The check fails at this point because of a line that the workload has just printed. */
 export function nameEarlyLine(record: CrashRecord, point: number, isPowerCut: boolean): Anomaly {

@@ -3,7 +3,18 @@ import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join, relative } from 'node:path';
 import * as z from 'zod';
-import { badInput, brief, type CrashFinding, capitalize, defined, describeOperation, orUndefined, parseJson } from '../core/index.ts';
+import {
+  badInput,
+  brief,
+  type CrashFinding,
+  capitalize,
+  defined,
+  describeOperation,
+  orUndefined,
+  parseJson,
+  plural,
+  ruleOfCrashAnomaly,
+} from '../core/index.ts';
 import { quote } from '../report/index.ts';
 import { runFiles } from '../store/index.ts';
 import { parsePlan, readInputFile } from '../suite/index.ts';
@@ -18,6 +29,7 @@ import { type CheckResult, excerptOf, Trials } from './trials.ts';
 const SHOWN_BEFORE = 5;
 const SHOWN_AFTER = 3;
 const SHOWN_LOST = 4;
+const FILES_SHOWN_MAX = 30;
 const WHY_CHARS_MAX = 100;
 const LINE_CHARS_MAX = 300;
 
@@ -65,7 +77,8 @@ export function keepFinding(folder: string, spec: ProgramSpec, checker: StateChe
   const error = brief(shortened(why.trim()), WHY_CHARS_MAX);
   const lastLine = trials.program.lastLineOf(Buffer.from(state.lines).toString().split('\n').filter(Boolean));
   return {
-    rule: anomaly.toLowerCase().replace('/', '').replaceAll(' ', '-'),
+    rule: ruleOfCrashAnomaly(anomaly),
+    files: describeFiles(join(folder, 'data')),
     ...{ anomaly, kind, point, loss, folder },
     headline:
       isConfirmed === false
@@ -84,6 +97,19 @@ export function keepFinding(folder: string, spec: ProgramSpec, checker: StateChe
     ...(run && { report: join(folder, 'run', runFiles.report) }),
     reproduce: `npx faultline crash ${quote(relative('', folder))}`,
   };
+}
+
+function describeFiles(folder: string): string[] {
+  const all = filesIn(folder, '');
+  return all.length <= FILES_SHOWN_MAX ? all : [...all.slice(0, FILES_SHOWN_MAX), `and ${all.length - FILES_SHOWN_MAX} more`];
+}
+
+/** Follows no symbolic link. */
+function filesIn(root: string, path: string): string[] {
+  const stats = orUndefined(() => fs.lstatSync(join(root, path)));
+  if (stats?.isDirectory() === false) return [`${shortened(path)} (${plural(stats.size, 'byte')})`];
+  const names = orUndefined(() => fs.readdirSync(join(root, path)));
+  return names?.sort().flatMap((name) => filesIn(root, join(path, name))) ?? [`${path} (unreadable)`];
 }
 
 /** Removes the path of the data folder, and cuts long hashes. */

@@ -8,10 +8,16 @@ import {
   type CrashFinding,
   type CrashKind,
   type CrashResult,
+  classOfCrash,
+  consecutiveRanges,
+  defined,
   type Goal,
   getOrInsert,
+  isCrashViolation,
+  type KnownFinding,
   type Ms,
   mapValues,
+  matchesKnown,
   messageOf,
   type Shard,
 } from '../core/index.ts';
@@ -52,6 +58,7 @@ export interface SearchOptions {
   readonly limitMs: Ms | undefined;
   readonly jobs: number | 'max' | 'auto';
   readonly shard: Shard | undefined;
+  readonly known?: readonly KnownFinding[];
   /** Gets the folders of the findings. */
   readonly folder: string;
   /** A temporary folder, which the caller removes. */
@@ -100,7 +107,7 @@ export async function searchCrashes(options: SearchOptions): Promise<CrashResult
   } catch (error) {
     const result = search?.result() ?? { ...nothingTried, doubts: [] };
     // A finding counts, however the search has ended.
-    if (!(error instanceof Interrupted) && result.findings.every(({ isConfirmed }) => isConfirmed === false)) throw error;
+    if (!(error instanceof Interrupted) && !result.findings.some(isCrashViolation)) throw error;
     const doubt = error instanceof Interrupted ? 'The search was interrupted.' : `The search ended early: ${messageOf(error)}`;
     return { ...result, doubts: [doubt, ...result.doubts] };
   } finally {
@@ -123,6 +130,7 @@ class Search {
   readonly #hangs = new Map<number, number>();
   #queue: Task[] = [];
   readonly #findings: CrashFinding[] = [];
+  readonly #failingPoints = new Set<number>();
   readonly #workloadGoals: Goal[];
   #controlGoals: readonly Goal[] = [];
   /** How many real kills have struck a running workload. Undefined if the search needs none. */
@@ -146,10 +154,13 @@ class Search {
     if (kinds.includes('kill') && index === 1 && writesMapping) this.#realKillCount = 0;
     this.#causes = new Causes({
       ...{ checker: this.#checker, kinds, workloadLimitMs: this.#workloadLimitMs },
-      isOver: () => performance.now() > this.#endMs && this.#findings.some(({ isConfirmed }) => isConfirmed !== false),
+      isOver: () => performance.now() > this.#endMs && this.#findings.some(isCrashViolation),
       found: (example) => {
         if (this.#crossings.excuse(example)) return;
-        const finding = keepFinding(join(options.folder, `finding-${this.#findings.length + 1}`), options.program, this.#checker, example);
+        const kept = keepFinding(join(options.folder, `finding-${this.#findings.length + 1}`), options.program, this.#checker, example);
+        const entry = options.known?.find((each) => kept.isConfirmed !== false && matchesKnown(each, classOfCrash(kept)));
+        const finding = { ...kept, ...defined({ knownReason: entry?.reason }) };
+        if (example.record === undefined) this.#failingPoints.add(finding.point);
         this.#findings.push(finding);
         options.found(finding);
       },
@@ -199,7 +210,8 @@ class Search {
     const ofMapping = this.#realKillCount === undefined ? [] : [mappingGoal(this.#realKillCount)];
     if (this.#covered.has('power-cut') && record.hasWriteBackFrom(0)) ofMapping.push(writeBackGoal);
     const goals = [...this.#workloadGoals, ...this.#controlGoals, ...(Number.isFinite(this.#endMs) ? [...ofPoints, ...ofMapping] : [])];
-    return { ...this.#progress(), goals: [...this.#crossings.goals(), ...goals] };
+    const failingPoints = consecutiveRanges([...this.#failingPoints].sort((a, b) => a - b));
+    return { ...this.#progress(), ...(this.#findings.length > 0 && { failingPoints }), goals: [...this.#crossings.goals(), ...goals] };
   }
 
   #progress(): CrashResult {
@@ -251,7 +263,9 @@ class Search {
     const isFurtherHang = isTimeout && getOrInsert(this.#hangs, this.#stepAt(point), () => point) !== point;
     if (isFurtherHang && this.#postpone(task)) return false;
     // The explanation may have raised the time limit, within which the check now passes.
-    return (await this.#causes.explain(crash)) || (await this.#checker.check(crash)).verdict === 'valid';
+    const isExplained = await this.#causes.explain(crash);
+    if (isExplained && (await this.#checker.fails(crash))) this.#failingPoints.add(point);
+    return isExplained || (await this.#checker.check(crash)).verdict === 'valid';
   }
 
   /** A step of the workload is known by the number of bytes printed before it. */

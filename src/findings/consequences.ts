@@ -1,5 +1,5 @@
 /** Two questions that a reader has about a violation: what clients lost, and which node did it. */
-import type { Finding, RunVerdict } from '../core/index.ts';
+import { type Finding, isKnown, type RunVerdict } from '../core/index.ts';
 import { crash } from './kinds/crash.ts';
 import { askKind } from './kinds/index.ts';
 import { readAs } from './kinds/kind.ts';
@@ -12,7 +12,7 @@ import { leadingFinding } from './rank.ts';
  */
 export function describeClientLoss({ results, ops }: Pick<RunVerdict, 'results' | 'ops'>): string | undefined {
   const found = Object.values(results).flatMap(({ verdict, findings }) => (verdict === 'invalid' ? findings : []));
-  const lostCount = found.filter((finding) => anomalyKindOf(finding) === 'lost-write').length;
+  const lostCount = found.filter((finding) => anomalyKindOf(finding) === 'lost-write' && !isKnown(finding)).length;
   // Each finding is about one key, which may have lost several writes.
   if (lostCount > 1) return `At least ${lostCount} acknowledged writes are gone.`;
   const leading = leadingFinding(results)?.finding;

@@ -1,5 +1,5 @@
 /** The order of findings: within one checker when the verdict is built, and across checkers in every output. */
-import type { CheckerResult, Finding } from '../core/index.ts';
+import { type CheckerResult, type Finding, isKnown } from '../core/index.ts';
 import { askKind } from './kinds/index.ts';
 import { RANKS_OF_KINDS } from './kinds/kind.ts';
 import { nodeOf, wrongAnswerOf } from './kinds/linearizability.ts';
@@ -32,7 +32,7 @@ export function findingsInOrder(results: Results): ReportedFinding[] {
     .flatMap(([checker, { verdict, findings }]) =>
       findings.map((finding) => ({
         found: { checker, finding },
-        proves: verdict === 'invalid' ? 0 : 1,
+        proves: verdict === 'invalid' && !isKnown(finding) ? 0 : 1,
         follows: Number(checker !== 'crashes' && mayFollow(finding, crashedAt)),
         weight: weightOf(finding),
       })),
@@ -46,7 +46,9 @@ export function findingsInOrder(results: Results): ReportedFinding[] {
 
 /** The index in the history at which the first node crashed; undefined if none did. */
 function firstCrash({ crashes }: Results): number | undefined {
-  const events = (crashes?.findings ?? []).flatMap(({ evidence }) => (typeof evidence?.['event'] === 'number' ? [evidence['event']] : []));
+  const events = (crashes?.findings ?? [])
+    .filter((finding) => !isKnown(finding))
+    .flatMap(({ evidence }) => (typeof evidence?.['event'] === 'number' ? [evidence['event']] : []));
   return events.length === 0 ? undefined : Math.min(...events);
 }
 
@@ -67,7 +69,7 @@ function isLiveness({ checker }: ReportedFinding): boolean {
 /** The finding that describes a violation; undefined if the checkers that found the violation reported no finding. */
 export function leadingFinding(results: Results): ReportedFinding | undefined {
   const [first] = findingsInOrder(Object.fromEntries(Object.entries(results).filter(([, { verdict }]) => verdict === 'invalid')));
-  return first;
+  return first === undefined || isKnown(first.finding) ? undefined : first;
 }
 
 /**

@@ -11,6 +11,9 @@ import {
   failedNodeLines,
   groupBy,
   nameLimit,
+  type Overview,
+  overviewOfRun,
+  overviewRows,
   readable,
   stateOfRun,
 } from './words/index.ts';
@@ -20,7 +23,7 @@ const TEXT_CHARS_MAX = 20_000;
 
 /**
  * A violation is a failure; a broken or inconclusive run is an error. A violation that the suite expects passes, and its properties record
- * this. If the campaign did not pass, at least one test case did not pass either.
+ * this. If the campaign did not pass, at least one test case did not pass either. The output of the first suite has the campaign's overview.
  */
 export function renderJunit(document: CampaignDocument): string {
   const { summary, suite, startedAt } = document;
@@ -31,12 +34,17 @@ export function renderJunit(document: CampaignDocument): string {
   if (summary.gate !== undefined) suites.push({ name: 'gate', cases: summary.gate.map(caseOfLimit) });
   const bad = suites.some(({ cases }) => cases.some(({ kind }) => kind === 'failure' || kind === 'error'));
   if (summary.exitCode !== 0 && !bad) suites.push({ name: suite, cases: [caseOfCampaign(document)] });
-  const elements = suites.map((each, id) => elementOf(each, id, startedAt));
+  const elements = suites.map((each, id) => elementOf(each, id, startedAt, id === 0 ? overviewTexts(summary) : []));
   return renderXml({
     name: 'testsuites',
     attributes: { name: suite, ...counts(suites.flatMap(({ cases }) => cases)) },
     children: elements,
   });
+}
+
+function overviewTexts(overview: Overview, shownHeadline?: string): string[] {
+  const rows = overviewRows(overview, ({ headline }) => headline === shownHeadline);
+  return rows.flatMap(({ label, lines }) => lines.map((line) => `${label}: ${line}`));
 }
 
 interface Suite {
@@ -85,6 +93,7 @@ function caseOfRun({ run, name }: { readonly run: RunSummary; readonly name: str
     text: [
       why,
       ...failedNodeLines(run),
+      ...overviewTexts(overviewOfRun(run), run.headline),
       '',
       `again: ${run.reproduce}`,
       ...(run.dir === undefined || run.noReport === true ? [] : [`report: ${run.dir}/report.html`]),
@@ -97,6 +106,7 @@ function caseOfRun({ run, name }: { readonly run: RunSummary; readonly name: str
     case 'violation':
       return { ...base, kind: 'failure' };
     case 'inconclusive':
+      if (campaign.outcome === 'pass') return { ...base, kind: 'skipped' };
       // Among many seeds a few may prove nothing; these are skipped, unless the whole campaign is inconclusive.
       return { ...base, kind: run.vacuous === true && campaign.outcome !== 'inconclusive' ? 'skipped' : 'error' };
     case 'broken':
@@ -138,13 +148,13 @@ function caseOfCampaign(document: CampaignDocument): Case {
   };
 }
 
-function elementOf({ name, cases }: Suite, id: number, startedAt: Date): Element {
+function elementOf({ name, cases }: Suite, id: number, startedAt: Date, output: readonly string[]): Element {
   // The common schema allows neither milliseconds nor a time zone.
   const timestamp = startedAt.toISOString().slice(0, 19);
   return {
     name: 'testsuite',
     attributes: { id, name, timestamp, ...counts(cases) },
-    children: cases.map(elementOfCase),
+    children: [...cases.map(elementOfCase), ...(output.length === 0 ? [] : [{ name: 'system-out', text: output.join('\n') }])],
   };
 }
 

@@ -14,7 +14,9 @@ import {
   formatDuration,
   nameLimit,
   nameRun,
+  type OverviewRow,
   outcomeTitle,
+  overviewRows,
   plural,
   type RunState,
   readable,
@@ -51,6 +53,7 @@ export function renderMarkdown(document: CampaignDocument): string {
     ...(error === undefined || runs.length > 0
       ? []
       : [codeBlock([...(error.at === undefined ? [] : [error.at]), error.message].join('\n'))]),
+    ...overviewRows(summary).flatMap(overviewSection),
     ...(gate === undefined ? [] : ['### Gate', gateTable(gate)]),
     ...(sometimes === undefined ? [] : ['### Sometimes assertions', escapeMarkdown(describeSometimes(sometimes))]),
     ...(runs.length === 0 ? [] : [`### ${plural(sumOfCounts(counts), 'run')}`, runTable(runs, repeatOf, sumOfCounts(counts))]),
@@ -58,6 +61,12 @@ export function renderMarkdown(document: CampaignDocument): string {
     ...(badCount > DETAILS_MAX ? [`${formatCount(badCount - DETAILS_MAX)} more runs did not pass.`] : []),
   ];
   return `${parts.join('\n\n')}\n`;
+}
+
+function overviewSection({ label, lines }: OverviewRow): string[] {
+  if (label === 'to accept')
+    return [`**${label}**, with a reason:`, codeBlock(['known:', ...lines.map((line) => `  - ${line}`)].join('\n'))];
+  return [`**${label}**`, lines.map((line) => `- ${escapeMarkdown(line)}`).join('\n')];
 }
 
 function gateTable(gate: readonly GateResult[]): string {

@@ -28,7 +28,6 @@ import {
   possibleFaults,
   publicEnvOf,
   type ResolvedSystem,
-  type RunSummary,
   type RunVerdict,
   roundMs,
   type Span,
@@ -61,6 +60,7 @@ import { RunSystem } from './phases/run-system.ts';
 import { reservedWords } from './record/reserved-words.ts';
 import { RunRecord } from './record/run-record.ts';
 import { type NodeEnvironment, Secrets } from './record/secrets.ts';
+import type { AskGate } from './record/verdict.ts';
 
 /** A connection to a Unix socket shows only while it is open, so the run looks this often. A look at TCP's table takes much longer. */
 const LOOK_GAP_MS = 100;
@@ -88,8 +88,8 @@ export interface LocalRunOptions {
   readonly environment?: NodeEnvironment;
   /** Keeps the cluster running after the final reads, until the returned promise settles. */
   readonly keepRunning?: (cluster: LocalCluster) => Promise<void>;
-  /** Whether the suite expects the violation of this run. Called when the run has been checked. */
-  readonly isExpected?: (run: RunSummary) => boolean;
+  /** Called when the run has been checked. */
+  readonly askGate?: AskGate;
   /** For a run before or after a crash of all nodes: its cluster, its phases, and a receiver of its history. */
   readonly kept?: KeptCluster;
   /** One of many short runs: it reads neither the system's version nor its stored logs, and stores no verdict or report if it passes. */
@@ -209,7 +209,7 @@ class LocalRun {
       ...this.#exhaustion.judge(this.#faultCheck?.judge(checked, history) ?? checked, history),
       durationMs: Math.round(performance.now() - this.#wallStart),
       reproduce: this.#options.reproduce(this.#writer.dir),
-      isExpected: this.#options.isExpected,
+      askGate: this.#options.askGate,
       isBrief: this.#options.isBrief,
       ...defined({ cpu: this.#cpu, starvation, systemVersion, images: cluster?.images(), restarts: cluster?.restarts() }),
     });
@@ -240,6 +240,7 @@ class LocalRun {
       counts: record.counts,
       decisions: this.#decisions,
       violationFound: () => this.#findings > 0,
+      acceptsFailure: record.acceptsFailure.bind(record),
       hold: (release) => {
         if (keepRunning === undefined) release();
         else keepRunning(cluster).then(release, release);

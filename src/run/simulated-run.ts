@@ -12,7 +12,6 @@ import {
   type NodeObservation,
   type Plan,
   publicEnvOf,
-  type RunSummary,
   type RunVerdict,
   runsPrograms,
   type TraceItem,
@@ -30,6 +29,7 @@ import { servicesInSimulation } from './plan/systems.ts';
 import { reservedWords } from './record/reserved-words.ts';
 import { RunRecord } from './record/run-record.ts';
 import { Secrets } from './record/secrets.ts';
+import type { AskGate } from './record/verdict.ts';
 
 export interface SimulatedRunOptions {
   readonly expansion: Expansion;
@@ -47,8 +47,8 @@ export interface SimulatedRunOptions {
   readonly onObservation?: (observation: NodeObservation) => void;
   /** Added to the notes of the verdict; may have several lines. */
   readonly note?: string;
-  /** Whether the suite expects the violation of this run. Called when the run has been checked. */
-  readonly isExpected?: (run: RunSummary) => boolean;
+  /** Called when the run has been checked. */
+  readonly askGate?: AskGate;
   /** Receives the warnings of the system's client, when the run has ended. */
   readonly warn?: (message: string) => void;
   /** Ends the run in good order at the first certain finding. */
@@ -132,7 +132,7 @@ class Simulation {
 
   run(): SimulatedRun {
     const writer = this.#writer;
-    const { onEvent, note, isExpected, reproduce } = this.#options;
+    const { onEvent, note, askGate, reproduce } = this.#options;
     const line = (text: string): void => {
       writer?.event(text);
       onEvent?.(text);
@@ -162,7 +162,7 @@ class Simulation {
       wallMs: Math.round(performance.now() - this.#wallStart),
       digest: cluster.journal.digest(),
       reproduce: reproduce(writer?.dir),
-      isExpected,
+      askGate,
     });
     return {
       verdict,
@@ -199,6 +199,7 @@ class Simulation {
       counts: record.counts,
       decisions: this.#decisions,
       violationFound: () => this.#findingCount > 0,
+      acceptsFailure: record.acceptsFailure.bind(record),
       hold: (release) => release(),
     };
     const begun = (phases: RunPhases): void => {

@@ -11,7 +11,14 @@ const text = z.string();
 const number = z.number();
 const outcome = text.refine(isOutcome);
 
+const finding = z.object({ checker: text, rule: text, headline: text, anomaly: text.optional() });
+const overview = {
+  findings: z.array(finding).optional(),
+  unmatched: z.array(z.record(text, text)).optional(),
+};
+
 const run = z.object({
+  ...overview,
   seed: number,
   outcome,
   reproduce: text,
@@ -30,6 +37,8 @@ const run = z.object({
 });
 
 const summary = z.object({
+  ...overview,
+  notTested: text.optional(),
   outcome,
   runs: z.array(run),
   reasons: z.array(text).optional(),

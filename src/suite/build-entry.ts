@@ -96,7 +96,7 @@ export function buildEntry(expanded: ExpandedEntry, file: string, builtIn: Known
     repeat: entry.repeat ?? 1,
     ...converted('expect', entry.expect, (expect) => buildExpectation(expect, pathOf('expect'), known, problems)),
     ...(entry.gate === undefined ? {} : { gate: buildGate(expanded, file, problems) }),
-    ...defined({ place: expanded.place }),
+    ...defined({ place: expanded.place, known: entry.expect === undefined ? entry.known : undefined }),
     ...openOf(entry),
   };
 }
@@ -487,8 +487,8 @@ function listEntries(file: SuiteFile, problems: Problem[]): Listed[] {
   if (plans !== undefined && !describesRuns) return [];
   if (entries === undefined) return [{ entry: own, path: [], name }];
   for (const key of entryKeys()) {
-    // A gate at the top applies to the whole suite.
-    if (key === 'gate' || !Object.hasOwn(own, key)) continue;
+    // A gate and known findings at the top apply to the whole suite.
+    if (key === 'gate' || key === 'known' || !Object.hasOwn(own, key)) continue;
     const message = `misplaced key "${key}" beside \`entries\`; put it into \`defaults\`, or into an entry`;
     problems.push({ code: 'unknown-key', path: [key], at: 'key', message });
   }
@@ -515,7 +515,16 @@ function merge(file: SuiteFile, entry: FileEntry, path: Path, name: string): Mer
     ...(gates.find(([each]) => each !== undefined && Object.hasOwn(each, field[0] ?? ''))?.[1] ?? [...path, 'gate']),
     ...field,
   ];
-  return { name, entry: { ...merged, ...(Object.keys(gate).length === 0 ? {} : { gate }) }, path, pathOf, gatePathOf, matrix };
+  // In a suite without entries, the list at the top is the entry's own.
+  const known = [...new Set([entry.known, file.defaults?.known, file.known])].flatMap((list) => list ?? []);
+  return {
+    name,
+    entry: { ...merged, ...(known.length > 0 && { known }), ...(Object.keys(gate).length === 0 ? {} : { gate }) },
+    path,
+    pathOf,
+    gatePathOf,
+    matrix,
+  };
 }
 
 function multiply({ matrix, ...base }: Merged, problems: Problem[]): ExpandedEntry[] {

@@ -7,6 +7,7 @@
 export { reservedNames } from './check-steps.ts';
 export { isPlanFile, nestingProblem, readInputFile, readInputText } from './input-file.ts';
 export { problemsOf } from './issues.ts';
+export { readKnownFindings } from './known-findings.ts';
 export { loadSuite, modulesOfSuite, parseSuite, suiteFaultError, systemsOfSuite } from './load-suite.ts';
 export { parseFault, parsePlan, planFaultError } from './parse-plan.ts';
 export { findPlanFiles, namesPlans } from './plan-files.ts';
@@ -24,7 +25,7 @@ export {
   throwProblems,
   type YamlDialect,
 } from './problems.ts';
-export type { KnownModule, KnownNames, Suite, SuiteEntry, SuitePlans } from './suite.ts';
+export type { FindingNames, KnownModule, KnownNames, Suite, SuiteEntry, SuitePlans } from './suite.ts';
 export { suiteJsonSchema } from './suite-schema.ts';
 export { isLikePath, isModulePath, moduleFrom } from './system-module.ts';
 export {

@@ -3,6 +3,7 @@ import { buildEntry, buildPlans, expandEntries, filePathOf } from './build-entry
 import { upgradeSuite } from './deprecated.ts';
 import { nestingProblem, readInputFile } from './input-file.ts';
 import { problemsOf } from './issues.ts';
+import { knownProblemsOfSuite } from './known-findings.ts';
 import {
   errorOf,
   type FaultProblem,
@@ -58,7 +59,7 @@ export function parseSuite(text: string, file: string, known: KnownNames): Suite
   const document = openSuite(text, file);
   const suite = validate(document, file, known);
   const { entries, problems } = expandEntries(suite);
-  const found: Problem[] = [...problems];
+  const found: Problem[] = [...problems, ...knownProblemsOfSuite(suite, known.findingNames)];
   const built = entries.map((entry) => buildEntry(entry, file, known, found));
   const plans = buildPlans(suite, file, found);
   throwProblems(placeProblems(found, 'suite', document.placeOf));

@@ -43,7 +43,7 @@ import {
   type SourceDocument,
   show,
 } from './problems.ts';
-import { driftPpm, expectedPlanName, type FieldSchemas, jsonObject, stepUnion } from './shared-schema.ts';
+import { driftPpm, expectedPlanName, type FieldSchemas, jsonObject, knownSchema, stepUnion } from './shared-schema.ts';
 import { type KnownNames, knownBeside } from './suite.ts';
 import type { Same } from './suite-schema.ts';
 import { coreSchema, maxConcurrency, maxNodeCount, scriptSchema, simulationSchema } from './suite-schema.ts';
@@ -296,6 +296,7 @@ const plan = z.strictObject({
   hasControls: z.exactOptional(z.literal(true)),
   isShrunk: z.exactOptional(z.literal(true)),
   hasGoals: z.exactOptional(z.literal(true)),
+  known: z.exactOptional(knownSchema),
   checkers: z.array(name),
   limits: z.strictObject({
     minOkDuringFaults: z.int().min(0),

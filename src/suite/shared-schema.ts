@@ -1,7 +1,8 @@
 import * as z from 'zod';
-import {
+import { type KnownFinding,
   type FaultField,
   faultKinds,
+  findingClassFields,
   type Json,
   type JsonObject,
   type LinkEnd,
@@ -245,3 +246,20 @@ function share(about: string): z.ZodType<Share> {
     })
     .describe(about);
 }
+
+const knownName = (description: string) => z.exactOptional(z.string().min(1).describe(description));
+
+export const knownEntrySchema: z.ZodType<KnownFinding> = z
+  .strictObject({
+    checker: knownName('The checker that reports it'),
+    rule: knownName('The rule that it breaks, like effect-repeated'),
+    invariant: knownName('The name of the invariant or assertion'),
+    anomaly: knownName('The name with which its headline begins, like lost write'),
+    service: knownName('The service that crashed, stopped working or broke the rule'),
+    reason: z.string().regex(/\S/, { error: 'expected the reason why this finding is accepted' }).describe('Why it is accepted'),
+  })
+  .refine((entry) => findingClassFields.some((field) => entry[field] !== undefined), {
+    error: `expected at least one of ${findingClassFields.join(', ')}, since an entry without any would accept every finding`,
+  });
+
+export const knownSchema: z.ZodType<readonly KnownFinding[]> = z.array(knownEntrySchema).describe('Findings that are printed with their reason, and do not fail the gate');

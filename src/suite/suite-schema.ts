@@ -10,7 +10,17 @@ import {
   type SimulationPlan,
 } from '../core/index.ts';
 import type { Path } from './problems.ts';
-import { driftPpm, duration, expectedPlanName, expectSchema, gateSchema, jsonObject, jsonValue, stepSchema } from './shared-schema.ts';
+import {
+  driftPpm,
+  duration,
+  expectedPlanName,
+  expectSchema,
+  gateSchema,
+  jsonObject,
+  jsonValue,
+  knownSchema,
+  stepSchema,
+} from './shared-schema.ts';
 import type { FileKnobs, FileNemesis, SuiteFile } from './suite.ts';
 import { expectedSeeds, maxRepeat } from './values.ts';
 
@@ -145,6 +155,7 @@ function buildSuiteSchema(systemFaults: readonly string[]) {
     repeat: z.exactOptional(z.int().min(1).max(maxRepeat).describe('Number of runs of each seed; default 1')),
     expect: z.exactOptional(expectSchema),
     gate: z.exactOptional(gate),
+    known: z.exactOptional(knownSchema),
   };
   const entry = z.strictObject(entryShape).meta({ id: 'entry' });
   return z.strictObject({

@@ -3,8 +3,10 @@ import type {
   Expectation,
   FaultKind,
   FaultStep,
+  FindingClassField,
   GateLimits,
   JsonObject,
+  KnownFinding,
   LimitsPlan,
   LoadPlan,
   MatrixPlace,
@@ -58,6 +60,7 @@ export interface SuiteEntry {
   readonly expect?: Expectation;
   /** Further limits besides "no violation". */
   readonly gate?: GateLimits;
+  readonly known?: readonly KnownFinding[];
   /** The entry's position in the `matrix` that created it. */
   readonly place?: MatrixPlace;
   /** Required settings that the file leaves out: they have a default value, and the simulated world may draw another one. */
@@ -99,7 +102,12 @@ export interface KnownNames {
   roles?(system: string): readonly string[];
   /** The results of loading the modules that `system` names, by `from`. If absent, a suite cannot name modules. */
   readonly modules?: ReadonlyMap<string, KnownModule>;
+  /** Absent: the names in `known` are not checked. */
+  readonly findingNames?: FindingNames;
 }
+
+/** The possible values of a field in an entry of `known` that names this checker, anomalies in lower case. Undefined: any. */
+export type FindingNames = (field: FindingClassField, checker: string | undefined) => readonly string[] | undefined;
 
 /** A user's own system and the names that it adds, or the problem why it could not be loaded. */
 export type KnownModule =
@@ -150,6 +158,8 @@ export interface FileEntry extends FileKnobs {
   readonly repeat?: number;
   readonly expect?: FileExpectation;
   readonly gate?: FileGate;
+  /** The lists of the entry, of `defaults` and at the top all apply. */
+  readonly known?: readonly KnownFinding[];
 }
 
 /** `violation`, or `{ violation: linearizability }` for a violation that certain checkers must find. */

@@ -3,15 +3,18 @@ import {
   badInput,
   type CampaignSummary,
   defined,
+  describeUntested,
   type Expectation,
   exitCodes,
   type GatedEntry,
   type GateResult,
   type Goal,
+  isOverAllRuns,
   type Outcome,
   openGoals,
   orUndefined,
   type RunSummary,
+  type RunVerdict,
   SometimesCounts,
   type WorldName,
   withGate,
@@ -21,6 +24,7 @@ import { describeGate, plural } from '../../report/index.ts';
 import { isPartOf, whyPartial } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { type BaselineEntries, baselineOf, readBaseline, writeBaseline } from './baseline.ts';
+import { FindingTally } from './finding-tally.ts';
 import { GoalTally, lacksOnlySharedGoals } from './goal-tally.ts';
 import { EntryLimits } from './limits.ts';
 
@@ -40,10 +44,15 @@ export interface CheckedRun {
  * fails the gate, as a broken limit does. The gate keeps counts, not runs.
  */
 export class Gate {
-  readonly #entries: ReadonlyMap<string, { readonly expected?: ExpectedViolation; readonly limits?: EntryLimits }>;
+  readonly #entries: ReadonlyMap<
+    string,
+    { readonly entry: GatedEntry; readonly expected?: ExpectedViolation; readonly limits?: EntryLimits }
+  >;
   readonly #violations: string[] = [];
   readonly #sometimes = new SometimesCounts();
   readonly #goals = new GoalTally();
+  readonly #findings = new FindingTally();
+  #firstGoals: RunSummary['goals'];
   #runCount = 0;
   #violationCount = 0;
 
@@ -52,6 +61,7 @@ export class Gate {
       entries.map((entry) => [
         entry.name,
         {
+          entry,
           ...(entry.expect === undefined ? {} : { expected: new ExpectedViolation(entry, entry.expect) }),
           // An entry with an expected violation tests the harness; its speed says nothing.
           ...(entry.limits === undefined || entry.expect !== undefined ? {} : { limits: new EntryLimits(entry, entry.limits) }),
@@ -73,6 +83,21 @@ export class Gate {
   /** Whether the run is a violation that the suite expects. */
   isExpected(run: RunSummary): boolean {
     return run.outcome === 'violation' && this.countedOutcome(run) === 'pass';
+  }
+
+  /** What this run decides by itself. Does not add the run. */
+  judgeAlone(run: RunSummary): Pick<RunVerdict, 'expected' | 'missedLimits'> {
+    if (this.isExpected(run)) return { expected: true };
+    const entry = this.#entries.get(run.plan ?? '')?.entry;
+    if (entry === undefined) return {};
+    const alone = new Gate([entry]);
+    alone.add(run);
+    const missedLimits = alone.results().filter(({ limit, state }) => {
+      if (limit === 'no-violation') return false;
+      if (entry.planned.all === 1) return state === 'failed' || state === 'unmeasured';
+      return state === 'failed' && !isOverAllRuns(limit);
+    });
+    return missedLimits.length === 0 ? {} : { missedLimits };
   }
 
   /** Whether a limit may fail only because this run was slow. */
@@ -98,7 +123,17 @@ export class Gate {
       this.#violationCount += 1;
       if (this.#violations.length < NAMED_MAX) this.#violations.push(`${run.plan ?? 'the plan'} seed ${run.seed}`);
     }
-    return { run: this.isExpected(run) ? { ...run, expected: true } : run, outcome };
+    const marked: RunSummary = this.isExpected(run) ? { ...run, expected: true } : run;
+    this.#findings.add(marked);
+    if (expected === undefined) this.#firstGoals ??= run.goals;
+    return { run: marked, outcome };
+  }
+
+  /** What every reporter shows beside this outcome of the campaign. */
+  overview(outcome: Outcome): Pick<CampaignSummary, 'findings' | 'unmatched' | 'notTested'> {
+    const goals = this.#runCount === 1 ? this.#firstGoals : this.goals();
+    const notTested = outcome === 'pass' ? describeUntested(goals) : undefined;
+    return { ...this.#findings.result(), ...defined({ notTested }) };
   }
 
   /** First "no violation", which always applies, then expected violations: if one is missing, the other entries' limits mean little. */
@@ -144,10 +179,16 @@ export class Gate {
 }
 
 /** `gate` is absent if the suite requires nothing besides "no violation". */
-export type GatedOutcome = Pick<CampaignSummary, 'outcome' | 'exitCode' | 'violated' | 'reason' | 'gate' | 'sometimes' | 'goals'>;
+export type GatedOutcome = Pick<CampaignSummary, 'outcome' | 'exitCode' | 'violated' | 'reason' | 'gate' | 'sometimes' | 'goals'> &
+  ReturnType<Gate['overview']>;
 
 /** The outcome of a campaign with its gate: a limit that does not hold fails it, one that could not be measured makes it inconclusive. */
 export function checkCampaign(gate: Gate, ofRuns: Iterable<Outcome>): GatedOutcome {
+  const decided = decideCampaign(gate, ofRuns);
+  return { ...decided, ...gate.overview(decided.outcome) };
+}
+
+function decideCampaign(gate: Gate, ofRuns: Iterable<Outcome>): GatedOutcome {
   const outcomes: Outcome[] = [...ofRuns, ...(gate.openGoals().length > 0 ? (['inconclusive'] as const) : [])];
   const reached = defined({ sometimes: gate.sometimes(), goals: gate.goals() });
   if (!gate.hasRequirements) return { ...withExitCode(withGate(worstOutcome(outcomes), false)), ...reached };
@@ -155,7 +196,7 @@ export function checkCampaign(gate: Gate, ofRuns: Iterable<Outcome>): GatedOutco
   const states = new Set(results.filter(({ limit }) => limit !== 'no-violation').map(({ state }) => state));
   const worst = worstOutcome([...outcomes, ...(states.has('unmeasured') ? (['inconclusive'] as const) : [])]);
   const result = withExitCode(withGate(worst, states.has('failed')));
-  return { ...result, ...(result.violated === 'limit' ? { reason: describeGate(results) } : {}), gate: results, ...reached };
+  return { ...result, ...(result.violated === 'limit' ? { reason: describeGate(results, gate.overview(result.outcome)) } : {}), gate: results, ...reached };
 }
 
 /** A sentence for each required goal that none of several runs has met. */

@@ -224,6 +224,7 @@ class SimCampaign extends Campaign {
       ...{ outcome, reasons, rates, elapsedMs, stoppedAtViolation },
       ...{ seedCount, violationCount, brokenCount, vacuousCount, vacuous },
       ...defined({ violated, gate, goals, sometimes, first: this.#first }),
+      ...this.gate.overview(outcome),
       seedRanges: consecutiveRanges(this.#seeds),
       plannedCount: this.plannedCount,
       others: this.#others,

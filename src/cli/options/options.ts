@@ -29,6 +29,7 @@ export interface SubjectFlags {
   readonly bug: string[];
   readonly plan?: string;
   readonly checkers?: string;
+  readonly known?: readonly string[];
   readonly nodeArg?: readonly string[];
   readonly binary?: string;
   readonly upgradeTo?: string;
@@ -42,6 +43,11 @@ export const MAX_NODES = 25;
 const MAX_CONCURRENCY = 1000;
 const MAX_RATE = 100_000;
 const BAIL_MAX = 1_000_000;
+
+export const knownOption: Option = repeatable(
+  '--known <file|entry>',
+  'findings to accept: a YAML file with the key `known`, or one entry in braces',
+);
 
 /** One for each field of `SubjectFlags`. A command that repeats runs has them in this order. */
 export const subjectOptions: readonly Option[] = [
@@ -65,6 +71,7 @@ export const subjectOptions: readonly Option[] = [
   repeatable('--bug <name[@node]>', 'plant a bug in all nodes or in one (faultline bugs)'),
   new Option('--plan <name>', 'run a directed plan of the system instead of a suite; it plants no bug'),
   new Option('--checkers <names>', 'checkers to run instead of those of the suite, separated by commas'),
+  knownOption,
   repeatable('--node-arg <arg>', 'extra command-line argument of every node'),
   withDeprecatedValues(
     new Option(
@@ -205,7 +212,7 @@ const optionGroups: Readonly<Record<string, string>> = {
   'What to test:': '--system --world --nodes --binary --upgrade-to --node-arg --env --bug',
   'Load:': '--workload --isolation --concurrency --rate --time-limit',
   'Faults:': '--nemesis --plan --explore',
-  'Checks:': '--consistency --checkers --update-baseline',
+  'Checks:': '--consistency --checkers --known --update-baseline',
   'Which runs:': '--seed --budget --repeat --jobs --grep --grep-invert --shard --last-failed',
   'When to stop:': '--bail --keep-going --stop-on-violation --keep-running',
   'Output:': '--reporter --verbose --results --open',

@@ -9,6 +9,7 @@ import {
   defined,
   findSystem,
   fixedNodesOf,
+  type KnownFinding,
   liesIn,
   type Ms,
   maxNodesOf,
@@ -54,11 +55,13 @@ import {
   parsePlan,
   planFaultError,
   readInputFile,
+  readKnownFindings,
   type SuiteEntry,
   type SuitePlans,
   suiteFaultError,
   systemsOfSuite,
 } from '../../suite/index.ts';
+import { findingNamesOf } from './finding-names.ts';
 import { type SubjectFlags, subjectOptions } from './options.ts';
 import { systemNamed } from './system-option.ts';
 
@@ -93,13 +96,18 @@ export async function subjectWithPlans(suite: string | undefined, flags: Subject
   const { systems } = opened;
   const { name, entries, plans } = namedEntries(suite, flags, world, system, opened);
   const overrides = overridesOf(flags, system);
+  const known = knownOf(
+    flags,
+    entries.map((entry) => system ?? entry.system),
+    systems,
+  );
   const changed = entries.map((entry) => {
     const found = findSystem(systems, system ?? entry.system);
     const maxNodes = found === undefined ? Number.POSITIVE_INFINITY : maxNodesOf(found);
     const isChosen = suite !== undefined && entry.open?.includes('nodes') !== true;
     const fewer = isChosen || entry.system.nodes.length <= maxNodes ? {} : { nodeCount: maxNodes };
     const given = suite === undefined ? withOpenDefaults(entry, flags) : entry;
-    return overrideEntry(given, { ...fewer, ...overrides }, systems);
+    return overrideEntry(withKnown(given, known), { ...fewer, ...overrides }, systems);
   });
   const warnings = changed.flatMap(({ system }) => misspeltSettings(system.config, findSystem(systems, system)?.config ?? {}));
   for (const warning of new Set(warnings)) process.stderr.write(`faultline: ${suite ?? name}: ${warning}\n`);
@@ -115,6 +123,18 @@ export async function subjectWithPlans(suite: string | undefined, flags: Subject
       suite === undefined && flags.nemesis === undefined ? changed.map((entry) => withSuitableFaults(entry, systems, world)) : changed,
     systems,
   };
+}
+
+/** The entries of `--known`, checked against the systems that are tested. */
+export function knownOf({ known = [] }: SubjectFlags, tested: readonly SystemRef[], systems: Systems): KnownFinding[] {
+  const found = new Set(tested.flatMap((system) => findSystem(systems, system) ?? []));
+  return known.flatMap((source) => readKnownFindings(source, findingNamesOf([...found])));
+}
+
+/** A control must show its violation, so it accepts nothing. */
+function withKnown(entry: SuiteEntry, known: readonly KnownFinding[]): SuiteEntry {
+  if (known.length === 0 || entry.expect !== undefined) return entry;
+  return { ...entry, known: [...(entry.known ?? []), ...known] };
 }
 
 /** The user has not chosen the values of a built-in suite, so its scenarios may need more clients and more time. */
@@ -313,6 +333,7 @@ export function knownNames({ systems, failures }: OpenedSystems = noModules, use
     bugs: (name) => (systems.get(name)?.catalog.variants ?? []).map((variant) => variant.name),
     roles: (name) => systems.get(name)?.services.flatMap(({ layout }) => layout.targets) ?? [],
     modules,
+    findingNames: findingNamesOf(keys.flatMap((key) => systems.get(key) ?? [])),
   };
 }
 

@@ -93,7 +93,7 @@ const table: readonly Expected[] = [
     code: 2,
     outcome: 'inconclusive',
     sentence: /^INCONCLUSIVE {2}No violation was proven/m,
-    annotation: /^::warning .*::No violation was found, and not everything could be checked: vacuous-kv seed 1: .*100000 are asked for/,
+    annotation: /^::warning .*::Not decided: vacuous-kv seed 1: .*100000 are asked for/,
     junit: [{ kind: 'error', name: 'seed 1' }],
   },
   {

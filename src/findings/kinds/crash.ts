@@ -1,5 +1,5 @@
 /** A node that ended by itself. */
-import { brief, type CheckerResult, type FailedNode, type Json } from '../../core/index.ts';
+import { brief, type CheckerResult, type FailedNode, isKnown, type Json } from '../../core/index.ts';
 import { type EvidenceKind, readAs } from './kind.ts';
 
 const LAST_LINE_CHARS_MAX = 160;
@@ -43,7 +43,7 @@ export function collectFailedNodes(
   notStarted: readonly FailedNode[] = [],
 ): readonly FailedNode[] {
   const died = Object.values(results).flatMap(({ findings }) =>
-    findings.flatMap((finding) => (finding.rule === 'log-pattern' ? [] : (readAs(crash, finding) ?? []))),
+    findings.flatMap((finding) => (finding.rule === 'log-pattern' || isKnown(finding) ? [] : (readAs(crash, finding) ?? []))),
   );
   const byName = new Map([...notStarted, ...died].map((failed) => [`${failed.node} ${failed.what} ${failed.why}`, failed]));
   return [...byName.values()].slice(0, FAILED_NODES_MAX);

@@ -18,6 +18,8 @@ const names: Readonly<Record<AnomalyKind, string>> = {
   'missed-write': 'stale read or lost write',
 };
 
+export const anomalyNames: readonly string[] = [...Object.values(names), 'not linearizable'];
+
 export const linearizability: EvidenceKind<WrongAnswer> = {
   type: 'linearizability',
   parse: parseWrongAnswer,

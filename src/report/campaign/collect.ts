@@ -1,5 +1,5 @@
 import type { RunSummary } from '../../core/index.ts';
-import { defined } from '../../core/index.ts';
+import { defined, isKnown } from '../../core/index.ts';
 import {
   brief,
   type CampaignCoverage,
@@ -15,6 +15,7 @@ import {
   nameRun,
   oneLine,
   outcomeTitle,
+  overviewRows,
   plural,
   runStates,
   scheduledFaults,
@@ -63,6 +64,7 @@ export function collectCampaign(document: CampaignDocument, { linkOf }: CollectO
       ...missingOf(reasons, entries, groups.length),
       ...(document.rerun ?? []).map((command) => `To run what is missing: ${command}`),
     ],
+    overview: overviewRows(summary),
     counts,
     runCount,
     gate,
@@ -199,7 +201,9 @@ function headlineOf(document: CampaignDocument, groups: readonly RunGroup[]): Pi
   const violations = groups.filter(({ state }) => state === 'violation');
   const counts = countRuns(document);
   const count = counts.violation;
-  const kinds = violations.length === 1 ? 'all of them the same' : `${violations.length} different kinds of findings`;
+  const failing = summary.findings?.filter((finding) => !isKnown(finding) && finding.expected !== true) ?? [];
+  const kindCount = Math.max(violations.length, failing.length);
+  const kinds = kindCount === 1 ? 'all of them the same' : `${kindCount} different kinds of findings`;
   return {
     headline: brief(
       `${oneLine(first.headline ?? explainRun(first))}, in ${nameRun(first)}${describeRepeats(summary.runs)(first)}${others(worst)}`,

@@ -54,7 +54,7 @@ export function resultKey(run: RunSummary): string {
   switch (state) {
     case 'violation':
     case 'expected':
-      return JSON.stringify([state, run.leading === undefined ? withoutNumbers(run.headline ?? '') : kindOf(run.leading)]);
+      return JSON.stringify([state, run.leading === undefined ? withoutNumbers(run.headline ?? '') : kindOf(run.leading), nameOfLead(run)]);
     case 'inconclusive':
       return JSON.stringify([state, run.vacuous === true, undecidedCheckers(run)]);
     default:
@@ -66,12 +66,17 @@ function kindOf({ checker, rule, kind, anomaly }: NonNullable<RunSummary['leadin
   return [checker, rule, kind ?? anomaly];
 }
 
+/** The invariant or service of the leading finding, which the title of its rule does not name. */
+function nameOfLead({ findings: [lead] = [] }: RunSummary): string | undefined {
+  return lead?.invariant ?? lead?.service;
+}
+
 function titleOfGroup(run: RunSummary, count: number): string {
   const { headline, leading, vacuous } = run;
   switch (stateOfRun(run)) {
     case 'violation':
     case 'expected':
-      if (count === 1 || leading === undefined) return titleOf(oneLine(headline ?? explainRun(run)));
+      if (count === 1 || leading === undefined || nameOfLead(run) !== undefined) return titleOf(oneLine(headline ?? explainRun(run)));
       return describeFinding(leadAsFinding(leading));
     case 'inconclusive':
       if (vacuous === true) return 'Too little happened to prove anything';

@@ -1,5 +1,5 @@
 import type { GateResult, GateState, Goal, Outcome, SometimesCount } from '../../core/index.ts';
-import type { CampaignCoverage, RunState, StateCounts } from '../words/index.ts';
+import type { CampaignCoverage, OverviewRow, RunState, StateCounts } from '../words/index.ts';
 
 /**
  * Everything that the page of a campaign shows, as plain data. Texts may come from untrusted sources, so the page must pass them through
@@ -24,6 +24,7 @@ export interface CampaignPage {
   readonly lede: readonly string[];
   /** Sentences about runs that are missing or could not be checked. */
   readonly missing: readonly string[];
+  readonly overview: readonly OverviewRow[];
   readonly counts: StateCounts;
   readonly runCount: number;
   readonly gate: readonly GateResult[];

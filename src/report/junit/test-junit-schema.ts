@@ -32,6 +32,7 @@ const schema: Readonly<Record<string, Rule>> = {
     optional: ['time'],
     children: ['properties?', 'skipped|error|failure?', 'system-out?', 'system-err?'],
   },
+  'system-out': { required: [], optional: [], children: [] },
   properties: { required: [], optional: [], children: ['property+'] },
   property: { required: ['name', 'value'], optional: [], children: [] },
   failure: { required: ['type'], optional: ['message'], children: [] },
@@ -86,7 +87,8 @@ function validateAttribute(element: string, name: string, value: string): void {
 }
 
 function validateCounts(element: XmlElement): void {
-  const cases = element.name === 'testsuites' ? element.children.flatMap(({ children }) => children) : element.children;
+  const within = element.name === 'testsuites' ? element.children.flatMap(({ children }) => children) : element.children;
+  const cases = within.filter(({ name }) => name === 'testcase');
   const of = (kind: string) => cases.filter(({ children }) => children.some(({ name }) => name === kind)).length;
   const counted = { tests: cases.length, failures: of('failure'), errors: of('error'), skipped: of('skipped') };
   for (const [name, count] of Object.entries(counted))

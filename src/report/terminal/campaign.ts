@@ -2,16 +2,17 @@ import { join } from 'node:path';
 import {
   type CampaignSummary,
   describeExtent,
-  describeUntested,
   type FaultReport,
   type GateResult,
   type GateState,
+  isOverAllRuns,
+  keyOfClass,
   type RunSummary,
   remediesOf,
   type SometimesCount,
 } from '../../core/index.ts';
 import { groupRuns, type RunGroup, textAfterTitle } from '../campaign/index.ts';
-import {
+import { describeAnswers,
   brief,
   bugNotFound,
   type CampaignDocument,
@@ -30,6 +31,7 @@ import {
   oneLine,
   openingOfFailure,
   outcomeTitle,
+  overviewRows,
   plural,
   type RunState,
   readable,
@@ -39,6 +41,7 @@ import {
   withoutHeadline,
   worstRun,
 } from '../words/index.ts';
+import { overviewLines } from './overview.ts';
 import { type Colors, charsShown, colorsOf, helpLines, labeled, paintOutcome, stepLines, type TerminalOptions } from './progress.ts';
 
 /**
@@ -81,13 +84,14 @@ export function formatRuns(document: CampaignDocument, options: TerminalOptions 
     `${paintOutcome(outcome, colors, word)}  ${brief(readable(oneLine(sentence)), charsShown(SENTENCE_CHARS_MAX, options))}`,
     ...reasons
       .slice(0, REASONS_MAX)
+      .filter((reason) => !sentence.endsWith(reason))
       .map((reason) => `  ${colors.yellow(brief(readable(oneLine(reason)), charsShown(SENTENCE_CHARS_MAX, options)))}`),
     ...(reasons.length > REASONS_MAX ? [`  and ${plural(reasons.length - REASONS_MAX, 'more reason')} like these`] : []),
     ...findingLines(document, colors, options),
     ...(limits.length === 0 ? [] : ['', ...limits]),
     '',
     `  runs        ${formatCount(sumOfCounts(counts))}${states.length === 0 ? '' : `: ${states.join(', ')}`}${shard === undefined ? '' : ` (shard ${shard})`}`,
-    ...testedLines(summary, faults, options),
+    ...testedLines(summary, faults, options, shownRuns(document)),
     ...sometimesLine(summary.sometimes, options),
     ...helpLines(outcome),
     ...commandForLimit(document, colors),
@@ -122,7 +126,7 @@ function outcomeOf(document: CampaignDocument): { readonly word: string; readonl
     const [control] = failed.filter(({ limit }) => limit === 'expected-violation');
     if (control !== undefined) return { word, sentence: bugNotFound(control) };
     const limits = `${plural(failed.length, 'limit')} of the gate ${failed.length === 1 ? 'does' : 'do'} not hold`;
-    return { word, sentence: `No answer was wrong, but ${limits}` };
+    return { word, sentence: `${describeAnswers(summary)}, but ${limits}` };
   }
   switch (outcome) {
     case 'violation':
@@ -133,7 +137,7 @@ function outcomeOf(document: CampaignDocument): { readonly word: string; readonl
         sentence: `${openingOfFailure(summary.error?.code)}${total === 1 ? '' : ` in ${share}`}, so there is no result`,
       };
     case 'inconclusive':
-      return { word, sentence: 'No violation was found, and not everything could be checked' };
+      return { word, sentence: describeCampaign(document) };
     default:
       return outcome satisfies never;
   }
@@ -144,6 +148,12 @@ function describeWorstFinding(runs: readonly RunSummary[]): string {
   const { leading } = worstRun(runs.filter((run) => stateOfRun(run) === 'violation')) ?? {};
   if (leading?.rule === 'node-died') return 'Your service crashed';
   return leading?.rule === 'not-linearizable' ? 'Your service gave wrong answers' : 'Your service violated a guarantee';
+}
+
+/** The runs whose leading finding `findingLines` shows. */
+function shownRuns(document: CampaignDocument): RunSummary[] {
+  const groups = groupRuns(document).filter(({ state }) => state === 'violation');
+  return groups.slice(0, FINDINGS_MAX).flatMap(({ runs }) => runs.slice(0, 1));
 }
 
 /** Each different finding once, the worst first and with its explanation; the others have only a title and a command. */
@@ -251,25 +261,27 @@ function commandForLimit({ summary: { gate = [], runs, violated } }: CampaignDoc
   const named = ofEntry.find(({ seed }) => new RegExp(`\\bseed ${seed}\\b`).test(failed.note ?? '')) ?? ofEntry[0];
   if (named === undefined) return [];
   // These limits are measured over all runs of an entry, so the command repeats all of them.
-  const again = /^(?:baseline|expected|coverage)-/.test(failed.limit)
+  const again = isOverAllRuns(failed.limit)
     ? named.reproduce.replace(/ --seed[ =]\S+/, '').replace(/ seed \d+\$'$/, " '")
     : named.reproduce;
   return [`  run again   ${colors.bold(readable(again))}`];
 }
 
-/** How far a campaign that has passed went, and what none of its runs has tested. */
+/** The overview of a campaign, and how far it went if it has passed. The leading findings of `shown` stand elsewhere. */
 export function testedLines(
-  summary: Pick<CampaignSummary, 'outcome' | 'goals'>,
+  summary: Pick<CampaignSummary, 'outcome' | 'goals' | 'findings' | 'unmatched' | 'notTested'>,
   faults: readonly FaultReport[],
   options: TerminalOptions,
+  shown: readonly RunSummary[] = [],
 ): string[] {
-  if (summary.outcome !== 'pass') return [];
-  const line = (label: string, text: string | undefined): string[] =>
-    text === undefined ? [] : [`  ${label.padEnd(12)}${brief(readable(text), charsShown(SENTENCE_CHARS_MAX, options))}`];
+  const leading = shown.flatMap(({ findings = [] }) => findings.slice(0, 1).map(keyOfClass));
+  const rows = overviewRows(summary, (finding) => leading.includes(keyOfClass(finding)));
+  if (summary.outcome !== 'pass') return overviewLines(rows, options);
+  const extent = describeExtent(faults, summary.goals);
   const remedies = remediesOf(summary.goals).map((remedy) => readable(remedy));
   return [
-    ...line('tested', describeExtent(faults, summary.goals)),
-    ...line('not tested', describeUntested(summary.goals)),
+    ...labeled('tested', extent === undefined ? [] : [brief(readable(extent), charsShown(SENTENCE_CHARS_MAX, options))]),
+    ...overviewLines(rows, options),
     ...labeled('try', remedies),
   ];
 }

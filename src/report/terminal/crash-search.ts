@@ -1,13 +1,25 @@
 import { join } from 'node:path';
-import type { CrashResult, Ms, RunSummary } from '../../core/index.ts';
-import { describeCoverage, doubtsOf, factsOf, formatCount, formatDuration, goalFacts, plural, readable } from '../words/index.ts';
+import { type CrashResult, isKnown, type Ms, type RunSummary } from '../../core/index.ts';
+import {
+  describeCoverage,
+  doubtsOf,
+  factsOf,
+  formatCount,
+  formatDuration,
+  goalFacts,
+  overviewRows,
+  plural,
+  readable,
+} from '../words/index.ts';
+import { overviewLines } from './overview.ts';
 import { colorsOf, fitLine, helpLines, labeled, paintOutcome, type TerminalOptions } from './progress.ts';
 
 /** The result of `faultline crash`, with each finding in full. `shown` shortens a path. */
 export function formatCrashSearch(run: RunSummary, shown: (path: string) => string, options: TerminalOptions = {}): string {
   const colors = colorsOf(options);
   const { crash, outcome, headline = '', dir = '', durationMs = 0 } = run;
-  const { findings = [], notes = [], operations = 0 } = crash ?? {};
+  const { notes = [], operations = 0 } = crash ?? {};
+  const findings = crash?.findings.filter((finding) => !isKnown(finding)) ?? [];
   const facts = (label: string, lines: readonly string[]): string[] =>
     labeled(
       label,
@@ -24,6 +36,10 @@ export function formatCrashSearch(run: RunSummary, shown: (path: string) => stri
       ...facts('history', finding.report === undefined ? [] : [shown(finding.report)]),
       '',
     ]),
+    ...overviewLines(
+      overviewRows(run, () => true),
+      { verbose: true },
+    ),
     ...facts('recorded', [plural(operations, 'file operation')]),
     ...facts('covered', crash === undefined ? [] : [`${describeCoverage(crash)}, in ${formatDuration(durationMs)}`]),
     ...(crash === undefined ? [] : goalFacts(crash, outcome)).flatMap(([label, text]) => facts(label, [text])),

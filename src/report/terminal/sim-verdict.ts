@@ -4,6 +4,8 @@ import { describeFinding, leadAsFinding } from '../../findings/index.ts';
 import {
   brief,
   describeGate,
+  describeNothingFound,
+  describeUndecided,
   explainFailure,
   type FaultTally,
   failedNodeLines,
@@ -49,7 +51,7 @@ export interface OtherViolation {
 }
 
 /** The result of a campaign in the simulation: counts, and the first seed that failed. */
-export interface CampaignReport {
+export interface CampaignReport extends Pick<CampaignSummary, 'findings' | 'unmatched' | 'notTested'> {
   readonly outcome: CampaignSummary['outcome'];
   readonly violated?: NonNullable<CampaignSummary['violated']>;
   /** The result for each limit of the suite, if it has any. */
@@ -93,14 +95,16 @@ export function formatCampaign(report: CampaignReport, options: TerminalOptions 
   const broken = report.brokenCount === 0 ? '' : `, and ${formatCount(report.brokenCount)} broken`;
   const lines = [
     `${paintOutcome(report.outcome, colors, outcomeTitle(report).toUpperCase())}  ${readable(headline(report))}`,
-    ...report.reasons.map((reason) => `  ${colors.yellow(readable(brief(oneLine(reason), charsShown(MESSAGE_CHARS_MAX, options))))}`),
+    ...report.reasons
+      .filter((reason) => !headline(report).endsWith(reason))
+      .map((reason) => `  ${colors.yellow(readable(brief(oneLine(reason), charsShown(MESSAGE_CHARS_MAX, options))))}`),
     '',
     `  seeds       ${seedsLine(report)}`,
     ...(first === undefined ? [] : [`  violations  ${formatCount(report.violationCount)}${broken}`]),
     ...(vacuousCount === 0 ? [] : [`  vacuous     ${formatCount(vacuousCount)} of ${formatCount(seedCount)} (${share.toFixed(1)} %)`]),
     ...vacuousLines(report, options),
     ...faultLines(report.faults, options),
-    ...testedLines(report, [], options),
+    ...(first === undefined ? testedLines(report, [], options, []) : []),
     ...sometimesLine(report.sometimes, options),
     ...helpLines(report.outcome),
     ...labeled('rates', options.verbose === true ? [describeRates(rates).join(', ')] : []),
@@ -116,6 +120,7 @@ export function formatCampaign(report: CampaignReport, options: TerminalOptions 
       ...failedNodeLines(first.run).map((line) => `    ${readable(line, { lines: true })}`),
       ...adviceLines(first.run.leading && leadAsFinding(first.run.leading)),
       '',
+      ...testedLines(report, [], options, [first.run]),
       ...(first.run.dir === undefined || first.run.noReport === true
         ? []
         : [`  report      ${colors.underline(readable(join(first.run.dir, 'report.html')))}`]),
@@ -132,17 +137,18 @@ export function formatCampaign(report: CampaignReport, options: TerminalOptions 
   return `${lines.join('\n')}\n`;
 }
 
-function headline({ outcome, violated, violationCount, seedCount, first, gate }: CampaignReport): string {
+function headline(report: CampaignReport): string {
+  const { outcome, violated, violationCount, seedCount, first, gate, reasons } = report;
   switch (outcome) {
     case 'pass':
-      return `Nothing wrong was found in ${plural(seedCount, 'seed')}`;
+      return `${describeNothingFound(report)} in ${plural(seedCount, 'seed')}`;
     case 'violation':
-      if (violated === 'limit') return describeGate(gate ?? []);
+      if (violated === 'limit') return describeGate(gate ?? [], report);
       return first?.finding === undefined
         ? plural(violationCount, 'violation')
         : `Seed ${first.run.seed}: ${first.run.headline ?? describeFinding(first.finding)}`;
     case 'inconclusive':
-      return 'No violation was found, and not everything could be checked';
+      return describeUndecided(reasons, gate ?? []);
     case 'broken':
       return first?.run.headline ?? explainFailure({}).headline;
     default:

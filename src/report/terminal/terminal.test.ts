@@ -127,7 +127,9 @@ describe('the verdict in the terminal', () => {
       about: { rank: 0 },
     } as const;
     const findings = [early, early, early, early, second, worst];
-    const text = formatVerdict({ ...verdictOf('violation'), results: { a: { verdict: 'invalid', findings } } }, { color: false });
+    const verdict = { ...verdictOf('violation'), results: { a: { verdict: 'invalid', findings } } } as const;
+    expect(formatVerdict(verdict, { color: false })).toMatch(/Two led\..*\n {2}finding 2: Election safety\n {2}finding 3: Vote durability[^\n]*\n\n/s);
+    const text = formatVerdict(verdict, { color: false, verbose: true });
     expect(text).toMatch(/^VIOLATION {2}Split brain: term 2 had two leaders, n1 and n2\n/);
     const shown = ['Two led.', 'n3 voted twice.', 'Nothing was durable.'].map((message) => text.indexOf(message));
     expect(Math.min(...shown)).toBeGreaterThan(0);
@@ -146,10 +148,10 @@ describe('the verdict in the terminal', () => {
     const vacuity = { verdict: 'unknown', reason: 'the run proves nothing: 1 of 1 faults met no traffic', findings: [] } as const;
     const text = formatVerdict({ ...verdict, results: { ...verdict.results, vacuity } }, { color: false });
     expect(text).not.toContain('proves nothing');
-    expect(text).toMatch(/enough happened +unknown {2}too little happened for a pass: 1 of 1 faults met no traffic/);
+    expect(text).toMatch(/goals +not met {2}too little happened for a pass: 1 of 1 faults met no traffic/);
     const inconclusive = verdictOf('inconclusive');
     expect(formatVerdict({ ...inconclusive, results: { vacuity } }, { color: false })).toContain(
-      'enough happened  unknown  the run proves nothing: 1 of 1',
+      'goals  not met  the run proves nothing: 1 of 1',
     );
   });
 

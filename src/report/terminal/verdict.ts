@@ -2,9 +2,10 @@ import { join } from 'node:path';
 import {
   type CheckerResult,
   describeExtent,
-  describeUntested,
   type FaultReport,
   type Finding,
+  hasOnlyKnown,
+  isKnown,
   openGoals,
   type RunVerdict,
   remediesOf,
@@ -26,6 +27,8 @@ import {
   levelLines,
   nameRun,
   onlyMeasures,
+  overviewOfRun,
+  overviewRows,
   plural,
   readable,
   reasonOf,
@@ -34,6 +37,7 @@ import {
   titleOfChecker,
   withoutHeadline,
 } from '../words/index.ts';
+import { overviewLines } from './overview.ts';
 import {
   adviceLines,
   type Colors,
@@ -50,7 +54,7 @@ import {
   transactionLines,
 } from './progress.ts';
 
-const KINDS_SHOWN_MAX = 8;
+const KINDS_SHOWN_MAX = 20;
 const MESSAGE_CHARS_MAX = 320;
 const FINDING_CHARS_MAX = 500;
 const signs: Readonly<Record<Verdict, string>> = { valid: '✓', invalid: '✗', unknown: '?' };
@@ -87,7 +91,9 @@ export function formatRunDetails(verdict: RunVerdict, options: VerdictOptions = 
   const colors = colorsOf(options);
   const { outcome, reason, results, ops, note } = verdict;
   const { verbose = false } = options;
-  const findings = findingsInOrder(results).map(({ finding }) => finding);
+  const findings = findingsInOrder(results).flatMap(({ finding }) => (isKnown(finding) ? [] : finding));
+  const shown = oneOfEachKind(findings).map(({ finding }) => describeFinding(finding));
+  const overview = overviewRows(overviewOfRun(verdict), ({ headline }) => shown.includes(headline));
   const { headline, lede } = explainOutcome(verdict);
   const reached = Object.values(verdict.sometimes ?? {});
   const lines = [
@@ -102,7 +108,7 @@ export function formatRunDetails(verdict: RunVerdict, options: VerdictOptions = 
     ...labeled('not checked', outcome === 'pass' ? describeUnchecked(results) : []),
     `  operations  ${describeOps(ops)} in ${describeDuration(verdict)}`,
     `  faults      ${faultsLine(verdict.faults)}`,
-    ...goalLines(verdict),
+    ...goalLines(verdict, overviewLines(overview, options)),
     ...(verbose && reached.length > 0 ? [`  sometimes   ${reached.filter(Boolean).length} of ${reached.length} reached`] : []),
     ...labeled('figures', describeFigures(results, verbose)),
     ...labeled('levels', Object.values(results).flatMap(levelLines)),
@@ -116,15 +122,14 @@ export function formatRunDetails(verdict: RunVerdict, options: VerdictOptions = 
 }
 
 /** How far a pass went and what it leaves open, or what would let an inconclusive run meet its goals. */
-function goalLines({ outcome, goals, faults }: RunVerdict): string[] {
+function goalLines({ outcome, goals, faults }: RunVerdict, overview: readonly string[]): string[] {
   const extent = outcome === 'pass' ? describeExtent(faults, goals) : undefined;
-  const untested = outcome === 'pass' ? describeUntested(goals) : undefined;
   const advice =
     outcome === 'inconclusive' ? openGoals(goals).flatMap(({ lack = '', advice }) => (lack.includes(advice) ? [] : advice)) : [];
   if (outcome === 'pass') advice.push(...remediesOf(goals));
   return [
     ...labeled('tested', extent === undefined ? [] : [extent]),
-    ...labeled('not tested', untested === undefined ? [] : [readable(untested)]),
+    ...overview,
     ...labeled(
       'try',
       [...new Set(advice)].map((line) => readable(line)),
@@ -151,7 +156,7 @@ function checkerLines(verdict: RunVerdict, verbose: boolean, colors: Colors): st
       ...(verbose && result.verdict !== 'invalid' ? describeRules(result).map((line) => `      ${colors.dim(readable(line))}`) : []),
     ]),
     ...(told.length === 0 ? [] : ['']),
-    ...labeled(verdict.outcome === 'pass' ? 'checked' : 'valid', quiet.length === 0 ? [] : [readable(quiet.join(', '))]),
+    ...labeled(verdict.outcome === 'pass' ? 'checked' : 'no finding', quiet.length === 0 ? [] : [readable(quiet.join(', '))]),
   ];
 }
 
@@ -166,18 +171,20 @@ function ruleShare(result: CheckerResult): string {
   return Object.keys(result.notEvaluated ?? {}).length === 0 ? '' : ` (${countRules(result)})`;
 }
 
-/** One finding of each kind in full, in the order of the findings, so the first is that of the headline. */
+/** The leading finding in full, and a line for each other kind, with the number that it has in the report. */
 function kindLines(verdict: RunVerdict, findings: readonly Finding[], options: TerminalOptions): string[] {
   const colors = colorsOf(options);
   const { headline } = explainOutcome(verdict);
   const steps = options.stepsOf?.(verdict);
   const kinds = oneOfEachKind(findings);
-  const lines = kinds.slice(0, KINDS_SHOWN_MAX).flatMap(({ finding, position, repeats }) => {
+  const lines = kinds.slice(0, KINDS_SHOWN_MAX).flatMap(({ finding, position, repeats }, i) => {
     const title = describeFinding(finding);
+    const repetitions = describeRepetitions(repeats);
+    const line = `  ${position === 0 ? '' : `finding ${position + 1}: `}${colors.red(readable(title))}${repetitions}`;
+    if (position > 0 && options.verbose !== true) return i === 1 ? ['', line] : [line];
     const text = (stepLines(steps?.[position]) ?? transactionLines(finding))?.join('\n') ?? messageOf(finding, options);
     const explanation = [text, readable(finding.note ?? '')].filter((part) => part !== '').map((part) => indented(part, '    '));
-    const repetitions = describeRepetitions(repeats);
-    if (position > 0 || title !== headline) return ['', `  ${colors.red(readable(title))}${repetitions}`, ...explanation];
+    if (position > 0 || title !== headline) return ['', line, ...explanation];
     return ['', ...explanation, ...(repeats === 0 ? [] : [`    ${repetitions.trim()}`]), ...adviceLines(finding)];
   });
   return kinds.length > KINDS_SHOWN_MAX
@@ -202,9 +209,14 @@ function indented(text: string, indent: string): string {
 }
 
 function checkerLine(name: string, result: CheckerResult, why: string | undefined, verbose: boolean, colors: Colors): string {
+  if (hasOnlyKnown(result)) {
+    const doubt = result.undecided === undefined ? '' : `, but ${readable(result.undecided)}`;
+    return `  ${colors.yellow(doubt === '' ? '!' : signs.unknown)} ${name}  only known findings${doubt}`;
+  }
+  const word = result.verdict === 'unknown' && name.trim() === titleOfChecker('vacuity') ? 'not met' : result.verdict;
   const paint = { valid: colors.green, invalid: colors.red, unknown: colors.yellow }[result.verdict];
   const reason = why === undefined ? '' : `  ${colors.dim(brief(readable(why), charsShown(MESSAGE_CHARS_MAX, { verbose })))}`;
-  return `  ${paint(signs[result.verdict])} ${name}  ${paint(result.verdict)}${reason}`;
+  return `  ${paint(signs[result.verdict])} ${name}  ${paint(word)}${reason}`;
 }
 
 function faultsLine(all: readonly FaultReport[]): string {

@@ -1,7 +1,7 @@
 import type { CampaignSummary, FaultKind, GatedEntry, GateLimitName, GateResult, RunSummary } from '../../core/index.ts';
-import { brief, getOrInsert } from '../../core/index.ts';
+import { brief, getOrInsert, isKnown, type Outcome, type RunVerdict, readable } from '../../core/index.ts';
 import { leadAsFinding, weightOf } from '../../findings/index.ts';
-import { formatCount, plural } from './outcome.ts';
+import { formatCount, inconclusiveHeadline, notDecided, plural } from './outcome.ts';
 import { explainFailure, firstLine, oneLine } from './readable.ts';
 
 const SENTENCE_CHARS_MAX = 400;
@@ -139,13 +139,18 @@ export function failedLimits(gate: readonly GateResult[]): readonly GateResult[]
 }
 
 /** The first limit that does not hold. An expected bug that was not found comes first: without it no other result is reliable. */
-export function describeGate(gate: readonly GateResult[]): string {
+export function describeGate(gate: readonly GateResult[], found: Pick<RunSummary, 'findings'> = {}): string {
   const failed = failedLimits(gate);
   const [first] = failed;
   const more = failed.length > 1 ? `; ${plural(failed.length - 1, 'more limit')} too` : '';
   if (first?.limit === 'expected-violation') return `${bugNotFound(first)}${more}`;
-  const what = 'No answer was wrong, but a limit of the gate does not hold';
+  const what = `${describeAnswers(found)}, but a limit of the gate does not hold`;
   return first === undefined ? what : `${what}: ${describeLimit(first)}${more}`;
+}
+
+/** How the headline of a missed limit begins. */
+export function describeAnswers({ findings = [] }: Pick<RunSummary, 'findings'>): string {
+  return findings.some(isKnown) ? 'Nothing new was found' : 'No answer was wrong';
 }
 
 /** The sentence for an expected violation that no run found, for readers who do not know why a suite expects violations. */
@@ -161,8 +166,17 @@ export function outcomeTitle({ outcome, violated, gate = [] }: Pick<CampaignSumm
     : 'violation of a limit';
 }
 
+/** For the page of a run whose gate fails or is undecided, although no checker has found anything. */
+export function outcomeByGate({ outcome, missedLimits: gate, findings = [] }: RunVerdict): { tone: Outcome; word: string; headline: string } | undefined {
+  if (gate === undefined || outcome === 'violation' || outcome === 'broken') return undefined;
+  if (failedLimits(gate).length > 0) {
+    return { tone: 'violation', word: outcomeTitle({ outcome, violated: 'limit', gate }), headline: readable(describeGate(gate, { findings })) };
+  }
+  return outcome === 'pass' ? { tone: 'inconclusive', word: 'inconclusive', headline: readable(describeUndecided([], gate)) } : undefined;
+}
+
 /** The outcome of a campaign in one sentence. `explains`: it includes the explanation of the worst run. */
-export function describeCampaign(document: Pick<CampaignDocument, 'summary' | 'reasons' | 'beyond'>, explains = true): string {
+export function describeCampaign(document: Pick<CampaignDocument, 'summary' | 'reasons' | 'beyond' | 'entries'>, explains = true): string {
   const { summary, reasons } = document;
   const { outcome, runs, gate = [], error } = summary;
   const counts = countRuns(document);
@@ -178,22 +192,33 @@ export function describeCampaign(document: Pick<CampaignDocument, 'summary' | 'r
       const { expected } = counts;
       const known =
         expected === 0 ? '' : `; ${plural(expected, 'violation')} that the suite expects ${expected === 1 ? 'was' : 'were'} found`;
-      return `Nothing wrong was found in ${plural(total, 'run')}${summary.part === undefined ? '' : ` (with ${brief(summary.part, OPTIONS_CHARS_MAX)})`}${known}${limitsThatHold(gate)}`;
+      return `${describeNothingFound(summary)} in ${plural(total, 'run')}${summary.part === undefined ? '' : ` (with ${brief(summary.part, OPTIONS_CHARS_MAX)})`}${known}${limitsThatHold(gate, document.entries)}`;
     }
     case 'violation':
       if (summary.violated === 'limit') return summary.reason ?? describeGate(gate);
       return `${countOf(counts.violation, total)} found a violation${first('violation')}`;
-    case 'inconclusive': {
-      const unmeasured = gate.find(({ state }) => state === 'unmeasured');
-      const why = of('inconclusive').length > 0 ? first('inconclusive') : unmeasured === undefined ? '' : `: ${describeLimit(unmeasured)}`;
-      const [reason] = reasons;
-      return `No violation was found, and not everything could be checked${reason === undefined ? why : `: ${oneLine(reason)}`}`;
-    }
+    case 'inconclusive':
+      return describeUndecided(reasons, gate, of('inconclusive')[0]);
     case 'broken':
       return describeBroken(of('broken'), counts.broken, error);
     default:
       return outcome satisfies never;
   }
+}
+
+/** The beginning of a pass's headline. */
+export function describeNothingFound({ findings = [] }: Pick<CampaignSummary, 'findings'>): string {
+  const knownCount = findings.filter(isKnown).length;
+  if (knownCount > 0) return `Nothing but ${plural(knownCount, 'known finding')} was found`;
+  return findings.length > 0 ? 'Nothing unexpected was found' : 'Nothing wrong was found';
+}
+
+/** The headline of an inconclusive campaign. `run` is its first inconclusive one. */
+export function describeUndecided([reason]: readonly string[], gate: readonly GateResult[], run?: RunSummary): string {
+  const unmeasured = gate.find(({ state }) => state === 'unmeasured');
+  const ofRun = run && `${nameRun(run)}: ${explainBriefly(run)}`;
+  const why = reason ?? ofRun ?? (unmeasured && describeLimit(unmeasured));
+  return why === undefined ? inconclusiveHeadline() : `${notDecided}${brief(oneLine(why), SENTENCE_CHARS_MAX)}`;
 }
 
 /** The sentence of the first broken run, which says whose mistake it was, or else of the campaign's own error. */
@@ -204,13 +229,20 @@ function describeBroken([first]: readonly RunSummary[], count: number, error: Ca
 }
 
 /** For a campaign that passed. A gate without limits must not read like a gate whose limits hold. */
-function limitsThatHold(gate: readonly GateResult[]): string {
+function limitsThatHold(gate: readonly GateResult[], entries: readonly GatedEntry[] = []): string {
+  const skipped = entries.filter(({ expect, limits }) => expect !== undefined && limits !== undefined).map(({ name }) => name);
+  if (skipped.length === 0) return describeLimits(gate, 'every limit of the gate holds');
+  const others = gate.some(({ entry }) => entry !== undefined && !skipped.includes(entry))
+    ? describeLimits(gate, 'the other limits hold')
+    : '';
+  return `; limits are skipped where a violation is expected (${brief(skipped.join(', '), OPTIONS_CHARS_MAX)})${others}`;
+}
+
+function describeLimits(gate: readonly GateResult[], allHold: string): string {
   const limits = gate.filter(({ limit }) => limit !== 'no-violation');
   if (gate.length === 0) return '';
   if (limits.length === 0) return '; the gate sets no limit';
-  return limits.some(({ state }) => state === 'deferred')
-    ? '; some limits are checked by `faultline merge`'
-    : '; every limit of the gate holds';
+  return limits.some(({ state }) => state === 'deferred') ? '; some limits are checked by `faultline merge`' : `; ${allHold}`;
 }
 
 /** The run with the most severe leading finding, among runs of the same outcome; the first of equally severe ones. */

@@ -1,28 +1,48 @@
 /** The sentences about a search of crash points, for the terminal, the page and the other reporters. */
-import { type CrashFinding, type CrashKind, type CrashResult, describeUntested, openGoals, type RunSummary } from '../../core/index.ts';
-import { formatCount, plural } from './outcome.ts';
+import {
+  type CrashFinding,
+  type CrashKind,
+  type CrashResult,
+  classOfCrash,
+  type DistinctFinding,
+  describeUntested,
+  isCrashViolation,
+  isKnown,
+  type KnownFinding,
+  openGoals,
+  type RunSummary,
+  unmatchedKnown,
+} from '../../core/index.ts';
+import { formatCount, inconclusiveHeadline, plural } from './outcome.ts';
 
 export const crashKindNames: Readonly<Record<CrashKind, string>> = { kill: 'kills', 'power-cut': 'power cuts', 'io-error': 'I/O errors' };
 
 /** A search as one run of a campaign. A kill that no real kill has confirmed is no violation. */
-export function summarizeCrashSearch(crash: CrashResult): Omit<RunSummary, 'seed' | 'reproduce'> {
+export function summarizeCrashSearch(crash: CrashResult, known: readonly KnownFinding[] = []): Omit<RunSummary, 'seed' | 'reproduce'> {
   const { findings, goals, coveredPoints, points } = crash;
   const doubts = doubtsOf(crash);
-  const lead = findings.find(({ isConfirmed }) => isConfirmed !== false);
-  const outcome = lead !== undefined ? 'violation' : findings.length + doubts.length > 0 ? 'inconclusive' : 'pass';
+  const lead = findings.find(isCrashViolation);
+  const unconfirmed = findings.filter(({ isConfirmed }) => isConfirmed === false);
+  const distinct = distinctCauses(findings);
+  const unmatched = unmatchedKnown(known, distinct);
+  const outcome = lead !== undefined ? 'violation' : unconfirmed.length + doubts.length > 0 ? 'inconclusive' : 'pass';
   const share = coveredPoints === points ? `all ${plural(points, 'point')}` : `${formatCount(coveredPoints)} of ${plural(points, 'point')}`;
   const headlines = {
-    pass: `The check passes after crashes at ${share}`,
-    inconclusive: `No violation was proven, and ${findings.length + crash.doubts.length > 0 ? 'not everything could be checked' : 'too little was tested'}`,
+    pass: `${distinct.length > 0 ? `Nothing but ${plural(distinct.length, 'known finding')}` : 'The check passes'} after crashes at ${share}`,
+    inconclusive: inconclusiveHeadline(doubts[0] ?? 'real kills did not confirm a failure'),
   };
-  const others = findings.filter((finding) => finding !== lead).map(({ headline, reproduce }) => `${headline}. Again: ${reproduce}`);
+  const others = findings
+    .filter((finding) => finding !== lead && !isKnown(finding))
+    .map(({ headline, reproduce }) => `${headline}. Again: ${reproduce}`);
   const facts = (lead === undefined ? [] : factsOf(lead)).flatMap(([label, lines]) =>
     label === 'operations' ? [] : `${label}: ${lines[0]}`,
   );
   const coverage = `Covered ${describeCoverage(crash)}.`;
   return {
     ...{ outcome, crash, ops: { ok: 0, fail: 0, info: 0 }, faults: [] },
-    checkers: { 'crash-points': { verdict: ({ pass: 'valid', violation: 'invalid', inconclusive: 'unknown' } as const)[outcome] } },
+    checkers: { 'crash-points': { verdict: distinct.length > 0 ? 'invalid' : outcome === 'pass' ? 'valid' : 'unknown' } },
+    ...(distinct.length > 0 && { findings: distinct }),
+    ...(unmatched.length > 0 && { unmatched }),
     headline: outcome === 'violation' ? (lead?.headline ?? '') : headlines[outcome],
     explanation: [...facts, ...others, ...doubts, ...goalFacts(crash, outcome).map((fact) => fact.join(': ')), coverage].join('\n'),
     ...(goals && { goals }),
@@ -31,9 +51,20 @@ export function summarizeCrashSearch(crash: CrashResult): Omit<RunSummary, 'seed
   };
 }
 
+/** The first confirmed finding of each rule. */
+function distinctCauses(findings: readonly CrashFinding[]): DistinctFinding[] {
+  const confirmed = findings.filter(({ isConfirmed }) => isConfirmed !== false);
+  const firsts = confirmed.filter((finding) => finding === confirmed.find(({ rule }) => rule === finding.rule));
+  return firsts.map((finding) => {
+    const { headline, knownReason } = finding;
+    const mayHide = 'other causes of failures at the same points, and the same cause in other files';
+    return { ...classOfCrash(finding), headline, ...(knownReason !== undefined && { knownReason, mayHide }) };
+  });
+}
+
 /** What keeps a search from passing, besides its findings. Open goals no longer matter after a violation. */
 export function doubtsOf({ findings, doubts, goals }: CrashResult): string[] {
-  const isViolation = findings.some(({ isConfirmed }) => isConfirmed !== false);
+  const isViolation = findings.some(isCrashViolation);
   return [...doubts, ...(isViolation ? [] : openGoals(goals).flatMap(({ lack }) => lack ?? []))];
 }
 

@@ -5,6 +5,7 @@ export * from './bugs.ts';
 export * from './campaign.ts';
 export * from './crash-search.ts';
 export * from './outcome.ts';
+export * from './overview.ts';
 export * from './readable.ts';
 export * from './rules.ts';
 export * from './search.ts';

@@ -6,10 +6,13 @@ import {
   formatCount,
   formatDuration,
   formatSeconds,
+  hasOnlyKnown,
+  isKnown,
   type LoadPlan,
   plural,
   type RunVerdict,
   readable,
+  whyUndecided,
 } from '../../core/index.ts';
 import { describeFinding, describeLoss, findingsInOrder, leadingFinding, levelsOf } from '../../findings/index.ts';
 import { causeOfFailure, explainFailure } from './readable.ts';
@@ -19,6 +22,9 @@ import { levelLines, summaryLines } from './transactions.ts';
 export { formatCount, formatDuration, formatSeconds, plural };
 
 const LEDE_CHARS_MAX = 700;
+const HEADLINE_REASON_CHARS_MAX = 160;
+/** The beginning of an inconclusive headline. */
+export const notDecided = 'Not decided: ';
 
 /** The outcome of a run: a headline, and one or two sentences that help a reader who has never seen the tool. */
 export interface OutcomeText {
@@ -80,7 +86,9 @@ function explainPass(verdict: RunVerdict): OutcomeText {
   const [levels] = Object.values(results).flatMap((result) => levelsOf(result) ?? []);
   const plain = results['invariants']?.verdict === 'valid' ? 'The invariants hold' : 'No checker found anything wrong';
   const otherwise = levels === undefined ? plain : `No anomaly that ${levels.consistency} forbids`;
-  const headline = linearizable ? (safe ? 'Linearizable and safe' : 'Linearizable') : otherwise;
+  const ofChecks = linearizable ? (safe ? 'Linearizable and safe' : 'Linearizable') : otherwise;
+  const knownCount = verdict.findings?.filter(isKnown).length ?? 0;
+  const headline = knownCount > 0 ? `Nothing but ${plural(knownCount, 'known finding')}` : ofChecks;
   const { length: faultCount } = scheduledFaults(verdict.faults).filter(({ state }) => state !== 'idle');
   return {
     headline: `${headline}${faultCount === 0 ? '' : ` under ${plural(faultCount, 'fault')}`}`,
@@ -91,7 +99,7 @@ function explainPass(verdict: RunVerdict): OutcomeText {
 function explainViolation({ results, reason }: RunVerdict): OutcomeText {
   const first = leadingFinding(results);
   if (first === undefined) {
-    const [name, result] = Object.entries(results).find(([, { verdict }]) => verdict === 'invalid') ?? [];
+    const [name, result] = Object.entries(results).find(([, each]) => each.verdict === 'invalid' && !hasOnlyKnown(each)) ?? [];
     return { headline: `${name ?? 'A checker'} found a violation`, lede: asSentence(result?.reason ?? reason ?? 'It gave no details') };
   }
   // The message has whole sentences and is not capitalized: its first word may be the name of a node.
@@ -111,13 +119,19 @@ function explainInconclusive(verdict: RunVerdict): OutcomeText {
     return { headline, lede: [verdict.note ?? [], excused.message].flat().map(asSentence).join(' ') };
   }
   const reasons = Object.entries(verdict.results)
-    .filter(([, result]) => result.verdict === 'unknown')
-    .map(([name, { reason }]) => `${name === 'vacuity' ? '' : `${name}: `}${reason ?? 'no reason given'}`);
+    .filter(([, result]) => whyUndecided(result) !== undefined)
+    .map(([name, result]) => `${name === 'vacuity' ? '' : `${name}: `}${whyUndecided(result)}`);
   if (verdict.reason !== undefined) reasons.unshift(verdict.reason);
   return {
-    headline: 'No violation was proven, and not everything could be checked',
+    headline: inconclusiveHeadline(reasons[0]),
     lede: reasons.length === 0 ? 'No checker gave a reason.' : reasons.map(asSentence).join(' '),
   };
+}
+
+/** Has the first sentence or clause of the reason. Each output gives the whole reason below. */
+export function inconclusiveHeadline(reason = 'not everything could be checked'): string {
+  const [first = ''] = reason.replace(provesNothing, '').split(/[.;] |\.$|\n/);
+  return `${notDecided}${brief(first, HEADLINE_REASON_CHARS_MAX)}`;
 }
 
 function describeFaultsInForce(verdict: RunVerdict): string {
@@ -152,7 +166,7 @@ export function describeLoad({ script, ratePerSecond }: LoadPlan): string {
 
 /** The name of a checker for people who do not know the checkers. */
 export function titleOfChecker(name: string): string {
-  return name === 'vacuity' ? 'enough happened' : name;
+  return name === 'vacuity' ? 'goals' : name;
 }
 
 /** Whether the checker cannot fail, so that its `valid` says nothing. */

@@ -259,7 +259,7 @@ describe('the explanation of an outcome', () => {
 
   it('does not refer to text around it', () => {
     const { headline } = explainOutcome({ ...verdict, outcome: 'inconclusive', reason: 'interrupted by SIGINT' });
-    expect(headline).toBe('No violation was proven, and not everything could be checked');
+    expect(headline).toBe('Not decided: interrupted by SIGINT');
     for (const outcome of ['violation', 'broken', 'inconclusive'] as const)
       expect(
         explainOutcome({ ...verdict, outcome, results: { linearizability: { verdict: 'invalid', findings: [finding, finding] } } }).lede,

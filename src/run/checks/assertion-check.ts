@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import {
   brief,
   type CheckerResult,
+  defined,
   type Finding,
   isAssertionName,
   messageOf,
@@ -114,7 +115,14 @@ export class AssertionCheck {
   result(): CheckerResult | undefined {
     const findings = [...this.#findings.values()];
     const counts = { always: this.#always.size, failed: this.#failedCount };
-    if (findings.length > 0) return { verdict: 'invalid', reason: 'a node found one of its own assertions false', findings, counts };
+    if (findings.length > 0)
+      return {
+        verdict: 'invalid',
+        reason: 'a node found one of its own assertions false',
+        findings,
+        counts,
+        ...defined({ undecided: this.#problem }),
+      };
     if (this.#problem !== undefined) return { verdict: 'unknown', reason: this.#problem, findings, counts };
     return this.#always.size === 0 ? undefined : { verdict: 'valid', findings, counts };
   }
@@ -166,6 +174,7 @@ export class AssertionCheck {
     const values = details === '' ? '' : `: ${brief(details, DETAILS_CHARS_MAX)}`;
     const finding: Finding = {
       rule: 'assertion-failed',
+      invariant: name,
       title: `the assertion "${name}" failed on ${node}`,
       message: `${node} asserts that "${name}" always holds, and found it false (${place})${values}`,
       node,

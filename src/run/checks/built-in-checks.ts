@@ -3,10 +3,10 @@
  * themselves is true, and whether anything was tested.
  */
 
-import type { About } from '../../core/index.ts';
+import type { About, Checker } from '../../core/index.ts';
 
 /** A checker that belongs to every run, in addition to those of its plan. It cannot be named in a plan or left out of a run. */
-export interface BuiltInCheck {
+export interface BuiltInCheck extends Pick<Checker, 'findingNames'> {
   readonly name: string;
   readonly description: string;
   readonly about: About;
@@ -27,6 +27,10 @@ export const builtInChecks: readonly BuiltInCheck[] = [
   },
   {
     name: 'liveness',
+    findingNames: {
+      rules: ['core-restless', 'core-stuck', 'no-convergence', 'no-answer', 'did-not-come-back', 'no-recovery'],
+      anomalies: ['liveness violated'],
+    },
     description: 'After the heal, all nodes converge and answer; in the core phase, a majority serves without the other nodes.',
     about: {
       property:
@@ -40,6 +44,7 @@ export const builtInChecks: readonly BuiltInCheck[] = [
   },
   {
     name: 'crashes',
+    findingNames: { rules: ['node-died', 'log-pattern'] },
     description: 'No node ends by itself, or logs a line that its system declares fatal.',
     about: {
       property: "No process of a node ends unless the harness ended it, and no line of a log matches one of the system's `logPatterns`.",
@@ -52,6 +57,7 @@ export const builtInChecks: readonly BuiltInCheck[] = [
   },
   {
     name: 'trace',
+    findingNames: { rules: ['false-send', 'false-persist'] },
     description: 'What nodes say about themselves is true, as far as their messages and files show it.',
     about: {
       property:
@@ -65,6 +71,7 @@ export const builtInChecks: readonly BuiltInCheck[] = [
   },
   {
     name: 'assertions',
+    findingNames: { rules: ['assertion-failed'] },
     description: 'No node finds one of its own `always` assertions false.',
     about: {
       property: 'Every `always` assertion that a node writes in its trace or its log has a true condition.',

@@ -55,7 +55,8 @@ export function withoutExcused(
   const counted = Object.entries(results).map(([name, result]): [string, CheckerResult] => {
     if (result.verdict !== 'invalid') return [name, result];
     const findings = result.findings.filter((finding, i) => !isExcused(name, finding, i));
-    return [name, findings.length > 0 ? { ...result, findings } : { verdict: 'unknown', reason, findings }];
+    const doubt = findings.length < result.findings.length && { undecided: reason };
+    return [name, findings.length > 0 ? { ...result, findings, ...doubt } : { verdict: 'unknown', reason, findings }];
   });
   return Object.fromEntries(counted);
 }

@@ -1,6 +1,7 @@
 /** The writes and reads with which a run finds out what the faults have left behind: at its end, and before a restart could hide it. */
 import type { Cluster } from '../../cluster/index.ts';
-import {
+import { type SilentLink,
+  type CheckerResult,
   type Completion,
   Deadline,
   type FinalQuery,
@@ -26,7 +27,7 @@ import { convergenceBound } from './core-phase.ts';
 import { finalRounds, readEverywhere } from './final-reads.ts';
 import type { LivenessEvidence } from './liveness.ts';
 import type { QueryControls } from './query-controls.ts';
-import { WriteProbes } from './recovery.ts';
+import { recoveryFindings, WriteProbes } from './recovery.ts';
 
 const POLL_MS: Ms = 50;
 
@@ -41,6 +42,8 @@ interface FinalChecksOptions {
   readonly controls: QueryControls;
   /** Receives the results. */
   readonly evidence: LivenessEvidence;
+  /** Whether the faults go on although the services have not recovered. `liveness` judges their probes. Default: no. */
+  readonly acceptsFailure?: (liveness: CheckerResult, silentLinks: readonly SilentLink[]) => boolean;
   fitNodes(): NodeId[];
   timeoutFactor(): number;
   /** For how much longer a correct service may still back off after an outage. */
@@ -93,8 +96,19 @@ export class FinalChecks {
   /** Makes the checks of the end in the middle of a run, whose clients must be idle. Without invariants, only writes are probed. */
   judgeRecovery(done: (hasRecovered: boolean) => void): void {
     const { plan, evidence } = this.#options;
-    const conclude = (): void => done(!this.#isLeft && evidence.writes?.some(({ state }) => state === 'failed') !== true);
+    const conclude = (): void => {
+      const hasRecovered = !this.#isLeft && evidence.writes?.some(({ state }) => state === 'failed') !== true;
+      done(hasRecovered || this.#isKnownFailure());
+    };
+    this.#isLeft = false;
     this.awaitWorkers(() => this.probeWrites(() => (plan.workload.invariants === undefined ? conclude() : this.read(conclude))));
+  }
+
+  #isKnownFailure(): boolean {
+    const { plan, evidence, controls, acceptsFailure } = this.#options;
+    const { findings, doubt } = recoveryFindings(evidence.writes ?? [], plan);
+    const liveness: CheckerResult = { verdict: findings.length > 0 ? 'invalid' : 'valid', findings };
+    return doubt === undefined && acceptsFailure?.(liveness, controls.silentLinks() ?? []) === true;
   }
 
   /** Calls back with whether anything was sent. */

@@ -82,7 +82,6 @@ const noConvergence: RuleExplanation = {
  * the result is unknown unless there is a finding.
  */
 export function livenessOf(evidence: LivenessEvidence, plan: Plan, system: ResolvedSystem): CheckerResult {
-  const { core, convergence } = evidence;
   const isExcused = neverAnswered(evidence, plan) || didNotComeBack(evidence.late) || evidence.hasActed === false;
   const recovery = recoveryFindings(isExcused ? [] : (evidence.writes ?? []), plan);
   const findings = [
@@ -92,14 +91,25 @@ export function livenessOf(evidence: LivenessEvidence, plan: Plan, system: Resol
     ...convergenceFindings(evidence, plan, system),
     ...answerFindings(evidence, plan),
   ];
-  const [first] = findings;
-  if (first !== undefined) return { verdict: 'invalid', reason: findings.map(({ message }) => message).join(' '), findings };
+  const rest = resultWithoutFindings(evidence, plan, system, recovery.doubt);
+  if (findings.length === 0) return rest;
+  const undecided = rest.verdict === 'unknown' ? rest.reason : undefined;
+  return { verdict: 'invalid', reason: findings.map(({ message }) => message).join(' '), findings, ...defined({ undecided }) };
+}
+
+function resultWithoutFindings(
+  evidence: LivenessEvidence,
+  plan: Plan,
+  system: ResolvedSystem,
+  recoveryDoubt: string | undefined,
+): CheckerResult {
+  const { core, convergence } = evidence;
   const exception = exceptionIn(evidence);
   if (exception !== undefined) {
     const reason = `${exception}. That may be a mistake in ${plan.system.from}, so it is not held against the node. To say that a node gives no answer, return false`;
     return { verdict: 'unknown', reason, findings: [] };
   }
-  if (recovery.doubt !== undefined) return { verdict: 'unknown', reason: recovery.doubt, findings: [] };
+  if (recoveryDoubt !== undefined) return { verdict: 'unknown', reason: recoveryDoubt, findings: [] };
   if (convergence === undefined) return { verdict: 'unknown', reason: 'the run ended before convergence was checked', findings: [] };
   if (convergence.state === 'unavailable') return unavailableResult(convergence.why);
   if (neverConverged(evidence, plan) && !onlyDiffers(evidence, system)) {

@@ -23,7 +23,9 @@ import {
   servicePlanOf,
   servicesOf,
 } from '../../core/index.ts';
+import { knownReasonOf } from '../../findings/index.ts';
 import type { Nemesis } from '../../nemesis/index.ts';
+import { checkCrashes } from '../checks/crash-check.ts';
 import type { Recorder } from '../clients/recorder.ts';
 import { type Activity, seesLinks } from '../goals/activity.ts';
 import { LateStarts, type LivenessEvidence } from './liveness.ts';
@@ -110,9 +112,32 @@ export class NodeWatch {
         recorder.nemesis('node-died', { node: death.node, boot: death.boot, how: death.how });
         this.#nemesis.died(death.node, death.diskFailed);
         if (excuse !== undefined || lackedNeed) this.#reviveAfterOutage(death.node);
+        else if (this.deaths.includes(death) && !isStarting && this.#isKnownCrash(death)) this.#reviveAfterCrash(death.node);
       },
       late: (start) => this.late.add(start, this.#nemesis.reports(), this.deaths),
     };
+  }
+
+  /** Whether a node has crashed, and the plan does not accept that. */
+  hasNewCrash(): boolean {
+    return this.deaths.some((death) => !this.#isKnownCrash(death));
+  }
+
+  #isKnownCrash(death: NodeDeath): boolean {
+    const { plan } = this.#options;
+    if (plan.known === undefined) return false;
+    return checkCrashes([death], [], []).findings.every((finding) => knownReasonOf({ checker: 'crashes', finding }, plan) !== undefined);
+  }
+
+  /** After a known crash the faults go on, and they need the node. */
+  #reviveAfterCrash(node: NodeId): void {
+    const { cluster } = this.#options;
+    cluster.clock.timer(STATUS_INTERVAL_MS, () => {
+      if (this.#isOver || cluster.state(node) !== 'down') return;
+      if (!Number.isFinite(this.#outages.lastAwayMs(node))) return this.#reviveAfterCrash(node);
+      this.#activity.revived(node);
+      this.#nemesis.revive(node);
+    });
   }
 
   #noteGivingUp({ node, how, lastLines }: NodeDeath, { id, kind, fromMs }: { id: string; kind: string; fromMs: Ms }): void {

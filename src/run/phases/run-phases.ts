@@ -1,5 +1,5 @@
 import type { NodeDeath, StartOptions } from '../../cluster/index.ts';
-import {
+import { type SilentLink,
   type CheckerResult,
   type CorePlan,
   Deadline,
@@ -62,6 +62,8 @@ export interface RunPhasesOptions extends NodeWatchOptions {
   readonly counts: LoadCounts;
   readonly decisions: DecisionLog;
   readonly violationFound: () => boolean;
+  /** For `FinalChecks`. */
+  readonly acceptsFailure?: (liveness: CheckerResult, silentLinks: readonly SilentLink[]) => boolean;
   /** Called after the final reads. The cluster is stopped once `release` is called. */
   readonly hold: (release: () => void) => void;
 }
@@ -233,7 +235,7 @@ class Phases implements RunPhases {
       counts: options.counts,
       decisions: options.decisions,
       failed: (error) => this.#scenarioFailed(error),
-      isDecided: () => options.violationFound() || this.#watch.deaths.length > 0,
+      isDecided: () => options.violationFound() || this.#watch.hasNewCrash(),
       sentCount: () => this.#threads.reduce((sum, thread) => sum + thread.sentCount, 0),
       judgeRecovery: (judged) => this.#judgeRecovery(judged),
     });

@@ -173,6 +173,7 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
       support: faultSupport(system, world, config),
     }),
     hasGoals: true,
+    ...defined({ known: entry.known }),
     ...(workload.invariants !== undefined && { hasControls: true }),
     checkers,
     limits: { ...defaultLimits, ...entry.limits },

@@ -1,5 +1,5 @@
 import type { ClusterObserver } from '../../cluster/index.ts';
-import {
+import { type SilentLink,
   type Checker,
   type CheckerResult,
   type CpuUse,
@@ -20,10 +20,12 @@ import {
   toError,
   type Workload,
 } from '../../core/index.ts';
+import { knownReasonOf } from '../../findings/index.ts';
 import type { DecisionLog } from '../../nemesis/index.ts';
 import { openRun, type RunWriter } from '../../store/index.ts';
 import { AssertionCheck } from '../checks/assertion-check.ts';
 import { checkCrashes } from '../checks/crash-check.ts';
+import { KnownFailures } from '../checks/known-failures.ts';
 import { LogCheck } from '../checks/log-check.ts';
 import { openCheckers, type RunCheckers } from '../checks/open-checkers.ts';
 import { withSilentNodes } from '../checks/silent-nodes.ts';
@@ -36,7 +38,7 @@ import { isUnavailable } from '../phases/core-phase.ts';
 import type { RunPhasesResult } from '../phases/run-phases.ts';
 import { readOnlyOperations } from '../plan/systems.ts';
 import type { Secrets } from './secrets.ts';
-import { buildVerdict, withExpectation } from './verdict.ts';
+import { type AskGate, buildVerdict, summarize } from './verdict.ts';
 import { buildReport } from './write-report.ts';
 
 interface RunRecordOptions {
@@ -49,7 +51,7 @@ interface RunRecordOptions {
   readonly checkers: readonly Checker[];
   /** The system whose nodes run. Absent for a stored run: its traces can no longer be compared with messages and files. */
   readonly system?: ResolvedSystem;
-  /** Receives each certain finding while the run goes on. */
+  /** Receives each certain finding while the run goes on, unless it is known. */
   readonly found?: (checker: string, finding: Finding) => void;
   /** Absent: nothing is stored. */
   readonly writer?: RunWriter | undefined;
@@ -74,8 +76,8 @@ interface EndedRun {
   readonly restarts?: RunSummary['restarts'];
   /** The command that repeats the run. */
   readonly reproduce: string;
-  /** Whether the suite expects the violation of this run. */
-  readonly isExpected?: ((run: RunSummary) => boolean) | undefined;
+  /** Called when the run has been checked. */
+  readonly askGate?: AskGate | undefined;
   /** A pass is not stored. */
   readonly isBrief?: boolean | undefined;
 }
@@ -91,6 +93,7 @@ export class RunRecord {
   readonly #options: RunRecordOptions;
   readonly #checkers: RunCheckers;
   readonly #traceCheck: TraceCheck | undefined;
+  readonly #knownFailures: KnownFailures;
   readonly #startedAt = new Date();
   #canWrite: boolean;
   /** Errors in the logs that are no findings. */
@@ -98,9 +101,13 @@ export class RunRecord {
   #goals: readonly Goal[] = [];
 
   constructor(options: RunRecordOptions) {
-    const { workload, traced, checkers, found = () => undefined } = options;
+    const { workload, traced, checkers } = options;
+    const found = (checker: string, finding: Finding): void => {
+      if (knownReasonOf({ checker, finding }, options.plan) === undefined) options.found?.(checker, finding);
+    };
     const plan = options.decisions?.planForCheckers() ?? options.plan;
     this.#options = options;
+    this.#knownFailures = new KnownFailures(options.plan);
     this.#canWrite = options.writer !== undefined;
     this.counts = new LoadCounter(readOnlyOperations(plan, workload), workload.operations, (f) => !isQuery(plan, f));
     this.#checkers = openCheckers({ plan, model: workload.model, traced, checkers, found });
@@ -151,6 +158,24 @@ export class RunRecord {
     return Object.fromEntries(Object.entries(results).map(([name, result]) => [name, { ...result, findings: result.findings.map(noted) }]));
   }
 
+  /** Whether known findings explain why the services have not recovered in the middle of the run. */
+  acceptsFailure(liveness: CheckerResult, silentLinks: readonly SilentLink[]): boolean {
+    const { plan, workload, checkers } = this.#options;
+    if (plan.known === undefined) return false;
+    const interim = openCheckers({
+      plan: this.#executedPlan(),
+      model: workload.model,
+      traced: false,
+      checkers: checkers.filter(({ name }) => name === 'invariants'),
+      found: () => undefined,
+    });
+    for (const event of this.history) interim.history(event);
+    // The findings must be those of a run that ends here, since the entries were copied from such a run.
+    const now = { index: this.history.length, time: this.history.at(-1)?.time ?? 0 };
+    interim.history({ ...now, process: 'nemesis', type: 'info', f: 'phase', value: { name: 'stop', silentLinks } });
+    return this.#knownFailures.accept({ ...interim.finish(), liveness });
+  }
+
   /** The results of all checks. Called once, after the phases. */
   results({ liveness, deaths, faults, broken, goals = [] }: RunPhasesResult): Record<string, CheckerResult> {
     const failed = [...deaths, ...(broken instanceof FaultlineError && broken.failedNode !== undefined ? [broken.failedNode] : [])];
@@ -164,20 +189,20 @@ export class RunRecord {
     });
     this.#logRemarks = logged.remarks;
     this.#goals = [...runGoals(this.#executedPlan(), faults, this.counts, isUnavailable(liveness), this.history), ...goals];
-    return {
+    return this.#knownFailures.addTo({
       ...this.checkerResults(),
       liveness: withSilentNodes(liveness, this.#executedPlan(), faults, this.history),
       crashes: checkCrashes(deaths, faults, this.history, logged.findings, hasSeveralServices ? this.#options.plan : undefined),
       ...defined({ trace: this.#traceCheck?.result(), assertions: this.assertions.result() }),
       vacuity: judgeGoals(this.#goals, faults, this.counts.okDuringFaults),
-    };
+    });
   }
 
   /**
    * Returns the verdict, and stores it with the report. A run whose verdict or report cannot be written is `broken`; the results of its
    * checkers are kept.
    */
-  conclude({ outcome, isExpected, isBrief, ...ended }: EndedRun): RunVerdict {
+  conclude({ outcome, askGate, isBrief, ...ended }: EndedRun): RunVerdict {
     const { writer, secrets } = this.#options;
     const plan = this.#executedPlan();
     const { faults, interrupted } = outcome;
@@ -187,7 +212,7 @@ export class RunRecord {
         ...{ plan, startedAt: this.#startedAt, history: this.history, faults, goals: this.#goals, remarks, ...ended },
         ...defined({ dir: writer?.dir, broken, interrupted, sometimes: this.assertions.sometimes() }),
       });
-      return this.#maskedVerdict(withExpectation(verdict, isExpected));
+      return this.#maskedVerdict({ ...verdict, ...askGate?.(summarize(verdict)) });
     };
     const verdict = verdictWith(outcome.broken);
     if (writer === undefined || (isBrief && verdict.outcome === 'pass')) return verdict;

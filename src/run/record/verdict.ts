@@ -10,6 +10,7 @@ import {
   type HistoryEvent,
   isClientEvent,
   isJsonObject,
+  isKnown,
   type Ms,
   type Outcome,
   outcomeOf,
@@ -18,6 +19,8 @@ import {
   type RunSummary,
   type RunVerdict,
   SometimesCounts,
+  unmatchedKnown,
+  whyUndecided,
   withGate,
   worstOutcome,
 } from '../../core/index.ts';
@@ -25,7 +28,9 @@ import {
   anomalyKindOf,
   collectFailedNodes,
   describeClientLoss,
+  distinctFindings,
   leadingFinding,
+  markKnown,
   nameOfAnomaly,
   orderFindings,
   unseenSyncRemarks,
@@ -71,7 +76,7 @@ interface VerdictInput {
 export function buildVerdict(measured: VerdictInput): RunVerdict {
   const input = excuseStarvation(measured);
   const { plan, broken, interrupted, starvation } = input;
-  const { counted, isExcused } = excuse(input);
+  const { counted, isExcused } = excuse({ ...input, results: markKnown(input.results, plan) });
   const results = orderFindings(withCauses(counted, input));
   const reason = broken === undefined ? interrupted : `${broken.message}`;
   const notStarted = broken instanceof FaultlineError && broken.failedNode !== undefined ? [broken.failedNode] : [];
@@ -100,6 +105,7 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
     ...defined({ goals: input.goals }),
     reproduce: input.reproduce,
     results,
+    ...listFindings(results, outcome, plan),
     ...defined({ reason, starvation }),
     ...(broken === undefined ? {} : { code: broken instanceof FaultlineError ? broken.code : 'harness-failed' }),
     ...(failedNodes.length === 0 ? {} : { failedNodes }),
@@ -114,6 +120,13 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
       sometimes: input.sometimes,
     }),
   };
+}
+
+/** Findings outside of what the system promises do not count, and are not listed. */
+function listFindings(results: Results, outcome: Outcome, plan: Plan): Pick<RunSummary, 'findings' | 'unmatched'> {
+  const findings = distinctFindings(results, plan).filter((finding) => outcome === 'violation' || isKnown(finding));
+  const unmatched = outcome === 'broken' ? [] : unmatchedKnown(plan.known ?? [], findings);
+  return { ...(findings.length > 0 && { findings }), ...(unmatched.length > 0 && { unmatched }) };
 }
 
 function figuresOf({ plan, history, faults, cpu }: VerdictInput, results: VerdictInput['results']): RunFigures {
@@ -164,13 +177,12 @@ export function summarize(verdict: RunVerdict): RunSummary {
     ...(isVacuous(verdict) ? { vacuous: true } : {}),
     ...defined({ failedNodes, noReport: verdict.noReport }),
     ...leadOf(verdict),
+    ...defined({ findings: verdict.findings, unmatched: verdict.unmatched }),
   };
 }
 
-/** Adds the suite's expectation to the verdict, so that the run's own page shows it too. */
-export function withExpectation(verdict: RunVerdict, isExpected: ((run: RunSummary) => boolean) | undefined): RunVerdict {
-  return isExpected?.(summarize(verdict)) === true ? { ...verdict, expected: true } : verdict;
-}
+/** What the suite's gate says about a run. It becomes part of the verdict, so that the run's own page shows it too. */
+export type AskGate = (run: RunSummary) => Pick<RunVerdict, 'expected' | 'missedLimits'>;
 
 /** The finding that the headline of a violation is about: for programs, and for grouping runs with the same finding. */
 function leadOf({ outcome, results }: RunVerdict): Pick<RunSummary, 'leading'> {
@@ -190,7 +202,7 @@ function leadOf({ outcome, results }: RunVerdict): Pick<RunSummary, 'leading'> {
 
 /** Whether the run is inconclusive only because too little happened. */
 function isVacuous({ outcome, results, reason }: RunVerdict): boolean {
-  const unknown = Object.entries(results).filter(([, { verdict }]) => verdict === 'unknown');
+  const unknown = Object.entries(results).filter(([, result]) => whyUndecided(result) !== undefined);
   return outcome === 'inconclusive' && reason === undefined && unknown.length === 1 && unknown[0]?.[0] === 'vacuity';
 }
 
@@ -213,7 +225,8 @@ function excuse(input: VerdictInput): { readonly counted: Results; readonly isEx
   if (!Number.isFinite(fromMs)) return { counted: results, isExcused: false };
   const isEarly = ({ events = [] }: Finding): boolean =>
     events.length > 0 && events.every((index) => (history[index]?.time ?? Number.POSITIVE_INFINITY) / 1e6 < fromMs);
-  if (!Object.values(results).some(({ findings }) => findings.some(isEarly))) return { counted: results, isExcused: true };
+  if (!Object.values(results).some(({ findings }) => findings.some((each) => isEarly(each) && !isKnown(each))))
+    return { counted: results, isExcused: true };
   const reason = 'what it found came after a fault that the system does not promise to survive';
   const counted = Object.entries(results).map(([name, result]): [string, CheckerResult] => {
     const findings = result.findings.filter(isEarly);

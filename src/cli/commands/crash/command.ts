@@ -1,5 +1,5 @@
 import { Command, Option } from 'commander';
-import { type CrashFlags, jobsOption, resultsOption, subjectOptions, wholeNumber } from '../../options/options.ts';
+import { type CrashFlags, jobsOption, knownOption, resultsOption, subjectOptions, wholeNumber } from '../../options/options.ts';
 import { parseShard } from '../../options/shard.ts';
 import { reporterOption } from '../../output/reporters.ts';
 
@@ -31,6 +31,7 @@ export function crashCommand(): Command {
     .addOption(
       new Option('--file-system <model>', 'what a power cut can lose (docs/reference/disks.md)').choices(['default', 'ext4', 'posix']),
     )
+    .addOption(knownOption)
     .option('--budget <time>', 'begin no trial after this time', '90s')
     .option('--timeout <time>', 'time that a check may take; default: three times that without a crash, and at least 10s')
     .addOption(jobsOption('number of trials at one time').default('auto'))

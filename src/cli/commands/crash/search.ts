@@ -5,12 +5,15 @@ import { join, relative, resolve } from 'node:path';
 import { campaignOf, definitionOf } from '../../../campaign/index.ts';
 import { canMountFuse } from '../../../cluster/fuse/index.ts';
 import { removeInside, startGuard } from '../../../cluster/local/index.ts';
-import { badInput, defined, exitCodes, FaultlineError, type RunSummary } from '../../../core/index.ts';
+import { badInput, defined, exitCodes, FaultlineError, isCrashViolation, type RunSummary } from '../../../core/index.ts';
 import { Interrupted, repeatFinding, searchCrashes } from '../../../crash/index.ts';
 import { crashProgressLine, formatCrashSearch, quote, readable, renderCrashSearch, summarizeCrashSearch } from '../../../report/index.ts';
+import { buildId } from '../../../run/index.ts';
 import { createSearchFolder, runFiles } from '../../../store/index.ts';
+import { readKnownFindings } from '../../../suite/index.ts';
 import { recordViolation, standardOutput } from '../../ending.ts';
 import { enterWorld } from '../../enter-world.ts';
+import { findingNamesOf } from '../../options/finding-names.ts';
 import type { CrashFlags } from '../../options/options.ts';
 import { rerunTemplate } from '../../options/shard.ts';
 import { parsePositiveDuration, sameArguments } from '../../options/subject.ts';
@@ -26,12 +29,14 @@ export async function crash(finding: string | undefined, flags: CrashFlags): Pro
   const budgetMs = parsePositiveDuration(flags.budget, '--budget');
   const limitMs = flags.timeout === undefined ? undefined : parsePositiveDuration(flags.timeout, '--timeout');
   await enterWorld('namespaces');
-  const { name, ...tested } = await crashProgramOf(flags);
+  const { known: sources = [], ...ofProgram } = flags;
+  const known = sources.flatMap((source) => readKnownFindings(source, findingNamesOf([])));
+  const { name, ...tested } = await crashProgramOf(ofProgram);
   const canMount = canMountFuse();
   if (canMount !== true) throw new FaultlineError('platform-unsupported', `A program cannot be recorded here: ${canMount}.`);
   const { jobs, shard, seed = 1 } = flags;
   const command = `crash ${argumentsOf(flags)}`;
-  const definition = definitionOf([], command);
+  const definition = definitionOf([], [command, known]);
   const identity = {
     suite: name,
     gated: [],
@@ -46,8 +51,10 @@ export async function crash(finding: string | undefined, flags: CrashFlags): Pro
     return searchCrashes({
       ...{ ...tested, budgetMs, limitMs, jobs, shard, work, signal: progress.signal, folder: stored.dir },
       begun: (state) => progress.show((style) => crashProgressLine(state(), style)),
-      found({ anomaly, kind, isConfirmed }) {
-        if (isConfirmed !== false) recordViolation();
+      known,
+      found(found) {
+        const { anomaly, kind } = found;
+        if (isCrashViolation(found)) recordViolation();
         progress.print(`found: ${anomaly} (${kind}); the details follow when the search has ended`);
       },
     });
@@ -56,10 +63,10 @@ export async function crash(finding: string | undefined, flags: CrashFlags): Pro
     throw error;
   });
   const run: RunSummary = {
-    ...{ ...summarizeCrashSearch(result), plan: name, seed, dir: stored.dir, durationMs: Date.now() - output.startedAt.getTime() },
+    ...{ ...summarizeCrashSearch(result, known), plan: name, seed, dir: stored.dir, durationMs: Date.now() - output.startedAt.getTime() },
     reproduce: `npx faultline ${command}${shard === undefined ? '' : ` --shard ${shard.index}/${shard.count}`}`,
   };
-  stored.close(run, renderCrashSearch(run));
+  stored.close(run, renderCrashSearch({ ...run, build: buildId(), startedAt: output.startedAt.toISOString() }));
   // The whole search is the one run of its campaign.
   output.keep([], () => [{ plan: name, seed }]);
   return await output.end(campaignOf(run), false, () =>
@@ -76,7 +83,7 @@ function argumentsOf(flags: CrashFlags): string {
 
 /** Runs the check of a finding again, and prints its output. */
 async function repeat(folder: string, flags: CrashFlags): Promise<number> {
-  if ((flags.run ?? flags.setUp ?? flags.system ?? flags.nemesis ?? flags.reporter[0]) !== undefined)
+  if ((flags.run ?? flags.setUp ?? flags.system ?? flags.nemesis ?? flags.known?.[0] ?? flags.reporter[0]) !== undefined)
     throw badInput('finding-is-whole', `expected no option but --check with the folder of a finding, got more with ${quote(folder)}`);
   await enterWorld('namespaces');
   const stored = createSearchFolder(flags.results, 'crash', new Date(), 0);

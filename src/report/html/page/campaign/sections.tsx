@@ -4,6 +4,7 @@ import type { GateResult, GateState } from '../../../../core/index.ts';
 import type { CampaignPage, ControlRow, EntryRow, FindingGroup, MatrixGrid } from '../../../campaign/page-data.ts';
 import { formatCount, nameLimit, plural, readable, runStates, spaced } from '../../../words/index.ts';
 import { Banner, Panel } from '../parts/frame.tsx';
+import { OverviewList } from '../parts/overview.tsx';
 import { Command } from '../parts/tree.tsx';
 import type { RunSelection } from './selection.ts';
 import { nameOf, RunLink, State, signOf } from './state-sign.tsx';
@@ -27,6 +28,7 @@ export function Outcome({ page, selectRuns }: { readonly page: CampaignPage; rea
           {readable(sentence)}
         </p>
       ))}
+      <OverviewList rows={page.overview} />
       <ul class="chips" aria-label="Runs by outcome">
         <li>{plural(runCount, 'run')}</li>
         {runStates

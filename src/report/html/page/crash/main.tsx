@@ -1,9 +1,10 @@
 /** The page of `faultline crash`: what was covered, and each finding with the file operations around its crash. */
 
 import { render, type VNode } from 'preact';
-import type { CrashFinding, RunSummary } from '../../../../core/index.ts';
-import { describeCoverage, doubtsOf, factsOf, formatDuration, goalFacts, plural, readable } from '../../../words/index.ts';
+import type { CrashFinding, RunSummary, RunVerdict } from '../../../../core/index.ts';
+import { describeCoverage, doubtsOf, factsOf, formatDuration, goalFacts, overviewRows, plural, readable } from '../../../words/index.ts';
 import { Banner } from '../parts/frame.tsx';
+import { OverviewList } from '../parts/overview.tsx';
 import { startPage } from '../start-page.ts';
 import '../style.css';
 import './style.css';
@@ -18,7 +19,10 @@ void startPage<RunSummary & { readonly format: 1 }>({
   command: 'faultline crash',
 });
 
-function Search({ run: { outcome, headline = '', crash, reproduce, durationMs = 0 } }: { readonly run: RunSummary }): VNode {
+function Search({ run }: { readonly run: RunSummary & Partial<Pick<RunVerdict, 'build' | 'startedAt'>> }): VNode {
+  const { outcome, headline = '', crash, reproduce, durationMs = 0, build = '', startedAt = '' } = run;
+  const points = crash?.failingPoints?.map(([from, to]) => (from === to ? from : `${from} to ${to}`)) ?? [];
+  const failing = points.length === 0 ? [] : [{ label: 'seen to fail', lines: [`after operation ${points.join(', ')}`] }];
   const { findings = [], notes = [], operations = 0 } = crash ?? {};
   const doubts =
     crash === undefined ? [] : [...doubtsOf(crash), ...goalFacts(crash, outcome).map(([label, text]) => `(${label}: ${text})`)];
@@ -27,6 +31,8 @@ function Search({ run: { outcome, headline = '', crash, reproduce, durationMs = 
       <header>
         <b>faultline</b>
         <span>crash</span>
+        <span>{readable(build)}</span>
+        <span class="right">{readable(startedAt.replace('T', ' ').replace(/\.\d+Z$/, ' UTC'))}</span>
       </header>
       <main>
         <Banner tone={outcome} word={outcome} headline={readable(headline)}>
@@ -34,6 +40,7 @@ function Search({ run: { outcome, headline = '', crash, reproduce, durationMs = 
             The workload made {plural(operations, 'file operation')}. The search covered {crash && describeCoverage(crash)}, in{' '}
             {formatDuration(durationMs)}. {readable([...doubts, ...notes].join(' '))}
           </p>
+          <OverviewList rows={[...failing, ...overviewRows(run, () => true)]} />
           <p class="command">
             <code>{readable(reproduce)}</code>
           </p>
@@ -48,6 +55,10 @@ function Search({ run: { outcome, headline = '', crash, reproduce, durationMs = 
 }
 
 function FindingPanel({ finding, number, isHeadline }: Readonly<{ finding: CrashFinding; number: number; isHeadline: boolean }>): VNode {
+  const { files, knownReason } = finding;
+  const facts = factsOf(finding);
+  if (knownReason !== undefined) facts.unshift(['known', [knownReason]]);
+  if (files !== undefined) facts.push(['files left', files.length === 0 ? ['none'] : files]);
   return (
     <details class="finding panel" open>
       <summary>
@@ -55,7 +66,7 @@ function FindingPanel({ finding, number, isHeadline }: Readonly<{ finding: Crash
         <h3>{isHeadline ? 'The evidence' : readable(finding.headline)}</h3>
       </summary>
       <dl class="crash">
-        {factsOf(finding).map(([label, lines]) => (
+        {facts.map(([label, lines]) => (
           <div key={label}>
             <dt>{label}</dt>
             <dd class="mono">

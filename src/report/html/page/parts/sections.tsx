@@ -1,5 +1,5 @@
 import type { VNode } from 'preact';
-import { type CheckerResult, describeImage, type Finding, type Verdict } from '../../../../core/index.ts';
+import { type CheckerResult, describeImage, type Finding, openGoals, type Verdict } from '../../../../core/index.ts';
 import { adviceFor, describeClientLoss, transactionsOf } from '../../../../findings/index.ts';
 import type { Run } from '../../../story/run.ts';
 import { storyOf } from '../../../story/story.ts';
@@ -7,6 +7,7 @@ import {
   countRules,
   describeDuration,
   describeFigures,
+  describeLimit,
   describeLoad,
   describeOps,
   explainOutcome,
@@ -17,6 +18,9 @@ import {
   formatNumber,
   levelLines,
   onlyMeasures,
+  outcomeByGate,
+  overviewOfRun,
+  overviewRows,
   plural,
   readable,
   reasonOf,
@@ -28,6 +32,7 @@ import { describeBlame } from '../finding/blame.ts';
 import { messagesAffected, remainingFigures, ruleFigures } from './figures.ts';
 import { Banner, Chips, Panel } from './frame.tsx';
 import { readLanes } from './lanes.tsx';
+import { OverviewList } from './overview.tsx';
 import { Command, Tree } from './tree.tsx';
 
 export function Header({ run: { data }, openHelp }: { readonly run: Run; readonly openHelp: () => void }): VNode {
@@ -59,11 +64,20 @@ export function Outcome({ run }: { readonly run: Run }): VNode {
   const isExpected = verdict.outcome === 'violation' && verdict.expected === true;
   const word = isExpected ? 'violation, expected by the suite' : verdict.outcome;
   const story = isViolation ? storyOf(run, first.finding) : undefined;
+  const own = { tone: isExpected ? 'expected' : verdict.outcome, word, headline: story?.headline ?? readable(headline) } as const;
+  const advice = verdict.outcome === 'inconclusive' ? [...new Set(openGoals(verdict.goals).map((goal) => goal.advice))] : [];
+  // The findings that fail the run follow in full.
+  const rows = [
+    ...overviewRows(overviewOfRun(verdict), () => true).filter(({ label }) => label !== 'expected'),
+    { label: 'gate', lines: (verdict.missedLimits ?? []).map(describeLimit) },
+    { label: 'try', lines: advice },
+  ];
   return (
-    <Banner tone={isExpected ? 'expected' : verdict.outcome} word={word} headline={story?.headline ?? readable(headline)}>
+    <Banner {...(outcomeByGate(verdict) ?? own)}>
       {isViolation ? <Answers run={run} finding={first.finding} /> : <p class="lede">{readable(lede, { lines: true })}</p>}
       {log.length === 0 ? null : <pre class="log">{log.map((line) => readable(line, { lines: true })).join('\n')}</pre>}
       {isExpected ? <p class="note">The suite expects this violation, so the run counts as a pass.</p> : null}
+      <OverviewList rows={rows.filter(({ lines }) => lines.length > 0)} />
       <Note verdict={verdict} />
       <Chips label="Coverage" items={coverage(run)} />
       <Command text={readable(verdict.reproduce)} />

@@ -1,0 +1,73 @@
+/** What every output says about a run or a campaign besides its outcome: each distinct finding, and what was not tested. */
+import {
+  type CampaignFinding,
+  type DistinctFinding,
+  describeUntested,
+  type FindingClass,
+  findingClassFields,
+  isKnown,
+  type KnownFinding,
+  plural,
+  type RunSummary,
+} from '../../core/index.ts';
+import { nameRun } from './campaign.ts';
+
+type Listed = DistinctFinding & Partial<CampaignFinding>;
+
+/** A `CampaignSummary` is one. */
+export interface Overview {
+  readonly findings?: readonly Listed[] | undefined;
+  readonly unmatched?: readonly KnownFinding[] | undefined;
+  readonly notTested?: string | undefined;
+}
+
+export interface OverviewRow {
+  readonly label: string;
+  readonly lines: readonly string[];
+}
+
+export function overviewOfRun({ outcome, findings, unmatched, goals, expected }: RunSummary): Overview {
+  return {
+    findings: expected === true ? findings?.map((finding) => ({ ...finding, expected })) : findings,
+    unmatched,
+    notTested: outcome === 'pass' ? describeUntested(goals) : undefined,
+  };
+}
+
+/** Only the rows that have a line. `isShown`: whether the output has this finding already. */
+export function overviewRows(overview: Overview, isShown: (finding: Listed) => boolean = () => false): OverviewRow[] {
+  const { findings = [], unmatched = [], notTested } = overview;
+  const failing = findings.filter((finding) => !isKnown(finding) && finding.expected !== true);
+  const known = findings.filter(isKnown);
+  const rows: OverviewRow[] = [
+    { label: 'found', lines: failing.filter((finding) => !isShown(finding)).map(describe) },
+    { label: 'to accept', lines: failing.map(entryFor) },
+    { label: 'known', lines: known.map((finding) => `${describe(finding)}. Reason: ${finding.knownReason}`) },
+    { label: 'may hide', lines: [...new Set(known.flatMap(({ mayHide }) => mayHide ?? []))] },
+    { label: 'expected', lines: findings.filter(({ expected }) => expected === true).map(describe) },
+    { label: 'not seen', lines: unmatched.map((entry) => `the known finding { ${formatFields(entry)} }`) },
+    { label: 'not tested', lines: notTested === undefined ? [] : [notTested] },
+  ];
+  return rows.filter(({ lines }) => lines.length > 0);
+}
+
+function describe({ headline, firstRun, runCount = 1 }: Listed): string {
+  if (firstRun === undefined) return headline;
+  const more = runCount === 1 ? '' : `, and ${plural(runCount - 1, 'more run')}`;
+  return `${headline} (${nameRun(firstRun)}${more})`;
+}
+
+/** An item of the list `known` that accepts just this class. Its empty reason is refused until the user gives one. */
+function entryFor(finding: FindingClass): string {
+  return `{ ${formatFields(finding)}, reason: "" }`;
+}
+
+function formatFields(found: Partial<FindingClass>): string {
+  const given = findingClassFields.filter((field) => found[field] !== undefined);
+  return given.map((field) => `${field}: ${asYaml(found[field] ?? '')}`).join(', ');
+}
+
+function asYaml(text: string): string {
+  const isPlain = /^[a-z][\w-]*(?: [\w()/-]+)*$/i.test(text) && !/^(?:true|false|null)$/i.test(text);
+  return isPlain ? text : JSON.stringify(text);
+}
