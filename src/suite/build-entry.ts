@@ -102,14 +102,14 @@ export function buildEntry(expanded: ExpandedEntry, file: string, builtIn: Known
 }
 
 /** The keys at the top of a suite that also apply to its stored plans. */
-const keysForPlans: readonly string[] = ['gate'];
+const keysForPlans: readonly string[] = ['gate', 'known'];
 
 /** Undefined if the suite names no stored plans. */
 export function buildPlans(suite: SuiteFile, file: string, problems: Problem[]): SuitePlans | undefined {
   if (suite.plans === undefined) return undefined;
   const { defaults: _, ...withoutDefaults } = suite;
   const top = merge(withoutDefaults, {}, [], suite.name);
-  return { files: findPlanFiles([suite.plans].flat(), dirname(file), problems), gate: buildGate(top, file, problems) };
+  return { files: findPlanFiles([suite.plans].flat(), dirname(file), problems), gate: buildGate(top, file, problems), known: suite.known ?? [] };
 }
 
 function buildSystem({ entry, path, pathOf }: ExpandedEntry, file: string, known: KnownNames, problems: Problem[]): EntrySystem {

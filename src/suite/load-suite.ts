@@ -59,7 +59,9 @@ export function parseSuite(text: string, file: string, known: KnownNames): Suite
   const document = openSuite(text, file);
   const suite = validate(document, file, known);
   const { entries, problems } = expandEntries(suite);
-  const found: Problem[] = [...problems, ...knownProblemsOfSuite(suite, known.findingNames)];
+  // Without entries, only the stored plans say which systems are meant. Their reader checks the names.
+  const findingNames = entries.length === 0 ? undefined : known.findingNames;
+  const found: Problem[] = [...problems, ...knownProblemsOfSuite(suite, findingNames)];
   const built = entries.map((entry) => buildEntry(entry, file, known, found));
   const plans = buildPlans(suite, file, found);
   throwProblems(placeProblems(found, 'suite', document.placeOf));

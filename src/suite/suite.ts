@@ -29,7 +29,7 @@ export interface Suite {
 }
 
 /** The stored plans of a suite, and what the top of its file requires of them. */
-export interface SuitePlans extends Pick<SuiteEntry, 'gate'> {
+export interface SuitePlans extends Pick<SuiteEntry, 'gate' | 'known'> {
   /** Relative to the working folder, or absolute. */
   readonly files: readonly string[];
 }

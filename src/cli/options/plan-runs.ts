@@ -17,7 +17,7 @@ import {
   selectionOf,
 } from '../../campaign/index.ts';
 import { findProgram } from '../../cluster/local/index.ts';
-import {
+import { findSystem,
   badInput,
   type CampaignRecord,
   defined,
@@ -32,7 +32,7 @@ import {
   worldNamed,
 } from '../../core/index.ts';
 import { upgrade } from '../../nemesis/index.ts';
-import { plural, quote } from '../../report/index.ts';
+import { plural } from '../../report/index.ts';
 import {
   buildId,
   type Expansion,
@@ -47,8 +47,8 @@ import { isPlanFile, namesPlans, parseSeeds, type SuiteEntry } from '../../suite
 import { enterWorld } from '../enter-world.ts';
 import type { RunFlags, SelectionFlags, SimFlags, SubjectFlags } from './options.ts';
 import { rerunTemplate, SHARDS_MAX, shareOf } from './shard.ts';
-import { expandStored, isStored, optionsThatChangePlans, storedEntries, subjectOfPlans } from './stored-plans.ts';
-import {
+import { withCurrentKnown, expandStored, isStored, optionsThatChangePlans, storedEntries, subjectOfPlans } from './stored-plans.ts';
+import { knownOf,
   fixedBy,
   parsePositiveDuration,
   readPlan,
@@ -326,12 +326,13 @@ async function planFile(file: string, flags: RunFlags): Promise<PlannedCampaign>
   requireRealJobs(flags, flags.world ?? read.world);
   await enterWorld(flags.world ?? read.world);
   if (read.build !== buildId()) process.stderr.write(`faultline: ${file} was made by build ${read.build}; this is ${buildId()}\n`);
-  const expansion = expandStored(read, systems, flags);
+  const { known: sources = [] } = flags;
+  const known = sources.length === 0 ? undefined : knownOf(flags, [findSystem(systems, read.system)]);
+  const expansion = expandStored(withCurrentKnown(read, known), systems, flags);
   const { plan } = expansion;
-  const world = flags.world === undefined ? '' : ` --world ${flags.world}`;
-  const env = variables(flags).map(([option, name]) => ` ${option} ${name}`);
+  const command = `npx faultline run ${sameArguments(file, flags, [['--world', flags.world], ...variables(flags)])}`;
   const definition = definitionOf([], plan);
-  const run = { expansion, reproduce: () => `npx faultline run ${quote(file)}${world}${env.join('')}` };
+  const run = { expansion, reproduce: () => command };
   return {
     suite: plan.name,
     file,

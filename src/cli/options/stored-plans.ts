@@ -1,7 +1,7 @@
 /** Stored plans in a campaign of `run`. Each becomes an entry with one seed, so that it is selected, sharded and gated like any other. */
 import { basename, parse, resolve } from 'node:path';
 import { movePlan } from '../../campaign/index.ts';
-import {
+import { findSystem, type KnownFinding,
   badInput,
   defined,
   type GateLimits,
@@ -16,7 +16,7 @@ import { findPlanFiles, type Problem, portablePlan, type SuiteEntry, type SuiteP
 import { enterWorld } from '../enter-world.ts';
 import { reportLeftOut } from '../output/run-view.ts';
 import type { RunFlags } from './options.ts';
-import { readPlan, type Subject, splitList, subjectArguments } from './subject.ts';
+import { knownOf, readPlan, type Subject, splitList, subjectArguments } from './subject.ts';
 
 export interface StoredEntry extends SuiteEntry {
   /** The same in every checkout, because it is part of the campaign's definition. */
@@ -39,7 +39,8 @@ export function subjectOfPlans(paths: readonly string[]): Subject {
 }
 
 /** Reads all plans before the first run, so that a wrong file costs no time. */
-export async function storedEntries({ name: suite, entries, plans }: Subject, flags: RunFlags): Promise<StoredEntry[]> {
+export async function storedEntries(subject: Subject, flags: RunFlags): Promise<StoredEntry[]> {
+  const { name: suite, entries, plans } = subject;
   if (plans === undefined) return [];
   const files = new Map(plans.files.map((file) => [resolve(file), file]));
   const read = [];
@@ -48,18 +49,33 @@ export async function storedEntries({ name: suite, entries, plans }: Subject, fl
   const ignored = optionsThatChangePlans(flags);
   if (ignored.length > 0) process.stderr.write(`faultline: the suite's plans run unchanged, without ${ignored.join(', ')}\n`);
 
+  const tested = [
+    ...read.map(({ plan, systems }) => findSystem(systems, plan.system)),
+    ...entries.map(({ system }) => findSystem(subject.systems, system)),
+  ];
+  const ofSuite = subject.file === undefined || plans.known?.length === 0 ? [] : [subject.file];
+  const sources = [...ofSuite, ...(flags.known ?? [])];
+  const known = subject.file === undefined && sources.length === 0 ? undefined : knownOf({ known: sources }, tested);
+
   const taken = new Set(entries.map(({ name }) => name));
   return read.map(({ file, plan, systems }) => {
     const name = takeName(`${suite}-${parse(file).name}`, taken);
     // The variables may be meant for other runs of the campaign.
     const env = worldNamed(flags.world ?? plan.world).realProcesses ? flags.env : [];
-    return entryOf(expandStored({ ...plan, name }, systems, { ...flags, env }), plans);
+    return entryOf(expandStored(withCurrentKnown({ ...plan, name }, known), systems, { ...flags, env }), plans);
   });
+}
+
+/** A suite or `--known` replaces the entries of a stored plan, which may accept a bug that has been fixed since. */
+export function withCurrentKnown(plan: Plan, known: readonly KnownFinding[] | undefined): Plan {
+  if (known === undefined) return plan;
+  const { known: _, ...rest } = plan;
+  return known.length === 0 ? rest : { ...rest, known };
 }
 
 /** The given options that a stored plan cannot follow. */
 export function optionsThatChangePlans(flags: RunFlags): string[] {
-  const options = subjectArguments(flags).flatMap(([option]) => (option === '--checkers' ? [] : option));
+  const options = subjectArguments(flags).flatMap(([option]) => (option === '--checkers' || option === '--known' ? [] : option));
   return [...new Set(options), ...(flags.seed === undefined ? [] : ['--seed'])];
 }
 

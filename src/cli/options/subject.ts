@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type ExploreStrategy, type Fixed, possibleRandomFaults } from '../../campaign/index.ts';
-import {
+import { type ResolvedSystem,
   badInput,
   declaresWhoServes,
   defaultWorkloadOf,
@@ -96,11 +96,7 @@ export async function subjectWithPlans(suite: string | undefined, flags: Subject
   const { systems } = opened;
   const { name, entries, plans } = namedEntries(suite, flags, world, system, opened);
   const overrides = overridesOf(flags, system);
-  const known = knownOf(
-    flags,
-    entries.map((entry) => system ?? entry.system),
-    systems,
-  );
+  const known = entries.length === 0 ? [] : knownOf(flags, entries.map((entry) => findSystem(systems, system ?? entry.system)));
   const changed = entries.map((entry) => {
     const found = findSystem(systems, system ?? entry.system);
     const maxNodes = found === undefined ? Number.POSITIVE_INFINITY : maxNodesOf(found);
@@ -126,8 +122,8 @@ export async function subjectWithPlans(suite: string | undefined, flags: Subject
 }
 
 /** The entries of `--known`, checked against the systems that are tested. */
-export function knownOf({ known = [] }: SubjectFlags, tested: readonly SystemRef[], systems: Systems): KnownFinding[] {
-  const found = new Set(tested.flatMap((system) => findSystem(systems, system) ?? []));
+export function knownOf({ known = [] }: Pick<SubjectFlags, 'known'>, tested: readonly (ResolvedSystem | undefined)[]): KnownFinding[] {
+  const found = new Set(tested.flatMap((system) => system ?? []));
   return known.flatMap((source) => readKnownFindings(source, findingNamesOf([...found])));
 }
 

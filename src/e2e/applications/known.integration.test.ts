@@ -80,3 +80,18 @@ it.each([
     expect(stderr).toContain(message);
   }
 });
+
+it('judges a stored plan by the entries of the suite that names it', async () => {
+  const known = [{ invariant: 'copied', reason: 'both' }];
+  await cli('run', suite(system({ savesTwice: true }), { ...restart, known }), ...simulated);
+  writeFileSync(join(path, 'kept.json'), readFileSync(join(path, 'results/latest/plan.json')));
+  const codeWith = async (keys: object) => {
+    writeFileSync(join(path, 'kept.yaml'), JSON.stringify({ name: 'kept', plans: 'kept.json', ...keys }));
+    return (await cli('run', 'kept.yaml')).code;
+  };
+  expect((await cli('run', 'kept.json')).code).toBe(0);
+  expect((await cli('run', 'kept.json', '--known', JSON.stringify(duplicates))).code).toBe(1);
+  expect(await codeWith({})).toBe(1);
+  expect(await codeWith({ known })).toBe(0);
+  expect(await codeWith({ known: [{ invariant: 'copeid', reason: 'both' }] })).toBe(254);
+});

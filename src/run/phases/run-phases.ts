@@ -473,7 +473,7 @@ class Phases implements RunPhases {
   /** A shrunk script may be empty, or a fixed program may refuse all of it. Only a probe then shows that the program works. */
   #isScriptVacuous(): boolean {
     const { plan, recorder, violationFound } = this.#options;
-    const hasFailed = violationFound() || this.#watch.deaths.length > 0;
+    const hasFailed = violationFound() || this.#watch.hasNewCrash();
     return requiredScriptOf(plan) !== undefined && recorder.tally.ok === 0 && !hasFailed;
   }
 
