@@ -148,6 +148,22 @@ export interface Links {
   used(): readonly LinkUse[];
   /** Calls the listener with each message before its fate is decided, so that rules begun by the listener apply to this message. */
   watch(listener: (frame: Frame) => void): () => void;
+  /** Calls `open` for each later connection, except those that pass no proxy. A second call replaces the first. */
+  tap(open: OpenTap): void;
+}
+
+/** `dialled` leads from the dialler to the target. `isStream`: no message can be lost alone. Undefined leaves the connection untapped. */
+export type OpenTap = (dialled: Link, isStream: boolean) => ConnectionTap | undefined;
+
+/** Hears one connection, and changes nothing. `forward` is from the dialler to the target. */
+export interface ConnectionTap {
+  /** Called before the fate of the bytes is decided. They are valid only during the call. */
+  sent(way: 'forward' | 'back', bytes: Uint8Array): void;
+  delivered(way: 'forward' | 'back', byteCount: number): void;
+  /** This fault has broken the connection. Without one, the dialler has closed its socket. */
+  disconnected(fault?: string): void;
+  /** Both sockets are closed. */
+  ended(): void;
 }
 
 /** Which nodes run, and which links between them are cut, one way each. */

@@ -190,6 +190,7 @@ function createTestLinks(): Links & { send(frame: Frame): boolean } {
     remove: (fault) => applied.delete(fault),
     effect: (fault) => ({ ...(applied.get(fault)?.effect ?? { seen: 0, affected: 0, connectionsRefused: 0, connectionsReset: 0 }) }),
     used: () => [],
+    tap: () => {},
     watch(listener) {
       watchers.add(listener);
       return () => watchers.delete(listener);

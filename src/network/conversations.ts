@@ -3,7 +3,16 @@
  * chunk that the other side sends after it has received that. They show which links are in use, and let a reset meet a request. A protocol
  * that only sends looks like requests that are never answered.
  */
-import { type BrokenLink, type Endpoint, getOrInsert, type Link, type LinkUse, type Ms, type ResetRule } from '../core/index.ts';
+import {
+  type BrokenLink,
+  type ConnectionTap,
+  type Endpoint,
+  getOrInsert,
+  type Link,
+  type LinkUse,
+  type Ms,
+  type ResetRule,
+} from '../core/index.ts';
 import type { FaultRecord } from './link-decision.ts';
 
 /** A reset that breaks a connection now. */
@@ -43,8 +52,8 @@ export class Conversations {
     this.#now = now;
   }
 
-  open(dialled: Link): Conversation {
-    return new Conversation(this.#pair(dialled), this.#now);
+  open(dialled: Link, tap: ConnectionTap | undefined): Conversation {
+    return new Conversation(this.#pair(dialled), this.#now, tap);
   }
 
   used(): LinkUse[] {
@@ -76,13 +85,16 @@ export class Conversations {
 
 /** One connection. Its carrier reports each chunk when it is sent, and when it is delivered. */
 export class Conversation {
+  /** The carrier tells it of all bytes that are sent, even of those that nobody can receive, and of the connection's end. */
+  readonly tap: ConnectionTap | undefined;
   readonly #pair: Pair;
   readonly #now: () => Ms;
   #isRequestOnItsWay = false;
   #isReplyOwed = false;
   #isReplyOnItsWay = false;
 
-  constructor(pair: Pair, now: () => Ms) {
+  constructor(pair: Pair, now: () => Ms, tap: ConnectionTap | undefined) {
+    this.tap = tap;
     this.#pair = pair;
     this.#now = now;
   }
@@ -96,7 +108,8 @@ export class Conversation {
     return this.#meet('request');
   }
 
-  targetReceives(): void {
+  targetReceives(byteCount: number): void {
+    this.tap?.delivered('forward', byteCount);
     this.#isRequestOnItsWay = false;
     this.#isReplyOwed = true;
   }
@@ -115,16 +128,19 @@ export class Conversation {
     return this.#meet('reply');
   }
 
-  diallerReceives(): void {
+  diallerReceives(byteCount: number): void {
+    this.tap?.delivered('back', byteCount);
     this.#isReplyOnItsWay = false;
   }
 
   diallerCloses(): void {
+    this.tap?.disconnected();
     if (this.#isRequestOnItsWay) this.#pair.use.lastAbandonedAtMs = this.#now();
   }
 
   /** Adds this connection to the effect of the fault that broke it. A dialler that has closed its socket waits for nothing. */
   noteBroken({ fault }: Strike, hasDiallerClosed: boolean): void {
+    this.tap?.disconnected(fault.id);
     const { from, to } = this.#pair.use;
     const isReplyLost = !hasDiallerClosed && this.#isReplyOnItsWay;
     const isRequestOpen = !hasDiallerClosed && (this.#isRequestOnItsWay || this.#isReplyOwed || this.#isReplyOnItsWay);

@@ -30,7 +30,7 @@ interface LaneOptions {
   /** Called with the payload of each whole message that arrives, before its fate is decided. */
   readonly arrived?: ((payload: Uint8Array) => void) | undefined;
   /** Called when bytes are written to the destination. */
-  readonly delivered: () => void;
+  readonly delivered: (byteCount: number) => void;
   /** Sends a duplicate of a request on its own connection. */
   readonly replay: (bytes: Buffer) => void;
   /** Called when bytes arrive during a cut. */
@@ -286,7 +286,7 @@ export class Lane {
 
   #write(bytes: Buffer, destination: Socket): void {
     destination.write(bytes);
-    if (bytes.length > 0) this.#options.delivered();
+    if (bytes.length > 0) this.#options.delivered(bytes.length);
   }
 
   /** Whether the pending data exceeds this share of its limits. */

@@ -9,6 +9,7 @@ import {
   type LinkRule,
   type Links,
   type Ms,
+  type OpenTap,
   type ResetRule,
   roundMs,
 } from '../core/index.ts';
@@ -57,7 +58,7 @@ export interface LinkTable extends Links {
   /** Called once for each new connection that `from` dials to `to`; a refusal is counted. */
   refuses(link: Link): boolean;
   /** Called once for each connection that `from` has dialled to `to`, by a carrier whose connections resets with `loses` can strike. */
-  converse(link: Link): Conversation;
+  converse(link: Link, isStream?: boolean): Conversation;
   /** The listener is called for each `reset` without `loses` that begins. */
   onReset(listener: ResetListener): () => void;
   /** The listener is called when a `blackhole` begins. A proxy adds the sockets of the connections that it gives up. */
@@ -138,6 +139,7 @@ class RuledLinks implements LinkTable {
   readonly #blackholes: Blackhole[] = [];
   readonly #conversations: Conversations;
   readonly #changeListeners = new Set<(begun: string | undefined) => void>();
+  #openTap: OpenTap | undefined;
   #applyCount = 0;
   #countOutside: (fault: string) => PacketCounts = () => ({ seen: 0, affected: 0 });
 
@@ -218,8 +220,12 @@ class RuledLinks implements LinkTable {
     return this.#conversations.used();
   }
 
-  converse(link: Link): Conversation {
-    return this.#conversations.open(link);
+  converse(link: Link, isStream = true): Conversation {
+    return this.#conversations.open(link, this.#openTap?.(link, isStream));
+  }
+
+  tap(open: OpenTap): void {
+    this.#openTap = open;
   }
 
   watch(listener: (frame: Frame) => void): () => void {

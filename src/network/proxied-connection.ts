@@ -77,7 +77,7 @@ export class ProxiedConnection {
       { from: target, to: dialler },
     ];
     for (const link of this.#links) table.connected(link);
-    this.#conversation = table.converse(this.#links[0]);
+    this.#conversation = table.converse(this.#links[0], framing.losesNothing);
     // While a connection waits to be dialled, only the dial is counted: on a real network the caller could not have sent anything.
     const keptBack = (): void => {
       if (this.#isOpen) table.countKeptBack(this.#links);
@@ -91,7 +91,7 @@ export class ProxiedConnection {
       pauseSource: () => caller.pause(),
       splitter: splitters.forward,
       arrived: sent,
-      delivered: () => this.#conversation.targetReceives(),
+      delivered: (byteCount) => this.#conversation.targetReceives(byteCount),
       // Responses to requests before the lost message still arrive.
       silenced: () => {},
       finished: () => this.#passEnd(caller, this.#target, this.#back),
@@ -102,7 +102,7 @@ export class ProxiedConnection {
       resumeSource: () => this.#target?.resume(),
       pauseSource: () => this.#target?.pause(),
       splitter: splitters.back,
-      delivered: () => this.#conversation.diallerReceives(),
+      delivered: (byteCount) => this.#conversation.diallerReceives(byteCount),
       silenced: () => this.#forward.silence(),
       finished: () => (this.#dueStrike === undefined ? this.#passEnd(this.#target, caller, this.#forward) : this.#close(this.#dueStrike)),
     });
@@ -154,12 +154,14 @@ export class ProxiedConnection {
   }
 
   #fromCaller(chunk: Buffer): void {
+    this.#conversation.tap?.sent('forward', chunk);
     const strike = this.#forward.isDiscarded ? undefined : this.#conversation.diallerSends();
     if (strike === undefined) this.#forward.receive(chunk);
     else this.breakOff(strike);
   }
 
   #fromTarget(chunk: Buffer): void {
+    this.#conversation.tap?.sent('back', chunk);
     if (this.#dueStrike !== undefined) return;
     const strike = this.#back.isDiscarded ? undefined : this.#conversation.targetSends();
     if (strike?.keeps !== undefined) return this.#breakOffAfter(keptPart(chunk, strike.keeps), strike);
@@ -316,6 +318,7 @@ export class ProxiedConnection {
     this.#sockets.delete(socket);
     if (this.#sockets.size > 0) return;
     this.#isOver = true;
+    this.#conversation.tap?.ended();
     this.#options.closed();
     this.#destroyed?.();
   }

@@ -263,6 +263,7 @@ export class StreamEnd {
   write(bytes: Buffer, aheadUs: number): number {
     const taken = bytes.subarray(0, Math.max(0, WINDOW_BYTES - this.#unreadBytes));
     if (taken.length === 0) return 0;
+    this.options.conversation?.tap?.sent(this.options.isDialler ? 'forward' : 'back', taken);
     // A kernel takes bytes for a closed socket, whose kernel answers them with a reset.
     const isGone = this.#isSevered || (this.#isCutOff && this.hasEnded && this.#outgoing.length === 0);
     if (isGone) this.#network.world.loop.after(aheadUs + DIRECT_US, () => this.#reset());
@@ -293,6 +294,7 @@ export class StreamEnd {
     this.#isClosed = true;
     this.changed = () => {};
     this.#network.ends.delete(this);
+    if (this.peer.#isClosed) this.options.conversation?.tap?.ended();
     if (this.error !== undefined) return;
     if (how === 'reset' || this.hasData) this.#sendReset(aheadUs);
     else this.shutdown(aheadUs);
@@ -448,7 +450,7 @@ export class StreamEnd {
   #take(bytes: Buffer): void {
     const { conversation, isDialler } = this.options;
     this.#received.push(bytes);
-    if (isDialler) conversation?.diallerReceives();
-    else conversation?.targetReceives();
+    if (isDialler) conversation?.diallerReceives(bytes.length);
+    else conversation?.targetReceives(bytes.length);
   }
 }
