@@ -5,7 +5,7 @@
 import { closeSync, constants, openSync, readSync, writeSync } from 'node:fs';
 import { Socket, type SocketConstructorOpts } from 'node:net';
 import { join } from 'node:path';
-import { type Clock, type Ms, toError } from '../../core/index.ts';
+import { type Clock, firstIndex, type Ms, toError } from '../../core/index.ts';
 import type { NodeUser } from './node-user.ts';
 import { withNamedPipes } from './pipes.ts';
 
@@ -139,6 +139,8 @@ export class LogLines {
 
   /** `line` counts from 1. Undefined for a line that did not pass a pipe. */
   timeOf(line: number): Ms | undefined {
-    return line > this.#lineCount + 1 ? undefined : this.#marks.findLast(({ lineCount }) => lineCount < line)?.atMs;
+    if (line > this.#lineCount + 1) return undefined;
+    const next = firstIndex(this.#marks.length, (i) => (this.#marks[i]?.lineCount ?? 0) >= line);
+    return this.#marks[next - 1]?.atMs;
   }
 }
