@@ -26,6 +26,7 @@ import {
 import { type Credentials, createClientConnection } from '../network/index.ts';
 import type { CallDefinition, CallValues, Computed } from '../system/index.ts';
 import { partsOf } from './addresses.ts';
+import { requestText, statementsText } from './call-texts.ts';
 import { type RequestContext, requestOf } from './requests.ts';
 import { fill, namesIn, parametersOf, programOf, withLiteralComments, wordsOf } from './templates.ts';
 
@@ -136,27 +137,40 @@ export class Caller {
     this.#isDirect = isDirect;
   }
 
-  /** Rejects with a `CallFailure`, unless a function throws. */
-  async call(call: Omit<CallDefinition, 'service'>, values: CallValues, context: RequestContext): Promise<Answer> {
+  /** Rejects with a `CallFailure`, unless a function throws. `sending` gets the call as text. */
+  async call(
+    call: Omit<CallDefinition, 'service'>,
+    values: CallValues,
+    context: RequestContext,
+    sending?: (text: string) => void,
+  ): Promise<Answer> {
     const given = <Value>(part: Computed<Value, CallValues>): Value => (part instanceof Function ? part(values) : part);
     if (this.#closing.signal.aborted) throw new CallFailure('timeout');
     if (call.request !== undefined) {
       const line = given(call.request);
-      return this.#request(line, requestOf(line, call, values, context), context);
+      const request = requestOf(line, call, values, context);
+      sending?.(requestText(request));
+      return this.#request(line, request, context);
     }
-    if (call.sql !== undefined) return this.#transaction([given(call.sql)].flat(), call.isolation, values);
+    if (call.sql !== undefined) {
+      const templates = [given(call.sql)].flat().map((text) => withLiteralComments(text, this.#options.driver?.syntax));
+      sending?.(statementsText(templates, values));
+      return this.#transaction(templates, call.isolation, values);
+    }
     if (call.redis !== undefined) {
       const words = wordsOf(given(call.redis)).map((word) => fill(word, values));
+      sending?.(words.join(' '));
       return answerOf(await this.#inSession((session) => session.query(words)));
     }
     const { host, port } = call.exec === undefined ? await this.#address() : this.#ownAddress();
     const place = { node: this.#node, host, port, url: this.#options.urlAt(`${host}:${port}`) };
     const all = { ...values, ...partsOf(`${host}:${port}`), ...place };
-    if (call.exec !== undefined) return this.#run({ ...programOf(given(call.exec), all), inContainer: true });
-    if (call.command !== undefined) return this.#run(programOf(given(call.command), all, this.#options.folder));
+    if (call.exec !== undefined) return this.#run({ ...programOf(given(call.exec), all), inContainer: true }, sending);
+    if (call.command !== undefined) return this.#run(programOf(given(call.command), all, this.#options.folder), sending);
     const violation = (message: string): never => {
       throw new CallFailure('unexpected', String(message));
     };
+    sending?.(`call(${JSON.stringify(values)})`);
     return answerOf(await call.call?.(values, { ...place, signal: this.#closing.signal, violation }));
   }
 
@@ -200,9 +214,8 @@ export class Caller {
   }
 
   /** A query of one statement needs no transaction. The answer is the last result set. */
-  #transaction(texts: readonly string[], isolation: string | undefined, values: CallValues): Promise<Answer> {
+  #transaction(templates: readonly string[], isolation: string | undefined, values: CallValues): Promise<Answer> {
     const { driver } = this.#options;
-    const templates = texts.map((text) => withLiteralComments(text, driver?.syntax));
     const statements = templates.flatMap((text) => (namesIn(text).length > 0 && driver?.split?.(text)) || text);
     const isBare = this.#isDirect && statements.length === 1 && isolation === undefined;
     return this.#inSession(async (session) => {
@@ -249,7 +262,8 @@ export class Caller {
     return session;
   }
 
-  async #run(program: ProbeCommand): Promise<Answer> {
+  async #run(program: ProbeCommand, sending?: (text: string) => void): Promise<Answer> {
+    sending?.([program.file, ...(program.args ?? [])].join(' '));
     const { commandFor } = this.#options.context;
     if (commandFor === undefined) throw new CallFailure('bad-request', 'a command cannot be simulated');
     const { execa } = await import('execa');

@@ -1,8 +1,9 @@
 /** What one client keeps for each service: its connections, its cookies, and what its login has captured. */
 import { unescape as percentDecoded } from 'node:querystring';
-import { brief, type ClientContext, getOrInsert, type Json, type Ms, type NodeId } from '../core/index.ts';
+import { brief, type ClientContext, type ClientMessage, getOrInsert, type Json, type Ms, messageOf, type NodeId } from '../core/index.ts';
 import type { Path } from '../suite/index.ts';
 import type { CallDefinition, CallValues, StepDefinition } from '../system/index.ts';
+import { answerText } from './call-texts.ts';
 import { type Answer, Caller, CallFailure, type CallOptions } from './calls.ts';
 import type { Mistakes } from './mistakes.ts';
 import { matchesOf, pick } from './paths.ts';
@@ -30,6 +31,8 @@ export interface Route {
   readonly signal: AbortSignal;
   /** Of the call's values that earlier steps have captured. */
   readonly origins?: Origins;
+  /** The id of the action whose story shows the call. Queries and logins have none. */
+  readonly id?: number | undefined;
 }
 
 interface Captured {
@@ -159,7 +162,7 @@ export class Session {
   #beginLogin(login: NonNullable<Target['login']>, route: Route): Promise<Captured> {
     const open = { sinceMs: this.#options.context.clock.now(), attempt: new AbortController() };
     this.#openLogin = open;
-    return this.#logIn(login, { ...route, signal: open.attempt.signal }).finally(() => {
+    return this.#logIn(login, { ...route, id: undefined, signal: open.attempt.signal }).finally(() => {
       if (this.#openLogin === open) this.#openLogin = undefined;
     });
   }
@@ -225,11 +228,25 @@ export class Session {
     const idle = getOrInsert(this.#idle, `${node} ${isDirect}`, () => []);
     const caller = idle.pop() ?? new Caller(this.#options, node, isDirect, (secret) => this.#hide(secret));
     this.#busy.set(caller, signal);
+    const record = this.#recorderOf(route);
+    const sending = record && ((text: string) => record('request', text));
     try {
-      return await caller.call(call, values, { headers, cookies: this.#cookies, origins });
+      const answer = await caller.call(call, values, { headers, cookies: this.#cookies, origins }, sending);
+      record?.('answer', answerText(answer));
+      return answer;
+    } catch (error) {
+      if (error instanceof CallFailure && error.answer?.status !== undefined) record?.('answer', answerText(error.answer));
+      else if (!signal.aborted) record?.('error', messageOf(error));
+      throw error;
     } finally {
       if (this.#busy.delete(caller)) idle.push(caller);
     }
+  }
+
+  #recorderOf({ id, node }: Route): ((role: ClientMessage['role'], text: string) => void) | undefined {
+    const { recordCall } = this.#options.context;
+    if (id === undefined || recordCall === undefined) return undefined;
+    return (role, text) => recordCall({ id, node, role, text });
   }
 
   #hide(value: string): void {

@@ -214,6 +214,7 @@ export class ActionCall {
         isDirect: false,
         signal: this.#context.signal,
         origins: this.#origins,
+        id: Number(this.#values['id']),
       });
       note(this.#noteShape(step, answer));
       return answer;

@@ -1,4 +1,5 @@
 /** What the functions of a system get and return: requests, clients, launch commands and probes. */
+import type { ClientMessage } from './call-stories.ts';
 import type { ContainerOptions } from './container.ts';
 import type { Json, JsonObject } from './json.ts';
 import type { AttemptResult, NodeId, Operation } from './operation.ts';
@@ -85,6 +86,8 @@ export interface ClientContext {
   warn?(message: string): void;
   /** Masks this text from now on in everything that the run stores or shows. */
   hide?(secret: string): void;
+  /** Records a request or an answer for the story of its call. Absent unless the run is of an application, and is stored. */
+  recordCall?(message: ClientMessage): void;
   /** Begins the timeout of the open attempt again, for an operation that is a series of independent requests. */
   renewTimeout?(): void;
 }

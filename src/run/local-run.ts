@@ -40,6 +40,7 @@ import {
 } from '../core/index.ts';
 import { DecisionLog } from '../nemesis/index.ts';
 import { createRun, type RunWriter } from '../store/index.ts';
+import type { CallRecorder } from './calls/call-recorder.ts';
 import { ExhaustionWatch } from './checks/exhaustion.ts';
 import { FaultCheck } from './checks/fault-check.ts';
 import { isLivenessFinding, starvationOf } from './checks/starvation.ts';
@@ -94,6 +95,8 @@ export interface LocalRunOptions {
   readonly kept?: KeptCluster;
   /** One of many short runs: it reads neither the system's version nor its stored logs, and stores no verdict or report if it passes. */
   readonly isBrief?: boolean;
+  /** False leaves the traffic of an application unrecorded, so that a benchmark can measure the cost. */
+  readonly recordsCalls?: boolean;
   readonly drive?: typeof drivePhases;
   readonly recorded?: (event: HistoryEvent) => void;
   /** The nodes start when the result has been awaited. */
@@ -133,6 +136,7 @@ class LocalRun {
   readonly #exhaustion: ExhaustionWatch;
   readonly #wallStart = performance.now();
   #phases: RunPhases | undefined;
+  #calls: CallRecorder | undefined;
   #faultCheck: FaultCheck | undefined;
   /** Set while the load runs. */
   #measuringCpu: (() => CpuUse | undefined) | undefined;
@@ -166,7 +170,11 @@ class LocalRun {
     });
   }
 
-  async run(): Promise<RunVerdict> {
+  run(): Promise<RunVerdict> {
+    return this.#runToVerdict().finally(() => this.#calls?.close());
+  }
+
+  async #runToVerdict(): Promise<RunVerdict> {
     let cluster: LocalCluster | undefined;
     let result: RunPhasesResult;
     let systemVersion: string | undefined;
@@ -190,7 +198,8 @@ class LocalRun {
     const closeError = cluster === undefined ? undefined : await closed(cluster);
     this.#secrets.maskLogs(this.#writer.dir);
     this.#record.assertions.logs(this.#writer.dir, nodesWithJobs(this.#options.plan.system));
-    this.#record.logs.read(this.#writer.dir, this.#options.plan.system.nodes, (node, line) => cluster?.logTimeOf(node, line));
+    const logTimeOf = (node: NodeId, line: number) => cluster?.logTimeOf(node, line);
+    this.#record.logs.read(this.#writer.dir, this.#options.plan.system.nodes, logTimeOf);
     const outcome = this.#system.withFailure({ ...result, goals: [...(result.goals ?? []), ...ofProcesses, ...this.#portGoals.values()] });
     const { history } = this.#record;
     const { remark } = this.#options;
@@ -210,6 +219,7 @@ class LocalRun {
       durationMs: Math.round(performance.now() - this.#wallStart),
       reproduce: this.#options.reproduce(this.#writer.dir),
       askGate: this.#options.askGate,
+      logTimeOf,
       isBrief: this.#options.isBrief,
       ...defined({ cpu: this.#cpu, starvation, systemVersion, images: cluster?.images(), restarts: cluster?.restarts() }),
     });
@@ -229,6 +239,7 @@ class LocalRun {
       (event) => this.#findBypass(cluster, event),
     ]);
     this.#exhaustion.watch(cluster);
+    this.#recordCalls(cluster);
     cluster.observe(record.observer());
     if (this.#options.isBrief !== true) cluster.observe({ ended: (_, dataFolder) => this.#readLogs(cluster, dataFolder) });
     const options: RunPhasesOptions = {
@@ -237,6 +248,7 @@ class LocalRun {
       note: (note) => record.note(note),
       warn: (message) => printWarning(this.#secrets.mask(message)),
       hide: (secret) => this.#secrets.hide(secret),
+      recordCall: this.#calls?.client.bind(this.#calls),
       counts: record.counts,
       decisions: this.#decisions,
       violationFound: () => this.#findings > 0,
@@ -261,6 +273,20 @@ class LocalRun {
       });
     };
     return new Promise((resolve) => drive(options, begun, resolve));
+  }
+
+  /** The calls of a crash search are spread over several runs, so none of those could tell a whole story. */
+  #recordCalls(cluster: LocalCluster): void {
+    const { plan, kept, recordsCalls } = this.#options;
+    if (recordsCalls === false || kept !== undefined) return;
+    this.#calls = this.#record.recordCalls(cluster);
+    if (plan.system.nodes.length > 1 && worldNamed(plan.world).privateNamespaces && !this.#traffic().proxiesPeers)
+      this.#calls?.unproxied('all');
+  }
+
+  #traffic(): ReturnType<typeof trafficOf> {
+    const { plan } = this.#options;
+    return trafficOf({ ...plan, faults: possibleFaults(plan) }, this.#system.system);
   }
 
   /** Records the logs in the files of the stopped nodes. */
@@ -296,9 +322,11 @@ class LocalRun {
   async #lookAtSockets(cluster: LocalCluster, protocol: 'tcp' | 'unix'): Promise<void> {
     const hasSeveralPorts = this.#options.system.services.some(({ layout }) => layout.dialledPorts.length > 1);
     if (protocol === 'tcp' && hasSeveralPorts) this.#bypass ??= (await cluster.bypasses())[0];
+    if (this.#bypass !== undefined) this.#calls?.unproxied([this.#bypass]);
     const { plan } = this.#options;
     if (plan.hasGoals !== true || !seesLinks(plan)) return;
     const links = await cluster.undeclaredLinks(protocol);
+    this.#calls?.unproxied(links);
     for (const goal of links.map((link) => undeclaredPortGoal(plan, link))) this.#portGoals.set(goal.what, goal);
   }
 
@@ -329,9 +357,7 @@ class LocalRun {
       stopTimeoutMs: plan.phases.stopMs,
       credentials: this.#credentials,
       forStdio: { config: plan.system.config, workload: plan.workload.name },
-      machines: world.privateNamespaces
-        ? namespaceMachines(trafficOf({ ...plan, faults }, system), kinds.includes('power-cut'))
-        : undefined,
+      machines: world.privateNamespaces ? namespaceMachines(this.#traffic(), kinds.includes('power-cut')) : undefined,
       separateClocks: kinds.includes('clock'),
       diskMethod: chooseDiskMethod(world, system, kinds, plan.faults),
       secrets: this.#secrets.forNodes(this.#options.environment ?? {}),

@@ -19,6 +19,7 @@ import {
 import { DecisionLog } from '../nemesis/index.ts';
 import { createRun, type RunWriter } from '../store/index.ts';
 import { mapServices } from '../system/resolve.ts';
+import type { CallRecorder } from './calls/call-recorder.ts';
 import { Recorder } from './clients/recorder.ts';
 import { WARNINGS_MAX } from './phases/print-warning.ts';
 import { brokenResult, drivePhases, type RunPhases, type RunPhasesOptions, type RunPhasesResult } from './phases/run-phases.ts';
@@ -99,6 +100,7 @@ class Simulation {
   readonly #record: RunRecord;
   readonly #wallStart = performance.now();
   #phases: RunPhases | undefined;
+  #calls: CallRecorder | undefined;
   #findingCount = 0;
   readonly #warnings = new Set<string>();
 
@@ -131,6 +133,14 @@ class Simulation {
   }
 
   run(): SimulatedRun {
+    try {
+      return this.#runToVerdict();
+    } finally {
+      this.#calls?.close();
+    }
+  }
+
+  #runToVerdict(): SimulatedRun {
     const writer = this.#writer;
     const { onEvent, note, askGate, reproduce } = this.#options;
     const line = (text: string): void => {
@@ -178,6 +188,7 @@ class Simulation {
     const record = this.#record;
     const writer = this.#writer;
     const { onTrace, onObservation } = this.#options;
+    this.#calls = record.recordCalls(cluster);
     cluster.observe({
       ...record.observer(),
       trace: (item) => {
@@ -196,6 +207,7 @@ class Simulation {
       note: (note) => record.note(note),
       warn: (message) => void (this.#warnings.size < WARNINGS_MAX && this.#warnings.add(message)),
       hide: (secret) => this.#secrets?.hide(secret),
+      recordCall: this.#calls?.client.bind(this.#calls),
       counts: record.counts,
       decisions: this.#decisions,
       violationFound: () => this.#findingCount > 0,

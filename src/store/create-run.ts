@@ -3,6 +3,7 @@ import { appendFileSync, closeSync, mkdirSync, openSync, renameSync, rmSync, sym
 import { basename, join, relative, resolve } from 'node:path';
 import {
   badInput,
+  type CallStories,
   errorCode,
   type FaultlineError,
   getOrInsert,
@@ -154,6 +155,7 @@ export interface RunWriter {
   plan(plan: Plan): void;
   /** The file is complete or does not exist. */
   verdict(verdict: RunVerdict): void;
+  calls(stories: CallStories): void;
   report(html: string): void;
   /** Ends the run. A second call does nothing. */
   close(): void;
@@ -190,6 +192,7 @@ function openRunWriter(dir: string, runId: string): RunWriter {
       for (const file of [events, observations, ...traces.values(), ...logs.values()]) file.flush();
       replace(join(dir, runFiles.verdict), `${JSON.stringify(verdict)}\n`);
     },
+    calls: (stories) => write(dir, runFiles.calls, stories),
     report: (html) => replace(join(dir, runFiles.report), html),
     close() {
       history.close();

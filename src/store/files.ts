@@ -10,6 +10,7 @@ export const runFiles = {
   notes: 'notes.jsonl',
   observations: 'observations.jsonl',
   events: 'events.log',
+  calls: 'calls.json',
   verdict: 'verdict.json',
   report: 'report.html',
   running: 'running.json',

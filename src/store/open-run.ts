@@ -2,6 +2,7 @@ import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync, s
 import { join, resolve } from 'node:path';
 import {
   badInput,
+  type CallStories,
   describeNewerFormat,
   type HistoryEvent,
   isJsonObject,
@@ -45,6 +46,8 @@ export interface RunReader {
   observations(): Iterable<NodeObservation> | undefined;
   /** Undefined if the run did not finish. */
   verdict(): RunVerdict | undefined;
+  /** The stories of the calls that findings cite. Undefined if the run has none, or none in a format that this release reads. */
+  calls(): CallStories | undefined;
   logs(): readonly LogFile[];
   /** What `notes.jsonl` holds: attempts that were not answered `ok`, and other remarks. Empty if the file does not exist. */
   notes(): Iterable<JsonObject>;
@@ -66,6 +69,7 @@ export function openRun(dir: string, parsePlan: PlanParser): RunReader {
     traces: () => new Map(filesOf(join(folder, runFiles.trace), '.jsonl').map(({ name, path }) => [name, () => readTrace(name, path)])),
     observations: () => readObservations(join(folder, runFiles.observations)),
     verdict: () => readVerdict(join(folder, runFiles.verdict)),
+    calls: () => readCalls(join(folder, runFiles.calls)),
     logs: () => filesOf(join(folder, runFiles.logs), '.log').map(({ name, path }) => ({ node: name, path })),
     notes: () => readNotes(join(folder, runFiles.notes)),
     events: () => readEvents(join(folder, runFiles.events)),
@@ -126,6 +130,11 @@ function* readNotes(path: string): Generator<JsonObject> {
     const note = parseObject(text);
     if (note !== undefined) yield note;
   }
+}
+
+function readCalls(path: string): CallStories | undefined {
+  const value = existsSync(path) ? parseObject(readFileSync(path, 'utf8')) : undefined;
+  return value?.['format'] === 1 ? (value as unknown as CallStories) : undefined;
 }
 
 function parseObject(line: string): JsonObject | undefined {

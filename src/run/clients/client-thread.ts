@@ -45,6 +45,7 @@ interface ThreadsOptions {
   readonly warn?: (message: string) => void;
   /** Receives the secrets that clients learn, like the token of a login. */
   readonly hide?: (secret: string) => void;
+  readonly recordCall?: ClientContext['recordCall'];
   /** The process number of the first thread, a multiple of the concurrency. Default: 0. */
   readonly firstProcess?: number;
   readonly loadGate?: ThreadOptions['loadGate'];
@@ -52,7 +53,7 @@ interface ThreadsOptions {
 
 /** Opens the client threads of a run. Each has its own client of the system and its own connections. */
 export function openThreads({ plan, cluster, system, workload, recorder, note, ...more }: ThreadsOptions): ClientThread[] {
-  const { warn, hide, loadGate, firstProcess = 0 } = more;
+  const { warn, hide, recordCall, loadGate, firstProcess = 0 } = more;
   const { clock } = cluster;
   const { config } = plan.system;
   const nodes = nodesForClients(plan.system);
@@ -72,7 +73,8 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, .
       connect: (node) => cluster.connect(name, node),
       renewTimeout: () => opened.renewTimeout(),
       ...(cluster.address === undefined ? {} : { address: (node, done) => cluster.address?.(name, node, done) }),
-      ...defined({ warn, hide, directAddress: cluster.directAddress, processEnv: cluster.processEnv, commandFor: cluster.commandFor }),
+      ...defined({ warn, hide, recordCall }),
+      ...defined({ directAddress: cluster.directAddress, processEnv: cluster.processEnv, commandFor: cluster.commandFor }),
     };
     const opened: ClientThread = new ClientThread({
       thread,

@@ -1,6 +1,7 @@
 import type { NodeDeath, StartOptions } from '../../cluster/index.ts';
 import { type SilentLink,
   type CheckerResult,
+  type ClientContext,
   type CorePlan,
   Deadline,
   type Done,
@@ -57,6 +58,7 @@ export interface RunPhasesOptions extends NodeWatchOptions {
   /** Receives messages from clients to the person who configured them. */
   readonly warn?: (message: string) => void;
   readonly hide?: (secret: string) => void;
+  readonly recordCall?: ClientContext['recordCall'];
   readonly workload: Workload;
   readonly note: (note: { readonly [field: string]: Json }) => void;
   readonly counts: LoadCounts;

@@ -1,5 +1,6 @@
-import type { ClusterObserver } from '../../cluster/index.ts';
-import { type SilentLink,
+import type { Cluster, ClusterObserver } from '../../cluster/index.ts';
+import {
+  type SilentLink,
   type Checker,
   type CheckerResult,
   type CpuUse,
@@ -22,7 +23,11 @@ import { type SilentLink,
 } from '../../core/index.ts';
 import { knownReasonOf } from '../../findings/index.ts';
 import type { DecisionLog } from '../../nemesis/index.ts';
-import { openRun, type RunWriter } from '../../store/index.ts';
+import { openRun, type RunReader, type RunWriter } from '../../store/index.ts';
+import { CallRecorder } from '../calls/call-recorder.ts';
+import { Capture } from '../calls/capture.ts';
+import { citedCalls, idsOfCalls } from '../calls/cited-calls.ts';
+import { type LogTimes, timedLogLines } from '../calls/nearby-logs.ts';
 import { AssertionCheck } from '../checks/assertion-check.ts';
 import { checkCrashes } from '../checks/crash-check.ts';
 import { KnownFailures } from '../checks/known-failures.ts';
@@ -78,6 +83,8 @@ interface EndedRun {
   readonly reproduce: string;
   /** Called when the run has been checked. */
   readonly askGate?: AskGate | undefined;
+  /** Absent for a simulated run. */
+  readonly logTimeOf?: LogTimes;
   /** A pass is not stored. */
   readonly isBrief?: boolean | undefined;
 }
@@ -95,6 +102,7 @@ export class RunRecord {
   readonly #traceCheck: TraceCheck | undefined;
   readonly #knownFailures: KnownFailures;
   readonly #startedAt = new Date();
+  #calls: CallRecorder | undefined;
   #canWrite: boolean;
   /** Errors in the logs that are no findings. */
   #logRemarks: readonly string[] = [];
@@ -138,6 +146,14 @@ export class RunRecord {
       sent: (link, frame) => this.#traceCheck?.sent(link, frame),
       ended: (read) => this.#traceCheck?.ended(read),
     };
+  }
+
+  /** Begins to record the traffic, if the run is of an application and is stored. The caller closes the recorder after `conclude`. */
+  recordCalls({ clock, links }: Pick<Cluster, 'clock' | 'links'>): CallRecorder | undefined {
+    const { plan, writer } = this.#options;
+    if (writer === undefined || plan.workload.invariants === undefined) return undefined;
+    this.#calls = new CallRecorder(new Capture(writer.dir, () => clock.now()), links);
+    return this.#calls;
   }
 
   note(note: Parameters<RunWriter['note']>[0]): void {
@@ -202,7 +218,7 @@ export class RunRecord {
    * Returns the verdict, and stores it with the report. A run whose verdict or report cannot be written is `broken`; the results of its
    * checkers are kept.
    */
-  conclude({ outcome, askGate, isBrief, ...ended }: EndedRun): RunVerdict {
+  conclude({ outcome, askGate, isBrief, logTimeOf, ...ended }: EndedRun): RunVerdict {
     const { writer, secrets } = this.#options;
     const plan = this.#executedPlan();
     const { faults, interrupted } = outcome;
@@ -220,6 +236,7 @@ export class RunRecord {
       if (plan.aims !== undefined) writer.plan(plan);
       writer.verdict(verdict);
       const reader = openRun(writer.dir, () => plan);
+      this.#storeCalls(verdict, reader, logTimeOf);
       const history = secrets === undefined || secrets.isEmpty ? this.history : reader.history();
       writer.report(buildReport({ plan, verdict, history, reader }));
       return verdict;
@@ -229,6 +246,15 @@ export class RunRecord {
       this.#write(() => writer.verdict(unreported));
       return unreported;
     }
+  }
+
+  #storeCalls({ results }: RunVerdict, reader: RunReader, logTimeOf: LogTimes | undefined): void {
+    if (this.#calls === undefined) return;
+    const { plan, writer, secrets } = this.#options;
+    const calls = citedCalls(results, this.history, plan.load.concurrency);
+    if (calls.length === 0) return;
+    const logLines = timedLogLines(reader.logs(), logTimeOf);
+    writer?.calls(this.#calls.stories({ calls, ids: idsOfCalls(this.history), logLines, secrets }));
   }
 
   #executedPlan(): Plan {

@@ -13,7 +13,7 @@ import {
   worldNamed,
 } from '../../core/index.ts';
 
-const MASK = '***';
+export const MASK = '***';
 const HIDDEN_MAX = 200;
 
 /** A value with this many digits rarely occurs in a number by chance. */
