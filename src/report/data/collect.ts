@@ -1,4 +1,5 @@
 import {
+  type CallStories,
   type CheckerResult,
   defined,
   describeExtent,
@@ -47,6 +48,7 @@ export interface ReportSource {
   readonly bugs?: Readonly<Record<string, string>>;
   /** CLOCK_MONOTONIC, in milliseconds, at the zero of the history's `time`. Default: the value recorded in the history. */
   readonly monotonicStartMs?: number;
+  readonly calls?: CallStories | undefined;
   /** The last lines of the nodes' logs. */
   readonly logTails?: Readonly<Record<NodeId, readonly string[]>>;
   /** Nodes whose log has more lines before these. */
@@ -113,6 +115,7 @@ export function collectReport({
     bugs,
     elections: sumOf(nodes, ({ electionsWon }) => electionsWon),
     messages: messages.finish(plan, timelines, faults, endMs),
+    ...defined({ calls: source.calls }),
     traceLines: lines.finish(),
     logTails: Object.fromEntries(Object.entries(logTails).map(([node, tail]) => [node, boundLog(tail)])),
     cutLogs: Object.entries(logTails).flatMap(([node, tail]) => (tail.length > LOG_LINES_MAX || cutLogs.includes(node) ? [node] : [])),

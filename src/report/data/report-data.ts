@@ -1,4 +1,5 @@
 import {
+  type CallStories,
   type FaultState,
   firstIndex,
   isJsonObject,
@@ -44,6 +45,8 @@ export interface ReportData {
   readonly logTails: Readonly<Record<NodeId, readonly string[]>>;
   /** Nodes whose log has more lines than these. */
   readonly cutLogs: readonly NodeId[];
+  /** Only for an application whose findings cite calls. The run has bounded them. */
+  readonly calls?: CallStories;
   readonly omitted: Omitted;
 }
 

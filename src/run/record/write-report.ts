@@ -81,6 +81,7 @@ function collectRun({ plan, verdict, history, reader }: ReportInput): ReportData
     verdict,
     history,
     notes: reader.notes(),
+    calls: reader.calls(),
     trace: eventsOf(reader.trace()),
     observations: observationsOf(reader),
     epochName: epochNameOf(plan),

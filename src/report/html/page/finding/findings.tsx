@@ -7,6 +7,7 @@ import type { Run, TitledFinding } from '../../../story/run.ts';
 import { anchorOf, describeClient, linesOf, type Story, storyOf } from '../../../story/story.ts';
 import { formatSeconds, plural, readable, readableJson, withoutHeadline, withoutNumbers } from '../../../words/index.ts';
 import { Tree } from '../parts/tree.tsx';
+import { Calls } from './views/calls.tsx';
 import { Contradiction, Operations } from './views/linearizability.tsx';
 import { Logs } from './views/logs.tsx';
 import { type Placement, Transactions } from './views/transactions.tsx';
@@ -90,6 +91,7 @@ function FindingPanel({ run, found, number, isOpen, show }: FindingPanelProps): 
           {transactions === undefined ? <p class="message">{readable(withoutHeadline(finding.message, title), { lines: true })}</p> : null}
         </>
       ) : null}
+      <Calls run={run} finding={finding} />
       {transactions === undefined ? (
         <Evidence run={run} found={found} story={story} show={() => show(number)} />
       ) : (
