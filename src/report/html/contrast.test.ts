@@ -46,6 +46,7 @@ it('uses no other colour for text', () => {
     './page/style.css',
     './page/campaign/style.css',
     './page/bugs/style.css',
+    './page/finding/views/calls.css',
     './page/finding/views/transactions.css',
     '../../serve/page/additions.css',
   ];
