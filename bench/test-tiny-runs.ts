@@ -37,6 +37,7 @@ export const runsWithClusters: Readonly<Record<string, TinyRun>> = {
     prints: /\| write-behind \| twin \| this \| 0 \| 1 \| 0 \| 0 \| 0 \|/,
   },
   'bench:steps': { args: ['--time-limit=500ms', '--rounds=1'], prints: /median ratio \d+\.\d\d/ },
+  'bench:calls': { args: ['--seconds=0.5', '--rounds=1'], prints: /median ratio \d+\.\d\d.*5 s: recording holds -?[\d.]+ MB/s },
   'bench:gate': {
     args: ['--right=0', '--slow=0', '--wrong=1', '--seeds=1', '--repeat=1'],
     prints: /with a bug: [01] of 1 gates right/,
