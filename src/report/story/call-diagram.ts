@@ -82,13 +82,16 @@ function disconnectNote({ atMs, from, to, fault, isUnanswered }: Disconnect, fau
 }
 
 function arrowOf(message: CallMessage, id: number, earlier: readonly CallEvent[]): Arrow {
-  const { atMs, from, to, role, text, delivery } = message;
+  const { atMs, from, to, role, text } = message;
   const isSame = (other: CallEvent): boolean =>
     other.type === 'message' && other.role === role && other.from === from && other.to === to && text.includes(other.text);
   const remarks = describeDelivery(message);
   if ((role === 'id' || role === 'request') && earlier.some(isSame)) remarks.push('sent again');
-  const isLost = delivery !== undefined && delivery.atMs === undefined;
-  return { type: 'arrow', atMs, message, label: labelOf(text, id), isLost, remarks };
+  return { type: 'arrow', atMs, message, label: labelOf(text, id), isLost: isLost(message), remarks };
+}
+
+export function isLost(event: CallEvent): boolean {
+  return event.type === 'message' && event.delivery !== undefined && event.delivery.atMs === undefined;
 }
 
 function describeDelivery({ atMs, delivery }: CallMessage): string[] {

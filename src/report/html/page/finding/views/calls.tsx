@@ -7,6 +7,7 @@ import {
   describeGaps,
   describeOmitted,
   diagramOf,
+  isLost,
   type Note,
   nameOf,
 } from '../../../../story/call-diagram.ts';
@@ -19,16 +20,18 @@ interface CallsProps {
   readonly finding: Finding;
 }
 
-/** The story of each call that an application's finding cites: a sequence diagram, with log lines beside it. Only the first is unfolded. */
+/** The story of each call that an application's finding cites: a sequence diagram, with log lines beside it. */
 export function Calls({ run, finding }: CallsProps): VNode | null {
   const { calls } = run.data;
   if (calls === undefined) return null;
   const cited = finding.events ?? [];
   const stories = cited.flatMap((index) => calls.stories.find(({ invoke }) => invoke === index) ?? []);
+  // A lost message shows the cause best.
+  const unfolded = stories.find(({ events }) => events.some(isLost)) ?? stories[0];
   return (
     <>
-      {stories.map((story, i) => (
-        <Story key={story.invoke} run={run} finding={finding} story={story} gaps={describeGaps(calls)} isOpen={i === 0} />
+      {stories.map((story) => (
+        <Story key={story.invoke} run={run} finding={finding} story={story} gaps={describeGaps(calls)} isOpen={story === unfolded} />
       ))}
       {cited.some((index) => calls.omitted.includes(index)) ? (
         <p class="caption">Some calls have no story: the run has kept those of the first {calls.stories.length} cited calls.</p>
@@ -110,7 +113,8 @@ function Row({ row, lifelines, id }: RowProps<DiagramRow>): VNode {
   );
 }
 
-function Message({ row: { message, label, isLost, remarks }, lifelines, id }: RowProps<Arrow>): VNode {
+function Message({ row, lifelines, id }: RowProps<Arrow>): VNode {
+  const { message, label, remarks } = row;
   const from = lifelines.indexOf(message.from);
   const to = lifelines.indexOf(message.to);
   return (
@@ -118,7 +122,7 @@ function Message({ row: { message, label, isLost, remarks }, lifelines, id }: Ro
       class="call-message"
       data-role={message.role}
       data-heading={from < to ? 'right' : 'left'}
-      data-lost={String(isLost)}
+      data-lost={String(row.isLost)}
       style={{ '--first': Math.min(from, to), '--span': Math.abs(to - from) }}
     >
       <details>
