@@ -33,6 +33,7 @@ describe.each(['simulated', 'local'])('the double charge of the shop in the %s w
     expect(await exportBundle()).toMatchObject({ code: 0 });
     expect(contentOf(receiver.path).match(hidden)).toBeNull();
     expect(readFileSync(join(receiver.path, 'logs/ledger-1.log'), 'utf8')).toContain('ledger uses ***');
+    expect(readFileSync(join(receiver.path, 'calls.json'), 'utf8')).toContain('POST /entries/');
     const issue = readFileSync(join(receiver.path, 'ISSUE.md'), 'utf8');
     expect(issue).toContain('## Files to supply\n\n- app/api.mjs\n- app/ledger.mjs\n\n## Versions');
     expect(issue).toMatch(/^\d\. Run `npx faultline run plan.json`/m);

@@ -94,6 +94,8 @@ function copyRecord(reader: RunReader, target: string, redactor: Redactor): void
   for (const name of readdirSync(reader.dir).filter((each) => each.endsWith('.jsonl'))) copy(name);
   for (const node of reader.traces().keys()) copy(join(runFiles.trace, `${node}.jsonl`));
   for (const { path } of reader.logs()) copy(join(runFiles.logs, basename(path)));
+  const calls = reader.calls();
+  if (calls !== undefined) write(join(target, runFiles.calls), jsonText(redactor.record(calls)));
   if (!existsSync(join(reader.dir, runFiles.events))) return;
   // `replay` would report each redacted event as a difference. Without the file, it compares the digests.
   const isChanged = copy(runFiles.events);

@@ -77,7 +77,7 @@ function FindingPanel({ run, found, number, isOpen, show }: FindingPanelProps): 
       <summary>
         <span class="flag">{number + 1}</span>
         <h3>{isHeadline ? 'The evidence' : (story?.headline ?? title)}</h3>
-        <span class="dim">{readable(checker)}</span>
+        <span class="dim">{readable(finding.knownReason === undefined ? checker : `${checker}, known`)}</span>
       </summary>
       {anchor === undefined ? null : (
         <button type="button" class="jump" onClick={() => show(number)}>
