@@ -1,24 +1,24 @@
 /** Follows a page that teaches, as a reader does. After a change of output, `FAULTLINE_WRITE_OUTPUT=1` writes the new one into them. */
-import { execSync } from 'node:child_process';
+import { execSync, spawnSync } from 'node:child_process';
 import { cpSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import { runCli } from '../support/test-cli.ts';
-import { makeProject, repository } from '../support/test-own-project.ts';
+import { outsideOfCi, runCli } from '../support/test-cli.ts';
+import { makeInstalledProject, makeProject, repository } from '../support/test-own-project.ts';
 import { type CommandStep, excerpt, save, stepsOf, withoutNumbers } from './test-pages.ts';
 
 const exitCodes: Readonly<Record<string, number>> = { PASS: 0, VIOLATION: 1, INCONCLUSIVE: 2, BROKEN: 255, invalid: 1 };
 const isWriting = process.env['FAULTLINE_WRITE_OUTPUT'] === '1';
 
-/** A course must show both a pass and a violation. */
-export async function followPage(name: string, { isCourse = false } = {}): Promise<void> {
+/** A course must show both a pass and a violation. `isPacked`: a shell runs each command, in an install of the packed file. */
+export async function followPage(name: string, { isCourse = false, isPacked = false } = {}): Promise<void> {
   const page = readFileSync(join(repository, name), 'utf8');
   const steps = stepsOf(page);
   const verdicts = steps.flatMap((step) => (step.kind === 'command' && step.shown !== undefined ? [verdictOf(step.shown.text)] : []));
   expect(verdicts).not.toEqual([]);
   if (isCourse) expect(verdicts).toEqual(expect.arrayContaining(['PASS', 'VIOLATION']));
 
-  const project = makeProject();
+  const project = isPacked ? makeInstalledProject() : makeProject();
   onTestFinished(project.remove);
   let folder = join(project.path, 'reader');
   cpSync(join(repository, 'docs/lessons'), join(folder, 'docs/lessons'), { recursive: true });
@@ -32,7 +32,7 @@ export async function followPage(name: string, { isCourse = false } = {}): Promi
     } else if (step.shown === undefined) execSync(step.command, { cwd: folder });
     else {
       const { text, offset, isReal } = step.shown;
-      const { code, stdout, stderr } = await runCli(folder, ...argumentsOf(step));
+      const { code, stdout, stderr } = isPacked ? runInShell(folder, step) : await runCli(folder, ...argumentsOf(step));
       const verdict = verdictOf(text);
       expect([verdictOf(stdout), code], `${step.command}\n${stdout}${stderr}`).toEqual([verdict, exitCodes[verdict] ?? 0]);
       const printed = excerpt(stdout, text);
@@ -42,6 +42,11 @@ export async function followPage(name: string, { isCourse = false } = {}): Promi
       writeFileSync(join(repository, name), written);
     }
   }
+}
+
+function runInShell(cwd: string, { command }: CommandStep): { code: number | null; stdout: string; stderr: string } {
+  const { status, stdout, stderr } = spawnSync(command, { cwd, shell: true, encoding: 'utf8', env: { ...process.env, ...outsideOfCi } });
+  return { code: status, stdout, stderr };
 }
 
 function moved(folder: string): string {

@@ -20,7 +20,7 @@ export interface CliResult {
 }
 
 /** These tests may run in a CI job. The programs that they start must not detect it, unless a test requires it. */
-const outsideOfCi = { CI: '', GITHUB_ACTIONS: '', GITLAB_CI: '', BUILDKITE: '' };
+export const outsideOfCi: Readonly<Record<string, string>> = { CI: '', GITHUB_ACTIONS: '', GITLAB_CI: '', BUILDKITE: '' };
 
 /**
  * A program that ends within a second is not worth optimizing: with this option V8 starts to optimize later than by default, which saves up
