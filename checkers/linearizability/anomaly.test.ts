@@ -151,12 +151,18 @@ test('a write that a failover lost is reported, although replicas were behind be
   const finding = findingOf([...rows, ...finalReads('b')]);
   expect(finding?.evidence?.['operation']).toMatchObject({ invoke: 14, output: 'b' });
   expect(finding?.message).toContain(
-    'An acknowledged write is lost: nobody saw process 0\'s put of "d" at n1 (0.010 s to 0.011 s) again, and process 2\'s get at n3 (0.022 s to 0.023 s) saw "b" instead. ',
+    'An acknowledged write is lost: no answer after this one shows process 0\'s put of "d" at n1 (0.010 s to 0.011 s), and process 2\'s get at n3 (0.022 s to 0.023 s) saw "b" instead. ',
   );
   expect(finding?.message).toContain('Earlier reads of the key are left out here; some of them cannot be explained either.');
   // Without an answer from every node, another node may still have the write.
   expect(anomalyOf([...rows, get(1, 'b')])[0]).toBe('stale-read');
   expect(anomalyOf([put('a'), put('d'), get(0, 'd'), get(1, 'a'), get(2, 'a')])[0]).toBe('missed-write');
+});
+
+test('a loss begins after the last answer with the write, not at a stale read before it', () => {
+  const finding = findingOf([put('a'), put('b'), get(2, 'a'), get(1, 'b'), ...finalReads('a')]);
+  expect(finding?.evidence).toMatchObject({ operation: { invoke: 8 }, anomaly: { kind: 'lost-write', missed: { invoke: 2 } } });
+  expect(finding?.message).toContain('Earlier reads of the key are left out here');
 });
 
 test('replicas that are behind and catch up cause stale reads, and no lost write', () => {

@@ -5,6 +5,7 @@ import { type KeyOperations, never } from './key-operations.ts';
 import {
   countOf,
   endOf,
+  isSeenAfter,
   isShownBy,
   isShownIn,
   type LostWrite,
@@ -48,11 +49,12 @@ export function anomalyOf(
   };
 }
 
-/** Whether the lost write is missing in the answer that the evidence is about. */
+/** Whether the answer that the evidence is about shows the loss. If the write was seen again, that answer was only a stale read. */
 export function isAbout(evidence: Evidence, operations: KeyOperations, origins: ValueOrigins, lost: LostWrite): boolean {
   const answer = operations.at(evidence.operation.invoke);
   if (answer === lost.answer || answer === lost.witness) return true;
-  return operations.sees(answer) && missedBy(operations, origins, answer)?.missed === lost.missed;
+  const missesWrite = operations.sees(answer) && missedBy(operations, origins, answer)?.missed === lost.missed;
+  return missesWrite && !isSeenAfter(operations, lost.missed, operations.complete(answer));
 }
 
 function classify(evidence: Evidence, operations: KeyOperations, origins: ValueOrigins): Found {

@@ -127,7 +127,8 @@ function writtenValue({ f, input }: OperationView): string {
 }
 
 /** Says what is wrong with the write that the anomaly is about; empty if the history proves nothing more. */
-function explainAnomaly({ kind, missed, wrote, witness }: Anomaly, hasStates: boolean, moment: Moment): string[] {
+function explainAnomaly(anomaly: Anomaly, hasStates: boolean, moment: Moment): string[] {
+  const { kind, missed, wrote, witness } = anomaly;
   // If there are possible states, their sentence already names the write.
   if (kind === 'missed-write' && missed !== null && !hasStates) return [`The answer misses ${named(missed, moment)}.`];
   if (kind === 'applied-twice' && wrote !== null) return [`The answer shows ${named(wrote, moment)} more than once.`];
@@ -142,8 +143,9 @@ function explainAnomaly({ kind, missed, wrote, witness }: Anomaly, hasStates: bo
   if (kind !== 'lost-write') return [];
   if (witness.f === 'cas')
     return [`An acknowledged write is lost, one of two: ${named(witness, moment)} succeeded without ${named(missed, moment)}.`];
+  const firstWithout = anomaly.answer === undefined ? 'this one' : named(anomaly.answer, moment);
   return [
-    `An acknowledged write is lost: nobody saw ${named(missed, moment)} again, and ${named(witness, moment)} saw ${shown(witness.output)} instead.`,
+    `An acknowledged write is lost: no answer after ${firstWithout} shows ${named(missed, moment)}, and ${named(witness, moment)} saw ${shown(witness.output)} instead.`,
   ];
 }
 

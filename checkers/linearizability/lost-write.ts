@@ -323,7 +323,8 @@ function withoutLater(operations: KeyOperations, text: string, after: number): s
   return left;
 }
 
-function isSeenAfter(operations: KeyOperations, write: number, after: number): boolean {
+/** Whether an answer that came after this event shows the write. */
+export function isSeenAfter(operations: KeyOperations, write: number, after: number): boolean {
   for (let each = 0; each < operations.count; each += 1) {
     if (operations.sees(each) && operations.complete(each) > after && isShownBy(operations, write, each)) return true;
   }

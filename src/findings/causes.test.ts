@@ -52,6 +52,11 @@ describe('of several power cuts', () => {
     const read = { index: 0, process: 0, time: 120e6, type: 'ok', f: 'read', key: 'k1', node: 'n2', value: 7 } as const;
     const cuts = [cut('f1', 110, { lostBytes: 1 }), cut('f2', 130, { lostBytes: 1 })];
     expect([blamed(finding, cuts), blamed(finding, cuts, [read])]).toEqual([['f1'], ['f2']]);
+
+    // The first cut has lost a write of another key.
+    const other = { ...finding, key: 'k2', evidence: { anomaly, operation: operation('n2', 116) } };
+    const results = withCauses({ checker: { verdict: 'invalid', findings: [finding, other] } }, { plan, faults: cuts, history: [read] });
+    expect(results['checker']?.findings.map(({ cause }) => cause?.faults)).toEqual([['f2'], ['f1']]);
   });
 });
 

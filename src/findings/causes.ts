@@ -6,7 +6,7 @@
  *   the one that acknowledged it, was paused or down at that moment, or was killed afterwards and came back without the write.
  * - _A lost write_ is explained by what happened to the node that acknowledged it: it was cut off from a majority at that time, or it was
  *   killed or lost power or its disk before the first answer without the write. Of several power cuts, it is the one that
- *   removed something, after the node had last shown the write. No restart is named if, since the write, a loss had shown before it.
+ *   removed something, after the node had last shown the write. No restart is named if, since then, a loss had shown before it.
  * - _A service that does not serve again_ is explained by the faults at it or at what it needs, between its last success and its next failure.
  * - _A mistake of a node after a restart_ is explained by the fault that stopped the node.
  * - If a checker found an earlier mistake that explains the finding (`Finding.harm`: two nodes led at once, a node lost what it had
@@ -265,12 +265,12 @@ class Causes {
       (fault) => fault.fromMs <= write.fromMs && fault.toMs >= write.toMs && this.#isInMinority(fault, node),
     );
     if (isolation !== undefined) return causeBy(isolation, 'while', this.#effectOn(isolation, node));
-    // This write may have been lost together with one that was read sooner.
-    const lostByMs = Math.min(read.toMs, ...this.#lossesShownMs.filter((atMs) => atMs > write.toMs));
-    const restarts = this.#faults.filter((fault) => isRestarted(fault, node) && fault.fromMs >= write.fromMs && fault.fromMs <= lostByMs);
     const showsWrite = (event: HistoryEvent): boolean =>
       event.type === 'ok' && event.node === node && event.key === key && event.time / 1e6 < read.fromMs && event.value === value;
-    const shownMs = restarts.length < 2 ? 0 : (this.#history.findLast(showsWrite)?.time ?? 0) / 1e6;
+    const shownMs = Math.max(write.toMs, (this.#history.findLast(showsWrite)?.time ?? 0) / 1e6);
+    // This write may have been lost together with one that was read sooner.
+    const lostByMs = Math.min(read.toMs, ...this.#lossesShownMs.filter((atMs) => atMs > shownMs));
+    const restarts = this.#faults.filter((fault) => isRestarted(fault, node) && fault.fromMs >= write.fromMs && fault.fromMs <= lostByMs);
     const byTrait = (has: (fault: FaultInForce) => boolean, a: FaultInForce, b: FaultInForce): number => Number(has(b)) - Number(has(a));
     const [taken] = restarts.sort(
       (a, b) =>
