@@ -36,6 +36,8 @@ export interface Plan {
    * another node. Absent: such a fault is `missing`, because the run would differ from the schedule that the user wrote.
    */
   readonly faultsDrawn?: true;
+  /** For a seed of a swarm: the kinds of faults from which the seeds choose. Absent in plans of earlier releases. */
+  readonly swarmKinds?: readonly string[];
   /** The run adds faults until its goals are met. Absent: it has only `faults`. */
   readonly aims?: AimsPlan;
   /** The load waits for the workers, and each kind of write must succeed again after the faults. Absent in plans of earlier releases. */

@@ -281,6 +281,7 @@ const plan = z.strictObject({
   }),
   faults: z.array(step),
   faultsDrawn: z.exactOptional(z.literal(true)),
+  swarmKinds: z.exactOptional(z.array(name)),
   aims: z.exactOptional(
     z.strictObject({
       randomFaults: z.array(name),

@@ -72,7 +72,7 @@ export function swarmPlan(
     load,
     phases,
     faults,
-    ...(isDrawn ? { faultsDrawn: true as const } : {}),
+    ...(isDrawn ? { faultsDrawn: true as const, swarmKinds: possibleKinds(request) } : {}),
     ...defined({ aims: aimsForModule(system, request) }),
     limits: {
       ...plan.limits,
@@ -89,6 +89,12 @@ export function swarmPlan(
     ...common,
     simulation: { ...simulation, network: { ...simulation.network, ...priorities } },
   };
+}
+
+function possibleKinds({ seed, nodes, possible }: SwarmRequest): string[] {
+  // Another seed may have the nodes that a fault needs.
+  const examples = possible.map(([name, fault]) => fault.draw(seed, name, nodeNames(Math.max(nodes.length, fault.minNodes)), false));
+  return [...new Set(examples.map(({ kind }) => kind))];
 }
 
 /** Every seed runs the scenarios of a module, if their kinds of fault are possible. It pursues no other goals. */

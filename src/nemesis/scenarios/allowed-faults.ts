@@ -86,9 +86,8 @@ export function declaredGoals<Of extends FaultGoal['of']>(of: Of, view: RunView)
 
 /** How the user gets more faults of a kind. */
 export function adviceForMore(kind: string, view: RunView): string {
-  const { faultsDrawn, aims } = view.plan;
-  if (isAllowed(kind, view)) return 'Raise the time limit';
-  return faultsDrawn === true && aims === undefined ? 'Run more seeds' : `Add ${kind} to the faults`;
+  if (view.plan.swarmKinds?.includes(kind) === true) return 'Run more seeds';
+  return isAllowed(kind, view) ? 'Raise the time limit' : `Add ${kind} to the faults`;
 }
 
 /** If the fault is one of a single node, that node belongs to the service. */
