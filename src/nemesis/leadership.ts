@@ -28,6 +28,8 @@ export interface Leadership {
   inRole(role: string): NodeId[];
   /** The highest epoch in which a node has reported to lead; undefined before the first report, and if leaders have no epochs. */
   highestEpoch(): number | undefined;
+  /** The first epoch above this one in which a node has reported to lead. */
+  nextEpoch(epoch: number): number | undefined;
   /** The epoch that this node has reported last. */
   epochOf(node: NodeId): number | undefined;
 }
@@ -54,6 +56,7 @@ export function createLeadership(): Leadership {
   let leading: { node: NodeId; boot: number; epoch: number | undefined } | undefined;
   const lastBoot = new Map<NodeId, number>();
   const epochs = new Map<NodeId, number>();
+  const ledEpochs = new Set<number>();
   const deadBoot = new Map<NodeId, number>();
   const roleOf = new Map<NodeId, { readonly role: string; readonly boot: number }>();
   const elections = new Elections();
@@ -76,6 +79,7 @@ export function createLeadership(): Leadership {
       const current = leader();
       if (!isElected && current !== undefined && current !== node && elections.leads(current)) return;
       leading = { node, boot: boot ?? last ?? firstBoot, epoch };
+      if (epoch !== undefined) ledEpochs.add(epoch);
     },
     started: (node, boot) => {
       lastBoot.set(node, boot);
@@ -86,6 +90,7 @@ export function createLeadership(): Leadership {
     leader,
     inRole: (role) => [...roleOf].flatMap(([node, last]) => (last.role === role && last.boot > (deadBoot.get(node) ?? 0) ? [node] : [])),
     highestEpoch: () => leading?.epoch,
+    nextEpoch: (epoch) => [...ledEpochs].find((led) => led > epoch),
     epochOf: (node) => epochs.get(node),
   };
 }
@@ -102,6 +107,8 @@ export interface LeaderAbsence {
   /** Whether another fault was in force or a node died meanwhile. */
   disturbed: boolean;
   awayMs: Ms;
+  /** The highest epoch with a leader when the fault ended. */
+  epochAtEnd?: number | undefined;
 }
 
 /** Undefined if a fault of this kind lets the leader continue. */
@@ -116,15 +123,19 @@ export function beginAbsence(spec: FaultSpec, othersCanLead: boolean, epochBefor
  * others was up and connected all the time, and no other fault was in force. A higher epoch at any later time is accepted, because a slow
  * failover does not mean that the fault is missing. `epochName`: the system's name for an epoch. `failoverMaxMs`: the longest time that its
  * failover takes.
+ *
+ * The effect names the epoch at the end of the fault, and a later one only if that is the proof.
  */
 export function withLeaderProof(
   proof: Proof,
-  { epochBefore, othersCanLead, disturbed, awayMs }: LeaderAbsence,
-  epochAfter: number,
+  { epochBefore, epochAtEnd, othersCanLead, disturbed, awayMs }: LeaderAbsence,
+  leadership: Leadership,
   { epochName, failoverMaxMs }: { readonly epochName: string; readonly failoverMaxMs: Ms },
 ): Proof {
-  const effect: JsonObject = { ...proof.effect, [`${epochName}Before`]: epochBefore, [`${epochName}After`]: epochAfter };
   const isExpected = othersCanLead && !disturbed && awayMs > failoversAllowed * failoverMaxMs;
+  let epochAfter = epochAtEnd ?? leadership.highestEpoch() ?? epochBefore;
+  if (isExpected && epochAfter <= epochBefore) epochAfter = leadership.nextEpoch(epochBefore) ?? epochAfter;
+  const effect: JsonObject = { ...proof.effect, [`${epochName}Before`]: epochBefore, [`${epochName}After`]: epochAfter };
   if (proof.state !== 'in-force' || !isExpected || epochAfter > epochBefore) return { ...proof, effect };
   const reason = `the leader of ${epochName} ${epochBefore} was away for ${awayMs} ms, and nobody led a higher ${epochName} afterwards`;
   return { state: 'missing', effect, reason };

@@ -238,6 +238,7 @@ export class Step {
   #finish(): void {
     this.state = 'done';
     this.#endedAtMs = roundMs(this.#context.clock.now());
+    if (this.#absence !== undefined) this.#absence.epochAtEnd = this.#context.leadership.highestEpoch();
     this.#recordEnd();
   }
 
@@ -276,8 +277,9 @@ export class Step {
     const ofFault = this.#resolved.fault.proof();
     const proven = this.#cause === undefined ? ofFault : { ...ofFault, effect: { ...this.#cause.effect(), ...ofFault.effect } };
     const own = this.#context.correctProof?.(proven) ?? proven;
-    const epoch = this.#context.leadership.highestEpoch();
-    return this.#absence === undefined || epoch === undefined ? own : withLeaderProof(own, this.#absence, epoch, this.#context);
+    const { leadership } = this.#context;
+    if (this.#absence === undefined || leadership.highestEpoch() === undefined) return own;
+    return withLeaderProof(own, this.#absence, leadership, this.#context);
   }
 }
 

@@ -143,6 +143,16 @@ describe('the proof of a leader fault', () => {
     expect(report('f1')).toMatchObject({ state: 'missing', effect: { stopped: ['n1'], termBefore: 1, termAfter: 1 } });
     lead(world, nemesis, 'n2', 2);
     expect(report('f1')).toMatchObject({ state: 'in-force', effect: { termBefore: 1, termAfter: 2 } });
+    lead(world, nemesis, 'n3', 7);
+    expect(report('f1').effect).toMatchObject({ termAfter: 2 });
+  });
+
+  it('does not count the elections after a short fault', () => {
+    const { world, report, nemesis } = play([{ ...pause, forMs: 50 }]);
+    lead(world, nemesis, 'n1', 1);
+    world.runUntil(6000);
+    lead(world, nemesis, 'n2', 2);
+    expect(report('f1')).toMatchObject({ state: 'in-force', effect: { termBefore: 1, termAfter: 1 } });
   });
 
   it('does not require one after a short absence, or if another fault was in force', () => {
