@@ -1,6 +1,6 @@
-import { drawnFaultsMax, isJsonObject, type Json, type JsonObject } from '../../../../core/index.ts';
+import { drawnFaultsMax, type FaultReport, isJsonObject, type Json, type JsonObject } from '../../../../core/index.ts';
 import type { Run } from '../../../story/run.ts';
-import { evaluatedRules, formatCount, formatSeconds, plural, readable } from '../../../words/index.ts';
+import { evaluatedRules, formatCount, formatSeconds, plural, readable, scheduledFaults } from '../../../words/index.ts';
 
 /** Measurements of the checker `performance` for one fault. */
 export interface FaultFigures {
@@ -35,6 +35,16 @@ export function remainingFigures(name: string, data: Json): Json {
 
 function numberOf(value: Json | undefined): number | undefined {
   return typeof value === 'number' ? value : undefined;
+}
+
+/** Like the headline and the terminal, this counts the faults of the core phase separately. */
+export function describeFaultCount(all: readonly FaultReport[]): string {
+  const faults = scheduledFaults(all);
+  const coreCount = all.length - faults.length;
+  if (faults.length === 0) return coreCount === 0 ? 'no faults planned' : `${plural(coreCount, 'fault')} of the core phase`;
+  const activeCount = faults.filter(({ state }) => state === 'in-force').length;
+  const ofCore = coreCount === 0 ? '' : `, and ${coreCount} of the core phase`;
+  return `${activeCount} of ${plural(faults.length, 'fault')} in force${ofCore}`;
 }
 
 /** Number of messages that faults cut, delayed, doubled or held, as counted by the faults. */

@@ -29,7 +29,7 @@ import {
   titleOfChecker,
 } from '../../../words/index.ts';
 import { describeBlame } from '../finding/blame.ts';
-import { messagesAffected, remainingFigures, ruleFigures } from './figures.ts';
+import { describeFaultCount, messagesAffected, remainingFigures, ruleFigures } from './figures.ts';
 import { Banner, Chips, Panel } from './frame.tsx';
 import { readLanes } from './lanes.tsx';
 import { OverviewList } from './overview.tsx';
@@ -132,10 +132,9 @@ function coverage(run: Run): string[] {
   const { verdict, elections, operations, lags } = run.data;
   const affected = messagesAffected(run);
   const rules = ruleFigures(run);
-  const inForce = verdict.faults.filter(({ state }) => state === 'in-force').length;
   return [
     describeOps(verdict.ops),
-    verdict.faults.length === 0 ? 'no faults planned' : `${inForce} of ${plural(verdict.faults.length, 'fault')} in force`,
+    describeFaultCount(verdict.faults),
     elections === 0 ? '' : plural(elections, 'election'),
     affected === 0 ? '' : `${plural(affected, 'message')} cut, delayed, doubled or held`,
     rules.count === 0 || run.data.plan.workload.invariants !== undefined

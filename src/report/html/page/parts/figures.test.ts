@@ -1,0 +1,13 @@
+import { expect, it } from 'vitest';
+import type { FaultReport } from '../../../../core/index.ts';
+import { makeRun } from '../../../test-runs/index.ts';
+import { explainOutcome } from '../../../words/index.ts';
+import { describeFaultCount } from './figures.ts';
+
+it('counts the same faults as the headline of a pass', () => {
+  const kill: FaultReport = { id: 'f1', kind: 'kill', target: ['n1'], state: 'in-force' };
+  const faults: FaultReport[] = [kill, { ...kill, id: 'f2' }, { ...kill, id: 'core-n1', ofCore: true }];
+  const { verdict } = makeRun({ operationCount: 10, outcome: 'pass' });
+  expect(explainOutcome({ ...verdict, faults }).headline).toMatch(/under 2 faults$/);
+  expect(describeFaultCount(faults)).toBe('2 of 2 faults in force, and 1 of the core phase');
+});
