@@ -1,4 +1,4 @@
-import type { Finding } from '../../core/index.ts';
+import { defined, type Finding } from '../../core/index.ts';
 import { wrongAnswerOf } from '../../findings/index.ts';
 import { readable, readableJson } from '../words/index.ts';
 import type { Run } from './run.ts';
@@ -73,7 +73,7 @@ export const PROOF_ROWS_MAX = 12;
 /** The few operations that explain a finding, in the order in which they are shown. */
 export interface Scene {
   readonly rows: readonly SceneRow[];
-  /** Operations of the order that are not shown. */
+  /** Operations of the order that come before the first one shown. */
   readonly before: number;
   /** Whether an order of some operations was found. */
   readonly ordered: boolean;
@@ -86,6 +86,8 @@ export interface SceneRow {
   readonly part: 'placed' | 'stuck' | 'other';
   /** Position of the operation in the order, from 1. */
   readonly position?: number;
+  /** The operations of the order between the row above and this one, and the state after them. */
+  readonly skipped?: { readonly count: number; readonly state: string };
   /** The state after the operation. */
   readonly state?: string;
   /** The operation's role in the story. */
@@ -131,17 +133,22 @@ export function sceneOf(run: Run, finding: Finding): Scene | undefined {
   const points = pointsOf(run, order);
   // The end of the order conflicts with the stuck operation, so it is shown; operations that the finding names are always kept.
   const first = order.length - ORDER_SHOWN_MAX;
-  const placed = order.flatMap((step, i): SceneRow[] =>
-    step.row !== stuck && (i >= first || named.has(step.row))
-      ? [{ ...step, part: 'placed', position: explanation.omitted + i + 1, pointMs: points[i] ?? 0 }]
-      : [],
-  );
+  const placed: SceneRow[] = [];
+  let skipped: SceneRow['skipped'];
+  for (const [i, step] of order.entries()) {
+    if (step.row !== stuck && (i >= first || named.has(step.row))) {
+      placed.push({ ...step, part: 'placed', position: explanation.omitted + i + 1, pointMs: points[i] ?? 0, ...defined({ skipped }) });
+      skipped = undefined;
+    } else if (placed.length > 0) {
+      skipped = { count: (skipped?.count ?? 0) + 1, state: step.state };
+    }
+  }
   const shown = new Set([...placed.map(({ row }) => row), ...(stuck === undefined ? [] : [stuck])]);
   const others = [...new Set([...explanation.concurrent, ...named])].filter((row) => !shown.has(row)).slice(-OTHERS_SHOWN_MAX);
   return {
     ordered: order.length > 0,
     states: explanation.states,
-    before: explanation.omitted + order.length - placed.length,
+    before: (placed[0]?.position ?? explanation.omitted + 1) - 1,
     rows: [
       ...placed,
       ...(stuck === undefined ? [] : [{ row: stuck, part: 'stuck' } as const]),

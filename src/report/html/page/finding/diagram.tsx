@@ -1,7 +1,7 @@
-import type { VNode } from 'preact';
+import { Fragment, type VNode } from 'preact';
 import { type Scene, type SceneRow, stateText } from '../../../story/explanation.ts';
 import { describeAttempts, type Run } from '../../../story/run.ts';
-import { brief, formatCount, formatSeconds } from '../../../words/index.ts';
+import { brief, formatCount, formatSeconds, plural } from '../../../words/index.ts';
 
 const WIDTH = 760;
 const LEFT_PLAIN = 78;
@@ -11,6 +11,7 @@ const RIGHT = 20;
 const TOP = 12;
 const ROW_HEIGHT_PLAIN = 27;
 const ROW_HEIGHT_NOTED = 34;
+const GAP_HEIGHT = 22;
 const BAR_HEIGHT = 17;
 /** Width of a character of the monospaced font, used to decide what fits into a bar. */
 const CHARACTER_WIDTH = 6.7;
@@ -27,7 +28,11 @@ export function Diagram({ run, scene }: { readonly run: Run; readonly scene: Sce
   const left = noted ? LEFT_NOTED : LEFT_PLAIN;
   const rowHeight = noted ? ROW_HEIGHT_NOTED : ROW_HEIGHT_PLAIN;
   const x = timeScale(run, scene, left);
-  const height = TOP + scene.rows.length * rowHeight + (scene.ordered ? 30 : 4);
+  const topOf = (i: number): number => {
+    const gaps = scene.rows.slice(0, i + 1).filter(({ skipped }) => skipped !== undefined);
+    return TOP + i * rowHeight + gaps.length * GAP_HEIGHT;
+  };
+  const height = topOf(scene.rows.length) + (scene.ordered ? 30 : 4);
   const points = scene.rows.filter(({ pointMs }) => pointMs !== undefined);
   const bottom = height - 22;
   return (
@@ -43,7 +48,7 @@ export function Diagram({ run, scene }: { readonly run: Run; readonly scene: Sce
         <line key={row} class="point" x1={x(pointMs ?? 0)} x2={x(pointMs ?? 0)} y1={TOP - 6} y2={bottom} />
       ))}
       {scene.rows.map((item, i) => (
-        <Bar key={item.row} run={run} item={item} y={TOP + i * rowHeight} x={x} />
+        <Bar key={item.row} run={run} item={item} y={topOf(i)} x={x} />
       ))}
       {scene.ordered ? <States points={points} x={x} y={height - 6} left={left} /> : null}
     </svg>
@@ -78,6 +83,11 @@ function Bar({
   return (
     <g>
       <title>{`${operation.client}: ${brief(operation.call, TITLE_CHARS_MAX)}, ${brief(operation.result, TITLE_CHARS_MAX)}, ${formatSeconds(run.startMs(item.row), 3)} to ${formatSeconds(run.endMs(item.row), 3)}`}</title>
+      {item.skipped === undefined ? null : (
+        <text class="note skipped" x={0} y={y - GAP_HEIGHT / 2}>
+          {describeSkipped(item.skipped)}
+        </text>
+      )}
       <text x={0} y={y + 13}>
         {operation.client}
         {operation.node === '' ? '' : ` at ${operation.node}`}
@@ -96,6 +106,10 @@ function Bar({
   );
 }
 
+function describeSkipped({ count, state }: NonNullable<SceneRow['skipped']>): string {
+  return `⋮ ${plural(count, 'operation')} not shown, after which the state is ${brief(stateText(state), TEXT_CHARS_MAX)}`;
+}
+
 interface StatesProps {
   readonly points: readonly SceneRow[];
   readonly x: (ms: number) => number;
@@ -103,7 +117,7 @@ interface StatesProps {
   readonly left: number;
 }
 
-/** The state after each point, below the diagram. If two would overlap, only the table shows the later one. */
+/** Each new state, below the point that led to it. If two would overlap, only the table shows the later one. */
 function States({ points, x, y, left }: StatesProps): VNode {
   let freeFrom = left - 20;
   return (
@@ -111,7 +125,9 @@ function States({ points, x, y, left }: StatesProps): VNode {
       <text x={0} y={y}>
         state
       </text>
-      {points.map(({ row, pointMs, state }) => {
+      {points.map(({ row, pointMs, state, skipped }, i) => {
+        const before = skipped ?? points[i - 1];
+        if (before?.state === state) return null;
         const text = brief(stateText(state), STATE_CHARS_MAX);
         const half = (text.length * CHARACTER_WIDTH) / 2;
         const middle = Math.min(Math.max(x(pointMs ?? 0), left + half - 8), WIDTH - half);
@@ -178,7 +194,14 @@ export function OperationsTable({
           </tr>
         )}
         {scene.rows.map((item) => (
-          <Row key={item.row} run={run} item={item} ordered={scene.ordered} pin={pin} />
+          <Fragment key={item.row}>
+            {item.skipped === undefined ? null : (
+              <tr class="dim">
+                <td colSpan={8}>{describeSkipped(item.skipped)}</td>
+              </tr>
+            )}
+            <Row run={run} item={item} ordered={scene.ordered} pin={pin} />
+          </Fragment>
         ))}
       </tbody>
     </table>
