@@ -17,6 +17,7 @@
  * A system without a trace is explained by its history alone. Delays, drops of some messages and wrong clocks are never named: nothing in a
  * record shows that an answer depends on them.
  */
+
 import {
   addTo,
   type CheckerResult,
@@ -28,9 +29,7 @@ import {
   type FindingCause,
   faultKindOf,
   type HistoryEvent,
-  isJsonObject,
   type Json,
-  type JsonObject,
   type Link,
   linksCutBy,
   majorityOf,
@@ -46,6 +45,7 @@ import { titleOfFinding } from './headline.ts';
 import { nodeOf, wrongAnswerOf } from './kinds/linearizability.ts';
 import { operations } from './kinds/operations.ts';
 import type { Call } from './kinds/parse-linearizability.ts';
+import { lossOf, withAdviceOnZeros } from './power-cuts.ts';
 
 type Results = Readonly<Record<string, CheckerResult>>;
 
@@ -63,7 +63,7 @@ export function withCauses(results: Results, record: CauseInput): Results {
   const causes = new Causes(results, record);
   const withCause = (finding: Finding): Finding => {
     const cause = causes.of(finding);
-    return cause === undefined ? finding : { ...finding, cause };
+    return withAdviceOnZeros(cause === undefined ? finding : { ...finding, cause }, record.plan, record.history, record.faults);
   };
   return Object.fromEntries(
     Object.entries(results).map(([name, result]) => [name, { ...result, findings: result.findings.map(withCause) }]),
@@ -79,12 +79,6 @@ export function unseenSyncRemarks(finding: Finding | undefined, faults: readonly
   return [
     'the FUSE disk cannot see sync, syncfs and sync_file_range. If the program relies on one of them, confirm this on real ext4: run it again as root with FAULTLINE_DISK=image',
   ];
-}
-
-function lossOf(effect: Json | undefined, node: NodeId): JsonObject {
-  const losses = isJsonObject(effect) ? effect['loss'] : undefined;
-  const loss = isJsonObject(losses) ? losses[node] : undefined;
-  return isJsonObject(loss) ? loss : {};
 }
 
 /** A fault that was in force, and when. */
