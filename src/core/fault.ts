@@ -87,6 +87,17 @@ export interface FaultReport {
   readonly ofCore?: true;
   /** The system does not promise to survive this fault. What went wrong in the run is then no violation. */
   readonly isOutside?: true;
+  /** The scenario that injected it during the run. Absent for a step that was known before the run, and in runs of earlier releases. */
+  readonly scenario?: string;
+  /** The graceful restarts that the fault has made. Absent in runs of earlier releases. */
+  readonly restarts?: readonly GracefulRestart[];
+}
+
+/** From the request to stop until the node was started again. The node may still serve for a part of that time. */
+export interface GracefulRestart {
+  readonly node: NodeId;
+  readonly fromMs: Ms;
+  readonly toMs: Ms;
 }
 
 /** A node that a fault disabled permanently, and why. */

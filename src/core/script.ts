@@ -26,6 +26,8 @@ export type Command =
 export interface Injection extends InjectOptions {
   readonly type: 'inject';
   readonly spec: FaultSpec;
+  /** The name of the scenario that wants the fault. */
+  readonly scenario?: string;
 }
 
 export interface InjectOptions {

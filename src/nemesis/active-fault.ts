@@ -6,6 +6,7 @@ import {
   defined,
   type FaultState,
   type FrameMatch,
+  type GracefulRestart,
   type Json,
   type JsonObject,
   type LastingDiskRule,
@@ -31,6 +32,8 @@ export interface ActiveFault {
   /** Removes only this fault's effect; calls `done` when the affected nodes have recovered. */
   end(done: () => void): void;
   proof(): Proof;
+  /** These times are not part of the effect, because the digests of stored simulations cover that. */
+  restarts?(): readonly GracefulRestart[];
 }
 
 /**
@@ -106,6 +109,7 @@ export function createRestartFault(
   const strikes = new Map<NodeId, Strike>();
   const boots: Record<NodeId, number> = {};
   const left = [...groups];
+  const restarts: GracefulRestart[] = [];
   const givenAtMs: Record<NodeId, Ms> = {};
   const changes = isLasting && cluster.identifyProgram !== undefined ? new ProgramChanges(cluster.identifyProgram) : undefined;
   let completedAtMs: Ms | undefined;
@@ -129,7 +133,7 @@ export function createRestartFault(
       for (const [node, strike] of struck) strikes.set(node, strike);
       next();
     };
-    keeper.restart(id, nodes, settings ?? {}, restarted, (node, done) => {
+    keeper.restart(id, nodes, settings ?? {}, timed(restarted), (node, done) => {
       givenAtMs[node] = roundMs(clock.now());
       if (changes !== undefined) keeper.onceStarted(node, () => changes.compare(node));
       done();
@@ -138,8 +142,18 @@ export function createRestartFault(
 
   /** Gives the nodes their own settings back, one after the other. */
   function restore([node, ...others]: readonly NodeId[], done: () => void): void {
-    if (node === undefined) done();
-    else keeper.restart(id, [node], {}, () => restore(others, done));
+    if (node === undefined) return done();
+    const restored = timed(() => restore(others, done));
+    keeper.restart(id, [node], {}, restored);
+  }
+
+  /** Wraps the callback of a restart that begins now, so that its times are recorded. */
+  function timed(done: (struck: Strikes) => void): (struck: Strikes) => void {
+    const fromMs = roundMs(clock.now());
+    return (struck) => {
+      for (const node of inForce(struck)) restarts.push({ node, fromMs, toMs: roundMs(clock.now()) });
+      done(struck);
+    };
   }
 
   return {
@@ -152,6 +166,7 @@ export function createRestartFault(
       ended = () => restore(settings === undefined || isLasting ? [] : [...strikes.keys()], done);
       if (!isRestarting) ended();
     },
+    restarts: () => [...restarts],
     proof() {
       const times = isLasting ? { givenAtMs: { ...givenAtMs }, ...defined({ completedAtMs, unchanged: changes?.unchanged }) } : {};
       const proof = proveStrikes(strikes, { restarted: inForce(strikes), boots: { ...boots }, ...defined({ settings }), ...times });

@@ -1,6 +1,8 @@
 /** Scripts that are made of other scripts. `yield*` puts two in a row. */
 import { isDeepStrictEqual } from 'node:util';
 import { awaitEnd, awaitWork, type FaultSpec, type FaultStep, heal, type Injection, inject, type Ms, type Script } from '../core/index.ts';
+import type { RunView } from './run-view.ts';
+import type { LiveScenario } from './scenarios/scenario.ts';
 
 /** One fault by itself: it begins when the nodes work, and the script goes on when it has ended. */
 export function* underLoad(spec: FaultSpec, forMs: Ms): Script {
@@ -8,6 +10,21 @@ export function* underLoad(spec: FaultSpec, forMs: Ms): Script {
   const id = yield* inject(spec, { forMs });
   // Nodes that a reset has disconnected get a moment to notice it.
   yield* awaitEnd(spec.kind === 'reset' ? undefined : id);
+}
+
+/** Runs a scenario at a place, so that the report lists its faults under its name. */
+export function play<Place>(scenario: LiveScenario<Place>, place: Place, view: RunView): Script {
+  return asScenario(scenario.name, scenario.run(place, view));
+}
+
+/** Attributes the faults of the script to a scenario, unless one that it calls has claimed them. */
+export function* asScenario<Result>(name: string, script: Script<Result>): Script<Result> {
+  let next = script.next();
+  while (next.done !== true) {
+    const command = next.value;
+    next = script.next(yield command.type === 'inject' ? { scenario: name, ...command } : command);
+  }
+  return next.value;
 }
 
 /** Ends the script before its next fault once the condition is false, and heals what it has left. */

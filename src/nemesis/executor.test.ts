@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { awaitEnd, heal, inject, type Script, sleep } from '../core/index.ts';
+import { asScenario } from './combinators.ts';
 import { DecisionLog } from './decision-log.ts';
 import { Executor } from './executor.ts';
 import { nodes, play } from './test-play.ts';
@@ -30,7 +31,7 @@ function execute(script: () => Script, hasRecovered = true) {
   const planOfChecker = decisions.planForCheckers();
   executor.run(script(), () => events.push('done'));
   world.runUntil(60_000);
-  return { world, executor, events, planOfChecker, given: scripted.plan, steps: decisions.toPlan().faults };
+  return { world, nemesis, executor, events, planOfChecker, given: scripted.plan, steps: decisions.toPlan().faults };
 }
 
 function* pauseThenKill(): Script {
@@ -82,4 +83,23 @@ it('reports the error of a script, and heals its faults afterwards', () => {
   world.runUntil(70_000);
   expect(events).toEqual(['a mistake', 'healed']);
   expect(world.cluster.state('n2')).toBe('up');
+});
+
+it('reports each fault under the innermost scenario that injected it', () => {
+  function* outer(): Script {
+    yield* heal(yield* asScenario('inner', inject(pause)));
+    yield* inject(kill, { isBackground: true });
+  }
+  const { nemesis } = execute(() => asScenario('outer', outer()));
+  expect(nemesis.reports().map(({ scenario }) => scenario)).toEqual(['inner', 'outer']);
+});
+
+it('reports when each node of a rolling restart had its turn', () => {
+  const { nemesis } = execute(function* () {
+    yield* inject({ kind: 'restart', target: ['n1', 'n2'] }, { forMs: 30_000 });
+  });
+  const restarts = nemesis.reports()[0]?.restarts ?? [];
+  expect(restarts.map(({ node }) => node).sort()).toEqual(['n1', 'n2']);
+  expect(restarts[1]?.fromMs).toBe(restarts[0]?.toMs);
+  for (const { fromMs, toMs } of restarts) expect(toMs).toBeGreaterThan(fromMs);
 });

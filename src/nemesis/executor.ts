@@ -161,14 +161,14 @@ export class Executor {
     const when = { atMs: Math.round(view.elapsedMs()) };
     const step: FaultStep = { ...spec, id, ...defined({ forMs }), when };
     decisions.injected(step);
-    if (isBackground) nemesis.add(step, () => {});
-    else this.#begin(step, injection.onEnd);
+    if (isBackground) nemesis.add(step, () => {}, injection.scenario);
+    else this.#begin(step, injection);
     // The script decides what happens during such a fault, so it must be able to rely on its effect.
     while (forMs === undefined && this.#active.get(id)?.isInEffect() === false) yield* this.#sleep(EFFECT_POLL_MS);
     return id;
   }
 
-  #begin(step: FaultStep, onEnd: (() => void) | undefined): void {
+  #begin(step: FaultStep, { onEnd, scenario }: Injection): void {
     const { view, nemesis, clock } = this.#options;
     if (restartsNodes(step.kind)) {
       for (const service of this.#servicesOf(step)) this.#restarted.add(service);
@@ -184,11 +184,12 @@ export class Executor {
       isInEffect: () => running.state === 'active',
       end: () => running.end(),
     });
-    const running = nemesis.add(step, () => {
+    const ended = (): void => {
       this.#active.delete(step.id);
       this.#lastEndMs = clock.now();
       for (const waiter of waiters) waiter();
-    });
+    };
+    const running = nemesis.add(step, ended, scenario);
     if (step.kind !== 'reset' || step.loses === undefined || step.forMs === undefined) return;
 
     // A reset that waits for requests ends as soon as it has broken all its connections.

@@ -16,7 +16,7 @@ import {
   sleep,
   worldNamed,
 } from '../core/index.ts';
-import { onlyWhile, whileAgreeing } from './combinators.ts';
+import { onlyWhile, play, whileAgreeing } from './combinators.ts';
 import { longerOutageGoals } from './dependencies/index.ts';
 import { FailoverRounds } from './failovers/index.ts';
 import { type ScenarioGoal, scenarioGoals } from './goals.ts';
@@ -54,7 +54,7 @@ export class FaultGenerator {
     if (this.#failovers !== undefined && !worldNamed(world).deterministic) return yield* this.#allScenarios();
     const left = yield* whileAgreeing(stored, this.#allScenarios());
     if (left.length === 0) return;
-    yield* this.#outsideOvertime(storedFaults.run(left, this.#view));
+    yield* this.#outsideOvertime(play(storedFaults, left, this.#view));
     yield* this.#afterTimeLimit();
   }
 
@@ -82,8 +82,8 @@ export class FaultGenerator {
   #faultsOfServices(): Script {
     const { aims, phases } = this.#view.plan;
     const untilMs = phases.safetyMs;
-    if (aims?.intervalMs === undefined) return serviceRounds.run({ untilMs }, this.#view);
-    return pacedFaults.run({ untilMs, intervalMs: aims.intervalMs }, this.#view);
+    if (aims?.intervalMs === undefined) return play(serviceRounds, { untilMs }, this.#view);
+    return play(pacedFaults, { untilMs, intervalMs: aims.intervalMs }, this.#view);
   }
 
   *#afterTimeLimit(): Script {
@@ -95,17 +95,17 @@ export class FaultGenerator {
     }
     if (!pursuesGoals(plan)) return;
 
-    yield* this.#inOvertime(loadDuringFaults.run({ wantedCount: plan.limits.minOkDuringFaults }, view));
+    yield* this.#inOvertime(play(loadDuringFaults, { wantedCount: plan.limits.minOkDuringFaults }, view));
     // Restarts come first, because they repair what the other faults break.
     yield* this.#outsideOvertime(this.#eachNode(restartsNodes));
     yield* this.#pursueOpenGoals();
     yield* this.#eachNode((kind) => !restartsNodes(kind));
-    for (const place of majorityServes.places(view)) yield* majorityServes.run(place, view);
+    for (const place of majorityServes.places(view)) yield* play(majorityServes, place, view);
   }
 
   *#eachNode(isWanted: (kind: string) => boolean): Script {
     for (const place of eachNode.places(this.#view)) {
-      if (isWanted(place.kind)) yield* this.#inOvertime(eachNode.run(place, this.#view));
+      if (isWanted(place.kind)) yield* this.#inOvertime(play(eachNode, place, this.#view));
     }
   }
 

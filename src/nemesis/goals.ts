@@ -1,5 +1,6 @@
 /** The goals of faults: each scenario at each of its places. */
 import { type Goal, isMet, type Script } from '../core/index.ts';
+import { play } from './combinators.ts';
 import type { RunView } from './run-view.ts';
 import { kindsWithGoals } from './scenarios/allowed-faults.ts';
 import { goalScenarios } from './scenarios/index.ts';
@@ -28,7 +29,7 @@ export function scenarioGoals(view: RunView): ScenarioGoal[] {
         goal: { id, ...goal },
         kind: rival?.kind ?? place.kind,
         attemptsMax: scenario.attemptsMax?.(place, goal) ?? 0,
-        attempt: () => scenario.run(place, view),
+        attempt: () => play(scenario, place, view),
       };
       if (rival === undefined || rankOf(candidate) > rankOf(rival)) goals.set(id, candidate);
     }

@@ -13,6 +13,7 @@ import {
   type ScenarioPlace,
   type Script,
 } from '../core/index.ts';
+import { asScenario } from './combinators.ts';
 import type { RunView } from './run-view.ts';
 import { publicViewOf, ScenarioCall, type ScenarioChecks, type ScenarioResult } from './scenario-call.ts';
 import { isAllowed } from './scenarios/allowed-faults.ts';
@@ -41,7 +42,8 @@ export class ModuleScenario {
       if (this.#results.has(name)) continue;
       // The executor cannot check the recovery before a restart that overlaps another fault.
       if (this.#scenario.uses.some(restartsNodes)) yield* checkRecovery();
-      const result = yield* new ScenarioCall(this.#scenario, this.#view, this.#checks).run(place);
+      const call = new ScenarioCall(this.#scenario, this.#view, this.#checks);
+      const result = yield* asScenario(this.#scenario.name, call.run(place));
       yield* heal();
       this.#results.set(name, result);
       yield* awaitWork();

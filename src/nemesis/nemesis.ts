@@ -59,7 +59,7 @@ export interface Nemesis {
   /** Arms these steps of the plan. Called once, at time zero: the beginning of the safety phase. */
   begin(scheduled: readonly FaultStep[]): void;
   /** Begins one more step now, and calls `done` when it is over. Only between `begin` and the next phase. */
-  add(step: FaultStep, done: () => void): Pick<Step, 'state' | 'report' | 'end'>;
+  add(step: FaultStep, done: () => void, scenario?: string): Pick<Step, 'state' | 'report' | 'end'>;
   /** The nodes that lead their services now. */
   leaders(): NodeId[];
   isUp(node: NodeId): boolean;
@@ -160,9 +160,9 @@ export function createNemesis(options: NemesisOptions): Nemesis {
       for (const step of scheduled) steps.push(new Step(step, steps.length, forTargetOf(step, context)));
       for (const step of steps) step.arm();
     },
-    add(added, done) {
+    add(added, done, scenario) {
       const endMs = cluster.clock.now() + (added.forMs ?? 0) + ADDED_WAIT_MS;
-      const step = new Step(added, steps.length, forTargetOf(added, { ...context, endOfDrawn: () => endMs }));
+      const step = new Step(added, steps.length, forTargetOf(added, { ...context, scenario, endOfDrawn: () => endMs }));
       schedule.push(added);
       steps.push(step);
       whenDone.set(step, done);

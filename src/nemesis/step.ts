@@ -56,6 +56,8 @@ export interface StepContext extends ResolveContext {
   endOfDrawn?(): Ms;
   /** The steps belong to the core phase. */
   readonly ofCore?: true;
+  /** The scenario that has injected the step. */
+  readonly scenario?: string | undefined;
 }
 
 /** `waiting` for its trigger, `resolving` its targets, `beginning` until in force, `ending` until the affected nodes have recovered. */
@@ -143,7 +145,7 @@ export class Step {
       state: outcome,
       ...defined({ beganAtMs: this.beganAtMs, endedAtMs: this.#endedAtMs }),
       effect,
-      ...defined({ reason: why }),
+      ...defined({ reason: why, scenario: this.#context.scenario, restarts: this.#resolved?.fault.restarts?.() }),
       ...(this.#context.ofCore === true ? { ofCore: true as const } : {}),
     };
   }

@@ -10,6 +10,7 @@ import {
   type Script,
   type ServicePlan,
 } from '../../core/index.ts';
+import { play } from '../combinators.ts';
 import type { RunView } from '../run-view.ts';
 import type { GoalScenario } from '../scenarios/scenario.ts';
 import { dependenciesIn, independentGroups } from './callers.ts';
@@ -39,10 +40,10 @@ export function* outagesOfFirstRound(view: RunView): Script {
   const [boundMs = 0, ...deeper] = view.plan.aims?.outagesMs ?? [];
   const groupCount = deeper.length === 0 ? 1 : Number.POSITIVE_INFINITY;
   for (const outage of sharedOutages(dependencyDown, boundMs, false, view).slice(0, groupCount)) {
-    if (!view.hasViolation()) yield* dependencyDown.run(outage, view);
+    if (!view.hasViolation()) yield* play(dependencyDown, outage, view);
   }
   for (const place of shared(startWithoutDependency.places(view), view).slice(0, groupCount)) {
-    if (!view.hasViolation()) yield* startWithoutDependency.run(place, view);
+    if (!view.hasViolation()) yield* play(startWithoutDependency, place, view);
   }
 }
 
@@ -56,7 +57,7 @@ export function* deeperOutages(view: RunView): Script {
       for (const outage of sharedOutages(scenario, boundMs, isIdle, view)) {
         yield* awaitRecovery();
         if (view.hasViolation() || (!isSample && view.elapsedMs() > OVERRUN_FACTOR * phases.safetyMs)) return;
-        yield* scenario.run(outage, view);
+        yield* play(scenario, outage, view);
       }
     }
   }
@@ -68,11 +69,11 @@ export function* furtherScenario(view: RunView): Script {
   const leftMs = phases.safetyMs - view.elapsedMs();
   if (aims?.outagesMs === undefined || leftMs <= 0 || view.hasViolation()) return;
   const fitting = (scenario: GoalScenario<Outage>): Script[] =>
-    scenario.places(view).flatMap((outage) => (outage.boundMs <= leftMs / 2 ? [scenario.run(outage, view)] : []));
+    scenario.places(view).flatMap((outage) => (outage.boundMs <= leftMs / 2 ? [play(scenario, outage, view)] : []));
   const scripts = [
     partialReplies(view),
-    ...gracefulStop.places(view).map((place) => gracefulStop.run(place, view)),
-    ...startWithoutDependency.places(view).map((place) => startWithoutDependency.run(place, view)),
+    ...gracefulStop.places(view).map((place) => play(gracefulStop, place, view)),
+    ...startWithoutDependency.places(view).map((place) => play(startWithoutDependency, place, view)),
     ...fitting(dependencyStall),
     ...fitting(dependencyDown),
   ];

@@ -1,5 +1,6 @@
 /** On loopback, a reply arrives in one piece or not at all. On a network, a parser also meets a part of one. */
 import { awaitEnd, drawInteger, goal, heal, inject, type Ms, parseLink, type ResetRule, type Script, sleep } from '../../core/index.ts';
+import { asScenario, play } from '../combinators.ts';
 import { effectiveFaults, type RunView, type ServiceLink } from '../run-view.ts';
 import { brokenOn, idOfLink } from '../scenarios/broken-link.ts';
 import { resetStorm, SKIP_MAX } from '../scenarios/reset-storm.ts';
@@ -20,16 +21,16 @@ interface Place extends GoalPlace {
 /** Both scenarios on all links at once. The splits begin a little earlier, so that a finding can tell them apart. */
 export function* partialReplies(view: RunView): Script {
   const splits = splitReplies.places(view);
-  for (const place of splits) yield* splitReplies.run(place, view);
+  for (const place of splits) yield* play(splitReplies, place, view);
   if (splits.length > 0) yield* sleep(SPLIT_MS - TRUNCATION_MS);
   const links = truncatedReplies.places(view).map(({ link }) => link);
-  if (links.length > 0) yield* truncate(links, view);
+  if (links.length > 0) yield* asScenario(truncatedReplies.name, truncate(links, view));
 }
 
 /** A worker on a timer may have slept through the splits, so they go on while another script waits for it. */
 export function* withSplitReplies({ from, to }: ServiceLink, script: Script, view: RunView): Script {
   if (!mayUse('fragment', view)) return yield* script;
-  const id = yield* inject({ kind: 'fragment', from: to.name, to: from.name });
+  const id = yield* asScenario(splitReplies.name, inject({ kind: 'fragment', from: to.name, to: from.name }));
   yield* script;
   yield* heal(id);
 }

@@ -1,5 +1,6 @@
 /** The order of the failover scenarios within the time limit, and their goals. */
 import { awaitEnd, formatSeconds, type Goal, goal, heal, type Ms, pursuesGoals, type Script, testOfScenarios } from '../../core/index.ts';
+import { asScenario } from '../combinators.ts';
 import type { RunView } from '../run-view.ts';
 import { allowedFaults } from '../scenarios/allowed-faults.ts';
 import { ADVICE_IF_NOT_DURABLE } from '../scenarios/total-outage.ts';
@@ -64,7 +65,7 @@ export class FailoverRounds {
     for (let roundCount = 0; this.#hasTime(); roundCount += 1) {
       for (const scenario of roundCount === 0 ? this.#firstRound() : this.#laterRound()) {
         if (!this.#hasTime() || this.#obstacleOf(scenario) !== undefined) continue;
-        if (roundCount > 0) yield* this.#vary();
+        if (roundCount > 0) yield* asScenario(scenario.name, this.#vary());
         if (!(yield* this.#play(scenario))) return;
       }
     }
@@ -110,7 +111,11 @@ export class FailoverRounds {
   }
 
   /** Returns whether the cluster serves afterwards. */
-  *#play(scenario: FailoverScenario): Script<boolean> {
+  #play(scenario: FailoverScenario): Script<boolean> {
+    return asScenario(scenario.name, this.#attempt(scenario));
+  }
+
+  *#attempt(scenario: FailoverScenario): Script<boolean> {
     yield* this.#cluster.findLeader();
     const { unseenFailoverCount } = this.#cluster;
     const fromMs = this.#view.activity.loadFromMs + this.#view.elapsedMs();

@@ -3,7 +3,7 @@
  * process survives, and restarts. Restarts come last, so that they repair nothing unnoticed.
  */
 import { drawnFaultsMax, type Ms, pursuesGoals, restartsNodes, type Script, sleep } from '../../core/index.ts';
-import { underLoad } from '../combinators.ts';
+import { play, underLoad } from '../combinators.ts';
 import {
   deeperOutages,
   dependencyStall,
@@ -65,7 +65,7 @@ export const serviceRounds: LiveScenario<{ readonly untilMs: Ms }> = {
         yield* run({ faults, lengthMs: (roundMs / shareSum) * share, isWholeRound }, view);
       }
       if (isWholeRound) yield* outagesOfFirstRound(view);
-      if (isFirstRound) for (const place of silentConnections.places(view)) yield* silentConnections.run(place, view);
+      if (isFirstRound) for (const place of silentConnections.places(view)) yield* play(silentConnections, place, view);
       yield* isWholeRound ? deeperOutages(view) : furtherScenario(view);
       isWholeRound = false;
       isFirstRound = false;
@@ -95,12 +95,12 @@ function* resetLinks({ lengthMs, isWholeRound }: Slot, view: RunView): Script {
   const hasTruncations = isWholeRound && view.plan.aims?.outagesMs !== undefined;
   const stormMs = hasTruncations ? lengthMs - TRUNCATIONS_CREDIT_MS : lengthMs;
   const untilMs = Math.min(view.plan.phases.safetyMs, view.elapsedMs() + stormMs);
-  yield* resetStorm.run({ untilMs }, view);
+  yield* play(resetStorm, { untilMs }, view);
   if (!isWholeRound) return;
   // Truncated replies would count as lost ones, although they strike only a worker's first round trips.
   const sleeping = linksOfSleepingWorkers(view);
   yield* partialReplies(view);
-  for (const link of sleeping) yield* withSplitReplies(link, sleepingWorker.run(link, view), view);
+  for (const link of sleeping) yield* withSplitReplies(link, play(sleepingWorker, link, view), view);
 }
 
 /** Half of a turn's time is for its fault, and half for the repeats. */
@@ -111,7 +111,7 @@ function* visitServices({ faults, lengthMs, isWholeRound }: Slot, view: RunView)
   for (const turn of turns) {
     if (isWholeRound) yield* wholeFault(turn, view);
     else yield* shortenedFault(turn, Math.max(instantMs, halfTurnMs), view);
-    yield* repeatedKills.run({ ...turn, untilMs: view.elapsedMs() + halfTurnMs, isWholeRound }, view);
+    yield* play(repeatedKills, { ...turn, untilMs: view.elapsedMs() + halfTurnMs, isWholeRound }, view);
     if (!isWholeRound && view.elapsedMs() >= endMs) return;
   }
 }
@@ -119,7 +119,7 @@ function* visitServices({ faults, lengthMs, isWholeRound }: Slot, view: RunView)
 function* wholeFault({ service, fault }: ServiceTurn, view: RunView): Script {
   const isPause = fault.kind === 'pause' && fault.isBurst !== true;
   const rolling = rollingPause.places(view).find((place) => place.service === service);
-  if (isPause && rolling !== undefined) return yield* rollingPause.run(rolling, view);
+  if (isPause && rolling !== undefined) return yield* play(rollingPause, rolling, view);
 
   // A scenario takes the place of the usual fault, unless that has more to show: a failover, or the only downtime of the service.
   const forMs = durationAt(service, fault, view);
@@ -135,10 +135,10 @@ function scenarioOfTurn({ service, fault }: ServiceTurn, view: RunView): Script 
   const stall = stallOfFirstRound(view);
   if (fault.kind === 'partition' && stall?.services.includes(service) === true) {
     const last = turnsOf([fault], view).findLast((turn) => stall.services.includes(turn.service));
-    return last?.service === service ? dependencyStall.run(stall, view) : sleep(0);
+    return last?.service === service ? play(dependencyStall, stall, view) : sleep(0);
   }
   const stop = gracefulStop.places(view).find((place) => place.service === service);
-  return fault.kind === 'kill' && stop !== undefined ? gracefulStop.run(stop, view) : undefined;
+  return fault.kind === 'kill' && stop !== undefined ? play(gracefulStop, stop, view) : undefined;
 }
 
 function shortenedFault({ service, fault }: ServiceTurn, maxMs: Ms, view: RunView): Script {
