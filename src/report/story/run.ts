@@ -1,4 +1,4 @@
-import { firstIndex, isJsonObject, type Json, parseJson, readableFields } from '../../core/index.ts';
+import { firstIndex, type GracefulRestart, isJsonObject, type Json, parseJson, readableFields } from '../../core/index.ts';
 import { describeFinding, findingsInOrder, type ReportedFinding } from '../../findings/index.ts';
 import { absent, lowerBound, type NodeTimeline, outcomeCodes, type ReportData, type RoleChange } from '../data/index.ts';
 import { readable } from '../words/index.ts';
@@ -108,6 +108,10 @@ export function roleAgeMs(node: NodeTimeline, atMs: number): number | undefined 
 export function stateAt(node: NodeTimeline, atMs: number): 'down' | 'paused' | undefined {
   const states = node.states.filter(({ fromMs, toMs }) => fromMs <= atMs && atMs < toMs).map(({ state }) => state);
   return states.includes('down') ? 'down' : states[0];
+}
+
+export function restartsOf({ data }: Run, node: string): GracefulRestart[] {
+  return data.verdict.faults.flatMap(({ restarts = [] }) => restarts.filter((restart) => restart.node === node));
 }
 
 /** The value of a step line at this time. */

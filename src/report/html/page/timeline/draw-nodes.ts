@@ -1,12 +1,15 @@
 import { firstIndex } from '../../../../core/index.ts';
 import type { IndexSeries, NodeTimeline, RoleChange, Span } from '../../../data/index.ts';
-import { epochText, hasRoles, type Run, readyMs, shades, valueAt } from '../../../story/run.ts';
+import { epochText, hasRoles, type Run, readyMs, restartsOf, shades, valueAt } from '../../../story/run.ts';
 import { formatCount, formatMs, readable } from '../../../words/index.ts';
 import type { Filter } from '../filter.ts';
 import { hatch, label, labelWithin, type Stage, smallFont, spanOf, type Theme, type View, xOf } from './layout.ts';
 
+const RESTART_WIDTH_MIN = 4;
+
 /**
- * Each node's role over time with the epoch that it leads, or that the node was up; times when it was down or paused; and its own crashes.
+ * Each node's role over time with the epoch that it leads, or that the node was up; times when it was down, paused or restarting;
+ * and its own crashes.
  */
 export function drawNodes(stage: Stage): void {
   const isKnown = hasRoles(stage.run);
@@ -17,6 +20,7 @@ export function drawNodes(stage: Stage): void {
     label(stage, readable(node.node), 0, y + lane / 2, theme.ink);
     if (isKnown) drawRoles(stage, node, y + 2, lane - 5);
     else drawUp(stage, y + 2, lane - 5);
+    drawRestarts(stage, node, y + 2, lane - 5);
     drawStates(stage, node, y + 2, lane - 5);
     for (const death of run.data.deaths) {
       const seen = death.node === node.node ? spanOf(stage, death.atMs, death.atMs) : undefined;
@@ -56,6 +60,21 @@ function drawUp(stage: Stage, y: number, height: number): void {
   context.fillStyle = theme.follower;
   context.fillRect(seen.x, y, seen.width, height);
   labelWithin(stage, 'up', seen.x + 5, y + height / 2 + 0.5, seen.width - 8, theme.dim);
+}
+
+/** A hollow box, because the node may finish its requests meanwhile. */
+function drawRestarts(stage: Stage, { node }: NodeTimeline, y: number, height: number): void {
+  const { context, theme, run } = stage;
+  for (const { fromMs, toMs } of restartsOf(run, node)) {
+    const seen = spanOf(stage, fromMs, toMs);
+    if (seen === undefined) continue;
+    const width = Math.max(RESTART_WIDTH_MIN, seen.width);
+    context.fillStyle = theme.panel;
+    context.fillRect(seen.x, y, width, height);
+    context.strokeStyle = theme.down;
+    context.strokeRect(seen.x + 0.5, y + 0.5, width - 1, height - 1);
+    labelWithin(stage, 'restart', seen.x + 5, y + height / 2 + 0.5, width - 8, theme.ink);
+  }
 }
 
 function drawStates(stage: Stage, { states }: NodeTimeline, y: number, height: number): void {

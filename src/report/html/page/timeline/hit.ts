@@ -1,6 +1,6 @@
 import type { RefObject } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { epochText, hasRoles, type Run, readyMs, roleAt, stateAt } from '../../../story/run.ts';
+import { epochText, hasRoles, type Run, readyMs, restartsOf, roleAt, stateAt } from '../../../story/run.ts';
 import { readable } from '../../../words/index.ts';
 import type { Filter } from '../filter.ts';
 import { arrivalMs, MESSAGES_DRAWN_MAX, sentMs, visibleMessages, yOfNode } from './draw-messages.ts';
@@ -135,6 +135,7 @@ export function conditionOf(run: Run, node: number, atMs: number): string {
   const role = roleAt(timeline, atMs);
   const state = stateAt(timeline, atMs);
   if (state === 'down') return 'down';
+  if (restartsOf(run, timeline.node).some(({ fromMs, toMs }) => fromMs <= atMs && atMs < toMs)) return 'restarting gracefully';
   if (!hasRoles(run)) return state ?? (atMs >= (readyMs(run) ?? Number.POSITIVE_INFINITY) ? 'up' : 'not known to be up yet');
   const acting = role === undefined ? 'nothing known of its role' : `${readable(role.role)}${epochText(run, role.epoch, ' in ')}`;
   return state === undefined ? acting : `${state}, ${acting}`;

@@ -285,6 +285,7 @@ function messageItems(run: Run): readonly (readonly [string, string])[] {
 /** The meaning of the colours on the time axis. */
 function Legend({ run, lag }: { readonly run: Run; readonly lag: boolean }): VNode {
   const shown = [...items.slice(0, OUTCOMES), ...nodeItems(run), ...items.slice(OUTCOMES)];
+  if (run.data.verdict.faults.some(({ restarts = [] }) => restarts.length > 0)) shown.push(['restart', 'graceful restart']);
   return (
     <ul class="legend" aria-label="Colours">
       {shown.map(([name, text]) => (
