@@ -8,12 +8,11 @@ interface GoalsProps {
   readonly extent?: string | undefined;
 }
 
-/** The services and links against what they were tested with, and below them the goals of the whole run. Earlier releases stored none. */
+/** What each service and link was tested with, and below that the goals of the whole run. Earlier releases stored none. */
 export function Goals({ goals = [], extent }: GoalsProps): VNode | null {
   if (goals.length === 0) return null;
   const placed = goals.flatMap((goal) => (goal.place === undefined ? [] : { ...goal, place: goal.place }));
   const places = [...new Set(placed.map(({ place }) => place))].sort((a, b) => Number(isLinkPlace(a)) - Number(isLinkPlace(b)));
-  const tests = [...new Set(places.flatMap((place) => placed.flatMap((goal) => (goal.place === place ? goal.test : []))))];
   const untested = describeUntested(goals);
   const ofRun = goals.filter(({ place }) => place === undefined);
   return (
@@ -21,23 +20,13 @@ export function Goals({ goals = [], extent }: GoalsProps): VNode | null {
       {extent === undefined ? null : <p>Tested with {extent}.</p>}
       {untested === undefined ? null : <p>Not tested: {readable(untested)}.</p>}
       <table class="goals">
-        <thead>
-          <tr>
-            <th scope="col">service or link</th>
-            {tests.map((test) => (
-              <th key={test} scope="col">
-                {readable(test)}
-              </th>
-            ))}
-          </tr>
-        </thead>
         <tbody>
           {places.map((place) => (
             <tr key={place}>
               <th scope="row">{readable(place)}</th>
-              {tests.map((test) => (
-                <Cell key={test} goal={placed.find((goal) => goal.place === place && goal.test === test)} />
-              ))}
+              <td>
+                <ul>{placed.map((goal) => (goal.place === place ? <PlacedGoal key={goal.id ?? goal.what} goal={goal} /> : null))}</ul>
+              </td>
             </tr>
           ))}
         </tbody>
@@ -55,14 +44,13 @@ export function Goals({ goals = [], extent }: GoalsProps): VNode | null {
   );
 }
 
-function Cell({ goal }: { readonly goal: Goal | undefined }): VNode {
-  if (goal === undefined) return <td />;
+function PlacedGoal({ goal }: { readonly goal: Goal }): VNode {
   const isRuledOut = goal.evidence === undefined && !goal.required;
   return (
-    <td title={readable(`${goal.what}: ${detailOf(goal)}`)}>
-      <Sign goal={goal} />
+    <li title={readable(`${goal.what}: ${detailOf(goal)}`)}>
+      {readable(goal.test)}: <Sign goal={goal} />
       <div class="reason">{readable(isRuledOut ? goal.advice : detailOf(goal))}</div>
-    </td>
+    </li>
   );
 }
 
