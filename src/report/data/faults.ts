@@ -81,7 +81,7 @@ export class NemesisCollector {
       const ended = this.#ended.get(id);
       const step = faultStepOf(plan, id);
       const report = reports.find((fault) => fault.id === id);
-      const effect = report?.effect ?? ended?.value['effect'];
+      const effect = effectOf(report?.effect, ended?.value['effect']);
       const kind = report?.kind ?? step?.kind ?? text(begun?.value['kind']);
       const taken = takenForGood(effect);
       const { effect: shown = effect, removed } = splitRemoved(effect);
@@ -110,6 +110,13 @@ export class NemesisCollector {
       };
     });
   }
+}
+
+/** The verdict has the final effect, but its `termAfter` may be later than the fault's end: in earlier releases, the last of the run. */
+function effectOf(final: Json | undefined, atEnd: Json | undefined): Json | undefined {
+  if (!isJsonObject(final) || !isJsonObject(atEnd)) return final ?? atEnd;
+  const epochs = Object.entries(atEnd).filter(([name, value]) => name.endsWith('After') && typeof value === 'number');
+  return { ...final, ...Object.fromEntries(epochs) };
 }
 
 /** The fault as the plan describes it: `partition, isolate leader`, `drop append 30 %, n1 to any`. */

@@ -15,7 +15,7 @@ void startPage({
   command: 'faultline report <run folder>',
 });
 
-/** Opens all findings before printing, because nothing can be unfolded on paper. */
+/** Opens all findings and faults before printing, because nothing can be unfolded on paper. */
 function unfold(): void {
-  for (const details of document.querySelectorAll<HTMLDetailsElement>('details.finding')) details.open = true;
+  for (const details of document.querySelectorAll<HTMLDetailsElement>('details.finding, details.fault-group')) details.open = true;
 }

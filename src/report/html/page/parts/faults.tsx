@@ -1,23 +1,17 @@
 import type { RefObject, VNode } from 'preact';
-import { isJsonObject, type Json } from '../../../../core/index.ts';
 import type { FaultInterval } from '../../../data/index.ts';
+import { describeEffect } from '../../../story/effects.ts';
+import { groupFaults } from '../../../story/fault-groups.ts';
 import { hasRoles, type Run } from '../../../story/run.ts';
-import {
-  describeStruck,
-  formatCount,
-  formatMs,
-  formatNumber,
-  formatSeconds,
-  plural,
-  readable,
-  readableJson,
-  spaced,
-} from '../../../words/index.ts';
+import { describeStruck, formatCount, formatMs, formatSeconds, plural, readable, spaced } from '../../../words/index.ts';
 import { serviceOf } from '../timeline/draw-nodes.ts';
 import { centerOn, type View } from '../timeline/layout.ts';
 import { type FaultFigures, faultFigures, limitsReached, messagesAffected, ruleFigures } from './figures.ts';
 import { Panel } from './frame.tsx';
 import { Facts } from './tree.tsx';
+
+/** With more faults than this, the groups are folded. */
+const UNFOLDED_MAX = 12;
 
 interface FaultsProps {
   readonly run: Run;
@@ -25,61 +19,77 @@ interface FaultsProps {
   readonly timeline: RefObject<HTMLElement | null>;
 }
 
-/** Every fault of the plan, the proof of its effect, and the outcomes of operations while it was in force. */
+/** Every fault by its scenario, the proof of its effect, and the outcomes of operations while it was in force. */
 export function Faults({ run, setView, timeline }: FaultsProps): VNode {
   const { faults, endMs } = run.data;
-  const figures = faultFigures(run);
   const jump = (span: { readonly fromMs: number; readonly toMs: number }) => {
     setView(centerOn((span.fromMs + span.toMs) / 2, (span.toMs - span.fromMs) * 1.6, endMs));
     timeline.current?.scrollIntoView({ block: 'nearest' });
   };
   return (
     <Panel id="faults" title="Faults and their effects" isWide>
-      {faults.length === 0 ? (
-        <p class="none">The plan has no faults.</p>
-      ) : (
-        <table>
-          <thead>
-            <tr>
-              <th scope="col">fault</th>
-              <th scope="col">target</th>
-              <th scope="col">from, for</th>
-              <th scope="col">state</th>
-              <th scope="col">effect</th>
-              <th scope="col" class="number">
-                ok during
-              </th>
-              <th scope="col" class="number">
-                fail
-              </th>
-              <th scope="col" class="number">
-                unknown
-              </th>
-              {figures.size === 0 ? null : (
-                <>
-                  <th scope="col" class="number">
-                    longest gap
-                  </th>
-                  <th scope="col" class="number">
-                    recovered after
-                  </th>
-                </>
-              )}
-            </tr>
-          </thead>
-          <tbody>
-            {faults.map((fault) => (
-              <Row
-                key={fault.id}
-                fault={fault}
-                figures={figures.size === 0 ? undefined : (figures.get(fault.id) ?? unmeasured)}
-                jump={jump}
-              />
-            ))}
-          </tbody>
-        </table>
-      )}
+      {faults.length === 0 ? <p class="none">The plan has no faults.</p> : null}
+      {groupFaults(run).map((group) => (
+        <details key={group.title} class="fault-group" open={group.needsAttention || faults.length <= UNFOLDED_MAX}>
+          <summary>
+            <b>{group.title}</b> <span class="dim">{group.summary}</span>
+          </summary>
+          <FaultTable run={run} faults={group.faults} jump={jump} />
+        </details>
+      ))}
     </Panel>
+  );
+}
+
+interface FaultTableProps extends Pick<RowProps, 'jump'> {
+  readonly run: Run;
+  readonly faults: readonly FaultInterval[];
+}
+
+function FaultTable({ run, faults, jump }: FaultTableProps): VNode {
+  const figures = faultFigures(run);
+  return (
+    <table>
+      <thead>
+        <tr>
+          <th scope="col">fault</th>
+          <th scope="col">target</th>
+          <th scope="col">from, for</th>
+          <th scope="col">state</th>
+          <th scope="col">effect</th>
+          <th scope="col" class="number">
+            ok during
+          </th>
+          <th scope="col" class="number">
+            fail
+          </th>
+          <th scope="col" class="number">
+            unknown
+          </th>
+          {figures.size === 0 ? null : (
+            <>
+              <th scope="col" class="number">
+                longest gap
+              </th>
+              <th scope="col" class="number">
+                recovered after
+              </th>
+            </>
+          )}
+        </tr>
+      </thead>
+      <tbody>
+        {faults.map((fault) => (
+          <Row
+            key={fault.id}
+            fault={fault}
+            epochName={run.data.epochName}
+            figures={figures.size === 0 ? undefined : (figures.get(fault.id) ?? unmeasured)}
+            jump={jump}
+          />
+        ))}
+      </tbody>
+    </table>
   );
 }
 
@@ -87,11 +97,12 @@ const unmeasured: FaultFigures = { longestGapMs: undefined, recoveryMs: undefine
 
 interface RowProps {
   readonly fault: FaultInterval;
+  readonly epochName: string;
   readonly figures: FaultFigures | undefined;
   readonly jump: (span: NonNullable<FaultInterval['span']>) => void;
 }
 
-function Row({ fault, figures, jump }: RowProps): VNode {
+function Row({ fault, epochName, figures, jump }: RowProps): VNode {
   const { span, operations } = fault;
   return (
     <tr>
@@ -113,7 +124,7 @@ function Row({ fault, figures, jump }: RowProps): VNode {
         {fault.reason === undefined ? null : <div class="reason">{readable(fault.reason)}</div>}
       </td>
       <td class="effect">
-        {fault.effect === undefined ? '' : effectOf(fault.effect)}
+        {describeEffect(fault.effect, epochName)}
         {fault.removed === undefined ? null : <div class="reason">{readable(fault.removed.all.join(' '))}</div>}
       </td>
       <td class="number">{span === undefined ? '' : formatCount(operations.ok)}</td>
@@ -127,27 +138,6 @@ function Row({ fault, figures, jump }: RowProps): VNode {
       )}
     </tr>
   );
-}
-
-/**
- * The proof of a fault's effect, an object specific to its kind: `affected 212, seen 214`. Zero and empty values prove nothing and are left
- * out.
- */
-function effectOf(effect: Json): string {
-  if (!isJsonObject(effect)) return scalarOf(effect);
-  return Object.entries(effect)
-    .filter(([, value]) => value !== 0 && value !== null && value !== false)
-    .map(([name, value]) =>
-      `${readable(spaced(name))} ${isJsonObject(value) ? `(${effectOf(value)})` : scalarOf(value)}`.replace(/ \(\)$/, ''),
-    )
-    .join(', ');
-}
-
-function scalarOf(value: Json): string {
-  if (typeof value === 'number') return formatNumber(value);
-  if (typeof value === 'string') return readable(value);
-  if (Array.isArray(value)) return value.map(effectOf).join(value.some(isJsonObject) ? '; ' : ' ');
-  return readableJson(value);
 }
 
 /** The coverage of the run: without it a pass proves nothing. */

@@ -1,0 +1,100 @@
+/** The effect of a fault in words. Its fields are the proofs that `src/nemesis` records; zero and empty values prove nothing. */
+import { brokenLinksOf, isJsonObject, type Json, type JsonObject, momentOfStrike, takenForGood } from '../../core/index.ts';
+import { formatCount, formatMs, plural, readable, readableJson } from '../words/index.ts';
+import { list } from './story.ts';
+
+/** `killed n1; n1 started again`. Safe to display. */
+export function describeEffect(effect: Json | undefined, epochName: string): string {
+  if (!isJsonObject(effect)) return '';
+  const moment = momentOfStrike(effect);
+  const clauses = [
+    ...(moment === undefined ? [] : [`began ${moment}`]),
+    ...onLinks(effect),
+    ...onProcesses(effect),
+    ...onDisks(effect),
+    ...ofOwnFault(effect),
+    ...aftermath(effect),
+    ...onLeader(effect, epochName),
+  ];
+  return readable(clauses.join('; '));
+}
+
+function onLinks(effect: JsonObject): string[] {
+  const { seen, affected, connectionsRefused, connectionsReset, messagesLost, heldClients } = effect;
+  const broken = brokenLinksOf(effect);
+  const repliesLost = broken.reduce((sum, link) => sum + link.repliesLost, 0);
+  const requestsOpen = broken.reduce((sum, link) => sum + link.requestsOpen, 0);
+  return [
+    ...counted(affected, (count) => `affected ${formatCount(count)} of ${plural(Number(seen ?? count), 'message')}`),
+    ...counted(connectionsRefused, (count) => `refused ${plural(count, 'connection')}`),
+    ...counted(connectionsReset, (count) => `broke ${plural(count, 'connection')}`),
+    ...counted(repliesLost, (count) => `${plural(count, 'reply was', 'replies were')} lost`),
+    ...counted(requestsOpen - repliesLost, (count) => `${plural(count, 'request')} had no reply yet`),
+    ...counted(messagesLost, (count) => `${plural(count, 'held message was', 'held messages were')} lost`),
+    ...counted(heldClients, (count) => `${plural(count, 'client')} waited`),
+  ];
+}
+
+function onProcesses({ exited, stopped, restarted, settings, unchanged, skewed, offsetMs, driftPpm }: JsonObject): string[] {
+  const withSettings = settings === undefined ? '' : ` with ${readableJson(settings)}`;
+  return [
+    ...ofNodes(exited, (nodes) => `killed ${nodes}`),
+    ...ofNodes(stopped, (nodes) => `paused ${nodes}`),
+    ...ofNodes(restarted, (nodes) => `restarted ${nodes} gracefully${withSettings}`),
+    ...ofNodes(unchanged, (nodes) => `${nodes} still ran the same program`),
+    ...ofNodes(skewed, (nodes) => `changed the clock of ${nodes}`),
+    ...counted(offsetMs, (ms) => `it jumped ${formatMs(Math.abs(ms))} ${ms > 0 ? 'ahead' : 'back'}`),
+    ...counted(driftPpm, (ppm) => `it ran ${formatCount(Math.abs(ppm))} ppm ${ppm > 0 ? 'faster' : 'slower'}`),
+  ];
+}
+
+function onDisks({ loss, damaged, delayed, failed, skipped }: JsonObject): string[] {
+  const damages = Array.isArray(damaged) ? damaged.filter(isJsonObject) : [];
+  return [
+    ...entriesOf(loss).flatMap(([node, lost]) => (isJsonObject(lost) ? describeLoss(node, lost) : [])),
+    ...damages.map(({ node, file, offset }) => `damaged ${file} on ${node} at offset ${offset}`),
+    ...counted(delayed, (count) => `delayed ${plural(count, 'disk call')}`),
+    ...counted(failed, (count) => `${plural(count, 'disk call')} failed`),
+    ...counted(skipped, (count) => `skipped ${plural(count, 'disk call')}`),
+  ];
+}
+
+function describeLoss(node: string, { lostBytes, torn }: JsonObject): string {
+  if (typeof lostBytes !== 'number' || lostBytes === 0) return `${node} lost power`;
+  return `${node} lost power and ${plural(lostBytes, 'byte')}${torn === true ? ', with a torn write' : ''}`;
+}
+
+/** A fault that the system defines has only its actions and answers. */
+function ofOwnFault({ actions, answer = null, answers }: JsonObject): string[] {
+  return [
+    ...(Array.isArray(actions) && actions.length > 0 ? [actions.join(', then ')] : []),
+    ...(answer === null ? [] : [`returned ${readableJson(answer)}`]),
+    ...entriesOf(answers).map(([node, value]) => `done for ${node}${value === null ? '' : `, with the answer ${readableJson(value)}`}`),
+  ];
+}
+
+function aftermath(effect: JsonObject): string[] {
+  const taken = takenForGood(effect);
+  const booted = effect['restarted'] === undefined ? entriesOf(effect['boots']).map(([node]) => node) : [];
+  const back = booted.filter((node) => !taken.some((each) => each.node === node));
+  return [...ofNodes(back, (nodes) => `${nodes} started again`), ...taken.map(({ node, why }) => `${node} stayed down: ${why}`)];
+}
+
+function onLeader(effect: JsonObject, epochName: string): string[] {
+  const before = effect[`${epochName}Before`];
+  const after = effect[`${epochName}After`];
+  if (typeof before !== 'number' || typeof after !== 'number') return [];
+  return [after > before ? `the leader's ${epochName} rose from ${before} to ${after}` : 'no new leader was seen meanwhile'];
+}
+
+function counted(value: Json | undefined, describe: (count: number) => string): string[] {
+  return typeof value === 'number' && value !== 0 ? [describe(value)] : [];
+}
+
+function ofNodes(value: Json | undefined, describe: (nodes: string) => string): string[] {
+  return Array.isArray(value) && value.length > 0 ? [describe(list(value.map(String)))] : [];
+}
+
+function entriesOf(value: Json | undefined): [string, Json][] {
+  return isJsonObject(value) ? Object.entries(value) : [];
+}
