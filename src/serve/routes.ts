@@ -47,6 +47,8 @@ export async function answerRequest(site: Site, { path, query }: CheckedRequest,
 
 async function ofRun(site: Site, run: ListedRun, [what, ...rest]: readonly string[], answer: Answer): Promise<void> {
   if (what === 'files' && rest.length > 0) return file(site, run, rest.join('/'), answer);
+  // The report links to the logs as they lie beside it on disk.
+  if (what === runFiles.logs) return file(site, run, [what, ...rest].join('/'), answer);
   if (rest.length > 0) return notFound(answer);
   switch (what) {
     case undefined:

@@ -10,6 +10,7 @@ import { Help, pageKeys, useKeys } from './keys.tsx';
 import { Coverage, Faults } from './parts/faults.tsx';
 import { Goals } from './parts/goals.tsx';
 import { Lanes } from './parts/lanes.tsx';
+import { Navigation } from './parts/navigation.tsx';
 import { Checkers, Header, LogTails, Outcome, Performance, WhatWasRun } from './parts/sections.tsx';
 import { initialState, useSharedState } from './shared-state.ts';
 import type { Hit } from './timeline/layout.ts';
@@ -82,6 +83,7 @@ export function App({ run }: { readonly run: Run }): VNode {
   return (
     <>
       <Header run={run} openHelp={() => setHelpOpen(true)} />
+      <Navigation run={run} />
       <main>
         {before}
         <Timeline

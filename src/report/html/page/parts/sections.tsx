@@ -291,6 +291,14 @@ export function LogTails({ run }: { readonly run: Run }): VNode | null {
   if (tails.length === 0) return null;
   return (
     <Panel id="logs" title="Last lines of the logs">
+      <p class="log-files">
+        Whole logs, in the run's folder:
+        {tails.map(([node]) => (
+          <a key={node} href={`logs/${encodeURIComponent(readable(node))}.log`}>
+            {readable(node)}.log
+          </a>
+        ))}
+      </p>
       {tails.map(([node, lines]) => (
         <details key={node}>
           <summary>
