@@ -53,6 +53,15 @@ async function isFree({ url }: ResultsServer): Promise<boolean> {
   );
 }
 
+it('serves a log at the relative address that the report links to', async () => {
+  const logs = join(root, 'smoke', '20261121T063725.123Z-7', 'logs');
+  mkdirSync(logs);
+  writeFileSync(join(logs, 'n1.log'), 'ready');
+  const report = new URL(`${run}/report`, (await serve({ connectionsMax: 10 })).url);
+  expect(await (await fetch(new URL('logs/n1.log', report))).text()).toBe('ready');
+  expect((await fetch(new URL('logs/n2.log', report))).status).toBe(404);
+});
+
 describe('the connection limit', () => {
   it.each<[string, Partial<ServerBounds>, (to: ResultsServer) => string]>([
     ['that sends nothing', { requestMs: 200 }, () => ''],
