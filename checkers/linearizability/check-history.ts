@@ -33,6 +33,7 @@ import {
   defined,
   type Finding,
   type HistoryEvent,
+  type HistoryExcerpt,
   type Json,
   roundMs,
   type SmallestProof,
@@ -40,6 +41,7 @@ import {
 } from '../../src/core/index.ts';
 import type { HistoryChecker, ReadingLog, Vocabulary } from '../recorded/index.ts';
 import { type EventSource, numbered, sourceOf, sourceOfColumns } from './event-source.ts';
+import { excerptOf } from './excerpt.ts';
 import { asFinding, type ExplainedKey, explainWorst, findingsLimit, worstKeys } from './finding.ts';
 
 /** Names of the models that a history can be checked against. */
@@ -59,6 +61,8 @@ export interface HistoryCheckOptions {
   readonly nil?: NilReads;
   /** Whether to look for the smallest history that is still invalid, within the same budget. */
   readonly minimize?: boolean;
+  /** Receives what a page draws of the history. If several readings of it are checked, the last call counts. */
+  readonly onExcerpt?: (excerpt: HistoryExcerpt) => void;
 }
 
 export interface HistoryCheck {
@@ -140,14 +144,15 @@ function checkEvents(model: Model, read: RecordedHistory, options: HistoryCheckO
   const started = performance.now();
   const checked = withFailedAnswers(checkParsed(model, read, rulesOf(options)), read.events, options);
   const { lines } = checked.history;
-  // Only a violation needs the events again. Events of the nemesis leave empty slots.
+  // Only a violation or a page needs the events again. Events of the nemesis leave empty slots.
   const events: ClientEvent[] = [];
-  const all = checked.result.verdict === 'invalid' ? numbered(checked.history.events) : [];
+  const all = checked.result.verdict === 'invalid' || options.onExcerpt !== undefined ? numbered(checked.history.events) : [];
   for (const [position, event] of all.entries()) if (event.process !== 'nemesis') events[position] = event;
   const hasLines = unit === 'line' && hasSeveralLines(lines);
   const numberAt = (position: number): number =>
     hasLines ? (lines[position] ?? 0) : unit === 'event' ? (lines[position] ?? 0) - 1 : position;
-  const places = { unit: hasLines ? 'line' : 'event', of: (index: number) => numberAt(all.findIndex((event) => event.index === index)) };
+  const numberOf = (index: number): number => numberAt(all.findIndex((event) => event.index === index));
+  const places = { unit: hasLines ? 'line' : 'event', of: numberOf, at: numberAt };
   const result = asHistoryCheck(checked, { ...sourceOf(events), ...(unit === undefined ? {} : { places }) }, options, started);
   if (options.minimize !== true) return result;
   const name = (position: number): string => `${places.unit} ${numberAt(position)}`;
@@ -185,7 +190,9 @@ function rulesOf(options: HistoryCheckOptions): ParsedCheckOptions {
 function asHistoryCheck(checked: ParsedCheck<unknown>, source: EventSource, options: HistoryCheckOptions, started: number): HistoryCheck {
   const { model, result, operations, warnings, hint } = checked;
   const explained = explainResult(model, result, source, options);
-  return { model: model.name, ...explained, operations, ms: roundMs(performance.now() - started), warnings, ...defined({ hint }) };
+  const ms = roundMs(performance.now() - started);
+  options.onExcerpt?.(excerptOf(source, explained.findings));
+  return { model: model.name, ...explained, operations, ms, warnings, ...defined({ hint }) };
 }
 
 function configuredModel(given: string | Model, { init, failedCas }: HistoryCheckOptions): Model {

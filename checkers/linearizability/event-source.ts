@@ -64,9 +64,11 @@ export function sourceOfColumns({ columns, nodes, indexes, lines }: ColumnHistor
   const { process, type, f, functions, key, keys = [''], value, values } = columns;
   const numbers = new Map(keys.map((name, number) => [name, number]));
   const positionOf = (index: number): number => indexes?.indexOf(index) ?? index;
+  const hasLines = hasSeveralLines(lines);
+  const at = (position: number): number => (hasLines ? (lines[position] ?? 0) : position);
   return {
     length: process.length,
-    places: hasSeveralLines(lines) ? { unit: 'line', of: (index) => lines[positionOf(index)] ?? 0 } : { unit: 'event', of: positionOf },
+    places: { unit: hasLines ? 'line' : 'event', of: (index) => at(positionOf(index)), at },
     event(position) {
       const node = nodes?.names[nodes.of[position] ?? -1];
       return asEvent({ ...eventAt(columns, position), ...defined({ node }) }, indexes?.[position] ?? position) as ClientEvent;

@@ -26,6 +26,8 @@ export type Moment = 'time' | 'event' | Places;
 export interface Places {
   readonly unit: string;
   of(index: number): number;
+  /** The same by the event's position in its source, which needs no search. */
+  at(position: number): number;
 }
 
 /** Longer values are shortened in messages; the history has the full value. */

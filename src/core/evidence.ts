@@ -2,10 +2,11 @@
  * The kinds of `Finding.evidence` that Faultline understands, told apart by `type`. Checkers write them, and `src/findings` reads them. Any
  * other JSON object is evidence too: the report shows its fields as they are.
  */
+
 import type { AnomalyKind } from './checker.ts';
 import type { ConsistencyLevel } from './consistency.ts';
 import type { Json } from './json.ts';
-import type { NodeId } from './operation.ts';
+import type { ClientEvent, NodeId } from './operation.ts';
 
 export type EvidenceType = (
   | LinearizabilityEvidence
@@ -182,6 +183,17 @@ export type Contradiction = {
   readonly open: readonly (OperationView & { readonly ordered: boolean })[];
   readonly openOmitted: number;
 };
+
+/** The part of a history file that its page draws: the first operations, and those that findings name. */
+export interface HistoryExcerpt {
+  /** In the order in which they were checked. */
+  readonly events: readonly ClientEvent[];
+  /** Where the user finds each event, and what these numbers count: `line` or `event`. */
+  readonly places: readonly number[];
+  readonly unit: string;
+  /** The number of operations at the start among which none is left out. */
+  readonly leadingCount: number;
+}
 
 export type Anomaly = {
   /** `unexplained` if no other kind is certain. */

@@ -5,6 +5,7 @@
 export { formatBugs, renderBugsMarkdown } from './bugs.ts';
 export { type CampaignPage, collectCampaign, FaultCounts, RunList } from './campaign/index.ts';
 export {
+  collectHistory,
   collectReport,
   describeRemovedFrom,
   type MessageColumns,

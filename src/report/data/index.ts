@@ -3,6 +3,7 @@
  * size limit. The page and all other outputs that draw a run read this data and never the run's folder.
  */
 export { collectReport, type ReportSource } from './collect.ts';
+export { collectHistory, type DrawnHistory } from './operations.ts';
 export { describeRemovedFrom } from './power-cuts.ts';
 export type {
   FaultInterval,

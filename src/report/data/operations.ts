@@ -1,4 +1,4 @@
-import { type ClientEvent, type Json, type JsonObject, roundMs } from '../../core/index.ts';
+import { type ClientEvent, type HistoryExcerpt, type Json, type JsonObject, roundMs } from '../../core/index.ts';
 import { absent, columnNames, lowerBound, type OperationColumns, outcomeCodes, type Span, shorten } from './report-data.ts';
 
 /** The report draws at most this many operations; the others are counted and reported as left out. */
@@ -99,6 +99,17 @@ export class OperationCollector {
     const cut = typeof value === 'string' && value.length > VALUE_CHARS_MAX ? shorten(value, VALUE_CHARS_MAX) : value;
     return this.#values.index(shorten(JSON.stringify(cut) ?? 'null', 2 * VALUE_CHARS_MAX));
   }
+}
+
+/** A history file may have no times, or times in any unit. So each event is given its position in the excerpt as its millisecond. */
+export interface DrawnHistory extends Omit<HistoryExcerpt, 'events'> {
+  readonly operations: OperationColumns;
+}
+
+export function collectHistory({ events, ...excerpt }: HistoryExcerpt): DrawnHistory {
+  const collector = new OperationCollector();
+  for (const [position, event] of events.entries()) collector.add({ ...event, time: position * 1_000_000 });
+  return { ...excerpt, operations: collector.finish() };
 }
 
 /** How the operations invoked within a span ended; `info` includes operations that never ended. */

@@ -1,4 +1,5 @@
 import type { CheckerResult } from '../../core/index.ts';
+import type { DrawnHistory } from '../data/index.ts';
 
 /** The data of the page of `faultline check FILE`. */
 export interface CheckedHistories {
@@ -8,5 +9,7 @@ export interface CheckedHistories {
     readonly model: string;
     readonly result: CheckerResult;
     readonly reading?: readonly string[];
+    /** Only for a model that is checked for linearizability. */
+    readonly drawn?: DrawnHistory;
   }[];
 }

@@ -1,7 +1,7 @@
 import { defined, type Finding } from '../../core/index.ts';
 import { wrongAnswerOf } from '../../findings/index.ts';
 import { readable, readableJson } from '../words/index.ts';
-import type { Run } from './run.ts';
+import type { OperationRows } from './run.ts';
 
 /**
  * The evidence of a linearizability finding, as rows of the report: the longest order that explains the key, and the operation that does
@@ -34,7 +34,7 @@ export interface SmallestProof {
 }
 
 /** Undefined if the evidence has no order of operations. Operations that the report has no row for are left out. */
-export function readExplanation(run: Run, finding: Finding): Explanation | undefined {
+export function readExplanation(run: OperationRows, finding: Finding): Explanation | undefined {
   const { search, smallest, events } = wrongAnswerOf(finding) ?? {};
   if (search === undefined) return undefined;
   const rowsOf = (...indexes: readonly number[]): number[] => indexes.flatMap((index) => run.rowOfEvent(index) ?? []);
@@ -60,7 +60,7 @@ export function readExplanation(run: Run, finding: Finding): Explanation | undef
   };
 }
 
-export function rowOf(run: Run, event: number | undefined): number | undefined {
+export function rowOf(run: OperationRows, event: number | undefined): number | undefined {
   return event === undefined ? undefined : run.rowOfEvent(event);
 }
 
@@ -99,7 +99,7 @@ export interface SceneRow {
 /**
  * The fewest operations that prove the finding: those that are impossible together, and those that the story names. Sorted by call time.
  */
-export function proofOf(run: Run, finding: Finding, parts: ReadonlyMap<number, string>): Scene | undefined {
+export function proofOf(run: OperationRows, finding: Finding, parts: ReadonlyMap<number, string>): Scene | undefined {
   const explanation = readExplanation(run, finding);
   if (explanation?.stuck === undefined) return undefined;
   const { stuck, smallest } = explanation;
@@ -120,7 +120,7 @@ export function proofOf(run: Run, finding: Finding, parts: ReadonlyMap<number, s
 }
 
 /** The last part of the longest possible order, and the operations that do not fit into it. */
-export function sceneOf(run: Run, finding: Finding): Scene | undefined {
+export function sceneOf(run: OperationRows, finding: Finding): Scene | undefined {
   const explanation = readExplanation(run, finding);
   const named = new Set((finding.events ?? []).flatMap((index) => run.rowOfEvent(index) ?? []));
   if (explanation === undefined) {
@@ -161,7 +161,7 @@ export function sceneOf(run: Run, finding: Finding): Scene | undefined {
  * Moments that respect the order: each lies between the earliest that the operations before it allow and the latest that those after it
  * allow.
  */
-function pointsOf(run: Run, order: readonly { readonly row: number }[]): number[] {
+function pointsOf(run: OperationRows, order: readonly { readonly row: number }[]): number[] {
   let lowMs = 0;
   const earliest = order.map(({ row }) => {
     lowMs = Math.max(lowMs, run.startMs(row));
@@ -176,7 +176,7 @@ function pointsOf(run: Run, order: readonly { readonly row: number }[]): number[
 }
 
 /** Used if the checker gave no order: the operations that it named, and operations on the same key around them. */
-function aroundNamed(run: Run, { key }: Finding, named: readonly number[]): number[] {
+function aroundNamed(run: OperationRows, { key }: Finding, named: readonly number[]): number[] {
   const { operations } = run.data;
   const middle = named.at(-1);
   if (middle === undefined) return [];

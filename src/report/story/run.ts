@@ -1,14 +1,28 @@
 import { firstIndex, type GracefulRestart, isJsonObject, type Json, parseJson, readableFields } from '../../core/index.ts';
 import { describeFinding, findingsInOrder, type ReportedFinding } from '../../findings/index.ts';
-import { absent, lowerBound, type NodeTimeline, outcomeCodes, type ReportData, type RoleChange } from '../data/index.ts';
-import { readable } from '../words/index.ts';
+import {
+  absent,
+  type DrawnHistory,
+  lowerBound,
+  type NodeTimeline,
+  type OperationColumns,
+  outcomeCodes,
+  type ReportData,
+  type RoleChange,
+} from '../data/index.ts';
+import { formatSeconds, readable } from '../words/index.ts';
 
-/** The data of a run, with lookups for the page. Each row is an operation. */
-export interface Run {
+/** The data of a run, with lookups for the page. */
+export interface Run extends OperationRows {
   readonly data: ReportData;
   readonly findings: readonly TitledFinding[];
   /** The first role of most nodes; undefined if no node reports a role. */
   readonly ordinaryRole: string | undefined;
+}
+
+/** The operations of a run or of a history file. Each row is an operation. */
+export interface OperationRows {
+  readonly data: Pick<ReportData, 'operations'>;
   /** Number of lanes, one for each client. */
   readonly laneCount: number;
   readonly columns: RunColumns;
@@ -23,6 +37,8 @@ export interface Run {
   /** The row of the operation that this event of the history belongs to. */
   rowOfEvent(index: number): number | undefined;
   describe(row: number): OperationText;
+  /** The start or end of an operation: `1.250 s`, or `line 7` in a file. */
+  formatMoment(atMs: number): string;
 }
 
 /** Values by row, each read up to a million times for one picture. */
@@ -45,14 +61,32 @@ export interface TitledFinding extends ReportedFinding {
 }
 
 export function openRun(data: ReportData): Run {
-  const { operations, plan } = data;
-  const concurrency = Math.max(1, plan.load.concurrency);
+  const { load, workload } = data.plan;
+  return {
+    ...openRows(data, Math.max(1, load.concurrency), workload.invariants !== undefined),
+    data,
+    findings: findingsInOrder(data.verdict.results).map((found) => ({ ...found, title: readable(describeFinding(found.finding)) })),
+    ordinaryRole: mostCommonFirstRole(data),
+  };
+}
+
+/** Like the checker's messages, the rows of a file name its processes and lines. */
+export function openHistory({ operations, places, unit }: DrawnHistory): OperationRows {
+  const rows = openRows({ operations, endMs: places.length }, 1, false);
+  return {
+    ...rows,
+    describe: (row) => ({ ...rows.describe(row), client: `process ${operations.process[row]}` }),
+    formatMoment: (position) => (position < places.length ? `${unit} ${places[position]}` : 'the end'),
+  };
+}
+
+/** `areActions`: the operations are those of an application, whose values have named fields. */
+function openRows(data: Pick<ReportData, 'operations' | 'endMs'>, concurrency: number, areActions: boolean): OperationRows {
+  const { operations } = data;
   const { columns, longestMs, laneCount } = columnsOf(data, concurrency);
   let rowsByCompletion: Map<number, number> | undefined;
   return {
     data,
-    findings: findingsInOrder(data.verdict.results).map((found) => ({ ...found, title: readable(describeFinding(found.finding)) })),
-    ordinaryRole: mostCommonFirstRole(data),
     laneCount,
     columns,
     lane: (row) => columns.lane[row] ?? 0,
@@ -66,7 +100,8 @@ export function openRun(data: ReportData): Run {
       rowsByCompletion ??= new Map(Array.from({ length: operations.count }, (_, i) => [operations.completionIndex[i] ?? absent, i]));
       return index < 0 ? undefined : rowsByCompletion.get(index);
     },
-    describe: (row) => describeOperation(data, row, columns.lane[row] ?? 0),
+    describe: (row) => describeOperation(data.operations, row, columns.lane[row] ?? 0, areActions),
+    formatMoment: (atMs) => formatSeconds(atMs, 3),
   };
 }
 
@@ -124,7 +159,7 @@ const refusalErrors: readonly (string | undefined)[] = [undefined, 'precondition
 const shadeByOutcome: readonly Shade[] = [shades.ok, shades.fail, shades.info, shades.open];
 
 function columnsOf(
-  { operations, endMs }: ReportData,
+  { operations, endMs }: Pick<ReportData, 'operations' | 'endMs'>,
   concurrency: number,
 ): { readonly columns: RunColumns; readonly longestMs: number; readonly laneCount: number } {
   const { count, startUs, durationUs, outcome, process, error } = operations;
@@ -171,7 +206,7 @@ interface OperationText {
   readonly error: string | undefined;
 }
 
-function describeOperation({ operations, plan }: ReportData, row: number, thread: number): OperationText {
+function describeOperation(operations: OperationColumns, row: number, thread: number, areActions: boolean): OperationText {
   const at = (table: readonly string[], column: ArrayLike<number>) => {
     const text = table[column[row] ?? absent];
     return text === undefined ? undefined : readable(text);
@@ -181,7 +216,7 @@ function describeOperation({ operations, plan }: ReportData, row: number, thread
   const name = at(operations.names, operations.f) ?? '';
   const [input, output] = [operations.input, operations.output].map((column) => {
     const text = at(operations.values, column);
-    const fields = plan.workload.invariants === undefined || text === undefined ? undefined : parseJson(text);
+    const fields = areActions && text !== undefined ? parseJson(text) : undefined;
     if (isJsonObject(fields)) return readableFields(fields);
     return name === 'txn' && key === undefined && text !== undefined ? (stepsIn(text) ?? text) : text;
   });

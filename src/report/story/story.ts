@@ -14,7 +14,7 @@ import {
   stepsOfTransactions,
 } from '../words/index.ts';
 import { readExplanation, rowOf } from './explanation.ts';
-import { epochText, openRun, type Run, roleAgeMs, roleAt, stateAt, type TitledFinding } from './run.ts';
+import { epochText, type OperationRows, openRun, type Run, roleAgeMs, roleAt, stateAt, type TitledFinding } from './run.ts';
 
 const HEADLINE_CHARS_MAX = 260;
 const FAULTS_DESCRIBED_MAX = 3;
@@ -214,7 +214,7 @@ function removedBy({ removed }: FaultInterval): string {
   return removed === undefined ? '' : ` ${readable(removed.briefly.slice(0, REMOVALS_DESCRIBED_MAX).join(' '))}`;
 }
 
-function partsOf(run: Run, finding: Finding): ReadonlyMap<number, string> {
+export function partsOf(run: OperationRows, finding: Finding): ReadonlyMap<number, string> {
   const parts = new Map<number, string>();
   for (const { event, role } of operationsOf(finding)) {
     const row = run.rowOfEvent(event);
@@ -320,7 +320,7 @@ function lossInBetween(run: Run, { stuck, missed }: FindingRows): TitledFinding 
 const VALUE_CHARS_MAX = 48;
 
 /** `Client 3 read k2 at n1`, `Client 5 asked n4 to replace null by "c5.40" in k2`. */
-export function describeCall(run: Run, row: number): string {
+export function describeCall(run: OperationRows, row: number): string {
   const { client, f, key, argument, node } = run.describe(row);
   const who = capitalize(client);
   const what = brief(argument ?? '', VALUE_CHARS_MAX);

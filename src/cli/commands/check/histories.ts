@@ -8,6 +8,7 @@ import {
   exitCodes,
   FaultlineError,
   formatLocation,
+  type HistoryExcerpt,
   type Json,
   type JsonObject,
   messageOf,
@@ -30,7 +31,7 @@ import {
   parseExactJson,
   parseFieldMap,
 } from '../../../registry/index.ts';
-import { findingLines, levelLines, renderHistories, summaryLines } from '../../../report/index.ts';
+import { collectHistory, findingLines, levelLines, renderHistories, summaryLines } from '../../../report/index.ts';
 import { parseDuration } from '../../../suite/index.ts';
 import { openedSystem } from '../../options/system-option.ts';
 import { escapeForLog } from '../../output/job-log.ts';
@@ -65,7 +66,8 @@ const outcomes: Readonly<Record<Verdict, Outcome>> = { valid: 'pass', invalid: '
 export async function checkFiles(paths: readonly string[], flags: FileFlags, reporters: readonly Reporter[]): Promise<number> {
   const model = await modelOf(flags);
   const options = optionsOf(flags);
-  const histories: { file: string; checked: HistoryCheck }[] = [];
+  const page = reporters.filter(({ name }) => name === 'html');
+  const histories: { file: string; checked: HistoryCheck; excerpt: HistoryExcerpt | undefined }[] = [];
   const errors: { file: string; code: string; message: string; at: string }[] = [];
   const clientsOfFiles: Set<unknown>[] = [];
   const onRead: HistoryFileOptions['onRead'] = ({ events }) => {
@@ -73,11 +75,16 @@ export async function checkFiles(paths: readonly string[], flags: FileFlags, rep
   };
   for (const file of paths.map((path) => historyInStore(path) ?? path)) {
     try {
-      const checked = checkHistoryFile(file, model, paths.length > 1 ? { ...options, onRead } : options);
+      const excerpts: HistoryExcerpt[] = [];
+      const checked = checkHistoryFile(file, model, {
+        ...options,
+        ...(paths.length > 1 && { onRead }),
+        ...(page.length > 0 && { onExcerpt: (excerpt) => excerpts.push(excerpt) }),
+      });
       for (const warning of checked.warnings) warn(file, warning);
       if (checked.operations === 0 && checked.isCutShort !== true)
         warn(file, 'no client invokes an operation in it, so there was nothing to check');
-      histories.push({ file, checked });
+      histories.push({ file, checked, excerpt: excerpts.at(-1) });
     } catch (error) {
       // An error without a place is about an option, and so about all files.
       if (!(error instanceof FaultlineError) || error.place === undefined || paths.length === 1) throw error;
@@ -91,7 +98,6 @@ export async function checkFiles(paths: readonly string[], flags: FileFlags, rep
   const [error] = errors.map(({ code, message, at }) => ({ code, message, at }));
   const outcome = error === undefined || worst === 'violation' ? worst : 'broken';
   const exitCode = outcome === 'broken' ? badUsageExitCode : exitCodes[outcome];
-  const page = reporters.filter(({ name }) => name === 'html');
   const others = reporters.filter(({ name }) => name !== 'html');
   // The page alone would leave the terminal without the verdict.
   emit(others.length === 0 ? [{ name: 'text' }] : others, {
@@ -107,11 +113,12 @@ export async function checkFiles(paths: readonly string[], flags: FileFlags, rep
         ...errors.map(({ file, code }) => `refused  ${file}  ${code}`),
       ].join('\n'),
   });
-  const results = histories.map(({ file, checked }) => ({
+  const results = histories.map(({ file, checked, excerpt }) => ({
     file,
     model: checked.model,
     result: asResult(checked),
     reading: readingLines(checked.reading),
+    ...(excerpt !== undefined && { drawn: collectHistory(excerpt) }),
   }));
   for (const { file } of page) if (file !== undefined) writeReport(file, renderHistories({ format: 1, histories: results }));
   return exitCode;

@@ -1,10 +1,10 @@
 import { Fragment, type VNode } from 'preact';
 import { type Scene, type SceneRow, stateText } from '../../../story/explanation.ts';
-import { describeAttempts, type Run } from '../../../story/run.ts';
-import { brief, formatCount, formatSeconds, plural } from '../../../words/index.ts';
+import { describeAttempts, type OperationRows } from '../../../story/run.ts';
+import { brief, formatCount, plural } from '../../../words/index.ts';
 
 const WIDTH = 760;
-const LEFT_PLAIN = 78;
+const LEFT_PLAIN = 112;
 /** Left margin if each operation has a note below its client's name. */
 const LEFT_NOTED = 138;
 const RIGHT = 20;
@@ -23,7 +23,7 @@ const TITLE_CHARS_MAX = 200;
  * The operations below each other, in the order that explains them, with the point where each may have taken effect and the state after it.
  * Time runs to the right but is not to scale: times in which nothing begins or ends are shortened.
  */
-export function Diagram({ run, scene }: { readonly run: Run; readonly scene: Scene }): VNode {
+export function Diagram({ run, scene }: { readonly run: OperationRows; readonly scene: Scene }): VNode {
   const noted = scene.rows.some(({ note }) => note !== undefined);
   const left = noted ? LEFT_NOTED : LEFT_PLAIN;
   const rowHeight = noted ? ROW_HEIGHT_NOTED : ROW_HEIGHT_PLAIN;
@@ -40,9 +40,7 @@ export function Diagram({ run, scene }: { readonly run: Run; readonly scene: Sce
       class="diagram"
       viewBox={`0 0 ${WIDTH} ${height}`}
       role="img"
-      aria-label={
-        scene.ordered ? 'The operations of the finding, in the order that explains them' : 'The operations of the finding, by time'
-      }
+      aria-label={scene.ordered ? 'The operations of the finding, in the order that explains them' : 'The operations, by time'}
     >
       {points.map(({ row, pointMs }) => (
         <line key={row} class="point" x1={x(pointMs ?? 0)} x2={x(pointMs ?? 0)} y1={TOP - 6} y2={bottom} />
@@ -61,7 +59,7 @@ function Bar({
   y,
   x,
 }: {
-  readonly run: Run;
+  readonly run: OperationRows;
   readonly item: SceneRow;
   readonly y: number;
   readonly x: (ms: number) => number;
@@ -82,7 +80,7 @@ function Bar({
   const labelX = inside ? from + 6 : onTheRight ? from + width + 5 : from - 5;
   return (
     <g>
-      <title>{`${operation.client}: ${brief(operation.call, TITLE_CHARS_MAX)}, ${brief(operation.result, TITLE_CHARS_MAX)}, ${formatSeconds(run.startMs(item.row), 3)} to ${formatSeconds(run.endMs(item.row), 3)}`}</title>
+      <title>{`${operation.client}: ${brief(operation.call, TITLE_CHARS_MAX)}, ${brief(operation.result, TITLE_CHARS_MAX)}, ${run.formatMoment(run.startMs(item.row))} to ${run.formatMoment(run.endMs(item.row))}`}</title>
       {item.skipped === undefined ? null : (
         <text class="note skipped" x={0} y={y - GAP_HEIGHT / 2}>
           {describeSkipped(item.skipped)}
@@ -144,7 +142,7 @@ function States({ points, x, y, left }: StatesProps): VNode {
 }
 
 /** Maps times to positions: each distinct moment is at least one step right of the previous one, and slightly more after a long gap. */
-function timeScale(run: Run, { rows }: Scene, left: number): (ms: number) => number {
+function timeScale(run: OperationRows, { rows }: Scene, left: number): (ms: number) => number {
   const moments = [
     ...new Set(rows.flatMap(({ row, pointMs }) => [run.startMs(row), run.endMs(row), ...(pointMs === undefined ? [] : [pointMs])])),
   ].sort((a, b) => a - b);
@@ -165,9 +163,9 @@ export function OperationsTable({
   scene,
   pin,
 }: {
-  readonly run: Run;
+  readonly run: OperationRows;
   readonly scene: Scene;
-  readonly pin: (row: number) => void;
+  readonly pin?: RowProps['pin'];
 }): VNode {
   return (
     <table class="operations">
@@ -209,10 +207,11 @@ export function OperationsTable({
 }
 
 interface RowProps {
-  readonly run: Run;
+  readonly run: OperationRows;
   readonly item: SceneRow;
   readonly ordered: boolean;
-  readonly pin: (row: number) => void;
+  /** Undefined on a page without a timeline. */
+  readonly pin: ((row: number) => void) | undefined;
 }
 
 function Row({ run, item, ordered, pin }: RowProps): VNode {
@@ -221,16 +220,20 @@ function Row({ run, item, ordered, pin }: RowProps): VNode {
     <tr class={item.part}>
       {ordered ? <td>{item.position === undefined ? '' : formatCount(item.position)}</td> : null}
       <td>
-        <button type="button" class="link" onClick={() => pin(item.row)}>
-          {operation.client}
-        </button>
+        {pin === undefined ? (
+          operation.client
+        ) : (
+          <button type="button" class="link" onClick={() => pin(item.row)}>
+            {operation.client}
+          </button>
+        )}
       </td>
       <td>
         <code title={operation.call}>{brief(operation.call, TEXT_CHARS_MAX)}</code>
       </td>
       <td>{describeAttempts(operation)}</td>
-      <td class="number">{formatSeconds(run.startMs(item.row), 3)}</td>
-      <td class="number">{operation.outcome === 'open' ? 'never' : formatSeconds(run.endMs(item.row), 3)}</td>
+      <td class="number">{run.formatMoment(run.startMs(item.row))}</td>
+      <td class="number">{operation.outcome === 'open' ? 'never' : run.formatMoment(run.endMs(item.row))}</td>
       <td>
         <code title={operation.result}>{brief(operation.result, TEXT_CHARS_MAX)}</code>
       </td>

@@ -1,5 +1,5 @@
 import type { Explanation, Scene } from '../../../story/explanation.ts';
-import { epochText, type Run, stateAt } from '../../../story/run.ts';
+import { epochText, type OperationRows, type Run, stateAt } from '../../../story/run.ts';
 import { ageText, describeCall, leadersAt } from '../../../story/story.ts';
 import { brief, describeStruck, formatSeconds, plural, readable } from '../../../words/index.ts';
 
@@ -104,7 +104,7 @@ const ANSWER_CHARS_MAX = 60;
 const OPERATIONS_EXPLAINED_MAX = 6;
 
 /** Sentences that explain why the operation fits into no order, and why no operation that was open at the same time helps. */
-export function whyNotSentences(run: Run, { stuck, states, whyNot, order, omitted, concurrent }: Explanation): string[] {
+export function whyNotSentences(run: OperationRows, { stuck, states, whyNot, order, omitted, concurrent }: Explanation): string[] {
   if (stuck === undefined) return [];
   const { call, result } = run.describe(stuck);
   const sentences: string[] = [];

@@ -1,14 +1,16 @@
-/** The page of `faultline check FILE`: for each history its verdict, and its findings with their transactions. */
+/** The page of `faultline check FILE`: for each history its verdict, its findings, and pictures of their operations. */
 
 import { render, type VNode } from 'preact';
 import type { Finding, Verdict } from '../../../../core/index.ts';
 import { describeFinding, transactionsOf } from '../../../../findings/index.ts';
+import { type OperationRows, openHistory } from '../../../story/run.ts';
 import { capitalize, formatNumber, levelLines, readable, spaced, summaryLines } from '../../../words/index.ts';
 import type { CheckedHistories } from '../../histories.ts';
 import { Banner } from '../parts/frame.tsx';
 import { startPage } from '../start-page.ts';
 import '../style.css';
 import { Transactions } from '../finding/views/transactions.tsx';
+import { FindingPicture, HistoryPicture } from './pictures.tsx';
 
 type History = CheckedHistories['histories'][number];
 
@@ -38,9 +40,10 @@ void startPage<CheckedHistories>({
   command: 'faultline check FILE --reporter html',
 });
 
-function CheckedHistory({ history: { file, model, result, reading = [] } }: { readonly history: History }): VNode {
+function CheckedHistory({ history: { file, model, result, reading = [], drawn } }: { readonly history: History }): VNode {
   const { verdict, reason, findings, counts = {} } = result;
   const [first] = findings;
+  const rows = drawn === undefined || drawn.leadingCount === 0 ? undefined : openHistory(drawn);
   const headline = first === undefined ? (reason ?? (verdict === 'valid' ? 'no violation was found' : verdict)) : describeFinding(first);
   return (
     <article class="history">
@@ -65,13 +68,22 @@ function CheckedHistory({ history: { file, model, result, reading = [] } }: { re
       </Banner>
       {findings.length === 0 ? null : <h2>What happened</h2>}
       {findings.map((finding, i) => (
-        <FindingPanel key={i} finding={finding} number={i + 1} />
+        <FindingPanel key={i} finding={finding} number={i + 1} rows={rows} />
       ))}
+      {drawn === undefined || rows === undefined ? null : (
+        <HistoryPicture rows={rows} findings={findings} leadingCount={drawn.leadingCount} totalCount={counts['operations'] ?? 0} />
+      )}
     </article>
   );
 }
 
-function FindingPanel({ finding, number }: { readonly finding: Finding; readonly number: number }): VNode {
+interface FindingPanelProps {
+  readonly finding: Finding;
+  readonly number: number;
+  readonly rows: OperationRows | undefined;
+}
+
+function FindingPanel({ finding, number, rows }: FindingPanelProps): VNode {
   const evidence = transactionsOf(finding);
   return (
     <details class="finding panel" open>
@@ -81,6 +93,7 @@ function FindingPanel({ finding, number }: { readonly finding: Finding; readonly
       </summary>
       <p class="message">{readable(evidence === undefined ? finding.message : (finding.about?.why ?? ''), { lines: true })}</p>
       {evidence === undefined ? null : <Transactions evidence={evidence} />}
+      {rows === undefined ? null : <FindingPicture rows={rows} finding={finding} />}
     </details>
   );
 }

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import type { Finding } from '../../../../../core/index.ts';
 import { PROOF_ROWS_MAX, readExplanation, type Scene, type SmallestProof } from '../../../../story/explanation.ts';
-import type { Run } from '../../../../story/run.ts';
+import type { OperationRows, Run } from '../../../../story/run.ts';
 import { anchorOf, list } from '../../../../story/story.ts';
 import { Diagram, OperationsTable } from '../diagram.tsx';
 import { factsOf, whyNotSentences } from '../facts.ts';
@@ -40,8 +40,13 @@ export function Operations({ run, finding, order, proof, steps, show }: Props & 
   );
 }
 
+interface ContradictionProps extends Omit<Props, 'run' | 'show'> {
+  readonly run: OperationRows;
+  readonly show?: () => void;
+}
+
 /** Why no order explains the operations. */
-export function Contradiction({ run, finding, order, proof, show }: Props): VNode | null {
+export function Contradiction({ run, finding, order, proof, show }: ContradictionProps): VNode | null {
   const explanation = readExplanation(run, finding);
   const why = explanation === undefined ? [] : whyNotSentences(run, explanation);
   if (why.length === 0) return null;
