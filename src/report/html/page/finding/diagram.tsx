@@ -17,6 +17,8 @@ const BAR_HEIGHT = 17;
 const CHARACTER_WIDTH = 6.7;
 const CALL_CHARS_MAX = 44;
 const STATE_CHARS_MAX = 14;
+const STATE_LINES = 3;
+const STATE_LINE_HEIGHT = 13;
 const TITLE_CHARS_MAX = 200;
 
 /**
@@ -32,9 +34,9 @@ export function Diagram({ run, scene }: { readonly run: OperationRows; readonly 
     const gaps = scene.rows.slice(0, i + 1).filter(({ skipped }) => skipped !== undefined);
     return TOP + i * rowHeight + gaps.length * GAP_HEIGHT;
   };
-  const height = topOf(scene.rows.length) + (scene.ordered ? 30 : 4);
+  const bottom = topOf(scene.rows.length) + 4;
+  const height = bottom + (scene.ordered ? STATE_LINES * STATE_LINE_HEIGHT + 6 : 0);
   const points = scene.rows.filter(({ pointMs }) => pointMs !== undefined);
-  const bottom = height - 22;
   return (
     <svg
       class="diagram"
@@ -48,7 +50,7 @@ export function Diagram({ run, scene }: { readonly run: OperationRows; readonly 
       {scene.rows.map((item, i) => (
         <Bar key={item.row} run={run} item={item} y={topOf(i)} x={x} />
       ))}
-      {scene.ordered ? <States points={points} x={x} y={height - 6} left={left} /> : null}
+      {scene.ordered ? <States points={points} x={x} y={bottom + STATE_LINE_HEIGHT} left={left} /> : null}
     </svg>
   );
 }
@@ -115,9 +117,9 @@ interface StatesProps {
   readonly left: number;
 }
 
-/** Each new state, below the point that led to it. If two would overlap, only the table shows the later one. */
+/** Each new state, below the point that led to it. If no line has room for it, only the table shows it. */
 function States({ points, x, y, left }: StatesProps): VNode {
-  let freeFrom = left - 20;
+  const freeFrom = new Array<number>(STATE_LINES).fill(left - 20);
   return (
     <g>
       <text x={0} y={y}>
@@ -129,10 +131,11 @@ function States({ points, x, y, left }: StatesProps): VNode {
         const text = brief(stateText(state), STATE_CHARS_MAX);
         const half = (text.length * CHARACTER_WIDTH) / 2;
         const middle = Math.min(Math.max(x(pointMs ?? 0), left + half - 8), WIDTH - half);
-        if (middle - half < freeFrom) return null;
-        freeFrom = middle + half + 10;
+        const line = freeFrom.findIndex((from) => from <= middle - half);
+        if (line < 0) return null;
+        freeFrom[line] = middle + half + 10;
         return (
-          <text key={row} class="call" x={middle} y={y} text-anchor="middle">
+          <text key={row} class="call" x={middle} y={y + line * STATE_LINE_HEIGHT} text-anchor="middle">
             {text}
           </text>
         );
