@@ -84,7 +84,9 @@ function onLeader(effect: JsonObject, epochName: string): string[] {
   const before = effect[`${epochName}Before`];
   const after = effect[`${epochName}After`];
   if (typeof before !== 'number' || typeof after !== 'number') return [];
-  return [after > before ? `the leader's ${epochName} rose from ${before} to ${after}` : 'no new leader was seen meanwhile'];
+  if (after > before) return [`the leader's ${epochName} rose from ${before} to ${after}`];
+  // The loss of a node outlasts its step, at whose end the epoch was read.
+  return takenForGood(effect).length > 0 ? [] : [`no leader of a higher ${epochName} was seen meanwhile`];
 }
 
 function counted(value: Json | undefined, describe: (count: number) => string): string[] {

@@ -66,7 +66,9 @@ function inForceGoals(faults: readonly FaultReport[]): Goal[] {
     .filter(({ state }) => state === 'missing')
     .map(({ id, kind, reason = 'its effect was not seen' }) => `fault ${id} (${kind}) never came into force: ${reason}`);
   const text = { what: 'every fault comes into force', test: 'planned faults', lack: lacks.join('; ') };
-  return [goal({ ...text, advice: 'Remove the cause, or the fault' }, lacks.length === 0 && plural(faults.length, 'fault'))];
+  const coreCount = faults.filter(({ ofCore }) => ofCore === true).length;
+  const evidence = `${plural(faults.length - coreCount, 'fault')}${coreCount === 0 ? '' : `, and ${coreCount} of the core phase`}`;
+  return [goal({ ...text, advice: 'Remove the cause, or the fault' }, lacks.length === 0 && evidence)];
 }
 
 function effectGoals({ limits: { maxIdleFaults = 0.5 } }: Plan, counted: readonly FaultReport[]): Goal[] {

@@ -171,7 +171,8 @@ function rowsOf(run: Run): (readonly [string, string])[] {
         ]
       : []),
     ...(affected === 0 ? [] : [['messages', `${plural(affected, 'message')} cut, delayed, doubled or held by faults`] as const]),
-    ...(rules.count === 0
+    // The checker of invariants does not count how often it applies its rules.
+    ...(rules.count === 0 || run.data.plan.workload.invariants !== undefined
       ? []
       : [
           [
