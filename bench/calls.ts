@@ -7,13 +7,13 @@
  * grows in any case, so the figure is the difference between a run with recording and one without.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { type SuiteEntry } from '../src/suite/index.ts';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { execaNode } from 'execa';
 import { expandEntry, openSystems, overrideEntry, runLocally } from '../src/run/index.ts';
+import type { SuiteEntry } from '../src/suite/index.ts';
 import { benchEntry, openWindow, WARM_UP_SECONDS } from './load.mjs';
 
 interface Load {
@@ -80,7 +80,10 @@ async function compare(seconds: number, rounds: number): Promise<void> {
 async function measurePair(cwd: string, load: Load): Promise<{ off: Measurement; on: Measurement }> {
   const inNewProcess = async (recordsCalls: boolean): Promise<Measurement> => {
     const args = ['--measure', JSON.stringify({ ...load, recordsCalls })];
-    const { stdout } = await execaNode(fileURLToPath(import.meta.url), args, { cwd, nodeOptions: ['--expose-gc', '--import', import.meta.resolve('tsx')] });
+    const { stdout } = await execaNode(fileURLToPath(import.meta.url), args, {
+      cwd,
+      nodeOptions: ['--expose-gc', '--import', import.meta.resolve('tsx')],
+    });
     return JSON.parse(stdout);
   };
   return { off: await inNewProcess(false), on: await inNewProcess(true) };

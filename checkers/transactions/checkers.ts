@@ -8,7 +8,7 @@ import {
   defined,
   worldNamed,
 } from '../../src/core/index.ts';
-import { namesOfRule, anomalyKinds, type Rule, rules } from './anomalies.ts';
+import { anomalyKinds, namesOfRule, type Rule, rules } from './anomalies.ts';
 import { Bank, bankRules, totalOf } from './bank.ts';
 import { conclude, infer, isolationOf } from './check.ts';
 import { NONE } from './columns.ts';

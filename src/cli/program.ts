@@ -126,7 +126,9 @@ export async function runCommandLine(argv: readonly string[]): Promise<number> {
 export async function createProgram(argv: readonly string[]): Promise<Command> {
   const { version } = JSON.parse(readFileSync(packageUrl('package.json'), 'utf8')) as { version: string };
   const program = new Command('faultline')
-    .description('Breaks a replicated system or an application on purpose, records what its clients saw, and checks the guarantees that it claims.')
+    .description(
+      'Breaks a replicated system or an application on purpose, records what its clients saw, and checks the guarantees that it claims.',
+    )
     .version(version)
     .exitOverride()
     .configureHelp({ showGlobalOptions: true, subcommandTerm: (command) => `${command.name()} ${command.usage()}` })

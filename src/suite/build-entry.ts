@@ -109,7 +109,11 @@ export function buildPlans(suite: SuiteFile, file: string, problems: Problem[]):
   if (suite.plans === undefined) return undefined;
   const { defaults: _, ...withoutDefaults } = suite;
   const top = merge(withoutDefaults, {}, [], suite.name);
-  return { files: findPlanFiles([suite.plans].flat(), dirname(file), problems), gate: buildGate(top, file, problems), known: suite.known ?? [] };
+  return {
+    files: findPlanFiles([suite.plans].flat(), dirname(file), problems),
+    gate: buildGate(top, file, problems),
+    known: suite.known ?? [],
+  };
 }
 
 function buildSystem({ entry, path, pathOf }: ExpandedEntry, file: string, known: KnownNames, problems: Problem[]): EntrySystem {

@@ -1,10 +1,11 @@
 import * as z from 'zod';
-import { type KnownFinding,
+import {
   type FaultField,
   faultKinds,
   findingClassFields,
   type Json,
   type JsonObject,
+  type KnownFinding,
   type LinkEnd,
   onNodes,
   planNameLengthMax,
@@ -262,4 +263,6 @@ export const knownEntrySchema: z.ZodType<KnownFinding> = z
     error: `expected at least one of ${findingClassFields.join(', ')}, since an entry without any would accept every finding`,
   });
 
-export const knownSchema: z.ZodType<readonly KnownFinding[]> = z.array(knownEntrySchema).describe('Findings that are printed with their reason, and do not fail the gate');
+export const knownSchema: z.ZodType<readonly KnownFinding[]> = z
+  .array(knownEntrySchema)
+  .describe('Findings that are printed with their reason, and do not fail the gate');

@@ -196,7 +196,12 @@ function decideCampaign(gate: Gate, ofRuns: Iterable<Outcome>): GatedOutcome {
   const states = new Set(results.filter(({ limit }) => limit !== 'no-violation').map(({ state }) => state));
   const worst = worstOutcome([...outcomes, ...(states.has('unmeasured') ? (['inconclusive'] as const) : [])]);
   const result = withExitCode(withGate(worst, states.has('failed')));
-  return { ...result, ...(result.violated === 'limit' ? { reason: describeGate(results, gate.overview(result.outcome)) } : {}), gate: results, ...reached };
+  return {
+    ...result,
+    ...(result.violated === 'limit' ? { reason: describeGate(results, gate.overview(result.outcome)) } : {}),
+    gate: results,
+    ...reached,
+  };
 }
 
 /** A sentence for each required goal that none of several runs has met. */

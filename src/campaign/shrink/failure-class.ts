@@ -1,4 +1,4 @@
-import { type CheckerResult, type Finding, type RunVerdict, isKnown, hasOnlyKnown } from '../../core/index.ts';
+import { type CheckerResult, type Finding, hasOnlyKnown, isKnown, type RunVerdict } from '../../core/index.ts';
 import { failureKindOf } from '../../findings/index.ts';
 
 /** Two failures are the same if their checker, their rule and their kind are equal. The kind comes from the evidence, if it has one. */
@@ -15,7 +15,9 @@ const preferred = 'linearizability';
  * The class of failure for which a run is shrunk: that of the first finding of the first failing checker, but linearizability comes first.
  */
 export function classOfRun({ results }: Pick<RunVerdict, 'results'>): FailureClass | undefined {
-  const failing = Object.entries(results).filter(([, each]) => each.verdict === 'invalid' && each.findings.length > 0 && !hasOnlyKnown(each));
+  const failing = Object.entries(results).filter(
+    ([, each]) => each.verdict === 'invalid' && each.findings.length > 0 && !hasOnlyKnown(each),
+  );
   const [checker, result] = failing.find(([name]) => name === preferred) ?? failing[0] ?? [];
   const finding = result?.findings.find((each) => !isKnown(each));
   return checker === undefined || finding === undefined ? undefined : classOf(checker, finding);
@@ -28,7 +30,9 @@ export function findingOf(failure: FailureClass, results: Readonly<Record<string
 
 export function findingsOf(failure: FailureClass, results: Readonly<Record<string, CheckerResult>>): Finding[] {
   const result = results[failure.checker];
-  return result?.verdict === 'invalid' ? result.findings.filter((finding) => !isKnown(finding) && sameClass(classOf(failure.checker, finding), failure)) : [];
+  return result?.verdict === 'invalid'
+    ? result.findings.filter((finding) => !isKnown(finding) && sameClass(classOf(failure.checker, finding), failure))
+    : [];
 }
 
 export function describeClass({ checker, rule, kind }: FailureClass): string {

@@ -17,10 +17,11 @@ import {
   selectionOf,
 } from '../../campaign/index.ts';
 import { findProgram } from '../../cluster/local/index.ts';
-import { findSystem,
+import {
   badInput,
   type CampaignRecord,
   defined,
+  findSystem,
   type GatedEntry,
   kebabCase,
   type Ms,
@@ -47,9 +48,10 @@ import { isPlanFile, namesPlans, parseSeeds, type SuiteEntry } from '../../suite
 import { enterWorld } from '../enter-world.ts';
 import type { RunFlags, SelectionFlags, SimFlags, SubjectFlags } from './options.ts';
 import { rerunTemplate, SHARDS_MAX, shareOf } from './shard.ts';
-import { withCurrentKnown, expandStored, isStored, optionsThatChangePlans, storedEntries, subjectOfPlans } from './stored-plans.ts';
-import { knownOf,
+import { expandStored, isStored, optionsThatChangePlans, storedEntries, subjectOfPlans, withCurrentKnown } from './stored-plans.ts';
+import {
   fixedBy,
+  knownOf,
   parsePositiveDuration,
   readPlan,
   requirePossibleFaults,

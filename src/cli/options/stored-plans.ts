@@ -1,10 +1,12 @@
 /** Stored plans in a campaign of `run`. Each becomes an entry with one seed, so that it is selected, sharded and gated like any other. */
 import { basename, parse, resolve } from 'node:path';
 import { movePlan } from '../../campaign/index.ts';
-import { findSystem, type KnownFinding,
+import {
   badInput,
   defined,
+  findSystem,
   type GateLimits,
+  type KnownFinding,
   type Plan,
   planNameLengthMax,
   planNamePattern,

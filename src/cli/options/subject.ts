@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type ExploreStrategy, type Fixed, possibleRandomFaults } from '../../campaign/index.ts';
-import { type ResolvedSystem,
+import {
   badInput,
   declaresWhoServes,
   defaultWorkloadOf,
@@ -17,6 +17,7 @@ import { type ResolvedSystem,
   type Plan,
   packageUrl,
   planNameLengthMax,
+  type ResolvedSystem,
   randomFaults,
   type Systems,
   targetsOf,
@@ -96,7 +97,13 @@ export async function subjectWithPlans(suite: string | undefined, flags: Subject
   const { systems } = opened;
   const { name, entries, plans } = namedEntries(suite, flags, world, system, opened);
   const overrides = overridesOf(flags, system);
-  const known = entries.length === 0 ? [] : knownOf(flags, entries.map((entry) => findSystem(systems, system ?? entry.system)));
+  const known =
+    entries.length === 0
+      ? []
+      : knownOf(
+          flags,
+          entries.map((entry) => findSystem(systems, system ?? entry.system)),
+        );
   const changed = entries.map((entry) => {
     const found = findSystem(systems, system ?? entry.system);
     const maxNodes = found === undefined ? Number.POSITIVE_INFINITY : maxNodesOf(found);

@@ -31,7 +31,12 @@ it('simulates every seed despite known findings, and says what they may hide', a
 });
 
 it('accepts one cause of failures after a crash, and not another', async () => {
-  const options = { run: 'echo 1 >{dir}/a && echo saved', check: 'if grep -q saved; then grep -q 1 {dir}/a; fi', fileSystem: 'posix', results } as const;
+  const options = {
+    run: 'echo 1 >{dir}/a && echo saved',
+    check: 'if grep -q saved; then grep -q 1 {dir}/a; fi',
+    fileSystem: 'posix',
+    results,
+  } as const;
   const { findings = [], runs } = await crash(options);
   expect(findings.map(({ rule }) => rule)).toEqual(expect.arrayContaining(['missing-fsync', 'missing-directory-sync']));
   expect(runs[0]?.crash?.findings.find(({ rule }) => rule === 'missing-fsync')?.files).toEqual(['a (0 bytes)']);

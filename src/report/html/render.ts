@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
-import { type RunVerdict, type BugTable, FaultlineError, packageUrl, type RunSummary } from '../../core/index.ts';
+import { type BugTable, FaultlineError, packageUrl, type RunSummary, type RunVerdict } from '../../core/index.ts';
 import type { CampaignPage } from '../campaign/index.ts';
 import type { ReportData } from '../data/index.ts';
 import type { CheckedHistories } from './histories.ts';
@@ -39,7 +39,10 @@ export function renderHistories(data: CheckedHistories, { template = readTemplat
 }
 
 /** The page of a search of crash points, built like `renderReport`. */
-export function renderCrashSearch(run: RunSummary & Partial<Pick<RunVerdict, 'build' | 'startedAt'>>, { template = readTemplate('crash') }: RenderOptions = {}): string {
+export function renderCrashSearch(
+  run: RunSummary & Partial<Pick<RunVerdict, 'build' | 'startedAt'>>,
+  { template = readTemplate('crash') }: RenderOptions = {},
+): string {
   return splice(template, Buffer.from(JSON.stringify({ format: 1, ...run })));
 }
 

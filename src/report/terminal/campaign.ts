@@ -12,12 +12,13 @@ import {
   type SometimesCount,
 } from '../../core/index.ts';
 import { groupRuns, type RunGroup, textAfterTitle } from '../campaign/index.ts';
-import { describeAnswers,
+import {
   brief,
   bugNotFound,
   type CampaignDocument,
   compareToLimit,
   countRuns,
+  describeAnswers,
   describeCampaign,
   describeRepeats,
   describeSometimes,

@@ -128,7 +128,9 @@ describe('the verdict in the terminal', () => {
     } as const;
     const findings = [early, early, early, early, second, worst];
     const verdict = { ...verdictOf('violation'), results: { a: { verdict: 'invalid', findings } } } as const;
-    expect(formatVerdict(verdict, { color: false })).toMatch(/Two led\..*\n {2}finding 2: Election safety\n {2}finding 3: Vote durability[^\n]*\n\n/s);
+    expect(formatVerdict(verdict, { color: false })).toMatch(
+      /Two led\..*\n {2}finding 2: Election safety\n {2}finding 3: Vote durability[^\n]*\n\n/s,
+    );
     const text = formatVerdict(verdict, { color: false, verbose: true });
     expect(text).toMatch(/^VIOLATION {2}Split brain: term 2 had two leaders, n1 and n2\n/);
     const shown = ['Two led.', 'n3 voted twice.', 'Nothing was durable.'].map((message) => text.indexOf(message));

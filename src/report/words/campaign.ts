@@ -167,10 +167,18 @@ export function outcomeTitle({ outcome, violated, gate = [] }: Pick<CampaignSumm
 }
 
 /** For the page of a run whose gate fails or is undecided, although no checker has found anything. */
-export function outcomeByGate({ outcome, missedLimits: gate, findings = [] }: RunVerdict): { tone: Outcome; word: string; headline: string } | undefined {
+export function outcomeByGate({
+  outcome,
+  missedLimits: gate,
+  findings = [],
+}: RunVerdict): { tone: Outcome; word: string; headline: string } | undefined {
   if (gate === undefined || outcome === 'violation' || outcome === 'broken') return undefined;
   if (failedLimits(gate).length > 0) {
-    return { tone: 'violation', word: outcomeTitle({ outcome, violated: 'limit', gate }), headline: readable(describeGate(gate, { findings })) };
+    return {
+      tone: 'violation',
+      word: outcomeTitle({ outcome, violated: 'limit', gate }),
+      headline: readable(describeGate(gate, { findings })),
+    };
   }
   return outcome === 'pass' ? { tone: 'inconclusive', word: 'inconclusive', headline: readable(describeUndecided([], gate)) } : undefined;
 }

@@ -1,6 +1,6 @@
 /** The writes and reads with which a run finds out what the faults have left behind: at its end, and before a restart could hide it. */
 import type { Cluster } from '../../cluster/index.ts';
-import { type SilentLink,
+import {
   type CheckerResult,
   type Completion,
   Deadline,
@@ -14,6 +14,7 @@ import { type SilentLink,
   type Plan,
   type QueryAnswer,
   type ResolvedSystem,
+  type SilentLink,
   servicePlanOf,
   type Workload,
   withinBound,

@@ -1,5 +1,5 @@
 import type { NodeDeath, StartOptions } from '../../cluster/index.ts';
-import { type SilentLink,
+import {
   type CheckerResult,
   type ClientContext,
   type CorePlan,
@@ -23,6 +23,7 @@ import { type SilentLink,
   type PhaseName,
   readsStatus,
   requiredScriptOf,
+  type SilentLink,
   type Span,
   serviceOf,
   type Workload,

@@ -1,6 +1,5 @@
 import type { Cluster, ClusterObserver } from '../../cluster/index.ts';
 import {
-  type SilentLink,
   type Checker,
   type CheckerResult,
   type CpuUse,
@@ -15,6 +14,7 @@ import {
   type ResolvedSystem,
   type RunSummary,
   type RunVerdict,
+  type SilentLink,
   serviceOf,
   servicesOf,
   type TraceItem,

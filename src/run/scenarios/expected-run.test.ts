@@ -11,7 +11,12 @@ import { simulatedPlan } from '../test-simulated.ts';
 it('the verdict of a run has `expected` only if the suite expects its violation', () => {
   const root = mkdtempSync(join(tmpdir(), 'faultline-expected-'));
   const stored = (isExpected: (run: RunSummary) => boolean) => {
-    const { verdict } = simulateRun({ expansion: resolvePlan(simulatedPlan), root, reproduce: () => 'again', askGate: (run) => (isExpected(run) ? { expected: true } : {}) });
+    const { verdict } = simulateRun({
+      expansion: resolvePlan(simulatedPlan),
+      root,
+      reproduce: () => 'again',
+      askGate: (run) => (isExpected(run) ? { expected: true } : {}),
+    });
     return JSON.parse(readFileSync(join(verdict.dir ?? expect.fail(), 'verdict.json'), 'utf8')) as RunSummary;
   };
   try {
