@@ -84,7 +84,10 @@ describe('a swarm plan', () => {
       ]).toEqual([evenLoad(free), free.workload, free.simulation?.network, free.simulation?.disk]);
       const killing = drawPlan(testEntry, seed, 'swarm', { randomFaults: ['kill'] }).plan;
       expect(new Set(killing.faults.map(({ kind }) => kind))).toEqual(new Set(['kill']));
-      expect({ ...killing, faults: free.faults, limits: free.limits, core: free.core, load: free.load }).toEqual(free);
+      expect({ ...killing, faults: free.faults, limits: free.limits, core: free.core, load: free.load }).toEqual({
+        ...free,
+        swarmKinds: ['kill'],
+      });
     }
   });
 

@@ -100,10 +100,16 @@ describe.each([
     expect(summary[2]).toMatch(/^ {2}.* (an old value|an acknowledged write)/);
     expect(summary[3]).toBe('    first seen  jobs-bad seed 1');
     expect(summary.filter((line) => command.test(line))).toHaveLength(1);
-    expect(summary.slice(-4)).toEqual([
+    expect(summary.slice(-10)).toEqual([
       '  - 5 limits hold',
       '',
       '  runs        3: 1 with a violation, 1 that found the expected bug, 1 pass',
+      expect.stringMatching(/^ {2}also found .* whether it still led \(jobs-bad seed 1\)$/),
+      expect.stringMatching(/^ {2}to accept /),
+      expect.stringContaining('{ checker: linearizability, rule: not-linearizable, anomaly: stale read, reason: "" }'),
+      expect.stringContaining('{ checker: raft-safety, rule: read-unconfirmed, reason: "" }'),
+      expect.stringMatching(/^ {2}expected +Stale read: .*\(jobs-control seed 1\)$/),
+      expect.stringContaining('whether it still led (jobs-control seed 1)'),
       expect.stringMatching(/^ {2}all runs {4}results\/jobs\/.*\.html$/),
     ]);
     expect(log.lines.filter((line) => line.startsWith('VIOLATION'))).toHaveLength(2);

@@ -58,7 +58,7 @@ const table: readonly Expected[] = [
     code: 0,
     outcome: 'pass',
     sentence: /^EXPECTED {2}control-kv seed 1: the expected bug was found$/m,
-    annotation: /^::notice .*::Nothing wrong was found in 1 run; 1 violation that the suite expects was found/,
+    annotation: /^::notice .*::Nothing unexpected was found in 1 run; 1 violation that the suite expects was found/,
     junit: [],
   },
   {
@@ -92,7 +92,7 @@ const table: readonly Expected[] = [
     args: simulated,
     code: 2,
     outcome: 'inconclusive',
-    sentence: /^INCONCLUSIVE {2}No violation was proven/m,
+    sentence: /^INCONCLUSIVE {2}Not decided: only \d+ operations succeeded/m,
     annotation: /^::warning .*::Not decided: vacuous-kv seed 1: .*100000 are asked for/,
     junit: [{ kind: 'error', name: 'seed 1' }],
   },
