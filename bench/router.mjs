@@ -4,7 +4,7 @@
  *   throughput  Four nodes pass 800 messages around a ring as fast as they can. The same nodes then use a bare relay, which only parses each
  *               line and writes it to its receiver, all lines of one read together. The two alternate; the figures are medians.
  *   delivery    Each node sends 100 messages a second, with a latency of 100 ms. Measured from the sender's write to the receiver's read.
- *   simulation  Challenge 3d of Gossip Glomers with docs/maelstrom/broadcast.mjs, as whole commands: on real processes, simulated, replayed.
+ *   simulation  Challenge 3d of Gossip Glomers with docs/examples/maelstrom/broadcast.mjs, as whole commands: on real processes, simulated, replayed.
  *
  * Options: --only=throughput,delivery,simulation  --seconds=4  --pairs=3  --nodes=25  --time-limit=20 (of simulation)
  */
@@ -34,7 +34,7 @@ const RING_NODES = 4;
 const LATENCY_MS = 100;
 const CLOCK_TICKS_PER_SECOND = 100;
 const main = fileURLToPath(new URL('../dist/src/cli/main.js', import.meta.url));
-const broadcastNode = fileURLToPath(new URL('../docs/maelstrom/broadcast.mjs', import.meta.url));
+const broadcastNode = fileURLToPath(new URL('../docs/examples/maelstrom/broadcast.mjs', import.meta.url));
 const program = fileURLToPath(new URL('./router-node.cjs', import.meta.url));
 
 const parts = { throughput, delivery, simulation };

@@ -99,6 +99,12 @@ const copied = [
 ];
 for (const path of copied) cpSync(join(dist, '..', path), join(dist, path), { recursive: true });
 
+// Users' scripts and modules load the examples from the folders in which version 0.2.0 has them. Git ignores these copies.
+for (const name of ['application', 'crash', 'findings', 'maelstrom', 'own-raft', 'own-system']) {
+  const sources = ['docs/examples', 'src/cli/commands/init/templates'].map((folder) => join(dist, '..', folder, name));
+  for (const source of sources.filter(existsSync)) cpSync(source, join(dist, '../docs', name), { recursive: true });
+}
+
 // The bundles contain code of npm packages, whose licences must be distributed with it: dist/licences.txt.
 const packages = new Set(
   output.flatMap(({ moduleIds = [] }) => moduleIds.flatMap((id) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/.exec(id)?.[0] ?? [])),

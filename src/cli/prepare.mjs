@@ -6,7 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
-const sources = ['src', 'nodes', 'workloads', 'checkers', 'package.json', 'package-lock.json', 'tsconfig.json'];
+const sources = ['src', 'nodes', 'workloads', 'checkers', 'docs/examples', 'package.json', 'package-lock.json', 'tsconfig.json'];
 /** A file of the first step of the build, and one of the last. */
 const [beganAt, endedAt] = ['checkers/porcupine-wasm/dist/kernel-bytes.js', 'dist/code-hash.txt'].map(modifiedAt);
 

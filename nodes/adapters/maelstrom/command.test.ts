@@ -6,7 +6,7 @@ import { makeFolder, runBuilt, runCli, startCli, until } from '../../../src/e2e/
 
 const folder = makeFolder();
 afterAll(() => folder.remove());
-cpSync(new URL('../../../docs/maelstrom', import.meta.url), folder.path, { recursive: true });
+cpSync(new URL('../../../docs/examples/maelstrom', import.meta.url), folder.path, { recursive: true });
 
 const command = (line: string) => runCli(folder.path, 'maelstrom', 'test', '--world', 'simulated', '--seed', '1', ...line.split(' '));
 const stored = (name: string) => readFileSync(join(folder.path, 'store/latest', name), 'utf8');

@@ -23,7 +23,7 @@ export const examples = [...page.matchAll(/^\| `(\S+)` \| \[(\S+)\]\S+ \| \[(\S+
 /** A folder with the files that the page names. */
 export function makeGuideFolder(): ReturnType<typeof makeFolder> {
   const folder = makeFolder();
-  cpSync(new URL('../../../docs/maelstrom', import.meta.url), join(folder.path, 'maelstrom'), { recursive: true });
+  cpSync(new URL('../../../docs/examples/maelstrom', import.meta.url), join(folder.path, 'maelstrom'), { recursive: true });
   writeFileSync(join(folder.path, 'gossip.yaml'), /```yaml\n([^`]+)```/.exec(page)?.[1] ?? '');
   return folder;
 }

@@ -36,7 +36,8 @@ async function runToPass(...args: string[]) {
 }
 
 beforeAll(async () => {
-  cpSync(pathOf('docs/application'), folder, { recursive: true });
+  cpSync(pathOf('src/cli/commands/init/templates/application'), folder, { recursive: true });
+  cpSync(pathOf('docs/examples/application'), folder, { recursive: true });
   symlinkSync(pathOf('node_modules'), join(folder, 'node_modules'));
   await faultline('init', '--app');
 });

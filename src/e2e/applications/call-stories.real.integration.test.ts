@@ -12,7 +12,7 @@ const TWO_SCREENS_PX = 1600;
 
 const { path, remove } = makeFolder('faultline-stories-');
 afterAll(remove);
-cpSync(new URL('../../../docs/application', import.meta.url), path, { recursive: true });
+cpSync(new URL('../../cli/commands/init/templates/application', import.meta.url), path, { recursive: true });
 const copyWith = (from: string, to: string, old: string, changed: string): void =>
   writeFileSync(join(path, to), readFileSync(join(path, from), 'utf8').replace(old, changed));
 copyWith('shop.yaml', 'twice.yaml', "'yes'", "'no'");

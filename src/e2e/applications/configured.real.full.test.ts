@@ -9,7 +9,8 @@ import { makeFolder } from '../../test-resources.ts';
 import { main } from '../support/test-cli.ts';
 
 const { path: folder, remove } = makeFolder('faultline-configured-');
-cpSync(fileURLToPath(packageUrl('docs/application')), folder, { recursive: true });
+cpSync(fileURLToPath(packageUrl('src/cli/commands/init/templates/application')), folder, { recursive: true });
+cpSync(fileURLToPath(packageUrl('docs/examples/application')), folder, { recursive: true });
 afterAll(remove);
 
 const read = (name: string): string => readFileSync(join(folder, name), 'utf8');

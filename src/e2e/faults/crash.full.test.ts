@@ -17,7 +17,7 @@ afterAll(() => folder.remove());
 const missing = [canUseNamespaces(), canMountFuse()].find((state) => state !== true);
 if (missing !== undefined) reportMissing(`the FUSE disk (${missing})`);
 
-const counter = readFileSync(new URL('../../../docs/crash/counter.py', import.meta.url), 'utf8');
+const counter = readFileSync(new URL('../../../docs/examples/crash/counter.py', import.meta.url), 'utf8');
 const commands = ['--run', 'python3 -S store.py run {dir}', '--check', 'python3 -S store.py check {dir}'];
 const withoutFsync = counter.replace('os.fsync(file.fileno())', '');
 

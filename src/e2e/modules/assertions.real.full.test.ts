@@ -17,7 +17,7 @@ const assertions = `
     if (process.argv.includes('--bug') && this.env.node === 'n1') console.error('FAULTLINE_ALWAYS n1 is quiet: false it is not');`;
 writeFileSync(
   join(project, 'system.mjs'),
-  readFileSync(join(repository, 'docs/own-system/protocol/system.mjs'), 'utf8')
+  readFileSync(join(repository, 'docs/examples/own-system/protocol/system.mjs'), 'utf8')
     .replace('import {', 'import { always, sometimes,')
     .replace('start(ready) {', `start(ready) {${assertions}`)
     .replace('appliesOnce: true,', "appliesOnce: true, sometimes: ['dead code'],"),

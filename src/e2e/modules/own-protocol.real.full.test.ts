@@ -95,7 +95,7 @@ describe('a system with its own protocol', () => {
   });
 
   it('runs in simulation and on real processes if it uses Env', async () => {
-    cpSync(join(repository, 'docs/own-system/protocol/system.mjs'), join(project, 'one-writer.mjs'));
+    cpSync(join(repository, 'docs/examples/own-system/protocol/system.mjs'), join(project, 'one-writer.mjs'));
     const faults = ['--nemesis', 'kill,power-cut,pause', '--seeds', '1..60', '--jobs', '1'];
     const sim = (...more: string[]) => runCli(project, 'sim', '--system', './one-writer.mjs', ...faults, ...more, '--reporter', 'json');
     const right = await sim('--time-limit', '3');

@@ -1,5 +1,5 @@
 /**
- * The example in docs/own-system/queue, in a project that installed only the packed file. Its module defines a system, a workload with a
+ * The example in docs/examples/own-system/queue, in a project that installed only the packed file. Its module defines a system, a workload with a
  * model, a checker with a rule, a kind of fault and an error code.
  */
 import { spawnSync } from 'node:child_process';
@@ -13,7 +13,7 @@ import { get, startServer } from '../support/test-server.ts';
 const folder = makeInstalledProject();
 const project = folder.path;
 afterAll(() => folder.remove());
-cpSync(join(repository, 'docs/own-system/queue'), project, { recursive: true });
+cpSync(join(repository, 'docs/examples/own-system/queue'), project, { recursive: true });
 
 interface Run {
   readonly dir: string;

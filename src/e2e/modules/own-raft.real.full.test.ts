@@ -1,4 +1,4 @@
-/** The examples in docs/own-raft, built and run as docs/guides/raft.md says. */
+/** The examples in docs/examples/own-raft, built and run as docs/guides/raft.md says. */
 import { execFileSync } from 'node:child_process';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ const hasGo = hasProgram('env', [...goSettings, 'go', 'list', ...libraries]);
 const folder = makeProject();
 const project = folder.path;
 afterAll(() => folder.remove());
-cpSync(join(repository, 'docs/own-raft'), project, { recursive: true });
+cpSync(join(repository, 'docs/examples/own-raft'), project, { recursive: true });
 
 const readVerdict = () => JSON.parse(readFileSync(join(latestRun(project), 'verdict.json'), 'utf8'));
 

@@ -60,7 +60,7 @@ describe('the README and the page of commands', () => {
   it.each(commands)('%s', async (command) => {
     if (command.endsWith(' run faultline/suite.yaml')) shorten(join(project, 'faultline', 'suite.yaml'));
     if (command.includes(' counter.py '))
-      cpSync(join(project, 'node_modules/faultline/docs/crash/counter.py'), join(project, 'counter.py'));
+      cpSync(join(project, 'node_modules/faultline/docs/examples/crash/counter.py'), join(project, 'counter.py'));
     const { code, output } = await enter(command, { npx: command === commands[0] });
     expect(code, output).toBe(expectedCode(command));
   });

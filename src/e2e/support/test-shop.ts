@@ -5,7 +5,7 @@ import { repository } from './test-own-project.ts';
 
 export const password = 'correct-horse-7';
 
-const example = join(repository, 'docs/application');
+const example = join(repository, 'src/cli/commands/init/templates/application');
 const suite = `name: shop
 system: ./app/shop.yaml
 timeLimit: 2s

@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import { basename, isAbsolute, join, resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { Command, Option } from 'commander';
-import { badInput, orUndefined, packageUrl, type ResolvedSystem } from '../../../core/index.ts';
+import { badInput, orUndefined, type ResolvedSystem } from '../../../core/index.ts';
 import { quote } from '../../../report/index.ts';
 import { builtInSystems, defaultSystemName, packedFile, systemOf } from '../../../run/index.ts';
 import { standardOutput } from '../../ending.ts';
@@ -140,7 +140,7 @@ function init(folder: string, flags: InitFlags): number {
 }
 
 function appFiles(folder: string): NewFile[] {
-  const textOf = (name: string): string => readFileSync(packageUrl(`docs/application/${name}`), 'utf8');
+  const textOf = (name: string): string => readFileSync(new URL(`templates/application/${name}`, import.meta.url), 'utf8');
   return ['shop.yaml', 'api.mjs', 'ledger.mjs'].map((name) => ({
     part: 'system',
     path: join(folder, OWN_FOLDER, name),
@@ -310,9 +310,9 @@ function ownSystemFiles(speaks: Speaks = 'http'): { readonly name: string; reado
   return templates[speaks].files.map((name) => ({ name: name === 'server.mjs' ? name : 'system.mjs', text: read(name) }));
 }
 
-/** A file of the example in docs/own-system, which the tests run unchanged. */
+/** A file of the example of `--own`, which the tests run unchanged. */
 function read(name: string): string {
-  return readFileSync(packageUrl(`docs/own-system/${name}`), 'utf8');
+  return readFileSync(new URL(`templates/own-system/${name}`, import.meta.url), 'utf8');
 }
 
 /** A suite for the system that runs unchanged. Comments explain the parts that users will want to change. */

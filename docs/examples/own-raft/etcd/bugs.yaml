@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../../workloads/suites/schema.json
+# yaml-language-server: $schema=../../../../workloads/suites/schema.json
 #
 # Each planted bug of bugs.go, with the fault that shows it. The suite passes if all of them are found.
 name: etcd-raft-bugs

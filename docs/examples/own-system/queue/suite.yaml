@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../../workloads/suites/schema.json
+# yaml-language-server: $schema=../../../../workloads/suites/schema.json
 name: job-queue
 
 defaults:

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../../workloads/suites/schema.json
+# yaml-language-server: $schema=../../../../workloads/suites/schema.json
 #
 # The library with its default handling of heartbeats. Many runs find that a resumed node stores an older term: see docs/findings.md.
 name: hashicorp-raft-fast-path

@@ -1,5 +1,5 @@
-# yaml-language-server: $schema=../../../workloads/suites/schema.json
-name: hashicorp-raft
+# yaml-language-server: $schema=../../../../workloads/suites/schema.json
+name: etcd-raft
 system: ./system.mjs
 nodes: 3
 workload: { name: register, keys: 3 }
