@@ -279,6 +279,8 @@ type FileLoss = {
   readonly isReordered?: true;
   /** The file has kept a length without the bytes up to it. */
   readonly hasZeros?: true;
+  /** Where the run's folder has the file as the power cut left it. */
+  readonly copy?: string;
 };
 
 /** Which kinds of faults this cluster supports. A string is the reason why it does not. */

@@ -64,7 +64,10 @@ function describeZeros({ id, effect }: FaultReport, node: NodeId): string[] {
   return files
     .filter(isJsonObject)
     .filter(({ hasZeros }) => hasZeros === true)
-    .map(({ file, offset }) => readable(`in ${brief(String(file), FILE_CHARS_MAX)} on ${node} (${id}, lost from offset ${offset})`));
+    .map(({ file, offset, copy }) => {
+      const kept = typeof copy === 'string' ? `, kept as ${copy}` : '';
+      return readable(`in ${brief(String(file), FILE_CHARS_MAX)} on ${node} (${id}, lost from offset ${offset}${kept})`);
+    });
 }
 
 /** What a power cut removed from the node's disk. Empty for other faults. */

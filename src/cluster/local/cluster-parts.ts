@@ -215,13 +215,14 @@ function openStdio(base: Bookkeeping, traceFile: (node: NodeId) => string): Stdi
   });
 }
 
-function openDisks({ diskMethod, runId, runFolder, seed, clock, nodes, localNodes, system }: Bookkeeping): NodeDisks {
+function openDisks({ diskMethod, runId, runFolder, seed, clock, nodes, localNodes, system, secrets }: Bookkeeping): NodeDisks {
   const fileSystemOf = (node: NodeId) => serviceOf(system, node).nodes.fileSystem;
   const pids = (node: NodeId): number[] => localNodes.get(node)?.pids() ?? [];
   const folders = createNodeDisks({ runId, runFolder, seed, fileSystemOf, clock, separateDisks: diskMethod === 'image', pids });
   const guestsOf = (node: NodeId): NodeId[] =>
     nodes.filter((other) => other !== node && localNodes.get(other)?.state() !== 'down' && disksUsedBy(system, other).includes(node));
-  const disks = diskMethod === 'fuse' ? withFuseDisks(folders, { runFolder, seed, fileSystemOf, nodes, guestsOf }) : folders;
+  const hasSecrets = (): boolean => secrets !== undefined && secrets.isEmpty?.() !== true;
+  const disks = diskMethod === 'fuse' ? withFuseDisks(folders, { runFolder, seed, fileSystemOf, nodes, guestsOf, hasSecrets }) : folders;
   return withSharing(disks, system, localNodes);
 }
 

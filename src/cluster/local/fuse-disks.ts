@@ -2,10 +2,11 @@
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { FaultlineError, type Ms, type NodeId, toError } from '../../core/index.ts';
-import { type FileWatches, type HeldOperation, isLasting, type PowerCutLoss } from '../cluster.ts';
+import { type FileWatches, type HeldOperation, isLasting, type NodeLoss, type PowerCutLoss } from '../cluster.ts';
 import { type DiskEvent, DiskServer, type DiskSettings } from '../fuse/index.ts';
 import type { LocalNode } from './local-node.ts';
 import { type DiskOwner, killVictim, type NodeDisks, notRestoredCode, type PowerCutEvents } from './node-disks.ts';
+import { ZeroedFiles } from './zeroed-files.ts';
 
 /** Nodes run on for this long after their last sync has ended, like on a disk that is slow at that moment. */
 const STALL_MS: Ms = 25;
@@ -19,13 +20,17 @@ interface FuseDisksOptions {
   readonly nodes: readonly NodeId[];
   /** The other nodes that run with a volume on this node's disk. Emptying the kernel's cache would end their mounts. */
   guestsOf(node: NodeId): readonly NodeId[];
+  /** Files are then not copied into the run, because a secret cannot be masked in a binary or torn file. */
+  hasSecrets(): boolean;
 }
 
 /** By the id of the watch. */
 type WatchListeners = Map<string, (event: DiskEvent) => void>;
 
 /** `folders`: disks that are plain folders. They keep track of damage and lost nodes. */
-export function withFuseDisks(folders: NodeDisks, { runFolder, nodes, seed, fileSystemOf, guestsOf }: FuseDisksOptions): NodeDisks {
+export function withFuseDisks(folders: NodeDisks, options: FuseDisksOptions): NodeDisks {
+  const { runFolder, nodes, seed, fileSystemOf, guestsOf } = options;
+  const zeroedFiles = new ZeroedFiles(runFolder);
   const listeners: WatchListeners = new Map();
   const notify = (event: DiskEvent): void => void ('id' in event && listeners.get(event.id)?.(event));
   const server = new DiskServer({ seed, holdMaxMs: HOLD_MAX_MS }, nodes.length, notify);
@@ -96,7 +101,13 @@ export function withFuseDisks(folders: NodeDisks, { runFolder, nodes, seed, file
     const failure = (await Promise.all(ends)).find((error) => error !== undefined);
     if (failure !== undefined) throw new FaultlineError(notRestoredCode, `A power-cut could not end its nodes. ${failure.message}`);
     await events.beforeLoss?.();
-    return Object.fromEntries(await Promise.all(victims.map(async ({ node }) => [node, await server.cutPower(node)])));
+    return Object.fromEntries(await Promise.all(victims.map(async (victim) => [victim.node, await loseUnsynced(victim)])));
+  }
+
+  async function loseUnsynced(owner: DiskOwner): Promise<NodeLoss> {
+    const loss = await server.cutPower(owner.node);
+    if (options.hasSecrets() || !loss.files?.some(({ hasZeros }) => hasZeros)) return loss;
+    return server.withoutRules(owner.node, () => zeroedFiles.keep(owner, loss));
   }
 
   /** setImmediate leaves the promise, so that an error in the callback does not become a rejection that nobody handles. */
