@@ -47,12 +47,20 @@ function pathsIn({ path, text }: ProjectFile): string[] {
   const folder = dirname(path);
   const withoutComments = text.replace(/^\s*(?:#|\/\/|\/?\*).*/gm, '').replaceAll(process.cwd(), relative(folder, '') || '.');
   const words = [...new Set(withoutComments.match(/[\p{L}\p{N}_.@+/-]+/gu))].filter((word) => !word.includes('node_modules/'));
-  const paths = words.filter((word) => isPathIn(folder, word)).map((word) => resolve(folder, word));
+  const names = isCode(path) ? words.flatMap(filesOfImport) : words;
+  const paths = names.filter((word) => isPathIn(folder, word)).map((word) => resolve(folder, word));
   if (!/\bcompose["']?:/.test(withoutComments)) return paths;
   const ofCompose = [folder, ...paths, ...paths.map((each) => dirname(each))].flatMap((each) =>
     composeFiles.map((name) => join(each, name)),
   );
   return [...paths, ...ofCompose.filter((each) => existsSync(each))];
+}
+
+/** A relative import may leave out the extension or `index`, and TypeScript names a source by its output. */
+function filesOfImport(word: string): string[] {
+  if (!/^\.{1,2}\//.test(word)) return [word];
+  const endings = ['.js', '.ts', '.json', '/index.js', '/index.ts'];
+  return [word, word.replace(/(\.[cm]?)js$/, '$1ts'), ...endings.map((ending) => word + ending)];
 }
 
 /** A plain word is often the name of a folder by chance. */

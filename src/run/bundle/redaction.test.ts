@@ -30,7 +30,7 @@ it.each(['key: k0', "Idempotency-Key: '{id}'", "Authorization: 'Bearer {token}'"
 );
 
 it('keeps the expressions of code', () => {
-  const code = 'const token = await login({ password: config.password }); tokens.map(token=>token);';
+  const code = "const token = await login({ password: config.password, authorization: 'Bearer ' + key }); tokens.map(token=>token);";
   expect(maskWritten(code, true)).toBe(code);
 });
 

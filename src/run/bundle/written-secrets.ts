@@ -34,9 +34,9 @@ function afterName(separator: string, value: string): RegExp[] {
   return [new RegExp(`(${name}${separator})(${value})`, 'gi'), new RegExp(`([A-Z\\d]_(?:KEY|AUTH|PIN)${separator})(${value})`, 'g')];
 }
 
-/** Switches, references to a value elsewhere, paths, and what is masked already. */
+/** Switches, references to a value elsewhere, paths, the scheme before a token, and what is masked already. */
 const noSecret =
-  /^(?:true|false|null|none|yes|no|\*\*\*|\$[A-Z_]+|\w+ REDACTED)$|\$\{|\{[\w.-]+\}?$|^(?:\$\.|\.{1,2}\/|process\.env|REDACTED)/;
+  /^(?:true|false|null|none|yes|no|\*\*\*|\$[A-Z_]+|\w+ (?:REDACTED)?)$|\$\{|\{[\w.-]+\}?$|^(?:\$\.|\.{1,2}\/|process\.env|REDACTED)/;
 
 export function isSecretName(text: string): boolean {
   return secretName.test(text) || variableName.test(text);
