@@ -1,4 +1,4 @@
-import { useEffect, useRef } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { roundMs } from '../../../core/index.ts';
 import type { Run } from '../../story/run.ts';
 import type { Hit } from './timeline/layout.ts';
@@ -54,7 +54,8 @@ export function useSharedState(
     }, WRITE_AFTER_MS);
     return () => clearTimeout(timer);
   }, [run, view, pinned, finding, filter]);
-  useEffect(() => {
+  // A plain effect runs after the page is drawn, and would miss a change in between.
+  useLayoutEffect(() => {
     const onChange = () => {
       if (window.location.hash === written.current) return;
       const requested = stateOf(run, readHash(window.location.hash, run.data.endMs));
