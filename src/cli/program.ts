@@ -136,6 +136,10 @@ export async function createProgram(argv: readonly string[]): Promise<Command> {
     .addHelpText(
       'after',
       `
+Commands of systems:
+  maelstrom test [options]               test a program that speaks Maelstrom's protocol
+  raft [options] [command]               show and change running Raft nodes
+
 Exit codes: 0 pass, 1 violation, 2 inconclusive, 254 bad usage or input, 255 broken harness.
 
 Examples:
@@ -147,8 +151,7 @@ Examples:
   faultline crash --system etcd               # restart etcd on what a crash leaves at each file operation
   faultline check results/latest              # check a recorded run again
   faultline init                              # create a suite and a workflow
-  faultline maelstrom test --help             # test a program that speaks Maelstrom's protocol
-  faultline raft --help                       # show and change running Raft nodes`,
+  faultline maelstrom test -w echo --bin ./a  # run Maelstrom's echo workload on the program ./a`,
     );
   for (const { name, arguments: args, description, load } of commands) {
     const command = argv.includes(name) ? (await load())() : new Command(name);

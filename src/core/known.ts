@@ -36,6 +36,8 @@ export interface CampaignFinding extends DistinctFinding {
   readonly firstRun: { readonly plan?: string; readonly seed: number; readonly reproduce: string };
   /** It comes from an entry that expects a violation. */
   readonly expected?: true;
+  /** It comes from an entry that expects a different violation, so `known` does not apply. */
+  readonly expectsOther?: true;
 }
 
 export function keyOfClass(found: Partial<FindingClass>): string {

@@ -60,6 +60,8 @@ export interface RunSummary {
   readonly sometimes?: Readonly<Record<string, boolean>>;
   /** The suite expects its violation. */
   readonly expected?: true;
+  /** The suite expects a different violation of this run, so `known` does not apply. */
+  readonly expectsOther?: true;
   /** The run has a folder, but its report was not written. */
   readonly noReport?: true;
   /** Inconclusive only because too little happened. */

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { runCli } from '../../../src/e2e/support/test-cli.ts';
 import { examples, expectExample, expectStep, makeGuideFolder, page, steps } from './test-guide.ts';
 import { workloadNames } from './wire.ts';
 
@@ -23,4 +24,14 @@ describe('the examples', () => {
   });
 
   it.each(examples.filter(({ isReal }) => !isReal))('$file is a $outcome', (example) => expectExample(folder.path, example));
+});
+
+it('accepts a finding with the entry that it prints', async () => {
+  const command = 'maelstrom test -w echo --bin maelstrom/echo-wrong.mjs --rate 100 --time-limit 5 --seed 1 --world simulated'.split(' ');
+  const failed = await runCli(folder.path, ...command);
+  expect(failed.code).toBe(1);
+  const [entry = ''] = /\{ checker: .* \}/.exec(failed.stdout) ?? [];
+  const { code, stdout, stderr } = await runCli(folder.path, ...command, '--known', entry.replace('""', 'until Monday'));
+  expect(code, stdout + stderr).toBe(0);
+  expect(stdout).toContain('Reason: until Monday');
 });

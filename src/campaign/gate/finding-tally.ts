@@ -14,13 +14,13 @@ export class FindingTally {
   readonly #findings = new Map<string, CampaignFinding>();
   readonly #unmatched = new Map<string, KnownFinding>();
 
-  add({ findings = [], unmatched = [], expected, plan, seed, reproduce }: RunSummary): void {
+  add({ findings = [], unmatched = [], expected, expectsOther, plan, seed, reproduce }: RunSummary): void {
     for (const entry of unmatched) this.#unmatched.set(keyOfClass(entry), entry);
     for (const finding of findings) {
       // One entry of a suite may accept or expect what fails another.
-      const key = `${keyOfClass(finding)} ${isKnown(finding)} ${expected}`;
+      const key = `${keyOfClass(finding)} ${isKnown(finding)} ${expected} ${expectsOther}`;
       const firstRun = { ...defined({ plan }), seed, reproduce };
-      const earlier = this.#findings.get(key) ?? { ...finding, ...defined({ expected }), firstRun, runCount: 0 };
+      const earlier = this.#findings.get(key) ?? { ...finding, ...defined({ expected, expectsOther }), firstRun, runCount: 0 };
       this.#findings.set(key, { ...earlier, runCount: earlier.runCount + 1 });
     }
   }

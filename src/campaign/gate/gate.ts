@@ -86,8 +86,9 @@ export class Gate {
   }
 
   /** What this run decides by itself. Does not add the run. */
-  judgeAlone(run: RunSummary): Pick<RunVerdict, 'expected' | 'missedLimits'> {
-    if (this.isExpected(run)) return { expected: true };
+  judgeAlone(run: RunSummary): Pick<RunVerdict, 'expected' | 'expectsOther' | 'missedLimits'> {
+    const mark = this.#markOfControl(run);
+    if (mark?.expected) return mark;
     const entry = this.#entries.get(run.plan ?? '')?.entry;
     if (entry === undefined) return {};
     const alone = new Gate([entry]);
@@ -97,7 +98,13 @@ export class Gate {
       if (entry.planned.all === 1) return state === 'failed' || state === 'unmeasured';
       return state === 'failed' && !isOverAllRuns(limit);
     });
-    return missedLimits.length === 0 ? {} : { missedLimits };
+    return { ...mark, ...(missedLimits.length > 0 && { missedLimits }) };
+  }
+
+  /** Undefined unless the run is a violation of an entry that expects one. */
+  #markOfControl(run: RunSummary): Pick<RunSummary, 'expected' | 'expectsOther'> | undefined {
+    if (run.outcome !== 'violation' || this.#entries.get(run.plan ?? '')?.expected === undefined) return undefined;
+    return this.isExpected(run) ? { expected: true } : { expectsOther: true };
   }
 
   /** Whether a limit may fail only because this run was slow. */
@@ -123,7 +130,8 @@ export class Gate {
       this.#violationCount += 1;
       if (this.#violations.length < NAMED_MAX) this.#violations.push(`${run.plan ?? 'the plan'} seed ${run.seed}`);
     }
-    const marked: RunSummary = this.isExpected(run) ? { ...run, expected: true } : run;
+    const mark = this.#markOfControl(run);
+    const marked: RunSummary = mark === undefined ? run : { ...run, ...mark };
     this.#findings.add(marked);
     if (expected === undefined) this.#firstGoals ??= run.goals;
     return { run: marked, outcome };

@@ -135,7 +135,7 @@ export function knownOf({ known = [] }: Pick<SubjectFlags, 'known'>, tested: rea
 }
 
 /** A control must show its violation, so it accepts nothing. */
-function withKnown(entry: SuiteEntry, known: readonly KnownFinding[]): SuiteEntry {
+export function withKnown(entry: SuiteEntry, known: readonly KnownFinding[]): SuiteEntry {
   if (known.length === 0 || entry.expect !== undefined) return entry;
   return { ...entry, known: [...(entry.known ?? []), ...known] };
 }

@@ -95,3 +95,11 @@ it('judges a stored plan by the entries of the suite that names it', async () =>
   expect(await codeWith({ known })).toBe(0);
   expect(await codeWith({ known: [{ invariant: 'copeid', reason: 'both' }] })).toBe(254);
 });
+
+it('offers no entry for a control that fails in another way, where it would have no effect', async () => {
+  const file = suite(system({ savesTwice: true }), { ...restart, expect: { violation: 'crashes' } });
+  const { code, stdout, stderr } = await cli('run', file, ...simulated);
+  expect(code, stderr).toBe(1);
+  expect(stdout).toContain('Duplicate write');
+  expect(stdout).not.toContain('to accept');
+});

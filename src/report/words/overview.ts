@@ -2,6 +2,7 @@
 import {
   type CampaignFinding,
   type DistinctFinding,
+  defined,
   describeUntested,
   type FindingClass,
   findingClassFields,
@@ -26,9 +27,9 @@ export interface OverviewRow {
   readonly lines: readonly string[];
 }
 
-export function overviewOfRun({ outcome, findings, unmatched, goals, expected }: RunSummary): Overview {
+export function overviewOfRun({ outcome, findings, unmatched, goals, expected, expectsOther }: RunSummary): Overview {
   return {
-    findings: expected === true ? findings?.map((finding) => ({ ...finding, expected })) : findings,
+    findings: findings?.map((finding) => ({ ...finding, ...defined({ expected, expectsOther }) })),
     unmatched,
     notTested: outcome === 'pass' ? describeUntested(goals) : undefined,
   };
@@ -41,7 +42,7 @@ export function overviewRows(overview: Overview, isShown: (finding: Listed) => b
   const known = findings.filter(isKnown);
   const rows: OverviewRow[] = [
     { label: 'found', lines: failing.filter((finding) => !isShown(finding)).map(describe) },
-    { label: 'to accept', lines: failing.map(entryFor) },
+    { label: 'to accept', lines: failing.filter(({ expectsOther }) => !expectsOther).map(entryFor) },
     { label: 'known', lines: known.map((finding) => `${describe(finding)}. Reason: ${finding.knownReason}`) },
     { label: 'may hide', lines: [...new Set(known.flatMap(({ mayHide }) => mayHide ?? []))] },
     { label: 'expected', lines: findings.filter(({ expected }) => expected === true).map(describe) },

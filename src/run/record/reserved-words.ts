@@ -32,7 +32,7 @@ const storedWords: readonly string[] = [
   'blindSpotCount duplicate clock skewed offsetMs driftPpm reset timeout logs violations coreAfterMs coreAgainMs drop no-leader',
   'not-leader bit-rot power-cut lost-write recovered delay misdirected-write slow-disk failed-fsync full-disk failed delayed hold pause stopped reorder',
   'log-pattern failedNodes what lastLines logFile noReport systemVersion actions images restarts reference user nodes',
-  'checker invariant service knownReason mayHide unmatched undecided missedLimits limit entry measured allowed measuredValue allowedValue',
+  'checker invariant service knownReason mayHide unmatched undecided expectsOther missedLimits limit entry measured allowed measuredValue allowedValue',
   'assertions always sometimes condition details assertion-failed',
   'replace false-send false-persist sentAs traced newest recordCount',
   'applied-twice corrupt answer out-of-nowhere from-the-future failed-write-seen value-returned',

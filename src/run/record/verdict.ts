@@ -182,7 +182,7 @@ export function summarize(verdict: RunVerdict): RunSummary {
 }
 
 /** What the suite's gate says about a run. It becomes part of the verdict, so that the run's own page shows it too. */
-export type AskGate = (run: RunSummary) => Pick<RunVerdict, 'expected' | 'missedLimits'>;
+export type AskGate = (run: RunSummary) => Pick<RunVerdict, 'expected' | 'expectsOther' | 'missedLimits'>;
 
 /** The finding that the headline of a violation is about: for programs, and for grouping runs with the same finding. */
 function leadOf({ outcome, results }: RunVerdict): Pick<RunSummary, 'leading'> {

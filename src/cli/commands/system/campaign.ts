@@ -19,12 +19,13 @@ import {
 } from '../../../core/index.ts';
 import { strongestLevels } from '../../../registry/index.ts';
 import { quote, readable } from '../../../report/index.ts';
-import { expandEntry, openSystems, type SystemRef } from '../../../run/index.ts';
+import { expandEntry, openSystems, type SystemRef, systemOf } from '../../../run/index.ts';
 import { openRun, pointLatest } from '../../../store/index.ts';
 import { maxRepeat, parsePlan, type SuiteEntry } from '../../../suite/index.ts';
 import { enterWorld } from '../../enter-world.ts';
-import { collect, environmentOption, resultsOption, wholeNumber, worldOption } from '../../options/options.ts';
+import { collect, environmentOption, knownOption, resultsOption, wholeNumber, worldOption } from '../../options/options.ts';
 import { type PlannedCampaign, readEnvironment } from '../../options/plan-runs.ts';
+import { knownOf, withKnown } from '../../options/subject.ts';
 import { campaignReporters, outputForPeople, parseReporters, reporterOption } from '../../output/reporters.ts';
 import { runPlanned } from '../run/campaign.ts';
 import { serveCommand } from '../serve.ts';
@@ -48,6 +49,7 @@ interface TestFlags {
   readonly max: string[];
   readonly min: string[];
   readonly env: string[];
+  readonly known?: string[];
   readonly reporter: string[];
   readonly results: string;
   readonly open?: boolean;
@@ -67,6 +69,9 @@ export function addTestCommand(parent: Command, subject: Subject): void {
       : option;
   });
   for (const option of own) command.addOption(option);
+  // A module may have taken the name for an option of its own.
+  const takesKnown = own.every((option) => option.name() !== knownOption.name());
+  if (takesKnown) command.addOption(knownOption);
   command
     .option('--test-count <n>', 'number of runs, with consecutive seeds; stops after one that does not pass', wholeNumber(1, maxRepeat), 1)
     .option('--seed <n>', 'random seed of the first run; default: a new one', wholeNumber(0, SEED_MAX))
@@ -77,7 +82,8 @@ export function addTestCommand(parent: Command, subject: Subject): void {
     .addOption(reporterOption())
     .addOption(resultsOption().default(results))
     .option('--open', 'open the report in a browser')
-    .action(async (args: string[], flags: TestFlags) => {
+    .action(async (args: string[], given: TestFlags) => {
+      const flags = takesKnown ? given : { ...given, known: [] };
       process.exitCode = await runTest(subject, { args, flags, ...ownOptions(command, own) });
     });
   parent.addCommand(serveCommand(results).copyInheritedSettings(parent).description(`show the runs in ${results} in a browser`));
@@ -139,7 +145,9 @@ function planTest(subject: Subject, invocation: Invocation, env: readonly string
     if (!warned.has(message)) process.stderr.write(`faultline: warning: ${readable(message)}\n`);
     warned.add(message);
   };
-  const entryWith = (seed: number): SuiteEntry => entryOf(test.plan({ options, args, seed, warn, strongestLevel }), ref, flags, env);
+  const known = knownOf(flags, [systemOf(systems, ref)]);
+  const entryWith = (seed: number): SuiteEntry =>
+    withKnown(entryOf(test.plan({ options, args, seed, warn, strongestLevel }), ref, flags, env), known);
   const first = entryWith(firstSeed);
   const seeds = Array.from({ length: flags.testCount }, (_, i) => firstSeed + i);
   const definition = definitionOf([first], { kind: 'run', world });
@@ -208,6 +216,7 @@ function commandOf({ word }: Subject, { given, args, flags }: Invocation, seed: 
     ...each('--max', flags.max),
     ...each('--min', flags.min),
     ...each('--env', env),
+    ...each('--known', flags.known ?? []),
     ...each('--seed', [String(seed)]),
     ...(args.length === 0 ? [] : ['--', ...args]),
   ];
