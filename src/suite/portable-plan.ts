@@ -12,8 +12,8 @@ export function portablePlan(plan: Plan): Plan {
 }
 
 /** The plan with this working folder in place of the placeholder. */
-export function localPlan(plan: Plan): Plan {
-  return withSettings(plan, (text) => text.replaceAll(workingFolderMark, () => process.cwd()));
+export function localPlan(plan: Plan, folder: string): Plan {
+  return withSettings(plan, (text) => text.replaceAll(workingFolderMark, () => folder));
 }
 
 /** Changes each text that may reach the command line of a node. */

@@ -1,5 +1,5 @@
 /** Stored plans in a campaign of `run`. Each becomes an entry with one seed, so that it is selected, sharded and gated like any other. */
-import { basename, parse, resolve } from 'node:path';
+import { basename, dirname, parse, resolve } from 'node:path';
 import { movePlan } from '../../campaign/index.ts';
 import {
   badInput,
@@ -46,7 +46,7 @@ export async function storedEntries(subject: Subject, flags: RunFlags): Promise<
   if (plans === undefined) return [];
   const files = new Map(plans.files.map((file) => [resolve(file), file]));
   const read = [];
-  for (const file of files.values()) read.push({ file, ...(await readPlan(file, flags.world)) });
+  for (const file of files.values()) read.push({ file, ...(await readPlan(file, flags.world, dirname(subject.file ?? ''))) });
   await enterWorld(...read.map(({ plan }) => flags.world ?? plan.world));
   const ignored = optionsThatChangePlans(flags);
   if (ignored.length > 0) process.stderr.write(`faultline: the suite's plans run unchanged, without ${ignored.join(', ')}\n`);

@@ -51,6 +51,7 @@ import {
   loadSuite,
   localPlan,
   misspeltSettings,
+  moduleFrom,
   modulesOfSuite,
   parseDuration,
   parsePlan,
@@ -348,13 +349,17 @@ interface RunnablePlan {
 
 /**
  * Reads a plan to run. Unknown names and impossible faults are errors that contain their position. `world`: where the plan will run, if not
- * in its own world.
+ * in its own world. `suiteFolder` stands for the plan's working folder if the system is found only from there.
  */
-export async function readPlan(file: string, world?: WorldName): Promise<RunnablePlan> {
-  const text = readPlanText(file);
-  const { name, from } = parsePlan(text, file).system;
+export async function readPlan(file: string, world?: WorldName, suiteFolder = ''): Promise<RunnablePlan> {
+  const storedText = readPlanText(file);
+  const { name, from: stored } = parsePlan(storedText, file).system;
+  const isBesideSuite = stored !== undefined && !existsSync(stored) && existsSync(resolve(suiteFolder, stored));
+  const from = isBesideSuite ? moduleFrom(suiteFolder, stored) : stored;
+  // Changing the text keeps the lines that an error names.
+  const text = isBesideSuite ? storedText.replace(JSON.stringify(stored), () => JSON.stringify(from)) : storedText;
   const opened = await openSystems(from === undefined ? [] : [from], [name]);
-  const plan = localPlan(parsePlan(text, file, knownNames(opened, [from ?? name])));
+  const plan = localPlan(parsePlan(text, file, knownNames(opened, [from ?? name])), resolve(isBesideSuite ? suiteFolder : ''));
   requirePossiblePlan(plan, text, file, opened.systems, world);
   return { plan, systems: opened.systems };
 }

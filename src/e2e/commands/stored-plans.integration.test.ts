@@ -141,3 +141,10 @@ describe('several plans', () => {
     expect(await runCli(checkout.path, ...command.split(' '))).toMatchObject({ code: 254, stderr: expect.stringContaining(message) });
   });
 });
+
+it('runs the plans of a suite from another folder', async () => {
+  write('far/plan-1.json', planFor('fixed'));
+  write('far.yaml', 'name: far\nplans: [far]');
+  const { code, stdout, stderr } = await runCli(join(checkout.path, 'far'), 'run', '../far.yaml');
+  expect(code, stdout + stderr).toBe(0);
+});
