@@ -46,6 +46,11 @@ it('says what an entry with `expect` has found, and that its limits were skipped
   expect(stdout).toMatch(/Nothing unexpected.*limits are skipped.*Lost write.*Duplicate write/s);
 });
 
+it('states the answer of a query once in the explanation', async () => {
+  const { stdout } = await cli('run', suite(system({ savesTwice: true }), restart), ...simulated, '--reporter', 'json');
+  expect(JSON.parse(stdout).runs[0].explanation.match(/The query of/g)).toHaveLength(1);
+});
+
 it('only mentions an entry that matches nothing', async () => {
   const { code, stdout } = await cli('run', suite(system({}), { ...restart, known: [duplicates] }), ...simulated);
   expect(code).toBe(0);

@@ -23,6 +23,7 @@ describe('the verdict in the terminal', () => {
     expect(text).toContain('✗ linearizability  invalid  1 of 8 keys are not linearizable');
     expect(text).not.toContain('performance');
     expect(text).toContain('5 of 5 in force');
+    expect(formatVerdict({ ...verdictOf('broken'), faults: [] }, { color: false })).toMatch(/faults +none injected/);
     const faults = [{ id: 'core-n3', kind: 'kill', target: ['n3'], state: 'in-force', ofCore: true }] as const;
     expect(formatVerdict({ ...verdictOf('pass'), faults }, { color: false })).toMatch(/faults +none planned, and 1 of the core phase\n/);
     expect(text).toContain('results/smoke/20261121T063725.123Z-7/report.html');

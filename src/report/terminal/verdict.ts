@@ -107,7 +107,7 @@ export function formatRunDetails(verdict: RunVerdict, options: VerdictOptions = 
     ...checkerLines(verdict, verbose, colors),
     ...labeled('not checked', outcome === 'pass' ? describeUnchecked(results) : []),
     `  operations  ${describeOps(ops)} in ${describeDuration(verdict)}`,
-    `  faults      ${faultsLine(verdict.faults)}`,
+    `  faults      ${faultsLine(verdict)}`,
     ...goalLines(verdict, overviewLines(overview, options)),
     ...(verbose && reached.length > 0 ? [`  sometimes   ${reached.filter(Boolean).length} of ${reached.length} reached`] : []),
     ...labeled('figures', describeFigures(results, verbose)),
@@ -219,7 +219,9 @@ function checkerLine(name: string, result: CheckerResult, why: string | undefine
   return `  ${paint(signs[result.verdict])} ${name}  ${paint(word)}${reason}`;
 }
 
-function faultsLine(all: readonly FaultReport[]): string {
+function faultsLine({ outcome, faults: all }: RunVerdict): string {
+  // A run that breaks in its set-up reports no faults, whatever its plan has.
+  if (outcome === 'broken' && all.length === 0) return 'none injected';
   const faults = scheduledFaults(all);
   const ofCore = all.length === faults.length ? '' : `, and ${all.length - faults.length} of the core phase`;
   const count = (wanted: FaultReport['state']): number => faults.filter(({ state }) => state === wanted).length;

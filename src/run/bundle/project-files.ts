@@ -46,7 +46,9 @@ function pathsIn({ path, text }: ProjectFile): string[] {
   if (!isCode(path) && !isYamlPath(path)) return [];
   const folder = dirname(path);
   const withoutComments = text.replace(/^\s*(?:#|\/\/|\/?\*).*/gm, '').replaceAll(process.cwd(), relative(folder, '') || '.');
-  const words = [...new Set(withoutComments.match(/[\p{L}\p{N}_.@+/-]+/gu))].filter((word) => !word.includes('node_modules/'));
+  // `oci:image` names the folder `./image`.
+  const withFolders = withoutComments.replace(/\boci:(?!\/)/g, './');
+  const words = [...new Set(withFolders.match(/[\p{L}\p{N}_.@+/-]+/gu))].filter((word) => !word.includes('node_modules/'));
   const names = isCode(path) ? words.flatMap(filesOfImport) : words;
   const paths = names.filter((word) => isPathIn(folder, word)).map((word) => resolve(folder, word));
   if (!/\bcompose["']?:/.test(withoutComments)) return paths;

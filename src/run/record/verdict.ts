@@ -172,7 +172,7 @@ export function summarize(verdict: RunVerdict): RunSummary {
     durationMs,
     headline,
     // A pass needs no explanation. Its text would contain counts of evaluated rules, which may differ when the run is checked again.
-    ...(verdict.outcome === 'pass' ? {} : { explanation: loss === undefined ? lede : `${loss} ${lede}` }),
+    ...(verdict.outcome === 'pass' ? {} : { explanation: loss === undefined || lede.includes(loss) ? lede : `${loss} ${lede}` }),
     ...defined({ figures, sometimes: verdict.sometimes }),
     ...(isVacuous(verdict) ? { vacuous: true } : {}),
     ...defined({ failedNodes, noReport: verdict.noReport }),
