@@ -29,8 +29,11 @@ export async function followPage(name: string, { isCourse = false, isPacked = fa
       // A process compiles each path only once, so a changed program needs a new one.
       if (step.kind === 'change') folder = moved(folder);
       save(folder, step);
-    } else if (step.shown === undefined) execSync(step.command, { cwd: folder });
-    else {
+    } else if (step.shown === undefined) {
+      // Without an install, npx would ask the registry for the command.
+      if (isPacked || !step.command.startsWith('npx faultline')) execSync(step.command, { cwd: folder });
+      else expect(await runCli(folder, ...argumentsOf(step))).toMatchObject({ code: 0 });
+    } else {
       const { text, offset, isReal } = step.shown;
       const { code, stdout, stderr } = isPacked ? runInShell(folder, step) : await runCli(folder, ...argumentsOf(step));
       const verdict = verdictOf(text);
