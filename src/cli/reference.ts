@@ -194,8 +194,8 @@ function suitePage(): string {
     'A suite is a YAML file that defines what to run: `npx faultline run faultline.yaml`. `npx faultline init --only suite` creates one. A suite with one entry has its keys at the top level, beside `name`; a suite with several entries has `entries`, and `defaults` for common keys. [The README of the suites](../../workloads/suites/README.md) shows both. Durations are `30s`, `500ms`, `2m`, `1h`; a bare number is seconds. Errors contain file, line and column.',
     table(['key', 'value', 'meaning'], keyRows(suiteSchema())),
     '## Defaults',
-    'These values are used if a suite does not set them:',
-    table(['setting', 'value'], defaultRows()),
+    `A suite for ${code(defaultSystemName)} has these values unless it sets them. Other systems may have their own.`,
+    table(['key', 'value'], defaultRows()),
     '## A step of a schedule',
     'Start and end, for every kind:',
     table(
@@ -236,11 +236,26 @@ function defaultRows(): string[][] {
   const { entries } = parseSuite(`name: x\nsystem: ${defaultSystemName}\nworkload: kv\n`, 'suite.yaml', knownNames());
   return entries.flatMap((entry) => {
     const { system, load, phases, limits } = expandEntry(entry, 1).plan;
-    return [
-      ['nodes', String(system.nodes.length)],
-      [`config of ${system.name}`, code(JSON.stringify(system.config))],
-      ...Object.entries({ ...load, ...phases, ...limits }).map(([name, value]) => [name, String(value)]),
-    ];
+    const duration = (ms: number): string => (ms % 1000 === 0 ? `${ms / 1000}s` : `${ms}ms`);
+    const defaults = {
+      nodes: system.nodes.length,
+      config: JSON.stringify(system.config),
+      concurrency: load.concurrency,
+      rate: load.ratePerSecond,
+      attemptTimeout: duration(load.attemptTimeoutMs),
+      operationTimeout: duration(load.operationTimeoutMs),
+      readyTimeout: duration(phases.readyTimeoutMs),
+      timeLimit: duration(phases.safetyMs),
+      core: duration(phases.coreMs),
+      convergence: duration(phases.convergenceMs),
+      finalReads: duration(phases.finalReadsMs),
+      stopTimeout: duration(phases.stopMs),
+      'limits.minOkDuringFaults': limits.minOkDuringFaults,
+      'limits.checkerBudget': duration(limits.checkerBudgetMs),
+      'limits.checkerMemoryMiB': limits.checkerMemoryBytes / 2 ** 20,
+      'limits.harnessLag': duration(limits.harnessLagMs),
+    };
+    return Object.entries(defaults).map(([key, value]) => [code(key), code(String(value))]);
   });
 }
 

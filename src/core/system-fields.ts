@@ -79,7 +79,7 @@ export interface ServiceNodes {
   bootstrap?(cluster: RunningCluster): unknown;
   /**
    * The TCP ports on which every node listens, for a program that expects a machine to itself. Its nodes then run in the world `namespaces`,
-   * each with a separate IP address, and with its name as host name. Partitions cut all ports and UDP; other network faults strike these ports.
+   * each with a separate IP address, and with its name as host name. Partitions cut all ports and UDP; other network faults affect these ports.
    */
   readonly ports?: DeclaredPorts;
   /** The [image](../guides/images.md) in which the commands of `launch` and `setUp` run, unless they name their own. The run then uses the world `namespaces`. */
@@ -198,7 +198,7 @@ export interface ServiceProbes {
 export interface ServicePromises {
   /**
    * Which nodes must be able to serve while others are down or links are cut: `majority`, or a function of `{ nodes, up, cuts }`. It decides
-   * which nodes are left out of the core phase, whether an unreachable leader must be replaced, and whether a cluster that does not recover is
+   * which nodes are left out of the majority phase, whether an unreachable leader must be replaced, and whether a cluster that does not recover is
    * at fault. Default: only all nodes together.
    */
   whoServes?(view: ClusterView, settings?: JsonObject): ReturnType<WhoServes>;
@@ -251,7 +251,7 @@ export interface ServiceObservation {
   readonly logPatterns?: readonly RegExp[];
   /** Describes the message in one frame to rules and triggers; a `protocol` provides it. */
   describeFrame(payload: Uint8Array): SentFrame | undefined;
-  /** The types of its messages, as `describeFrame` names them. Random faults then also strike single types, so that votes or answers come late. */
+  /** The types of its messages, as `describeFrame` names them. Random faults then also affect single types, so that votes or answers come late. */
   readonly messageTypes?: readonly string[];
   /**
    * Lists the records in a node's file, each as the `persist` events of the trace describe it, without a torn one at the end. After the run

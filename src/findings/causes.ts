@@ -353,7 +353,7 @@ class Causes {
 
 /** What a fault did to a node, or to all of them. */
 function describeEffect(kind: FaultKind, isAll = false): string {
-  return faultKindOf(kind)?.befell?.[isAll ? 'several' : 'one'] ?? `was struck by ${kind}`;
+  return faultKindOf(kind)?.befell?.[isAll ? 'several' : 'one'] ?? `was affected by ${kind}`;
 }
 
 /** Ranks faults that stop a node: those that destroy the most come first. */

@@ -33,7 +33,7 @@ export function checkSchedule(
       const known = [...targetRoles, triggerRole, ...ownRoles];
       if (nodes.includes(name) || known.includes(name) || ('from' in step && isClient(name))) continue;
       const expected = `a node (${nodes.join(', ')}), a role (${known.join(', ')}) or @id of a fault`;
-      throw badInput('unknown-target', `Fault ${step.id} should strike ${expected}, got "${name}".`);
+      throw badInput('unknown-target', `Fault ${step.id} should affect ${expected}, got "${name}".`);
     }
   }
 }

@@ -179,7 +179,7 @@ export function unmetByRandomFault(name: string, support: FaultSupport): UnmetNe
   return {
     ...unmet,
     path: [],
-    expected: equivalent === undefined || unmet.path[0] === 'packets' ? unmet.expected : `${equivalent[0]}, which strikes any node`,
+    expected: equivalent === undefined || unmet.path[0] === 'packets' ? unmet.expected : `${equivalent[0]}, which affects any node`,
     got: `"${name}"`,
   };
 }

@@ -34,7 +34,7 @@ export function play(
     failures,
     records,
     report: (id) => nemesis.reports().find((report) => report.id === id) as FaultReport,
-    beginCore: () => toItsEnd(nemesis.beginCore, 'the begin of the core phase'),
+    beginCore: () => toItsEnd(nemesis.beginCore, 'the begin of the majority phase'),
     heal: () => toItsEnd(nemesis.endAll, 'the heal'),
   };
 

@@ -112,7 +112,7 @@ describe('one rule', () => {
   it('cannot be applied twice', () => {
     const { apply } = world();
     apply('f1', { kind: 'drop' });
-    expect(() => apply('f1', { kind: 'drop' })).toThrow(/in force already/);
+    expect(() => apply('f1', { kind: 'drop' })).toThrow(/active already/);
   });
 });
 

@@ -153,7 +153,7 @@ class RuledLinks implements LinkTable {
   apply(fault: string, order: number, rules: readonly { readonly link: Link; readonly rule: LinkRule }[]): void {
     const entry = this.#entry(fault);
     if (entry.links !== undefined) {
-      throw new FaultlineError('fault-in-force', `Expected the fault ${fault} to begin once, but its link rules are in force already.`);
+      throw new FaultlineError('fault-in-force', `Expected the fault ${fault} to begin once, but its link rules are active already.`);
     }
     this.#applyCount += 1;
     this.#orders.set(entry.record, order);

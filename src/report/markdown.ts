@@ -90,7 +90,7 @@ function runTable(runs: readonly RunSummary[], repeatOf: (run: RunSummary) => st
       `${nameRun(run)}${repeatOf(run)}`,
       state === 'expected' ? 'violation, expected' : state,
       describeOps(ops),
-      faults.length === 0 ? 'none' : `${inForce} of ${faults.length} in force`,
+      faults.length === 0 ? 'none' : `${inForce} of ${faults.length} active`,
       durationMs === undefined ? '' : formatDuration(durationMs),
     ]);
   });

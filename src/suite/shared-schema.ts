@@ -103,7 +103,7 @@ export function nameInSuite(field: string): string {
 export function stepSchema(systemFaults: readonly string[]): z.ZodType<FileStep> {
   const timing = {
     id: z.exactOptional(name.describe('The name by which other steps refer to it (@id); default f1, f2, ...')),
-    at: z.exactOptional(duration('The time at which it begins, from the start of the safety phase (or of step `after`)')),
+    at: z.exactOptional(duration('The time at which it begins, from the start of the load phase (or of step `after`)')),
     on: z.exactOptional(event.describe('The event with which it begins')),
     after: z.exactOptional(name.describe('Times and events count from the start of this step')),
     for: z.exactOptional(duration('Its duration; without `for` and `until` it lasts until the end of the phase')),
@@ -139,7 +139,7 @@ const end: z.ZodType<LinkEnd> = z
   .meta({ id: 'linkEnd', description: 'One end of links: nodes, clients, any, or a target' });
 
 const between = z.exactOptional(
-  z.array(end).length(2).describe('The two ends of the links, like two services; both directions are struck'),
+  z.array(end).length(2).describe('The two ends of the links, like two services; both directions are affected'),
 );
 
 const match = z
@@ -166,7 +166,7 @@ const until = z
   .strictObject({
     ...about,
     event: z.exactOptional(about.event),
-    at: z.exactOptional(duration('The time at which it ends, from the start of the safety phase (or of step `after`)')),
+    at: z.exactOptional(duration('The time at which it ends, from the start of the load phase (or of step `after`)')),
     after: z.exactOptional(name.describe('Times and events count from the start of step `after`')),
   })
   .meta({ id: 'until' });
@@ -179,7 +179,7 @@ export const expectSchema: z.ZodType<FileExpectation> = z
     error: expectedExpectation,
   })
   .describe(
-    'A known-bad control or a known issue: at least one run must have a violation, found by any checker (but not by `crashes` alone) or by the given ones',
+    'A control, such as a planted bug: at least one run must have a violation, found by any checker (but not by `crashes` alone) or by the given ones',
   );
 
 /** The limits of an entry's gate. */
@@ -210,7 +210,7 @@ const gate = z
       z
         .strictObject({
           rules: z.exactOptional(z.int().min(1).describe('Minimum number of rules of its checkers that are evaluated')),
-          faultsInForce: z.exactOptional(share('Minimum share of the planned faults that are in force')),
+          faultsInForce: z.exactOptional(share('Minimum share of the planned faults that are active')),
           sometimes: z.exactOptional(
             z
               .union([z.literal('all'), z.array(z.string().min(1)).min(1)], { error: 'expected `all`, or a list of names' })

@@ -32,7 +32,7 @@ export const echoChecker: Checker = {
   about: {
     property: 'Every request is answered with its own payload.',
     broken: 'Another payload, an error, or no answer.',
-    cannotSee: 'If faults strike nodes or clients, a missing answer is allowed.',
+    cannotSee: 'If faults affect nodes or clients, a missing answer is allowed.',
     from: "Maelstrom's echo workload.",
   },
   open({ plan }) {

@@ -56,7 +56,7 @@ export const test: TestCommand = {
     '--latency-dist <name>': { description: latencyDistributions.join(', '), default: 'constant' },
     '--nemesis <faults>': {
       description:
-        'faults, separated by commas: partition, kill, pause, partition-one-way, drop, duplicate, reorder, delay; drop:TYPE strikes only messages of one type',
+        'faults, separated by commas: partition, kill, pause, partition-one-way, drop, duplicate, reorder, delay; drop:TYPE affects only messages of one type',
     },
     '--nemesis-interval <seconds>': { description: 'mean duration of a fault, and of the time until the next', default: '10' },
     '--availability <share>': { description: 'share of the requests that must succeed: 0 to 1, or total' },

@@ -28,7 +28,7 @@ function brokenRules(plan: Plan): string[] {
   const rules: Readonly<Record<string, boolean>> = {
     'it is simulated': plan.world === 'simulated',
     'it stays the same if it is stored': isDeepStrictEqual(parsePlan(JSON.stringify(plan), 'plan.json'), plan),
-    'every fault begins and ends in the safety phase': plan.faults.every(isWithinPhase),
+    'every fault begins and ends in the load phase': plan.faults.every(isWithinPhase),
     'the core has a majority': nodes.length - stopped.length >= majority,
     'a majority keeps its disks': nodes.length - damaged.length >= majority,
     'nodes with damaged disks are not in the core': damaged.every((node) => stopped.includes(node)),

@@ -72,7 +72,7 @@ function eachRunLimits({ availabilityDuringFaults, p99Ms, p99DuringFaultsMs, rec
         allowed: availabilityDuringFaults,
         atLeast: true,
         format: formatShare,
-        whyUnmeasured: 'no operation began while a fault was in force',
+        whyUnmeasured: 'no operation began while a fault was active',
         measure: ({ duringFaults: { answered, asked } }) => (asked === 0 ? null : answered / asked),
       }),
     );
@@ -281,7 +281,7 @@ class CoverageLimits {
       });
     }
     if (faultsInForce !== undefined) {
-      const allowed = { allowed: `at least ${formatShare(faultsInForce)} in force`, allowedValue: faultsInForce };
+      const allowed = { allowed: `at least ${formatShare(faultsInForce)} active`, allowedValue: faultsInForce };
       if (this.#planned === 0) {
         const state = isPartOf(this.#entry) ? this.#notReached() : ({ state: 'unmeasured', note: 'no fault was planned' } as const);
         results.push({ limit: 'coverage-faults', entry, measured: 'nothing', ...allowed, ...state });

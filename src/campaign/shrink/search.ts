@@ -308,7 +308,7 @@ function describePhase(phase: PhaseName | undefined, { core }: Plan, { open, tak
   const cuts = (core?.cuts ?? []).map(({ from, to }) => `${from} -> ${to} is cut`);
   const away = [...stops, ...cuts];
   if (phase === 'core')
-    return away.length > 0 ? `the core must serve without the others: ${away.join(', ')}` : 'the core phase: all nodes must serve';
+    return away.length > 0 ? `the core must serve without the others: ${away.join(', ')}` : 'the majority phase: all nodes must serve';
   if (phase !== 'heal' || (open.size === 0 && away.length === 0)) return undefined;
   const stay = [...taken].map(([node, why]) => `${node} stays down: ${why}`);
   return `every fault ends, stopped nodes start again${stay.length === 0 ? '' : `, but ${stay.join(', and ')}`}`;

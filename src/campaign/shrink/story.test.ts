@@ -94,7 +94,7 @@ it('the description marks a core phase without stops, and its probes', () => {
   const events = historyOf(phase('core', 10), client('invoke', 11, 0, {}), client('ok', 12, 0, {}), phase('heal', 20));
   const everybody = { ...plan, faults: [], core: { stops: [], cuts: [] } };
   expect(describeSteps(everybody, events)).toEqual([
-    '    0.010 s  the core phase: all nodes must serve',
+    '    0.010 s  the majority phase: all nodes must serve',
     '    0.011 s  probe of client 0 at n1: put x "a": ok after 1 ms',
   ]);
 });

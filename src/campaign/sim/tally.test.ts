@@ -42,7 +42,7 @@ describe('a campaign', () => {
   });
 
   it('names a few vacuous seeds, each with the shortest reason', () => {
-    const reason = 'the run proves nothing: fault f1 (kill) never came into force: no effect; 3 of 4 faults met no traffic';
+    const reason = 'the run proves nothing: fault f1 (kill) never became active: no effect; 3 of 4 faults met no traffic';
     const run = { ...seedOf(3, 'inconclusive').run, checkers: { vacuity: { verdict: 'unknown', reason } } } as const;
     expect(tallyOf([seedOf(1, 'pass'), { ...seedOf(3, 'inconclusive', { vacuous: true }), run }]).vacuous).toEqual([
       { seed: 3, reason: '3 of 4 faults met no traffic' },
@@ -82,7 +82,7 @@ describe('a kind of fault that never took effect', () => {
   });
 
   it.each([
-    ['was in force once', seeds(many, (seed) => withFault(seed === 7 ? 'in-force' : 'idle', many / 2)(seed))],
+    ['was active once', seeds(many, (seed) => withFault(seed === 7 ? 'in-force' : 'idle', many / 2)(seed))],
     ['was hardly ever planned', seeds(many, withFault('idle', KIND_PLANNED_SEEDS_MIN - 1))],
     ['had only a short campaign', seeds(many - 1, withFault('idle', many / 2))],
   ])('does not count if it %s', (_, results) => {

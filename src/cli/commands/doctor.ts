@@ -40,7 +40,7 @@ export function doctorCommand(): Command {
     .argument('[suite]', 'try the first entry of this suite, with its settings, like --system')
     .option(
       '--system <name|file>',
-      'try this system step by step: does it start, answer, find its peers and come back after a kill, and do faults strike it?',
+      'try this system step by step: does it start, answer, find its peers and come back after a kill, and do faults affect it?',
     )
     .option('--nodes <count>', 'number of nodes for --system (default: 3)', wholeNumber(1, MAX_NODES))
     .option('--workload <name>', 'the operations to try (faultline list workloads)')

@@ -162,5 +162,5 @@ function faultCounts({ faults, aims, core, phases }: Plan): string {
   if (aims?.hasFailovers === true) return 'failover scenarios';
   if (aims !== undefined && faults.length === 0) return 'faults aimed at its goals';
   const ofCore = core === undefined || phases.coreMs === 0 ? 0 : core.stops.length + core.cuts.length;
-  return `${plural(faults.length, 'fault')}${ofCore === 0 ? '' : ` and ${ofCore} of the core phase`}`;
+  return `${plural(faults.length, 'fault')}${ofCore === 0 ? '' : ` and ${ofCore} of the majority phase`}`;
 }

@@ -589,7 +589,7 @@ function withAbility(open: OpenCluster, kind: string, answer: Done, act: () => v
 }
 
 function alreadyDown(node: NodeId): FaultlineError {
-  return new FaultlineError('node-down', `A power-cut strikes running nodes, but ${node} is down.`);
+  return new FaultlineError('node-down', `A power-cut affects running nodes, but ${node} is down.`);
 }
 
 function notAnswered(code: string, node: NodeId, got: string): FaultlineError {

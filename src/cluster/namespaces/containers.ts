@@ -169,7 +169,7 @@ export class Containers {
     const named = (lasting.length > 0 ? lasting : written.filter((folder) => folder !== '/etc')).slice(0, FOLDERS_NAMED_MAX);
     const has = volumes.length === 0 ? 'has no volume of its own' : `wrote no data to ${volumes.map(({ target }) => target).join(', ')}`;
     const remedy = 'Name its folders in `data`';
-    return `a power cut would strike no data: it ${has}, ${named.length === 0 ? 'and wrote no file elsewhere' : `but wrote to ${named.join(', ')}. ${remedy}`}`;
+    return `a power cut would affect no data: it ${has}, ${named.length === 0 ? 'and wrote no file elsewhere' : `but wrote to ${named.join(', ')}. ${remedy}`}`;
   }
 
   async #writtenBeside({ root, mounts }: Prepared): Promise<string[]> {

@@ -50,7 +50,7 @@ export function createSimulatedCluster(options: SimulatedClusterOptions): Simula
     powerCut: (victims, done) =>
       void loop.soon(() => {
         const down = victims.find((node) => base.at(node).state === 'down');
-        if (down !== undefined) return done(new FaultlineError('node-down', `A power-cut strikes running nodes, but ${down} is down.`));
+        if (down !== undefined) return done(new FaultlineError('node-down', `A power-cut affects running nodes, but ${down} is down.`));
         for (const node of victims) base.at(node).kill();
         done(undefined, Object.fromEntries(victims.map((node) => [node, base.at(node).disk.cutPower()])));
       }),

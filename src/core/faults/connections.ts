@@ -9,7 +9,7 @@ const connections: FaultFamily = {
     broken: 'A wrong or lost value, or a service that hangs although a new connection would work.',
     proof: '`affected` counts the chunks that were split, or the connections that went silent plus their dropped packets.',
     cannotSee:
-      'A reader that is busy for a few milliseconds gets both parts at once. TLS hides a split from the program. A `blackhole` strikes only TCP between nodes.',
+      'A reader that is busy for a few milliseconds gets both parts at once. TLS hides a split from the program. A `blackhole` affects only TCP between nodes.',
     from: "Toxiproxy's slicer, and firewalls and NAT gateways that forget a connection.",
   },
 };

@@ -18,7 +18,7 @@ export const messages: FaultFamily = {
 export const links = {
   from: { holds: 'links' },
   to: { holds: 'links' },
-  bothWays: { holds: 'flag', optional: true, about: 'Also strikes the links from `to` to `from`; `between: [a, b]` sets all three' },
+  bothWays: { holds: 'flag', optional: true, about: 'Also affects the links from `to` to `from`; `between: [a, b]` sets all three' },
 } as const;
 export const match = { holds: 'match', optional: true } as const;
 const probability = { holds: 'share', optional: true, about: 'Share of the messages, 0 to 1; default all' } as const;
@@ -213,9 +213,9 @@ export const reset: FaultDescription<LinkFault<'reset'> & { readonly holdMs?: Ms
     skip: {
       holds: 'count or zero',
       optional: true,
-      about: 'With `loses`: this many requests or replies pass before each strike; default 0',
+      about: 'With `loses`: this many requests or replies pass before each loss; default 0',
     },
-    count: { holds: 'count', optional: true, about: 'With `loses`: maximum number of strikes on each link; default 1' },
+    count: { holds: 'count', optional: true, about: 'With `loses`: maximum number of losses on each link; default 1' },
     holdMs: { holds: 'duration', optional: true, about: 'First holds what `from` sends for this long, so that just its replies are lost' },
   },
   detail({ orderly, holdMs, loses, keeps }) {

@@ -66,8 +66,8 @@ describe.skipIf(!isInstalled())('PostgreSQL', () => {
   it('is accepted by doctor, although its standbys refuse clients', async () => {
     const { code, stdout } = await runBuilt(folder.path, 'doctor', '--system', 'postgres', '--nodes', '2');
     expect(code, stdout).toBe(0);
-    expect(stdout).toMatch(/^ok +pause strikes the nodes: none answers meanwhile$/m);
-    expect(stdout).toMatch(/^ok +failover strikes the nodes$/m);
+    expect(stdout).toMatch(/^ok +pause affects the nodes: none answers meanwhile$/m);
+    expect(stdout).toMatch(/^ok +failover affects the nodes$/m);
   });
 
   it.each(['SIGINT', 'SIGKILL'] as const)('leaves no process, mount or shared memory after %s during a failover', async (signal) => {

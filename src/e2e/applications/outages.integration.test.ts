@@ -18,7 +18,7 @@ it('carries out a written schedule with each fault of the scenarios, and starts 
   const file = suite(system({ atStart: 'exit' }), { timeLimit: '8s', nemesis: { schedule } });
   const { code, stdout, stderr } = await cli('run', file, '--world', 'simulated', '--seed', '1');
   expect(code, stdout + stderr).toBe(0);
-  expect(stdout).toContain('6 of 6 in force');
+  expect(stdout).toContain('6 of 6 active');
   expect(stdout).toMatch(/copier-1 exited with code 1, .* after f5 \(kill\) .* started again/);
 
   const [, paused, resumed] = latest('history.jsonl').split('"id":"f4"');

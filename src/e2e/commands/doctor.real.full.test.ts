@@ -117,5 +117,5 @@ it.skipIf(!hasProgram('etcd'))('the module for etcd in the guide works', async (
   writeFileSync(join(project, 'faultline', 'system.mjs'), module);
   const { code, stdout } = await doctor();
   expect([code, problems(stdout)], stdout).toEqual([0, []]);
-  if (canSetClocks() === true && process.arch === 'x64') expect(stdout).toContain('ok    clock faults strike the nodes');
+  if (canSetClocks() === true && process.arch === 'x64') expect(stdout).toContain('ok    clock faults affect the nodes');
 });

@@ -84,7 +84,7 @@ describe('a user’s suite', () => {
     expect(plan).toMatchObject({ load: { concurrency: 7, ratePerSecond: 50 }, workload: { keyCount: 2 }, phases: { safetyMs: 3000 } });
     expect([...new Set(plan.faults.map(({ kind }) => kind))]).toEqual(['kill']);
     const ofCore = (plan.core?.stops.length ?? 0) + (plan.core?.cuts.length ?? 0);
-    const counts = `${plan.faults.length} fault${plan.faults.length === 1 ? '' : 's'}${ofCore === 0 ? '' : ` and ${ofCore} of the core phase`}`;
+    const counts = `${plan.faults.length} fault${plan.faults.length === 1 ? '' : 's'}${ofCore === 0 ? '' : ` and ${ofCore} of the majority phase`}`;
     expect(stderr).toContain(`mine: 4 raft nodes, workload kv, ${counts}, simulated, seed 3`);
   });
 });

@@ -111,7 +111,7 @@ describe('a server that is no descendant of its node', () => {
     writeSmallSystem(folder.path, 'outside', { atStart: follows, fields: `${fields}, operations: ['read', 'write']` });
     const { code, stdout } = await runBuilt(folder.path, 'doctor', '--system', './outside.mjs', '--nodes', '1');
     expect(code).toBe(255);
-    expect(stdout).toMatch(/^no +pause strikes the nodes.*\n +A fault failed: n1 answered a request that was sent while it was paused/m);
+    expect(stdout).toMatch(/^no +pause affects the nodes.*\n +A fault failed: n1 answered a request that was sent while it was paused/m);
   });
 });
 

@@ -42,7 +42,7 @@ describe('a fault that is impossible on a system', () => {
     expect(step.stderr).toContain('its module would have to define `readStatus`');
     const names = await cli('run', 'names.yaml');
     expect(names.code).toBe(254);
-    expect(names.stderr).toContain('names.yaml:6:32: nemesis.faults[1]: expected kill, which strikes any node, got "kill-leader"');
+    expect(names.stderr).toContain('names.yaml:6:32: nemesis.faults[1]: expected kill, which affects any node, got "kill-leader"');
     expect(names.stderr).toContain(
       'names.yaml:6:45: nemesis.faults[2]: expected a fault of whole links, like partition or delay, got "duplicate"',
     );
@@ -55,7 +55,7 @@ describe('a fault that is impossible on a system', () => {
     const { runs } = JSON.parse(drawn.stdout) as { runs: { outcome: string }[] };
     expect([drawn.code, ...runs.map(({ outcome }) => outcome)]).toEqual([0, 'pass', 'pass', 'pass']);
     const option = await cli('sim', 'any.yaml', '--nemesis', 'pause-leader', '--seeds', '1..9');
-    expect(option).toMatchObject({ code: 254, stderr: expect.stringContaining('--nemesis: expected pause, which strikes any node') });
+    expect(option).toMatchObject({ code: 254, stderr: expect.stringContaining('--nemesis: expected pause, which affects any node') });
     const text = readFileSync(join(folder.path, 'results', 'latest', 'plan.json'), 'utf8');
     write('plan.json', [text.replace(/"target": ?"one"/, '"target": "leader"')]);
     expect(await cli('replay', 'plan.json')).toMatchObject({

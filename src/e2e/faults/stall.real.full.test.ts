@@ -30,7 +30,7 @@ const cases: Readonly<Record<string, Case>> = {
     hangsFrom: 'convergence',
     rule: 'no-convergence',
   },
-  'the core phase': {
+  'the majority phase': {
     phase: 'core',
     stallMs: 7000,
     suite: { nodes: 3, concurrency: 3, core: '2s', convergence: '1s', readyTimeout: '5s' },

@@ -53,7 +53,7 @@ describe.skipIf(missing !== undefined)('a file trigger', () => {
       { kind: 'power-cut', on: onFile('fsync', 'meta.*'), after: 'f2' },
     ].map((step) => ({ ...step, target: 'trigger', for: '10ms' }));
     const { stdout, boots, moments } = await play('namespaces', { nemesis: { schedule } }, 3);
-    expect(stdout).toContain('f1 (kill) struck before rename new.3 to meta.3 on n1');
+    expect(stdout).toContain('f1 (kill) came before rename new.3 to meta.3 on n1');
     expect(boots[1].files).toEqual({ started: '', 'meta.1': 'xy', 'meta.2': 'xy', 'new.3': 'x' });
     // Clients may play rounds before a restarted node counts as ready, so the later numbers vary.
     const [killed, cut] = moments.slice(1).map((moment) => /meta\.\d+/.exec(moment)?.[0]);

@@ -47,7 +47,7 @@ describe('the default run of an application', () => {
     const { verdict, goal } = await systems.simulate(systems.shop({ BUG: 'chatty' }), '--nemesis', 'reset');
     expect(verdict.results['invariants']?.findings.map(({ rule }) => rule)).toEqual(['effect-repeated']);
     // Half of the calls are of `look`, which has no round trip.
-    expect(goal('api > store loses enough replies to strike each round trip of a call')?.evidence).toMatch(/about 1\d round trips/);
+    expect(goal('api > store loses enough replies to affect each round trip of a call')?.evidence).toMatch(/about 1\d round trips/);
   });
 
   it('judges a stuck worker before a kill can repair it, and shrinks that run', async () => {

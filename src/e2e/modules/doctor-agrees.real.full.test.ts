@@ -59,7 +59,7 @@ it.skipIf(!hasGoClocks)("changes an idle Go server's clock", async () => {
   };
   writeFileSync(join(folder.path, 'shop.yaml'), JSON.stringify(application));
   const { stdout, stderr } = await runBuilt(folder.path, 'doctor', '--system', './shop.yaml');
-  expect(stdout + stderr).toContain('ok    clock faults strike the nodes');
+  expect(stdout + stderr).toContain('ok    clock faults affect the nodes');
 });
 
 const hasDisks = canUseNamespaces() === true && realCapabilities({ privateNamespaces: true }).separateDisks?.() === true;

@@ -26,7 +26,7 @@ export const gracefulStop: GoalScenario<GoalPlace & { readonly service: ServiceP
       what: `${service.name} gets its stop signal under load`,
       test: 'stop signals',
       place: service.name,
-      lack: `no restart struck ${service.name} while it was working`,
+      lack: `no restart affected ${service.name} while it was working`,
       required: false,
       advice: 'Raise the weight of its actions or the rate',
     };

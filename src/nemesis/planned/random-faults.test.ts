@@ -109,7 +109,7 @@ describe('a drawn schedule', () => {
 
 function victimsOf(step: FaultStep): readonly string[] {
   if (step.kind !== 'bit-rot' && step.kind !== 'misdirected-write' && step.kind !== 'disk-loss') return [];
-  if (typeof step.target === 'string') throw new Error(`${step.id} should name its victims, but strikes ${step.target}`);
+  if (typeof step.target === 'string') throw new Error(`${step.id} should name its victims, but affects ${step.target}`);
   return step.target;
 }
 

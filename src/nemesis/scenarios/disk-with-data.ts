@@ -60,9 +60,9 @@ function goalOfService(service: ServicePlan, { kind, declared, advice }: Place, 
 
 function goalOfSystem({ kind, declared, isPursued }: Place, view: RunView): Goal {
   const text = {
-    what: `a ${kind} strikes data that a node has written`,
+    what: `a ${kind} affects data that a node has written`,
     test: `${declared.test} of data`,
-    lack: `no ${kind} struck a disk to which its node had written during the load`,
+    lack: `no ${kind} affected a disk to which its node had written during the load`,
     // A node that had no such fault may have the data.
     required: isPursued || untouchedNodes(view.plan.system.nodes, kind, view).length === 0,
     advice: ADVICE_IF_EMPTY,

@@ -44,9 +44,9 @@ export const eachNode: GoalScenario<{ readonly id: string; readonly kind: string
     if (missed.length === 0) return undefined;
     const names = missed.map((target) => (isNode(target, view) ? target : `a ${target}`)).join(', ');
     const text = {
-      what: `a ${kind} strikes each node`,
+      what: `a ${kind} affects each node`,
       test: `${kind}s of ${names}`,
-      lack: `no ${kind} struck ${names}`,
+      lack: `no ${kind} affected ${names}`,
       required: false,
       advice: 'Raise the time limit',
     };

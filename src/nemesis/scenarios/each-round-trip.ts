@@ -35,7 +35,7 @@ export const eachRoundTrip: GoalScenario<GoalPlace & { readonly link: ServiceLin
     const wantedCount = wantedReplies(link);
     const lostCount = lostReplies(link, view);
     const text = {
-      what: `${place} loses enough replies to strike each round trip of a call`,
+      what: `${place} loses enough replies to affect each round trip of a call`,
       test: 'lost replies at each round trip',
       place,
       lack: `a call has about ${roundTrips} round trips on ${place}, and fewer than ${wantedCount} replies were lost`,

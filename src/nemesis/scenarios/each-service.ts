@@ -30,7 +30,7 @@ export const eachService: GoalScenario<Place> = {
       what: `${name} ${declared.event} under load`,
       test: declared.test,
       place: name,
-      lack: `no ${kind} struck ${name} while it was working`,
+      lack: `no ${kind} affected ${name} while it was working`,
       required: isPursued && declared.mayBeIdle !== true && hasTraffic,
       advice,
     };

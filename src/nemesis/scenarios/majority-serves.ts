@@ -23,7 +23,7 @@ import type { GoalPlace, GoalScenario } from './scenario.ts';
 export const majorityServes: GoalScenario<GoalPlace> = {
   name: 'majority-serves',
   description:
-    'After the load, a minority stays down or partitioned, and the others must serve (the core phase). It needs `whoServes`, and prefers a node without which no write has succeeded.',
+    'After the load, a minority stays down or partitioned, and the others must serve (the majority phase). It needs `whoServes`, and prefers a node without which no write has succeeded.',
 
   places: () => [{ id: 'system' }],
 
@@ -43,7 +43,7 @@ export const majorityServes: GoalScenario<GoalPlace> = {
       what: `a majority of ${place} serves alone`,
       test: 'service by a majority',
       place,
-      lack: hasStops ? 'the core phase was left out, because a node had not recovered' : 'no node stayed away in a core phase',
+      lack: hasStops ? 'the majority phase was left out, because a node had not recovered' : 'no node stayed away in a majority phase',
       required: hasStops && pursuesGoals(plan),
       advice: hasStops ? 'Raise `convergence` or `readyTimeout`' : 'Give the suite a `core` phase, or run more seeds',
     };

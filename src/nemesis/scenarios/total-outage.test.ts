@@ -21,6 +21,6 @@ it('names the remedy for a missing promise, and for a machine without power cuts
   expect(new ScriptedRun({ faults: ['kill'] }).goal(kill)?.advice).toContain('durable: true');
   const run = new ScriptedRun({ faults: ['kill'], aims: { scenarioFaults: ['kill-all'] } });
   run.attempt(kill);
-  expect(run.goal(powerCut)).toMatchObject({ required: false, lack: 'no power cut struck all nodes at once' });
+  expect(run.goal(powerCut)).toMatchObject({ required: false, lack: 'no power cut affected all nodes at once' });
   expect(run.goal(powerCut)?.advice).toContain('--world namespaces');
 });

@@ -40,9 +40,9 @@ export const totalOutage: GoalScenario<Place> = {
     const [proof] = id === 'kill' ? [...ofAll('kill'), ...powerCuts] : withData;
     const noun = id === 'kill' ? 'kill' : 'power cut';
     const text = {
-      what: `a ${noun} strikes all nodes at once`,
+      what: `a ${noun} affects all nodes at once`,
       test: `a ${noun} of all nodes`,
-      lack: powerCuts.length > 0 ? 'no node had written to its disk during the load' : `no ${noun} struck all nodes at once`,
+      lack: powerCuts.length > 0 ? 'no node had written to its disk during the load' : `no ${noun} affected all nodes at once`,
       required: false,
       advice: powerCuts.length > 0 ? ADVICE_IF_EMPTY : adviceFor(id, view),
       isShared: true as const,

@@ -30,7 +30,7 @@ export function groupFaults(run: Run): FaultGroup[] {
 function originOf({ data: { plan, verdict } }: Run, id: string): string {
   const report = verdict.faults.find((fault) => fault.id === id);
   if (report?.scenario !== undefined) return report.scenario;
-  if (report?.ofCore === true) return 'core phase';
+  if (report?.ofCore === true) return 'majority phase';
   if (plan.aims?.added.includes(id) === true) return 'chosen during the run';
   return plan.faultsDrawn === true ? 'drawn before the run' : 'schedule';
 }

@@ -77,7 +77,7 @@ describe('the description of a fault', () => {
     expect(clauseOf({ id: 'f', kind: 'power-cut', target: 'all', when }, all)).toBe('all 5 nodes lost power');
     expect(clauseOf({ id: 'f', kind: 'power-cut', target: 'all', when }, ['n1', 'n3'])).toBe('n1 and n3 lost power');
     const drop: FaultStep = { id: 'f', kind: 'drop', from: 'n1', to: 'any', probability: 0.3, when };
-    expect(clauseOf(drop, ['n1 -> n2'])).toBe('“drop 30 %, n1 to any” was in force');
+    expect(clauseOf(drop, ['n1 -> n2'])).toBe('“drop 30 %, n1 to any” was active');
   });
 });
 

@@ -95,7 +95,7 @@ describe('an answer that misses a write', () => {
 
   it('is not explained by a pause that had ended', () => {
     expect(missedWriteAfter('pause')?.headline).not.toContain('paused');
-    expect(missedWriteAfter('pause')?.sentences).toContain('No fault was in force at that moment.');
+    expect(missedWriteAfter('pause')?.sentences).toContain('No fault was active at that moment.');
   });
 });
 

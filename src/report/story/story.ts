@@ -196,7 +196,7 @@ function explainAnswer(kind: AnomalyKind): string {
 function faultSentences(run: Run, rows: FindingRows): string[] {
   const known = causingFaults(run, rows);
   const during = faultsDuring(run, ...affectedSpan(run, rows));
-  if (known.length + during.length === 0) return ['No fault was in force at that moment.'];
+  if (known.length + during.length === 0) return ['No fault was active at that moment.'];
   // The node that acknowledged a lost write may have passed it on, so the power cut of any node may have removed it.
   const faults = known.length > 0 ? known : during.filter(({ kind }) => kind === 'power-cut' && rows.kind === 'lost-write');
   const opening = known.length > 0 ? '' : 'possible cause: ';
@@ -207,7 +207,7 @@ function faultSentences(run: Run, rows: FindingRows): string[] {
   });
   return faults.length <= FAULTS_DESCRIBED_MAX
     ? sentences
-    : [...sentences, `${plural(faults.length - FAULTS_DESCRIBED_MAX, 'more fault was', 'more faults were')} in force.`];
+    : [...sentences, `${plural(faults.length - FAULTS_DESCRIBED_MAX, 'more fault was', 'more faults were')} active.`];
 }
 
 function removedBy({ removed }: FaultInterval): string {
@@ -407,8 +407,8 @@ export function faultClause(run: Run, fault: FaultInterval, atMs: number): strin
   if (befell !== undefined) return `${whoAll} ${befell}`;
   if (fault.kind === 'partition') return cutClause(run, cut, who) ?? `${readable(fault.name)} divided the nodes`;
   return nodes.length > 0
-    ? `the ${readable(fault.name)} was in force at ${whoAll.replace(/,$/, '')}`
-    : `“${readable(fault.label)}” was in force`;
+    ? `the ${readable(fault.name)} was active at ${whoAll.replace(/,$/, '')}`
+    : `“${readable(fault.label)}” was active`;
 }
 
 function leaderTitles(run: Run, { stops, span }: FaultInterval, atMs: number): ReadonlyMap<string, string> {

@@ -116,7 +116,7 @@ export function describeRates({ seedsPerSecond: seeds, simulatedSecondsPerSecond
 export function describeFaultStates(inForce: number, others: Readonly<Record<'idle' | 'merged' | 'missing', number>>): string {
   const total = inForce + others.idle + others.merged + others.missing;
   const rest = Object.entries(others).flatMap(([state, count]) => (count === 0 ? [] : [`, ${formatCount(count)} ${state}`]));
-  return total === 0 ? 'none planned' : `${formatCount(inForce)} of ${formatCount(total)} in force${rest.join('')}`;
+  return total === 0 ? 'none planned' : `${formatCount(inForce)} of ${formatCount(total)} active${rest.join('')}`;
 }
 
 interface LinePart {

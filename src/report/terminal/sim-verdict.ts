@@ -193,12 +193,12 @@ function faultLines(faults: readonly FaultTally[], { verbose }: TerminalOptions)
     const total = (state: 'inForce' | 'idle' | 'merged' | 'missing'): number => faults.reduce((sum, each) => sum + each[state], 0);
     const never = faults.flatMap(({ kind, inForce }) => (inForce === 0 ? [kind] : []));
     const states = describeFaultStates(total('inForce'), { idle: total('idle'), merged: total('merged'), missing: total('missing') });
-    return [`  faults      ${states}${never.length === 0 ? '' : `; never in force: ${readable(never.join(', '))}`}`];
+    return [`  faults      ${states}${never.length === 0 ? '' : `; never active: ${readable(never.join(', '))}`}`];
   }
   const width = Math.max(...faults.map(({ kind }) => kind.length));
   const row = (name: string, cells: readonly string[]): string => `  ${name}  ${cells.map((cell) => cell.padStart(8)).join('  ')}`;
   return [
-    row(`faults      ${''.padEnd(width)}`, ['in force', 'idle', 'merged', 'missing']),
+    row(`faults      ${''.padEnd(width)}`, ['active', 'idle', 'merged', 'missing']),
     ...faults.map(({ kind, inForce, idle, merged, missing }) =>
       row(`            ${kind.padEnd(width)}`, [inForce, idle, merged, missing].map(formatCount)),
     ),

@@ -22,10 +22,12 @@ describe('the verdict in the terminal', () => {
     expect(text).toMatch(/^VIOLATION {2}Stale read: n2 answered a read of k3 with an old value\n/);
     expect(text).toContain('✗ linearizability  invalid  1 of 8 keys are not linearizable');
     expect(text).not.toContain('performance');
-    expect(text).toContain('5 of 5 in force');
+    expect(text).toContain('5 of 5 active');
     expect(formatVerdict({ ...verdictOf('broken'), faults: [] }, { color: false })).toMatch(/faults +none injected/);
     const faults = [{ id: 'core-n3', kind: 'kill', target: ['n3'], state: 'in-force', ofCore: true }] as const;
-    expect(formatVerdict({ ...verdictOf('pass'), faults }, { color: false })).toMatch(/faults +none planned, and 1 of the core phase\n/);
+    expect(formatVerdict({ ...verdictOf('pass'), faults }, { color: false })).toMatch(
+      /faults +none planned, and 1 of the majority phase\n/,
+    );
     expect(text).toContain('results/smoke/20261121T063725.123Z-7/report.html');
     expect(text).toContain('npx faultline run smoke --seed 7 --bug stale-read@n2');
     expect(text.split('\n').length).toBeLessThan(25);
@@ -270,7 +272,7 @@ describe('a campaign in the simulation', () => {
       '    two\n    lines',
     ])
       expect(text).toContain(part);
-    expect(text).toContain('  faults      1,234 of 1,236 in force, 2 merged\n');
+    expect(text).toContain('  faults      1,234 of 1,236 active, 2 merged\n');
     expect(formatCampaign(report, { color: false, verbose: true })).toMatch(/kill +1,234 +0 +2 +0\n/);
     expect(text).toContain('report      results/x/1/report.html\n  again       npx faultline run --world simulated --seed 17');
   });

@@ -223,7 +223,7 @@ function faultsLine({ outcome, faults: all }: RunVerdict): string {
   // A run that breaks in its set-up reports no faults, whatever its plan has.
   if (outcome === 'broken' && all.length === 0) return 'none injected';
   const faults = scheduledFaults(all);
-  const ofCore = all.length === faults.length ? '' : `, and ${all.length - faults.length} of the core phase`;
+  const ofCore = all.length === faults.length ? '' : `, and ${all.length - faults.length} of the majority phase`;
   const count = (wanted: FaultReport['state']): number => faults.filter(({ state }) => state === wanted).length;
   return describeFaultStates(count('in-force'), { idle: count('idle'), merged: count('merged'), missing: count('missing') }) + ofCore;
 }

@@ -296,7 +296,7 @@ const limitNames: Readonly<Record<GateLimitName, string>> = {
   'min-ok': 'operations ok',
   figure: 'figure',
   'coverage-rules': 'rules checked',
-  'coverage-faults': 'faults in force',
+  'coverage-faults': 'faults active',
   'coverage-sometimes': 'sometimes assertions reached',
   'baseline-latency': 'latency against the baseline',
   'baseline-p99': 'p99 latency against the baseline',

@@ -139,8 +139,8 @@ function describeFaultsInForce(verdict: RunVerdict): string {
   if (faults.length === 0) return ', without any fault';
   const proven = faults.filter(({ state }) => state === 'in-force').length;
   return proven === faults.length
-    ? `, while ${plural(proven, 'fault')} ${proven === 1 ? 'was' : 'were'} proven to be in force`
-    : `, while ${formatCount(proven)} of ${plural(faults.length, 'fault')} were proven to be in force`;
+    ? `, while ${plural(proven, 'fault')} ${proven === 1 ? 'was' : 'were'} proven to be active`
+    : `, while ${formatCount(proven)} of ${plural(faults.length, 'fault')} were proven to be active`;
 }
 
 function asSentence(text: string): string {

@@ -15,10 +15,10 @@ export interface BuiltInCheck extends Pick<Checker, 'findingNames'> {
 export const builtInChecks: readonly BuiltInCheck[] = [
   {
     name: 'vacuity',
-    description: 'The run has met its goals: the faults struck what they were meant to strike, and operations succeeded meanwhile.',
+    description: 'The run has met its goals: the faults reached their targets, and operations succeeded meanwhile.',
     about: {
       property:
-        'Every [required goal](goals.md) has evidence: each kind of fault struck each service under load, each link in use was broken in each way, and writes succeeded before, during and after the faults.',
+        'Every [required goal](goals.md) has evidence: each kind of fault affected each service under load, each link in use was broken in each way, and writes succeeded before, during and after the faults.',
       broken: 'A run that proves nothing is never a pass: the verdict is `unknown`, with the open goals, and the run is inconclusive.',
       cannotSee:
         'Whether a fault came at the moment that matters. What the options have ruled out is not required, and the verdict lists it as not tested. Where service was impossible in theory (too many disks lost for a majority), fewer operations are required.',
@@ -31,10 +31,10 @@ export const builtInChecks: readonly BuiltInCheck[] = [
       rules: ['core-restless', 'core-stuck', 'no-convergence', 'no-answer', 'did-not-come-back', 'no-recovery'],
       anomalies: ['liveness violated'],
     },
-    description: 'After the heal, all nodes converge and answer; in the core phase, a majority serves without the other nodes.',
+    description: 'After the heal, all nodes converge and answer; in the majority phase, a majority serves without the other nodes.',
     about: {
       property:
-        'After every fault has ended and every stopped node was started again, all nodes become ready, hold the same applied index and state within a bound, and answer reads. In a core phase, a majority without the other nodes elects a leader, commits and answers, twice, and keeps a leader in between.',
+        'After every fault has ended and every stopped node was started again, all nodes become ready, hold the same applied index and state within a bound, and answer reads. In a majority phase, a majority without the other nodes elects a leader, commits and answers, twice, and keeps a leader in between.',
       broken:
         'A node that was killed and never becomes ready again, no leader, nodes that stay apart, a node that is up and answers nothing, a majority that does not serve.',
       cannotSee:

@@ -46,7 +46,7 @@ export function withSilentNodes(
     return [`${node} answered none of its last ${timeouts.length} requests, from ${formatSeconds(fromMs)} to ${formatSeconds(toMs)}`];
   });
   if (sentences.length === 0) return liveness;
-  return { verdict: 'unknown', reason: `${sentences.join('; ')}, even while no fault was in force: it may hang`, findings: [] };
+  return { verdict: 'unknown', reason: `${sentences.join('; ')}, even while no fault was active: it may hang`, findings: [] };
 }
 
 /** The time within this span during which no fault was in force. */

@@ -76,7 +76,7 @@ async function findPeers(trial: Trial): Promise<void> {
   await trial.until(async () => trial.pairs.some(hasTraffic) || (await trial.cluster.bypasses()).length > 0);
   // In many systems, followers never talk to each other.
   await trial.until(() => trial.pairs.every(hasTraffic), OTHER_LINKS_MS);
-  const what = 'the nodes reach each other through their links, so that network faults strike them';
+  const what = 'the nodes reach each other through their links, so that network faults affect them';
   const [direct] = await trial.cluster.bypasses();
   if (direct !== undefined) {
     const advice = `${direct.from} has dialled ${direct.to} directly. \`launch\` must tell it other addresses: those in \`peers\` if each node has its own list of the others, or those in \`addresses\` if all nodes announce one address each.`;
@@ -84,7 +84,7 @@ async function findPeers(trial: Trial): Promise<void> {
   }
   const silent = trial.pairs.filter((link) => !hasTraffic(link));
   if (silent.length === trial.pairs.length && (await talkOnOtherPorts(trial))) {
-    const advice = 'They use only UDP, or ports that `ports` does not declare. So partitions strike them, and no other network faults.';
+    const advice = 'They use only UDP, or ports that `ports` does not declare. So partitions affect them, and no other network faults.';
     return trial.report({ what, works: true, advice });
   }
   if (silent.length === trial.pairs.length) {
@@ -158,7 +158,7 @@ export async function changeClock(trial: Trial, written: Written | undefined): P
   });
   thread.close();
   const failed = await changing;
-  const what = failed === undefined ? 'clock faults strike the nodes' : 'clock faults are left out';
+  const what = failed === undefined ? 'clock faults affect the nodes' : 'clock faults are left out';
   trial.report({ what, works: true, ...(failed === undefined ? {} : { advice: failed.message }) });
 }
 

@@ -148,13 +148,13 @@ class FaultTrial {
       this.isOver = true;
       const { failure } = this.#faultCheck;
       // A system may be unable to restart after its disk has failed. That is for a run to judge.
-      if (failure === undefined && endsNodes(kind)) return { what: `${kind} strikes the nodes`, works: true, advice: messageOf(error) };
-      const failed = { what: `${kind} strikes the nodes, and they recover`, works: false, advice: messageOf(failure ?? error) };
+      if (failure === undefined && endsNodes(kind)) return { what: `${kind} affects the nodes`, works: true, advice: messageOf(error) };
+      const failed = { what: `${kind} affects the nodes, and they recover`, works: false, advice: messageOf(failure ?? error) };
       return (failure === undefined ? this.#notBack(kind) : undefined) ?? failed;
     }
     const { state, reason } = fault;
     const { failure } = this.#faultCheck;
-    const what = `${kind} strikes the nodes${stateUnder(kind) === undefined ? '' : ': none answers meanwhile'}`;
+    const what = `${kind} affects the nodes${stateUnder(kind) === undefined ? '' : ': none answers meanwhile'}`;
     if (failure !== undefined) return { what, works: false, advice: failure.message };
     const notBack = endsNodes(kind) ? undefined : this.#notBack(kind);
     if (notBack !== undefined) return notBack;

@@ -49,7 +49,7 @@ export function processGoals(cluster: LocalCluster, bypass: Link | undefined): G
     advice: addresses,
   };
   const ofFolders = [...cluster.unstruckFolders()].map(([node, folders]) => ({
-    what: `a power cut strikes all that ${node} writes`,
+    what: `a power cut affects all that ${node} writes`,
     test: `power cuts of what ${node} wrote to ${folders.join(', ')}`,
     lack: 'it is not on its disk',
     required: false,

@@ -64,10 +64,10 @@ function inForceGoals(faults: readonly FaultReport[]): Goal[] {
   if (faults.length === 0) return [];
   const lacks = faults
     .filter(({ state }) => state === 'missing')
-    .map(({ id, kind, reason = 'its effect was not seen' }) => `fault ${id} (${kind}) never came into force: ${reason}`);
-  const text = { what: 'every fault comes into force', test: 'planned faults', lack: lacks.join('; ') };
+    .map(({ id, kind, reason = 'its effect was not seen' }) => `fault ${id} (${kind}) never became active: ${reason}`);
+  const text = { what: 'every fault becomes active', test: 'planned faults', lack: lacks.join('; ') };
   const coreCount = faults.filter(({ ofCore }) => ofCore === true).length;
-  const evidence = `${plural(faults.length - coreCount, 'fault')}${coreCount === 0 ? '' : `, and ${coreCount} of the core phase`}`;
+  const evidence = `${plural(faults.length - coreCount, 'fault')}${coreCount === 0 ? '' : `, and ${coreCount} of the majority phase`}`;
   return [goal({ ...text, advice: 'Remove the cause, or the fault' }, lacks.length === 0 && evidence)];
 }
 
@@ -78,7 +78,7 @@ function effectGoals({ limits: { maxIdleFaults = 0.5 } }: Plan, counted: readonl
     what: 'enough faults have an effect',
     test: 'effects of faults',
     lack: `${idleCount} of ${counted.length} faults had no effect`,
-    advice: 'Strike links and disks that are in use, or raise limits.maxIdleFaults',
+    advice: 'Aim at links and disks that are in use, or raise limits.maxIdleFaults',
   };
   return [goal(text, idleCount <= counted.length * maxIdleFaults && `${counted.length - idleCount} of ${counted.length}`)];
 }
@@ -87,7 +87,7 @@ function loadGoal({ okInSafety }: LoadCounts): Goal {
   const text = {
     what: 'operations of the load succeed',
     test: 'load',
-    lack: 'not one operation succeeded in the safety phase',
+    lack: 'not one operation succeeded in the load phase',
     advice: 'Let `faultline doctor` try the client',
   };
   return goal(text, okInSafety > 0 && plural(okInSafety, 'operation'));
@@ -109,9 +109,9 @@ function loadSizeGoals({ limits: { minOk } }: Plan, { okInSafety }: LoadCounts):
 function serviceGoal({ limits: { minOkDuringFaults } }: Plan, { okDuringFaults }: LoadCounts): Goal {
   const succeeded = plural(okDuringFaults, 'operation');
   const text = {
-    what: 'enough operations succeed while faults are in force',
+    what: 'enough operations succeed while faults are active',
     test: 'load during faults',
-    lack: `only ${succeeded} succeeded while faults were in force, and ${minOkDuringFaults} are asked for`,
+    lack: `only ${succeeded} succeeded while faults were active, and ${minOkDuringFaults} are asked for`,
     advice: 'Raise the rate or the time limit, or lower limits.minOkDuringFaults',
   };
   return goal(text, okDuringFaults >= minOkDuringFaults && succeeded);
@@ -124,7 +124,7 @@ function operationGoals({ hasGoals, workload }: Plan, { neverDone, okChanges }: 
     const text = {
       what: `an operation ${f} succeeds`,
       test: `operations ${f}`,
-      lack: `no ${f} succeeded, and ${errors.length} failed while no fault was in force (${[...new Set(errors)].join(', ')})`,
+      lack: `no ${f} succeeded, and ${errors.length} failed while no fault was active (${[...new Set(errors)].join(', ')})`,
       required: errors.length >= FAILURES_MIN,
       advice: `Let the client carry out ${f}, or name the others in \`operations\``,
     };

@@ -19,7 +19,7 @@ describe('a backlog', () => {
 });
 
 describe.each([
-  ['the core phase', { core: { stops: [], cuts: [] } }, 'core-stuck'],
+  ['the majority phase', { core: { stops: [], cuts: [] } }, 'core-stuck'],
   ['convergence', { phases: { ...simulatedPlan.phases, coreMs: 0 } }, 'no-convergence'],
 ])('%s of a system with work left', (_name, more: Partial<Plan>, rule) => {
   /** Once clients have written, the nodes agree only after 200 polls, which take longer than the bound. */

@@ -206,7 +206,7 @@ describe('lost disks', () => {
   it('that leave the core without a majority skip only the core phase', () => {
     const { verdict, history } = runPlan(withCore([{ node: 'n2', how: 'dead' }], { faults: [loss('n1', 1500)] }));
     expect(verdict.outcome).toBe('pass');
-    expect(verdict.note).toContain('unavailable as expected in the core phase: n1 can never start again');
+    expect(verdict.note).toContain('unavailable as expected in the majority phase: n1 can never start again');
     expect(verdict.results['liveness']?.data).toMatchObject({ state: 'converged', core: 'unavailable' });
     expect(phasesOf(history)).toEqual(allPhases);
   });

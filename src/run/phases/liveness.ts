@@ -420,7 +420,7 @@ function lateRemarks(late: readonly LateEvidence[] = []): string[] {
     const after = `${start.node}, started again at ${formatDuration(start.fromMs)},`;
     if (start.isReady) return [`slow: ${after} was ready only after ${formatDuration(start.waitedMs)}`];
     return [
-      `slow: ${after} was not ready within ${formatDuration(start.waitedMs)}, which does not count against it, because faults were in force`,
+      `slow: ${after} was not ready within ${formatDuration(start.waitedMs)}, which does not count against it, because faults were active`,
     ];
   });
 }

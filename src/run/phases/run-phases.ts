@@ -120,7 +120,7 @@ const STRIKES_NAMED_MAX = 5;
 function strikeRemarks(faults: readonly FaultReport[]): string[] {
   const all = faults.flatMap(({ id, kind, state, effect }) => {
     const moment = state === 'in-force' ? momentOfStrike(effect) : undefined;
-    return moment === undefined ? [] : [`${id} (${kind}) struck ${moment}`];
+    return moment === undefined ? [] : [`${id} (${kind}) came ${moment}`];
   });
   return all.length <= STRIKES_NAMED_MAX
     ? all

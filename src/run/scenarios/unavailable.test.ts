@@ -64,7 +64,9 @@ describe('a core', () => {
 
   it('is available if only a stopped node is lost', () => {
     expect(whyNoCore({ nodes: nodesOf(3), lost: lostOf('n3') }, core(['n3']))).toBeUndefined();
-    expect(whyNoCore({ nodes: nodesOf(3), lost: lostOf('n2') }, core(['n3']))).toMatch(/^unavailable as expected in the core phase: n2 /);
+    expect(whyNoCore({ nodes: nodesOf(3), lost: lostOf('n2') }, core(['n3']))).toMatch(
+      /^unavailable as expected in the majority phase: n2 /,
+    );
   });
 
   it('needs a majority in which every node has links to all others', () => {

@@ -45,7 +45,7 @@ export function Live({ title, address, first }: LiveProps): VNode {
         <Rates rates={rates} />
       </Panel>
       <div class="two">
-        <Panel id="in-force" title="Faults in force">
+        <Panel id="in-force" title="Faults active">
           <ul data-live="faults">{items(faults)}</ul>
           <p class="dim">{text('ended-faults')} ended</p>
         </Panel>

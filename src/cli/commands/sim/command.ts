@@ -14,7 +14,7 @@ Each seed is expanded into a plan: cluster, load, faults, network, disks and clo
 runs keep a folder; if there is one, a page shows all runs. The campaign ends at the first violation, or at Ctrl-C.
 
 Settings in your options and your suite are fixed; everything else may be drawn. Of the smoke suite, nearly every setting may be drawn. A
-suite without a nemesis has no faults; \`core: 0\` removes the core phase.
+suite without a nemesis has no faults; \`core: 0\` removes the majority phase.
 
 Strategies of --explore:
   swarm    draws nearly every setting that is not fixed (the default)

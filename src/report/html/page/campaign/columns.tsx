@@ -63,7 +63,7 @@ export const columns: readonly Column[] = [
   {
     ...numberColumn(
       'faults',
-      'faults in force',
+      'faults active',
       ({ faults }) => faults[0],
       ({ faults: [inForce, planned] }) => (planned === 0 ? 'none' : `${inForce} of ${planned}`),
     ),

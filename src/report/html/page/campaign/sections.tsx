@@ -375,7 +375,7 @@ function FaultTable({ page: { coverage } }: { readonly page: CampaignPage }): VN
       <thead>
         <tr>
           <th scope="col">kind</th>
-          {['in force', 'idle', 'merged', 'missing', 'runs that planned one'].map((name) => (
+          {['active', 'idle', 'merged', 'missing', 'runs that planned one'].map((name) => (
             <th key={name} scope="col" class="number">
               {name}
             </th>

@@ -77,7 +77,7 @@ function faultFacts(run: Run, atMs: number): string[] {
   const last = past.sort((a, b) => (a.span?.toMs ?? 0) - (b.span?.toMs ?? 0)).at(-1);
   if (last?.span === undefined) return [];
   return [
-    `No fault was in force at that moment; the last one, ${readable(last.name)} (${readable(describeStruck(last))}), had ended at ${formatSeconds(last.span.toMs)}.`,
+    `No fault was active at that moment; the last one, ${readable(last.name)} (${readable(describeStruck(last))}), had ended at ${formatSeconds(last.span.toMs)}.`,
   ];
 }
 

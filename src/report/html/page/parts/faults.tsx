@@ -160,7 +160,7 @@ function rowsOf(run: Run): (readonly [string, string])[] {
   return [
     [
       'operations',
-      `${plural(operations.count, 'operation')}${operations.keys.length === 0 ? '' : ` of ${plural(operations.keys.length, 'key')}`}; ${formatCount(during)} succeeded while faults were in force${faults.length > 1 ? ' (counted for each fault)' : ''}`,
+      `${plural(operations.count, 'operation')}${operations.keys.length === 0 ? '' : ` of ${plural(operations.keys.length, 'key')}`}; ${formatCount(during)} succeeded while faults were active${faults.length > 1 ? ' (counted for each fault)' : ''}`,
     ],
     ...(hasRoles(run)
       ? [

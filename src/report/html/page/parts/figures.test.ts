@@ -9,5 +9,5 @@ it('counts the same faults as the headline of a pass', () => {
   const faults: FaultReport[] = [kill, { ...kill, id: 'f2' }, { ...kill, id: 'core-n1', ofCore: true }];
   const { verdict } = makeRun({ operationCount: 10, outcome: 'pass' });
   expect(explainOutcome({ ...verdict, faults }).headline).toMatch(/under 2 faults$/);
-  expect(describeFaultCount(faults)).toBe('2 of 2 faults in force, and 1 of the core phase');
+  expect(describeFaultCount(faults)).toBe('2 of 2 faults active, and 1 of the majority phase');
 });

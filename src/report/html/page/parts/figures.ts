@@ -41,10 +41,10 @@ function numberOf(value: Json | undefined): number | undefined {
 export function describeFaultCount(all: readonly FaultReport[]): string {
   const faults = scheduledFaults(all);
   const coreCount = all.length - faults.length;
-  if (faults.length === 0) return coreCount === 0 ? 'no faults planned' : `${plural(coreCount, 'fault')} of the core phase`;
+  if (faults.length === 0) return coreCount === 0 ? 'no faults planned' : `${plural(coreCount, 'fault')} of the majority phase`;
   const activeCount = faults.filter(({ state }) => state === 'in-force').length;
-  const ofCore = coreCount === 0 ? '' : `, and ${coreCount} of the core phase`;
-  return `${activeCount} of ${plural(faults.length, 'fault')} in force${ofCore}`;
+  const ofCore = coreCount === 0 ? '' : `, and ${coreCount} of the majority phase`;
+  return `${activeCount} of ${plural(faults.length, 'fault')} active${ofCore}`;
 }
 
 /** Number of messages that faults cut, delayed, doubled or held, as counted by the faults. */
@@ -113,7 +113,7 @@ export function limitsReached(run: Run): (readonly [string, string])[] {
     ],
     [
       'schedule',
-      `${plural(plan.faults.length, 'fault')}, as many as a schedule draws: after the last one, at ${formatSeconds(lastEndMs)}, no fault was in force`,
+      `${plural(plan.faults.length, 'fault')}, as many as a schedule draws: after the last one, at ${formatSeconds(lastEndMs)}, no fault was active`,
       plan.faults.length >= drawnFaultsMax,
     ],
   ];

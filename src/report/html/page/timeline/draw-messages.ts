@@ -257,9 +257,9 @@ export function outcomeSentence(run: Run, message: number): string {
         ? `Arrived more than once, first at ${until}: a fault doubles messages here.`
         : `Arrived more than once, first at ${until}.`;
     case 'maybe':
-      return 'A fault was in force on this link and may have affected the message.';
+      return 'A fault was active on this link and may have affected the message.';
     case 'lost':
-      if (exact) return hasFault ? 'Lost: it never arrived; a fault was in force on its link.' : 'Lost: it never arrived.';
+      if (exact) return hasFault ? 'Lost: it never arrived; a fault was active on its link.' : 'Lost: it never arrived.';
       return hasFault ? 'Lost: a fault had cut the link.' : 'Lost: the receiver was down.';
     default:
       return outcome satisfies never;

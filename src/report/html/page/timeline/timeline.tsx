@@ -255,7 +255,7 @@ const items: readonly (readonly [string, string])[] = [
   ['info', 'unknown'],
   ['down', 'down'],
   ['paused', 'paused'],
-  ['band', 'fault in force'],
+  ['band', 'fault active'],
 ];
 
 /** The roles that nodes reported, or `up` if they report none. */
