@@ -21,6 +21,11 @@ describe('the class of a failure', () => {
     expect(classOfRun({ results })?.checker).toBe('linearizability');
   });
 
+  it('is the crash of the headline, and not the silence after it', () => {
+    const crashes = invalid({ ...finding('node-died'), evidence: { event: 141 } });
+    expect(classOfRun({ results: { liveness: invalid(finding('no-recovery')), crashes } })?.rule).toBe('node-died');
+  });
+
   it('is undefined without a violation', () => {
     const unknown: CheckerResult = { verdict: 'unknown', reason: 'budget', findings: [] };
     expect(classOfRun({ results: { linearizability: unknown, statistics: valid } })).toBeUndefined();

@@ -1,5 +1,5 @@
-import { type CheckerResult, type Finding, hasOnlyKnown, isKnown, type RunVerdict } from '../../core/index.ts';
-import { failureKindOf } from '../../findings/index.ts';
+import { type CheckerResult, type Finding, isKnown, type RunVerdict } from '../../core/index.ts';
+import { failureKindOf, leadingFinding } from '../../findings/index.ts';
 
 /** Two failures are the same if their checker, their rule and their kind are equal. The kind comes from the evidence, if it has one. */
 export interface FailureClass {
@@ -11,16 +11,11 @@ export interface FailureClass {
 /** What clients saw is the failure itself. A finding from the trace is its cause, and other failures may have the same cause. */
 const preferred = 'linearizability';
 
-/**
- * The class of failure for which a run is shrunk: that of the first finding of the first failing checker, but linearizability comes first.
- */
+/** The class of failure for which a run is shrunk: that of its headline, but linearizability comes first. */
 export function classOfRun({ results }: Pick<RunVerdict, 'results'>): FailureClass | undefined {
-  const failing = Object.entries(results).filter(
-    ([, each]) => each.verdict === 'invalid' && each.findings.length > 0 && !hasOnlyKnown(each),
-  );
-  const [checker, result] = failing.find(([name]) => name === preferred) ?? failing[0] ?? [];
-  const finding = result?.findings.find((each) => !isKnown(each));
-  return checker === undefined || finding === undefined ? undefined : classOf(checker, finding);
+  const ofPreferred = results[preferred] && leadingFinding({ [preferred]: results[preferred] });
+  const leading = ofPreferred ?? leadingFinding(results);
+  return leading && classOf(leading.checker, leading.finding);
 }
 
 /** The first finding of this class, if the run has one. */
