@@ -1,3 +1,4 @@
+import { inspect } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import { describeExit, explainLog, USEFUL_LINES_MAX } from './failed-node.ts';
 
@@ -122,4 +123,10 @@ describe('explainLog', () => {
   it('describes how the node ended', () => {
     expect(['exit code 1', 'SIGSEGV'].map(describeExit)).toEqual(['exited with code 1', 'was ended by SIGSEGV']);
   });
+});
+
+it('finds an error of Node that refers to itself', () => {
+  const error = new Error('read ECONNRESET');
+  const printed = inspect(Object.assign(error, { client: { error } }));
+  expect(explainLog(printed.split('\n')).why).toContain('Error: read ECONNRESET');
 });

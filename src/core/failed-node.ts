@@ -70,9 +70,9 @@ export function findError(lines: readonly string[]): { readonly from: number; re
   return report < 0 ? undefined : { from: report, at: report };
 }
 
-/** The first line of an error that ends a process: of Node, Java, Go and Rust. */
+/** The first line of an error that ends a process: of Node, which marks a circular one with `<ref *1>`, Java, Go and Rust. */
 const errorLine =
-  /^(?:\[?[\w.]*(?:Error|Exception|Rejection)(?: \[\w+\])?: |Exception in thread |panic: |fatal error: |thread '[^']*' .*panicked at )/;
+  /^(?:(?:<ref \*\d+> )?\[?[\w.]*(?:Error|Exception|Rejection)(?: \[\w+\])?: |Exception in thread |panic: |fatal error: |thread '[^']*' .*panicked at )/;
 
 /** Lines that runtimes write after the error line: frames, causes, fields of the error, and how the program ended. */
 const stackLine =
