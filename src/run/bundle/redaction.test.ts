@@ -48,3 +48,17 @@ it("moves a description's private paths into the bundle, and keeps those of the 
   expect(text).toBe('/usr/bin/env ../external/db ../db.conf');
   expect(moved).toEqual(['external/db']);
 });
+
+it.each([
+  ['SECRET_KEY_BASE: 5c1e77a09b3d42f8', 'SECRET_KEY_BASE: REDACTED'],
+  ["API_KEYS: 'first1234567,second123456'", "API_KEYS: 'REDACTED'"],
+  ['DSN: https://5c1e77a09b3d42f8@errors.test/1', 'DSN: https://REDACTED@errors.test/1'],
+  ['MAIL_PASSWORD: a,b7', 'MAIL_PASSWORD: REDACTED'],
+])('masks all of the secret in %j', (text, masked) => {
+  expect(maskWritten(text, false)).toBe(masked);
+});
+
+it('keeps settings that only mention a secret', () => {
+  const text = 'env: { TOKEN_TTL: 3600, KEY_PREFIX: shopping-carts, PASSWORD_FILE: /run/secrets/db1, DB: postgres://app@db }';
+  expect(maskWritten(text, false)).toBe(text);
+});

@@ -15,6 +15,7 @@ const variableName = /[A-Z\d]_(?:KEY|AUTH|PIN)$/;
 /** Each pattern has two groups: what announces a secret, and the secret with its quotes. */
 const quoted = String.raw`"(?:[^"\\\n]|\\.)+"|'[^'\n]+'|\x60[^\x60\n]+\x60`;
 const word = String.raw`[^\s"'\x60\\,;&{}()[\]=>|][^\s"'\x60\\,;&{}()[\]]*(?![^\s"'\x60\\,;&})\]])`;
+const generated = String.raw`(?=[\w+/=-]{0,40}\d)(?=\d*[a-zA-Z])[\w+/=-]{12,}`;
 const everywhere: readonly RegExp[] = [
   /(-----BEGIN [A-Z ]*PRIVATE KEY-----\s*)([^-]*[^-\s])/g,
   /(:\/\/[^\s:/@]*:)([^\s/"']+)(?=@)/g,
@@ -24,10 +25,13 @@ const everywhere: readonly RegExp[] = [
   new RegExp(`((?:requirepass|masterauth) )(${word})`, 'g'),
   ...afterName(String.raw`["'\]]{0,2} *(?:[:=]|\?\?|\|\|) *`, quoted),
   ...afterName('(?:=|:-)', word),
+  // Such a word inside a variable's name, and the user of a URL, may be harmless. They count if the value looks generated.
+  new RegExp(String.raw`((?:PASSWORD|SECRET|TOKEN|KEY)[A-Z\d_]{0,40}["']? *[:=] *["']?)(${generated}(?:,${generated})*)`, 'g'),
+  new RegExp(`(://)(${generated})(?=@)`, 'g'),
 ];
 /** In code, a value without quotes is an expression. */
 const outsideCode: readonly RegExp[] = [
-  ...afterName(String.raw`["']?(?:: +(?:&\w+ +)?| += +|: *[|>]-?\s+)`, String.raw`[^\s"'{[|>&*](?:[^\r\n,}]*[^\s,}])?`),
+  ...afterName(String.raw`["']?(?:: +(?:&\w+ +)?| += +|: *[|>]-?\s+)`, String.raw`[^\s"'{[|>&*](?:(?:[^\r\n,}]|,(?=\S))*[^\s,}])?`),
 ];
 
 function afterName(separator: string, value: string): RegExp[] {
