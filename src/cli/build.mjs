@@ -13,6 +13,9 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'rolldown';
 
 const dist = join(dirname(fileURLToPath(import.meta.url)), '../../dist');
+const manifest = JSON.parse(readFileSync(join(dist, '../package.json'), 'utf8'));
+// Users audit and update the packages in `dependencies`, so the installed copies must be the ones that run.
+const isDependency = (specifier) => Object.keys(manifest.dependencies).some((name) => `${specifier}/`.startsWith(`${name}/`));
 const systemList = join(dist, 'nodes/index.js');
 const { systems, defaultSystemName } = await import(pathToFileURL(systemList).href);
 const systemFolders = Object.fromEntries(
@@ -40,8 +43,7 @@ rmSync(join(dist, 'chunks'), { recursive: true, force: true });
 const { output } = await build({
   input: Object.fromEntries(entries.map((entry) => [entry, join(dist, `${entry}.js`)])),
   platform: 'node',
-  // Not bundled, because the package loads its WebAssembly file from its own folder. `pg` asks for `pg-native` only if its user does.
-  external: (name) => name.startsWith('porcupine-wasm') || name === 'pg-native',
+  external: isDependency,
   // A package that is not installed would be left out of the bundles with a warning, and be missed only where Faultline is installed.
   onLog: (level, log, handle) => handle(log.code === 'UNRESOLVED_IMPORT' ? 'error' : level, log),
   // Imports have no side effects in this codebase. So if a bundle uses no export of a module, the module is left out.
@@ -82,6 +84,7 @@ const { output } = await build({
 await build({
   input: fileURLToPath(import.meta.resolve('execa')),
   platform: 'node',
+  external: isDependency,
   output: { file: join(dist, 'execa.cjs'), format: 'cjs', comments: { legal: true, annotation: false, jsdoc: false } },
 });
 

@@ -5,7 +5,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { pipeline, Readable } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
 import { createGunzip } from 'node:zlib';
-import { createTarDecoder, type TarHeader } from 'modern-tar';
+import type { TarHeader } from 'modern-tar';
 import { badInput, errorCode, orUndefined } from '../core/index.ts';
 import { badImage, checkLimit } from './references.ts';
 
@@ -129,6 +129,7 @@ export class Tree {
   }
 
   async #stage(file: string, diffId: string | undefined): Promise<Staged> {
+    const { createTarDecoder } = await import('modern-tar');
     const entries: Entry[] = [];
     const folder = fs.mkdtempSync(join(this.#work, 'staged-'));
     const bytesBefore = this.#bytes;

@@ -1,20 +1,5 @@
-import {
-  type Document,
-  isAlias,
-  isMap,
-  isNode,
-  isScalar,
-  isSeq,
-  Lexer,
-  LineCounter,
-  type Node,
-  type Pair,
-  type ParseOptions,
-  Parser,
-  parseDocument,
-  type SchemaOptions,
-  type ToJSOptions,
-} from 'yaml';
+import { createRequire } from 'node:module';
+import type { Document, Node, Pair, ParseOptions, SchemaOptions, ToJSOptions } from 'yaml';
 import { badInput, type FaultlineError, formatLocation, messageOf, type SourceLocation } from '../core/index.ts';
 
 /** How many further problems an error lists after the first. */
@@ -137,6 +122,7 @@ export type YamlDialect = ParseOptions & SchemaOptions & ToJSOptions & { readonl
 export function readDocument(text: string, file: string, dialect: YamlDialect = {}): SourceDocument {
   const excess = findExcess(text, file);
   if (excess !== undefined) return { value: undefined, problems: [excess], placeOf: () => ({ file }), tagOf: () => undefined };
+  const { isNode, LineCounter, parseDocument } = loadYaml();
   const lines = new LineCounter();
   const document = parseDocument(text, { ...dialect, lineCounter: lines, prettyErrors: false });
   dialect.adjust?.(document, text);
@@ -162,8 +148,19 @@ export function readDocument(text: string, file: string, dialect: YamlDialect = 
   };
 }
 
+type Yaml = typeof import('yaml');
+
+let yaml: Yaml | undefined;
+
+/** Loads the library for the first document, because it has many files and commands like `check` read no YAML. */
+function loadYaml(): Yaml {
+  yaml ??= createRequire(import.meta.url)('yaml') as Yaml;
+  return yaml;
+}
+
 /** The YAML library recurses into nested values and compares each key with all others of its map, so both are bounded beforehand. */
 function findExcess(text: string, file: string): PlacedProblem | undefined {
+  const { Lexer, Parser } = loadYaml();
   const parser = new Parser();
   const problem = (code: string, limit: string): PlacedProblem => {
     const lines = text.slice(0, parser.offset).split('\n');
@@ -190,6 +187,7 @@ function toPlain(document: Document, options: ToJSOptions): { value: unknown } |
 }
 
 function offsetOf(document: Document, path: Path, at: 'key' | undefined): number {
+  const { isAlias, isMap, isNode, isSeq } = loadYaml();
   let node = document.contents as Node | null;
   let offset = node?.range?.[0] ?? 0;
   for (const [i, step] of path.entries()) {
@@ -210,6 +208,7 @@ function offsetOf(document: Document, path: Path, at: 'key' | undefined): number
 
 /** The pair of this key in a map, or else in the first map merged into it with `<<` that has the key. `seen` ends circular merges. */
 function pairOf(document: Document, source: unknown, name: string | number, seen = new Set<unknown>()): Pair | undefined {
+  const { isAlias, isMap, isScalar, isSeq } = loadYaml();
   const node = isAlias(source) ? source.resolve(document) : source;
   if (seen.has(node)) return undefined;
   seen.add(node);

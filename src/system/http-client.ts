@@ -66,7 +66,10 @@ export function httpClient<Config = JsonObject>(
   return Object.assign((context: ClientContext) => new HttpClient(...forClient(optionsOf, context)), { transport: 'http' });
 }
 
-/** Checks an object of options at once, and those that a function makes when a client opens. */
+/**
+ * Checks an object of options at once, and those that a function makes when a client opens.
+ * @internal Left out of the declarations, because its type needs Zod, which users do not install.
+ */
 export function checkedOptions<Options extends object, Config>(
   name: string,
   options: PerClient<Options, Config>,

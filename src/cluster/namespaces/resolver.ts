@@ -4,7 +4,7 @@
  */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { type Answer, AUTHORITATIVE_ANSWER, decode, encode, type Question, RECURSION_AVAILABLE, RECURSION_DESIRED } from 'dns-packet';
+import type { Answer, Question } from 'dns-packet';
 import { type NodeId, orUndefined } from '../../core/index.ts';
 
 export const RESOLVER = '127.0.0.11';
@@ -30,6 +30,7 @@ export interface Resolver {
 }
 
 export async function openResolver(names: Names, failed: (error: unknown) => void): Promise<Resolver> {
+  const { AUTHORITATIVE_ANSWER, decode, encode, RECURSION_AVAILABLE, RECURSION_DESIRED } = await import('dns-packet');
   const turns = new Map<string, number>();
   const socket = createSocket('udp4', (message, { address, port }) => {
     const { id, questions = [] } = orUndefined(() => decode(message)) ?? {};

@@ -1,8 +1,9 @@
 /** The packed file in a project that installed nothing else: its files, links and types. */
 import { spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
+import { makeFolder } from '../support/test-cli.ts';
 import { makeInstalledProject, repository } from '../support/test-own-project.ts';
 
 const folder = makeInstalledProject();
@@ -10,6 +11,7 @@ const project = folder.path;
 afterAll(() => folder.remove());
 
 const readText = (path: string): string => readFileSync(join(repository, path), 'utf8');
+const declared: readonly string[] = Object.keys(JSON.parse(readText('package.json')).dependencies);
 
 describe('the packed file', () => {
   const { filename, files } = folder.packed;
@@ -38,9 +40,29 @@ describe('the packed file', () => {
     );
     // No other files, and no tests or sources in dist.
     const shipped =
-      /^(package\.json|LICENSE|[^/]+\.md|docs\/[^/]+\.(md|png|schema\.json)|(bench|checkers\/porcupine-wasm)\/[^/]+\.md|(docs\/(walkthroughs|guides|reference|application|crash|findings|own-system|own-raft|lessons|maelstrom)|\.devcontainer|workloads\/suites|dist|node_modules\/porcupine-wasm)\/.+)$/;
+      /^(package\.json|LICENSE|[^/]+\.md|docs\/[^/]+\.(md|png|schema\.json)|(bench|checkers\/porcupine-wasm)\/[^/]+\.md|(docs\/(examples|walkthroughs|guides|reference|application|crash|findings|own-system|own-raft|lessons|maelstrom)|\.devcontainer|workloads\/suites|dist|node_modules\/porcupine-wasm)\/.+)$/;
     expect(paths.filter((path) => !shipped.test(path))).toEqual([]);
     expect(paths.filter((path) => /\.map$|\.test\.|\/test-|(?<!\.d)\.ts$/.test(path))).toEqual([]);
+  });
+
+  it('contains the examples at their released paths too', () => {
+    const released = [
+      'docs/application/shop.yaml',
+      'docs/crash/counter.py',
+      'docs/findings/mosquitto.sh',
+      'docs/maelstrom/broadcast.mjs',
+      'docs/own-raft/hashicorp/main.go',
+      'docs/own-system/system.mjs',
+      'docs/own-system/queue/system.mjs',
+    ];
+    expect(paths).toEqual(expect.arrayContaining([...released, 'docs/examples/crash/counter.py']));
+  });
+
+  it('bundles no package that it declares', () => {
+    const bundled = capturesOf(/^(\S+) \d\S* \(.+\)$/gm, 'dist/licences.txt');
+    expect(bundled).toContain('preact');
+    expect(bundled.filter((name) => declared.includes(name))).toEqual([]);
+    expect(declared).toEqual(expect.arrayContaining(['@nats-io/transport-node', 'ioredis', 'mongodb', 'mysql2', 'pg', 'yaml']));
   });
 
   it('contains every file and heading that its pages link to', () => {
@@ -57,6 +79,10 @@ describe('the packed file', () => {
   });
 });
 
+function capturesOf(pattern: RegExp, path: string): string[] {
+  return [...readText(path).matchAll(pattern)].map(([, capture = '']) => capture);
+}
+
 function linksOf(page: string): string[] {
   const text = readText(page).replace(/```[\s\S]*?```/g, '');
   return [...text.matchAll(/\]\(([^)\s]+)\)/g)].map(([, to = '']) => to).filter((to) => !/^[a-z]+:/.test(to));
@@ -72,6 +98,18 @@ function headingsOf(page: string): string[] {
       .replaceAll(' ', '-'),
   );
 }
+
+it('checks a history without loading a driver or a parser of another format', ({ onTestFinished }) => {
+  const bare = makeFolder();
+  onTestFinished(bare.remove);
+  for (const name of ['faultline', 'commander', 'picocolors'])
+    cpSync(join(project, 'node_modules', name), join(bare.path, 'node_modules', name), { recursive: true, dereference: true });
+  const events = ['write', 'read'].flatMap((f) => ['invoke', 'ok'].map((type) => JSON.stringify({ process: 0, type, f, value: 1 })));
+  writeFileSync(join(bare.path, 'history.jsonl'), events.join('\n'));
+  const args = ['node_modules/faultline/dist/src/cli/main.js', 'check', 'history.jsonl', '--model', 'register'];
+  const { status, stderr } = spawnSync(process.execPath, args, { cwd: bare.path, encoding: 'utf8' });
+  expect(status, stderr).toBe(0);
+});
 
 describe('a project that installed only faultline', () => {
   it('can check transactions, with types', () => {
