@@ -4,13 +4,14 @@
  *
  * The bundles are the files that Node starts (the program, its workers, the guard, the nodes of the built-in systems) and the files that
  * users import. Each bundle replaces the file of the same name. Code that several bundles need is in dist/chunks. All other files in dist
- * stay as `tsc` wrote them: tests, benchmarks and `npm run docs` import them.
+ * stay as `tsc` wrote them: tests, benchmarks and `npm run docs` import them, and `npm pack` leaves them out.
  */
 import { createHash } from 'node:crypto';
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'rolldown';
+import { shipOnly } from '../../dist/src/cli/shipped-files.js';
 
 const dist = join(dirname(fileURLToPath(import.meta.url)), '../../dist');
 const manifest = JSON.parse(readFileSync(join(dist, '../package.json'), 'utf8'));
@@ -28,6 +29,7 @@ const entries = [
   'src/cluster/local/guard-main',
   'src/cluster/fuse/server-main',
   'src/crash/system-main',
+  'nodes/adapters/ovsdb/relay-main',
   // The nodes of a system run its `main.js`, or load its `system.js` if it has no `main.js`.
   ...Object.values(systemFolders)
     .flatMap((folder) => [`${folder}/main`, `${folder}/system`])
@@ -130,3 +132,20 @@ const hash = createHash('sha256');
 for (const file of readdirSync(dist, { recursive: true, encoding: 'utf8' }).sort())
   if (/\.(?:js|pl|sh|bash)$/.test(file)) hash.update(file).update(readFileSync(join(dist, file)));
 writeFileSync(join(dist, 'code-hash.txt'), hash.digest('hex').slice(0, 12));
+
+shipOnly(dist, {
+  runtime: [
+    ...entries.map((entry) => `${entry}.js`),
+    ...copied,
+    ...readdirSync(join(dist, 'src/report/html')).flatMap((name) => (name.endsWith('.html') ? [`src/report/html/${name}`] : [])),
+    'src/serve/page.js',
+    'src/serve/page.css',
+    // The simulator loads this file in place of a module if a YAML file describes the system.
+    'src/core/time.js',
+    'chunks',
+    'execa.cjs',
+    'licences.txt',
+    'code-hash.txt',
+  ],
+  types: Object.values(manifest.exports).flatMap(({ types }) => (types === undefined ? [] : [relative('dist', types)])),
+});

@@ -1,6 +1,7 @@
 /** The packed file in a project that installed nothing else: its files, links and types. */
 import { spawnSync } from 'node:child_process';
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
 import { dirname, join, normalize } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { makeFolder } from '../support/test-cli.ts';
@@ -58,6 +59,26 @@ describe('the packed file', () => {
     expect(paths).toEqual(expect.arrayContaining([...released, 'docs/examples/crash/counter.py']));
   });
 
+  const code = paths.filter((path) => /^dist\/.*\.(js|d\.ts)$/.test(path));
+
+  it('imports exactly the packages that it declares', () => {
+    const specifiers = code.flatMap(importsOf).filter((specifier) => !specifier.startsWith('.') && !isBuiltin(specifier));
+    const packages = new Set(specifiers.map((specifier) => /^(@[^/]+\/)?[^/]+/.exec(specifier)?.[0]));
+    expect([...packages].sort()).toEqual(declared.toSorted());
+  });
+
+  it('contains every file that its code imports or names by path, and no module that only tests import', () => {
+    const imported = code.flatMap((file) =>
+      importsOf(file)
+        .filter((specifier) => specifier.startsWith('.'))
+        .map((specifier) => join(dirname(file), file.endsWith('.d.ts') ? specifier.replace(/\.\w+$/, '.d.ts') : specifier)),
+    );
+    const named = code.flatMap((file) => capturesOf(/packageUrl\("(\w[^"]+)"\)/g, file));
+    expect(named).toContain('dist/src/cluster/local/guard-main.js');
+    expect([...imported, ...named].filter((path) => !paths.includes(path))).toEqual([]);
+    expect(paths.filter((path) => path.startsWith('dist/src/run/'))).toEqual([]);
+  });
+
   it('bundles no package that it declares', () => {
     const bundled = capturesOf(/^(\S+) \d\S* \(.+\)$/gm, 'dist/licences.txt');
     expect(bundled).toContain('preact');
@@ -78,6 +99,10 @@ describe('the packed file', () => {
     expect(broken).toEqual([]);
   });
 });
+
+function importsOf(file: string): string[] {
+  return capturesOf(/(?:^(?:import|export|\}) (?:.*from )?|\bimport\()['"]([\w@./:-]+)['"]/gm, file);
+}
 
 function capturesOf(pattern: RegExp, path: string): string[] {
   return [...readText(path).matchAll(pattern)].map(([, capture = '']) => capture);

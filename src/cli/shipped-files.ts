@@ -1,0 +1,32 @@
+/**
+ * The part of the build that chooses which files of dist are packed. Most of what `tsc` writes is
+ * only for tests and benchmarks, and imports packages that a user does not have.
+ */
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+
+/** Paths are relative to dist. */
+export interface ShippedFiles {
+  /** Files and folders that are read at run time. */
+  readonly runtime: readonly string[];
+  /** The declarations of the public entries. Those that they import are shipped with them. */
+  readonly types: readonly string[];
+}
+
+/** Writes dist/.npmignore, which npm applies within `files` of package.json. Throws if a file is missing. */
+export function shipOnly(dist: string, { runtime, types }: ShippedFiles): void {
+  const paths = [...runtime, ...reachableDeclarations(dist, types)].sort();
+  const exceptions = paths.map((path) => (statSync(join(dist, path)).isDirectory() ? `!/${path}/**` : `!/${path}`));
+  writeFileSync(join(dist, '.npmignore'), ['*', ...exceptions, '__pycache__', ''].join('\n'));
+}
+
+function reachableDeclarations(dist: string, entries: readonly string[]): Set<string> {
+  const relativeImport = /(?:from |import[ (])['"](\.[^'"]+)\.[jt]sx?['"]/g;
+  const reached = new Set(entries);
+  // The loop also visits the files that it adds.
+  for (const file of reached) {
+    const code = readFileSync(join(dist, file), 'utf8').replace(/\/\*\*[\s\S]*?\*\//g, '');
+    for (const [, module] of code.matchAll(relativeImport)) reached.add(join(dirname(file), `${module}.d.ts`));
+  }
+  return reached;
+}
