@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 
 const here = dirname(fileURLToPath(import.meta.url));
 const output = join(here, '../../../dist/src/report/html');
+const preactLicence = readFileSync(join(here, '../../../node_modules/preact/LICENSE'), 'utf8');
 
 /** The page of one run, and those of a campaign, of planted bugs, of history files and of crash points. */
 export const pages = {
@@ -36,6 +37,8 @@ export async function bundlePage(entry) {
     jsxImportSource: 'preact',
     charset: 'ascii',
     legalComments: 'none',
+    // A report is passed on without the package, so it carries the notice itself.
+    banner: { js: `/*! This page includes Preact.\n\n${preactLicence}*/` },
     // A page asks for no file of the package.
     define: { 'import.meta.url': '""' },
     logLevel: 'warning',

@@ -36,6 +36,10 @@ describe('the page', () => {
     template = await buildTemplate();
   });
 
+  it('carries the licence of Preact', () => {
+    expect(template).toMatch(/includes Preact.*Copyright \(c\).*Permission is hereby granted/s);
+  });
+
   it('is one file that loads nothing', () => {
     expect(template).not.toMatch(/<(link|img|iframe)\b|\bsrc=|@import|url\(/);
     expect(template).toContain("default-src 'none'");
@@ -49,7 +53,8 @@ describe('the page', () => {
   it('has values of clients only in encoded form', () => {
     const html = renderReport(dataOf({ operationCount: 50, outcome: 'violation', hostile }), { template });
     expect(html).not.toContain('onerror');
-    expect(html.length).toBeLessThan(200_000);
+    const withoutLicence = html.replace(/\/\*! This page includes Preact[^*]*\*\//, '');
+    expect(withoutLicence.length).toBeLessThan(200_000);
     const packed = /<template id="data">([A-Za-z0-9+/=]+)<\/template>/.exec(html)?.[1] ?? '';
     const data = decodePayload(gunzipSync(Buffer.from(packed, 'base64')));
     expect(data.operations.keys[0]?.startsWith(hostile.slice(0, 60))).toBe(true);
