@@ -1,5 +1,5 @@
 /**
- * npm run bench:applications: runs each system of bench/applications with its bug and as its correct twin, with default options, and counts
+ * npm run bench -- applications: runs each system of bench/applications with its bug and as its correct twin, with default options, and counts
  * the outcomes. The exit code is 1 if this build misses its target (`meetsTarget`). Build first (`npm run build`).
  *
  *   --seeds 10             runs of each system, variant and build

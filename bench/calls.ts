@@ -1,5 +1,5 @@
 /**
- * npm run bench:calls [-- --seconds 5 --rounds 5]: what it costs to record the calls of an application. An API passes each request on to a
+ * npm run bench -- calls [--seconds 5 --rounds 5]: what it costs to record the calls of an application. An API passes each request on to a
  * second service, without faults. Needs an idle machine. Build first (`npm run build`).
  *
  * Speed: the requests a second without a limit on their rate, with and without recording, in turns.
@@ -100,7 +100,7 @@ async function measure({ seconds, ratePerSecond, recordsCalls }: Load & { readon
   const verdict = await runLocally({
     ...expandEntry(overrideEntry(entry, { system: { name: system.name, from }, bugs: [], nodeArgs: [] }, systems), 1, systems),
     root: 'results',
-    reproduce: () => 'npm run bench:calls',
+    reproduce: () => 'npm run bench -- calls',
     stopOnViolation: false,
     recordsCalls,
     recorded(event) {

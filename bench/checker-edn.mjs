@@ -1,5 +1,5 @@
 /**
- * The rows `edn` of bench:checker: the CPU time and memory of `faultline check` for a history in EDN, as Jepsen writes it, against the same
+ * The rows `edn` of checker.mjs: the CPU time and memory of `faultline check` for a history in EDN, as Jepsen writes it, against the same
  * history as JSON lines. Each figure is the least of a few whole processes.
  */
 import { closeSync, openSync, readSync, statSync, writeSync } from 'node:fs';

@@ -1,5 +1,5 @@
 /**
- * The rows `eventual` of bench:checker: the CPU time and memory of `faultline check FILE` for sets, counters, ids, queues, logs and watches, as a
+ * The rows `eventual` of checker.mjs: the CPU time and memory of `faultline check FILE` for sets, counters, ids, queues, logs and watches, as a
  * whole process, against a process that only reads the same file and calls `JSON.parse` on each line.
  */
 import { closeSync, openSync, statSync, writeSync } from 'node:fs';

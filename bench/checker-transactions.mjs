@@ -1,5 +1,5 @@
 /**
- * The rows `transactions` of bench:checker: the CPU time and memory of `faultline check FILE --model list-append` or `rw-register`, as a
+ * The rows `transactions` of checker.mjs: the CPU time and memory of `faultline check FILE --model list-append` or `rw-register`, as a
  * whole process, against a process that only reads the same file and calls `JSON.parse` on each line.
  */
 import { spawnSync } from 'node:child_process';

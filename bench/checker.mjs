@@ -1,5 +1,5 @@
 /**
- * npm run bench:checker [-- --histories DIR --only ID,files,transactions,registers,eventual,memory,edn,table,start --scale 0.01]: measures the checker, each row in its own process.
+ * npm run bench -- checker [--histories DIR --only ID,files,transactions,registers,eventual,memory,edn,table,start --scale 0.01]: measures the checker, each row in its own process.
  * DIR has the test data of Porcupine (etcd_NNN.log, cNN-ok.txt, cNN-bad.txt), possibly in a subfolder `porcupine`. Without it, those rows
  * are skipped with a note. All other histories are generated; `--scale` multiplies their length and the number of repetitions.
  * The figures are medians of the check alone, unless a row says otherwise.

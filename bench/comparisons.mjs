@@ -1,6 +1,6 @@
 #!/usr/bin/env zx
 /**
- * npm run bench:comparisons [-- --seeds 1..20]: algorithms from the lessons beside Raft, in simulation and under the same faults. Counts how often
+ * npm run bench -- comparisons [--seeds 1..20]: algorithms from the lessons beside Raft, in simulation and under the same faults. Counts how often
  * two nodes lead at the same time, and how often two clients hold the same lock. Draws how long participants wait for a dead coordinator, with
  * and without Raft, into docs/lessons/waiting.svg (or `--svg FILE`). Build first (`npm run build`).
  */

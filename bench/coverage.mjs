@@ -1,6 +1,6 @@
 #!/usr/bin/env zx
 /**
- * npm run bench:coverage [-- --seeds 1000 --first 1]: the branches of nodes/raft that the default seeds of `faultline sim` never take, and
+ * npm run bench -- coverage [--seeds 1000 --first 1]: the branches of nodes/raft that the default seeds of `faultline sim` never take, and
  * in how many seeds each `sometimes` assertion is reached. V8 counts every block of the compiled code; source maps give the lines.
  * Build first (`npm run build`). The result does not depend on the machine.
  */

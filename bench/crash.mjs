@@ -1,6 +1,6 @@
 #!/usr/bin/env zx
 /**
- * npm run bench:crash [-- --steps 100 --rounds 5]: what `faultline crash` itself costs. The workload appends 1 KB to a log and syncs it in
+ * npm run bench -- crash [--steps 100 --rounds 5]: what `faultline crash` itself costs. The workload appends 1 KB to a log and syncs it in
  * each step, and replaces a second file in every tenth. The check does nothing, so all time is Faultline's, with the start of `sh`. The time
  * of a state is the difference to a search of a single point, divided by that of their states. Medians. Build first (`npm run build`).
  *

@@ -1,5 +1,5 @@
 /**
- * One search of `bench:detection --budget`: simulates the plans of `run --budget` until their virtual
+ * One search of `npm run bench -- detection --budget`: simulates the plans of `run --budget` until their virtual
  * time is spent, or clients have shown the bug. Prints the result as JSON. It writes no reports,
  * which would take most of the time. Arguments: the first seed, the budget, and the bug, if any.
  */

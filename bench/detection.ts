@@ -1,5 +1,5 @@
 /**
- * npm run bench:detection: plants each bug of `raft`, runs the default faults, and counts the bugs
+ * npm run bench -- detection: plants each bug of `raft`, runs the default faults, and counts the bugs
  * found. Each seed also runs correct nodes as a control. docs/benchmarks.md has the method.
  * The exit code is 1 if a control has a violation, a run is broken, or this build finds fewer bugs
  * than the other. Build first (`npm run build`).

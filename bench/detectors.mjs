@@ -1,6 +1,6 @@
 #!/usr/bin/env zx
 /**
- * npm run bench:detectors [-- --seeds 1..3 --minutes 2 --svg docs/lessons/detectors.svg]: runs the failure detectors with several settings
+ * npm run bench -- detectors [--seeds 1..3 --minutes 2 --svg docs/lessons/detectors.svg]: runs the failure detectors with several settings
  * under the same faults, in simulation. Prints how soon they notice crashes and how often they are wrong, and draws it.
  * Build first (`npm run build`).
  */

@@ -1,6 +1,6 @@
 #!/usr/bin/env zx
 /**
- * npm run bench:disk [-- --cuts 50 --seeds 10 --only sqlite,etcd,retried-fsync --keep FOLDER]: whether the FUSE disk judges rightly. Databases
+ * npm run bench -- disk [--cuts 50 --seeds 10 --only sqlite,etcd,retried-fsync --keep FOLDER]: whether the FUSE disk judges rightly. Databases
  * that sync must survive `cuts` power cuts, and must be caught when they do not sync. Each classic mistake must be caught in `seeds` runs with
  * a single power cut. Build first (`npm run build`).
  */

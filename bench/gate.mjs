@@ -1,6 +1,6 @@
 #!/usr/bin/env zx
 /**
- * npm run bench:gate [-- --right 30 --slow 10 --wrong 10 --seeds 1..5 --repeat 5]: how often the gate has the wrong outcome.
+ * npm run bench -- gate [--right 30 --slow 10 --wrong 10 --seeds 1..5 --repeat 5]: how often the gate has the wrong outcome.
  * A service (bench/majority) is compared with its baseline: unchanged (half of these gates run beside a busy loop on one core), twice as
  * slow, and with a real bug. The gate must pass for the unchanged service, and fail for the others. Each gate takes about 40 s. The exit
  * code is 1 if any gate was wrong. Build first (`npm run build`).

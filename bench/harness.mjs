@@ -25,7 +25,7 @@ export async function measureHarness({ system, nodes, seconds, concurrency, worl
         world,
       ),
       root,
-      reproduce: () => 'npm run bench',
+      reproduce: () => 'npm run bench -- harness',
       stopOnViolation: false,
       control(control) {
         removeListener = onInterrupt(() => control.interrupt('interrupted'));

@@ -1,6 +1,6 @@
 #!/usr/bin/env zx
 /**
- * npm run bench:images [-- --rounds 9 --only etcd,busybox]: how long three nodes take to start from a cached image, and as the same program of this machine,
+ * npm run bench -- images [--rounds 9 --only etcd,busybox]: how long three nodes take to start from a cached image, and as the same program of this machine,
  * both in the world namespaces. The set-up is the run's time until its load begins; the command's time includes the start of Faultline
  * and the look-up of the image. Medians of alternating runs. Then the space in the cache of ten images on one base, and of one.
  * Needs etcd, Redis and BusyBox. Build first (`npm run build`).

@@ -1,6 +1,6 @@
 #!/usr/bin/env zx
 /**
- * npm run bench:jobs [-- --system etcd --budget 10m --jobs 1,auto --options='--nodes 3']: how many runs `faultline run --budget` completes in an
+ * npm run bench -- jobs [--system etcd --budget 10m --jobs 1,auto --options='--nodes 3']: how many runs `faultline run --budget` completes in an
  * hour with each value of `--jobs`, and how they end. The time includes the start and the last runs, so a short budget understates the gain.
  * The system is taken to be correct: a violation, a broken run, or 3 % of inconclusive runs fail the benchmark, and its results are then kept.
  * Needs an idle machine. Build first (`npm run build`).

@@ -1,6 +1,6 @@
 #!/usr/bin/env zx
 /**
- * npm run bench:levels [-- --seeds 300 --controls 50 --only BUG,BUG]: which planted bugs of the Raft node raft-safety finds at each level.
+ * npm run bench -- levels [--seeds 300 --controls 50 --only BUG,BUG]: which planted bugs of the Raft node raft-safety finds at each level.
  *
  * Each bug that breaks a rule of raft-safety gets one simulated run: the first in which a rule is broken. The bug's directed plan is tried
  * first, then the seeds of `faultline sim`. The statuses and storage events of that run are derived from its trace. A lower level might find

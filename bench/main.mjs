@@ -1,6 +1,6 @@
 #!/usr/bin/env zx
 /**
- * npm run bench [-- --seconds 8 --concurrency 10 --nodes 3,5 --rounds 1 --pairs 1]: the cost of the harness, and the speed of its node.
+ * npm run bench -- harness [--seconds 8 --concurrency 10 --nodes 3,5 --rounds 1 --pairs 1]: the cost of the harness, and the speed of its node.
  *   1. client operations per second of our Raft and of etcd without the harness, and with Raft nodes that write their trace
  *   2. the same clients and load with the complete harness (proxies, recorder, live checkers), and in the world `namespaces`,
  *      where partitions need no proxies; the time to start five nodes in both worlds (`--starts 5`)

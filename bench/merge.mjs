@@ -1,6 +1,6 @@
 #!/usr/bin/env zx
 /**
- * npm run bench:merge [-- --shards 1000 --runs 1000 --samples 30]: time and memory of `faultline merge` for the shards of a large campaign,
+ * npm run bench -- merge [--shards 1000 --runs 1000 --samples 30]: time and memory of `faultline merge` for the shards of a large campaign,
  * compared with only parsing their files. The runs are the samples of a real shard, with other seeds and digests; one in a hundred is a
  * violation. Build first (`npm run build`).
  */

@@ -1,6 +1,6 @@
 #!/usr/bin/env zx
 /**
- * npm run bench:pbft [-- --rounds 5 --seconds 8 --clients 16]: operations per second of PBFT with 4 replicas and of Raft with 3 nodes. Both survive
+ * npm run bench -- pbft [--rounds 5 --seconds 8 --clients 16]: operations per second of PBFT with 4 replicas and of Raft with 3 nodes. Both survive
  * one fault, but only PBFT survives a replica that lies. The same clients, complete runs without faults, in turns. Then where the time of an
  * agreement goes. Build first (`npm run build`).
  */

@@ -1,6 +1,6 @@
 #!/usr/bin/env zx
 /**
- * npm run bench:raft [-- --times 50 --seconds 8 --megabytes 200 --only restart]: what users of a Raft cluster wait for, and the goal for it. Three
+ * npm run bench -- raft [--times 50 --seconds 8 --megabytes 200 --only restart]: what users of a Raft cluster wait for, and the goal for it. Three
  * nodes in separate processes, with fsync and default settings.
  *   failover   after `kill -9` of the leader: until a node leads, and until a write succeeds
  *   transfer   how long no write succeeds while another node takes over, on request or because the leader gets SIGTERM

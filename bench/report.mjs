@@ -1,6 +1,6 @@
 #!/usr/bin/env zx
 /**
- * npm run bench:report [-- --operations 10000,100000,1000000 --times 5 --only-build]: the cost of a report, for runs of three sizes.
+ * npm run bench -- report [--operations 10000,100000,1000000 --times 5 --only-build]: the cost of a report, for runs of three sizes.
  *   1. CPU time and peak memory to build it, in a separate process
  *   2. the size of the file
  *   3. the time until headless Chromium without a GPU has drawn the page, and the time of a zoom: medians, each in a new tab

@@ -1,5 +1,5 @@
 /**
- * npm run bench:reported: runs the services of bench/reported on the buggy and the fixed version of
+ * npm run bench -- reported: runs the services of bench/reported on the buggy and the fixed version of
  * their packages, and counts the bugs found. The exit code is 1 if this build misses its target
  * (`meetsTarget`). Build first (`npm run build`). The first run installs the packages from npm.
  *

@@ -1,6 +1,6 @@
 #!/usr/bin/env zx
 /**
- * npm run bench:sharding [-- --keys 100000 --groups 9 --seeds 1..2000]: measures `sharded-raft`. Build first (`npm run build`).
+ * npm run bench -- sharding [--keys 100000 --groups 9 --seeds 1..2000]: measures `sharded-raft`. Build first (`npm run build`).
  *   1. Three processes with default settings store the keys in two groups. Then one group after the other joins. For each join: how many keys
  *      moved, the size of the largest group, and how long a moving key and a staying key could not be read. `--keys 0` leaves this out.
  *   2. With --seeds: simulated runs with moves, partitions, kills and power cuts. Counts their outcomes and the moves that were interrupted.

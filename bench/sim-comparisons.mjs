@@ -1,4 +1,4 @@
-/** The parts of `npm run bench:sim` that compare the CPU time of whole commands, with all their threads and processes. */
+/** The parts of `npm run bench -- sim` that compare the CPU time of whole commands, with all their threads and processes. */
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('..', import.meta.url));

@@ -1,6 +1,6 @@
 #!/usr/bin/env zx
 /**
- * npm run bench:sim [-- --seeds 200 --seconds 20 --memory 10000 --against OLD_BUILD --only memory,program]: the speed of the simulation on one core.
+ * npm run bench -- sim [--seeds 200 --seconds 20 --memory 10000 --against OLD_BUILD --only memory,program]: the speed of the simulation on one core.
  *   events    a toy simulation as the upper limit: the same event heap, JSON messages and a hash of every delivery
  *             the complete simulation: five nodes, all kinds of faults, network, disks, history, digest, all checkers
  *             the same, with plans of the swarm strategy

@@ -1,5 +1,5 @@
 /**
- * npm run bench:steps [-- --time-limit 5s --rounds 3]: the requests a second of an action with three steps, against those of an action with
+ * npm run bench -- steps [--time-limit 5s --rounds 3]: the requests a second of an action with three steps, against those of an action with
  * one request. Both run without faults and without a limit on their rate, in turns. Needs an idle machine. Build first (`npm run build`).
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -6,7 +6,7 @@ import { expectFigures, runsWithClusters } from './test-tiny-runs.ts';
 const { path: folder, remove } = makeFolder('faultline-tiny-');
 afterAll(remove);
 
-it.for(Object.entries(runsWithClusters))('npm run %s', async ([name, run], { skip }) => {
-  skip(name === 'bench:images' && !hasProgram('busybox', ['true']));
+it.for(Object.entries(runsWithClusters))('%s prints its figures', async ([name, run], { skip }) => {
+  skip(name === 'images' && !hasProgram('busybox', ['true']));
   await expectFigures(folder, name, run);
 });

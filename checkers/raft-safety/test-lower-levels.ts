@@ -1,4 +1,4 @@
-/** Derives from the full trace of a run what its nodes would have reported at the lower levels, for tests and `bench:levels`. */
+/** Derives from the full trace of a run what its nodes would have reported at the lower levels, for tests and `npm run bench -- levels`. */
 
 import { getOrInsert, type NodeId, type NodeLog, type NodeObservation, type TraceEvent, type TraceItem } from '../../src/core/index.ts';
 import type { EntryFact } from './facts.ts';
