@@ -106,14 +106,26 @@ export {
 } from '../state-machine/index.ts';
 export type * from './application.ts';
 export { defineScenario } from './define-scenario.ts';
-export { checkDefinition, completeSystem, defineSystem, type PublicDefinition as SystemDefinition } from './define-system.ts';
+export {
+  /** @deprecated Internal to Faultline. Use `defineSystem`. */
+  checkDefinition,
+  /** @deprecated Internal to Faultline. Use `defineSystem`. */
+  completeSystem,
+  defineSystem,
+  type PublicDefinition as SystemDefinition,
+} from './define-system.ts';
 export type { ClientContext, NodeLaunch, System } from './deprecated.ts';
-export { guardWorkload } from './guard-workload.ts';
+export {
+  /** @deprecated Internal to Faultline, which checks what a module returns itself. */
+  guardWorkload,
+} from './guard-workload.ts';
 export { type AsyncClientOptions, asyncClient, type HttpClientOptions, type HttpRequest, httpClient } from './http-client.ts';
 export { attemptOnKey, type KeyValueClientOptions, keyValueClient } from './key-value-client.ts';
 export type { Protocol, ProtocolLaunch, ProtocolMessage } from './protocol.ts';
 export {
+  /** @deprecated Internal to Faultline, which checks what a module returns itself. */
   guardSystem,
+  /** @deprecated Internal to Faultline, which checks what a module returns itself. */
   withCheckedAnswers,
 } from './resolve.ts';
 export { error, ok } from './results.ts';
@@ -125,6 +137,7 @@ export { valueAfter } from './value-after.ts';
 export {
   /** @deprecated Internal to Faultline, which freezes the states of a model and the events of a run itself. */
   frozen,
+  /** @deprecated Internal to Faultline, which checks what a module returns itself. */
   isJson,
   /** @deprecated Internal to Faultline. Test `typeof value?.then === 'function'`. */
   isThenable,
