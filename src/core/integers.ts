@@ -1,4 +1,5 @@
 /** Integers of any size in JSON values. One beyond 2^53 is the text of a BigInt literal, `"4611686018427387905n"`, as history files are read. */
+import { isUnsafeInteger, parseQuotingNumbers } from 'porcupine-wasm/internal/json';
 import { type Json, parseJson } from './json.ts';
 
 /** A number if that is exact, otherwise a bigint. So equal integers are identical, and `<` compares any two. */
@@ -23,14 +24,8 @@ export function addIntegers(a: Integer, b: Integer): Integer {
 /** An integer that `JSON.parse` would round becomes a string of its digits, as in database drivers. Undefined if the text is not JSON. */
 export function parseJsonUnrounded(text: string): Json | undefined {
   const value = parseJson(text);
-  const quoted = value === undefined ? text : quoteLargeIntegers(text);
-  return quoted === text ? value : parseJson(quoted);
-}
-
-function quoteLargeIntegers(json: string): string {
-  if (!/\d{16}/.test(json)) return json;
-  const isLarge = (token: string): boolean => /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token));
-  return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g, (token) => (isLarge(token) ? `"${token}"` : token));
+  if (value === undefined || !/\d{16}/.test(text)) return value;
+  return parseQuotingNumbers(text, (number) => (isUnsafeInteger(number) ? number : undefined)) as Json;
 }
 
 function narrowed(integer: Integer): Integer {

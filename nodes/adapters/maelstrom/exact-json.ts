@@ -1,4 +1,5 @@
 /** JSON without rounding. `JSON.parse` rounds integers beyond 2^53, and Node 20 does not show a reviver their digits. */
+import { isUnsafeInteger, parseExactJson, parseQuotingNumbers } from 'porcupine-wasm/internal/json';
 import { isJsonObject, type Json } from '../../../src/core/index.ts';
 
 /** Begins a string that stands for a number. */
@@ -10,14 +11,14 @@ const integer = /^-?\d+$/;
 export function parseExact(text: string): Json {
   const value = JSON.parse(text);
   if (!/\d{16}/.test(text)) return value;
-  return JSON.parse(withNumbersQuoted(text, (number) => (isRounded(number) ? `${number}n` : undefined)));
+  return parseExactJson(text) as Json;
 }
 
 /** Reads valid JSON so that `stringifyKept` writes the same numbers again: large integers keep their digits, and `1.0` stays a float. */
 export function parseKept(text: string): Json {
   const isChanged = (number: string): boolean =>
-    integer.test(number) ? isRounded(number) : Number.isInteger(Number(number)) || !Number.isFinite(Number(number));
-  return JSON.parse(withNumbersQuoted(text, (number) => (isChanged(number) ? NUMBER_MARK + number : undefined)));
+    integer.test(number) ? isUnsafeInteger(number) : Number.isInteger(Number(number)) || !Number.isFinite(Number(number));
+  return parseQuotingNumbers(text, (number) => (isChanged(number) ? NUMBER_MARK + number : undefined)) as Json;
 }
 
 export function stringifyKept(value: Json): string {
@@ -29,18 +30,4 @@ export function canonical(value: Json): string {
   return JSON.stringify(value, (_name, part: Json) =>
     isJsonObject(part) ? Object.fromEntries(Object.entries(part).sort(([a], [b]) => (a < b ? -1 : 1))) : part,
   );
-}
-
-function isRounded(number: string): boolean {
-  return integer.test(number) && !Number.isSafeInteger(Number(number));
-}
-
-/** Replaces each number for which `replace` returns a string by that string. */
-function withNumbersQuoted(json: string, replace: (number: string) => string | undefined): string {
-  let isInString = false;
-  return json.replace(/\\.|"|-?\d[\d.eE+-]*/g, (token) => {
-    if (token === '"') isInString = !isInString;
-    const replaced = isInString || token === '"' ? undefined : replace(token);
-    return replaced === undefined ? token : JSON.stringify(replaced);
-  });
 }

@@ -9,12 +9,27 @@ export function exactInteger(digits: string): number | string {
 /** `JSON.parse` with `exactInteger` for integers. Throws SyntaxError. */
 export function parseExactJson(text: string): unknown {
   if (!/\d{16}/.test(text)) return JSON.parse(text);
+  return parseQuotingNumbers(text, (number) => (isUnsafeInteger(number) ? `${number}n` : undefined));
+}
+
+/** Whether the text is a JSON integer that `JSON.parse` may round. */
+export function isUnsafeInteger(number: string): boolean {
+  return number.length > 15 && /^-?[1-9]\d*$/.test(number) && !Number.isSafeInteger(Number(number));
+}
+
+/**
+ * `JSON.parse`, but a number becomes the string that `quote` returns for its text, if any. Throws SyntaxError. The syntax is checked
+ * after quoting, so such a number is also accepted as a key.
+ */
+export function parseQuotingNumbers(text: string, quote: (number: string) => string | undefined): unknown {
   const token = /"|-?\d[\d.eE+-]*/g;
   let [quoted, from] = ['', 0];
   for (let found = token.exec(text); found !== null; found = token.exec(text)) {
     if (found[0] === '"') token.lastIndex = endOfString(text, found.index) ?? text.length;
-    else if (found[0].length > 15 && /^-?[1-9]\d*$/.test(found[0])) {
-      quoted += text.slice(from, found.index) + JSON.stringify(exactInteger(found[0]));
+    else {
+      const string = quote(found[0]);
+      if (string === undefined) continue;
+      quoted += text.slice(from, found.index) + JSON.stringify(string);
       from = token.lastIndex;
     }
   }
