@@ -42,7 +42,7 @@ export function overviewRows(overview: Overview, isShown: (finding: Listed) => b
   const known = findings.filter(isKnown);
   const rows: OverviewRow[] = [
     { label: 'found', lines: failing.filter((finding) => !isShown(finding)).map(describe) },
-    { label: 'to accept', lines: failing.filter(({ expectsOther }) => !expectsOther).map(entryFor) },
+    { label: 'to accept', lines: acceptable(failing).map(entryFor) },
     { label: 'known', lines: known.map((finding) => `${describe(finding)}. Reason: ${finding.knownReason}`) },
     { label: 'may hide', lines: [...new Set(known.flatMap(({ mayHide }) => mayHide ?? []))] },
     { label: 'expected', lines: findings.filter(({ expected }) => expected === true).map(describe) },
@@ -50,6 +50,13 @@ export function overviewRows(overview: Overview, isShown: (finding: Listed) => b
     { label: 'not tested', lines: notTested === undefined ? [] : [notTested] },
   ];
   return rows.filter(({ lines }) => lines.length > 0);
+}
+
+/** A node with a known crash is started again. An entry for its missing answers would then only hide another bug. */
+function acceptable(failing: readonly Listed[]): Listed[] {
+  const findings = failing.filter(({ expectsOther }) => !expectsOther);
+  const hasCrash = findings.some(({ rule }) => rule === 'node-died');
+  return hasCrash ? findings.filter(({ checker }) => checker !== 'liveness') : findings;
 }
 
 function describe({ headline, firstRun, runCount = 1 }: Listed): string {
