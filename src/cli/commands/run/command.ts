@@ -27,7 +27,7 @@ export function runCommand(): Command {
     verboseOption(),
   ];
   return addCampaignOptions(new Command('run'), 'a new one', 'runs that did not pass', own)
-    .argument('[suite...]', 'a suite (YAML), or plans (JSON) and folders of them; default: the smoke suite')
+    .argument('[suite...]', 'a suite (YAML), or plans (JSON) and folders of them; default: a built-in suite for the system')
     .action(async (paths: string[], flags: RunFlags) => {
       const { run } = await import('./campaign.ts');
       process.exitCode = await run(paths, flags);
