@@ -148,3 +148,8 @@ it('runs the plans of a suite from another folder', async () => {
   const { code, stdout, stderr } = await runCli(join(checkout.path, 'far'), 'run', '../far.yaml');
   expect(code, stdout + stderr).toBe(0);
 });
+
+it('does not miss a known finding in a shrunk plan', async () => {
+  const { outcome, unmatched } = await run('kept/old', '--known', '{ rule: node-died, reason: needs a reset }');
+  expect({ outcome, unmatched }).toEqual({ outcome: 'pass', unmatched: undefined });
+});

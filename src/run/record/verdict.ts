@@ -125,7 +125,8 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
 /** Findings outside of what the system promises do not count, and are not listed. */
 function listFindings(results: Results, outcome: Outcome, plan: Plan): Pick<RunSummary, 'findings' | 'unmatched'> {
   const findings = distinctFindings(results, plan).filter((finding) => outcome === 'violation' || isKnown(finding));
-  const unmatched = outcome === 'broken' ? [] : unmatchedKnown(plan.known ?? [], findings);
+  // A shrunk plan lacks the faults of other bugs, so it does not suggest that they are fixed.
+  const unmatched = outcome === 'broken' || plan.isShrunk === true ? [] : unmatchedKnown(plan.known ?? [], findings);
   return { ...(findings.length > 0 && { findings }), ...(unmatched.length > 0 && { unmatched }) };
 }
 
