@@ -9,7 +9,8 @@ import { findRun, openRun } from '../../store/index.ts';
 import { isPlanFile, parsePlan } from '../../suite/index.ts';
 import { enterWorld } from '../enter-world.ts';
 import { addAlias } from '../options/deprecated.ts';
-import { resultsOption, wholeNumber, worldOption } from '../options/options.ts';
+import { environmentOption, resultsOption, wholeNumber, worldOption } from '../options/options.ts';
+import { readEnvironment } from '../options/plan-runs.ts';
 import { readPlan } from '../options/subject.ts';
 import { standardError } from '../output/job-log.ts';
 import { withProgress } from '../output/progress.ts';
@@ -20,6 +21,7 @@ interface ReplayFlags {
   readonly world?: WorldName;
   readonly repeat?: number;
   readonly strict?: boolean;
+  readonly env: string[];
   readonly reporter: string[];
   readonly results: string;
 }
@@ -34,6 +36,7 @@ export function replayCommand(): Command {
     .option('--strict', 'refuse a plan that was made by another build')
     .addOption(worldOption('local or namespaces: run the plan on real processes, and count how often it fails'))
     .option('--repeat <n>', `number of runs on real processes; default: ${TIMES_DEFAULT}`, wholeNumber(1, TIMES_MAX))
+    .addOption(environmentOption())
     .addOption(plainReporterOption())
     .addOption(resultsOption())
     .addHelpText(
@@ -96,11 +99,13 @@ async function replayLocally(recorded: Plan, world: WorldName, systems: Systems,
   const { plan, left } = movePlan({ ...recorded, build: buildId() }, world, systems);
   reportLeftOut(left);
   const expansion = resolvePlan(plan, systems);
-  const reproduce = (): string => `npx faultline run ${quote(file)} --world ${world}`;
+  const variables = (plan.system.env ?? []).map((name) => ` --env ${quote(name)}`).join('');
+  const reproduce = (): string => `npx faultline run ${quote(file)} --world ${world}${variables}`;
   const { summary } = await withProgress((progress) =>
     runCampaign({
       runs: Array.from({ length: times }, () => ({ expansion, reproduce })),
       root: flags.results,
+      environment: readEnvironment(flags.env),
       stopOnViolation: false,
       signal: progress.signal,
       observer: createRunView(progress, { verdicts: standardError, isSummarized: false }).observer,

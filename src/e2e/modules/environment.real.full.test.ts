@@ -58,6 +58,9 @@ describe('--env', () => {
     const again = ['run', join('results', 'latest', 'plan.json'), '--reporter', 'json'];
     const without = await runCli(folder.path, ...again);
     expect(without).toMatchObject({ code: 254, stderr: expect.stringContaining('--env TOKEN=VALUE --env NODE_OPTIONS=VALUE') });
+    const replay = ['replay', 'results/latest', '--world', 'local', '--repeat', '1'];
+    const replayed = await runCli(folder.path, ...replay, '--env', `TOKEN=${token}`, '--env', 'NODE_OPTIONS=');
+    expect(replayed.stdout, replayed.stderr).toContain('fails 0 of 1 on real processes');
     const unset = await runCli(folder.path, ...again, '--env', 'TOKEN', '--env', 'NODE_OPTIONS=');
     expect(unset).toMatchObject({ code: 254, stderr: expect.stringContaining('your own environment has no TOKEN') });
     const fromEnvironment = await runCliWith({ TOKEN: token }, folder.path, ...again, '--env', 'TOKEN', '--env', 'NODE_OPTIONS=');
