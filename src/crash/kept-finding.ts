@@ -9,6 +9,7 @@ import {
   type CrashFinding,
   capitalize,
   defined,
+  describeNewerFormat,
   describeOperation,
   orUndefined,
   parseJson,
@@ -125,7 +126,8 @@ export async function repeatFinding(folder: string, work: string, signal: AbortS
   const json = parseJson(readInputFile(file));
   const { data, error } = stored.safeParse(json);
   const got = json === undefined ? 'no JSON' : `a wrong "${error?.issues[0]?.path.join('.')}"`;
-  if (data === undefined) throw badInput('no-finding', `expected a finding of format 1, got ${got}`, { file });
+  if (data === undefined)
+    throw badInput('no-finding', describeNewerFormat('a finding', json, 1) ?? `expected a finding of format 1, got ${got}`, { file });
   const { subject, bootId, newBootId, limitMs } = data;
   const spec = 'plan' in subject ? { plan: parsePlan(JSON.stringify(subject.plan), file) } : subject;
   const trials = new Trials(programOf(check === undefined ? spec : { run: '', check }), work, undefined, bootId);
