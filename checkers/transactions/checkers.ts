@@ -54,7 +54,7 @@ export const bank: Checker = {
     property: 'Accounts start at 0 and may be overdrawn. Transfers only move money, so the balances of every read add up to 0.',
     broken: 'A read with another total: it saw a transfer in part, or an update was lost.',
     cannotSee:
-      'Stale reads, write skew, and transfers that are lost as a whole. Below snapshot isolation, a wrong total is inconclusive, and so is a run in which no transfer succeeded, or no read followed one.',
+      'Stale reads, write skew, and transfers that are lost as a whole. Below `consistent-view` and `repeatable-read`, a wrong total is inconclusive, and so is a run in which no transfer succeeded, or no read followed one.',
     from: "Jepsen's bank workload.",
   },
   rules: Object.fromEntries(bankRulesOfRuns.map((rule) => [rule, { holds: bankRules[rule].holds, title: bankRules[rule].title }])),

@@ -155,16 +155,14 @@ function describeFaults(section: string): string {
     texts.set(text, [...(texts.get(text) ?? []), kind]);
   }
   const names = kinds.flatMap(([, { drawn }]) => Object.entries(drawn));
+  const nameRows = names.map(([name, { description, weight, minNodes }]) => [code(name), description, weight, `${minNodes} or more`]);
   return [
     `## ${section}`,
     table(
       ['kind', 'what it does', 'fields', 'where'],
       kinds.map(([kind, { does }]) => [code(kind), does, stepFields(kind).map(code).join(' '), worldOf(kind)]),
     ),
-    table(
-      ['name', 'what it does', 'weight', 'nodes'],
-      names.map(([name, { description, weight, minNodes }]) => [code(name), description, weight, `${minNodes} or more`]),
-    ),
+    ...(nameRows.length === 0 ? [] : [table(['name', 'what it does', 'weight', 'nodes'], nameRows)]),
     ...[...texts].flatMap(([text, sharing]) => (texts.size === 1 ? [text] : [`### ${sharing.join(', ')}`, text])),
   ].join('\n\n');
 }
@@ -176,7 +174,8 @@ function ownerOf(kind: string): ResolvedSystem | undefined {
 function worldOf(kind: string): string {
   const owner = ownerOf(kind);
   if (owner !== undefined) return `nodes of ${code(owner.name)}`;
-  const { needsTracer, needsCompiler, needsSeparateDisk } = faultKindOf(kind) ?? {};
+  const { needsTracer, needsCompiler, needsSeparateDisk, onlyWhere } = faultKindOf(kind) ?? {};
+  if (onlyWhere !== undefined) return onlyWhere;
   const needs = [
     ...(needsSeparateDisk === true ? ['as root'] : []),
     ...(needsTracer === true ? ['with the program `strace`'] : []),
@@ -194,7 +193,7 @@ function suitePage(): string {
     'A suite is a YAML file that defines what to run: `npx faultline run faultline.yaml`. `npx faultline init --only suite` creates one. A suite with one entry has its keys at the top level, beside `name`; a suite with several entries has `entries`, and `defaults` for common keys. [The README of the suites](../../workloads/suites/README.md) shows both. Durations are `30s`, `500ms`, `2m`, `1h`; a bare number is seconds. Errors contain file, line and column.',
     table(['key', 'value', 'meaning'], keyRows(suiteSchema())),
     '## Defaults',
-    `A suite for ${code(defaultSystemName)} has these values unless it sets them. Other systems may have their own.`,
+    `A suite for ${code(defaultSystemName)} has these values unless it sets them. Other systems may have their own, and generated kills or partitions add a majority phase.`,
     table(['key', 'value'], defaultRows()),
     '## A step of a schedule',
     'Start and end, for every kind:',
@@ -263,7 +262,7 @@ function defaultRows(): string[][] {
 function workloadsPage(): string {
   return page(
     'Workloads',
-    'A workload defines the operations of the clients and the checkers of a run. Select one in a suite (`workload: kv`, or `workload: { name: kv, keys: 5, operationsPerRotation: 60, mix: { get: 50, put: 50 } }`) or with `--workload`. `npx faultline list kv` prints the section about `kv`.',
+    'A workload defines the operations of the clients and the checkers of a run. Select one in a suite (`workload: kv`, or `workload: { name: kv, keys: 5, operationsPerRotation: 60, mix: { get: 50, put: 50 } }`) or with `--workload`. Most workloads use `keys` keys at a time, and change to new ones after `operationsPerRotation` operations, so that the history of a key stays short. `npx faultline list kv` prints the section about `kv`.',
     ...[...workloadsFor().values()].map(describeWorkload),
   );
 }
@@ -273,7 +272,7 @@ function describeWorkload(workload: Workload): string {
   const defaults = workloadDefaults(workload);
   const total = Object.values(defaults.mix).reduce((sum, weight) => sum + weight, 0);
   const rows = Object.entries(defaults.mix).map(([f, weight]) => [code(f), `${Math.round((100 * weight) / total)} %`]);
-  const keys = ` Clients use ${defaults.keyCount} keys at a time, and change to new keys after ${defaults.operationsPerRotation} operations, so that the history of a key stays short.`;
+  const keys = ` The default of \`keys\` is ${defaults.keyCount}, and that of \`operationsPerRotation\` is ${defaults.operationsPerRotation}.`;
   const { settleMs = 0 } = workload;
   const recovery =
     settleMs === 0 ? '' : ` The nodes get ${settleMs / 1000} s to recover before the final reads; the suite key \`settle\` changes that.`;

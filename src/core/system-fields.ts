@@ -92,7 +92,7 @@ export interface ServiceNodes {
   readonly address?: string;
   /**
    * Starts a program again that has ended by itself: `always`, or `on-failure` unless its exit code is 0. The verdict then mentions the end.
-   * Default: `no`, and such an end is a violation. The simulation cannot go on after an end that needs a restart.
+   * Default: `no`, and such an end is a violation unless a fault excuses it. The simulation can go on only after an excused end.
    */
   readonly restart?: 'no' | 'always' | 'on-failure';
   /**
@@ -204,8 +204,8 @@ export interface ServicePromises {
   whoServes?(view: ClusterView, settings?: JsonObject): ReturnType<WhoServes>;
   /**
    * Whether the system promises to survive this kind of fault. Other kinds are never generated. If you request one, a later violation is only
-   * inconclusive. The same applies to a `pause` if the machine was so busy that the harness itself stood still. Default: every kind, but
-   * damaged disks only if `whoServes` is given.
+   * inconclusive. The same applies to a `pause` if the machine was so busy that the harness itself stood still. Default: every kind except
+   * `skipped-fsync` and `truncated-file`, which are never tolerated, but damaged disks only if `whoServes` is given.
    */
   tolerates?(kind: string, settings: JsonObject): boolean;
   /**

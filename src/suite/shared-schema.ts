@@ -129,7 +129,7 @@ const name = z.string().min(1);
 const names = z.array(name).min(1);
 
 const targetDescription =
-  'leader, follower, followers, one, minority, majority, all, trigger, a node, @id of a step (!@id: every other node), or a list of nodes';
+  'leader, follower, followers, one, minority, majority, all, trigger, a node, a service, a role of the module, @id of a step (!@id: every other node), or a list of nodes';
 const targetSchema: z.ZodType<Target> = z
   .union([name, names], { error: 'expected a role, a node, @id of a step, or a list of nodes' })
   .meta({ id: 'target', description: targetDescription });

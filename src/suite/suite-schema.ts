@@ -101,7 +101,7 @@ const knobs = {
   operationTimeout: duration('Time limit for an operation with all its attempts'),
   timeLimit: duration('Duration of the load and the faults (the load phase)'),
   readyTimeout: duration('Time limit until all nodes are ready'),
-  core: duration('Duration of the majority phase, in which only a majority is healed; 0: none'),
+  core: duration('Time limit of the majority phase, in which only a majority is healed; 0: none'),
   convergence: duration('Time limit after the heal until all nodes have the same data'),
   settle: duration('Time without load or faults before the final reads; default: that of the workload, or none'),
   finalReads: duration('How long the reads of every key on every node may make no progress; failed reads are tried again until then'),
@@ -188,7 +188,7 @@ function nemesisSchema(systemFaults: readonly string[]): z.ZodType<'none' | File
             z
               .boolean()
               .describe(
-                'As without a suite, a cluster gets the failover scenarios instead of a random schedule, and a system with services those for applications, unless it has an `interval`. They add to `faults`, and choose their own durations. Needs a time limit of 10s, or 20s for services; default false',
+                'As without a suite, a cluster gets the failover scenarios instead of a random schedule, and a system with services those for applications, unless it has an `interval`. They add to `faults`, and choose their own durations. A cluster needs three nodes, a partition among the faults and a time limit of 10s, and services need 20s; default false',
               ),
           ),
           schedule: z.exactOptional(z.array(z.lazy(() => stepSchema(systemFaults))).describe('A list of steps, instead of `faults`')),

@@ -17,6 +17,7 @@ const connections: FaultFamily = {
 export const fragment: FaultDescription<LinkFault<'fragment'>> = {
   family: connections,
   does: 'delivers each chunk of bytes in two parts, a few milliseconds apart',
+  onlyWhere: 'on streams, not between nodes that exchange whole messages',
   goals: [strikesService('split messages', 'has split messages')],
   fields: links,
   yieldsToSystem: true,
@@ -32,6 +33,7 @@ export const fragment: FaultDescription<LinkFault<'fragment'>> = {
 export const blackhole: FaultDescription<LinkFault<'blackhole'>> = {
   family: connections,
   does: 'drops every packet of the open connections, in both directions and for good, while new connections work; only in the world namespaces',
+  onlyWhere: 'in `namespaces`',
   goals: [strikesService('blackholes', 'has silent connections'), { of: 'recovery' }],
   fields: links,
   yieldsToSystem: true,

@@ -62,6 +62,8 @@ export interface FaultDescription<Spec extends { readonly kind: string }> {
   readonly needsProc?: true;
   /** With real processes, it needs the program `strace`. It is drawn only if the user names it, so that a seed means the same everywhere. */
   readonly needsTracer?: true;
+  /** For the manual: where it works, if its needs do not say that. */
+  readonly onlyWhere?: string;
   /** With real processes, it needs a C compiler. It is drawn only if the user names it, so that a seed means the same everywhere. */
   readonly needsCompiler?: true;
   /** With real processes, each node needs a disk of its own, which only root can create. It is drawn only if the user names it. */

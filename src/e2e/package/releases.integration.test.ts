@@ -1,5 +1,5 @@
 /**
- * What each release stored, documented and exported works with this build. docs/reference/formats.md describes the fixtures. Every run here
+ * What each release stored, documented and exported works with this build. docs/contributing.md describes the fixtures. Every run here
  * is simulated with fixed seeds; real runs and long searches are in releases.real.full.test.ts.
  */
 import { spawn, spawnSync } from 'node:child_process';

@@ -1,4 +1,4 @@
-/** Projects that hold the files of a release, for the tests of releases. docs/reference/formats.md describes the fixtures. */
+/** Projects that hold the files of a release, for the tests of releases. docs/contributing.md describes the fixtures. */
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';

@@ -50,6 +50,10 @@ export function explainOutcome(verdict: RunVerdict): OutcomeText {
   }
 }
 
+export function nameFaultState(state: FaultReport['state'] | 'unended'): string {
+  return state === 'in-force' ? 'active' : state;
+}
+
 /** Faults of the schedule, without those of the core phase, which are always in force. */
 export function scheduledFaults(faults: readonly FaultReport[]): readonly FaultReport[] {
   return faults.filter(({ ofCore }) => ofCore !== true);

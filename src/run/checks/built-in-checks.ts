@@ -51,7 +51,7 @@ export const builtInChecks: readonly BuiltInCheck[] = [
       broken:
         "A crash. The finding has the exit code or signal, the last lines of the node's log, and the last faults that changed its files.",
       cannotSee:
-        'A node that found its disk damaged and refused to go on, or that ended after a fault had made a disk call fail, is no crash: that is what it must do. Lines after such faults, and during the stop at the end, are only mentioned, like panics and stack traces that no pattern matches. After a failed disk call, a matching line still counts if it reports a segmentation fault or a runtime error of Go. A process that hangs is seen by `liveness` only.',
+        'A node that found its disk damaged and refused to go on, or that ended after a fault had made a disk call fail, is no crash: that is what it must do. Nor is an exit that `restart` or [the rules for applications](applications.md#rules-for-every-application) allow. Lines after disk faults, and during the stop at the end, are only mentioned, like panics and stack traces that no pattern matches. After a failed disk call, a matching line still counts if it reports a segmentation fault or a runtime error of Go. A process that hangs is seen by `liveness` only.',
       from: "Jepsen's log-file-pattern checkers, which look for panics in the logs.",
     },
   },

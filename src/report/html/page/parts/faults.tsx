@@ -3,7 +3,7 @@ import type { FaultInterval } from '../../../data/index.ts';
 import { describeEffect } from '../../../story/effects.ts';
 import { groupFaults } from '../../../story/fault-groups.ts';
 import { hasRoles, type Run } from '../../../story/run.ts';
-import { describeStruck, formatCount, formatMs, formatSeconds, plural, readable, spaced } from '../../../words/index.ts';
+import { describeStruck, formatCount, formatMs, formatSeconds, nameFaultState, plural, readable, spaced } from '../../../words/index.ts';
 import { serviceOf } from '../timeline/draw-nodes.ts';
 import { centerOn, type View } from '../timeline/layout.ts';
 import { type FaultFigures, faultFigures, limitsReached, messagesAffected, ruleFigures } from './figures.ts';
@@ -120,7 +120,7 @@ function Row({ fault, epochName, figures, jump }: RowProps): VNode {
         )}
       </td>
       <td>
-        <span class={`state ${fault.state}`}>{fault.state.replace('-', ' ')}</span>
+        <span class={`state ${fault.state}`}>{nameFaultState(fault.state)}</span>
         {fault.reason === undefined ? null : <div class="reason">{readable(fault.reason)}</div>}
       </td>
       <td class="effect">

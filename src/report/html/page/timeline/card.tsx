@@ -2,7 +2,7 @@ import type { VNode } from 'preact';
 import { absent } from '../../../data/index.ts';
 import { describeAttempts, epochText, type Run, valueAt } from '../../../story/run.ts';
 import { faultClause, faultsDuring, leadersAt } from '../../../story/story.ts';
-import { brief, describeStruck, formatMs, formatSeconds, readable } from '../../../words/index.ts';
+import { brief, describeStruck, formatMs, formatSeconds, nameFaultState, readable } from '../../../words/index.ts';
 import { Facts } from '../parts/tree.tsx';
 import { messageEnds, outcomeSentence, sentMs } from './draw-messages.ts';
 import { offsetAt } from './draw-nodes.ts';
@@ -94,7 +94,7 @@ function Fault({ run, fault }: { readonly run: Run; readonly fault: number }): V
               ? 'never'
               : `${formatSeconds(span.fromMs)}, for ${found.forGood ? 'good' : formatMs(span.toMs - span.fromMs)}`,
           ],
-          ['state', found.state.replace('-', ' ')],
+          ['state', nameFaultState(found.state)],
           ['operations', `${operations.ok} ok, ${operations.fail} fail, ${operations.info} unknown meanwhile`],
         ]}
       />
