@@ -277,7 +277,7 @@ describe('a baseline', () => {
       stdout: expect.stringContaining('Wrote the baseline first.json: base-kv from 2 runs'),
     });
     const before = readFileSync(join(folder.path, 'first.json'), 'utf8');
-    expect((await first({ CI: 'true' })).stdout).toContain('every limit of the gate holds');
+    expect((await first({ CI: 'true' })).stdout).toContain('is expected (base-control); the other limits hold');
     expect(await first({ CI: 'true' }, '--update-baseline')).toMatchObject({
       code: 0,
       stdout: expect.stringContaining('Wrote the baseline'),
