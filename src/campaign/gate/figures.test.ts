@@ -142,3 +142,8 @@ it('the figures name the rules that were evaluated', () => {
   const results = { 'raft-safety': { verdict: 'valid', findings: [], rules: { a: 3, b: 0 } } } as const;
   expect(measureRun(load().sorted(), [], results, 100).rules).toEqual(['a']);
 });
+
+it('does not take an operation that the workload calls read-only for the recovery', () => {
+  const history = load().fault('f1', 2000, 3000).operation('cas', 3010, 3020).operation('put', 3500, 3600).sorted();
+  expect(measureRun(history, [faultReport('f1')], {}, 100, (f) => f === 'cas').recovery.longestMs).toBe(600);
+});

@@ -23,10 +23,13 @@ const SAMPLES_MAX = 2_000_000;
 
 /** Errors that are answers about the data: the system processed the request and refused it. */
 const answeredFailures: readonly (string | undefined)[] = [undefined, 'precondition-failed', 'not-a-string'];
-/** Every other operation counts as a write, as in the performance checker. */
+/** For latency, every other operation counts as a write, as in the performance checker. */
 const readKinds: ReadonlySet<string> = new Set(['get', 'read']);
 /** The phases before the load, and the phase of the load. */
 const untilLoad: readonly Json[] = ['set-up', 'safety'];
+
+/** Whether an operation with this argument only reads. It then does not show a recovery. */
+export type IsReadOnly = (f: string, value: Json) => boolean;
 
 /**
  * What a gate measures of a run, from its history. Operations that were under way while the harness itself was late are left out of latency
@@ -38,8 +41,10 @@ export function measureRun(
   faults: readonly FaultReport[],
   results: Readonly<Record<string, CheckerResult>>,
   ratePerSecond: number,
+  isReadOnly?: IsReadOnly,
 ): RunFigures {
-  const load = readLoad(history, new Set(faults.filter(({ state }) => state === 'in-force' || state === 'merged').map(({ id }) => id)));
+  const atWork = new Set(faults.filter(({ state }) => state === 'in-force' || state === 'merged').map(({ id }) => id));
+  const load = readLoad(history, atWork, isReadOnly);
   const kept = load.operations.filter(({ fromMs, toMs }) => !overlapsAny({ fromMs, toMs: toMs ?? load.span.toMs }, load.lags));
   const underFaults = kept.filter(({ underFault }) => underFault);
   const disturbed = withRecovery(load);
@@ -84,6 +89,7 @@ interface EndedOk {
 
 interface LoadOperation extends Pick<Span, 'fromMs'> {
   readonly f: string;
+  readonly isWrite: boolean;
   readonly underFault: boolean;
   toMs?: Ms;
   ended: 'ok' | 'answered' | 'unanswered';
@@ -98,7 +104,7 @@ interface Load {
   readonly lags: readonly Span[];
 }
 
-function readLoad(history: Iterable<HistoryEvent>, atWork: ReadonlySet<string>): Load {
+function readLoad(history: Iterable<HistoryEvent>, atWork: ReadonlySet<string>, isReadOnly?: IsReadOnly): Load {
   const operations: LoadOperation[] = [];
   const open = new Map<number, LoadOperation>();
   const writesAtMs: Ms[] = [];
@@ -127,10 +133,11 @@ function readLoad(history: Iterable<HistoryEvent>, atWork: ReadonlySet<string>):
     lags: withoutOverlaps(lags),
   };
 
-  function client({ type, process, f, error }: ClientEvent): void {
+  function client({ type, process, f, value, error }: ClientEvent): void {
     if (type === 'invoke') {
       if (beganMs === undefined || endedMs !== undefined) return void open.delete(process);
-      const operation: LoadOperation = { f, fromMs: nowMs, underFault: stretches.isOpen(), ended: 'unanswered' };
+      const isWrite = !readKinds.has(f) && isReadOnly?.(f, value) !== true;
+      const operation: LoadOperation = { f, isWrite, fromMs: nowMs, underFault: stretches.isOpen(), ended: 'unanswered' };
       operations.push(operation);
       open.set(process, operation);
       return;
@@ -141,7 +148,7 @@ function readLoad(history: Iterable<HistoryEvent>, atWork: ReadonlySet<string>):
     operation.toMs = nowMs;
     if (type === 'ok') operation.ended = 'ok';
     else if (type === 'fail' && answeredFailures.includes(error)) operation.ended = 'answered';
-    if (type === 'ok' && !readKinds.has(f)) writesAtMs.push(nowMs);
+    if (type === 'ok' && operation.isWrite) writesAtMs.push(nowMs);
   }
 }
 

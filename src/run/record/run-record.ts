@@ -227,6 +227,7 @@ export class RunRecord {
       const verdict = buildVerdict({
         ...{ plan, startedAt: this.#startedAt, history: this.history, faults, goals: this.#goals, remarks, ...ended },
         ...defined({ dir: writer?.dir, broken, interrupted, sometimes: this.assertions.sometimes() }),
+        isReadOnly: readOnlyOperations(plan, this.#options.workload),
       });
       return this.#maskedVerdict({ ...verdict, ...askGate?.(summarize(verdict)) });
     };

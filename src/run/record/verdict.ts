@@ -38,7 +38,7 @@ import {
 } from '../../findings/index.ts';
 import { checkerFigures, explainOutcome } from '../../report/index.ts';
 import { describeStarvation, excuseStarvation } from '../checks/starvation.ts';
-import { measureRun } from './figures.ts';
+import { type IsReadOnly, measureRun } from './figures.ts';
 
 interface VerdictInput {
   readonly plan: Plan;
@@ -52,6 +52,7 @@ interface VerdictInput {
   readonly results: Readonly<Record<string, CheckerResult>>;
   readonly history: readonly HistoryEvent[];
   readonly faults: readonly FaultReport[];
+  readonly isReadOnly?: IsReadOnly;
   readonly goals?: RunSummary['goals'] | undefined;
   readonly reproduce: string;
   readonly remarks: readonly string[];
@@ -130,8 +131,8 @@ function listFindings(results: Results, outcome: Outcome, plan: Plan): Pick<RunS
   return { ...(findings.length > 0 && { findings }), ...(unmatched.length > 0 && { unmatched }) };
 }
 
-function figuresOf({ plan, history, faults, cpu }: VerdictInput, results: VerdictInput['results']): RunFigures {
-  const figures = measureRun(history, faults, results, plan.load.ratePerSecond);
+function figuresOf({ plan, history, faults, cpu, isReadOnly }: VerdictInput, results: VerdictInput['results']): RunFigures {
+  const figures = measureRun(history, faults, results, plan.load.ratePerSecond, isReadOnly);
   const ofCheckers = checkerFigures(results);
   return { ...figures, ...defined({ cpu }), ...(Object.keys(ofCheckers).length === 0 ? {} : { ofCheckers }) };
 }
