@@ -16,7 +16,7 @@ const ATTEMPTS_MS: Ms = 1000;
 
 export const gracefulStop: GoalScenario<GoalPlace & { readonly service: ServicePlan }> = {
   name: 'graceful-stop',
-  description: 'Each service gets its stop signal (SIGTERM) during work, and is started again.',
+  description: 'Each service gets its stop signal, usually SIGTERM, during work, and is started again.',
   attemptsMax: () => 1,
   places: (view) => (mayUse('restart', view) ? view.services().map((service) => ({ id: service.name, kind: 'kill', service })) : []),
   run: ({ service }) => underLoad({ kind: 'restart', target: roleIn(service, 'one') }, instantMs),

@@ -19,7 +19,7 @@ export const restartAfterFailovers: FailoverScenario = {
 
 export const mixedFaults: FailoverScenario = {
   name: 'mixed-faults',
-  description: 'Five of the chosen faults follow each other quickly and often overlap, on links of unequal latency.',
+  description: 'Up to five of the chosen faults follow each other quickly and often overlap, on links of unequal latency.',
   uses: [],
   *run(cluster) {
     yield* cluster.delay(0.2, cluster.minorityWith(cluster.oneOf(cluster.nodes)));

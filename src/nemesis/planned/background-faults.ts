@@ -33,7 +33,7 @@ const oneMoreChoices = [true, false, false, false];
 export const backgroundFaults: PlannedScenario<Wrapping<SwarmRequest>> = {
   name: 'background-faults',
   description:
-    'Runs a second schedule of mild faults or operator actions beside the first. Half of the ' +
+    'Runs a second schedule of mild faults or operator actions beside the first. Except with `pct`, half of the ' +
     'runs with `fault-subset` have this, from three nodes on, unless the suite fixes the faults ' +
     'or their pace.',
   *run(request: Wrapping<SwarmRequest>): Script {

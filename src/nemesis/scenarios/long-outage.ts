@@ -39,7 +39,7 @@ interface Place extends KindGoal<'failover'> {
 export const longOutage: GoalScenario<Place> = {
   name: 'long-outage',
   description:
-    'A partition, and a kill or pause, last until the other nodes have taken over, or, if they need not, for longer than the failover that `timing` declares. They meet the leader, or each node if the leader is unknown.',
+    'A partition, and a kill or pause, last until the other nodes have taken over, or, if they need not, for longer than the failover that `timing` declares. They meet the leader, or each of the first five nodes if the leader is unknown.',
   attemptsMax: usualAttempts,
 
   places: (view) =>

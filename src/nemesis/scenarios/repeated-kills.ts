@@ -20,7 +20,7 @@ interface Place extends ServiceTurn {
 
 export const repeatedKills: LiveScenario<Place> = {
   name: 'repeated-kills',
-  description: `A service that starts quickly is killed ${COUNT_MIN} to ${COUNT_MAX} times in a row. Power cuts and bursts are repeated in the same way.`,
+  description: `A service that starts quickly is killed up to ${COUNT_MAX} times in a row. Power cuts and bursts are repeated in the same way.`,
 
   *run({ service, fault, untilMs, isWholeRound }, view) {
     if (!isWorthRepeating(fault)) return;

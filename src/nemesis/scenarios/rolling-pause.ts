@@ -22,7 +22,7 @@ interface Place extends GoalPlace {
 export const rollingPause: GoalScenario<Place> = {
   name: 'rolling-pause',
   description:
-    'If the replicas of a service dial another service, one of them may hold a lock or lease there. To meet that holder, a pause moves on to the next replica, and then once more.',
+    'If the replicas of a service without a leader dial another service, one of them may hold a lock or lease there. To meet that holder, a pause moves on to the next replica, and then once more.',
 
   places(view) {
     const pause = allowedFaults(view).find(({ kind, isBurst }) => kind === 'pause' && isBurst !== true);

@@ -7,7 +7,7 @@ import type { LiveScenario } from './scenario.ts';
 export const storedFaults: LiveScenario<readonly FaultStep[]> = {
   name: 'stored-faults',
   description:
-    'A run of a stored `plan.json` begins with the same faults in the same order. Resets and faults that overlapped keep about the same distance, and each other fault waits until the nodes work again. On real processes, the scenarios of a module and of open goals may add more.',
+    'A run of a stored `plan.json` begins with the same faults in the same order. Resets and faults that overlapped keep about the same distance, and each other fault waits until the nodes work again. On real processes, the scenarios of a module and of open goals may add more, and failovers are chosen anew.',
 
   *run(steps, view) {
     // These two times are those of the stored run.
