@@ -19,7 +19,7 @@ import {
   verboseOption,
 } from '../../output/reporters.ts';
 import { fitAddressSpace } from '../../start-again.ts';
-import { checkFiles, type FileFlags } from './histories.ts';
+import { checkFiles, type FileFlags, warn } from './histories.ts';
 import { checkTraces, type TraceFlags } from './traces.ts';
 
 interface CheckOptions extends FileFlags, TraceFlags {
@@ -135,6 +135,8 @@ async function checkFolders(
   options: CheckOptions,
   reporters: ReturnType<typeof parseReporters>,
 ): Promise<number> {
+  if (options.model !== undefined)
+    warn('check', `--model is ignored, because a run has the model of its workload; to use another, name its ${runFiles.history}`);
   const system = options.system === undefined ? undefined : await openedSystem(options.system);
   const checkers = options.checkers?.split(',').map((name) => name.trim());
   const consistency = options.consistency === undefined ? undefined : parseConsistency(options.consistency, 'check: --consistency');

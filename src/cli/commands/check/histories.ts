@@ -221,7 +221,7 @@ function parseOperation(text: string): [name: string, known: string] {
   throw badInput('bad-operation', `check: --operation: expected NAME=KNOWN, or NAME= to skip the operation, got "${text}"`);
 }
 
-function warn(at: string, message: string): void {
+export function warn(at: string, message: string): void {
   process.stderr.write(escapeForLog(`faultline: ${at}: ${message}\n`));
 }
 
