@@ -23,13 +23,15 @@ export interface Goal {
   readonly hasRemedy?: true;
   /** It has no place, but the runs of a campaign can still meet it for each other. */
   readonly isShared?: true;
+  /** It has a place, but each run must meet it by itself. */
+  readonly isPerRun?: true;
   /** What is tested, as a short noun: `kills`. With a `place`, it labels the goal in the table of goals. */
   readonly test: string;
   /** A service, or a link between two: `api > db`. The runs of a campaign can meet such a goal for each other. Absent: it concerns the run. */
   readonly place?: string;
 }
 
-type GoalText = Pick<Goal, 'id' | 'scenario' | 'what' | 'test' | 'place' | 'advice' | 'hasRemedy' | 'isShared'> & {
+type GoalText = Pick<Goal, 'id' | 'scenario' | 'what' | 'test' | 'place' | 'advice' | 'hasRemedy' | 'isShared' | 'isPerRun'> & {
   readonly lack: string;
   readonly required?: boolean;
 };

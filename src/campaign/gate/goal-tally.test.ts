@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Goal, RunSummary } from '../../core/index.ts';
+import { type Probed, writeGoals } from '../../run/phases/recovery.ts';
 import { checkCampaign, describeOpenGoals, Gate } from './gate.ts';
 import { GoalTally } from './goal-tally.ts';
 
@@ -45,6 +46,14 @@ describe('the goals of a campaign', () => {
 
   it('are not met by the runs of another entry', () => {
     expect(campaign(['a', kill('db')], ['b', kill('db', 'f1')]).outcome).toBe('inconclusive');
+  });
+
+  it('do not make up for a store that took no write after the faults of one run', () => {
+    const plan = { system: { nodes: ['n1'] }, workload: {} } as never;
+    const afterFaults = (state: Probed['state']) =>
+      writeGoals([{ f: 'write', node: 'n1', mustStay: false, state, waitedMs: 0, errors: [] }], plan);
+    expect(campaign(['a', ...afterFaults('acknowledged')], ['a', ...afterFaults('acknowledged')]).outcome).toBe('pass');
+    expect(campaign(['a', ...afterFaults('acknowledged')], ['a', ...afterFaults('declined')]).outcome).toBe('inconclusive');
   });
 
   it('do not make up for a run that proves nothing', () => {

@@ -34,5 +34,5 @@ export class GoalTally {
 /** Whether the run is inconclusive only for goals that other runs can meet. */
 export function lacksOnlySharedGoals({ vacuous, goals }: RunSummary): boolean {
   const open = openGoals(goals);
-  return vacuous === true && open.length > 0 && open.every(({ place }) => place !== undefined);
+  return vacuous === true && open.length > 0 && open.every(({ place, isPerRun }) => place !== undefined && !isPerRun);
 }

@@ -269,6 +269,7 @@ export function writeGoals(probed: readonly Probed[], plan: Plan): Goal[] {
       place: nameOf(service),
       lack: left === undefined ? '' : `after the faults, ${describe(left, plan)}`,
       required: !isApplication,
+      ...(!isApplication && { isPerRun: true as const }),
       advice: 'Let the workload or the actions stay possible until the end of the run',
     };
     return own.length === 0 ? [] : [goal(text, left === undefined && `${kinds.filter(isTaken).join(', ')} succeeded`)];

@@ -14,7 +14,7 @@ const storedWords: readonly string[] = [
   'lostBytes torn files isBack isReordered hasZeros filesOmitted undone undoneOmitted in-force idle merged missing beganAtMs endedAtMs up down paused lost',
   'invocation attempt hint atMs',
   'boot seq at event send receive persist file length records from to why count session sequence hash entries other history fault names reply',
-  'observations role leads epoch progress stored committed applied polled atomic groups group log notEvaluated nextLevel hasFailovers scenarioFaults hasRemedy isShared roles readRetryMs longTimeoutMs statusIntervalMs',
+  'observations role leads epoch progress stored committed applied polled atomic groups group log notEvaluated nextLevel hasFailovers scenarioFaults hasRemedy isShared isPerRun roles readRetryMs longTimeoutMs statusIntervalMs',
   'format plan build startedAt durationMs wallMs dir seed outcome digest checkers ops faults reproduce results reason code note figures expected',
   'plan headline explanation vacuous verdict valid invalid unknown findings counts data',
   'detail steps retried isWritten redirects isUncounted hasSetUp assertion control doubt rows ids waitedMs left',
