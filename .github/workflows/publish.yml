@@ -1,4 +1,4 @@
-# Publishes the package when a tag like v0.2.0 is pushed. "Release" in docs/contributing.md says what an owner must set up first.
+# Publishes the package when a tag like v0.3.0 is pushed. "Release" in docs/contributing.md says what an owner must set up first.
 name: Publish
 on:
   push:
