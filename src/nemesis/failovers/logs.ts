@@ -138,7 +138,7 @@ export const figureEight: FailoverScenario = {
 export const lateAppend: FailoverScenario = {
   name: 'late-append',
   description:
-    'One connection from the leader to each follower is held while newer ones work, and is released when the leader is paused. Shows old messages that undo newer ones.',
+    'Up to two connections from the leader to each follower are held while newer ones work, and are released when the leader is paused. Shows old messages that undo newer ones.',
   uses: ['hold', 'pause'],
   *run(cluster) {
     const leader = cluster.leader();

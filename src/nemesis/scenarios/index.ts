@@ -59,12 +59,12 @@ export const scenarioGroups: readonly ScenarioGroup[] = [
   {
     title: 'Failovers',
     introduction:
-      'These are [the default of a cluster](failovers.md) that replaces its leader. They run in this order. If the time limit leaves room before the last two, the others are repeated in random orders, with further faults on top. Those that have not reached their situation come first, and a pass lists any that never did under `not tested`.',
+      'These are [the default of a cluster](failovers.md) that replaces its leader. A default run tries them in this order as far as its time allows, and `--explore deep` varies the order. Spare time goes to repeats. A pass lists those that never reached their situation under `not tested`.',
     scenarios: failoverScenarios,
   },
   {
     title: 'Drawn before the run',
-    introduction: 'These depend only on the seed, so their faults are steps of the plan.',
+    introduction: 'These are drawn from the seed, and their faults are steps of the plan.',
     scenarios: plannedScenarios,
   },
   {

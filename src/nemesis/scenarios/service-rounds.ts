@@ -50,7 +50,7 @@ interface Slot {
 export const serviceRounds: LiveScenario<{ readonly untilMs: Ms }> = {
   name: 'service-rounds',
   description:
-    'The default of a system with services: resets, then a partition and a pause of each service, then its kills. The first round also has the scenarios for applications, and each later one ends with one of them. A longer time limit gives longer outages, and more rounds.',
+    'The default of a system with services: resets, then a partition and a pause of each service, then its kills. The first round also has the scenarios for applications, and later ones repeat some of them. A longer time limit gives longer outages, and more rounds.',
 
   *run({ untilMs }, view) {
     const parts = partsOf(allowedFaults(view).filter((fault) => !isBlackhole(fault, view)));
