@@ -81,7 +81,8 @@ export const uniqueIds: Workload = {
   name: 'unique-ids',
   description: 'No id is generated twice.',
   about: {
-    property: 'Every `generate` answers with an id, which is any JSON value. No two are equal. In the end each node generates one more.',
+    property:
+      'Every `generate` answers with an id, which is any JSON value but null. No two are equal. In the end each node generates one more.',
     broken: 'The same id from two nodes, or from one node before and after a restart.',
     cannotSee: 'Whether ids increase.',
     from: "Jepsen's and Maelstrom's unique-ids workloads.",

@@ -44,7 +44,7 @@ const rules = {
 type Rule = keyof typeof rules;
 
 const cannotSee =
-  'How stale a read may be: latencies are measured, and have no limit. An element that arrives later than the final reads counts as lost.';
+  'How stale a read may be: latencies are measured, and only a gate limits them. An element that arrives later than the final reads counts as lost or missing.';
 
 export const setFull: Model<Rule> = {
   name: 'set-full',

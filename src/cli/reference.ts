@@ -8,7 +8,7 @@ import { checkers, fileModelNames } from '../registry/index.ts';
 import { builtInChecks, builtInSystems, checkerNames, defaultSystemName, expandEntry, workloadsFor } from '../run/index.ts';
 import { parseSuite, suiteJsonSchema } from '../suite/index.ts';
 import { fields } from '../system/resolve.ts';
-import { aboutBug, faultsOf, modelName, sectionsOf, upstreamReport } from './commands/list.ts';
+import { faultsOf, modelName, sectionsOf, upstreamReport } from './commands/list.ts';
 import { knownNames } from './options/subject.ts';
 
 /** Keyed by the name of the file in docs/. */
@@ -47,28 +47,18 @@ function modulePage(): string {
 function bugsPage(): string {
   return page(
     'Planted bugs',
-    'Each bug replaces one rule of a correct node. Most follow a mistake that was reported in a real system, the others a paper or published teaching code. `faultline sim --bug NAME` plants it in every node, and generates plans without knowledge of it until one finds it; `--bug NAME@n2` plants it in one node. Some bugs also have a plan of their own: `faultline run --bug NAME` runs it, and `--plan NAME` runs it without the bug, which passes. `npx faultline bugs run` measures [how fast each bug is found](simulation.md#how-fast-bugs-are-found).',
+    'A planted bug makes a correct node break a rule. Most follow a mistake that was reported in a real system. `faultline sim --system SYSTEM --bug NAME` plants one in every node, and searches for it with generated plans; `--bug NAME@n2` plants it in one node.',
+    '`npx faultline bugs stale-read` prints what that bug breaks, what it needs to show, and a command to try. Some bugs have a plan of their own: `faultline run --bug NAME` runs it, and `--plan NAME` runs it without the bug. `npx faultline bugs run` measures [how fast each bug is found](simulation.md#how-fast-bugs-are-found).',
     ...[...builtInSystems.values()].filter(({ catalog }) => catalog.variants.length > 0).map(describeBugs),
   );
 }
 
-function describeBugs({ name, catalog: { variants, plans } }: ResolvedSystem): string {
-  const system = name === defaultSystemName ? '' : ` --system ${name}`;
-  const bugs = variants.map((bug) =>
-    [
-      `### ${bug.name}`,
-      bug.description,
-      paragraphs([
-        ...aboutBug(bug),
-        ['From', `${bug.source.replace(upstreamReport, '[$1](https://github.com/$1/issues/$2)')}.`],
-        ['Seen by', `${bug.foundBy.map(code).join(', ')}.`],
-        ['Its plan', plans[bug.name]?.description ?? 'None.'],
-      ]),
-      ['sim', ...(plans[bug.name] === undefined ? [] : ['run'])]
-        .map((how) => `    npx faultline ${how}${system} --bug ${bug.name}`)
-        .join('\n'),
-    ].join('\n\n'),
-  );
+function describeBugs({ name, catalog: { variants } }: ResolvedSystem): string {
+  const bugs = variants.flatMap((bug) => [
+    `### ${bug.name}`,
+    `${bug.description} Seen by ${bug.foundBy.map(code).join(', ')}.`,
+    `**From.** ${bug.source.replace(upstreamReport, '[$1](https://github.com/$1/issues/$2)')}.`,
+  ]);
   return [`## In ${code(name)}`, ...bugs].join('\n\n');
 }
 
@@ -76,12 +66,12 @@ function describeBugs({ name, catalog: { variants, plans } }: ResolvedSystem): s
 function checkersPage(): string {
   return page(
     'Checkers',
-    'A checker examines a recorded run and returns `valid`, `invalid` or `unknown`, with a reason and the evidence. If it reaches [a limit of time or memory](../limits.md#verdicts), it returns `unknown`, never a wrong verdict. `npx faultline check results/latest` checks a recorded run again, and `npx faultline list linearizability` prints the section about `linearizability`.',
+    'A checker examines a recorded run and returns `valid`, `invalid` or `unknown`. A check that [a limit of time or memory](../limits.md#verdicts) leaves undecided is `unknown`, and so is a rule that was never evaluated. `npx faultline check results/latest` checks a run again, and `npx faultline list NAME` says more about a checker or a rule.',
     'A run uses the checkers of its workload and its system, or those in the suite (`checkers: [...]`) or in `--checkers`.',
     '## By name',
     ...[...checkers.values()].map(describeChecker),
     '## Always checked',
-    'These checkers do not depend on the suite or `--checkers`. `trace` is left out of a run that has nothing for it to compare.',
+    'These checkers do not depend on the suite or `--checkers`.',
     ...builtInChecks.map(describeChecker),
     '## History files',
     `\`npx faultline check results/latest/history.jsonl --model kv\` checks a history file of any system with one model: ${fileModelNames.map(code).join(', ')}. [History files](histories.md) describes the formats, the options and the limits.`,
@@ -94,20 +84,21 @@ function describeChecker({
   about,
   rules,
 }: Pick<Checker, 'name' | 'description' | 'rules'> & { readonly about?: About }): string {
-  return [
-    `### ${name}`,
-    description,
-    paragraphs(sectionsOf(about)),
-    ...(rules === undefined
-      ? []
-      : [
-          'The verdict contains how often each rule was evaluated. A rule that was never evaluated is `unknown`.',
-          table(
-            ['rule', 'what must hold'],
-            Object.entries(rules).map(([rule, { holds }]) => [code(rule), holds]),
-          ),
-        ]),
-  ].join('\n\n');
+  const body = rules === undefined ? [aboutText(about, ['Property'])] : [description, describeRules(name, rules)];
+  return [`### ${name}`, ...body, aboutText(about, limitsAndSources)].join('\n\n');
+}
+
+/** A table, or a link to an earlier checker that has all these rules. */
+function describeRules(name: string, rules: NonNullable<Checker['rules']>): string {
+  const own = Object.entries(rules);
+  const first = [...checkers.values()].find((other) => own.every(([rule, { holds }]) => other.rules?.[rule]?.holds === holds));
+  if (first === undefined || first.name === name) {
+    const rows = own.map(([rule, { holds }]) => [code(rule), holds]);
+    return table(['rule', 'what must hold'], rows);
+  }
+  const absent = Object.keys(first.rules ?? {}).filter((rule) => !Object.hasOwn(rules, rule));
+  const except = absent.length === 0 ? '' : `, except ${absent.map(code).join(', ')}`;
+  return `It has the rules of [${code(first.name)}](#${first.name})${except}.`;
 }
 
 /** docs/reference/scenarios.md */
@@ -127,9 +118,8 @@ function scenariosPage(): string {
 function faultsPage(): string {
   return page(
     'Faults',
-    'A fault breaks one thing for an interval. A **kind** is used in a step of a `schedule`, with all its fields. A **name** is used in `nemesis: { faults: [...] }` and `--nemesis a,b,c`: it is a kind whose target and strength are sampled from the seed. `npx faultline list kill-leader` prints the section about `kill-leader`, `npx faultline doctor` shows which faults this machine supports, and [Testing your system](module-rules.md#which-faults-work) explains what your own system must provide for each fault.',
-    'The weight of a name is its effect: with `soft`, the cluster keeps working; with `hard`, at most a minority of the nodes is lost; with `fatal`, nothing works until the fault ends. A soft fault may overlap a hard one.',
-    "On real processes, random plans also aim at maintenance. If the faults include a task of the system that any node does at once, like etcd's `compaction`, half of the faults of one process or disk come with such a task on the same node. The task begins up to 200 ms after a disk has become full or slow, or up to 200 ms before any other fault.",
+    'A fault breaks one thing for an interval. A **kind** is used in a step of a `schedule`, with all its fields. A **name** is used in `nemesis: { faults: [...] }` and `--nemesis a,b,c`: it is a kind whose target and strength are sampled from the seed. The name of a fault of one system is also a kind, with the field `target`. `npx faultline list kill-leader` says what that fault tests and how its effect is proven, `npx faultline doctor` shows which faults this machine supports, and [Testing your system](module-rules.md#which-faults-work) explains what your own system must provide for each fault.',
+    'The weight of a name is its expected effect on a cluster that needs a majority: with `soft`, it keeps working; with `hard`, it loses some nodes; with `fatal`, it stops until the fault ends. A soft fault may overlap a hard one. The column `where` is about real processes, and fields with `?` are optional.',
     ...[...new Set(faultsOf(builtInSystems).map(([kind]) => sectionOf(kind)))].map(describeFaults),
     stepsText,
   );
@@ -137,7 +127,7 @@ function faultsPage(): string {
 
 const stepsText = `## Steps
 
-A step of a schedule has a \`kind\`, begins \`at\` a time or \`on\` an event, and lasts \`for\` a time, \`until\` \`{ at }\` or \`{ event }\`, or to the end of the phase. Its fields are in [suite.md](suite.md#a-step-of-a-schedule). The report shows its state: \`in-force\` (an effect was seen), \`idle\` (no message met its rules, or a node refused it), \`merged\` (another fault had already stopped its target) or \`missing\` (it could not be applied, so the run proves nothing). A fault that can never work on a system is not generated, and is refused if a suite or an option requests it.`;
+A step of a schedule has a \`kind\`, begins \`at\` a time or \`on\` an event, and lasts \`for\` a time, \`until\` \`{ at }\` or \`{ event }\`, or to the end of the phase. Its fields are in [suite.md](suite.md#a-step-of-a-schedule). The report shows its state: \`in-force\` (an effect was seen), \`idle\` (no message met its rules, or a node refused it), \`merged\` (another fault had already stopped its target) or \`missing\` (it could not be applied). [Goals](goals.md) says which states a pass needs.`;
 
 /** The faults of a system share one section. Every other fault is in the section of its family. */
 function sectionOf(kind: string): string {
@@ -151,18 +141,19 @@ function describeFaults(section: string): string {
   const explained = kinds.filter(([, { family }]) => family.about.broken !== '');
   const texts = new Map<string, string[]>();
   for (const [kind, { family }] of explained) {
-    const text = paragraphs(sectionsOf(family.about));
+    const text = aboutText(family.about, limitsAndSources);
     texts.set(text, [...(texts.get(text) ?? []), kind]);
   }
   const names = kinds.flatMap(([, { drawn }]) => Object.entries(drawn));
-  const nameRows = names.map(([name, { description, weight, minNodes }]) => [code(name), description, weight, `${minNodes} or more`]);
+  const nameRows = names.map(([name, { description, weight, minNodes }]) => [code(name), description, weight, String(minNodes)]);
+  // A system's fault has one name, which is also its kind.
+  const kindRows = kinds
+    .filter(([kind]) => ownerOf(kind) === undefined)
+    .map(([kind, { does }]) => [code(kind), does, stepFields(kind).map(code).join(' '), worldOf(kind)]);
   return [
     `## ${section}`,
-    table(
-      ['kind', 'what it does', 'fields', 'where'],
-      kinds.map(([kind, { does }]) => [code(kind), does, stepFields(kind).map(code).join(' '), worldOf(kind)]),
-    ),
-    ...(nameRows.length === 0 ? [] : [table(['name', 'what it does', 'weight', 'nodes'], nameRows)]),
+    ...(kindRows.length === 0 ? [] : [table(['kind', 'what it does', 'fields', 'where'], kindRows)]),
+    ...(nameRows.length === 0 ? [] : [table(['name', 'what it does', 'weight', 'fewest nodes'], nameRows)]),
     ...[...texts].flatMap(([text, sharing]) => (texts.size === 1 ? [text] : [`### ${sharing.join(', ')}`, text])),
   ].join('\n\n');
 }
@@ -172,8 +163,6 @@ function ownerOf(kind: string): ResolvedSystem | undefined {
 }
 
 function worldOf(kind: string): string {
-  const owner = ownerOf(kind);
-  if (owner !== undefined) return `nodes of ${code(owner.name)}`;
   const { needsTracer, needsCompiler, needsSeparateDisk, onlyWhere } = faultKindOf(kind) ?? {};
   if (onlyWhere !== undefined) return onlyWhere;
   const needs = [
@@ -190,19 +179,16 @@ function worldOf(kind: string): string {
 function suitePage(): string {
   return page(
     'Suites',
-    'A suite is a YAML file that defines what to run: `npx faultline run faultline.yaml`. `npx faultline init --only suite` creates one. A suite with one entry has its keys at the top level, beside `name`; a suite with several entries has `entries`, and `defaults` for common keys. [The README of the suites](../../workloads/suites/README.md) shows both. Durations are `30s`, `500ms`, `2m`, `1h`; a bare number is seconds. Errors contain file, line and column.',
+    'A suite is a YAML file that defines what to run: `npx faultline run faultline.yaml`. `npx faultline init --only suite` creates one. A suite with one entry has its keys at the top level, beside `name`; a suite with several entries has `entries`, and `defaults` for common keys. [The README of the suites](../../workloads/suites/README.md) shows both. Durations are `30s`, `500ms`, `2m`, `1h`; a bare number is seconds.',
     table(['key', 'value', 'meaning'], keyRows(suiteSchema())),
     '## Defaults',
-    `A suite for ${code(defaultSystemName)} has these values unless it sets them. Other systems may have their own, and generated kills or partitions add a majority phase.`,
+    `A suite for ${code(defaultSystemName)} has these values unless it sets them. Other systems may have their own, and generated faults may add a majority phase and clients.`,
     table(['key', 'value'], defaultRows()),
     '## A step of a schedule',
-    'Start and end, for every kind:',
-    table(
-      ['field', 'value', 'meaning'],
-      sharedFields().flatMap(({ name, schema }) => withInner(name, schema)),
-    ),
-    'Target and strength:',
-    table(['field', 'value', 'meaning', 'kinds'], ownFields().flatMap(ownRows)),
+    'Start and end, for every kind; `until` also takes the fields of `on`:',
+    table(['field', 'value', 'meaning'], timingRows()),
+    'Target and strength; [Faults](faults.md) lists the fields of each kind:',
+    table(['field', 'value', 'meaning'], ownFields().flatMap(ownRows)),
   );
 }
 
@@ -217,18 +203,31 @@ function isSpelledOut(key: string): boolean {
   return !['matrix', 'defaults', 'entries'].includes(key);
 }
 
-function ownRows({ name, schema, kinds }: StepField): string[][] {
-  return withInner(name, schema).map((cells) => [...cells, Object.keys(kinds).map(code).join(' ')]);
+/** Leaves out the fields of `until` that `on` has too. */
+function timingRows(): string[][] {
+  const rows = sharedFields().flatMap(({ name, schema }) => withInner(name, schema));
+  const repeated = rows.flatMap(([key = '']) => (key.startsWith('`on.') ? [key.replace('on.', 'until.')] : []));
+  return rows.filter(([key = '']) => !repeated.includes(key));
 }
 
-/** The row of a key, followed by the rows of all keys nested in it. */
+/** A field of a single kind is shown with it, since another kind may use the same name. */
+function ownRows({ name, schema, kinds }: StepField): string[][] {
+  const names = Object.keys(kinds).map(code);
+  const owner = names.length === 1 ? ` of ${names[0]}` : '';
+  return withInner(name, schema).map(([key, ...cells]) => [`${key}${owner}`, ...cells]);
+}
+
+/** The row of a key, followed by the rows of all keys nested in it or in the items of its list. */
 function withInner(key: string, schema: Schema): string[][] {
-  const inner = Object.entries(fieldsOf(schema) ?? {});
-  return [row(key, schema), ...inner.flatMap(([name, each]) => withInner(`${key}.${name}`, each))];
+  const { items } = resolve(schema);
+  const inner = Object.entries(fieldsOf(items ?? schema) ?? {});
+  const path = items === undefined ? key : `${key}[]`;
+  return [row(key, schema), ...inner.flatMap(([name, each]) => withInner(`${path}.${name}`, each))];
 }
 
 function row(key: string, schema: Schema): string[] {
-  return [code(key), formOf(schema), resolve(schema).description ?? ''];
+  const form = key === 'consistency' ? 'a [level](transactions.md#levels)' : formOf(schema);
+  return [code(key), form, resolve(schema).description ?? ''];
 }
 
 function defaultRows(): string[][] {
@@ -260,29 +259,31 @@ function defaultRows(): string[][] {
 
 /** docs/reference/workloads.md */
 function workloadsPage(): string {
+  const workloads = [...workloadsFor().values()];
   return page(
     'Workloads',
-    'A workload defines the operations of the clients and the checkers of a run. Select one in a suite (`workload: kv`, or `workload: { name: kv, keys: 5, operationsPerRotation: 60, mix: { get: 50, put: 50 } }`) or with `--workload`. Most workloads use `keys` keys at a time, and change to new ones after `operationsPerRotation` operations, so that the history of a key stays short. `npx faultline list kv` prints the section about `kv`.',
-    ...[...workloadsFor().values()].map(describeWorkload),
+    'A workload defines the operations of the clients and the checkers of a run. Select one in a suite (`workload: kv`, or `workload: { name: kv, keys: 5, operationsPerRotation: 60, mix: { get: 50, put: 50 } }`) or with `--workload`. Most workloads use `keys` keys at a time, and change to new ones after `operationsPerRotation` operations, so that the history of a key stays short. `npx faultline list kv` says more about `kv`.',
+    'The table has the defaults. Operations without a share depend on the state of the client. A run also has the checkers of its system, `statistics` and `performance`.',
+    table(['workload', 'operations', 'checkers', 'model', '`keys`', '`operationsPerRotation`', '`settle`'], workloads.map(workloadRow)),
+    ...workloads.flatMap(({ name, about }) => [`## ${name}`, aboutText(about, ['Property', ...limitsAndSources])]),
   );
 }
 
-function describeWorkload(workload: Workload): string {
-  const { name, description, about, model, checkers } = workload;
-  const defaults = workloadDefaults(workload);
-  const total = Object.values(defaults.mix).reduce((sum, weight) => sum + weight, 0);
-  const rows = Object.entries(defaults.mix).map(([f, weight]) => [code(f), `${Math.round((100 * weight) / total)} %`]);
-  const keys = ` The default of \`keys\` is ${defaults.keyCount}, and that of \`operationsPerRotation\` is ${defaults.operationsPerRotation}.`;
-  const { settleMs = 0 } = workload;
-  const recovery =
-    settleMs === 0 ? '' : ` The nodes get ${settleMs / 1000} s to recover before the final reads; the suite key \`settle\` changes that.`;
+function workloadRow(workload: Workload): string[] {
+  const { name, model, settleMs = 0 } = workload;
+  const { mix, keyCount, operationsPerRotation } = workloadDefaults(workload);
+  const total = Object.values(mix).reduce((sum, weight) => sum + weight, 0);
+  const share = (weight: number): string => (workload.next === undefined ? ` ${Math.round((100 * weight) / total)}%` : '');
+  const operations = Object.entries(mix).map(([f, weight]) => `${code(f)}${share(weight)}`);
+  const own = checkerNames(workload.checkers).filter((checker) => !['statistics', 'performance'].includes(checker));
   return [
-    `## ${name}`,
-    description,
-    paragraphs(sectionsOf(about)),
-    `It is checked by ${checkerNames(checkers).map(code).join(', ')}, and by the checkers of the system${model === undefined ? '' : `; the model is ${code(modelName(model))}`}.${workload.key === undefined ? keys : ''}${recovery}`,
-    table(['operation', 'share'], rows),
-  ].join('\n\n');
+    `[${code(name)}](#${name})`,
+    operations.join(', '),
+    own.map(code).join(', '),
+    model === undefined ? '' : code(modelName(model)),
+    ...(workload.key === undefined ? [String(keyCount), String(operationsPerRotation)] : ['', '']),
+    settleMs === 0 ? '' : `${settleMs / 1000}s`,
+  ];
 }
 
 /** The part of JSON Schema that the suite's schema uses. */
@@ -325,13 +326,12 @@ function fieldsOf(schema: Schema): Readonly<Record<string, Schema>> | undefined 
 /** Describes the allowed values. */
 function formOf(schema: Schema): string {
   if (isDuration(schema)) return 'a duration';
-  const { const: only, enum: values, anyOf, type, items, properties } = resolve(schema);
+  const { const: only, enum: values, anyOf, type, items } = resolve(schema);
   if (only !== undefined) return `\`${String(only)}\``;
   if (values !== undefined) return values.map((value) => `\`${String(value)}\``).join(', ');
   if (anyOf !== undefined) return [...new Set(anyOf.map(formOf))].join(', or ');
   if (type === 'array') return items === undefined ? 'a list' : `a list of: ${items.oneOf === undefined ? formOf(items) : 'steps'}`;
-  if (properties !== undefined) return 'a map';
-  if (type === 'object') return 'a map of your own keys';
+  if (type === 'object') return 'a map';
   if (type === 'integer' || type === 'number') return numberForm(resolve(schema));
   if (type === 'string') return 'a string';
   return type === 'boolean' ? '`true` or `false`' : 'anything';
@@ -414,8 +414,11 @@ function code(text: string): string {
   return `\`${text}\``;
 }
 
-/** Paragraphs that start with their heading in bold. */
-function paragraphs(sections: readonly (readonly [heading: string, text: string])[]): string {
+const limitsAndSources = ['Cannot see', 'From'];
+
+/** These sections as paragraphs that start with their heading in bold. `faultline list NAME` prints all sections. */
+function aboutText(about: Partial<About> | undefined, headings: readonly string[]): string {
+  const sections = sectionsOf(about).filter(([heading]) => headings.includes(heading));
   return sections.map(([heading, text]) => `**${heading}.** ${text}`).join('\n\n');
 }
 

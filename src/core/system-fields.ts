@@ -58,7 +58,7 @@ export interface System
 
 /** Name and settings */
 export interface SystemIdentity {
-  /** Required. Up to 40 letters, digits, dots and dashes. */
+  /** Required. Up to 40 letters, digits, dots and dashes, beginning with a letter. */
   readonly name: string;
   /** One sentence for `faultline list`. */
   readonly description: string;
@@ -118,9 +118,8 @@ export interface ServiceNodes {
    */
   access?(settings: JsonObject): Access | undefined;
   /**
-   * On the FUSE disk and in a simulated Node program: which changes of names the fsync of a file makes durable. `posix`: none, so even a
-   * new file needs an fsync of its own directory. `ext4`: a power cut keeps all that ext4 keeps. Default: those up to the file's own; on the FUSE
-   * disk, except renames that have replaced other files.
+   * On the FUSE disk and in a simulated Node program: [which changes of names](disks.md) the fsync of a file makes durable,
+   * `posix` or `ext4`.
    */
   readonly fileSystem?: 'ext4' | 'posix';
   /**
@@ -203,7 +202,7 @@ export interface ServicePromises {
    */
   whoServes?(view: ClusterView, settings?: JsonObject): ReturnType<WhoServes>;
   /**
-   * Whether the system promises to survive this kind of fault. Other kinds are never generated. If you request one, a later violation is only
+   * Whether the system promises to survive this kind of fault. Default runs leave other kinds out. If you request one, a later violation is only
    * inconclusive. The same applies to a `pause` if the machine was so busy that the harness itself stood still. Default: every kind except
    * `skipped-fsync` and `truncated-file`, which are never tolerated, but damaged disks only if `whoServes` is given.
    */
@@ -284,8 +283,8 @@ export interface SystemCatalog {
    */
   readonly defaultFaults?: readonly string[];
   /**
-   * Whether acknowledged writes survive if all nodes of a cluster stop at once. A default run then kills them all, and cuts their power if
-   * the machine can and `tolerates` allows it. Default: true if one of its checkers implies that, and otherwise false.
+   * Whether acknowledged writes survive if all nodes of a cluster stop at once. A default run may then kill them all, and cut their
+   * power. Default: true if one of its checkers implies that, and otherwise false.
    * It does not apply to a system with `services`.
    */
   readonly durable?: boolean;

@@ -123,7 +123,9 @@ const knobs = {
         z.int().min(0).describe('If more running nodes get no request during most faults, the run is inconclusive; default 0'),
       ),
       checkerBudget: z.exactOptional(duration('Time limit for each search of linearizability or transactions')),
-      checkerMemoryMiB: z.exactOptional(z.int().min(1).describe('Memory limit for each such search, and for raft-safety')),
+      checkerMemoryMiB: z.exactOptional(
+        z.int().min(1).describe('Memory limit for each such search, and for some checkers of traces, such as raft-safety'),
+      ),
       harnessLag: z.exactOptional(duration('A longer delay of the harness itself is shown in the report')),
     })
     .describe('Limits of a run'),
@@ -188,7 +190,7 @@ function nemesisSchema(systemFaults: readonly string[]): z.ZodType<'none' | File
             z
               .boolean()
               .describe(
-                'As without a suite, a cluster gets the failover scenarios instead of a random schedule, and a system with services those for applications, unless it has an `interval`. They add to `faults`, and choose their own durations. A cluster needs three nodes, a partition among the faults and a time limit of 10s, and services need 20s; default false',
+                'Whether the run gets the scenarios for failovers or for applications where they apply, as a run without a suite does. They add to `faults`, and choose their own durations. A cluster needs a time limit of 10s for them; services need 20s and no `interval`; default false',
               ),
           ),
           schedule: z.exactOptional(z.array(z.lazy(() => stepSchema(systemFaults))).describe('A list of steps, instead of `faults`')),

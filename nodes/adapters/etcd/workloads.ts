@@ -56,6 +56,13 @@ const keptLeases: Checker = {
 export const lease: Workload = {
   name: 'lease',
   description: 'A lease that its client renews in time does not end.',
+  about: {
+    property:
+      'A lease of etcd lasts for its whole time after each confirmed renewal. One client writes, and the others each renew a lease.',
+    broken: 'A renewal that finds its lease ended before its time.',
+    cannotSee: 'A lease that ends too late, and what happens to its keys.',
+    from: "etcd's API for leases.",
+  },
   checkers: [keptLeases, 'statistics', 'performance'],
   operations: {
     grant: { weight: 1, answers: true, leaves: (_, id) => id },

@@ -36,8 +36,9 @@ const getPut: Workload = {
     property: 'There is one order of all gets and puts of a key, consistent with real time, that explains every answer.',
     broken:
       'A lost write or a stale read. NATS does not promise fresh reads, even from the leader, so a stale read around an election is no bug of NATS.',
-    cannotSee: 'Mistakes in conditional writes, which the workloads `kv` and `register` use; anomalies between keys.',
-    from: 'The workload `kv`, reduced to two operations; NATS does not promise fresh reads, even from the leader.',
+    cannotSee:
+      'Mistakes in conditional writes, which the workloads `kv` and `register` use; anomalies between keys. A stale read is reported although NATS does not promise fresh reads.',
+    from: 'The workload `kv`, reduced to two operations.',
   },
   model: 'kv',
   checkers: ['linearizability', 'statistics', 'performance'],

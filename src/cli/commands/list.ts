@@ -232,7 +232,7 @@ function scenarioItems({ name: system, catalog: { scenarios = [] } }: ResolvedSy
 }
 
 /** What a bug breaks, and what must happen for it to show. */
-export function aboutBug({ breaks, needs }: Variant): Section[] {
+function aboutBug({ breaks, needs }: Variant): Section[] {
   return [
     ...(breaks === undefined ? [] : [['Breaks', breaks] as const]),
     ...(needs === undefined ? [] : [['Needs', `${needs[0]?.toUpperCase()}${needs.slice(1)}.`] as const]),

@@ -11,7 +11,7 @@ const partitions: FaultFamily = {
     proof:
       'The links count the messages and connection attempts that they stopped. One affected link is enough: other links may have had no messages.',
     cannotSee:
-      'Without `withClients`, only links between nodes are cut. Clients then reach every node, also one in a minority, because such nodes may return stale answers. The fault does not show a slow or lossy network (`delay`, `drop`). Connections whose protocol Faultline cannot read stall without losing data, as with TCP, so a program without timeouts may not notice the partition.',
+      'Without `withClients`, a shape cuts only links between nodes. Clients then reach every node, also one in a minority, because such nodes may return stale answers. The fault does not show a slow or lossy network (`delay`, `drop`). Connections whose protocol Faultline cannot read stall without losing data, as with TCP, so a program without timeouts may not notice the partition.',
     from: 'The shapes of Jepsen\'s nemesis; `one-way` after the partial partitions of Alfatafta et al., "Toward a Generic Fault Tolerance Technique for Partial Network Partitioning" (2020), and etcd\'s issues with asymmetric links.',
   },
 };
@@ -46,7 +46,7 @@ const shapes: Readonly<Record<string, RandomFaultOf<Partition>>> = {
     target: 'minority',
   })),
   // With the leader as the bridge the cut would have no effect: followers send each other nothing.
-  'partition-bridge': hard('separates two halves that share one follower', 3, (_seed, _id, _nodes, leaderIsKnown) => ({
+  'partition-bridge': hard('separates two halves that share one node', 3, (_seed, _id, _nodes, leaderIsKnown) => ({
     kind: 'partition',
     shape: 'bridge',
     target: leaderIsKnown ? 'follower' : 'one',
@@ -79,7 +79,12 @@ export const partition: FaultDescription<Partition> = {
   fields: {
     shape: { holds: 'choice', among: ['halves', 'isolate', 'bridge', 'ring', 'one-way'] satisfies PartitionShape[] },
     target: { holds: 'target', optional: true },
-    direction: { holds: 'choice', among: ['out', 'in'], optional: true },
+    direction: {
+      holds: 'choice',
+      among: ['out', 'in'],
+      optional: true,
+      about: 'Which messages of the target `one-way` drops; default out',
+    },
     withClients: { holds: 'flag', optional: true, about: 'Cuts each client from the nodes that its home node is cut from' },
   },
   isolates: true,

@@ -72,7 +72,7 @@ export const powerCut: FaultDescription<NodeFault<'power-cut'>> = {
 
 export const restart: FaultDescription<NodeFault<'restart'> & { readonly binary?: string; readonly allAtOnce?: boolean }> = {
   family: processes,
-  does: 'stops one node after the other gracefully (SIGTERM), and starts each again before the next',
+  does: 'stops one node after the other gracefully, and starts each again before the next',
   goals: [{ of: 'service', test: 'graceful restarts', event: 'is restarted' }],
   fields: {
     ...onNodes,
