@@ -5,7 +5,7 @@ import type { FailoverScenario } from './scenario.ts';
 export const splitVote: FailoverScenario = {
   name: 'split-vote',
   description:
-    'The links between the followers of a partitioned leader are held until all of them are candidates, and are slow afterwards. Shows nodes that vote twice or miscount votes.',
+    'The links between the followers of a partitioned leader are held for about a failover, so that they compete as candidates, and are slow afterwards. Shows nodes that vote twice or miscount votes.',
   uses: ['hold', 'delay'],
   *run(cluster) {
     const leader = cluster.leader();

@@ -25,7 +25,7 @@ const ambushOccurrences = [1, 1, 1, 2, 5];
 export const ambush: PlannedScenario<Wrapping<SwarmRequest>> = {
   name: 'ambush',
   description:
-    'Begins faults at a message of a random type, often on its sender. Half of the runs with ' +
+    'Begins faults at a message of a random type, often on its sender. Up to half of the runs with ' +
     '`fault-subset` have this, from three nodes on, if the system names its message types and ' +
     'the suite leaves the pace open.',
   *run(request: Wrapping<SwarmRequest>): Script {

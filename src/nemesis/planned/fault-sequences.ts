@@ -29,7 +29,7 @@ import { drawFromTable, isLeftOpen, longEndShare, rankRandomFaults, type SwarmRe
 export const faultSequences: PlannedScenario<SwarmRequest> = {
   name: 'fault-sequences',
   description:
-    'Fills a run with `interrupted-change`, `interrupted-catch-up` and `leader-exchange`. Except with `pct`, three ' +
+    'Fills a run with `interrupted-change`, `interrupted-catch-up` and `leader-exchange`. Except with `pct`, up to three ' +
     'in eight simulated swarm runs have this, on three or more nodes with a leader and no ' +
     'Byzantine faults, unless you choose the faults or their pace.',
   *run(request: SwarmRequest): Script {

@@ -9,7 +9,7 @@ export const interruptedCatchUp: PlannedScenario<Sequence> = {
   name: 'interrupted-catch-up',
   description:
     'Lets a node fall behind, and takes a node away, usually the leader, while the first one ' +
-    'catches up. Runs with `fault-sequences` have this.',
+    'catches up. Runs with `fault-sequences` can have this.',
   *run(sequence: Sequence): Script {
     const { atMs } = sequence.request;
     const isLeader = sequence.draw('leader', [true, false]);

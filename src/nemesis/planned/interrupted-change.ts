@@ -9,7 +9,7 @@ export const interruptedChange: PlannedScenario<Sequence> = {
   name: 'interrupted-change',
   description:
     'Starts an operator action, such as a membership change, and takes a node away a few ' +
-    'messages later. Runs with `fault-sequences` have this if the system defines such actions.',
+    'messages later. Runs with `fault-sequences` can have this if the system defines such actions.',
   *run(sequence: Sequence): Script {
     const { atMs, nodes, timing, support } = sequence.request;
     const name = drawChange(sequence);

@@ -23,7 +23,7 @@ const lateSenderChoices = [true, false];
 export const lateMessages: PlannedScenario<LateMessagesRequest> = {
   name: 'late-messages',
   description:
-    'Delays messages of a few types by up to four failovers, beside the other faults. Except with `pct`, half of ' +
+    'Delays messages of a few types by up to four failovers, beside the other faults. Except with `pct`, up to half of ' +
     'the swarm runs have this if the system names its message types, unless the suite fixes the ' +
     'faults or their pace.',
   *run(request: LateMessagesRequest): Script {

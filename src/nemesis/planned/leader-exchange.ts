@@ -10,7 +10,7 @@ export const leaderExchange: PlannedScenario<Sequence> = {
   name: 'leader-exchange',
   description:
     'Reconnects a partitioned node at the instant at which the leader is lost, often while ' +
-    'other nodes restart. Runs with `fault-sequences` have this.',
+    'other nodes restart. Runs with `fault-sequences` can have this.',
   *run(sequence: Sequence): Script {
     const { atMs, nodes, timing } = sequence.request;
     const [node = '', ...others] = sequence.order('nodes', nodes);

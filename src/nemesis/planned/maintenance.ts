@@ -37,7 +37,7 @@ export const maintenance: PlannedScenario<MaintenanceRequest> = {
   name: 'maintenance',
   description:
     'Starts a maintenance task, such as a compaction, on a node just before or after a fault of ' +
-    'its process or disk. A real cluster has this if such a task is among its random faults.',
+    'its process or disk. A random schedule on real processes can have this if it has such a task.',
   *run({ script, seed, randomFaults, support }: MaintenanceRequest): Script {
     if (support === undefined || support.isSimulated) return yield* script;
     const tasks = randomFaults.filter((name) => isTask(support.faults[name]));

@@ -27,7 +27,7 @@ export const swarm: PlannedScenario<SwarmRequest, SwarmResult> = {
   name: 'swarm',
   description:
     'Gives each seed its own mix of faults and scenarios, so that many seeds reach rare states. ' +
-    'A cluster has this with `--explore swarm`, `pct` or `deep`.',
+    'A cluster has this with `--explore swarm` or `pct`, and in some seeds of `deep`.',
   *run(request: SwarmRequest): Script<SwarmResult> {
     const drawn = drawMix(request);
     const isHarsh = request.nodes.length < 3 || !servesLongEnough(drawn.timed, request);

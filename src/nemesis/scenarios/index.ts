@@ -81,7 +81,7 @@ export const scenarioGroups: readonly ScenarioGroup[] = [
   {
     title: 'For applications',
     introduction:
-      'These are part of [the default of a system with services](applications.md#faults), and of a suite with `nemesis.scenarios: true`. Each has a goal at each service or link where it applies.',
+      'These are part of [the default of a system with services](applications.md#faults), and of a suite with `nemesis.scenarios: true` and no `interval`. They need a time limit of at least 20 s. Each has a goal at each service or link where it applies.',
     scenarios: applicationScenarios,
   },
 ];
