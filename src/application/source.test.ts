@@ -75,11 +75,13 @@ describe('the spelling of a value', () => {
     expect(read(changed(old, other))).toEqual(read(shop));
   });
 
-  it('gets a warning if a short duration has no unit', () => {
+  it('gets a warning if a long duration has no unit', () => {
     const printed = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
     onTestFinished(() => printed.mockRestore());
     read(changed('once: pay,', 'once: pay, within: 30,'));
-    expect(printed).toHaveBeenCalledWith(expect.stringMatching(/shop.yaml:18:\d+: 30 without a unit means milliseconds/));
+    expect(printed).not.toHaveBeenCalled();
+    read(changed('once: pay,', 'once: pay, within: 5000,'));
+    expect(printed).toHaveBeenCalledWith(expect.stringMatching(/shop.yaml:18:\d+: 5000 without a unit means seconds/));
   });
 
   it('is kept in a body, where every type is possible', () => {

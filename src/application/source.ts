@@ -62,7 +62,7 @@ export function readApplication(file: string): ApplicationSource {
   return source;
 }
 
-/** Whoever writes `within: 30` hardly means 30 ms, and would get violations of a correct system. */
+/** A bare number is in seconds, but whoever writes `within: 5000` hardly means 83 minutes. */
 function warnOfMilliseconds(
   { services = {}, invariants = {} }: Partial<ApplicationDefinition>,
   placeOf: (path: Path) => SourceLocation,
@@ -72,8 +72,8 @@ function warnOfMilliseconds(
     ...Object.entries(invariants).map(([name, { within }]): [Path, unknown] => [['invariants', name, 'within'], within]),
   ];
   for (const [path, duration] of durations)
-    if (Number(duration) > 0 && Number(duration) < 1000)
-      warnOnce(`${formatLocation(placeOf(path))}: ${duration} without a unit means milliseconds. For seconds, write ${duration}s`);
+    if (Number(duration) >= 1000)
+      warnOnce(`${formatLocation(placeOf(path))}: ${duration} without a unit means seconds. For milliseconds, write ${duration}ms`);
 }
 
 /** The first place of `part` in the text of a file, from `start` on. If there is none, `start`. */
