@@ -1,5 +1,5 @@
 /** Scenarios in which the logs of the nodes differ when an election comes. */
-import { inject, isTolerated, type NodeId, type Script } from '../../core/index.ts';
+import { inject, type NodeId, type Script } from '../../core/index.ts';
 import type { Replicas } from './replicas.ts';
 import type { FailoverScenario } from './scenario.ts';
 
@@ -140,11 +140,10 @@ export const lateAppend: FailoverScenario = {
   description:
     'Up to two connections from the leader to each follower are held while newer ones work, and are released when the leader is paused. Shows old messages that undo newer ones.',
   uses: ['hold', 'pause'],
+  reorders: true,
   *run(cluster) {
     const leader = cluster.leader();
     const followers = cluster.without([leader]);
-    // Later messages overtake the held ones.
-    if (!isTolerated(cluster.view.system, 'reorder', cluster.view.plan.system.config)) return false;
     const held = yield* inject({ kind: 'hold', from: cluster.targetOf([leader]), to: 'nodes', count: 2 });
     yield* cluster.rest(0.6, 1);
     yield* inject({ kind: 'pause', target: cluster.targetOf([leader]) });

@@ -7,7 +7,7 @@ const all = ['delay', 'hold', 'kill-all', 'power-cut-all'];
 const leaders = ['n1', 'n2', 'n3', 'n1', 'n3', 'n2'];
 
 /** Every `termMs`, the next node enters a new epoch, and then leads and takes the writes. */
-function play({ scenarioFaults = all, termMs = 400, timeLimitMs = 120_000, servesUntilMs = Infinity, reportsRoles = true }) {
+function play({ scenarioFaults = all, termMs = 400, timeLimitMs = 120_000, servesUntilMs = Infinity, reportsRoles = true, system = {} }) {
   const epoch = (): number => Math.floor(run.nowMs / termMs);
   const leader = () => leaders[epoch() % leaders.length] ?? '';
   const acknowledgedAtMs = new Map();
@@ -16,6 +16,7 @@ function play({ scenarioFaults = all, termMs = 400, timeLimitMs = 120_000, serve
     faults: ['partition-isolate', 'kill', 'pause'],
     aims: { hasFailovers: true, scenarioFaults },
     timeLimitMs,
+    system,
     activity: { acknowledgedAtMs },
     view: reportsRoles ? { leaders: () => [leader()], epochOf: (node) => (node === leader() ? epoch() : 0) } : {},
   });
@@ -42,6 +43,11 @@ it('injects only what the plan allows, and says what the other scenarios need', 
   expect(open['split-vote']).toBe('Add hold to the faults');
   expect(open['restart-after-failovers']).toContain('durable: true');
   expect(open).not.toHaveProperty('stale-leader-returns');
+});
+
+it('does not advise more time for a scenario that the system does not tolerate', () => {
+  const { open } = play({ system: { tolerates: (kind: string) => kind !== 'reorder' } });
+  expect(open['late-append']).toContain('let `tolerates` allow `reorder`');
 });
 
 it('follows the writes if no node reports its role', () => {

@@ -1,5 +1,16 @@
 /** The order of the failover scenarios within the time limit, and their goals. */
-import { awaitEnd, formatSeconds, type Goal, goal, heal, type Ms, pursuesGoals, type Script, testOfScenarios } from '../../core/index.ts';
+import {
+  awaitEnd,
+  formatSeconds,
+  type Goal,
+  goal,
+  heal,
+  isTolerated,
+  type Ms,
+  pursuesGoals,
+  type Script,
+  testOfScenarios,
+} from '../../core/index.ts';
 import { asScenario } from '../combinators.ts';
 import type { RunView } from '../run-view.ts';
 import { allowedFaults } from '../scenarios/allowed-faults.ts';
@@ -141,6 +152,8 @@ export class FailoverRounds {
     const missing = scenario.uses.find((fault) => !cluster.allows(fault));
     if (missing === 'kill-all') return ADVICE_IF_NOT_DURABLE;
     if (missing !== undefined) return `Add ${missing} to the faults`;
+    if (scenario.reorders === true && !isTolerated(this.#view.system, 'reorder', this.#view.plan.system.config))
+      return 'If the system survives reordered messages, let `tolerates` allow `reorder`';
     const hasEpochs = cluster.nodes.some((node) => this.#view.epochOf(node) !== undefined);
     if (scenario.needsEpochs === true && !hasEpochs) return ADVICE_WITHOUT_STATUS;
     const needsFailover = ![mixedFaults, restartAfterFailovers, slowCatchUp].includes(scenario);

@@ -10,6 +10,8 @@ export interface FailoverScenario {
   readonly uses: readonly string[];
   /** It acts in the middle of an election, which shows only if the nodes report their epochs. */
   readonly needsEpochs?: true;
+  /** Later messages overtake earlier ones, which the system must tolerate. */
+  readonly reorders?: true;
   /** Returns whether the cluster has reached the situation. */
   run(cluster: Replicas): Script<boolean>;
 }
