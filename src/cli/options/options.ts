@@ -115,8 +115,8 @@ export function addCampaignOptions(command: Command, defaultSeeds: string, failu
       '--seeds, --seed <range>',
       `seeds to run, like 7, 1..5000 or 7,9..12; default: those of the suite, or ${defaultSeeds}`,
     ).argParser((range: string, earlier: string | undefined) => (earlier === undefined ? range : `${earlier},${range}`)),
-    new Option('--grep <pattern>', 'select runs whose "ENTRY seed N" matches this regular expression'),
-    new Option('--grep-invert <pattern>', 'skip runs whose "ENTRY seed N" matches this regular expression'),
+    new Option('--grep <pattern>', 'select runs whose "ENTRY seed N" (in sim: ENTRY) matches this regular expression'),
+    new Option('--grep-invert <pattern>', 'skip runs whose "ENTRY seed N" (in sim: ENTRY) matches this regular expression'),
     new Option('--shard <i/n>', 'run one of n parts, like 2/5, or auto: the part that a scheduler names (docs/guides/scale.md)').argParser(
       (text) => parseShard(text),
     ),
