@@ -7,7 +7,7 @@ export const counter: Workload = {
     property:
       'There is one order of all adds and reads of a key, consistent with real time, in which every read returns the sum of the earlier adds.',
     broken: 'A sum that lacks an acknowledged add, contains one twice (a retry that was applied again), or decreases.',
-    cannotSee: 'A lost add that another error compensates. Adds are powers of two that differ between clients, so that few sums are equal.',
+    cannotSee: 'A lost add that another error compensates. Adds are varying powers of two, so that few sums are equal.',
     from: "Jepsen's counter workload, whose checker compares bounds; this one requires the exact sum.",
   },
   model: 'counter',

@@ -28,7 +28,7 @@ export const kafka: Workload = {
   description: 'Every key is an append-only log with offsets, which consumers poll and commit.',
   about: {
     property:
-      'Half of the turns of a client are a `send`. In the others it polls its keys, after `list-committed-offsets` for a new key or a restart. A poll that returned messages is followed by `commit-offsets`. In the end every log is polled from 0 on every node. The mix cannot be changed.',
+      'A client chooses evenly between sending and consuming. As a consumer, it polls its keys, after `list-committed-offsets` for a new key or a restart. A poll that returned messages is followed by `commit-offsets`. In the end every log is polled from 0 on every node. The mix cannot be changed.',
     broken:
       'A message that is lost, duplicated, skipped or out of order; two messages at one offset; a committed offset that is lost or too high.',
     cannotSee: 'Transactions, and how consumers of a group share keys.',

@@ -6,7 +6,7 @@ const about: About = {
   broken:
     'A read that misses an acknowledged write (a stale read or a lost write), a value that returns after it was replaced, a cas that succeeded although the value was different, or an appended token that occurs twice because a retry was applied again. Every written value and every token names its client and operation, half of the operations are reads, and a token starts with a blank, so a single value shows each of these.',
   cannotSee:
-    'Anomalies between keys (each key is checked alone); a lost write that no later read or cas of the key observes; a wrong effect of an operation whose outcome is unknown, because such an operation may have happened or not.',
+    'Anomalies between keys (each key is checked alone); a lost write that no later read or cas of the key observes; the loss of a write whose outcome is unknown.',
   from: 'Herlihy and Wing, "Linearizability" (1990); Jepsen\'s register and list-append workloads; the key-value model of MIT 6.824, on which Porcupine\'s histories are based.',
 };
 

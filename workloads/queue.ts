@@ -8,7 +8,7 @@ export const queue: Workload = {
       'There is one order of all enqueues and dequeues of a key, consistent with real time, in which each dequeue returns the oldest element.',
     broken: 'An element that is dequeued twice, never, or before an older one; a queue that is reported as empty although it is not.',
     cannotSee:
-      'A lost element if no later element was dequeued. A dequeue without an answer may have removed any element, so many of them can hide errors.',
+      'A lost element if no dequeue reaches its place in the queue. A dequeue without an answer may have removed an element, so many of them can hide errors.',
     from: 'Herlihy and Wing, "Linearizability" (1990), where a queue is the example; Jepsen\'s queue workload of its RabbitMQ analysis.',
   },
   model: 'queue',

@@ -7,8 +7,7 @@ export const set: Workload = {
     property:
       'There is one order of all adds, removes and reads of a key, consistent with real time, that explains every answer. A read returns all elements.',
     broken: 'An added element that is missing, or a removed one that is there again; two reads that saw two adds in different orders.',
-    cannotSee:
-      'A lost element if no later read of the key follows. An element that is added twice cannot be distinguished from one that is added once.',
+    cannotSee: 'A lost element if no later read of the key follows. An add that is applied twice in a row.',
     from: 'Jepsen\'s set workload, here with removes and with reads at any time; the set of Lowe, "Testing for linearizability" (2017).',
   },
   model: 'set',

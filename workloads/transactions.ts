@@ -16,7 +16,7 @@ export const listAppend: Workload = {
   description: 'Transactions that read lists and append to them are isolated as the system promises.',
   about: {
     property:
-      'The transactions show no anomaly that the promised consistency level forbids. Each has one to four steps, `["r", key, null]` or `["append", key, value]`. A list shows the order of all its appends, so nearly every dependency between transactions is known.',
+      'The transactions show no anomaly that the promised consistency level forbids. Those of the load have one to four steps, `["r", key, null]` or `["append", key, value]`. A list shows the order of all its appends, so nearly every dependency between transactions is known.',
     broken:
       'A cycle of dependencies, such as write skew or read skew; a lost update; a read of an aborted or unfinished transaction; an acknowledged append that is lost, or one that is applied twice.',
     cannotSee: 'Anomalies of predicates (phantoms) and of deletes, since each step names one key and lists only grow.',

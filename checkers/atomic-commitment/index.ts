@@ -21,7 +21,7 @@ const about: About = {
     'All nodes that decide about a transaction decide alike, and no node reverses its decision. A transaction is committed only if all participants voted yes, and it is committed if all these votes arrived.',
   broken: 'Two trace events that contradict each other: n2 committed a transaction that n3 aborted.',
   cannotSee:
-    'Whether the data shows the decisions, and whether each vote came before the decision that needed it. The checker relies on the trace: `prepare` of the coordinator (`transaction`, `participants`), `vote` of each participant (`transaction`, `yes`), and `decide` of every node (`transaction`, `commit`; that of the coordinator also has those that `votedYes`). If events are missing, the verdict is `unknown`, unless the other events prove a violation.',
+    'Whether the data shows the decisions, and whether each vote came before the decision that needed it. The checker relies on the trace: `prepare` of the coordinator (`transaction`, `participants`), `vote` of each participant (`transaction`, `yes`), and `decide` of every node (`transaction`, `commit`; that of the coordinator also has those that `votedYes`). If the trace has a gap, the verdict is `unknown`, unless the other events prove a violation.',
   from: 'Bernstein, Hadzilacos and Goodman, "Concurrency Control and Recovery in Database Systems" (1987), chapter 7: the rules AC1 to AC4.',
 };
 

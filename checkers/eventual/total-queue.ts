@@ -27,7 +27,7 @@ type Rule = keyof typeof atLeastOnce | 'duplicate-dequeue';
 const rules: Model<Rule>['rules'] = {
   ...atLeastOnce,
   'duplicate-dequeue': {
-    holds: 'No element is dequeued more often than it was enqueued.',
+    holds: 'No element is dequeued more often than it was enqueued, unless the system declares at-least-once delivery.',
     anomaly: 'duplicate',
     title: 'an element was dequeued twice',
     why: 'Two consumers would process the same element. A system that promises only at-least-once delivery declares that; for a file, check at-least-once-queue.',

@@ -38,7 +38,7 @@ export const watchRules = {
     why: 'A watcher that resumes from the snapshot never learns of the difference.',
   },
   'lost-history': {
-    holds: 'A change can be watched until a client asks for its compaction.',
+    holds: 'A change can be watched until a client asks for its compaction, or the system reports an automatic one.',
     title: 'changes were gone without a compaction',
     why: 'A watcher cannot resume, although its revision was to be kept.',
   },

@@ -21,7 +21,7 @@ const about: About = {
     'Completeness: every node that runs notices each crash that lasts long enough. Accuracy: it trusts a suspected node again after an exchange of messages with it. Everything else is measured: how soon crashes were noticed, and how many suspicions were mistakes, and for how long.',
   broken: 'A dead node that somebody still counts on, or a live node that is shut out for ever.',
   cannotSee:
-    'Whether a mistake was avoidable: a paused node looks like a dead one. The traces must have comparable times, as on one machine. Crashes are judged only if the node is down for half as long again as its watchers need.',
+    'Whether a mistake was avoidable: a paused node looks like a dead one. The traces must have comparable times, as on one machine. An unnoticed crash counts only if the node is down for half as long again as its watchers need.',
   from: 'Chandra and Toueg, "Unreliable failure detectors for reliable distributed systems" (1996); Chen, Toueg and Aguilera, "On the quality of service of failure detectors" (2002), for the figures.',
 };
 

@@ -18,7 +18,7 @@ const about: About = {
     'Event a happened before event b if the same process did a first, or if b received a message that was sent at a or later. Then a has the lower Lamport time, and b counts a in its vector clock. The other way round, a vector clock counts nothing else.',
   broken: 'Two events that the clocks put in the wrong order, or in none. Whoever resolves conflicts by such clocks loses data.',
   cannotSee:
-    'What a restarted node learns from its disk: it counts as a new process, which knows nothing. Systems other than `logical-clocks` need the setting `clocks: true`.',
+    'What a restarted node learns from its disk: it counts as a new process, which knows nothing. The setting `clocks: true` gives these clocks to a `protocol`.',
   from: 'Lamport, "Time, clocks, and the ordering of events in a distributed system" (1978); Fidge (1988) and Mattern (1989) for vector clocks.',
 };
 

@@ -18,7 +18,7 @@ const about: About = {
   broken:
     'Two nodes in the critical section, a later request that entered first, or an entry without a permission, which may do no harm for a long time.',
   cannotSee:
-    'A request that never enters, which `liveness` finds when all faults have ended. The clients: a node may tell two of them that they hold the lock, which `linearizability` finds. The traces must have comparable times, as on one machine.',
+    'A request that never enters, which is left to `converged` of the system. The clients: a node may tell two of them that they hold the lock, which `linearizability` finds. The traces must have comparable times, as on one machine.',
   from: 'Ricart and Agrawala, "An optimal algorithm for mutual exclusion in computer networks" (1981).',
 };
 

@@ -60,7 +60,7 @@ export const raftRules: Readonly<Record<RuleName, CheckerRule>> = {
   },
   'commit-legality': {
     holds:
-      'A leader commits by counting only entries of its own term, once a majority holds them; a follower commits only what a leader has (Figure 8 of the paper).',
+      'A leader commits by counting only entries of its own term, once a majority holds them; a follower commits only what a leader has committed (Figure 8 of the paper).',
     title: 'an entry was committed that must not be',
     why: 'An entry may be committed only when a majority has it on disk. If it is committed too early, the client gets its answer although the write can still be lost.',
     rank: 11,
@@ -100,7 +100,7 @@ export const raftRules: Readonly<Record<RuleName, CheckerRule>> = {
     explains: 'lost-write',
   },
   'apply-after-commit': {
-    holds: 'Entries are applied in order, each once, and only when committed; a write is answered only when it was applied.',
+    holds: 'An entry is applied, and its write answered, only when it is committed.',
     title: 'an entry was applied before it was committed',
     why: 'An entry that is not committed can still be removed. A client that saw its effect has then seen a write that never happened.',
     rank: 10,
@@ -128,7 +128,7 @@ export const raftRules: Readonly<Record<RuleName, CheckerRule>> = {
     explains: 'stale-read',
   },
   membership: {
-    holds: 'Voters change one step at a time, and during a change the former and the new voters both decide.',
+    holds: 'There is one change of the voters at a time. If several voters change, the former and the new ones both decide meanwhile.',
     title: 'the members changed in an unsafe way',
     why: 'While the voters change, some nodes still count among the former ones. Without a time in which both groups decide, each can elect a leader.',
     rank: 16,

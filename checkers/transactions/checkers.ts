@@ -26,7 +26,8 @@ export const listAppend: Checker = {
     property:
       'No anomaly occurs that the promised level forbids. Reads show the order of appends, and so the dependencies of transactions.',
     broken: 'A cycle of dependencies, such as write skew (G2-item), or a read that is wrong by itself, such as an aborted read (G1a).',
-    cannotSee: 'Anomalies of predicates, such as phantoms, and those that need equal values or deletions.',
+    cannotSee:
+      'Anomalies of predicates, such as phantoms, and those that need equal values or deletions. A rule applies only if the promised [level](transactions.md#levels) forbids its anomaly.',
     from,
   },
   ...checkerOf('list-append', rules),
@@ -54,7 +55,7 @@ export const bank: Checker = {
     property: 'Accounts start at 0 and may be overdrawn. Transfers only move money, so the balances of every read add up to 0.',
     broken: 'A read with another total: it saw a transfer in part, or an update was lost.',
     cannotSee:
-      'Stale reads, write skew, and transfers that are lost as a whole. Below `consistent-view` and `repeatable-read`, a wrong total is inconclusive, and so is a run in which no transfer succeeded, or no read followed one.',
+      'Stale reads, write skew, and transfers that are lost as a whole. Below `consistent-view` and `repeatable-read`, a wrong total is inconclusive. A pass needs a read after a transfer.',
     from: "Jepsen's bank workload.",
   },
   rules: Object.fromEntries(bankRulesOfRuns.map((rule) => [rule, { holds: bankRules[rule].holds, title: bankRules[rule].title }])),

@@ -37,7 +37,7 @@ export const plantedBugs: readonly PlantedBug<Rules>[] = [
   },
   {
     name: 'old-gossip-counted',
-    description: 'Every mention of a node counts as a sign of life, also an old one that others pass on.',
+    description: 'An old heartbeat of a node that others pass on counts as a new sign of life.',
     breaks: crashesNoticed,
     needs: 'A crash, and two others that talk about the dead node',
     source: 'scylladb/scylladb#8488 (delayed gossip keeps a dead node alive for 300 s)',

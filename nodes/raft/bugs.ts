@@ -133,7 +133,7 @@ export const plantedBugs: readonly PlantedBug<Rules>[] = [
   },
   {
     name: 'refusals-counted',
-    description: 'A candidate counts every answer as a vote, even a refusal.',
+    description: 'A candidate counts a refusal as a vote.',
     breaks: oneLeader,
     needs: 'two candidates in one term',
     source: 'xnnyygn/xraft#27, microsoft/coyote-samples#8',
@@ -253,7 +253,7 @@ export const plantedBugs: readonly PlantedBug<Rules>[] = [
   },
   {
     name: 'newer-term-in-reply-ignored',
-    description: 'A leader ignores replies with a newer term, so a node that is ahead of it never follows again.',
+    description: 'A leader ignores replies with a newer term, so a node that is ahead of it does not follow it.',
     breaks: available,
     needs: 'a candidate that is not elected, and a leader that returns',
     source: 'uwplse/verdi-raft#29, matrixarkai/TemporalStore#116, teaching code in C',
@@ -315,7 +315,8 @@ export const plantedBugs: readonly PlantedBug<Rules>[] = [
   // Replication
   {
     name: 'truncate-on-every-append',
-    description: 'A follower truncates its log at each append, even without a conflict, so a delayed append deletes newer entries.',
+    description:
+      'A follower truncates its log at each append with entries, even without a conflict, so a delayed append deletes newer entries.',
     breaks: committedStays,
     needs: 'messages that overtake each other',
     source: 'ktoso/akka-raft#66, willemt/raft#37, zhebrak/raftos#26, teaching code in C',
@@ -436,7 +437,7 @@ export const plantedBugs: readonly PlantedBug<Rules>[] = [
   },
   {
     name: 'answer-before-commit',
-    description: 'A leader answers a write before it is committed.',
+    description: 'A leader answers a put before it is committed.',
     breaks: durable,
     needs: 'a leader that is partitioned',
     source: 'redpanda-data/redpanda#5090, teaching code in C',

@@ -38,7 +38,7 @@ export const raftFaults: Readonly<Record<string, ServiceFault>> = {
       property: 'Nodes of two versions work together, so a cluster can be upgraded node by node, and back.',
       broken: 'Lost writes, two leaders of one term, or a cluster without a leader.',
       proof: 'The node restarts with the older version.',
-      cannotSee: 'Both versions write the same files and messages.',
+      cannotSee: 'Both versions use the same formats for files and messages.',
       from: 'Raft as in the paper of 2014, before section 9.6 of the Raft thesis; bugs in upgrades of CockroachDB, TiKV and etcd.',
     },
     begin: { restartWith: { protocolVersion: 1, appendWindow: 1 } },
@@ -69,7 +69,7 @@ function withoutVoter(description: string, becomes: 'removed' | 'learner' | 'lea
       broken: 'Lost writes, or two leaders of one term.',
       proof: 'The leader answers when the change is committed.',
       cannotSee: isMinority
-        ? 'At least three nodes vote before and after the change. Groups of voters without a common member are not tested.'
+        ? 'Groups of voters without a common member are not tested.'
         : 'One node at a time stops voting. `minority-demotion` changes several at once.',
       from: 'Chapter 4 of the Raft thesis, and the bug in it that Ongaro reported in 2015.',
     },

@@ -57,7 +57,7 @@ export const plantedBugs: readonly PlantedBug<Rules>[] = [
   },
   {
     name: 'coordinator-forgets',
-    description: 'A restarted coordinator does not read its log, and answers that every earlier transaction was aborted.',
+    description: 'A restarted coordinator ignores the commits in its log, and answers that those transactions were aborted.',
     breaks: allAlike,
     needs: 'a coordinator that restarts while a participant still waits for its decision',
     source: 'scalar-labs/scalardb#3650',

@@ -38,7 +38,7 @@ function modulePage(): string {
   return page(
     'Fields of a module',
     'What `defineSystem({ ... })` takes. [Test your own system](../guides/your-system.md) is the guide. Instead of `launch`, a module may give a [`protocol`](extending.md#protocols-over-env): a class over `Env` that runs as processes and in simulation.',
-    'Such a module is one service. In an [application](applications.md#in-a-module), a field applies to the `service` that has it, or to the whole `run`. With `both`, the run and each service have their own value.',
+    'Such a module is one service, and the tables give its defaults and required fields. In an [application](applications.md#in-a-module), a field applies to the `service` that has it, or to the whole `run`. With `both`, the run and each service have their own value.',
     ...groups,
   );
 }
@@ -48,7 +48,7 @@ function bugsPage(): string {
   return page(
     'Planted bugs',
     'A planted bug makes a correct node break a rule. Most follow a mistake that was reported in a real system. `faultline sim --system SYSTEM --bug NAME` plants one in every node, and searches for it with generated plans; `--bug NAME@n2` plants it in one node.',
-    '`npx faultline bugs stale-read` prints what that bug breaks, what it needs to show, and a command to try. Some bugs have a plan of their own: `faultline run --bug NAME` runs it, and `--plan NAME` runs it without the bug. `npx faultline bugs run` measures [how fast each bug is found](simulation.md#how-fast-bugs-are-found).',
+    '`npx faultline bugs stale-read` prints what that bug breaks, what it needs to show, and a command to try. Some bugs have a plan of their own: `faultline run --system SYSTEM --bug NAME` runs it, and `--plan NAME` runs it without the bug. `npx faultline bugs run` measures [how fast each bug is found](simulation.md#how-fast-bugs-are-found).',
     ...[...builtInSystems.values()].filter(({ catalog }) => catalog.variants.length > 0).map(describeBugs),
   );
 }
@@ -56,7 +56,7 @@ function bugsPage(): string {
 function describeBugs({ name, catalog: { variants } }: ResolvedSystem): string {
   const bugs = variants.flatMap((bug) => [
     `### ${bug.name}`,
-    `${bug.description} Seen by ${bug.foundBy.map(code).join(', ')}.`,
+    `${bug.description} Seen by ${bug.foundBy.map(code).join(' or ')}.`,
     `**From.** ${bug.source.replace(upstreamReport, '[$1](https://github.com/$1/issues/$2)')}.`,
   ]);
   return [`## In ${code(name)}`, ...bugs].join('\n\n');
@@ -66,7 +66,7 @@ function describeBugs({ name, catalog: { variants } }: ResolvedSystem): string {
 function checkersPage(): string {
   return page(
     'Checkers',
-    'A checker examines a recorded run and returns `valid`, `invalid` or `unknown`. A check that [a limit of time or memory](../limits.md#verdicts) leaves undecided is `unknown`, and so is a rule that was never evaluated. `npx faultline check results/latest` checks a run again, and `npx faultline list NAME` says more about a checker or a rule.',
+    'A checker examines a recorded run and returns `valid`, `invalid` or `unknown`. A check that [a limit of time or memory](../limits.md#verdicts) leaves undecided is `unknown`. `valid` says nothing about a rule that was never evaluated. `npx faultline check results/latest` checks a run again, and `npx faultline list NAME` says more about a checker.',
     'A run uses the checkers of its workload and its system, or those in the suite (`checkers: [...]`) or in `--checkers`.',
     '## By name',
     ...[...checkers.values()].map(describeChecker),
@@ -127,7 +127,7 @@ function faultsPage(): string {
 
 const stepsText = `## Steps
 
-A step of a schedule has a \`kind\`, begins \`at\` a time or \`on\` an event, and lasts \`for\` a time, \`until\` \`{ at }\` or \`{ event }\`, or to the end of the phase. Its fields are in [suite.md](suite.md#a-step-of-a-schedule). The report shows its state: \`in-force\` (an effect was seen), \`idle\` (no message met its rules, or a node refused it), \`merged\` (another fault had already stopped its target) or \`missing\` (it could not be applied). [Goals](goals.md) says which states a pass needs.`;
+A step of a schedule has a \`kind\`, begins \`at\` a time or \`on\` an event, and lasts \`for\` a time, \`until\` \`{ at }\` or \`{ event }\`, or to the end of the phase. The fields that several kinds share are in [suite.md](suite.md#a-step-of-a-schedule). The verdict has its state: \`in-force\` (an effect was seen), \`idle\` (it had no effect), \`merged\` (another fault had already stopped its target) or \`missing\` (it could not be applied or proven). [Goals](goals.md) says which states a pass needs.`;
 
 /** The faults of a system share one section. Every other fault is in the section of its family. */
 function sectionOf(kind: string): string {
@@ -150,9 +150,11 @@ function describeFaults(section: string): string {
   const kindRows = kinds
     .filter(([kind]) => ownerOf(kind) === undefined)
     .map(([kind, { does }]) => [code(kind), does, stepFields(kind).map(code).join(' '), worldOf(kind)]);
+  const fieldRows = kinds.flatMap(([kind]) => rowsOnlyOf(kind));
   return [
     `## ${section}`,
     ...(kindRows.length === 0 ? [] : [table(['kind', 'what it does', 'fields', 'where'], kindRows)]),
+    ...(fieldRows.length === 0 ? [] : [table(['field', 'value', 'meaning'], fieldRows)]),
     ...(nameRows.length === 0 ? [] : [table(['name', 'what it does', 'weight', 'fewest nodes'], nameRows)]),
     ...[...texts].flatMap(([text, sharing]) => (texts.size === 1 ? [text] : [`### ${sharing.join(', ')}`, text])),
   ].join('\n\n');
@@ -179,16 +181,16 @@ function worldOf(kind: string): string {
 function suitePage(): string {
   return page(
     'Suites',
-    'A suite is a YAML file that defines what to run: `npx faultline run faultline.yaml`. `npx faultline init --only suite` creates one. A suite with one entry has its keys at the top level, beside `name`; a suite with several entries has `entries`, and `defaults` for common keys. [The README of the suites](../../workloads/suites/README.md) shows both. Durations are `30s`, `500ms`, `2m`, `1h`; a bare number is seconds.',
+    'A suite is a YAML file that defines what to run: `npx faultline run faultline.yaml`. `npx faultline init --only suite` creates one. A suite with one entry has its keys at the top level, beside `name`; a suite with several entries has `entries`, and `defaults` for common keys. [The README of the suites](../../workloads/suites/README.md) has an example. Durations are `30s`, `500ms`, `2m`, `1h`; a bare number is seconds, but the times of `gate` need a unit. [Deadlines](deadlines.md) says when a time limit is extended.',
     table(['key', 'value', 'meaning'], keyRows(suiteSchema())),
     '## Defaults',
-    `A suite for ${code(defaultSystemName)} has these values unless it sets them. Other systems may have their own, and generated faults may add a majority phase and clients.`,
+    `With \`faultline run\`, a suite for ${code(defaultSystemName)} has these values unless it sets them. Other systems may have their own, and generated faults may add a majority phase and clients.`,
     table(['key', 'value'], defaultRows()),
     '## A step of a schedule',
     'Start and end, for every kind; `until` also takes the fields of `on`:',
     table(['field', 'value', 'meaning'], timingRows()),
-    'Target and strength; [Faults](faults.md) lists the fields of each kind:',
-    table(['field', 'value', 'meaning'], ownFields().flatMap(ownRows)),
+    'Target and strength, for several kinds; [Faults](faults.md) says for which, and has the fields of single kinds:',
+    table(['field', 'value', 'meaning'], targetRows()),
   );
 }
 
@@ -210,11 +212,15 @@ function timingRows(): string[][] {
   return rows.filter(([key = '']) => !repeated.includes(key));
 }
 
+function targetRows(): string[][] {
+  const ofSeveral = ownFields().filter(({ kinds }) => Object.keys(kinds).length > 1);
+  return ofSeveral.flatMap(({ name, schema }) => withInner(name, schema));
+}
+
 /** A field of a single kind is shown with it, since another kind may use the same name. */
-function ownRows({ name, schema, kinds }: StepField): string[][] {
-  const names = Object.keys(kinds).map(code);
-  const owner = names.length === 1 ? ` of ${names[0]}` : '';
-  return withInner(name, schema).map(([key, ...cells]) => [`${key}${owner}`, ...cells]);
+function rowsOnlyOf(kind: string): string[][] {
+  const own = ownFields().filter(({ kinds }) => Object.keys(kinds).every((each) => each === kind));
+  return own.map(({ name, schema }) => row(name, schema)).map(([key, ...cells]) => [`${key} of ${code(kind)}`, ...cells]);
 }
 
 /** The row of a key, followed by the rows of all keys nested in it or in the items of its list. */
@@ -263,7 +269,7 @@ function workloadsPage(): string {
   return page(
     'Workloads',
     'A workload defines the operations of the clients and the checkers of a run. Select one in a suite (`workload: kv`, or `workload: { name: kv, keys: 5, operationsPerRotation: 60, mix: { get: 50, put: 50 } }`) or with `--workload`. Most workloads use `keys` keys at a time, and change to new ones after `operationsPerRotation` operations, so that the history of a key stays short. `npx faultline list kv` says more about `kv`.',
-    'The table has the defaults. Operations without a share depend on the state of the client. A run also has the checkers of its system, `statistics` and `performance`.',
+    'The table has the defaults, with `keys` for the workloads that change their keys in this way. Operations without a share depend on the state of the client. The workloads from `transfers` on belong to single systems. By default, a run also has the checkers of its system, `statistics` and `performance`.',
     table(['workload', 'operations', 'checkers', 'model', '`keys`', '`operationsPerRotation`', '`settle`'], workloads.map(workloadRow)),
     ...workloads.flatMap(({ name, about }) => [`## ${name}`, aboutText(about, ['Property', ...limitsAndSources])]),
   );
@@ -281,9 +287,14 @@ function workloadRow(workload: Workload): string[] {
     operations.join(', '),
     own.map(code).join(', '),
     model === undefined ? '' : code(modelName(model)),
-    ...(workload.key === undefined ? [String(keyCount), String(operationsPerRotation)] : ['', '']),
+    ...(rotatesKeys(workload) ? [String(keyCount), String(operationsPerRotation)] : ['', '']),
     settleMs === 0 ? '' : `${settleMs / 1000}s`,
   ];
+}
+
+/** Other workloads choose their keys themselves, or have none. */
+function rotatesKeys({ key, operations }: Workload): boolean {
+  return key === undefined && Object.values(operations).some(({ keyless, keys }) => keyless !== true || keys !== undefined);
 }
 
 /** The part of JSON Schema that the suite's schema uses. */
@@ -304,9 +315,13 @@ interface Schema {
   readonly definitions?: Readonly<Record<string, Schema>>;
 }
 
+/** Each reference looks the schema up, and collecting the names for it is slow. */
+let cachedSchema: Schema | undefined;
+
 /** With the faults of all built-in systems. */
 function suiteSchema(): Schema {
-  return suiteJsonSchema(knownNames().systemFaults) as Schema;
+  cachedSchema ??= suiteJsonSchema(knownNames().systemFaults) as Schema;
+  return cachedSchema;
 }
 
 /** Follows references. The schema's own description has priority over that of the referenced schema. */

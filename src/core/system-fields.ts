@@ -58,11 +58,11 @@ export interface System
 
 /** Name and settings */
 export interface SystemIdentity {
-  /** Required. Up to 40 letters, digits, dots and dashes, beginning with a letter. */
+  /** Required. Up to 40 letters, digits, dots, dashes and underscores, beginning with a letter. */
   readonly name: string;
   /** One sentence for `faultline list`. */
   readonly description: string;
-  /** Its settings with their defaults, which a suite can change. Each function that gets settings gets all of them. */
+  /** Its settings with their defaults, which a suite can change. */
   readonly config: JsonObject;
 }
 
@@ -84,11 +84,11 @@ export interface ServiceNodes {
   readonly ports?: DeclaredPorts;
   /** The [image](../guides/images.md) in which the commands of `launch` and `setUp` run, unless they name their own. The run then uses the world `namespaces`. */
   readonly image?: string;
-  /** Further host names of its nodes, which then need `ports`. Every node knows them. */
+  /** Further host names of its nodes in the world `namespaces`. Every node knows them. */
   readonly aliases?: readonly string[];
-  /** The host name that its nodes have for themselves. Default: the name of the node. */
+  /** The host name that its nodes have for themselves in the world `namespaces`. Default: the name of the node. */
   readonly hostname?: string;
-  /** The IPv4 address of its only node, which then needs `ports`. Default: one that Faultline chooses. */
+  /** The IPv4 address of its only node in the world `namespaces`. Default: one that Faultline chooses. */
   readonly address?: string;
   /**
    * Starts a program again that has ended by itself: `always`, or `on-failure` unless its exit code is 0. The verdict then mentions the end.
@@ -96,25 +96,25 @@ export interface ServiceNodes {
    */
   readonly restart?: 'no' | 'always' | 'on-failure';
   /**
-   * Names of further programs of each node, like a monitor beside a server. They start and end with the node; if one of them ends by itself,
-   * the node has failed. `launch` gives their commands.
+   * Names of further programs of each node, like a monitor beside a server. They start and end with the node; if one of them ends by itself
+   * without `restart`, the node has failed. `launch` gives their commands.
    */
   readonly sidecars?: readonly string[];
-  /** The most nodes that it can have: 1 for a single server. Default: any number. */
+  /** The most nodes that it can have: 1 for a single server. */
   readonly maxNodes?: number;
-  /** If Faultline runs as root, the nodes run as this user, who owns their data folders. Otherwise they run as Faultline's user. */
+  /** If Faultline runs as root, the nodes run as this user, who owns their data folders. Ignored otherwise. In an application, a service with an `image` names a user of that image. */
   readonly user?: string;
-  /** How long a node may take to start: a duration like `'90s'`, or milliseconds. A suite's value replaces it. Default: 20 s. */
+  /** How long a node may take to start: a duration like `'90s'`. A number is milliseconds, but seconds in an application. A suite's value replaces it. Default: 20 s. */
   readonly readyTimeout?: string | Ms;
   /** The signal that lets a node end in an orderly way: SIGTERM (default), SIGINT, SIGQUIT, SIGHUP, SIGUSR1, SIGUSR2, SIGWINCH or SIGKILL. An image has its own default. Children in other sessions get it only after their parent has ended. */
   readonly stopSignal?: StopSignal;
   /** Names of variables in the `env` of its commands whose values are no secrets, so that logs keep them readable. */
   readonly publicEnv?: readonly string[];
-  /** The command that prints the version of the program. The first line of its output is `systemVersion` in the verdict. */
+  /** The command that prints the version of the program. On real processes without an `image`, the first line of its output goes into `systemVersion` of the verdict. */
   version?(settings: JsonObject): ProgramCommand;
   /**
-   * The certificates and the token that clients need. They apply to the connections of `client` and to the requests in `status`, `ready` and
-   * `faults`. Default: plain HTTP. The simulated world has no TLS and no tokens.
+   * The certificates and the token that clients need. They apply to `connect` of a client and to the requests in `status`, `ready` and
+   * `faults`. Default: plain HTTP. The nodes of `simulate` have no TLS and no tokens.
    */
   access?(settings: JsonObject): Access | undefined;
   /**
@@ -129,7 +129,7 @@ export interface ServiceNodes {
   readonly notesDurable?: boolean;
   /**
    * Whether its nodes exchange Faultline's frames, as those of a `protocol` do. Frames can be dropped, reordered and corrupted one by one.
-   * Otherwise, or with TLS, the bytes between nodes are a stream, which can only be stalled or cut.
+   * Otherwise, or with TLS, the bytes between nodes are a stream, in which Faultline sees no messages.
    */
   readonly framed?: boolean;
   /**
@@ -146,7 +146,7 @@ export interface ServiceClient {
   /** Required. Opens the client of one client thread. `httpClient`, `asyncClient` and `keyValueClient` return such a function. */
   client(context: ClientContext): Client;
   /**
-   * `stream` if the client speaks a protocol that Faultline cannot read, so that random plans leave out `lost-answers`. `httpClient` and
+   * `stream` if the client speaks a protocol that Faultline cannot read, so that `lost-answers` is drawn only if you name it. `httpClient` and
    * `asyncClient` set it; give it only if you wrap their function.
    */
   readonly transport?: 'http' | 'stream';
@@ -161,7 +161,7 @@ export interface ServiceClient {
    * not retried, because a second effect would look like a bug of the system.
    */
   readonly appliesOnce?: boolean;
-  /** Whether each client sends only to its home node, and each operation only once, whatever the error is. */
+  /** Whether each operation is sent only once, whatever the error is, so that a client does not fail over to other nodes. */
   readonly singleAttempt?: boolean;
 }
 
@@ -170,14 +170,14 @@ export interface ServiceProbes {
   /** How to ask a node for the data that `converged` compares: a path, a request, a command or a function. Default: `GET /status`. */
   readonly status: Probe;
   /**
-   * How to ask a node whether it can serve, in the same forms. Default: a node is ready when it answers `status`, or, if its command has no
-   * `listens`, when it prints its ready line. Its peers can dial it before that.
+   * How to ask a node whether it can serve, in the same forms. Its ports must also accept connections. Default: `status`.
+   * Without `listens` in its command, Faultline first waits for its ready line. With `listens`, its peers can dial it before it is ready.
    */
   readonly ready?: Probe;
   /**
    * Whether these statuses, one of each node, show that all nodes hold the same data. `sameStatus('index')` compares one field, and
-   * `sameStatus()` all; leave out values that differ by node. Without it, differing statuses are only inconclusive. Ignored if the nodes differ
-   * before the load.
+   * `sameStatus()` all; leave out values that differ by node. Without it, differing statuses are only inconclusive. The same holds if the
+   * nodes already differed before the load.
    */
   converged(bodies: ReadonlyMap<NodeId, Json>): boolean;
   /** Whether a difference between statuses proves nothing. `defineSystem` sets it if `converged` is absent. */
@@ -202,13 +202,13 @@ export interface ServicePromises {
    */
   whoServes?(view: ClusterView, settings?: JsonObject): ReturnType<WhoServes>;
   /**
-   * Whether the system promises to survive this kind of fault. Default runs leave other kinds out. If you request one, a later violation is only
-   * inconclusive. The same applies to a `pause` if the machine was so busy that the harness itself stood still. Default: every kind except
+   * Whether the system promises to survive this kind of fault. Other kinds are left out unless you name them. A violation after one is
+   * only inconclusive. The same applies to a `pause` if the machine was so busy that the harness itself stood still. Default: every kind except
    * `skipped-fsync` and `truncated-file`, which are never tolerated, but damaged disks only if `whoServes` is given.
    */
   tolerates?(kind: string, settings: JsonObject): boolean;
   /**
-   * How quickly the system reacts: `{ roundMs, failoverMs: [shortest, longest] }`. The lengths of generated faults, phases and timeouts follow
+   * How quickly the system reacts: `{ roundMs, failoverMs: [shortest, longest] }`. Many scenarios and the majority phase take their times
    * from it. Default: a round of heartbeats takes 100 ms, a failover 500 to 1000 ms.
    */
   timing?(settings: JsonObject): Timing;
@@ -227,8 +227,8 @@ export interface ServiceObservation {
   /** Reads the role and progress of a node from a trace event. Faults on a leader, the report, exports and the live view use them. */
   observe?(event: TraceEvent): Observation | undefined;
   /**
-   * The kinds of events of which the trace has every occurrence, or a checker's shorthands for them, like `storage`. A checker concludes
-   * nothing from the absence of other events.
+   * The kinds of events of which the trace has every occurrence, or a checker's shorthands for them, like `storage`. [`raft-safety`](raft-safety.md)
+   * needs them for the rules that rest on the absence of an event.
    */
   readonly traceContains?: readonly string[];
   /**
@@ -236,21 +236,21 @@ export interface ServiceObservation {
    * have stopped, but not for a damaged disk.
    */
   readLog?(node: { readonly node: NodeId; readonly dataFolder: string }): NodeLog | readonly NodeLog[] | undefined;
-  /** Reported roles that a fault may target beside `leader` and `follower` (`target: coordinator`). It affects every node in that role. */
+  /** Reported roles that a fault may target beside `leader` and `follower` (`target: coordinator`). It affects the running nodes in that role. */
   readonly roles?: readonly string[];
-  /** The protocol's name for an epoch: `term`, `view`. Trace events and messages must use it as the field name. Default: `epoch`. */
+  /** The protocol's name for an epoch: `term`, `view`. The report reads the epoch of a message from the field of this name. Default: `epoch`. */
   readonly epochName?: string;
   /** The names of the `sometimes` assertions of its nodes, so that campaigns also list those whose code never runs. */
   readonly sometimes?: readonly string[];
   /**
    * A line of a node's log that matches one of these is a violation, even if the node goes on: `[/PANIC:/]`. A line that comes while the
-   * nodes are stopped at the end is only mentioned. So is one after a fault of the node's disk, unless a call failed and the line reports a
-   * memory error.
+   * nodes are stopped at the end is only mentioned. So is one after the node's disk was damaged. After `failed-fsync` or `full-disk`,
+   * only a line that reports a memory error counts.
    */
   readonly logPatterns?: readonly RegExp[];
   /** Describes the message in one frame to rules and triggers; a `protocol` provides it. */
   describeFrame(payload: Uint8Array): SentFrame | undefined;
-  /** The types of its messages, as `describeFrame` names them. Random faults then also affect single types, so that votes or answers come late. */
+  /** The types of its messages, as `describeFrame` names them. The faults of `faultline sim` can then affect single types, so that votes or answers come late. */
   readonly messageTypes?: readonly string[];
   /**
    * Lists the records in a node's file, each as the `persist` events of the trace describe it, without a torn one at the end. After the run
@@ -263,19 +263,19 @@ export interface ServiceObservation {
 export interface SystemCatalog {
   /** Workloads that only make sense for this system. */
   readonly workloads?: readonly Workload[];
-  /** The workload that is used if none is chosen. Default: the first of `workloads`. */
+  /** The workload of a run without a suite or `--workload`. Default: the first of `workloads`. */
   readonly defaultWorkload?: string;
   /** Names of Faultline's workloads that `client` can also serve. If no workload is chosen, some simulated runs use one of them. */
   readonly otherWorkloads?: readonly string[];
   /** The names of the only workloads that `client` can serve; others are refused. */
   readonly onlyWorkloads?: readonly string[];
-  /** The operations that `client` supports: `['read', 'write']`. Others are left out of every workload. Never send a `cas` as a plain write. */
+  /** The operations that `client` supports: `['read', 'write']`. Others are left out of a workload's `mix`. Never send a `cas` as a plain write. */
   readonly operations?: readonly string[];
   /** Checkers in addition to the workload's: names of Faultline's checkers, or your own checkers. */
   readonly checkers: readonly (string | Checker)[];
   /** A sentence to be shown with a finding, such as that the system's documentation allows less or more. */
   noteOn?(finding: Finding): string | undefined;
-  /** Kinds of faults that only this system can suffer, by name. `begin` and `end` have the forms of `status`. */
+  /** Kinds of faults that only this system can suffer, by name. `begin` and `end` can have the forms of `status`. */
   readonly faults?: Readonly<Record<string, ServiceFault>>;
   /**
    * The names of the random faults of a run without a suite or `--nemesis`. Those that are impossible on the machine are left out. Default:
@@ -295,7 +295,7 @@ export interface SystemCatalog {
   /** Planted bugs for `--bug NAME`; `launch` gets the name. One that is found shows that the test can fail. */
   readonly variants: readonly Variant[];
   /**
-   * Draws settings for a generated plan. `draw(name, values)` picks one of the values, always the same for a seed and a name. `kept` are
+   * Draws settings for a search like `faultline sim`. `draw(name, values)` picks one of the values, always the same for a seed and a name. `kept` are
    * settings that the user has fixed; the drawn ones must fit them. Settings that are not drawn keep their defaults.
    */
   drawSettings?(draw: DrawSetting, kept: JsonObject): JsonObject;

@@ -105,7 +105,7 @@ export function stepSchema(systemFaults: readonly string[]): z.ZodType<FileStep>
     id: z.exactOptional(name.describe('The name by which other steps refer to it (@id); default f1, f2, ...')),
     at: z.exactOptional(duration('The time at which it begins, from the start of the load phase (or of step `after`)')),
     on: z.exactOptional(event.describe('The event with which it begins')),
-    after: z.exactOptional(name.describe('Times and events count from the start of this step')),
+    after: z.exactOptional(name.describe('The id of a step from whose start `at` and `on` count')),
     for: z.exactOptional(duration('Its duration; without `for` and `until` it lasts until the end of the phase')),
     until: z.exactOptional(until.describe('The time or the event with which it ends')),
     resolveWithin: z.exactOptional(duration('How long to wait until the target is known (for example the leader), default 5s')),
@@ -166,8 +166,8 @@ const until = z
   .strictObject({
     ...about,
     event: z.exactOptional(about.event),
-    at: z.exactOptional(duration('The time at which it ends, from the start of the load phase (or of step `after`)')),
-    after: z.exactOptional(name.describe('Times and events count from the start of step `after`')),
+    at: z.exactOptional(duration('The time at which it ends, from the start of the load phase (or of step `until.after`)')),
+    after: z.exactOptional(name.describe('The id of a step from whose start `until` counts')),
   })
   .meta({ id: 'until' });
 
@@ -194,7 +194,7 @@ const gate = z
     p99DuringFaults: z.exactOptional(
       durationWithUnit('The same for operations during faults; some of these wait until the fault ends or until they time out'),
     ),
-    recovery: z.exactOptional(durationWithUnit('Maximum time from the end of the faults to the first successful write')),
+    recovery: z.exactOptional(durationWithUnit('Maximum time from the end of a period with faults to the next successful write')),
     minOk: z.exactOptional(z.int().min(1).describe('Minimum number of operations of the load that end ok')),
     figures: z.exactOptional(
       z
@@ -210,7 +210,7 @@ const gate = z
       z
         .strictObject({
           rules: z.exactOptional(z.int().min(1).describe('Minimum number of rules of its checkers that are evaluated')),
-          faultsInForce: z.exactOptional(share('Minimum share of the planned faults that are active')),
+          faultsInForce: z.exactOptional(share('Minimum share of the planned faults that are active, not counting merged ones')),
           sometimes: z.exactOptional(
             z
               .union([z.literal('all'), z.array(z.string().min(1)).min(1)], { error: 'expected `all`, or a list of names' })
@@ -226,19 +226,21 @@ const gate = z
             z.string().min(1),
             z.strictObject({
               file: z.string().min(1),
-              latency: ratio('Maximum ratio of the latency to the stored median, for the fastest quarter of the operations; default 1.5'),
+              latency: ratio('Tolerated ratio to the stored latency, for the fastest quarter of the operations; default 1.5'),
               p99: ratio('The same for the slowest 1 %; default 2'),
-              recovery: ratio('Maximum ratio to the stored median; default 2'),
-              ok: ratio('Minimum ratio to the stored median; default 0.6'),
-              availabilityDuringFaults: ratio('Minimum ratio to the stored median; default 0.9'),
+              recovery: ratio('Tolerated ratio to the stored time of recovery; default 2'),
+              ok: ratio('Tolerated ratio to the stored number of successful operations; default 0.6'),
+              availabilityDuringFaults: ratio('Tolerated ratio to the stored availability; default 0.9'),
             }),
           ],
           { error: 'expected a file, or { file, latency, p99, recovery, ok, availabilityDuringFaults }' },
         )
-        .describe('A file next to the suite that `run --update-baseline` writes; later runs must not be worse than its values'),
+        .describe(
+          'A file, relative to the suite, that `run --update-baseline` writes; later runs are compared with it, allowing for noise',
+        ),
     ),
   })
-  .describe('Limits in addition to "no violation", for each run; times in which the harness itself was late do not count');
+  .describe('Limits in addition to "no violation"');
 
 function share(about: string): z.ZodType<Share> {
   return z

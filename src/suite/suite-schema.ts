@@ -71,7 +71,7 @@ const knobs = {
     })
     .describe('The number of nodes (n1, n2, ...), or their names'),
   config: jsonObject.describe("The system's settings, for all nodes"),
-  args: z.array(z.string()).describe("Added to every node's command line"),
+  args: z.array(z.string()).describe('Further arguments for the nodes, which `launch` gets as `args`'),
   bug: z
     .union([bug, z.array(bug)], { error: 'expected NAME, NAME@NODE, or a list of those' })
     .describe('A planted bug: NAME in every node, NAME@n2 in one, or a list'),
@@ -99,32 +99,30 @@ const knobs = {
     .describe('Operations per second of all clients together; 0: each client sends the next one as soon as it has an answer'),
   attemptTimeout: duration('Time limit for one attempt of an operation'),
   operationTimeout: duration('Time limit for an operation with all its attempts'),
-  timeLimit: duration('Duration of the load and the faults (the load phase)'),
-  readyTimeout: duration('Time limit until all nodes are ready'),
+  timeLimit: duration('Planned duration of the load and the faults (the load phase); open goals can extend it'),
+  readyTimeout: duration('Time limit for the start of a node'),
   core: duration('Time limit of the majority phase, in which only a majority is healed; 0: none'),
   convergence: duration('Time limit after the heal until all nodes have the same data'),
   settle: duration('Time without load or faults before the final reads; default: that of the workload, or none'),
   finalReads: duration('How long the reads of every key on every node may make no progress; failed reads are tried again until then'),
-  stopTimeout: duration('Time limit until all nodes have stopped'),
+  stopTimeout: duration('How long a node may take to stop gracefully before it is killed'),
   nemesis: nemesisSchema([]),
   checkers: z.array(name).min(1).describe('Checkers, instead of those of the workload and the system'),
   limits: z
     .strictObject({
       minOk: z.exactOptional(
-        z.int().min(1).describe('The load outlasts the time limit, by a minute at most, until this many operations have succeeded'),
+        z.int().min(1).describe('The load goes on for up to another minute, until this many operations have succeeded'),
       ),
-      minOkDuringFaults: z.exactOptional(
-        z.int().min(0).describe('With fewer successful operations during faults, the run is inconclusive'),
-      ),
-      maxIdleFaults: z.exactOptional(
-        z.number().min(0).max(1).describe('If a larger share of the faults has no effect, the run is inconclusive; default 0.5'),
-      ),
+      minOkDuringFaults: z.exactOptional(z.int().min(0).describe('The goal for the number of operations that succeed during faults')),
+      maxIdleFaults: z.exactOptional(z.number().min(0).max(1).describe('The share of the faults that may have no effect; default 0.5')),
       maxUnreachedNodes: z.exactOptional(
-        z.int().min(0).describe('If more running nodes get no request during most faults, the run is inconclusive; default 0'),
+        z.int().min(0).describe('How many running nodes may get no request during most faults; default 0'),
       ),
-      checkerBudget: z.exactOptional(duration('Time limit for each search of linearizability or transactions')),
+      checkerBudget: z.exactOptional(
+        duration('Time for checking linearizability or transactions; the simulation turns it into a number of steps'),
+      ),
       checkerMemoryMiB: z.exactOptional(
-        z.int().min(1).describe('Memory limit for each such search, and for some checkers of traces, such as raft-safety'),
+        z.int().min(1).describe('Memory limit for these checks, and for some checkers of traces, such as raft-safety'),
       ),
       harnessLag: z.exactOptional(duration('A longer delay of the harness itself is shown in the report')),
     })
@@ -152,7 +150,7 @@ function buildSuiteSchema(systemFaults: readonly string[]) {
     seeds: z.exactOptional(
       z
         .union([z.int().min(0), z.string(), z.array(z.union([z.int().min(0), z.string()])).min(1)], { error: `expected ${expectedSeeds}` })
-        .describe(`The seeds: ${expectedSeeds}; default: one random seed`),
+        .describe(`The seeds: ${expectedSeeds}; by default, \`run\` takes a random one`),
     ),
     repeat: z.exactOptional(z.int().min(1).max(maxRepeat).describe('Number of runs of each seed; default 1')),
     expect: z.exactOptional(expectSchema),
@@ -162,7 +160,7 @@ function buildSuiteSchema(systemFaults: readonly string[]) {
   const entry = z.strictObject(entryShape).meta({ id: 'entry' });
   return z.strictObject({
     ...entryShape,
-    name: planName.describe('Name of the suite, and of the folder with its runs'),
+    name: planName.describe('Name of the suite'),
     defaults: z.exactOptional(entry.describe('Default values for each key of every entry')),
     entries: z.exactOptional(z.array(entry).min(1).describe('The entries; a suite with one entry may have its keys at the top instead')),
     plans: z.exactOptional(

@@ -122,7 +122,7 @@ const txnListAppend: Workload = {
   name: 'txn-list-append',
   description: 'Transactions of Maelstrom nodes that read lists and append to them are isolated as promised.',
   about: {
-    property: 'As in `list-append`, with integers as keys and elements.',
+    property: 'The isolation that `list-append` checks, with integers as keys and elements.',
     broken: 'A cycle of dependencies, a lost update, or a read of an aborted or unfinished transaction.',
     cannotSee: 'A lost append that nobody reads, since there are no final reads.',
     from: "Maelstrom's txn-list-append workload.",
@@ -135,7 +135,7 @@ const txnRwRegister: Workload = {
   name: 'txn-rw-register',
   description: 'Transactions of Maelstrom nodes that read and overwrite registers are isolated as promised.',
   about: {
-    property: 'As in `rw-register`, with integers as keys and values.',
+    property: 'The isolation that `rw-register` checks, with integers as keys and values.',
     broken: 'A cycle of dependencies, a lost update, or a read of an aborted or unfinished transaction.',
     cannotSee: 'Anomalies that depend on the order of writes that overwrote without reading, such as dirty writes.',
     from: "Maelstrom's txn-rw-register workload.",

@@ -16,14 +16,14 @@ const connections: FaultFamily = {
 
 export const fragment: FaultDescription<LinkFault<'fragment'>> = {
   family: connections,
-  does: 'delivers each chunk of bytes in two parts, a few milliseconds apart',
+  does: 'delivers chunks of bytes in two parts, a few milliseconds apart',
   onlyWhere: 'on streams, not between nodes that exchange whole messages',
   goals: [strikesService('split messages', 'has split messages')],
   fields: links,
   yieldsToSystem: true,
   drawn: {
     fragment: {
-      ...soft('delivers each chunk of bytes between nodes in two parts', () => ({ kind: 'fragment', from: 'nodes', to: 'nodes' })),
+      ...soft('delivers chunks of bytes between nodes in two parts', () => ({ kind: 'fragment', from: 'nodes', to: 'nodes' })),
       isOnRequest: true,
     },
   },

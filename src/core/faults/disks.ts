@@ -49,14 +49,14 @@ const slownessMs: readonly (readonly [Ms, Ms])[] = [
 
 export const slowDisk: FaultDescription<SlowDisk> = {
   family: workingDisks,
-  does: 'makes every disk call slower, by up to the given latency',
+  does: 'delays syncs by up to the given latency; in simulation also other disk calls',
   goals: [{ of: 'disk', test: 'slow disks', event: 'has a slow disk' }],
-  fields: { ...onNodes, latencyMs: { holds: 'duration', about: 'Each disk call takes up to this much longer' } },
+  fields: { ...onNodes, latencyMs: { holds: 'duration', about: 'A delayed call takes up to this much longer' } },
   acts: { on: 'disks', rule: ({ latencyMs }) => ({ kind: 'slow', latencyMs }) },
   needsTracer: true,
   drawn: {
     'slow-disk': soft(
-      'makes every disk call of one node slow',
+      'makes the disk of one node slow',
       (seed, id) => {
         // One disk in three stalls: a call may take longer than an election.
         const [least, most] = drawItem(slownessMs, seed, 'slowness', id);
@@ -84,7 +84,7 @@ export const failedFsync: FaultDescription<NodeFault<'failed-fsync'>> = {
 
 export const skippedFsync: FaultDescription<NodeFault<'skipped-fsync'>> = {
   family: workingDisks,
-  does: 'confirms each fsync without doing it, so a power cut takes away what was synced meanwhile',
+  does: 'confirms each fsync without doing it, so a power cut can take away what was synced meanwhile',
   goals: [{ of: 'disk', test: 'skipped fsyncs', event: 'has a skipped fsync' }],
   fields: onNodes,
   acts: { on: 'disks', rule: () => ({ kind: 'skip' }) },
@@ -112,7 +112,7 @@ export const fullDisk: FaultDescription<NodeFault<'full-disk'>> = {
 
 export const misdirectedWrite: FaultDescription<NodeFault<'misdirected-write'>> = {
   family: workingDisks,
-  does: 'puts the next write on older bytes of the same file instead of its correct position',
+  does: 'puts one write on older bytes of the same file instead of its correct position',
   goals: [{ of: 'disk', test: 'misdirected writes', event: 'has a misdirected write' }],
   fields: onNodes,
   acts: { on: 'disks', rule: () => ({ kind: 'misdirect' }) },
@@ -128,7 +128,7 @@ export const misdirectedWrite: FaultDescription<NodeFault<'misdirected-write'>> 
 
 export const bitRot: FaultDescription<NodeFault<'bit-rot'>> = {
   family: damagedDisks,
-  does: 'kills the node and flips one bit of its durable data; the node restarts when the fault ends, if it can',
+  does: 'kills the node and flips one bit in one of its files; the node restarts when the fault ends, if it can',
   goals: [{ of: 'disk', test: 'bit rot', event: 'has a flipped bit' }],
   fields: onNodes,
   acts: { on: 'processes', how: 'kill', damage: 'rot' },

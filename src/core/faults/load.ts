@@ -12,7 +12,7 @@ export const pauseLoad: FaultDescription<NodeFault<'pause-load'>> = {
       from: "The `sleep` generator of Jepsen's clients.",
     },
   },
-  does: 'makes each client wait whose next operation is for one of these nodes',
+  does: 'holds back the next operation of each client whose home node is a target, so that another fault can meet an idle service',
   goals: [],
   fields: onNodes,
   acts: { on: 'load' },

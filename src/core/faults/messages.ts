@@ -10,8 +10,8 @@ export const messages: FaultFamily = {
     proof:
       'The links count the messages that they affected. One affected link is enough: other links may have had no messages. A `reset` lists under `broken` who had dialled whom, and on how many connections a request was open or a reply lost.',
     cannotSee:
-      "Errors in the kernel's TCP stack, and a node that its own machine disconnects. Messages are changed only if Faultline knows the framing. HTTP/1 matches responses to requests by their order. So a lost request or response silences the rest of its connection (if the whole link is cut, the connection stalls and loses nothing), and `duplicate`, `reorder` and `corrupt` are refused for requests of clients. For `loses` of a `reset`, a request is any chunk of bytes from the side that dialled, and its reply the first bytes that come back, whatever they mean. Nodes on standard streams, and simulated nodes over `Env`, have no connections: `loses` is refused, and `orderly` changes nothing.",
-    from: "Jepsen's packet faults. There the kernel causes them below TCP, so a program only notices latency, as with `packet-loss`; the other faults lose, duplicate or reorder complete messages of a protocol.",
+      "Errors in the kernel's TCP stack. Messages are changed only if Faultline knows the framing. HTTP/1 matches responses to requests by their order. So a lost request or response silences the rest of its connection (if the whole link is cut, the connection stalls and loses nothing), and `reorder` and `corrupt` do not apply to it. For `loses` of a `reset`, a request is any chunk of bytes from the side that dialled, and its reply the first bytes that come back, whatever they mean. Nodes on standard streams, and simulated nodes over `Env`, have no connections: `loses` is refused, and `orderly` changes nothing.",
+    from: "Jepsen's packet faults. There the kernel causes them below TCP, so a program only notices latency, as with `packet-loss`; here `drop`, `duplicate` and `reorder` act on complete messages of a protocol.",
   },
 };
 
@@ -61,7 +61,7 @@ export const drop: FaultDescription<LinkFault<'drop'>> = {
     ...links,
     match,
     probability,
-    packets: { holds: 'flag', optional: true, about: 'Drops that share of the TCP and UDP packets instead; only in the world namespaces' },
+    packets: { holds: 'flag', optional: true, about: 'Drops TCP and UDP packets instead of messages; only in the world namespaces' },
   },
   detail: ({ packets, probability = 1 }) => (packets === true ? ` ${Math.round(100 * probability)} % of the packets` : ''),
   drawn: {
@@ -208,7 +208,8 @@ export const reset: FaultDescription<LinkFault<'reset'> & { readonly holdMs?: Ms
     keeps: {
       holds: 'share',
       optional: true,
-      about: 'With `loses: reply`: this share of its bytes still arrives, so the reply ends in its middle',
+      about:
+        'With `loses: reply`: this share of the chunk still arrives, so the reply ends in its middle. Later chunks, and those sent unasked, then count as replies too',
     },
     skip: {
       holds: 'count or zero',
@@ -216,7 +217,7 @@ export const reset: FaultDescription<LinkFault<'reset'> & { readonly holdMs?: Ms
       about: 'With `loses`: this many requests or replies pass before each loss; default 0',
     },
     count: { holds: 'count', optional: true, about: 'With `loses`: maximum number of losses on each link; default 1' },
-    holdMs: { holds: 'duration', optional: true, about: 'First holds what `from` sends for this long, so that just its replies are lost' },
+    holdMs: { holds: 'duration', optional: true, about: 'First holds what `from` sends for this long, so that the reset loses it' },
   },
   detail({ orderly, holdMs, loses, keeps }) {
     const ending = orderly === true ? ' with FIN' : '';

@@ -70,14 +70,18 @@ const anyShape: RandomFaultOf<Partition> = hard('a randomly chosen partition', 2
 
 export const partition: FaultDescription<Partition> = {
   family: partitions,
-  does: 'drops every message on the links that its shape cuts',
+  does: 'blocks the links that its shape cuts',
   goals: [
     { of: 'service', test: 'partitions', event: 'is partitioned' },
     { of: 'failover', test: 'long partitions', event: 'is partitioned' },
     { of: 'recovery' },
   ],
   fields: {
-    shape: { holds: 'choice', among: ['halves', 'isolate', 'bridge', 'ring', 'one-way'] satisfies PartitionShape[] },
+    shape: {
+      holds: 'choice',
+      among: ['halves', 'isolate', 'bridge', 'ring', 'one-way'] satisfies PartitionShape[],
+      about: 'Which links are cut, as by the fault `partition-SHAPE`',
+    },
     target: { holds: 'target', optional: true },
     direction: {
       holds: 'choice',

@@ -9,7 +9,7 @@ const processes: FaultFamily = {
     proof:
       'For a kill, the exit and a later boot; for a power cut, the lost bytes, and on a FUSE disk their files; for a pause, the stopped state of every thread; for a restart, the exit and the next boot. On real processes, `hasData` lists the nodes that had written to their disk under load when it lost power, and `unchanged` those that run the same executables and scripts after a restart with `binary`.',
     cannotSee:
-      'Data that a process had written but not synced survives a kill in the page cache. So a kill only reveals data that was never written, and a power cut reveals data that was never synced. These faults do not show disks that confirm a sync without doing it (`skipped-fsync`), or that damage their data (`bit-rot`, `misdirected-write`).',
+      'Data that a process had written but not synced survives a kill in the page cache. So it takes a power cut to reveal a missing sync. These faults do not show disks that confirm a sync without doing it (`skipped-fsync`), or that damage their data (`bit-rot`, `misdirected-write`).',
     from: "Jepsen's kill and pause; power cuts after LazyFS, which also removes unsynced data.",
   },
 };
@@ -61,6 +61,7 @@ export const powerCut: FaultDescription<NodeFault<'power-cut'>> = {
   goals: [{ of: 'disk', test: 'power cuts', event: 'loses power' }],
   fields: onNodes,
   acts: { on: 'processes', how: 'power-cut' },
+  onlyWhere: 'Linux, with `notesDurable` or as root; or on a [FUSE disk](disks.md)',
   needsProc: true,
   drawn: {
     'power-cut': hard('cuts the power of one node, which loses unsynced data', 1, () => ({ kind: 'power-cut', target: 'one' })),

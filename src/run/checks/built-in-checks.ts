@@ -18,10 +18,10 @@ export const builtInChecks: readonly BuiltInCheck[] = [
     description: 'The run has met its goals: the faults reached their targets, and operations succeeded meanwhile.',
     about: {
       property:
-        'Every [required goal](goals.md) has evidence: each kind of fault affected each service under load, each link in use was broken in each way, and writes succeeded before, during and after the faults.',
+        'Every [required goal](goals.md) has evidence, for example that the faults became active, and that enough operations succeeded meanwhile.',
       broken: 'A run that proves nothing is never a pass: the verdict is `unknown`, with the open goals, and the run is inconclusive.',
       cannotSee:
-        'Whether a fault came at the moment that matters. What the options have ruled out is not required, and the verdict lists it as not tested. Where service was impossible in theory (too many disks lost for a majority), fewer operations are required.',
+        'Whether a fault came at the moment that matters. What the options have ruled out is not required. Where service was impossible in theory (too many disks lost for a majority), fewer operations are required.',
       from: "Passes that were none: partitions that cut nothing (Maelstrom), valid results without one successful operation, faults that were reported and never made (both openraft); etcd's robustness tests, which ask for a least rate of requests.",
     },
   },
@@ -34,11 +34,11 @@ export const builtInChecks: readonly BuiltInCheck[] = [
     description: 'After the heal, all nodes converge and answer; in the majority phase, a majority serves without the other nodes.',
     about: {
       property:
-        'After every fault has ended and every stopped node was started again, all nodes become ready, hold the same applied index and state within a bound, and answer reads. In a majority phase, a majority without the other nodes elects a leader, commits and answers, twice, and keeps a leader in between.',
+        'After every fault has ended and every stopped node was started again, the nodes become ready, satisfy `converged` within a bound, and serve clients. In a majority phase, a majority must serve without the other nodes, twice, and must not keep replacing its leader.',
       broken:
         'A node that was killed and never becomes ready again, no leader, nodes that stay apart, a node that is up and answers nothing, a majority that does not serve.',
       cannotSee:
-        "What happens after the bounds. With real processes, a missed bound is a violation only if three times the bound is missed too; otherwise the run passes, and the report says `slow`. Time in which the harness stood still does not count. In a [starved run](deadlines.md#starved-runs), a finding is inconclusive, and so is an exception in a module's `status`. A run without final reads is inconclusive if a node has stopped answering for 10 s without a fault.",
+        "What happens after the bounds. Real processes get [extra time](deadlines.md) to restart and converge; if they need it, the report says `slow`. Time in which the harness stood still does not count. A finding is inconclusive if the run was [starved](deadlines.md#starved-runs) after its load, or if it rests on an exception in a module's `status`. Without final reads, a node that stops answering clients is at most inconclusive.",
       from: "TigerBeetle's VOPR, which heals a core only and asks it to converge: a livelock under a lasting one-way partition does not show where every fault ends.",
     },
   },
@@ -51,7 +51,7 @@ export const builtInChecks: readonly BuiltInCheck[] = [
       broken:
         "A crash. The finding has the exit code or signal, the last lines of the node's log, and the last faults that changed its files.",
       cannotSee:
-        'A node that found its disk damaged and refused to go on, or that ended after a fault had made a disk call fail, is no crash: that is what it must do. Nor is an exit that `restart` or [the rules for applications](applications.md#rules-for-every-application) allow. Lines after disk faults, and during the stop at the end, are only mentioned, like panics and stack traces that no pattern matches. After a failed disk call, a matching line still counts if it reports a segmentation fault or a runtime error of Go. A process that hangs is seen by `liveness` only.',
+        'A node that found its disk damaged and refused to go on, or that ended after a fault had made a disk call fail, is no crash: that is what it must do. Nor is an exit that `restart` or [the rules for applications](applications.md#rules-for-every-application) allow. Panics and stack traces that no pattern matches are no violation, and [`logPatterns`](module.md#roles-traces-and-logs) excuses some lines that match. A process that hangs is left to `liveness`.',
       from: "Jepsen's log-file-pattern checkers, which look for panics in the logs.",
     },
   },
@@ -77,7 +77,7 @@ export const builtInChecks: readonly BuiltInCheck[] = [
       property: 'Every `always` assertion that a node writes in its trace or its log has a true condition.',
       broken: "The finding has the assertion's name, the node, the place in the trace or log, and the details that the node gave.",
       cannotSee:
-        'Assertions in code that never ran: `sometimes` assertions show what a campaign reaches. Logs are read when the run has ended. If no node wrote an `always`, the run does not have this checker.',
+        'Assertions in code that never ran: `sometimes` assertions show what a campaign reaches. The logs of real processes are read when the run has ended. A run without assertions does not have this checker.',
       from: "Antithesis's always and sometimes assertions.",
     },
   },
