@@ -112,14 +112,14 @@ export const fullDisk: FaultDescription<NodeFault<'full-disk'>> = {
 
 export const misdirectedWrite: FaultDescription<NodeFault<'misdirected-write'>> = {
   family: workingDisks,
-  does: 'puts one write on older bytes of the same file instead of its correct position',
+  does: 'puts one append on older bytes of the same file instead of its correct position',
   goals: [{ of: 'disk', test: 'misdirected writes', event: 'has a misdirected write' }],
   fields: onNodes,
   acts: { on: 'disks', rule: () => ({ kind: 'misdirect' }) },
   simulatedOnly: 'only the simulated world can send a write to the wrong place of a disk',
   damagesDisk: true,
   drawn: {
-    'misdirected-write': hard('puts one write of a node on older bytes of its disk', minDamaged, (seed, id, nodes) => ({
+    'misdirected-write': hard('puts one append of a node on older bytes of its disk', minDamaged, (seed, id, nodes) => ({
       kind: 'misdirected-write',
       target: victim(seed, id, nodes),
     })),
