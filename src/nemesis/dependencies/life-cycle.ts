@@ -38,7 +38,7 @@ export const gracefulStop: GoalScenario<GoalPlace & { readonly service: ServiceP
 export const startWithoutDependency: GoalScenario<GoalPlace & { readonly services: readonly ServicePlan[] }> = {
   name: 'start-without-dependency',
   description:
-    'The callers of a service without replicas start while it is down. It returns a second after they would usually have begun to work.',
+    'While a service without replicas is down, one node of each caller starts. It returns a second after their usual start-up time.',
 
   places(view) {
     const singles = mayUse('kill', view) ? dependenciesIn(view).filter(({ nodes }) => nodes.length === 1) : [];

@@ -36,7 +36,7 @@ export interface Outage extends GoalPlace {
 export const dependencyStall: GoalScenario<Outage> = {
   name: 'dependency-stall',
   description:
-    'A service that others call stalls: first connection by connection, each at another statement, and then completely. That lasts until the callers have given up, and as long again, within the bound of the time limit. The longer stalls also come while no client calls.',
+    'A service that others call stalls: first connection by connection, each at another statement, and then completely. That lasts about twice as long as the callers wait, and from half to all of a bound that the time limit sets. The longer stalls also come while no client calls.',
   places: (view) => outagesWith('partition', view),
   run: (outage, view) => during(outage, stall(outage, view)),
   goal: (outage, view) => goalOf(outage, { test: 'stalls', event: 'stalls', leastMs: outage.boundMs * STALL_SHARE_MIN }, view),

@@ -15,7 +15,7 @@ const LOAD_MS: Ms = 5000;
 export const silentConnections: GoalScenario<GoalPlace & { readonly link: ServiceLink }> = {
   name: 'silent-connections',
   description:
-    'With the fault `blackhole`, the open connections of each link between services go silent once in a run, and the recovery is checked after each.',
+    'With `blackhole` and no `interval`, the open connections of each link between services go silent once in a run, and the recovery is checked after each.',
 
   places(view) {
     if (view.plan.system.services === undefined || !allowedFaults(view).some((fault) => isBlackhole(fault, view))) return [];

@@ -52,7 +52,7 @@ export const randomFaultsScenario: PlannedScenario<ScheduleRequest> = {
   name: 'random-faults',
   description:
     'Injects the chosen faults in a random order, each once before any comes twice, with rests ' +
-    'between them. A cluster has this unless it has the failover scenarios or a written schedule.',
+    'between them. This is the default of a cluster without the failover scenarios.',
   *run(request: ScheduleRequest): Script {
     const chosen = request.randomFaults.map((name) => choose(name, request));
     if (chosen.length === 0) return;

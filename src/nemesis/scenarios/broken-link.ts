@@ -19,7 +19,7 @@ interface Place extends KindGoal<'link'> {
 
 export const brokenLink: GoalScenario<Place> = {
   name: 'broken-link',
-  description: 'Each link in use is broken while a request is open: with RST, with FIN, and so that only the reply is lost.',
+  description: 'Each busy link is broken while a request is open: with RST, with FIN, and so that only the reply is lost.',
   attemptsMax: (_, { required }) => (required ? ATTEMPTS_MAX : 0),
 
   places: (view) =>

@@ -18,7 +18,7 @@ interface Place extends KindGoal<'disk'> {
 
 export const diskWithData: GoalScenario<Place> = {
   name: 'disk-with-data',
-  description: 'A disk fault or power cut goes from node to node of a service, until it meets a disk that holds data.',
+  description: 'A power cut, or a disk fault without lasting damage, is repeated in a service to meet a disk with data.',
   attemptsMax: ({ isPursued, service }) => (isPursued && service !== undefined ? 1 : 0),
 
   places: (view) =>

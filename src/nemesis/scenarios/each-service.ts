@@ -12,7 +12,7 @@ interface Place extends KindGoal<'service'> {
 
 export const eachService: GoalScenario<Place> = {
   name: 'each-service',
-  description: 'Each kind of fault meets each service while it is working.',
+  description: 'Kills, pauses and most other chosen faults meet each service while it works.',
   attemptsMax: usualAttempts,
 
   places: (view) =>

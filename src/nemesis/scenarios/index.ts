@@ -59,7 +59,7 @@ export const scenarioGroups: readonly ScenarioGroup[] = [
   {
     title: 'Failovers',
     introduction:
-      'These are [the default of a cluster](failovers.md) that replaces its leader. A default run tries them in this order as far as its time allows, and `--explore deep` varies the order. Spare time goes to repeats. A pass lists those that never reached their situation under `not tested`.',
+      'These are [the default of a cluster](failovers.md) that replaces its leader. A default run tries the possible ones in this order, and the last two at its end. Spare time goes to repeats. `--explore deep` varies the order. A pass lists those that never reached their situation under `not tested`.',
     scenarios: failoverScenarios,
   },
   {
@@ -75,7 +75,7 @@ export const scenarioGroups: readonly ScenarioGroup[] = [
   {
     title: 'With goals',
     introduction:
-      'Each of these has a [goal](goals.md) at each service or link where it applies. The faults of any scenario or schedule can meet it, and a pass lists the open ones under `not tested`.',
+      'These have [goals](goals.md), mostly for each service or link. The faults of any scenario or schedule can meet them, and a pass lists the open ones under `not tested`.',
     scenarios: goalScenarios.filter((scenario) => !applicationScenarios.includes(scenario)),
   },
   {

@@ -23,7 +23,7 @@ import type { GoalPlace, GoalScenario } from './scenario.ts';
 export const majorityServes: GoalScenario<GoalPlace> = {
   name: 'majority-serves',
   description:
-    'After the load, a minority stays down or partitioned, and the others must serve (the majority phase). It needs `whoServes` and a system without `actions`, and prefers a node without which no write has succeeded.',
+    'After the load, a minority stays down or partitioned, and the others must serve (the majority phase). By default it needs `whoServes`. A system with `actions` never has it.',
 
   places: () => [{ id: 'system' }],
 

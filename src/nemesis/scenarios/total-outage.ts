@@ -16,7 +16,7 @@ interface Place {
 
 export const totalOutage: GoalScenario<Place> = {
   name: 'total-outage',
-  description: 'All nodes of a `durable` cluster lose power at once if the machine can do that, and are otherwise killed at once.',
+  description: 'By default, all nodes of a `durable` cluster lose power at once if possible, and are otherwise killed at once.',
   attemptsMax: ({ isAllowed }) => (isAllowed ? 1 : 0),
 
   places({ plan, system }) {
