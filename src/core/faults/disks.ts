@@ -29,7 +29,7 @@ const damagedDisks: FaultFamily = {
     broken: 'A lost or changed write, two leaders in a term, or a cluster that stops although a majority of the disks is intact.',
     proof: 'The disk reports what was damaged or wiped.',
     cannotSee:
-      'A node that is replaced by an empty one with a new name, and damage to the last write, which a node cannot distinguish from a write torn by a crash. The damage is permanent: the end of the fault does not repair a disk, and a node that lost its disk must not return, because without its earlier votes it could vote twice.',
+      'A node that is replaced by an empty one with a new name, and damage to the last write, which a node cannot distinguish from a write torn by a crash. A disk gets at most one flipped bit or truncation, which stays. A node that lost its disk must not return, because without its earlier votes it could vote twice.',
     from: 'Alagappan et al., "Protocol-Aware Recovery for Consensus-Based Storage" (2018); Ganesan et al., "Redundancy Does Not Imply Fault Tolerance" (2017).',
   },
 };
@@ -98,7 +98,7 @@ export const skippedFsync: FaultDescription<NodeFault<'skipped-fsync'>> = {
 
 export const fullDisk: FaultDescription<NodeFault<'full-disk'>> = {
   family: workingDisks,
-  does: 'lets every write that needs space fail until the fault ends; a node that ends itself restarts then',
+  does: 'leaves no free space for writes until the fault ends; a node that ends itself restarts then',
   goals: [{ of: 'disk', test: 'full disks', event: 'has a full disk' }],
   fields: onNodes,
   acts: { on: 'disks', rule: () => ({ kind: 'fail', error: 'ENOSPC' }) },

@@ -70,7 +70,7 @@ export const drop: FaultDescription<LinkFault<'drop'>> = {
       ...betweenNodes,
       probability: drawShare(0.1, 0.4, seed, id),
     })),
-    'lost-answers': soft('drops a share of the answers to clients, which then repeat their requests', (seed, id) => ({
+    'lost-answers': soft('drops a share of the answers to clients, which may repeat their requests', (seed, id) => ({
       kind: 'drop',
       from: 'nodes',
       to: 'clients',

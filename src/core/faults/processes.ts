@@ -18,7 +18,7 @@ const longOutage = { of: 'failover', test: 'long outages', event: 'is down or pa
 
 export const kill: FaultDescription<NodeFault<'kill'> & { readonly ignoresNeeds?: boolean }> = {
   family: processes,
-  does: 'kills the process, which restarts from its disk when the fault ends',
+  does: 'kills the process, which restarts from its disk after the fault',
   goals: [{ of: 'service', test: 'kills', event: 'is killed' }, longOutage],
   fields: {
     ...onNodes,
@@ -36,7 +36,7 @@ export const kill: FaultDescription<NodeFault<'kill'> & { readonly ignoresNeeds?
 
 export const pause: FaultDescription<NodeFault<'pause'>> = {
   family: processes,
-  does: 'stops the process, which later continues as if no time had passed, for example as a leader that was replaced meanwhile',
+  does: 'stops the process, which later continues where it was, for example as a leader that was replaced meanwhile',
   goals: [{ of: 'service', test: 'pauses', event: 'is paused' }, longOutage, { of: 'recovery' }],
   fields: onNodes,
   acts: { on: 'processes', how: 'pause' },
@@ -57,7 +57,7 @@ export const pause: FaultDescription<NodeFault<'pause'>> = {
 
 export const powerCut: FaultDescription<NodeFault<'power-cut'>> = {
   family: processes,
-  does: 'kills the process and removes unsynced data: a random part of it survives, and its last record may be torn',
+  does: 'kills the process and removes unsynced data: except on a disk image, a random part may survive or be torn',
   goals: [{ of: 'disk', test: 'power cuts', event: 'loses power' }],
   fields: onNodes,
   acts: { on: 'processes', how: 'power-cut' },
