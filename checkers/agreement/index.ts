@@ -18,7 +18,7 @@ const about: About = {
     'All replicas carry out the same batches in the same order, without leaving one out, and reach the same states. If they also say who voted: a batch was decided by a quorum of different replicas, and no later view replaces it.',
   broken: 'Two replicas that executed different batches in one slot; a batch that was decided with the votes of too few replicas.',
   cannotSee:
-    'Whether the batches contain what clients asked for: `linearizability` finds that. The checker relies on the trace: `execute` (`slot`, `digest`) and `checkpoint` (`slot`, `digest` of the state), `boot` (`stable`: the slot whose state a replica starts with) and `restore` (`slot`: it got the state after this slot from another). Optionally `committed` (`view`, `slot`, `digest`, `voters`), `accept` (`view`, `slot`, `digest`) and messages of the type `commit` with these fields.',
+    'Whether the batches contain what clients asked for: `linearizability` finds that. The checker relies on the trace: `execute` (`slot`, `digest`) and `checkpoint` (`slot`, `digest` of the state), `boot` (`stable`: the slot whose state a replica starts with) and `restore` (`slot`: it got the state after this slot from another). Optionally `accept` (`view`, `slot`, `digest`) and `committed` (also `voters`), which needs messages of the type `commit` with the fields of `accept`.',
   from: 'Castro and Liskov, "Practical Byzantine Fault Tolerance and Proactive Recovery" (2002), section 4.',
 };
 

@@ -24,7 +24,7 @@ const about: About = {
     '`always`: the query never lists a row. `eventually`: it lists none after the faults. `once`: an acknowledged action has exactly one effect, one with an unknown outcome at most one, and a refused one none.',
   broken: 'The rows, the actions that made them, and the faults on their connections at that time.',
   cannotSee:
-    'Rows that break `always` only between two queries. A query that asks the wrong question: if it never shows an id of its action, the result is unknown.',
+    'Rows that break `always` only between two queries. A query that never shows an id of its action, or only rows from before the load, is inconclusive.',
   from: "The data tests of dbt, whose queries list the rows that break a rule, and Jepsen's set workload.",
 };
 

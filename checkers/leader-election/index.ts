@@ -22,7 +22,7 @@ const about: About = {
   broken:
     'Two nodes that lead in one epoch, which no later message can sort out. Two nodes that lead at the same time in different epochs: the finding says for how long. It is transient if it ends within 5 s, otherwise lasting.',
   cannotSee:
-    'Whether there is a leader, whether all agree on it, and whether it is the right one: that is left to `converged` of the system. The traces must have comparable times, as on one machine.',
+    'Whether all agree on the right leader, which is left to `converged`. An overlap in which the old leader traces no `send`. The traces must have comparable times, as on one machine.',
   from: 'Garcia-Molina, "Elections in a distributed computing system" (1982); Stoller, "Leader election in distributed systems with crash failures" (1997).',
 };
 

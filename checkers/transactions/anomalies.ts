@@ -67,7 +67,7 @@ export const anomalyKinds: Readonly<Record<Rule, AnomalyKind>> = {
   'acknowledged-write-lost': {
     name: 'lost-write',
     commonName: 'lost commit',
-    holds: 'The final reads show every committed append, and no register that was written is empty.',
+    holds: 'The longest final read of a key has every committed append; of a written register, a value.',
     title: 'a committed write was lost',
     forbiddenBy: everyLevel,
   },

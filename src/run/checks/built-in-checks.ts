@@ -61,7 +61,7 @@ export const builtInChecks: readonly BuiltInCheck[] = [
     description: 'What nodes say about themselves is true, as far as their messages and files show it.',
     about: {
       property:
-        'Each message that a proxy got from a node is in the trace of that node, with the same type and fields. Each record that the trace calls durable is in the file of the node after the run, in the same order.',
+        'Each message that a proxy got from a node is in the trace of that node, and no traced field differs. Each record that the trace calls durable is in the file of the node after the run, in order.',
       broken:
         'The finding has the two facts that contradict each other. It does not say that the node broke a rule of its protocol, but checkers that read the trace, like `raft-safety`, then prove nothing about this run.',
       cannotSee:
