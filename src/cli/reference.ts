@@ -184,7 +184,7 @@ function suitePage(): string {
     'A suite is a YAML file that defines what to run: `npx faultline run faultline.yaml`. `npx faultline init --only suite` creates one. A suite with one entry has its keys at the top level, beside `name`; a suite with several entries has `entries`, and `defaults` for common keys. [The README of the suites](../../workloads/suites/README.md) has an example. Durations are `30s`, `500ms`, `2m`, `1h`; a bare number is seconds, but the times of `gate` need a unit. [Deadlines](deadlines.md) says when a time limit is extended.',
     table(['key', 'value', 'meaning'], keyRows(suiteSchema())),
     '## Defaults',
-    `With \`faultline run\`, a suite for ${code(defaultSystemName)} has these values unless it sets them. Other systems may have their own, and generated faults may add a majority phase and clients.`,
+    `By default, on real processes, a suite for ${code(defaultSystemName)} has these values. Other systems may have their own, and generated faults may add a majority phase and clients.`,
     table(['key', 'value'], defaultRows()),
     '## A step of a schedule',
     'Start and end, for every kind; `until` also takes the fields of `on`:',
@@ -268,7 +268,7 @@ function workloadsPage(): string {
   const workloads = [...workloadsFor().values()];
   return page(
     'Workloads',
-    'A workload defines the operations of the clients and the checkers of a run. Select one in a suite (`workload: kv`, or `workload: { name: kv, keys: 5, operationsPerRotation: 60, mix: { get: 50, put: 50 } }`) or with `--workload`. Most workloads use `keys` keys at a time, and change to new ones after `operationsPerRotation` operations, so that the history of a key stays short. `npx faultline list kv` says more about `kv`.',
+    'A workload defines the operations of the clients and the checkers of a run. Select one in a suite (`workload: kv`, or `workload: { name: kv, keys: 5, operationsPerRotation: 60, mix: { get: 50, put: 50 } }`) or with `--workload`. Many workloads use `keys` keys at a time, and change to new ones after `operationsPerRotation` operations, so that the history of a key stays short. `npx faultline list kv` says more about `kv`.',
     'The table has the defaults, with `keys` for the workloads that change their keys in this way. Operations without a share depend on the state of the client. The workloads from `transfers` on belong to single systems. By default, a run also has the checkers of its system, `statistics` and `performance`.',
     table(['workload', 'operations', 'checkers', 'model', '`keys`', '`operationsPerRotation`', '`settle`'], workloads.map(workloadRow)),
     ...workloads.flatMap(({ name, about }) => [`## ${name}`, aboutText(about, ['Property', ...limitsAndSources])]),

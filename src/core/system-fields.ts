@@ -71,7 +71,7 @@ export interface ServiceNodes {
   /** Returns the command that starts a node: its `file`, and `args` if it has any. Required, unless the system has a `protocol`. */
   launch(launch: NodeLaunch): LaunchCommand;
   /**
-   * Fills the data folder of a node before its first start, and again after a fault has rebuilt the node. All nodes are set up at the same
+   * Fills the data folder of a node before its first start, and again after a fault has rebuilt the node. Its nodes are set up at the same
    * time, each within `readyTimeout`. No power cut undoes what it has written.
    */
   setUp?(launch: NodeLaunch, cluster: RunningCluster): unknown;
@@ -161,7 +161,7 @@ export interface ServiceClient {
    * not retried, because a second effect would look like a bug of the system.
    */
   readonly appliesOnce?: boolean;
-  /** Whether each operation is sent only once, whatever the error is, so that a client does not fail over to other nodes. */
+  /** Whether each operation is sent only once, whatever the error is, so that it is not tried on another node. */
   readonly singleAttempt?: boolean;
 }
 
@@ -288,7 +288,7 @@ export interface SystemCatalog {
    * It does not apply to a system with `services`.
    */
   readonly durable?: boolean;
-  /** [Scenarios](extending.md#scenarios) of its own: sequences of faults that wait for what the system does. They follow the generated faults. */
+  /** [Scenarios](extending.md#scenarios) of its own: sequences of faults that wait for what the system does. They need generated faults. */
   readonly scenarios?: readonly Scenario<ScenarioPlace>[];
   /** Schedules of faults for `--plan NAME`: `{ description, faults }` by name, optionally with `nodeCount`, `config`, `workload` and `load`. */
   readonly plans: Readonly<Record<string, DirectedPlan>>;

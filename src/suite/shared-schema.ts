@@ -190,9 +190,9 @@ const ratio = (about: string): z.ZodExactOptional<z.ZodNumber> => z.exactOptiona
 const gate = z
   .strictObject({
     availabilityDuringFaults: z.exactOptional(share('Minimum share of the operations during faults that are answered')),
-    p99: z.exactOptional(durationWithUnit('Maximum latency of 99 % of the operations that end ok outside faults')),
+    p99: z.exactOptional(durationWithUnit('99th latency percentile of ok operations outside faults and recoveries')),
     p99DuringFaults: z.exactOptional(
-      durationWithUnit('The same for operations during faults; some of these wait until the fault ends or until they time out'),
+      durationWithUnit('The same during faults and recoveries; some operations wait until the fault ends'),
     ),
     recovery: z.exactOptional(durationWithUnit('Maximum time from the end of a period with faults to the next successful write')),
     minOk: z.exactOptional(z.int().min(1).describe('Minimum number of operations of the load that end ok')),
@@ -210,7 +210,7 @@ const gate = z
       z
         .strictObject({
           rules: z.exactOptional(z.int().min(1).describe('Minimum number of rules of its checkers that are evaluated')),
-          faultsInForce: z.exactOptional(share('Minimum share of the planned faults that are active, not counting merged ones')),
+          faultsInForce: z.exactOptional(share('Minimum share of active faults, without merged ones and the majority phase')),
           sometimes: z.exactOptional(
             z
               .union([z.literal('all'), z.array(z.string().min(1)).min(1)], { error: 'expected `all`, or a list of names' })
@@ -240,7 +240,7 @@ const gate = z
         ),
     ),
   })
-  .describe('Limits in addition to "no violation"');
+  .describe('Limits; ignored with `expect`');
 
 function share(about: string): z.ZodType<Share> {
   return z

@@ -101,7 +101,7 @@ const knobs = {
   operationTimeout: duration('Time limit for an operation with all its attempts'),
   timeLimit: duration('Planned duration of the load and the faults (the load phase); open goals can extend it'),
   readyTimeout: duration('Time limit for the start of a node'),
-  core: duration('Time limit of the majority phase, in which only a majority is healed; 0: none'),
+  core: duration('Time limit of the majority phase; there is none with 0 or with `invariants`'),
   convergence: duration('Time limit after the heal until all nodes have the same data'),
   settle: duration('Time without load or faults before the final reads; default: that of the workload, or none'),
   finalReads: duration('How long the reads of every key on every node may make no progress; failed reads are tried again until then'),
@@ -152,7 +152,7 @@ function buildSuiteSchema(systemFaults: readonly string[]) {
         .union([z.int().min(0), z.string(), z.array(z.union([z.int().min(0), z.string()])).min(1)], { error: `expected ${expectedSeeds}` })
         .describe(`The seeds: ${expectedSeeds}; by default, \`run\` takes a random one`),
     ),
-    repeat: z.exactOptional(z.int().min(1).max(maxRepeat).describe('Number of runs of each seed; default 1')),
+    repeat: z.exactOptional(z.int().min(1).max(maxRepeat).describe('Runs of each seed on real processes; default 1')),
     expect: z.exactOptional(expectSchema),
     gate: z.exactOptional(gate),
     known: z.exactOptional(knownSchema),
