@@ -10,6 +10,7 @@ it.each([
   ['Set-Cookie: a=1; b=2', 'Set-Cookie: ***'],
   ['X-Shop-Key: abc', 'X-Shop-Key: ***'],
   ['GET /a?access_token=abc&id=7 HTTP/1.1', 'GET /a?access_token=***&id=7 HTTP/1.1'],
+  ['user%5Bpassword%5D=abc&id=7', 'user%5Bpassword%5D=***&id=7'],
   ['{"apiKey": "a b","id":7}', '{"apiKey": ***,"id":7}'],
   ["update users set password = 'it''s' where id = 7", 'update users set password = *** where id = 7'],
   ['psql postgres://app:p@ss@db/shop', 'psql postgres://app:***@db/shop'],

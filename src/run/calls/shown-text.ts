@@ -13,7 +13,7 @@ const credentialWord = [
   'authorization|authentication|secret|token|credential|cookie|session|signature|[cx]srf|jwt',
   '(?:api|access|private|auth|app|subscription)[_-]?key',
 ].join('|');
-const name = String.raw`(?:${credentialWord})[\w.\]-]{0,40}`;
+const name = String.raw`(?:${credentialWord})[\w.%\]-]{0,40}`;
 const values = [
   // A string of JSON inside another one.
   String.raw`\\"(?:\\\\\\.|(?!\\").)*(?:\\")?`,
