@@ -101,6 +101,11 @@ describe('a declared pattern', () => {
     },
   );
 
+  it('is a finding although an excused line differs from it only in its signal', () => {
+    const run = { patterns: [/signal/], faults: fault('full-disk', 'n2', 500) };
+    expect(checked('ended by signal 6\nended by signal 11', run).findings).toMatchObject([{ evidence: { why: 'ended by signal 11' } }]);
+  });
+
   it.each([
     ['after the failed-fsync (f1)', { faults: fault('failed-fsync', 'n2', 500) }],
     ['after the bit-rot (f1)', { faults: fault('bit-rot', 'n2', 500) }],

@@ -118,7 +118,8 @@ export class LogCheck {
     const found = pattern === undefined ? error : { text, isFatal: true, linesBack: 0 };
     if (found === undefined) return;
     const messages = pattern === undefined ? this.#others : this.#matched;
-    const key = `${node} ${found.text.replace(/(?:0x)?[\da-f]*\d[\da-f]*/gi, '0')}`;
+    // The number of a signal decides whether a failed disk excuses the line.
+    const key = `${node} ${memoryError.test(found.text)} ${found.text.replace(/(?:0x)?[\da-f]*\d[\da-f]*/gi, '0')}`;
     const known = messages.get(key);
     if (known !== undefined) known.count += 1;
     else if (messages.size < MESSAGES_MAX || (found.isFatal && messages.size < 2 * MESSAGES_MAX)) {
