@@ -51,7 +51,7 @@ export interface ScheduleRequest {
 export const randomFaultsScenario: PlannedScenario<ScheduleRequest> = {
   name: 'random-faults',
   description:
-    'Injects the chosen faults in a random order, each once before any comes twice, with rests ' +
+    'Injects the chosen faults in a random order, each once before any comes twice, mostly with rests ' +
     'between them. This is the default of a cluster without the failover scenarios.',
   *run(request: ScheduleRequest): Script {
     const chosen = request.randomFaults.map((name) => choose(name, request));
