@@ -191,9 +191,7 @@ const gate = z
   .strictObject({
     availabilityDuringFaults: z.exactOptional(share('Minimum share of the operations during faults that are answered')),
     p99: z.exactOptional(durationWithUnit('99th latency percentile of ok operations outside faults and recoveries')),
-    p99DuringFaults: z.exactOptional(
-      durationWithUnit('The same during faults and recoveries; some operations wait until the fault ends'),
-    ),
+    p99DuringFaults: z.exactOptional(durationWithUnit('The same during faults and recoveries; some operations wait until the fault ends')),
     recovery: z.exactOptional(durationWithUnit('Maximum time from the end of a period with faults to the next successful write')),
     minOk: z.exactOptional(z.int().min(1).describe('Minimum number of operations of the load that end ok')),
     figures: z.exactOptional(
