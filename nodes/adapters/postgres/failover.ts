@@ -5,7 +5,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ControlledCluster, Json, JsonObject, NodeId, ServiceFault } from '../../../src/core/index.ts';
 import { ask } from './client.ts';
-import { primaryOf, RETRY_MS } from './server.ts';
+import { primaryOf, RETRY_MS, WAL_SEGMENT_MIB } from './server.ts';
 
 export const failover: ServiceFault = {
   description: 'partitions and then kills the primary, promotes the standby with the most WAL, and rebuilds the old primary as a standby',
@@ -44,9 +44,20 @@ async function failOver(cluster: ControlledCluster, old: NodeId): Promise<Json> 
   const promoted = standbys.reduce((best, node) => ((positions[node] ?? 0) > (positions[best] ?? 0) ? node : best));
   cluster.state['primary'] = promoted;
   await askUntil(cluster, promoted, promotion, 'promoted');
-  await cluster.rebuild(old);
+  // A copy by `pg_basebackup` has no WAL from before the copy, so a standby that is further behind could never catch up.
+  const oldest = await oldestPosition(cluster, promoted);
+  const stranded = standbys.filter((node) => node !== promoted && (positions[node] ?? 0) < oldest);
+  for (const node of [old, ...stranded]) await cluster.rebuild(node);
   return { promoted, positions };
 }
+
+/** Where the node's WAL begins. After the timeline, a segment's name has the upper 32 bits of its position, and its number within them. */
+async function oldestPosition(cluster: ControlledCluster, node: NodeId): Promise<number> {
+  const name = String((await askUntil(cluster, node, oldestSegment, 'listed'))['name']);
+  return Number.parseInt(name.slice(0, 8), 16) * 2 ** 32 + Number.parseInt(name.slice(8), 16) * WAL_SEGMENT_MIB * 2 ** 20;
+}
+
+const oldestSegment = "select min(substr(name, 9)) as name, count(*) > 0 as listed from pg_ls_waldir() where name ~ '^[0-9A-F]{24}$'";
 
 /** A standby that has just restarted knows how much WAL it has only once it has replayed all of it, and waits for more. */
 const position = `

@@ -31,6 +31,7 @@ export const defaultConfig: PostgresConfig = {
 type Launch = Configured<NodeLaunch, PostgresConfig>;
 
 export const RETRY_MS = 100;
+export const WAL_SEGMENT_MIB = 1;
 export const superuser = 'postgres';
 /** Messages are in English, whatever locales the machine has. */
 const env = { LC_ALL: 'C' };
@@ -45,7 +46,8 @@ export async function setUp({ node, peers, dataFolder, config }: Launch, cluster
   const run = (tool: string, args: readonly string[]): Promise<string> =>
     cluster.run(node, { file: programOf(config, tool), args: ['--pgdata', directoryIn(dataFolder), '--no-sync', ...args], env });
   if (node === primaryOf(cluster)) {
-    await run('initdb', ['--username', superuser, '--auth', 'trust', '--no-locale', '--encoding', 'UTF8', '--wal-segsize', '1']);
+    const segments = ['--wal-segsize', String(WAL_SEGMENT_MIB)];
+    await run('initdb', ['--username', superuser, '--auth', 'trust', '--no-locale', '--encoding', 'UTF8', ...segments]);
     return;
   }
   for (;;) {

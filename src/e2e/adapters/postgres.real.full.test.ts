@@ -1,5 +1,5 @@
 /** Stock PostgreSQL passes, each of its controls is caught, and an interrupted run leaves nothing. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { defaultConfig, programOf } from '../../../nodes/adapters/postgres/server.ts';
@@ -43,6 +43,33 @@ describe.skipIf(!isInstalled())('PostgreSQL', () => {
     expect(result?.systemVersion).toMatch(/^postgres \(PostgreSQL\) \d+/);
     const struck = new Set(result?.faults.flatMap(({ kind, state }) => (state === 'in-force' ? [kind] : [])));
     expect([...struck]).toEqual(expect.arrayContaining(['kill', 'pause', 'failover', ...(canCutPower ? ['power-cut'] : [])]));
+  });
+
+  it('passes if a standby has missed WAL that is older than the copy which becomes the primary', async () => {
+    const schedule = [
+      { kind: 'partition', shape: 'isolate', target: ['n3'], at: '0s' },
+      { kind: 'failover', target: ['n1'], at: '1s', for: '100ms' },
+      {
+        kind: 'failover',
+        target: ['n2'],
+        on: { event: 'log', match: { node: 'n1', line: 'started streaming WAL' }, within: '25s' },
+        for: '100ms',
+      },
+    ];
+    const suite = {
+      name: 'lagging',
+      system: 'postgres',
+      workload: 'register',
+      nodes: 3,
+      limits: { minOkDuringFaults: 0 },
+      timeLimit: '25s',
+      nemesis: { schedule },
+    };
+    writeFileSync(join(folder.path, 'lagging.yaml'), JSON.stringify(suite));
+    const result = await run('lagging.yaml');
+    expect(result?.outcome, result?.explanation).toBe('pass');
+    const rebuilt = result?.faults.map(({ effect }) => JSON.stringify(effect).match(/rebuild n\d/g));
+    expect(rebuilt).toEqual([null, ['rebuild n1'], ['rebuild n2', 'rebuild n3']]);
   });
 
   it.each(['kv', 'set'])('serves the workload %s as a single server', async (workload) => {
