@@ -295,7 +295,11 @@ volumes: { notes: {} }
     });
 
     it('is not blamed for running once, but for a crash', async () => {
-      const ending = (code: number) => compose.replace('    restart: on-failure\n', '').replace('exit 3', `sleep 0.3; exit ${code}`);
+      // The caller ends once the load has written a note. An earlier end would be a failed start.
+      const ending = (code: number) =>
+        compose
+          .replace('restart: on-failure', "volumes: ['notes:/notes:ro']")
+          .replace('exit 3', `until ls /notes/[0-9]*; do sleep 0.05; done; exit ${code}`);
       expect(await project.run(...composed(ending(0)), ...calm)).toMatchObject([
         { outcome: 'pass', note: expect.stringContaining('caller-1 ended with exit code 0') },
       ]);
