@@ -50,6 +50,8 @@ export interface Probed extends Owed {
   readonly waitedMs: Ms;
   /** The error of each attempt. */
   readonly errors: readonly string[];
+  /** The node declined only for reasons that this kind of write had also met before the first fault. */
+  readonly isUsual?: boolean;
   /** The successes between these errors. */
   readonly okCount?: number;
   /** The part of `waitedMs` that was granted for a backoff. */
@@ -166,7 +168,11 @@ export class WriteProbes {
       tries.streak = 0;
       errors.push(completion.error);
       const isDeclined = (error: string): boolean => this.#isDeclined(owed, error);
-      if (errors.filter(isDeclined).length >= ATTEMPTS) return done({ ...owed, state: 'declined', waitedMs, errors });
+      const reasons = errors.filter(isDeclined);
+      if (reasons.length >= ATTEMPTS) {
+        const isUsual = reasons.every((reason) => this.#cameBeforeFaults(owed, reason));
+        return done({ ...owed, state: 'declined', waitedMs, errors, isUsual });
+      }
       if (isDeclined(completion.error)) return this.#write(thread, owed, tries, done);
       if (waitedMs < deadline.limitMs || errors.length < ATTEMPTS)
         return void clock.timer(RETRY_MS, () => this.#write(thread, owed, tries, done));
@@ -190,11 +196,15 @@ export class WriteProbes {
   }
 
   /** Many applications answer any exception with a 400. So a status counts as their own no only if it also came without a fault. */
-  #isDeclined({ f, mustStay }: Owed, error: string): boolean {
-    const { plan, activity, errors } = this.#options;
-    const isNewStatus = error.startsWith('http-') && activity.errorsBeforeFaults.get(f)?.has(error) !== true;
+  #isDeclined(owed: Owed, error: string): boolean {
+    const { plan, errors } = this.#options;
+    const isNewStatus = error.startsWith('http-') && !this.#cameBeforeFaults(owed, error);
     if (plan.workload.invariants !== undefined && isNewStatus) return false;
-    return isAnswer(error, errors) && (mustStay || error !== 'not-leader');
+    return isAnswer(error, errors) && (owed.mustStay || error !== 'not-leader');
+  }
+
+  #cameBeforeFaults({ f }: Owed, error: string): boolean {
+    return this.#options.activity.errorsBeforeFaults.get(f)?.has(error) === true;
   }
 }
 
@@ -253,7 +263,8 @@ function describe({ node, f, mustStay, waitedMs, errors, okCount = 0 }: Probed, 
 
 /**
  * A correct application may turn every action down in the end, as when it is sold out, and a compare-and-swap may find another value each
- * time. But a store that takes no write at all has not shown that it works.
+ * time. But a store that takes no write at all has not shown that it works. Another run can make up for that only if the store gave its
+ * usual reasons, since the faults may have caused a new one.
  */
 export function writeGoals(probed: readonly Probed[], plan: Plan): Goal[] {
   return lastingServicesOf(plan).flatMap((service) => {
@@ -269,7 +280,7 @@ export function writeGoals(probed: readonly Probed[], plan: Plan): Goal[] {
       place: nameOf(service),
       lack: left === undefined ? '' : `after the faults, ${describe(left, plan)}`,
       required: !isApplication,
-      ...(!isApplication && { isPerRun: true as const }),
+      ...(!isApplication && !own.every(({ isUsual }) => isUsual) && { isPerRun: true as const }),
       advice: 'Let the workload or the actions stay possible until the end of the run',
     };
     return own.length === 0 ? [] : [goal(text, left === undefined && `${kinds.filter(isTaken).join(', ')} succeeded`)];
