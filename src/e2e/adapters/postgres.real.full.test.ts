@@ -79,7 +79,8 @@ describe.skipIf(!isInstalled())('PostgreSQL', () => {
 
   it.for([
     ['asynchronous-commit', /lost|old value/],
-    ['standby-reads', /old value/],
+    // A missed write counts as a stale read only if the history shows that it was not lost, which depends on timing.
+    ['standby-reads', /^Stale read: .* old value|^Stale read or lost write: .* from n[23] missed an acknowledged write/],
     ['fsync-off', /lost/],
   ] as const)('is caught with the plan %s', async ([plan, headline], { skip }) => {
     skip(plan === 'fsync-off' && !canCutPower, 'power cuts need root');
