@@ -36,7 +36,8 @@ describe.for([
 ] as const)('a power cut of %s', ([, world, isPossible]) => {
   const fields = "setUp: ({ dataFolder }) => fs.writeFileSync(dataFolder + '/settings', 'made by the set-up')";
   const sync = (path: string): string => `fs.fsyncSync(fs.openSync(${path}))`;
-  const write = "fs.writeFileSync(dataFolder + '/data', 'x')";
+  // A write that truncates first would leave an empty file if the fault came in between.
+  const write = "fs.appendFileSync(dataFolder + '/data', 'x')";
 
   it.skipIf(isPossible !== true).each([
     ['bytes that the node has not synced', write, ['n1']],
@@ -50,7 +51,7 @@ describe.for([
     ['no data in a file that each start writes', '', []],
     ['the data of an earlier process, although a start has rewritten it', `if (isFirst) ${write}`, ['n1']],
   ])('finds %s', async (_, atOperation, nodes) => {
-    const atStart = `const isFirst = !fs.existsSync(dataFolder + '/data'); ${write}`;
+    const atStart = `const isFirst = !fs.existsSync(dataFolder + '/data'); fs.writeFileSync(dataFolder + '/data', 'x')`;
     const schedule = [
       { kind: 'kill', target: 'n1', at: '500ms', for: '100ms' },
       { kind: 'power-cut', target: 'n1', at: '2500ms', for: '100ms' },
