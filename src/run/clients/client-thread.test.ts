@@ -239,6 +239,21 @@ describe('a script', () => {
   });
 });
 
+describe('a reader', () => {
+  it.each([
+    ['follows an acknowledged write', write, ok, 'k'],
+    ['ignores a refused write', write, error('precondition-failed'), 'k1000'],
+    ['ignores a read', read, ok, 'k1000'],
+  ])('%s of an ordinary client', (_, operation, answer, key) => {
+    const system = new ScriptedSystem([answer]);
+    system.thread(0, [{ client: 0, atMs: 0, ...operation }]).start();
+    system.clock.run(100);
+    system.thread(1, undefined, { name: 'reader', retryMs: 30 }).start();
+    system.clock.run(500);
+    expect(system.attempts).toMatchObject([{ operation }, { operation: { key } }]);
+  });
+});
+
 describe('a probe', () => {
   it('writes a value to the requested key that no other operation writes', () => {
     const thread = new ScriptedSystem([]).thread(1);

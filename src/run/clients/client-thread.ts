@@ -265,6 +265,7 @@ export class ClientThread {
       const operation = this.#source.take();
       const completed: Completed = (completion) => {
         if (role !== undefined) keyPool?.completed(operation, completion, revealed(workload, operation, completion));
+        else keyPool?.noteWrite(operation, completion);
         this.#source.ended(clock.now());
         if (isCurrent()) this.#waitForNext();
       };

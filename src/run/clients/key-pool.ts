@@ -16,7 +16,7 @@ const UNREAD_MAX = 100;
 const KEYS_MAX = 200;
 
 export class KeyPool {
-  /** The key of the last acknowledged write. */
+  /** The key of the last acknowledged write of any client, so it may lie outside the pool. */
   newest: string = `k${FIRST_KEY_NUMBER}`;
   /** The oldest write comes first. */
   readonly #unread: string[] = [];
@@ -32,19 +32,25 @@ export class KeyPool {
   }
 
   /** `value`: what the operation has shown the key to hold. */
-  completed({ key = '', readOnly }: Operation, { type }: Completion, value: Json | undefined): void {
+  completed(operation: Operation, completion: Completion, value: Json | undefined): void {
+    const { key = '', readOnly } = operation;
     if (!readOnly) {
-      if (type === 'ok') this.newest = key;
+      this.noteWrite(operation, completion);
       this.#values.set(key, value);
       this.#unread.push(key);
       return;
     }
     if (!this.#beingRead.delete(key)) return;
-    if (type !== 'ok') return void this.#unread.unshift(key);
+    if (completion.type !== 'ok') return void this.#unread.unshift(key);
     const written = this.#values.get(key);
     if (written !== undefined && !sameJson(written, value ?? null) && this.#keyCount < KEYS_MAX) return;
     this.#values.set(key, value);
     this.#free.push(key);
+  }
+
+  /** Ordinary clients count too: they may be the only ones that reach a new leader while the old one still answers reads. */
+  noteWrite({ key, readOnly }: Operation, { type }: Completion): void {
+    if (!readOnly && type === 'ok' && key !== undefined) this.newest = key;
   }
 
   /** What a key holds when it is taken for a write. */

@@ -13,7 +13,9 @@ import {
   workloadDefaults,
 } from '../../core/index.ts';
 import { ClientThread } from './client-thread.ts';
+import { KeyPool } from './key-pool.ts';
 import { Recorder } from './recorder.ts';
+import type { ClientRole } from './roles.ts';
 import { kvWorkload } from './test-workload.ts';
 
 interface Pending extends Timer {
@@ -71,17 +73,20 @@ export class ScriptedSystem {
   readonly nodes: readonly NodeId[] = ['n1', 'n2', 'n3'];
   readonly #script: (AttemptResult | 'silence')[];
   readonly #appliesOnce: boolean;
+  readonly #keyPool = new KeyPool();
 
   constructor(script: readonly (AttemptResult | 'silence')[], { appliesOnce = true }: { readonly appliesOnce?: boolean } = {}) {
     this.#script = [...script];
     this.#appliesOnce = appliesOnce;
   }
 
-  thread(thread: number, script?: readonly ScriptedOperation[]): ClientThread {
+  thread(thread: number, script?: readonly ScriptedOperation[], role?: ClientRole): ClientThread {
     return new ClientThread({
       appliesOnce: this.#appliesOnce,
       errors: operationErrors,
       thread,
+      role,
+      keyPool: this.#keyPool,
       seed: 1,
       nodes: this.nodes,
       clock: this.clock,
