@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { CheckContext, CheckerResult, Json } from '../../src/core/index.ts';
 import { constantSum } from './index.ts';
@@ -24,4 +25,24 @@ it('compares the sums of the reads of each key', () => {
 
 it('is unknown if no read returned balances', () => {
   expect(check([['k1', 'text']])).toMatchObject({ verdict: 'unknown', reason: 'no read returned the balances of accounts' });
+});
+
+it('is not misled by the rounding of decimal balances, and still finds a missing cent', () => {
+  const cents = fc.integer({ min: -1e9, max: 1e9 });
+  const verdictOf = (...reads: number[][]) => check(reads.map((read) => ['k1', read.map((balance) => balance / 100)])).verdict;
+  fc.assert(
+    fc.property(cents, cents, cents, fc.array(cents), (from, to, amount, others) => {
+      const before = [from, to, ...others];
+      expect(verdictOf(before, [from - amount, to + amount, ...others])).toBe('valid');
+      expect(verdictOf(before, [from - amount, to + amount - 1, ...others])).toBe('invalid');
+    }),
+  );
+});
+
+it('compares large whole balances exactly', () => {
+  const reads = [
+    ['k1', [2 ** 52, 1]],
+    ['k1', [2 ** 52, 0]],
+  ] as const;
+  expect(check(reads).verdict).toBe('invalid');
 });

@@ -8,10 +8,24 @@ const about: About = {
   from: "Jepsen's bank workload, with which it found partly visible transactions in several databases.",
 };
 
+interface Sum {
+  readonly total: number;
+  /** How far rounding can have moved the total. Decimals like 0.1 have no exact binary form. */
+  readonly errorMax: number;
+}
+
 /** The sum of the balances that a read returned: a list of numbers. Undefined for anything else. */
-function sumOf(value: Json): number | undefined {
+function sumOf(value: Json): Sum | undefined {
   const isList = Array.isArray(value) && value.length > 0 && value.every((balance) => typeof balance === 'number');
-  return isList ? value.reduce((sum, balance) => sum + balance, 0) : undefined;
+  if (!isList) return undefined;
+  const total = value.reduce((sum, balance) => sum + balance, 0);
+  if (value.every(Number.isInteger)) return { total, errorMax: 0 };
+  const magnitude = value.reduce((sum, balance) => sum + Math.abs(balance), 0);
+  return { total, errorMax: value.length * Number.EPSILON * magnitude };
+}
+
+function differ(a: Sum, b: Sum): boolean {
+  return Math.abs(a.total - b.total) > a.errorMax + b.errorMax;
 }
 
 export const constantSum: Checker = {
@@ -28,9 +42,9 @@ export const constantSum: Checker = {
   },
   open() {
     /** The first read of each key. */
-    const first = new Map<string, { readonly sum: number; readonly event: ClientEvent }>();
+    const first = new Map<string, { readonly sum: Sum; readonly event: ClientEvent }>();
     /** The first read with another sum, for each key that has one. */
-    const changed = new Map<string, { readonly sum: number; readonly event: ClientEvent }>();
+    const changed = new Map<string, { readonly sum: Sum; readonly event: ClientEvent }>();
     let readCount = 0;
     return {
       history(event) {
@@ -41,7 +55,7 @@ export const constantSum: Checker = {
         const { key = '' } = event;
         const earlier = first.get(key);
         if (earlier === undefined) first.set(key, { sum, event });
-        else if (earlier.sum !== sum && !changed.has(key)) changed.set(key, { sum, event });
+        else if (differ(earlier.sum, sum) && !changed.has(key)) changed.set(key, { sum, event });
       },
       finish() {
         const counts = { 'sum-changed': readCount };
@@ -49,7 +63,7 @@ export const constantSum: Checker = {
         const findings = [...changed].flatMap(([key, { sum, event }]) => {
           const before = first.get(key);
           if (before === undefined) return [];
-          const message = `The accounts of ${key} had a sum of ${before.sum} in one read, and of ${sum} in a later one: ${JSON.stringify(event.value)}.`;
+          const message = `The accounts of ${key} had a sum of ${before.sum.total} in one read, and of ${sum.total} in a later one: ${JSON.stringify(event.value)}.`;
           return [{ rule: 'sum-changed', message, key, events: [before.event.index, event.index] }];
         });
         if (findings.length === 0) return { verdict: 'valid', findings, counts };
