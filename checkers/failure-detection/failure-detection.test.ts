@@ -73,4 +73,9 @@ describe('failure-detection', () => {
       { rule: 'outdated-suspicion', title: 'n1 suspected n2 for incarnation 1, though it knew incarnation 2' },
     ]);
   });
+
+  it('is unknown if no node says how soon it notices a crash', () => {
+    const result = check(untilMs(2800).replaceAll('watch noticesWithinMs=1000', 'start'));
+    expect(result).toMatchObject({ verdict: 'unknown', reason: 'no trace has a `watch` event with `noticesWithinMs`' });
+  });
 });

@@ -155,9 +155,12 @@ class FailureDetectionSession implements TraceReader {
       ...suspicions.flatMap(({ watcher, suspicion }) => this.#provenWrong(watcher, suspicion)).slice(0, FINDINGS_MAX),
       ...boundFindings(this.#findings, FINDINGS_MAX, ({ rule }) => rule),
     ];
+    const hasWatcher = boots.some(({ noticesWithinMs }) => Number.isFinite(noticesWithinMs));
+    const undecided = reason ?? (hasWatcher ? undefined : 'no trace has a `watch` event with `noticesWithinMs`');
+    if (undecided !== undefined && findings.length === 0) return { verdict: 'unknown', reason: undecided, findings };
     return {
       verdict: findings.length === 0 ? 'valid' : 'invalid',
-      ...(reason !== undefined && { undecided: reason }),
+      ...(undecided !== undefined && { undecided }),
       findings,
       counts: {
         'crash-unnoticed': crashes.length,

@@ -108,7 +108,8 @@ class LeaderElectionSession implements TraceReader {
     this.#claim(Number(event['epoch']), { leader: node, events: [], trace: [referTo(event)] });
   }
 
-  finish(reason: string | undefined): CheckerResult {
+  finish(blindSpot: string | undefined): CheckerResult {
+    const reason = blindSpot ?? (this.#leaderships.length === 0 ? 'no trace has a `lead` event' : undefined);
     if (reason !== undefined && this.#findings.length === 0) return { verdict: 'unknown', reason, findings: [] };
     const overlaps = (reason === undefined ? this.#findOverlaps() : []).sort((a, b) => b.evidence.forMs - a.evidence.forMs);
     const lasting = overlaps.filter(({ evidence }) => evidence.lasts).length;

@@ -67,4 +67,10 @@ describe('leader-election', () => {
     const ofClients = check('100 n1 lead 4', [{ leader: 'n1', epoch: 4 }, null, { leader: 'n3', epoch: 4 }]);
     expect(ofClients.findings).toMatchObject([{ rule: 'one-per-epoch', title: 'n1 and n3 both led in epoch 4', events: [2] }]);
   });
+
+  it('is unknown if no trace says who led, but still finds contradicting answers', () => {
+    expect(check('100 n1 send')).toMatchObject({ verdict: 'unknown', reason: 'no trace has a `lead` event' });
+    const answers = ['n1', 'n2'].map((leader) => ({ leader, epoch: 1 }));
+    expect(check('100 n1 send', answers).verdict).toBe('invalid');
+  });
 });

@@ -74,6 +74,8 @@ class MutualExclusionSession implements TraceReader {
   readonly #visits = new Map<string, Visit[]>();
   /** When each message was sent for the first time. */
   readonly #sentAt = new Map<string, number>();
+  /** The time of the first event of each boot, by `node/boot`. */
+  readonly #bootedAt = new Map<string, number>();
   /** Requests and replies of all entries, without repeated ones. */
   #messages = 0;
   #repeated = 0;
@@ -83,6 +85,7 @@ class MutualExclusionSession implements TraceReader {
   }
 
   event(event: TraceEvent): void {
+    getOrInsert(this.#bootedAt, `${event.node}/${event.boot}`, () => event.at);
     const visits = this.#visitsOf(event);
     if (event.event === 'enter') visits.push({ enter: event, leftAt: Number.POSITIVE_INFINITY });
     else if (event.event === 'leave') {
@@ -98,6 +101,8 @@ class MutualExclusionSession implements TraceReader {
   finish(reason: string | undefined): CheckerResult {
     if (reason !== undefined) return { verdict: 'unknown', reason, findings: [] };
     const entries = [...this.#visits.values()].reduce((sum, { length }) => sum + length, 0);
+    if (entries === 0) return { verdict: 'unknown', reason: 'no trace has an `enter` event with a `lock`', findings: [] };
+    this.#endVisitsAtRestarts();
     const findings = [...this.#visits.values()].flatMap((visits) => this.#check(visits));
     const shown = findings.filter(({ rule }, i) => findings.slice(0, i).filter((other) => other.rule === rule).length < FINDINGS_MAX);
     return {
@@ -115,6 +120,15 @@ class MutualExclusionSession implements TraceReader {
 
   #visitsOf({ lock }: TraceEvent): Visit[] {
     return lock === undefined ? [] : getOrInsert(this.#visits, String(lock), () => []);
+  }
+
+  /** A holder that crashes writes no `leave`. One that recovers its lock, and leaves it in a later boot, keeps that time. */
+  #endVisitsAtRestarts(): void {
+    for (const visit of [...this.#visits.values()].flat()) {
+      if (Number.isFinite(visit.leftAt)) continue;
+      const { node, boot } = visit.enter;
+      visit.leftAt = this.#bootedAt.get(`${node}/${boot + 1}`) ?? visit.leftAt;
+    }
   }
 
   #check(visits: readonly Visit[]): Finding[] {

@@ -76,4 +76,19 @@ describe('mutual-exclusion', () => {
       reason: 'the trace of n1 has a gap in boot 1 after event 3: event 4 is missing',
     });
   });
+
+  it('is unknown if no node entered', () => {
+    expect(check('1 n1 request n2 1')).toMatchObject({ verdict: 'unknown', reason: 'no trace has an `enter` event with a `lock`' });
+  });
+
+  it('takes a holder that has crashed to be outside once it restarts', () => {
+    const lines = `
+      ${permissions('n1', 2, 1)}
+      3 n1 enter 1
+      ${permissions('n2', 4, 2)}
+      9 n2 enter 2`;
+    const restart = (at: number): TraceItem => ({ kind: 'event', event: { node: 'n1', boot: 2, seq: 1, at, event: 'boot' } });
+    expect(check(lines, [restart(5)]).verdict).toBe('valid');
+    expect(rulesIn(check(lines, [restart(10)]))).toEqual(['two-inside']);
+  });
 });
