@@ -227,6 +227,15 @@ describe.skipIf(!hasProgram(orUndefined(() => postgresProgram(postgresConfig, 'p
     await expect(call.open('', `postgres://postgres@127.0.0.1:${(server.address() as AddressInfo).port}`)).rejects.toThrow('SASL');
     await once(server.close(), 'close');
   });
+
+  it('does not send a call elsewhere if it was refused as read-only after a commit', async () => {
+    await call({ sql: 'create table notes (id int)' });
+    const insert = 'insert into notes values ({id})';
+    await expect(call({ sql: ['set transaction read only', insert] }, false)).rejects.toMatchObject({ error: 'not-leader' });
+    const sql = [insert, 'commit', 'start transaction read only', insert];
+    await expect(call({ sql }, false)).rejects.toMatchObject({ error: 'rejected-midway' });
+    expect(await call({ sql: 'select id from notes' })).toEqual([{ id: 7 }]);
+  });
 });
 
 describe.skipIf(!hasProgram(orUndefined(() => mariadbProgram(mariadbConfig)) ?? 'mariadbd'))('MariaDB', () => {

@@ -77,10 +77,10 @@ export const driver: Driver = {
       isPrimary: async () => (await client.query('select pg_is_in_recovery() as standby')).rows[0].standby === false,
       meaningOf(error) {
         const { code } = Object(error);
-        // A standby; a serialization failure, a deadlock, or a violated constraint.
-        if (code === '25006') return 'not-leader';
-        if (!/^(?:40001|40P01|23\w{3})$/.test(code)) return undefined;
-        return hasCommitted ? 'rejected-midway' : 'rolled-back';
+        // A read-only transaction, as on a standby; a serialization failure, a deadlock, or a violated constraint.
+        if (!/^(?:25006|40001|40P01|23\w{3})$/.test(code)) return undefined;
+        if (hasCommitted) return 'rejected-midway';
+        return code === '25006' ? 'not-leader' : 'rolled-back';
       },
       close: () => disconnect(client),
     };
