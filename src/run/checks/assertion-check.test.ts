@@ -52,7 +52,8 @@ it('does not pass over a malformed assertion, unless a kill tore it', () => {
     verdict: 'unknown',
     reason: expect.stringMatching(/^line 2 of logs\/n1.log/),
   });
-  expect(readLog('FAULTLINE_ALWAYS a: --- boot 2 ---\nFAULTLINE_ALWAYS a: fa').result()).toBeUndefined();
+  expect(readLog('--- FAULTLINE_ALWAYS a false ---\n').result()?.verdict).toBe('unknown');
+  expect(readLog('FAULTLINE_ALWAYS a: --- n1, start 2 ---\nFAULTLINE_ALWAYS a: fa').result()).toBeUndefined();
   expect(readEvent('always', { name: 'a', condition: 'false' })?.reason).toContain(
     'event 4 of boot 3 in the trace of n2: expected true or',
   );

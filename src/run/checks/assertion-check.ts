@@ -82,8 +82,8 @@ export class AssertionCheck {
         for (const { line, isLast } of existsSync(join(dir, file)) ? linesOf(join(dir, file)) : []) {
           number += 1;
           // A kill may tear a line, which then ends with the heading of the next start.
-          if (marker.test(line) || line.includes(SDK_KEY))
-            this.logLine(node, line, `line ${number} of ${file}`, isLast || line.endsWith(' ---'));
+          const mayBeTorn = isLast || (line.endsWith(' ---') && line.includes(`--- ${node}, `));
+          if (marker.test(line) || line.includes(SDK_KEY)) this.logLine(node, line, `line ${number} of ${file}`, mayBeTorn);
         }
       } catch (error) {
         this.#problem ??= `${file} cannot be read: ${messageOf(error)}`;
