@@ -547,7 +547,10 @@ class Phases implements RunPhases {
     this.#enter('stop', defined({ counts, silentLinks: this.#controls.silentLinks() }));
     for (const thread of this.#threads) thread.close();
     const evidence = { ...this.#evidence, okCount: recorder.tally.ok, hasActed: recorder.hasChanged, late: this.#watch.late.all };
-    const isOutside = ({ state, kind }: FaultReport) => state === 'in-force' && !isTolerated(system, kind, plan.system.config);
+    // A `missing` fault that began may have reached some of its nodes, or may lack only the proof of a failover.
+    const mayHaveActed = ({ state, beganAtMs }: FaultReport): boolean =>
+      state === 'in-force' || (state === 'missing' && beganAtMs !== undefined);
+    const isOutside = (fault: FaultReport): boolean => mayHaveActed(fault) && !isTolerated(system, fault.kind, plan.system.config);
     const faults = this.#nemesis.reports().map((fault): FaultReport => (isOutside(fault) ? { ...fault, isOutside: true } : fault));
     remarks.push(...strikeRemarks(faults));
     const outside = faults.filter(isOutside).map(({ id, kind }) => `${id} (${kind})`);
