@@ -139,18 +139,18 @@ describe.skipIf(!hasBrowser())('the time axis in a browser', () => {
 
   it('keeps the view in the address and restores it', async () => {
     const { page, complaints } = await open(run, { hash: '#t=1000,2000&op=5&filter=s%3Aok' });
-    expect(await shown(page)).toBe('1.000 s to 2.000 s of 9.9 s');
+    expect(await shown(page)).toBe('1.000 s to 2.000 s of 9.900 s');
     expect(await page.locator('.filter input').inputValue()).toBe('s:ok');
     expect(await page.locator('.card.pinned').textContent()).toContain('event 5');
     await page.keyboard.press('d');
     await expect.poll(() => page.evaluate(() => window.location.hash)).toBe('#t=1200,2200&op=5&filter=s%3Aok');
     await page.reload();
     await page.waitForFunction(() => performance.getEntriesByName('faultline-drawn').length > 0);
-    expect(await shown(page)).toBe('1.200 s to 2.200 s of 9.9 s');
+    expect(await shown(page)).toBe('1.200 s to 2.200 s of 9.900 s');
     await page.evaluate(() => {
       window.location.hash = '#t=3000,4000';
     });
-    await expect.poll(() => shown(page)).toBe('3.000 s to 4.000 s of 9.9 s');
+    await expect.poll(() => shown(page)).toBe('3.000 s to 4.000 s of 9.900 s');
     expect(complaints).toEqual([]);
   });
 

@@ -72,7 +72,7 @@ export function Timeline(props: TimelineProps): VNode {
         />
         {run.findings.length === 0 ? null : <Steps count={run.findings.length} current={current} show={show} />}
         <span class="window">
-          {formatSeconds(view.fromMs, 3)} to {formatSeconds(view.toMs, 3)} of {formatSeconds(endMs, 1)}
+          {formatSeconds(view.fromMs, 3)} to {formatSeconds(view.toMs, 3)} of {formatSeconds(endMs, 3)}
         </span>
         <button type="button" disabled={isWhole(view, endMs)} onClick={() => setView(wholeRun(endMs))}>
           show all <kbd>0</kbd>
