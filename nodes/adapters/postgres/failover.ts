@@ -8,7 +8,8 @@ import { ask } from './client.ts';
 import { primaryOf, RETRY_MS, WAL_SEGMENT_MIB } from './server.ts';
 
 export const failover: ServiceFault = {
-  description: 'partitions and then kills the primary, promotes the standby with the most WAL, and rebuilds the old primary as a standby',
+  description:
+    'partitions and then kills the primary, promotes the standby with the most WAL, and rebuilds the old primary and any standby that cannot catch up',
   target: 'leader',
   isolates: true,
   minNodes: 2,

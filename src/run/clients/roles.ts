@@ -6,7 +6,8 @@
  * - waiters, whose writes stay open until a partition has healed;
  * - writers, which soon turn to the next leader.
  *
- * All three use the keys of a `KeyPool`, while ordinary clients compete for a few keys.
+ * Waiters and writers use the keys of a `KeyPool`, while ordinary clients compete for a few keys.
+ * Readers follow the writes of all of them.
  */
 import type { LoadPlan, Ms, Workload, WorkloadPlan } from '../../core/index.ts';
 
