@@ -78,4 +78,8 @@ describe('failure-detection', () => {
     const result = check(untilMs(2800).replaceAll('watch noticesWithinMs=1000', 'start'));
     expect(result).toMatchObject({ verdict: 'unknown', reason: 'no trace has a `watch` event with `noticesWithinMs`' });
   });
+
+  it('calls no suspicion outdated if there are no incarnations', () => {
+    expect(check(`${untilMs(2000)}\n2000 n1 alive of=n2\n2100 n1 suspect of=n2`).verdict).toBe('valid');
+  });
 });

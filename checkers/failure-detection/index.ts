@@ -190,7 +190,9 @@ class FailureDetectionSession implements TraceReader {
     else if (event.event === 'suspect')
       boot.suspicions.push({ of, event, fromMs: event.at, toMs: Number.POSITIVE_INFINITY, endSeq: Number.POSITIVE_INFINITY });
     const latest = boot.latest.get(of);
-    if (latest === undefined || Number(event['incarnation']) >= Number(latest['incarnation'])) boot.latest.set(of, event);
+    // A detector without incarnations has no outdated suspicions.
+    const isOutdated = latest !== undefined && Number(event['incarnation']) < Number(latest['incarnation']);
+    if (!isOutdated) boot.latest.set(of, event);
     else if (event.event === 'suspect')
       this.#findings.push(
         findingOf(

@@ -85,6 +85,7 @@ class LeaderElectionSession implements TraceReader {
   readonly #current = new Map<NodeId, Leadership>();
   readonly #epochs = new Map<number, Claim>();
   readonly #findings: Finding[] = [];
+  #malformed: string | undefined;
 
   history(event: HistoryEvent): void {
     if (!isClientEvent(event) || event.type !== 'ok' || !isJsonObject(event.value)) return;
@@ -102,6 +103,10 @@ class LeaderElectionSession implements TraceReader {
       if (event.event === 'step-down') this.#current.delete(node);
     }
     if (event.event !== 'lead') return;
+    if (Number.isNaN(Number(event['epoch'] ?? Number.NaN))) {
+      this.#malformed ??= `a \`lead\` event of ${node} has no number in \`epoch\``;
+      return;
+    }
     const added: Leadership = { lead: event, endedAt: at, sentAt: [], heard: [] };
     this.#leaderships.push(added);
     this.#current.set(node, added);
@@ -109,7 +114,7 @@ class LeaderElectionSession implements TraceReader {
   }
 
   finish(blindSpot: string | undefined): CheckerResult {
-    const reason = blindSpot ?? (this.#leaderships.length === 0 ? 'no trace has a `lead` event' : undefined);
+    const reason = blindSpot ?? this.#malformed ?? (this.#leaderships.length === 0 ? 'no trace has a `lead` event' : undefined);
     if (reason !== undefined && this.#findings.length === 0) return { verdict: 'unknown', reason, findings: [] };
     const overlaps = (reason === undefined ? this.#findOverlaps() : []).sort((a, b) => b.evidence.forMs - a.evidence.forMs);
     const lasting = overlaps.filter(({ evidence }) => evidence.lasts).length;

@@ -73,4 +73,11 @@ describe('leader-election', () => {
     const answers = ['n1', 'n2'].map((leader) => ({ leader, epoch: 1 }));
     expect(check('100 n1 send', answers).verdict).toBe('invalid');
   });
+
+  it('does not take leaders without an epoch for leaders of the same one', () => {
+    expect(check('100 n1 lead\n200 n2 lead')).toMatchObject({
+      verdict: 'unknown',
+      reason: 'a `lead` event of n1 has no number in `epoch`',
+    });
+  });
 });

@@ -102,6 +102,9 @@ class MutualExclusionSession implements TraceReader {
     if (reason !== undefined) return { verdict: 'unknown', reason, findings: [] };
     const entries = [...this.#visits.values()].reduce((sum, { length }) => sum + length, 0);
     if (entries === 0) return { verdict: 'unknown', reason: 'no trace has an `enter` event with a `lock`', findings: [] };
+    const malformed = [...this.#visits.values()].flat().find(({ enter }) => Number.isNaN(Number(enter['timestamp'] ?? Number.NaN)));
+    if (malformed !== undefined)
+      return { verdict: 'unknown', reason: `an \`enter\` event of ${malformed.enter.node} has no number in \`timestamp\``, findings: [] };
     this.#endVisitsAtRestarts();
     const findings = [...this.#visits.values()].flatMap((visits) => this.#check(visits));
     const shown = findings.filter(({ rule }, i) => findings.slice(0, i).filter((other) => other.rule === rule).length < FINDINGS_MAX);

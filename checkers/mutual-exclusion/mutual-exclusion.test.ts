@@ -91,4 +91,9 @@ describe('mutual-exclusion', () => {
     expect(check(lines, [restart(5)]).verdict).toBe('valid');
     expect(rulesIn(check(lines, [restart(10)]))).toEqual(['two-inside']);
   });
+
+  it('does not order entries without a timestamp', () => {
+    const result = check('1 n1 enter\n2 n1 leave\n3 n2 enter');
+    expect(result).toMatchObject({ verdict: 'unknown', reason: 'an `enter` event of n1 has no number in `timestamp`' });
+  });
 });
