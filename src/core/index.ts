@@ -60,6 +60,7 @@ export * from './resolved-system.ts';
 export * from './run.ts';
 export * from './running-cluster.ts';
 export type * from './scenario.ts';
+export * from './scenario-result.ts';
 export * from './script.ts';
 export * from './services.ts';
 export * from './sometimes.ts';

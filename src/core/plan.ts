@@ -7,6 +7,7 @@ import type { KnownFinding } from './known.ts';
 import type { Link } from './links.ts';
 import type { NodeId, Operation } from './operation.ts';
 import type { QueuePromises } from './queue-promises.ts';
+import type { ScenarioSelection } from './scenario-result.ts';
 import type { ServicePlan } from './services.ts';
 import type { ClockRule, Ms } from './time.ts';
 import type { WorldName } from './worlds.ts';
@@ -70,6 +71,8 @@ export interface AimsPlan {
   readonly outagesMs?: readonly Ms[];
   /** The names of further random faults, which only the scenarios that need them inject. They have no goals of their own. */
   readonly scenarioFaults?: readonly string[];
+  /** The run repeats this scenario, and has no other faults. */
+  readonly only?: ScenarioSelection;
   /** For how long faults may be added after `safetyMs`. 0 if the user's time limit is short: goals are then not required. */
   readonly overtimeMs: Ms;
   /**

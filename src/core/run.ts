@@ -6,6 +6,7 @@ import type { FaultReport } from './fault.ts';
 import type { GatedEntry, GateResult, RunFigures } from './gate.ts';
 import type { Goal } from './goal.ts';
 import type { CampaignFinding, DistinctFinding, KnownFinding } from './known.ts';
+import type { ScenarioResult, ScenarioSelection } from './scenario-result.ts';
 import type { Ms } from './time.ts';
 import type { WorldName } from './worlds.ts';
 
@@ -26,6 +27,10 @@ export interface RunSummary {
   readonly faults: readonly FaultReport[];
   /** What the run had to show, with the evidence. Absent in runs of earlier releases. `sim` keeps only those that seeds meet for each other. */
   readonly goals?: readonly Goal[];
+  /** Absent in runs of earlier releases. */
+  readonly scenarios?: readonly ScenarioResult[];
+  /** Only for a run of a single scenario. */
+  readonly onlyScenario?: ScenarioSelection;
   /** The command that repeats the run. */
   readonly reproduce: string;
   /** For people; may have several lines. */

@@ -105,6 +105,7 @@ export function recheckRun(dir: string, options: RecheckOptions = {}): RunVerdic
     history: record.history,
     faults,
     goals: earlier?.goals,
+    scenarios: earlier?.scenarios,
     reproduce: earlier?.reproduce ?? `npx faultline run ${quote(fromHere(join(reader.dir, 'plan.json')))}`,
     remarks: [...(earlier?.note === undefined ? [] : [earlier.note]), ...reader.warnings],
     ...(earlier === undefined ? { interrupted: notEnded } : {}),

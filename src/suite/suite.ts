@@ -13,6 +13,7 @@ import type {
   Ms,
   NodeId,
   PhasesPlan,
+  ScenarioSelection,
   SystemPlan,
   WorkloadPlan,
 } from '../core/index.ts';
@@ -67,7 +68,7 @@ export interface SuiteEntry {
   readonly open?: readonly OpenKey[];
 }
 
-export type OpenKey = 'nodes' | 'interval' | 'duration' | 'concurrency' | 'timeLimit';
+export type OpenKey = 'nodes' | 'interval' | 'duration' | 'concurrency' | 'timeLimit' | 'faults';
 
 /** `config` has only the settings of the suite; the system's own settings are the defaults. */
 export type EntrySystem = SystemPlan;
@@ -83,6 +84,8 @@ export type SuiteNemesis =
       readonly durationMs: Ms;
       /** A cluster gets the scenarios of failovers and of an outage of all nodes, as far as its promises go. Services get those for applications. */
       readonly hasScenarios?: true;
+      /** The entry runs this scenario alone. */
+      readonly only?: ScenarioSelection;
     }
   | { readonly kind: 'schedule'; readonly steps: readonly FaultStep[] };
 

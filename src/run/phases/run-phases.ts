@@ -23,6 +23,7 @@ import {
   type PhaseName,
   readsStatus,
   requiredScriptOf,
+  type ScenarioResult,
   type SilentLink,
   type Span,
   serviceOf,
@@ -76,6 +77,7 @@ export interface RunPhasesResult {
   readonly liveness: CheckerResult;
   /** Without those that follow from the history. */
   readonly goals?: readonly Goal[];
+  readonly scenarios?: readonly ScenarioResult[];
   /** Without nodes that ended because their disk was damaged: a node must do that. */
   readonly deaths: readonly NodeDeath[];
   /** From the start of the load until its last stop. Absent if it never began. */

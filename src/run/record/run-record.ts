@@ -107,6 +107,7 @@ export class RunRecord {
   /** Errors in the logs that are no findings. */
   #logRemarks: readonly string[] = [];
   #goals: readonly Goal[] = [];
+  #scenarios: RunPhasesResult['scenarios'];
 
   constructor(options: RunRecordOptions) {
     const { workload, traced, checkers } = options;
@@ -193,7 +194,7 @@ export class RunRecord {
   }
 
   /** The results of all checks. Called once, after the phases. */
-  results({ liveness, deaths, faults, broken, goals = [] }: RunPhasesResult): Record<string, CheckerResult> {
+  results({ liveness, deaths, faults, broken, goals = [], scenarios }: RunPhasesResult): Record<string, CheckerResult> {
     const failed = [...deaths, ...(broken instanceof FaultlineError && broken.failedNode !== undefined ? [broken.failedNode] : [])];
     const hasSeveralServices = servicesOf(this.#options.plan.system).length > 1;
     const logged = this.logs.conclude({
@@ -204,6 +205,7 @@ export class RunRecord {
       hasSeveralServices,
     });
     this.#logRemarks = logged.remarks;
+    this.#scenarios = scenarios;
     this.#goals = [...runGoals(this.#executedPlan(), faults, this.counts, isUnavailable(liveness), this.history), ...goals];
     return this.#knownFailures.addTo({
       ...this.checkerResults(),
@@ -226,6 +228,7 @@ export class RunRecord {
     const verdictWith = (broken: Error | undefined): RunVerdict => {
       const verdict = buildVerdict({
         ...{ plan, startedAt: this.#startedAt, history: this.history, faults, goals: this.#goals, remarks, ...ended },
+        scenarios: this.#scenarios,
         ...defined({ dir: writer?.dir, broken, interrupted, sometimes: this.assertions.sometimes() }),
         isReadOnly: readOnlyOperations(plan, this.#options.workload),
       });

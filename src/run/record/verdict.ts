@@ -54,6 +54,7 @@ interface VerdictInput {
   readonly faults: readonly FaultReport[];
   readonly isReadOnly?: IsReadOnly;
   readonly goals?: RunSummary['goals'] | undefined;
+  readonly scenarios?: RunSummary['scenarios'] | undefined;
   readonly reproduce: string;
   readonly remarks: readonly string[];
   /** Only for real processes, if the machine reports it. */
@@ -103,7 +104,7 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
     ),
     ops: countOperations(input.history),
     faults: input.faults,
-    ...defined({ goals: input.goals }),
+    ...defined({ goals: input.goals, scenarios: input.scenarios, onlyScenario: plan.aims?.only }),
     reproduce: input.reproduce,
     results,
     ...listFindings(results, outcome, plan),
@@ -167,7 +168,7 @@ export function summarize(verdict: RunVerdict): RunSummary {
     checkers,
     ops,
     faults,
-    ...defined({ goals: verdict.goals }),
+    ...defined({ goals: verdict.goals, scenarios: verdict.scenarios, onlyScenario: verdict.onlyScenario }),
     reproduce,
     ...defined({ note }),
     plan,
