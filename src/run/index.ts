@@ -33,6 +33,7 @@ export {
   systemOf,
 } from './plan/expand.ts';
 export { inNewTask, prepareWorkers } from './plan/programs.ts';
+export { scenarioNamesOf, scenariosOfAll } from './plan/scenario-names.ts';
 export {
   builtInSystems,
   checkerNames,
