@@ -4,7 +4,7 @@
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, existsSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { hasProgram } from '../../../nodes/test-programs.ts';
@@ -14,6 +14,7 @@ import { createProgram } from '../../cli/program.ts';
 import type { FaultReport, GateResult, Goal } from '../../core/index.ts';
 import { serveResults } from '../../serve/index.ts';
 import { loadSuite } from '../../suite/index.ts';
+import { runBuilt } from '../support/test-cli.ts';
 import { repository } from '../support/test-own-project.ts';
 import { type Surface, surfaceOf } from '../support/test-surface.ts';
 import { at, built, cli, edit, fixtures, readJson, runOf, unpack, useProject, useRelease } from './test-releases.ts';
@@ -302,6 +303,57 @@ describe('what 9c896c45 added', () => {
 
   it.each(['payments', 'pooled'])('the documented system %s.yaml is accepted', async (name) => {
     expect(await cli('list', name, '--system', `./application/${name}.yaml`)).toMatchObject({ code: 0, stderr: '' });
+  });
+});
+
+describe('what c8378ab4 added', () => {
+  useRelease('c8378ab4');
+
+  it.each([
+    ['failover', 1],
+    ['real-failover', 0],
+    ['calls', 1],
+  ])('the run %s keeps its verdict, and can be reported and served', async (plan, code) => {
+    expect(await cli('check', runOf(plan))).toMatchObject({ code });
+    expect(await cli('report', runOf(plan))).toMatchObject({ code: 0 });
+    const [page] = await served(pageOf(plan), `${pageOf(plan)}/report`);
+    expect(page).toContain(`${plan}, seed 1`);
+  });
+
+  it('the plan of the failovers injects the stored faults again, and finds its bug', async () => {
+    const faultsOf = (run: string) => addedFaultsOf(run).map(({ id, kind, target }) => ({ id, kind, target }));
+    const run = runOf('failover');
+    const stored = faultsOf(run);
+    expect(stored).toHaveLength(11);
+    expect(await cli('run', join(run, 'plan.json'))).toMatchObject({ code: 1 });
+    expect(faultsOf('results/latest').slice(0, stored.length)).toEqual(stored);
+  });
+
+  it.each([
+    ['failover', cli],
+    ['failover-shrunk', cli],
+    ['calls', built],
+  ])('the run %s replays with its outcome', async (plan, runner) => {
+    const { code, stdout } = await runner('replay', runOf(plan));
+    expect([code, stdout]).toEqual([0, expect.stringMatching(/^(identical|same outcome)\n/)]);
+  });
+
+  it('a new report has the stories of calls.json', async () => {
+    const page = async () => {
+      await cli('report', runOf('calls'));
+      return readFileSync(at(runOf('calls'), 'report.html'), 'utf8');
+    };
+    const withStories = await page();
+    rmSync(at(runOf('calls'), 'calls.json'));
+    expect(withStories.length).toBeGreaterThan((await page()).length);
+  });
+
+  it('the bundle keeps its verdict, and its steps reproduce the violation', async () => {
+    const violation = { code: 1, stdout: expect.stringContaining('Duplicate write') };
+    expect(await cli('check', 'bundle')).toMatchObject(violation);
+    expect(await cli('report', 'bundle')).toMatchObject({ code: 0 });
+    for (const file of ['application/api.mjs', 'application/ledger.mjs']) cpSync(at(file), at('bundle', file));
+    expect(await runBuilt(at('bundle'), 'run', 'plan.json')).toMatchObject(violation);
   });
 });
 

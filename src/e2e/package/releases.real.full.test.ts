@@ -15,6 +15,7 @@ import { at, built, readJson, runOf, useRelease } from './test-releases.ts';
 describe.each([
   ['69bd3a9', 'local'],
   ['ce345fe', 'simulated'],
+  ['c8378ab4', 'simulated'],
 ])('the module that %s documented', (release, world) => {
   useRelease(release);
 
@@ -91,8 +92,23 @@ describe('what 093a4ed added', () => {
   });
 });
 
-describe('what 9c896c45 stored', () => {
-  useRelease('9c896c45');
+describe('what c8378ab4 added', () => {
+  useRelease('c8378ab4');
+
+  it('the violation in a failover shrinks', async () => {
+    const { code, stdout } = await built('shrink', runOf('failover'));
+    expect(code).toBe(0);
+    expect(stdout).toMatch(/ [12] faults?: .*not linearizable.*nothing else can be removed/s);
+  });
+
+  it('the plan of the failovers runs again on real processes', async () => {
+    expect(await built('run', join(runOf('real-failover'), 'plan.json'))).toMatchObject({ code: 0 });
+    expect(readJson('results/latest/verdict.json').faults).not.toEqual([]);
+  });
+});
+
+describe.each(['9c896c45', 'c8378ab4'])('what %s stored', (release) => {
+  useRelease(release);
 
   it('bugs.json is the baseline of a new search', async () => {
     expect(await built('bugs', 'run', 'stale-read', '--jobs', '1', '--baseline', 'bugs.json')).toMatchObject({ code: 0 });
