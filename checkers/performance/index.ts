@@ -10,6 +10,7 @@ import {
   type HistoryEvent,
   isClientEvent,
   isJsonObject,
+  isReadBack,
   type Json,
   type JsonObject,
   lagWithin,
@@ -67,6 +68,7 @@ class PerformanceSession implements CheckerSession {
   history(event: HistoryEvent): void {
     const atMs = event.time / 1e6;
     this.#nemesis.recordTime(atMs);
+    if (isReadBack(event)) return;
     if (!isClientEvent(event)) this.#nemesis.add(event, atMs);
     else if (event.type === 'invoke') this.#invoked(event, atMs);
     else this.#completed(event, atMs);

@@ -34,8 +34,10 @@ export type AttemptResult = (
   | { readonly type: 'error'; readonly error: OperationError; readonly seen?: Json; readonly hint?: NodeId; readonly node?: NodeId }
 ) & { readonly detail?: CallDetail };
 
-/** What the history keeps about an action of an application, besides its outcome. */
+/** What the history keeps about an operation besides its outcome, mostly for the actions of an application. */
 export type CallDetail = {
+  /** In both events of a read that follows a scenario: when that read-back began, on the clock of the history. */
+  readonly readBackSinceMs?: number;
   /** `POST /orders at api-1: 201`, for each attempt of each step. */
   readonly steps?: readonly string[];
   /** If a step has `retry`: how many steps were acknowledged after an attempt with an unknown outcome. */
@@ -162,6 +164,11 @@ export type PhaseName = 'set-up' | 'safety' | 'core' | 'heal' | 'convergence' | 
 
 export function isClientEvent(event: HistoryEvent): event is ClientEvent {
   return event.process !== 'nemesis';
+}
+
+/** Whether the event is of a read that follows a scenario. Such a read is checked like any other, but is no part of the load. */
+export function isReadBack(event: HistoryEvent): boolean {
+  return isClientEvent(event) && event.detail?.readBackSinceMs !== undefined;
 }
 
 /** An operation, made of its two events. `completion` is absent if the operation never completed. */

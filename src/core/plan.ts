@@ -254,6 +254,8 @@ export interface LoadPlan {
   readonly roles?: ClientRolesPlan;
   /** The busy times, from the beginning of the safety phase, in order and without overlap. Only drawn operations follow them. */
   readonly busy?: readonly (readonly [fromMs: Ms, toMs: Ms])[];
+  /** When the written keys are read back, from the beginning of the safety phase. `shrink` sets these times in place of the scenarios. */
+  readonly readBacksAtMs?: readonly Ms[];
   /** The clients' operations one by one, in order of `atMs` for each client. If given, no operation is drawn. */
   readonly script?: readonly ScriptedOperation[];
 }

@@ -266,6 +266,7 @@ const plan = z.strictObject({
     staysAfterTimeout: z.exactOptional(z.literal(true)),
     roles: z.exactOptional(z.strictObject({ readRetryMs: z.number().gt(0), longTimeoutMs: z.number().gt(0) })),
     busy: z.exactOptional(z.array(z.tuple([ms, ms]))),
+    readBacksAtMs: z.exactOptional(z.array(ms)),
     script: z.exactOptional(scriptSchema),
   }),
   phases: z.strictObject({

@@ -3,6 +3,8 @@ import {
   defined,
   type FaultStep,
   type HistoryEvent,
+  isClientEvent,
+  isReadBack,
   type JsonObject,
   type NodeId,
   type Plan,
@@ -17,7 +19,21 @@ import { type Timeline, timelineOf } from './search.ts';
 
 /** The plan with another script. Clients without operations are kept, because a client is identified by its number. */
 export function withScript(plan: Plan, script: readonly ScriptedOperation[]): Plan {
-  return { ...plan, load: { ...plan.load, script } };
+  // A script has the reads of the read-backs among its operations.
+  const { readBacksAtMs: _readBacksAtMs, ...load } = plan.load;
+  return { ...plan, load: { ...load, script } };
+}
+
+/** The plan with the read-backs of its run at fixed times. Without its scenarios, nothing else would begin them. */
+export function withReadBacks(plan: Plan, history: readonly HistoryEvent[]): Plan {
+  const reads = history.filter(isClientEvent).filter(isReadBack);
+  const last = reads.at(-1);
+  if (last === undefined || plan.load.readBacksAtMs !== undefined) return plan;
+  const { since } = timelineOf(history);
+  const loadFromMs = last.time / 1e6 - since(last);
+  const beginsMs = new Set(reads.flatMap(({ detail }) => detail?.readBackSinceMs ?? []));
+  const readBacksAtMs = [...beginsMs].map((atMs) => roundMs(atMs - loadFromMs));
+  return withLoadUntil({ ...plan, load: { ...plan.load, readBacksAtMs } }, since(last));
 }
 
 /** The plan with a load as long as that of its run, in place of `limits.minOk`, which would lengthen each shorter load again. */

@@ -24,7 +24,7 @@ import {
   simulateRun,
 } from '../../run/index.ts';
 import { classOfRun, describeClass, type FailureClass, findingOf } from './failure-class.ts';
-import { reduceRoles, withoutMinOk, withoutScriptOvertime } from './plan-edits.ts';
+import { reduceRoles, withoutMinOk, withoutScriptOvertime, withReadBacks } from './plan-edits.ts';
 import { keepLastScenario } from './real-reductions.ts';
 import {
   cutOperations,
@@ -83,7 +83,8 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
   if (!worldNamed(options.plan.world).deterministic) return shrinkRealRun(options);
   const aimed = await simulate(resolvePlan(options.plan, systems));
   // A run would put back each fault that the search removes.
-  const plan = withoutScriptOvertime(withoutMinOk(withoutAims(aimed.plan), aimed.history), aimed.history);
+  const fixed = withReadBacks(withoutAims(aimed.plan), aimed.history);
+  const plan = withoutScriptOvertime(withoutMinOk(fixed, aimed.history), aimed.history);
   const isUnchanged = aimed.plan.aims === undefined && aimed.plan.limits.minOk === undefined && aimed.plan.isShrunk !== true;
   const first = isUnchanged ? aimed : await simulate(resolvePlan(plan, systems));
   const failure = recorded === undefined ? classOfRun(first.verdict) : classOfRun(recorded);

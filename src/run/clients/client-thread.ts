@@ -30,6 +30,7 @@ import {
 import { ClientRoutes } from './client-routes.ts';
 import { KeyPool } from './key-pool.ts';
 import { type LoadSource, openLoad, probeWrite } from './load-source.ts';
+import type { ReadBack } from './read-back.ts';
 import type { Recorder } from './recorder.ts';
 import { type ClientRole, givesUpAfter, roleOf } from './roles.ts';
 import { type ClientRules, clientRulesOf, openClient } from './service-clients.ts';
@@ -49,11 +50,12 @@ interface ThreadsOptions {
   /** The process number of the first thread, a multiple of the concurrency. Default: 0. */
   readonly firstProcess?: number;
   readonly loadGate?: ThreadOptions['loadGate'];
+  readonly readBack?: ReadBack;
 }
 
 /** Opens the client threads of a run. Each has its own client of the system and its own connections. */
 export function openThreads({ plan, cluster, system, workload, recorder, note, ...more }: ThreadsOptions): ClientThread[] {
-  const { warn, hide, recordCall, loadGate, firstProcess = 0 } = more;
+  const { warn, hide, recordCall, loadGate, readBack, firstProcess = 0 } = more;
   const { clock } = cluster;
   const { config } = plan.system;
   const nodes = nodesForClients(plan.system);
@@ -91,6 +93,7 @@ export function openThreads({ plan, cluster, system, workload, recorder, note, .
       role: roleOf(thread, nodes.length, plan.load),
       keyPool,
       loadGate,
+      readBack,
       ...clientRulesOf(system),
       note,
       // Actions and queries go to the node that they are given.
@@ -139,6 +142,7 @@ interface ThreadOptions extends ClientRules {
   readonly keyPool?: KeyPool;
   /** May hold back the next operation of the load. */
   readonly loadGate?: { pass(node: NodeId, proceed: () => void): void } | undefined;
+  readonly readBack?: ReadBack | undefined;
   /** Writes an attempt that was not answered `ok` to notes.jsonl. */
   readonly note: (note: { readonly [field: string]: Json }) => void;
   /** Absent: every attempt goes to the node that it names, unless its result says otherwise. */
@@ -255,7 +259,7 @@ export class ClientThread {
   }
 
   #waitForNext(): void {
-    const { clock, role, keyPool, workload, loadGate } = this.#options;
+    const { clock, role, keyPool, workload, readBack } = this.#options;
     const nextAtMs = this.#source.nextAtMs();
     if (nextAtMs === undefined) return;
     const stopCount = this.#stopCount;
@@ -266,20 +270,40 @@ export class ClientThread {
       const completed: Completed = (completion) => {
         if (role !== undefined) keyPool?.completed(operation, completion, revealed(workload, operation, completion));
         else keyPool?.noteWrite(operation, completion);
+        readBack?.note(operation);
         this.#source.ended(clock.now());
         if (isCurrent()) this.#waitForNext();
       };
-      const send = (): void => {
-        if (!isCurrent()) return;
+      this.#whenClear(operation, isCurrent, () => {
         this.sentCount += 1;
+        readBack?.note(operation);
         this.#run(operation, undefined, false, completed, role);
-      };
-      if (loadGate === undefined) send();
-      else loadGate.pass(homeOf(this.#options.thread, this.nodesOf(operation)), send);
+      });
     });
   }
 
-  #run(operation: Operation, at: NodeId | undefined, stays: boolean, done: Completed, role?: ClientRole): void {
+  /** Calls `send` once neither the load gate nor a read-back holds the operation back. Until then, the thread takes part in the read-back. */
+  #whenClear(operation: Operation, isCurrent: () => boolean, send: () => void): void {
+    const { thread, role, loadGate, readBack } = this.#options;
+    const tryAgain = (): void => this.#whenClear(operation, isCurrent, send);
+    const proceed = (): void => {
+      if (!isCurrent()) return;
+      // A reader never writes, and never leaves its node, which may not serve reads.
+      if (readBack === undefined || role?.name === 'reader') return send();
+      const read = readBack.take(thread);
+      if (read === undefined) return readBack.holdsBack(operation) ? readBack.wait(tryAgain) : send();
+      const completed: Completed = ({ type }) => {
+        readBack.completed(read, thread, type === 'ok');
+        tryAgain();
+      };
+      this.#run(read.operation, undefined, false, completed, role, { readBackSinceMs: roundMs(read.sinceMs) });
+    };
+    if (loadGate === undefined) proceed();
+    else loadGate.pass(homeOf(thread, this.nodesOf(operation)), proceed);
+  }
+
+  /** `mark`: only for a read-back. The thread forgets the answer to such a read, because its draws depend on what it remembers. */
+  #run(operation: Operation, at: NodeId | undefined, stays: boolean, done: Completed, role?: ClientRole, mark?: CallDetail): void {
     const { recorder, clock, load } = this.#options;
     const process = this.#process;
     this.#busy = true;
@@ -291,15 +315,17 @@ export class ClientThread {
     const first = nodes.includes(wanted) ? wanted : home;
     // A final read names the node that it is meant for, unless nothing will show whether that node has answered.
     const isNamed = this.#router === 'thread' || (stays && (this.#router === undefined || this.#namesNodes));
-    const invocation = recorder.invoke(process, operation, isNamed ? first : undefined, otherKeys(this.#options.workload, operation));
+    const invocation = recorder.invoke(process, operation, isNamed ? first : undefined, otherKeys(this.#options.workload, operation), mark);
     const longTimeoutMs = role?.name === 'waiter' && !operation.readOnly ? role.timeoutMs : undefined;
     const deadline = clock.now() + (longTimeoutMs ?? load.operationTimeoutMs);
     const attemptTimeoutMs = longTimeoutMs ?? load.attemptTimeoutMs;
     const call = { operation, process, invocation, stays, deadline, attemptTimeoutMs, role, nodes, home };
     this.#attempts(call, first, (completion, node, detail) => {
-      recorder.complete(process, operation, completion, node, detail);
-      this.#rememberValue(operation, completion);
-      this.#memory = this.#options.workload.remember?.(this.#memory, operation, completion);
+      recorder.complete(process, operation, completion, node, mark === undefined ? detail : { ...detail, ...mark });
+      if (mark === undefined) {
+        this.#rememberValue(operation, completion);
+        this.#memory = this.#options.workload.remember?.(this.#memory, operation, completion);
+      }
       if (completion.type === 'info') this.#takeNewProcess();
       this.#busy = false;
       for (const idle of this.#whenIdle.splice(0)) idle();

@@ -53,10 +53,11 @@ export class Recorder {
   }
 
   /** Must be called before the first byte is sent. Returns the event's index. */
-  invoke(process: number, operation: Operation, node: NodeId | undefined, otherKeys: readonly string[] = []): number {
+  invoke(process: number, operation: Operation, node: NodeId | undefined, otherKeys: readonly string[] = [], detail?: CallDetail): number {
     if (operation.key !== undefined) this.#keys.add(operation.key);
     for (const key of otherKeys) this.#otherKeys.add(key);
     const event = this.#client(process, 'invoke', operation, operation.value, node);
+    if (detail !== undefined) event.detail = detail;
     this.#emit(event);
     return event.index;
   }

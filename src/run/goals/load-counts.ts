@@ -5,6 +5,7 @@ import {
   type HistoryEvent,
   isClientEvent,
   isJsonObject,
+  isReadBack,
   type Json,
   type Ms,
   sameJson,
@@ -71,6 +72,7 @@ export class LoadCounter implements LoadCounts {
   }
 
   history(event: HistoryEvent): void {
+    if (isReadBack(event)) return;
     if (!isClientEvent(event)) {
       const { id = '', name } = isJsonObject(event.value) ? event.value : {};
       if (event.f === 'phase') this.#isOutsideSafety = name !== 'safety';

@@ -33,6 +33,7 @@ import {
 } from '../../core/index.ts';
 import { createNemesis, type DecisionLog, type Nemesis } from '../../nemesis/index.ts';
 import { openThreads } from '../clients/client-thread.ts';
+import { ReadBack } from '../clients/read-back.ts';
 import { clientRulesOf } from '../clients/service-clients.ts';
 import { Activity } from '../goals/activity.ts';
 import type { LoadCounts } from '../goals/load-counts.ts';
@@ -166,6 +167,7 @@ class Phases implements RunPhases {
   readonly #done: (result: RunPhasesResult) => void;
   readonly #nemesis: Nemesis;
   readonly #threads: ReturnType<typeof openThreads>;
+  readonly #readBack: ReadBack;
   readonly #watch: NodeWatch;
   readonly #outages: Outages;
   readonly #evidence: LivenessEvidence = {};
@@ -205,8 +207,10 @@ class Phases implements RunPhases {
     });
     const activity = this.#watchActivity();
     this.#evidence.hasAnswered = (node) => activity.hasAnswered(node);
+    this.#readBack = new ReadBack(plan, options.workload, cluster.clock);
     this.#threads = openThreads({
       ...options,
+      readBack: this.#readBack,
       loadGate: this.#nemesis.loadGate,
       note(note) {
         activity.attempt(String(note['node']), String(note['error']), Number(note['process']));
@@ -358,6 +362,7 @@ class Phases implements RunPhases {
     this.#enter('safety', defined({ controls: this.#controls.effectTimes() }));
     this.#loadFromMs = cluster.clock.now();
     this.#safetyEndsAt = cluster.clock.now() + plan.phases.safetyMs;
+    this.#readBack.schedule();
     const startLoad = (): void => {
       for (const thread of this.#threads) thread.start();
     };

@@ -9,6 +9,7 @@ import {
   type HistoryEvent,
   isClientEvent,
   isJsonObject,
+  isReadBack,
   type Json,
   lagWithin,
   type Ms,
@@ -115,6 +116,7 @@ function readLoad(history: Iterable<HistoryEvent>, atWork: ReadonlySet<string>, 
   let nowMs = 0;
   for (const event of history) {
     nowMs = event.time / 1e6;
+    if (isReadBack(event)) continue;
     if (isClientEvent(event)) client(event);
     else {
       const { id, name, fromMs, toMs } = isJsonObject(event.value) ? event.value : {};

@@ -20,6 +20,8 @@ const storedWords: readonly string[] = [
   'detail steps retried isWritten redirects isUncounted hasSetUp assertion control doubt rows ids waitedMs left',
   'controls before-load before-faults after-faults isShown silentLinks lastRequestAtMs unfiltered nextPage isOfDatabase',
   'shapes variants followsRead swarmKinds scenario',
+  'scenarios onlyScenario only isRequired isChecked failoverServices description spans didNotRecover readBackSinceMs readBacksAtMs',
+  'tested not-triggered no-time not-selected unavailable',
   'goals required lack advice test place operation recovery load changes workers kills pauses partitions restarts delays duplicates reordering',
   'liveness crashes crash linearizability vacuity starvation loadEndMs duringLoad afterLoad',
   'ofCheckers okCount duringFaults answered asked p99Ms recovery longestMs cutShort rules operations',
