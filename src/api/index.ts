@@ -42,7 +42,7 @@ export interface Result extends CampaignSummary {
  * relative to the working folder, as on the command line.
  */
 interface CommonOptions {
-  /** Path of a suite file. Default: a suite that comes with Faultline, changed by the other options. */
+  /** Path of a suite file, or the name of a shipped suite. Default: a suite that comes with Faultline, changed by the other options. */
   readonly suite?: string;
   /** The module that describes your system, like `./store.mjs`, or the name of a built-in system. */
   readonly system?: string;
@@ -51,6 +51,8 @@ interface CommonOptions {
   readonly consistency?: ConsistencyLevel;
   /** Faults to draw from; an empty list means no faults. */
   readonly nemesis?: string | readonly string[];
+  /** Names of scenarios, or `all`: one run for each, on a fresh cluster. `nemesis` then limits their kinds of fault. */
+  readonly scenario?: string | readonly string[];
   readonly nodes?: number;
   readonly concurrency?: number;
   /** Operations per second of all clients together; 0: as fast as answers come. */

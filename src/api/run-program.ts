@@ -12,7 +12,7 @@ const STDERR_CHARS_MAX = 2000;
 const program = fileURLToPath(packageUrl('dist/src/cli/main.js'));
 
 /** The command line takes the values of these options as one list. Other options are repeated. */
-const listed: ReadonlySet<string> = new Set(['nemesis', 'checkers']);
+const listed: ReadonlySet<string> = new Set(['nemesis', 'scenario', 'checkers']);
 
 export interface ProgramOptions {
   readonly suite?: string;

@@ -54,6 +54,7 @@ import {
   checkName,
   converted,
   countSeeds,
+  describeUnknownScenario,
   maxSeedCount,
   readDuration,
   readSeedRanges,
@@ -98,6 +99,7 @@ export function buildEntry(expanded: ExpandedEntry, file: string, builtIn: Known
     ...(entry.gate === undefined ? {} : { gate: buildGate(expanded, file, problems) }),
     ...defined({ place: expanded.place, known: entry.expect === undefined ? entry.known : undefined }),
     ...openOf(entry),
+    ...defined({ scenarios: buildScenarios(expanded, system, known, problems) }),
   };
 }
 
@@ -236,18 +238,17 @@ function buildNemesis(
   problems: Problem[],
 ): SuiteNemesis {
   if (nemesis === undefined || nemesis === 'none') return { kind: 'none' };
-  const { faults, schedule, interval, duration, scenarios } = nemesis;
-  if ((faults === undefined) === (schedule === undefined)) {
-    const message = `expected either \`faults\` or \`schedule\`, got ${faults === undefined ? 'neither' : 'both'}`;
-    problems.push(badValue(path, message));
-  }
+  const { faults, schedule, interval, duration, scenarios = false } = nemesis;
+  if (faults !== undefined && schedule !== undefined) problems.push(badValue(path, 'expected either `faults` or `schedule`, got both'));
+  if ((faults ?? schedule) === undefined && scenarios === false)
+    problems.push(badValue(path, 'expected `scenarios`, `faults` or `schedule`, got none of them'));
   if (schedule !== undefined) {
     if (interval !== undefined || duration !== undefined) {
       problems.push(badValue(path, 'expected interval and duration only with `faults`: the steps of a schedule have their own times'));
     }
-    if (scenarios === true)
+    if (scenarios !== false)
       problems.push(
-        badValue([...path, 'scenarios'], 'expected scenarios only with `faults`: a schedule has no other faults than its steps'),
+        badValue([...path, 'scenarios'], 'expected no scenarios beside `schedule`: a schedule has no other faults than its steps'),
       );
     const schedulePath = [...path, 'schedule'];
     const steps = buildSteps(schedule, schedulePath, problems);
@@ -264,16 +265,33 @@ function buildNemesis(
     randomFaults,
     intervalMs: interval === undefined ? DEFAULT_INTERVAL_MS : toMs(interval, [...path, 'interval'], problems),
     durationMs: duration === undefined ? DEFAULT_DURATION_MS : toMs(duration, [...path, 'duration'], problems),
-    ...(scenarios === true && { hasScenarios: true }),
+    ...(scenarios !== false && { hasScenarios: true }),
   };
 }
 
-function openOf({ nodes, nemesis }: ExpandedEntry['entry']): Pick<SuiteEntry, 'open'> {
-  const pace = nemesis === undefined || nemesis === 'none' || nemesis.faults === undefined ? undefined : nemesis;
-  const open: OpenKey[] = [];
-  if (nodes === undefined) open.push('nodes');
-  if (pace !== undefined && pace.interval === undefined) open.push('interval');
-  if (pace !== undefined && pace.duration === undefined) open.push('duration');
+/** The scenarios that get a run each. */
+function buildScenarios(
+  { entry: { nemesis }, pathOf }: ExpandedEntry,
+  system: EntrySystem,
+  known: KnownNames,
+  problems: Problem[],
+): string[] | undefined {
+  const scenarios = nemesis === 'none' ? undefined : nemesis?.scenarios;
+  if (scenarios === undefined || typeof scenarios === 'boolean') return undefined;
+  const selected = [scenarios].flat();
+  const names = known.scenarios?.(system.from ?? system.name) ?? selected;
+  for (const [i, name] of selected.entries()) {
+    const message = describeUnknownScenario(name, names);
+    if (message !== undefined) problems.push({ code: 'unknown-scenario', path: [...pathOf('nemesis'), 'scenarios', i], message });
+  }
+  return selected;
+}
+
+function openOf({ nodes, nemesis = 'none' }: ExpandedEntry['entry']): Pick<SuiteEntry, 'open'> {
+  const open: OpenKey[] = nodes === undefined ? ['nodes'] : [];
+  if (nemesis !== 'none' && nemesis.schedule === undefined) {
+    open.push(...(['interval', 'duration', 'faults'] as const).filter((key) => nemesis[key] === undefined));
+  }
   return open.length === 0 ? {} : { open };
 }
 

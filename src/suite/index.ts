@@ -25,11 +25,13 @@ export {
   throwProblems,
   type YamlDialect,
 } from './problems.ts';
-export type { FindingNames, KnownModule, KnownNames, Suite, SuiteEntry, SuitePlans } from './suite.ts';
+export { findSuite, listShippedSuites, shippedSuite } from './shipped-suites.ts';
+export type { FindingNames, KnownModule, KnownNames, OpenKey, Suite, SuiteEntry, SuitePlans } from './suite.ts';
 export { suiteJsonSchema } from './suite-schema.ts';
 export { isLikePath, isModulePath, moduleFrom } from './system-module.ts';
 export {
   countSeeds,
+  describeUnknownScenario,
   durationPattern,
   expectedDuration,
   maxRepeat,

@@ -177,7 +177,12 @@ function nemesisSchema(systemFaults: readonly string[]): z.ZodType<'none' | File
       [
         z.literal('none'),
         z.strictObject({
-          faults: z.exactOptional(z.array(name).min(1).describe('The faults from which a random schedule is drawn')),
+          faults: z.exactOptional(
+            z
+              .array(name)
+              .min(1)
+              .describe('The faults from which a random schedule is drawn; with `scenarios`, by default those of a run without a suite'),
+          ),
           interval: z.exactOptional(
             duration(
               'Average time from the start of one fault to the start of the next, within the time limit; default 4s, and for a system with services as soon as it works again',
@@ -186,15 +191,17 @@ function nemesisSchema(systemFaults: readonly string[]): z.ZodType<'none' | File
           duration: z.exactOptional(duration('Average duration of a fault; default 2s')),
           scenarios: z.exactOptional(
             z
-              .boolean()
+              .union([z.boolean(), z.literal('all'), z.array(name).min(1)], {
+                error: 'expected true, false, all, or a list of scenarios like [deposed-leader]',
+              })
               .describe(
-                'Whether the run gets the scenarios for failovers or for applications where they apply, as a run without a suite does. They add to `faults`, and choose their own durations. A cluster needs a time limit of 10s for them; services need 20s and no `interval`; default false',
+                '`true`: one run has the scenarios in turn, as a run without a suite does. A cluster needs a time limit of 10s for that; services need 20s and no `interval`. A list of names, or `all`: one run for each scenario. Scenarios choose their own durations; default false',
               ),
           ),
           schedule: z.exactOptional(z.array(z.lazy(() => stepSchema(systemFaults))).describe('A list of steps, instead of `faults`')),
         }),
       ],
-      { error: 'expected none, { faults, interval, duration } or { schedule }' },
+      { error: 'expected none, { scenarios }, { faults, interval, duration } or { schedule }' },
     )
     .describe('The faults');
 }

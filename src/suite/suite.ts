@@ -66,9 +66,13 @@ export interface SuiteEntry {
   readonly place?: MatrixPlace;
   /** Required settings that the file leaves out: they have a default value, and the simulated world may draw another one. */
   readonly open?: readonly OpenKey[];
+  /** Names of scenarios, or `all`. Before anything runs, the entry is replaced by one for each. */
+  readonly scenarios?: readonly string[];
+  /** After that replacement: the zero-based index of the suite's entry that this one comes from. */
+  readonly sourceIndex?: number;
 }
 
-export type OpenKey = 'nodes' | 'interval' | 'duration' | 'concurrency' | 'timeLimit' | 'faults';
+export type OpenKey = 'nodes' | 'interval' | 'duration' | 'concurrency' | 'timeLimit' | 'faults' | 'minOkDuringFaults';
 
 /** `config` has only the settings of the suite; the system's own settings are the defaults. */
 export type EntrySystem = SystemPlan;
@@ -103,6 +107,8 @@ export interface KnownNames {
   bugs(system: string): readonly string[];
   /** Targets of faults besides the roles that every system has. Default: none. */
   roles?(system: string): readonly string[];
+  /** The scenarios of the system with this name or path. Undefined: their names are not checked. */
+  scenarios?(system: string): readonly string[] | undefined;
   /** The results of loading the modules that `system` names, by `from`. If absent, a suite cannot name modules. */
   readonly modules?: ReadonlyMap<string, KnownModule>;
   /** Absent: the names in `known` are not checked. */
@@ -237,9 +243,9 @@ export interface FileLimits {
   readonly harnessLag?: Duration;
 }
 
-/** Either `faults`, from which a schedule is drawn, or `schedule`, a list of steps. */
+/** Either `schedule`, a list of steps, or one or both of `scenarios` and `faults`, from which a schedule is drawn. */
 export interface FileNemesis {
-  readonly scenarios?: boolean;
+  readonly scenarios?: boolean | 'all' | readonly string[];
   readonly faults?: readonly string[];
   readonly interval?: Duration;
   readonly duration?: Duration;

@@ -135,6 +135,14 @@ export function checkName(what: string, name: string, names: readonly string[], 
   problems.push({ code: `unknown-${what}`, path, message });
 }
 
+/** Undefined if the name is `all` or one of `names`. The list is long, so the message has only the nearest name. */
+export function describeUnknownScenario(name: string, names: readonly string[]): string | undefined {
+  if (name === 'all' || names.includes(name)) return undefined;
+  const containing = names.filter((each) => each.includes(name));
+  const nearest = didYouMean(name, containing.length > 0 ? containing : names, Number.POSITIVE_INFINITY);
+  return `expected all, or a scenario (faultline list scenarios), got "${name}"${nearest}`;
+}
+
 /** Warnings for settings that closely resemble declared ones. Other unknown settings get none, because a system need not declare all. */
 export function misspeltSettings(given: JsonObject, declared: JsonObject): string[] {
   return Object.keys(given).flatMap((name) => {

@@ -41,6 +41,8 @@ export function drawDeepPlan(entry: SuiteEntry, seed: number, fixed: Fixed, syst
     return resolvePlan(swarmPlan(entry, seed, 'swarm', kept, systems, world), systems);
 
   const config = drawSettings(system, seed, { ...system.config, ...entry.system.config }, kept.config);
+  if (nemesis.only !== undefined)
+    return resolvePlan(variedPlan({ ...entry, system: { ...entry.system, config } }, seed, kept, systems, world), systems);
   const support = faultSupport(system, world, config);
   const nodeCount = Math.max(drawDeepNodeCount(seed, system), leastNodes(kept.faults, support));
   const nodes = kept.nodes ? entry.system.nodes : nodeNames(nodeCount);
@@ -60,12 +62,17 @@ export function drawDeepPlan(entry: SuiteEntry, seed: number, fixed: Fixed, syst
 
 /** Undefined if the failover scenarios do not apply. Like a seed of a swarm, such a run leaves its open goals to the others. */
 function variedScenarios(entry: SuiteEntry, seed: number, kept: Kept, systems: Systems, world: WorldName): Plan | undefined {
+  const plan = variedPlan(entry, seed, kept, systems, world);
+  return plan.aims?.hasFailovers === true ? { ...plan, aims: { ...plan.aims, overtimeMs: 0 } } : undefined;
+}
+
+/** The plan of the entry. In simulation, its network, disks and clocks are drawn. */
+function variedPlan(entry: SuiteEntry, seed: number, kept: Kept, systems: Systems, world: WorldName): Plan {
   const { realProcesses } = worldNamed(world);
   const plan = realProcesses ? planOf(entry, seed, systems, world) : randomPlan(entry, seed, kept, systems);
-  if (plan.aims?.hasFailovers !== true) return undefined;
   const { nodes, config } = plan.system;
   const simulation = realProcesses ? undefined : drawSimulation(seed, nodes, subjectsOf(entry, systems).system, config);
-  return { ...plan, aims: { ...plan.aims, overtimeMs: 0 }, ...defined({ simulation }) };
+  return { ...plan, ...defined({ simulation }) };
 }
 
 /** A swarm run is several times shorter in simulation, so it gets more of the seeds there. */

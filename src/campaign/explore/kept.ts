@@ -3,7 +3,7 @@
 import { defined, type JsonObject, type LimitsPlan, type LoadPlan, type PhasesPlan, type WorkloadPlan } from '../../core/index.ts';
 import type { KeptFaults } from '../../nemesis/index.ts';
 import type { Overrides } from '../../run/index.ts';
-import type { SuiteEntry } from '../../suite/index.ts';
+import type { OpenKey, SuiteEntry } from '../../suite/index.ts';
 
 /** What the user has fixed. `randomFaults`: the faults to draw from; undefined: all faults. */
 export type Fixed = Pick<Overrides, 'workload' | 'randomFaults' | 'nodeCount' | 'concurrency' | 'ratePerSecond' | 'safetyMs'> & {
@@ -29,7 +29,7 @@ export interface Kept {
 
 export function keptOf(entry: SuiteEntry, fixed: Fixed): Kept {
   const { workload, nodeCount, concurrency, ratePerSecond, safetyMs, isMovable = false } = fixed;
-  const stated = fixed.keepSuite === true ? entry : undefined;
+  const stated = fixed.keepSuite === true ? withoutDefaults(entry) : undefined;
   return {
     nodes:
       entry.nemesis.kind === 'schedule' || nodeCount !== undefined || (stated !== undefined && stated.open?.includes('nodes') !== true),
@@ -49,6 +49,17 @@ export function keptOf(entry: SuiteEntry, fixed: Fixed): Kept {
   };
 }
 
+/** Leaves out what came with the default faults. */
+function withoutDefaults(entry: SuiteEntry): SuiteEntry {
+  const { safetyMs: _safetyMs, ...phases } = entry.phases;
+  const { minOkDuringFaults: _minOk, ...limits } = entry.limits;
+  return {
+    ...entry,
+    ...(entry.open?.includes('timeLimit') === true && { phases }),
+    ...(entry.open?.includes('minOkDuringFaults') === true && { limits }),
+  };
+}
+
 function keptFaults({ nemesis }: SuiteEntry, stated: SuiteEntry | undefined, randomFaults: readonly string[] | undefined): KeptFaults {
   switch (nemesis.kind) {
     case 'schedule':
@@ -57,11 +68,11 @@ function keptFaults({ nemesis }: SuiteEntry, stated: SuiteEntry | undefined, ran
       return { steps: stated !== undefined, only: randomFaults, every: false };
     case 'random': {
       if (stated === undefined) return { steps: false, only: randomFaults, every: false };
-      const isOpen = (what: 'interval' | 'duration'): boolean => stated.open?.includes(what) === true;
+      const isOpen = (what: OpenKey): boolean => stated.open?.includes(what) === true;
       return {
         steps: false,
         only: randomFaults ?? nemesis.randomFaults,
-        every: randomFaults === undefined,
+        every: randomFaults === undefined && !isOpen('faults'),
         ...(isOpen('interval') ? {} : { intervalMs: nemesis.intervalMs }),
         ...(isOpen('duration') ? {} : { durationMs: nemesis.durationMs }),
       };

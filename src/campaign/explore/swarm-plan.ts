@@ -35,7 +35,9 @@ export function swarmPlan(
   world: WorldName,
 ): Plan {
   // There is no cluster to draw if the system fixes its nodes, and their schedule is that of `planOf`.
-  if (fixedNodesOf(subjectsOf(entry, systems).system) !== undefined)
+  // The same holds for a single scenario, which may need the nodes that it was selected for.
+  const isOneScenario = entry.nemesis.kind === 'random' && entry.nemesis.only !== undefined;
+  if (isOneScenario || fixedNodesOf(subjectsOf(entry, systems).system) !== undefined)
     return worldNamed(world).virtualTime ? randomPlan(entry, seed, kept, systems) : planOf(entry, seed, systems, world);
   // Each seed of a swarm leaves kinds of faults out on purpose, so none pursues all goals.
   const { aims: _, ...plan } = planOf(swarmEntry(entry, seed, kept, systems, world), seed, systems, world);

@@ -18,6 +18,7 @@ import { scenarioGroups } from '../../nemesis/index.ts';
 import { groupBy, quote } from '../../report/index.ts';
 import { builtInChecks, builtInSystems, checkerNames, checkersFor, defaultSystemName, openSystems, workloadsFor } from '../../run/index.ts';
 import { listRuns } from '../../store/index.ts';
+import { listShippedSuites } from '../../suite/index.ts';
 import { standardOutput } from '../ending.ts';
 import { addFormatOption, type BugFlags, resultsOption } from '../options/options.ts';
 import { matching } from '../options/plan-runs.ts';
@@ -37,13 +38,13 @@ const TEXT_WIDTH = 100;
 /** `faultline list`: shows what can be run and the recorded runs, or all details of one name. */
 export function listCommand(): Command {
   return addFormatOption(new Command('list'))
-    .argument('[what]', 'systems, bugs, workloads, faults, scenarios, checkers, runs, or one name for its details; default: all')
+    .argument('[what]', 'systems, bugs, workloads, faults, scenarios, checkers, suites, runs, or one name for its details; default: all')
     .option('--system <path>', 'also list the system of a module, like ./mine.mjs')
     .addOption(resultsOption())
     .action(async (what: string | undefined, { results, system, reporter }: ListFlags) => {
       const json = reporter === 'json';
       const systems = await systemsWith(system);
-      const lists: Record<string, (known: Systems) => Line[]> = { ...catalogue, runs: () => runLines(results) };
+      const lists: Record<string, (known: Systems) => Line[]> = { ...catalogue, suites: listShippedSuites, runs: () => runLines(results) };
       // The planted bugs would fill most of the overview, so it has them only as JSON.
       const chosen = what === undefined ? Object.keys(lists).filter((name) => json || name !== 'bugs') : [what];
       const text = chosen.every((name) => lists[name] !== undefined)

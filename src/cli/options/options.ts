@@ -22,6 +22,7 @@ export interface SubjectFlags {
   readonly workload?: string;
   readonly consistency?: ConsistencyLevel;
   readonly nemesis?: string;
+  readonly scenario?: string;
   readonly nodes?: number;
   readonly concurrency?: number;
   readonly rate?: number;
@@ -64,6 +65,10 @@ export const subjectOptions: readonly Option[] = [
     'level that transactions are checked against, like serializable; default: what the system promises',
   ).argParser((text) => parseConsistency(text, '--consistency')),
   new Option('--nemesis <faults>', 'faults to inject, separated by commas (faultline list faults), or none'),
+  new Option(
+    '--scenario <names>',
+    'scenarios to run, each on a fresh cluster, separated by commas (faultline list scenarios), or all',
+  ).argParser(joinRepeated),
   new Option('--nodes <n>', 'number of nodes').argParser(wholeNumber(1, MAX_NODES)),
   new Option('--concurrency <n>', 'number of concurrent clients').argParser(wholeNumber(1, MAX_CONCURRENCY)),
   new Option('--rate <n>', 'operations per second of all clients; 0: no limit').argParser(wholeNumber(0, MAX_RATE)),
@@ -80,6 +85,10 @@ export const subjectOptions: readonly Option[] = [
     ).choices(strategies),
   ),
 ];
+
+function joinRepeated(list: string, earlier: string | undefined): string {
+  return earlier === undefined ? list : `${earlier},${list}`;
+}
 
 function repeatable(flags: string, description: string): Option {
   return new Option(flags, `${description}; repeatable`).argParser(collect).default([], 'none');
@@ -114,7 +123,7 @@ export function addCampaignOptions(command: Command, defaultSeeds: string, failu
     new Option(
       '--seeds, --seed <range>',
       `seeds to run, like 7, 1..5000 or 7,9..12; default: those of the suite, or ${defaultSeeds}`,
-    ).argParser((range: string, earlier: string | undefined) => (earlier === undefined ? range : `${earlier},${range}`)),
+    ).argParser(joinRepeated),
     new Option('--grep <pattern>', 'select runs whose "ENTRY seed N" (in sim: ENTRY) matches this regular expression'),
     new Option('--grep-invert <pattern>', 'skip runs whose "ENTRY seed N" (in sim: ENTRY) matches this regular expression'),
     new Option('--shard <i/n>', 'run one of n parts, like 2/5, or auto: the part that a scheduler names (docs/guides/scale.md)').argParser(
@@ -211,7 +220,7 @@ export function addFormatOption(command: Command): Command {
 const optionGroups: Readonly<Record<string, string>> = {
   'What to test:': '--system --world --nodes --binary --upgrade-to --node-arg --env --bug',
   'Load:': '--workload --isolation --concurrency --rate --time-limit',
-  'Faults:': '--nemesis --plan --explore',
+  'Faults:': '--scenario --nemesis --plan --explore',
   'Checks:': '--consistency --checkers --known --update-baseline',
   'Which runs:': '--seed --budget --repeat --jobs --grep --grep-invert --shard --last-failed',
   'When to stop:': '--bail --keep-going --stop-on-violation --keep-running',

@@ -23,6 +23,7 @@ import {
   defined,
   findSystem,
   type GatedEntry,
+  getOrInsert,
   kebabCase,
   type Ms,
   messageOf,
@@ -47,6 +48,7 @@ import { readCampaigns } from '../../store/index.ts';
 import { isPlanFile, namesPlans, parseSeeds, type SuiteEntry } from '../../suite/index.ts';
 import { enterWorld } from '../enter-world.ts';
 import type { RunFlags, SelectionFlags, SimFlags, SubjectFlags } from './options.ts';
+import { narrowedTo, narrowsToOne, onlyScenarioOf } from './scenario-entries.ts';
 import { rerunTemplate, SHARDS_MAX, shareOf } from './shard.ts';
 import { expandStored, isStored, optionsThatChangePlans, storedEntries, subjectOfPlans, withCurrentKnown } from './stored-plans.ts';
 import {
@@ -129,9 +131,10 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
       'no-baseline-named',
       '--update-baseline: the suite has no baseline file. Add `gate: { baseline: baseline.json }` to the suite',
     );
+  const isSingle = narrowsToOne(entries, flags);
   const runOf = (job: Job): PlannedRun => ({
     expansion: isStored(job.entry) ? job.entry.expand() : expand(job),
-    reproduce: reproducer(paths, { ...flags, ...defined({ explore: job.explore }) }, entries.length === 1, job, world),
+    reproduce: reproducer(paths, { ...narrowedTo(job.entry, flags), ...defined({ explore: job.explore }) }, isSingle, job, world),
   });
   const { grep, grepInvert, seed: seeds, repeat } = flags;
   const ofShards = [
@@ -156,8 +159,9 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
   };
 }
 
-function requireRealJobs({ jobs = 1 }: RunFlags, world: WorldName): void {
-  if (jobs !== 1 && !worldNamed(world).realProcesses)
+/** `--scenario` takes the same options in every world, although simulated runs take turns. */
+function requireRealJobs({ jobs = 1, scenario }: RunFlags, world: WorldName): void {
+  if (jobs !== 1 && scenario === undefined && !worldNamed(world).realProcesses)
     throw badInput(
       'jobs-simulated',
       '--jobs: expected runs on real processes, got simulated ones; `faultline sim` runs those on all cores',
@@ -175,7 +179,8 @@ function* furtherRuns(first: readonly Job[], flags: RunFlags, runOf: (job: Job) 
   const rounds = searched.length === 0 ? 0 : (RUNS_MAX - first.length) / searched.length;
   for (let round = 1; round <= rounds; round += 1) {
     for (const { entry, seed } of searched) {
-      const goesDeeper = flags.explore === undefined && entry.nemesis.kind === 'random' && entry.nemesis.hasScenarios === true;
+      const hasScenarios = entry.nemesis.kind === 'random' && entry.nemesis.hasScenarios === true;
+      const goesDeeper = hasScenarios && flags.explore === undefined && onlyScenarioOf(entry) === undefined;
       yield runOf({ entry, seed: seed + round, ...(goesDeeper && { explore: 'deep' }) });
     }
   }
@@ -228,7 +233,7 @@ export function selectionArguments({ grep, grepInvert }: SelectionFlags): (reado
 function lastJobsOf(entries: readonly SuiteEntry[], suite: string, flags: RunFlags, world: WorldName, definition: string): Job[] {
   if (flags.seed !== undefined)
     throw badInput('seed-and-last-failed', '--last-failed runs the seeds that failed; use either --last-failed or --seed');
-  return repeated(lastFailed(entries, suite, flags.results, flags.shard, definition), flags, world);
+  return repeated(lastFailed(entries, suite, flags, definition), flags, world);
 }
 
 function jobsOf(entries: readonly SuiteEntry[], flags: RunFlags, world: WorldName): Job[] {
@@ -240,9 +245,11 @@ function jobsOf(entries: readonly SuiteEntry[], flags: RunFlags, world: WorldNam
       'shard-without-seeds',
       `--shard: ${withoutSeeds.name} has no seeds, and each shard would draw a different one: add \`seeds\` to the suite, or use --seed`,
     );
+  // The scenarios of one entry share a seed, so that one --seed repeats them all.
+  const drawnSeeds = new Map<number | undefined, number>();
   return entries.flatMap((entry) => {
     if (isStored(entry)) return repeated([{ entry, seed: entry.storedPlan.seed }], flags, world);
-    const drawn = randomInt(1, DRAWN_SEED_MAX);
+    const drawn = getOrInsert(drawnSeeds, entry.sourceIndex, () => randomInt(1, DRAWN_SEED_MAX));
     if (flags.budget !== undefined && isSearched(entry)) return [{ entry, seed: drawn }];
     return repeated(
       (seeds ?? entry.seeds ?? [drawn]).map((seed) => ({ entry, seed })),
@@ -433,7 +440,8 @@ function requireListableRuns(entries: readonly SuiteEntry[], flags: RunFlags, wo
  * The runs, with their seeds, that did not pass in the last campaigns of this suite, or never ran. For a shard, only its own last campaigns
  * count: their runs already are its part.
  */
-function lastFailed(entries: readonly SuiteEntry[], suite: string, root: string, shard: Shard | undefined, definition: string): Job[] {
+function lastFailed(entries: readonly SuiteEntry[], suite: string, flags: RunFlags, definition: string): Job[] {
+  const { results: root, shard, scenario } = flags;
   const ofSuite = readCampaigns(root).filter(({ record }) => record.suite === suite && record.kind === 'run');
   const earlier = lineageOf(ofSuite.filter(({ record }) => record.shard?.index === shard?.index && record.shard?.count === shard?.count));
   const [last] = earlier;
@@ -444,7 +452,9 @@ function lastFailed(entries: readonly SuiteEntry[], suite: string, root: string,
   }
   const open = outstandingRuns(earlier);
   const gone = open.filter(({ plan }) => !entries.some(({ name }) => name === plan));
-  if (gone.length > 0) {
+  // Like a pattern, a list of scenarios may select some of the failed runs.
+  const selectsSome = scenario !== undefined && scenario !== 'all' && gone.length < open.length;
+  if (gone.length > 0 && !selectsSome) {
     // Throws even if other runs can be repeated: a failed run must not be forgotten because its entry is gone.
     const names = listNames([...new Set(gone.map(({ plan }) => plan))]);
     throw badInput(

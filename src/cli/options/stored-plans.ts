@@ -8,7 +8,6 @@ import {
   type GateLimits,
   type KnownFinding,
   type Plan,
-  planNameLengthMax,
   planNamePattern,
   type Systems,
   worldNamed,
@@ -17,6 +16,7 @@ import { buildId, builtInSystems, type Expansion, resolvePlan } from '../../run/
 import { findPlanFiles, type Problem, portablePlan, type SuiteEntry, type SuitePlans } from '../../suite/index.ts';
 import { enterWorld } from '../enter-world.ts';
 import { reportLeftOut } from '../output/run-view.ts';
+import { takeName } from './entry-names.ts';
 import type { RunFlags } from './options.ts';
 import { knownOf, readPlan, type Subject, splitList, subjectArguments } from './subject.ts';
 
@@ -61,6 +61,7 @@ export async function storedEntries(subject: Subject, flags: RunFlags): Promise<
 
   const taken = new Set(entries.map(({ name }) => name));
   return read.map(({ file, plan, systems }) => {
+    // Shrunk plans of one system all have the same name, so their runs are named after their files.
     const name = takeName(`${suite}-${parse(file).name}`, taken);
     // The variables may be meant for other runs of the campaign.
     const env = worldNamed(flags.world ?? plan.world).realProcesses ? flags.env : [];
@@ -90,18 +91,6 @@ export function expandStored(stored: Plan, systems: Systems, flags: RunFlags): E
   const system = env.length === 0 ? plan.system : { ...plan.system, env };
   // The run belongs to this build, whichever build made the plan: a replay compares with this build.
   return resolvePlan({ ...plan, build: buildId(), checkers, system }, systems);
-}
-
-/** Shrunk plans of one system all have the same name, so their runs are named after their files. */
-function takeName(wanted: string, taken: Set<string>): string {
-  const valid = wanted.replace(/[^\w.-]+/g, '-');
-  for (let count = 1; ; count += 1) {
-    const suffix = count === 1 ? '' : `-${count}`;
-    const name = valid.slice(0, planNameLengthMax - suffix.length) + suffix;
-    if (taken.has(name)) continue;
-    taken.add(name);
-    return name;
-  }
 }
 
 function entryOf(expansion: Expansion, { files: _, gate, ...ofSuite }: SuitePlans): StoredEntry {

@@ -1,10 +1,8 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { type ExploreStrategy, type Fixed, possibleRandomFaults } from '../../campaign/index.ts';
+import type { ExploreStrategy, Fixed } from '../../campaign/index.ts';
 import {
   badInput,
-  declaresWhoServes,
   defaultWorkloadOf,
   defined,
   findSystem,
@@ -15,7 +13,6 @@ import {
   maxNodesOf,
   messageOf,
   type Plan,
-  packageUrl,
   planNameLengthMax,
   type ResolvedSystem,
   randomFaults,
@@ -41,11 +38,13 @@ import {
   openSystems,
   overrideEntry,
   type SystemRef,
+  scenarioNamesOf,
   systemOf,
   workloadsFor,
 } from '../../run/index.ts';
 import {
   type FaultProblem,
+  findSuite,
   type KnownModule,
   type KnownNames,
   loadSuite,
@@ -63,13 +62,11 @@ import {
   suiteFaultError,
   systemsOfSuite,
 } from '../../suite/index.ts';
+import { defaultSuite, withDefaultFaults, withOpenDefaults, withSuitableFaults } from './default-suite.ts';
 import { findingNamesOf } from './finding-names.ts';
 import { type SubjectFlags, subjectOptions } from './options.ts';
+import { entriesForScenarios, requireScenarioOptions, splitByScenario } from './scenario-entries.ts';
 import { systemNamed } from './system-option.ts';
-
-const smokeSuite = shippedSuite('smoke');
-/** For a system from a user's module: contains nothing that only our own nodes support. */
-const ownSystemSuite = shippedSuite('own');
 
 export interface Subject {
   /** The suite's name, or that of the requested plan or bug. */
@@ -92,12 +89,16 @@ export async function subjectOf(suite: string | undefined, flags: SubjectFlags, 
   return subject;
 }
 
-/** What to run, changed by the options. With `--bug`, the simulation searches for the bug, and real processes run its directed plan. */
-export async function subjectWithPlans(suite: string | undefined, flags: SubjectFlags, world: WorldName): Promise<Subject> {
+/** What to run, changed by the options. `--bug` selects its directed plan only on real processes, if nothing else chooses the faults. */
+export async function subjectWithPlans(given: string | undefined, flags: SubjectFlags, world: WorldName): Promise<Subject> {
+  const suite = given === undefined ? undefined : findSuite(given);
+  const scenarios = flags.scenario === undefined ? undefined : splitList(flags.scenario);
   const { system, opened } = await openSubject(suite, flags);
   const { systems } = opened;
-  const { name, entries, plans } = namedEntries(suite, flags, world, system, opened);
   const overrides = overridesOf(flags, system);
+  if (scenarios !== undefined) requireScenarioOptions(scenarios, flags, overrides);
+  const named = namedEntries(suite, flags, world, system, opened);
+  const { name, entries, plans } = scenarios === undefined ? named : entriesForScenarios(named, scenarios);
   const known =
     entries.length === 0
       ? []
@@ -110,23 +111,25 @@ export async function subjectWithPlans(suite: string | undefined, flags: Subject
     const maxNodes = found === undefined ? Number.POSITIVE_INFINITY : maxNodesOf(found);
     const isChosen = suite !== undefined && entry.open?.includes('nodes') !== true;
     const fewer = isChosen || entry.system.nodes.length <= maxNodes ? {} : { nodeCount: maxNodes };
-    const given = suite === undefined ? withOpenDefaults(entry, flags) : entry;
-    return overrideEntry(withKnown(given, known), { ...fewer, ...overrides }, systems);
+    const isBuiltIn = suite === undefined || (suite !== given && scenarios !== undefined);
+    const completed = isBuiltIn
+      ? withOpenDefaults(entry, flags)
+      : withDefaultFaults(entry, flags, () => defaultEntry(system ?? entry.system, opened));
+    return withSuitableFaults(overrideEntry(withKnown(completed, known), { ...fewer, ...overrides }, systems), systems, world);
   });
   const warnings = changed.flatMap(({ system }) => misspeltSettings(system.config, findSystem(systems, system)?.config ?? {}));
   for (const warning of new Set(warnings)) process.stderr.write(`faultline: ${suite ?? name}: ${warning}\n`);
   if (flags.upgradeTo !== undefined && !worldNamed(world).realProcesses)
     throw badInput('upgrade-simulated', '--upgrade-to: expected real processes, because the simulation runs no binaries');
   const used = changed.map(({ system: { name, from } }) => from ?? name);
-  requireRandomFaults(overrides.randomFaults ?? [], knownNames(opened, used).faultKinds);
-  return {
-    name,
-    ...defined({ file: suite, plans }),
-    // The user did not ask for the faults of a built-in suite.
-    entries:
-      suite === undefined && flags.nemesis === undefined ? changed.map((entry) => withSuitableFaults(entry, systems, world)) : changed,
-    systems,
-  };
+  requireRandomFaults(overrides.randomFaults ?? [], knownNames(opened, used), used);
+  return { name, ...defined({ file: suite, plans }), entries: splitByScenario(changed, systems, suite === undefined), systems };
+}
+
+/** The only entry of the suite that the system gets if none is given. */
+function defaultEntry(system: SystemRef, opened: OpenedSystems): SuiteEntry | undefined {
+  const file = defaultSuite(system, opened.systems);
+  return loadSuite(file, knownNames(opened, systemsOfSuite(file))).entries[0];
 }
 
 /** The entries of `--known`, checked against the systems that are tested. */
@@ -141,13 +144,6 @@ export function withKnown(entry: SuiteEntry, known: readonly KnownFinding[]): Su
   return { ...entry, known: [...(entry.known ?? []), ...known] };
 }
 
-/** The user has not chosen the values of a built-in suite, so its scenarios may need more clients and more time. */
-function withOpenDefaults(entry: SuiteEntry, flags: SubjectFlags): SuiteEntry {
-  if (entry.nemesis.kind !== 'random' || entry.nemesis.hasScenarios !== true) return entry;
-  const open = (['concurrency', 'timeLimit'] as const).filter((key) => flags[key] === undefined);
-  return { ...entry, open: [...(entry.open ?? []), ...open] };
-}
-
 /** The world of a campaign: the chosen one, or else `local`, unless one of its systems needs more. */
 export function worldOf({ entries, systems }: Pick<Subject, 'entries' | 'systems'>, chosen: WorldName | undefined): WorldName {
   const wanted = chosen ?? 'local';
@@ -157,23 +153,6 @@ export function worldOf({ entries, systems }: Pick<Subject, 'entries' | 'systems
   if (demanding === undefined) return wanted;
   if (chosen !== undefined) throw needsSeparateAddresses(demanding, chosen);
   return worldFor(demanding, wanted);
-}
-
-/** Leaves out the random faults that are impossible here or with so few nodes, and those that the system does not promise to survive. */
-function withSuitableFaults(entry: SuiteEntry, systems: Systems, world: WorldName): SuiteEntry {
-  const system = findSystem(systems, entry.system);
-  if (entry.nemesis.kind !== 'random' || system === undefined) return entry;
-  const support = faultSupport(system, worldFor(system, world), { ...system.config, ...entry.system.config });
-  const { defaultFaults } = system.catalog;
-  const possible = possibleRandomFaults(defaultFaults, support).filter(([, { minNodes }]) => minNodes <= entry.system.nodes.length);
-  const suitable = new Set(possible.map(([name]) => name));
-  // In namespaces, a reset would send all connections of a cluster through proxies.
-  if (defaultFaults === undefined && worldNamed(worldFor(system, world)).privateNamespaces && fixedNodesOf(system) === undefined)
-    suitable.delete('reset');
-  return {
-    ...entry,
-    nemesis: { ...entry.nemesis, randomFaults: (defaultFaults ?? entry.nemesis.randomFaults).filter((name) => suitable.has(name)) },
-  };
 }
 
 /** The system that the option names; and all systems that the option or the suite names, loaded. */
@@ -250,11 +229,10 @@ function namedEntries(
     const name = `plan-${flags.plan}`;
     return { name, entries: [directedEntry(system, flags.plan, name, systems)] };
   }
-  const directed = worldNamed(world).realProcesses && suite === undefined && flags.nemesis === undefined;
+  const directed = worldNamed(world).realProcesses && (suite ?? flags.nemesis ?? flags.scenario) === undefined;
   if (directed && bug !== undefined && findSystem(systems, system)?.catalog.plans[bug] !== undefined)
     return { name: `bug-${bug}`, entries: [directedEntry(system, bug, `bug-${bug}`, systems)] };
   const file = suite ?? defaultSuite(system, systems);
-  if (!existsSync(file)) throw badInput('no-such-suite', `expected a suite file, got "${file}", which does not exist`, { file });
   const {
     name,
     entries,
@@ -267,20 +245,6 @@ function namedEntries(
   const named = (entry: SuiteEntry): string =>
     entries.length === 1 ? `bug-${bug}` : `bug-${bug}-${entry.name}`.slice(0, planNameLengthMax);
   return { name: `bug-${bug}`, entries: entries.map((entry) => ({ ...entry, name: named(entry) })), plans };
-}
-
-/** A built-in system may have a suite of its name, with times that fit it. */
-function defaultSuite(system: SystemRef, systems: Systems): string {
-  const found = findSystem(systems, system);
-  if (found !== undefined && fixedNodesOf(found) !== undefined) return shippedSuite('services');
-  if (system.from !== undefined) return ownSystemSuite;
-  if (existsSync(shippedSuite(system.name))) return shippedSuite(system.name);
-  // The smoke suite demands service during its faults, which not every built-in system promises.
-  return found !== undefined && declaresWhoServes(found) ? smokeSuite : ownSystemSuite;
-}
-
-function shippedSuite(name: string): string {
-  return fileURLToPath(packageUrl(`workloads/suites/${name}.yaml`));
 }
 
 function overridesOf(flags: SubjectFlags, system: SystemRef | undefined): Overrides {
@@ -298,9 +262,12 @@ function overridesOf(flags: SubjectFlags, system: SystemRef | undefined): Overri
   };
 }
 
-function requireRandomFaults(names: readonly string[], known: readonly string[]): void {
+function requireRandomFaults(names: readonly string[], { faultKinds: known, scenarios }: KnownNames, systems: readonly string[]): void {
   const unknown = names.find((name) => !known.includes(name));
-  if (unknown !== undefined) throw badInput('unknown-fault', `--nemesis: expected none, or some of ${known.join(', ')}; got "${unknown}"`);
+  if (unknown === undefined) return;
+  if (systems.some((system) => scenarios?.(system)?.includes(unknown)))
+    throw badInput('unknown-fault', `--nemesis: expected a fault, got the scenario "${unknown}"; use --scenario ${quote(unknown)}`);
+  throw badInput('unknown-fault', `--nemesis: expected none, or some of ${known.join(', ')}; got "${unknown}"`);
 }
 
 const noModules: OpenedSystems = { systems: builtInSystems, failures: new Map() };
@@ -336,6 +303,7 @@ export function knownNames({ systems, failures }: OpenedSystems = noModules, use
     lies: faults.flatMap(liesIn),
     bugs: (name) => (systems.get(name)?.catalog.variants ?? []).map((variant) => variant.name),
     roles: (name) => systems.get(name)?.services.flatMap(({ layout }) => layout.targets) ?? [],
+    scenarios: (name) => (systems.has(name) ? scenarioNamesOf(systemOf(systems, { name })) : undefined),
     modules,
     findingNames: findingNamesOf(keys.flatMap((key) => systems.get(key) ?? [])),
   };
@@ -377,13 +345,19 @@ export function requirePossibleFaults(
 ): void {
   const names = new Set(selected.map(({ name }) => name));
   const found = entries.flatMap((entry, i) =>
-    names.has(entry.name) ? impossibleFaults(entry, systems, world).map((unmet) => ({ ...problemOf(unmet, unmet.fault), entry: i })) : [],
+    names.has(entry.name)
+      ? impossibleFaults(entry, systems, world).map((unmet) => ({
+          ...problemOf(unmet, unmet.fault),
+          entry: entry.sourceIndex ?? i,
+          name: entry.name,
+        }))
+      : [],
   );
   const [first] = found;
   if (first === undefined) return;
   if (nemesis !== undefined) throw badInput(first.code, `--nemesis: ${first.message}`);
   const error = file === undefined ? undefined : suiteFaultError(file, knownNames({ systems, failures: new Map() }), found);
-  throw error ?? badInput(first.code, `${entries[first.entry]?.name}: fault ${first.fault + 1}: ${first.message}`);
+  throw error ?? badInput(first.code, `${first.name}: fault ${first.fault + 1}: ${first.message}`);
 }
 
 /**

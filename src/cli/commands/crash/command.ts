@@ -1,4 +1,4 @@
-import { Command, Option } from 'commander';
+import { Command, InvalidArgumentError, Option } from 'commander';
 import { type CrashFlags, jobsOption, knownOption, resultsOption, subjectOptions, wholeNumber } from '../../options/options.ts';
 import { parseShard } from '../../options/shard.ts';
 import { reporterOption } from '../../output/reporters.ts';
@@ -31,6 +31,7 @@ export function crashCommand(): Command {
     .addOption(
       new Option('--file-system <model>', 'what a power cut can lose (docs/reference/disks.md)').choices(['default', 'ext4', 'posix']),
     )
+    .addOption(new Option('--scenario <names>').hideHelp().argParser(refuseScenario))
     .addOption(knownOption)
     .option('--budget <time>', 'begin no trial after this time', '90s')
     .option('--timeout <time>', 'time that a check may take; default: three times that without a crash, and at least 10s')
@@ -52,4 +53,8 @@ Examples (docs/guides/crash.md):
       const { crash } = await import('./search.ts');
       process.exitCode = await crash(finding, flags);
     });
+}
+
+function refuseScenario(): never {
+  throw new InvalidArgumentError('`crash` tries every file operation, and has no scenarios. Use `faultline run --scenario`.');
 }

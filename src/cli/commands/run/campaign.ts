@@ -1,7 +1,7 @@
 /** The implementation of `faultline run`, loaded only when the command runs. */
 
 import { type CampaignObserver, runCampaign, updateBaselines } from '../../../campaign/index.ts';
-import { type CampaignSummary, defined, type RunSummary } from '../../../core/index.ts';
+import { type CampaignSummary, defined, type RunSummary, worldNamed } from '../../../core/index.ts';
 import { buildId, type JobLimit, jobLimitOf, type NodeEnvironment } from '../../../run/index.ts';
 import { recordFinishedRuns, recordViolation } from '../../ending.ts';
 import type { RunFlags } from '../../options/options.ts';
@@ -71,7 +71,8 @@ export async function runPlanned(
   });
 }
 
-function jobsFor({ newBaselines }: PlannedCampaign, flags: CampaignFlags): JobLimit | undefined {
+function jobsFor({ newBaselines, world }: PlannedCampaign, flags: CampaignFlags): JobLimit | undefined {
+  if (!worldNamed(world).realProcesses) return undefined;
   const jobs = jobLimitOf(flags.jobs);
   if (jobs === undefined || newBaselines.length === 0) return jobs;
   process.stderr.write('faultline: --jobs is ignored, because these runs measure a baseline, and would slow each other\n');

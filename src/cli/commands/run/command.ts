@@ -22,12 +22,17 @@ export function runCommand(): Command {
     new Option('--stop-on-violation', 'end a run at its first violation'),
     new Option('--last-failed', 'run again only what did not pass last time, or never ran'),
     new Option('--repeat <n>', 'run each seed n times').argParser(wholeNumber(1, maxRepeat)),
-    new Option('--update-baseline', 'measure the performance baseline of the suite (gate.baseline); best with --repeat 5'),
+    new Option('--update-baseline', 'measure the performance baseline of the suite (gate.baseline); best with --repeat 5').conflicts(
+      'scenario',
+    ),
     reporterOption(),
     verboseOption(),
   ];
   return addCampaignOptions(new Command('run'), 'a new one', 'runs that did not pass', own)
-    .argument('[suite...]', 'a suite (YAML), or plans (JSON) and folders of them; default: a built-in suite for the system')
+    .argument(
+      '[suite...]',
+      'a suite (YAML, or a name from `faultline list suites`), or plans (JSON) and folders of them; default: a built-in suite for the system',
+    )
     .action(async (paths: string[], flags: RunFlags) => {
       const { run } = await import('./campaign.ts');
       process.exitCode = await run(paths, flags);

@@ -6,7 +6,7 @@ import { reporterOption, verboseOption } from '../../output/reporters.ts';
 export function simCommand(): Command {
   const own = [jobsOption('number of runs at one time').default('auto'), budgetOption(), reporterOption(), verboseOption()];
   return addCampaignOptions(new Command('sim'), DEFAULT_SEEDS, 'violations', own)
-    .argument('[suite]', 'suite (YAML); default: a built-in suite for the system')
+    .argument('[suite]', 'suite (YAML, or a name from `faultline list suites`); default: a built-in suite for the system')
     .addHelpText(
       'after',
       `

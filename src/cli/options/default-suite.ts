@@ -1,0 +1,76 @@
+/** What a system gets if the user names no suite, or no faults. */
+import { existsSync } from 'node:fs';
+import { possibleRandomFaults } from '../../campaign/index.ts';
+import {
+  declaresWhoServes,
+  defined,
+  findSystem,
+  fixedNodesOf,
+  type Systems,
+  type WorldName,
+  worldFor,
+  worldNamed,
+} from '../../core/index.ts';
+import { faultSupport, type SystemRef } from '../../run/index.ts';
+import { type OpenKey, type SuiteEntry, shippedSuite } from '../../suite/index.ts';
+import type { SubjectFlags } from './options.ts';
+
+/** A built-in system may have a suite of its name, with times that fit it. */
+export function defaultSuite(system: SystemRef, systems: Systems): string {
+  const found = findSystem(systems, system);
+  if (found !== undefined && fixedNodesOf(found) !== undefined) return shippedSuite('services');
+  if (system.from !== undefined) return shippedSuite('own');
+  if (existsSync(shippedSuite(system.name))) return shippedSuite(system.name);
+  // The smoke suite demands service during its faults, which not every built-in system promises.
+  return found !== undefined && declaresWhoServes(found) ? shippedSuite('smoke') : shippedSuite('own');
+}
+
+/** The user has not chosen the values of a built-in suite, so its scenarios may need more clients, time and kinds of fault. */
+export function withOpenDefaults(entry: SuiteEntry, flags: SubjectFlags): SuiteEntry {
+  if (entry.nemesis.kind !== 'random') return entry;
+  const open = [...(entry.open ?? [])];
+  if (flags.nemesis === undefined) open.push('faults');
+  if (entry.nemesis.hasScenarios === true) open.push(...(['concurrency', 'timeLimit'] as const).filter((key) => flags[key] === undefined));
+  return { ...entry, open };
+}
+
+/** An entry without `faults` gets those of its system's built-in entry, with their pace, time limit and limits. What it states holds. */
+export function withDefaultFaults(entry: SuiteEntry, flags: SubjectFlags, loadBuiltIn: () => SuiteEntry | undefined): SuiteEntry {
+  const { nemesis, open: before = [] } = entry;
+  if (nemesis.kind !== 'random' || !before.includes('faults')) return entry;
+  const builtIn = loadBuiltIn();
+  if (builtIn?.nemesis.kind !== 'random') throw new Error('a built-in suite has no random faults');
+  const open: OpenKey[] = before.filter((key) => key !== 'faults' || flags.nemesis === undefined);
+  if ((entry.phases.safetyMs ?? flags.timeLimit) === undefined) open.push('timeLimit');
+  if (entry.limits.minOkDuringFaults === undefined) open.push('minOkDuringFaults');
+  const { randomFaults, intervalMs, durationMs } = builtIn.nemesis;
+  return {
+    ...entry,
+    nemesis: {
+      ...nemesis,
+      randomFaults,
+      ...(open.includes('interval') && { intervalMs }),
+      ...(open.includes('duration') && { durationMs }),
+    },
+    phases: { ...defined({ safetyMs: builtIn.phases.safetyMs }), ...entry.phases },
+    limits: { ...builtIn.limits, ...entry.limits },
+    open,
+  };
+}
+
+/** Leaves out the default faults that are impossible here or with so few nodes, and those that the system does not promise to survive. */
+export function withSuitableFaults(entry: SuiteEntry, systems: Systems, world: WorldName): SuiteEntry {
+  const system = findSystem(systems, entry.system);
+  if (entry.nemesis.kind !== 'random' || entry.open?.includes('faults') !== true || system === undefined) return entry;
+  const support = faultSupport(system, worldFor(system, world), { ...system.config, ...entry.system.config });
+  const { defaultFaults } = system.catalog;
+  const possible = possibleRandomFaults(defaultFaults, support).filter(([, { minNodes }]) => minNodes <= entry.system.nodes.length);
+  const suitable = new Set(possible.map(([name]) => name));
+  // In namespaces, a reset would send all connections of a cluster through proxies.
+  if (defaultFaults === undefined && worldNamed(worldFor(system, world)).privateNamespaces && fixedNodesOf(system) === undefined)
+    suitable.delete('reset');
+  return {
+    ...entry,
+    nemesis: { ...entry.nemesis, randomFaults: (defaultFaults ?? entry.nemesis.randomFaults).filter((name) => suitable.has(name)) },
+  };
+}
