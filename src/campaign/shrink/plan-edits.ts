@@ -6,6 +6,7 @@ import {
   isClientEvent,
   isReadBack,
   type JsonObject,
+  type Ms,
   type NodeId,
   type Plan,
   roundMs,
@@ -34,6 +35,12 @@ export function withReadBacks(plan: Plan, history: readonly HistoryEvent[]): Pla
   const beginsMs = new Set(reads.flatMap(({ detail }) => detail?.readBackSinceMs ?? []));
   const readBacksAtMs = [...beginsMs].map((atMs) => roundMs(atMs - loadFromMs));
   return withLoadUntil({ ...plan, load: { ...plan.load, readBacksAtMs } }, since(last));
+}
+
+/** A plan without read-backs stays without them. */
+export function moveReadBacks(plan: Plan, move: (timesMs: readonly Ms[]) => readonly Ms[]): Plan {
+  const { readBacksAtMs } = plan.load;
+  return readBacksAtMs === undefined ? plan : { ...plan, load: { ...plan.load, readBacksAtMs: move(readBacksAtMs) } };
 }
 
 /** The plan with a load as long as that of its run, in place of `limits.minOk`, which would lengthen each shorter load again. */

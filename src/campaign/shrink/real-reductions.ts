@@ -3,7 +3,7 @@
  * finding which faults matter. Operations stay drawn, because a script would not repeat their timing.
  */
 import { type FaultStep, type Ms, type Plan, roundMs, type Timing } from '../../core/index.ts';
-import { keepSteps, withCore, withFaults, withPhases } from './plan-edits.ts';
+import { keepSteps, moveReadBacks, withCore, withFaults, withPhases } from './plan-edits.ts';
 import { reduceOperations, warp } from './reductions.ts';
 import { ddmin, type Search, type Timeline, timelineOf } from './search.ts';
 
@@ -63,7 +63,8 @@ async function keepOneFault(search: Search, { failoverMs }: Timing): Promise<voi
     .map((step): Plan => {
       const { until: _until, ...rest } = step;
       const forMs = Math.max(longMs, Math.ceil(lengthOf(step, best, timeline)));
-      return withPhases(withFaults(best, [{ ...rest, when: { atMs: CALM_MS }, forMs }]), { safetyMs: forMs + 2 * CALM_MS });
+      const moved = moveReadBacks(best, () => [CALM_MS + forMs]);
+      return withPhases(withFaults(moved, [{ ...rest, when: { atMs: CALM_MS }, forMs }]), { safetyMs: forMs + 2 * CALM_MS });
     });
   await search.attemptAny(alone);
 }
@@ -132,13 +133,18 @@ export function withoutIdleTime(plan: Plan, timeline: Timeline): Plan {
     if (!('atMs' in step.when) || step.when.after !== undefined) return plan;
     spans.push([step.when.atMs, step.when.atMs + lengthOf(step, plan, timeline)]);
   }
+  // Only the first read-back after a fault stays. The load goes on after it, as after a fault.
+  const inLoad = plan.load.readBacksAtMs?.filter((atMs) => atMs < plan.phases.safetyMs) ?? [];
+  const readBacksMs = inLoad.filter((atMs, i) => spans.some(([fromMs]) => fromMs >= (inLoad[i - 1] ?? 0) && fromMs < atMs));
+  for (const atMs of readBacksMs) spans.push([atMs, atMs]);
   const gaps: [endMs: Ms, removedMs: Ms][] = [];
   let busyUntilMs = 0;
   for (const [fromMs, toMs] of [...spans.sort(([a], [b]) => a - b), [plan.phases.safetyMs, plan.phases.safetyMs] as const]) {
     gaps.push([fromMs, Math.max(0, fromMs - busyUntilMs - CALM_MS)]);
     busyUntilMs = Math.max(busyUntilMs, toMs);
   }
-  return warp(plan, (moment) => roundMs(gaps.reduce((ms, [endMs, removedMs]) => (moment >= endMs ? ms - removedMs : ms), moment)));
+  const thinned = moveReadBacks(plan, () => readBacksMs);
+  return warp(thinned, (moment) => roundMs(gaps.reduce((ms, [endMs, removedMs]) => (moment >= endMs ? ms - removedMs : ms), moment)));
 }
 
 /** One key, and one client for each node or fewer. The rate of all clients together stays. */

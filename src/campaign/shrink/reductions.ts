@@ -14,7 +14,17 @@ import {
   type SimulationPlan,
   type When,
 } from '../../core/index.ts';
-import { inOrder, keepSteps, nameTargets, withCore, withFaults, withPhases, withScript, withSimulation } from './plan-edits.ts';
+import {
+  inOrder,
+  keepSteps,
+  moveReadBacks,
+  nameTargets,
+  withCore,
+  withFaults,
+  withPhases,
+  withScript,
+  withSimulation,
+} from './plan-edits.ts';
 import { ddmin, phaseOf, type Search, type Timeline, timelineOf } from './search.ts';
 
 /** Removes the core phase, or at least single stops and cuts of it. */
@@ -501,7 +511,7 @@ export function warp(plan: Plan, to: (moment: Ms) => Ms): Plan {
     plan,
     plan.faults.map((step) => warpStep(step, to)),
   );
-  const scripted = script === undefined ? steps : withScript(steps, script);
+  const scripted = script === undefined ? moveReadBacks(steps, (timesMs) => timesMs.map(to)) : withScript(steps, script);
   // The end is rounded up, so that every operation before it still happens.
   const safetyMs = Math.min(
     plan.phases.safetyMs,
