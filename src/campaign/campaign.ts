@@ -19,6 +19,8 @@ import { schedule, type Task } from './schedule.ts';
 export interface CampaignOptions {
   /** What a suite requires of its entries in addition to "no violation". */
   readonly gated?: readonly GatedEntry[];
+  /** One of several shards, or the runs of `--last-failed`. It may then have only skipped scenarios. */
+  readonly isPart?: boolean;
   /** Interrupts the campaign. Its reason is a text, for the verdicts of the runs that it ends. */
   readonly signal: AbortSignal;
 }
@@ -39,6 +41,7 @@ export interface CampaignResult {
 export abstract class Campaign {
   protected readonly gate: Gate;
   readonly #signal: AbortSignal;
+  readonly #isPart: boolean;
   readonly #outcomes = new Set<Outcome>();
   /** The runs that have begun and have no result that counts. */
   readonly #uncounted = new Set<number>();
@@ -48,9 +51,10 @@ export abstract class Campaign {
   #error: CampaignSummary['error'];
   #stopReason: string | undefined;
 
-  constructor({ gated = [], signal }: CampaignOptions) {
+  constructor({ gated = [], isPart = false, signal }: CampaignOptions) {
     this.gate = new Gate(gated);
     this.#signal = signal;
+    this.#isPart = isPart;
   }
 
   /** May grow while the campaign goes on. */
@@ -135,7 +139,9 @@ export abstract class Campaign {
   ): CampaignResult {
     const leftCount = this.#uncounted.size + this.plannedCount - this.#begunCount;
     const all = [...outcomes];
-    if (leftCount > 0) all.push('inconclusive');
+    const reasons = leftCount > 0 ? [describeLeftRuns(leftCount, this.#stopReason)] : [];
+    if (leftCount === 0 && !this.#isPart) reasons.push(...this.gate.describeAllSkipped());
+    if (reasons.length > 0) all.push('inconclusive');
     if (failure !== undefined) all.push('broken');
     const error = this.#error ?? (failure && { code: failure.code, message: failure.message });
     const checked = checkCampaign(this.gate, all);
@@ -144,7 +150,7 @@ export abstract class Campaign {
       summary: { ...checked, exitCode, runs, ...defined({ error }) },
       left: () => this.left(),
       ...defined({ leftBecause: this.#stopReason }),
-      reasons: [...(leftCount > 0 ? [describeLeftRuns(leftCount, this.#stopReason)] : []), ...describeOpenGoals(checked)],
+      reasons: [...reasons, ...describeOpenGoals(checked)],
     };
   }
 }

@@ -275,3 +275,14 @@ describe('outstandingRuns', () => {
     }
   });
 });
+
+describe('shards with skipped scenarios', () => {
+  const skipped = (index: number) =>
+    shard(10 + index, index, 2, passed([runOf('kv', index, { onlyScenario: { name: 'a', isRequired: false } })]));
+
+  it('are inconclusive only if nothing else ran', () => {
+    const { summary, reasons } = mergeCampaigns(chooseCampaigns([skipped(1), skipped(2)]));
+    expect([summary.exitCode, reasons]).toEqual([2, ['every scenario was skipped, so nothing was tested']]);
+    expect(mergeCampaigns(chooseCampaigns([skipped(1), shard(12, 2, 2)])).summary.exitCode).toBe(0);
+  });
+});

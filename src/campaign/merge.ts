@@ -73,6 +73,7 @@ export function mergeCampaigns({ lineages, missing, missingShards }: ChosenCampa
   }
   reasons.unshift(...describeOpen(open));
   if (runs.runs.length === 0 && reasons.length === 0) reasons.push('there are no runs: nothing is checked');
+  if (reasons.length === 0) reasons.push(...gate.describeAllSkipped());
   const ofSeeds = tally.result(0);
   if (tally.seedCount > 0) outcomes.add(ofSeeds.outcome);
   if (reasons.length > 0) outcomes.add('inconclusive');
@@ -230,10 +231,12 @@ const compared = [
   'sometimes',
   'vacuous',
   'findings',
+  'scenarios',
+  'onlyScenario',
 ] as const satisfies readonly (keyof RunSummary)[];
 
 /** `sim` stores no figures and fewer details of faults, because it has so many runs. */
-const comparedOfSeeds = compared.filter((name) => name !== 'figures' && name !== 'faults');
+const comparedOfSeeds = compared.filter((name) => name !== 'figures' && name !== 'faults' && name !== 'scenarios');
 
 /**
  * Compares a run in its campaign's file with the run's own verdict, if its folder is present. If they differ, the worse outcome counts and

@@ -120,7 +120,7 @@ export interface CampaignSummary {
   readonly reasons?: readonly string[];
   /** Of very many merged runs, only the first of each result are listed. Then `counts` has the number of all runs by outcome. */
   readonly runs: readonly RunSummary[];
-  readonly counts?: Readonly<Record<Outcome | 'expected', number>>;
+  readonly counts?: Readonly<Record<Outcome | 'expected', number>> & { readonly skipped?: number };
   /** One for each class of findings in all runs, with those that are known or expected. Absent if there are none. */
   readonly findings?: readonly CampaignFinding[];
   /** The entries of `known` that matched nothing in any run. */
@@ -214,4 +214,10 @@ export interface CampaignRecord {
   readonly rerun?: string;
   /** Folders of runs are relative to the results folder that contains this file. */
   readonly summary: CampaignSummary;
+}
+
+/** Whether the run was to test one scenario, which could not run or was not triggered. Its `pass` says nothing about that scenario. */
+export function isSkipped({ outcome, onlyScenario, scenarios = [] }: Pick<RunSummary, 'outcome' | 'onlyScenario' | 'scenarios'>): boolean {
+  if (outcome !== 'pass' || onlyScenario === undefined) return false;
+  return !scenarios.some(({ state, didNotRecover }) => state === 'tested' || didNotRecover === true);
 }

@@ -6,6 +6,7 @@ import {
   brief,
   type CampaignDocument,
   describeCampaign,
+  describeFailedScenarios,
   describeLimit,
   explainRun,
   failedNodeLines,
@@ -16,6 +17,7 @@ import {
   overviewRows,
   readable,
   stateOfRun,
+  whySkipped,
 } from './words/index.ts';
 
 const MESSAGE_CHARS_MAX = 1000;
@@ -70,7 +72,8 @@ function numbered(runs: readonly RunSummary[]): { readonly run: RunSummary; read
   return runs.map((run) => {
     const times = (seen.get(run.seed) ?? 0) + 1;
     seen.set(run.seed, times);
-    return { run, name: times === 1 ? `seed ${run.seed}` : `seed ${run.seed}, run ${times}` };
+    const name = run.onlyScenario === undefined ? `seed ${run.seed}` : `${run.onlyScenario.name}, seed ${run.seed}`;
+    return { run, name: times === 1 ? name : `${name}, run ${times}` };
   });
 }
 
@@ -82,7 +85,7 @@ function caseOfRun({ run, name }: { readonly run: RunSummary; readonly name: str
     name,
     seconds: (run.durationMs ?? 0) / 1000,
     properties: {
-      outcome: run.outcome,
+      outcome: state === 'skipped' ? state : run.outcome,
       ...(state === 'expected' ? { expected: 'violation' } : {}),
       reproduce: run.reproduce,
       ...defined({ folder: run.dir }),
@@ -92,6 +95,7 @@ function caseOfRun({ run, name }: { readonly run: RunSummary; readonly name: str
     message: brief((run.outcome === 'inconclusive' ? undefined : run.headline) ?? why, MESSAGE_CHARS_MAX),
     text: [
       why,
+      ...describeFailedScenarios(run),
       ...failedNodeLines(run),
       ...overviewTexts(overviewOfRun(run), run.headline),
       '',
@@ -103,6 +107,8 @@ function caseOfRun({ run, name }: { readonly run: RunSummary; readonly name: str
     case 'pass':
     case 'expected':
       return { ...base, kind: 'passed' };
+    case 'skipped':
+      return { ...base, kind: 'skipped', message: brief(whySkipped(run), MESSAGE_CHARS_MAX) };
     case 'violation':
       return { ...base, kind: 'failure' };
     case 'inconclusive':

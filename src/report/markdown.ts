@@ -7,6 +7,7 @@ import {
   describeCampaign,
   describeOps,
   describeRepeats,
+  describeScenarioRun,
   describeSometimes,
   explainRun,
   failedNodeLines,
@@ -14,6 +15,7 @@ import {
   formatDuration,
   nameLimit,
   nameRun,
+  nameScenarioEntry,
   type OverviewRow,
   outcomeTitle,
   overviewRows,
@@ -31,7 +33,14 @@ const LIMITS_MAX = 100;
 const DETAILS_MAX = 20;
 const EXPLANATION_CHARS_MAX = 2000;
 
-const signs: Readonly<Record<RunState, string>> = { pass: '✅', expected: '✅', violation: '❌', inconclusive: '❔', broken: '💥' };
+const signs: Readonly<Record<RunState, string>> = {
+  pass: '✅',
+  expected: '✅',
+  violation: '❌',
+  inconclusive: '❔',
+  broken: '💥',
+  skipped: '➖',
+};
 const gateSigns: Readonly<Record<GateState, string>> = { met: '✅', failed: '❌', unmeasured: '❔', deferred: '⏳' };
 
 export function renderMarkdown(document: CampaignDocument): string {
@@ -39,8 +48,11 @@ export function renderMarkdown(document: CampaignDocument): string {
   const { gate, error, exitCode, shard, sometimes } = summary;
   const repeatOf = describeRepeats(summary.runs);
   const runs = [...summary.runs].sort((a, b) => runStates.indexOf(stateOfRun(a)) - runStates.indexOf(stateOfRun(b)));
-  const bad = runs.filter((run) => !['pass', 'expected'].includes(stateOfRun(run)));
+  const bad = runs.filter((run) => !['pass', 'expected', 'skipped'].includes(stateOfRun(run)));
   const counts = countRuns(document);
+  const ofScenarios = runs.filter(({ onlyScenario }) => onlyScenario !== undefined);
+  const others = runs.filter(({ onlyScenario }) => onlyScenario === undefined);
+  const otherCount = sumOfCounts(counts) - ofScenarios.length;
   const badCount = counts.violation + counts.broken + counts.inconclusive;
   const part = shard === undefined ? '' : `, shard ${shard}`;
   const parts = [
@@ -56,7 +68,8 @@ export function renderMarkdown(document: CampaignDocument): string {
     ...overviewRows(summary).flatMap(overviewSection),
     ...(gate === undefined ? [] : ['### Gate', gateTable(gate)]),
     ...(sometimes === undefined ? [] : ['### Sometimes assertions', escapeMarkdown(describeSometimes(sometimes))]),
-    ...(runs.length === 0 ? [] : [`### ${plural(sumOfCounts(counts), 'run')}`, runTable(runs, repeatOf, sumOfCounts(counts))]),
+    ...(ofScenarios.length === 0 ? [] : ['### Scenarios', scenarioTable(ofScenarios, repeatOf)]),
+    ...(others.length === 0 ? [] : [`### ${plural(otherCount, 'run')}`, runTable(others, repeatOf, otherCount)]),
     ...bad.slice(0, DETAILS_MAX).map((run) => details(run, repeatOf(run))),
     ...(badCount > DETAILS_MAX ? [`${formatCount(badCount - DETAILS_MAX)} more runs did not pass.`] : []),
   ];
@@ -77,6 +90,17 @@ function gateTable(gate: readonly GateResult[]): string {
     );
   const more = gate.length > LIMITS_MAX ? [row(['', `and ${gate.length - LIMITS_MAX} more`, '', '', ''])] : [];
   return ['| | limit | measured | allowed | |', '|---|---|---|---|---|', ...rows, ...more].join('\n');
+}
+
+function scenarioTable(runs: readonly RunSummary[], repeatOf: (run: RunSummary) => string): string {
+  const rows = runs.slice(0, RUNS_MAX).map((run) => {
+    const state = stateOfRun(run);
+    const time = state === 'skipped' || run.durationMs === undefined ? '' : formatDuration(run.durationMs);
+    const reason = brief(describeScenarioRun(run), EXPLANATION_CHARS_MAX);
+    return row([signs[state], nameScenarioEntry(run), `${run.seed}${repeatOf(run)}`, state, time, reason]);
+  });
+  const more = runs.length > RUNS_MAX ? [row(['', `and ${formatCount(runs.length - RUNS_MAX)} more`, '', '', '', ''])] : [];
+  return ['| | scenario | seed | outcome | time | |', '|---|---|---|---|---|---|', ...rows, ...more].join('\n');
 }
 
 function runTable(runs: readonly RunSummary[], repeatOf: (run: RunSummary) => string, count: number): string {

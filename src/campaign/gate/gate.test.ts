@@ -143,6 +143,11 @@ describe('the limits of a gate', () => {
     });
   });
 
+  it('do not apply to a skipped scenario', () => {
+    const skipped = runOf('kv', 1, { onlyScenario: { name: 'a', isRequired: false } });
+    expect(limited({ minOk: 1e9 }, [skipped])).toMatchObject({ outcome: 'pass', gate: [{ limit: 'no-violation' }] });
+  });
+
   it('are not called met if there are none', () => {
     const result = limited({}, [runOf('kv', 1)]);
     const words = describeCampaign({ summary: { ...result, runs: [runOf('kv', 1)] }, reasons: [] });

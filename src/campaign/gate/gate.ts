@@ -10,6 +10,7 @@ import {
   type GateResult,
   type Goal,
   isOverAllRuns,
+  isSkipped,
   type Outcome,
   openGoals,
   orUndefined,
@@ -52,6 +53,8 @@ export class Gate {
   readonly #sometimes = new SometimesCounts();
   readonly #goals = new GoalTally();
   readonly #findings = new FindingTally();
+  /** For each entry that has a run: whether all its runs were skipped. */
+  readonly #isEntrySkipped = new Map<string, boolean>();
   #firstGoals: RunSummary['goals'];
   #runCount = 0;
   #violationCount = 0;
@@ -121,7 +124,9 @@ export class Gate {
     const { expected, limits } = this.#entries.get(run.plan ?? '') ?? {};
     const outcome = this.countedOutcome(run);
     this.#runCount += 1;
-    limits?.add(run);
+    const entry = run.plan ?? '';
+    this.#isEntrySkipped.set(entry, isSkipped(run) && this.#isEntrySkipped.get(entry) !== false);
+    if (!isSkipped(run)) limits?.add(run);
     expected?.add(run);
     // What only a planted bug reaches is not tested.
     if (expected === undefined) this.#sometimes.add(run);
@@ -147,10 +152,11 @@ export class Gate {
   /** First "no violation", which always applies, then expected violations: if one is missing, the other entries' limits mean little. */
   results(): GateResult[] {
     const entries = [...this.#entries.values()];
+    const measured = entries.filter(({ entry }) => this.#isEntrySkipped.get(entry.name) !== true);
     return [
       this.#noViolation(),
       ...entries.flatMap(({ expected }) => (expected === undefined ? [] : [expected.result()])),
-      ...entries.flatMap(({ limits }) => limits?.results() ?? []),
+      ...measured.flatMap(({ limits }) => limits?.results() ?? []),
     ];
   }
 
@@ -164,6 +170,12 @@ export class Gate {
   goals(): CampaignSummary['goals'] {
     const goals = this.#goals.list();
     return goals.length === 0 || this.#runCount < 2 ? undefined : goals;
+  }
+
+  /** The reason why these runs are inconclusive as a whole campaign, if all of them were skipped. Otherwise empty. */
+  describeAllSkipped(): string[] {
+    const areAllSkipped = this.#runCount > 0 && [...this.#isEntrySkipped.values()].every(Boolean);
+    return areAllSkipped ? ['every scenario was skipped, so nothing was tested'] : [];
   }
 
   /** The required goals that no run has met. */

@@ -10,6 +10,7 @@ import {
   type CampaignDocument,
   countRuns,
   formatRuns,
+  formatScenarioRuns,
   renderAnnotations,
   renderJunit,
   renderMarkdown,
@@ -101,10 +102,11 @@ export function textsOf(format: (options: TerminalOptions) => string, verbose?: 
   };
 }
 
-/** A summary that lists the runs. */
-export function textsOfRuns(document: CampaignDocument, verbose?: boolean): CampaignTexts {
+/** A summary that lists the runs. `wereShown`: each run got its line when it ended. */
+export function textsOfRuns(document: CampaignDocument, verbose?: boolean, wereShown = false): CampaignTexts {
   const shown = { ...document, summary: { ...document.summary, runs: document.summary.runs.map(withRelativeDir) } };
-  return textsOf((options) => formatRuns(shown, options), verbose);
+  const unshown = wereShown ? [] : shown.summary.runs;
+  return textsOf((options) => formatScenarioRuns(unshown, options) + formatRuns(shown, options), verbose);
 }
 
 /** The texts of a campaign for people. */

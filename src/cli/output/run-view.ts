@@ -14,9 +14,10 @@ import {
   progressLine,
   readable,
   runsProgressLine,
+  scenarioLineFormat,
   type TerminalOptions,
 } from '../../report/index.ts';
-import { epochNameOf, type RunProgress, stepsOf } from '../../run/index.ts';
+import { epochNameOf, type RunProgress, stepsOf, summarize } from '../../run/index.ts';
 import { canFold, escapeForLog, folded, withRelativeDir } from './job-log.ts';
 import type { Progress } from './progress.ts';
 
@@ -35,13 +36,21 @@ export interface RunViewOptions {
   /** Whether several runs may go on at one time. Then, and with a budget, the progress is that of the campaign, not that of a run. */
   readonly isParallel?: boolean;
   readonly budgetMs?: Ms | undefined;
+  /** The planned runs, so that the lines of scenarios can be aligned. */
+  readonly plans?: readonly Plan[];
 }
 
 /** Shows runs while they go on. In a CI log that can fold, a finished run is one line, with its details folded below. */
 export function createRunView(progress: Progress, options: RunViewOptions): RunView {
   const texts: string[] = [];
   const style = { stepsOf, verbose: options.verbose };
-  const { isParallel = false, budgetMs } = options;
+  const { isParallel = false, budgetMs, plans = [] } = options;
+  const scenarioLine = scenarioLineFormat(
+    plans.map(({ name, seed, aims }) => ({ plan: name, seed, ...defined({ onlyScenario: aims?.only }) })),
+  );
+  const isTestCase = ({ aims }: Plan): boolean => options.isSummarized && aims?.only !== undefined;
+  /** Nothing is printed between the lines of a list of scenarios. */
+  const isQuiet = (plan: Plan): boolean => isTestCase(plan) && plans.length > 1 && options.verbose !== true;
   const openedAt = Date.now();
   /** The runs that go on, by their number. */
   const running = new Map<number, (() => RunProgress) | undefined>();
@@ -52,6 +61,7 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
   let okPerSecond = 0;
   let startedAt = Date.now();
   let epochName = '';
+  const shownSubjects = new Set<string>();
   progress.show(isParallel || budgetMs !== undefined ? lineOfCampaign : lineOfRun);
 
   function lineOfCampaign(lineStyle: TerminalOptions): string {
@@ -90,12 +100,19 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
         epochName = epochNameOf(plan);
         lastTick = { at: startedAt, ok: 0 };
         total = count;
+        if (isQuiet(plan)) {
+          const subject = describeSubject(plan, 'a run for each scenario');
+          if (!shownSubjects.has(subject)) progress.print(subject);
+          shownSubjects.add(subject);
+          return;
+        }
         const which = count === 1 ? '' : `[${number}${count === undefined ? '' : `/${count}`}] `;
         // A simulated run is over at once, and its setup is in the folded details.
         if (worldNamed(plan.world).realProcesses || !canFold()) progress.print(`${which}${describeSetup(plan)}`);
         if (dir !== undefined && (progress.isTerminal || count === 1)) progress.print(`  ${relative('', dir)}`);
       },
       found({ plan, number }, checker, finding) {
+        if (isQuiet(plan)) return;
         const found = `${isParallel ? `${plan.name} seed ${plan.seed}: ` : ''}found by ${checker}`;
         // The details follow when the run has ended. Until then a terminal shows each finding, and a log only that there is one.
         if (progress.isTerminal) progress.print(`${found}: ${readable(describeFinding(finding))}`);
@@ -114,8 +131,9 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
         progress.clear();
         const shown = withRelativeDir(verdict);
         texts.push(formatVerdict(shown, { ...style, color: false }));
-        if (canFold()) options.verdicts.write(folded(formatRunLine(shown), escapeForLog(`  ${setup}\n${formatRunDetails(shown, style)}`)));
-        else options.verdicts.write(escapeForLog(options.isSummarized ? `${formatRunLine(shown)}\n` : `\n${formatVerdict(shown, style)}`));
+        const line = isTestCase(plan) ? scenarioLine({ ...shown, ...summarize(shown) }) : formatRunLine(shown);
+        if (canFold()) options.verdicts.write(folded(line, escapeForLog(`  ${setup}\n${formatRunDetails(shown, style)}`)));
+        else options.verdicts.write(escapeForLog(options.isSummarized ? `${line}\n` : `\n${formatVerdict(shown, style)}`));
       },
       failed: (message) => progress.print(`faultline: ${message}`),
     },
@@ -133,13 +151,17 @@ export function createRunView(progress: Progress, options: RunViewOptions): RunV
 }
 
 function describeSetup(plan: Plan): string {
+  return `${plan.name}: ${describeSubject(plan, faultCounts(plan))}, seed ${plan.seed}`;
+}
+
+function describeSubject(plan: Plan, faults: string): string {
   const bugs = [...new Set(Object.values(plan.system.variants))];
   const bug = bugs.length === 0 ? '' : ` with bug ${bugs.join(', ')}`;
   const { nodes, name, services } = plan.system;
   const parts = services?.map((each) => `${each.nodes.length} ${each.name}`).join(', ');
   const cluster = parts === undefined ? plural(nodes.length, `${name} node`) : `${name} (${parts})`;
   const world = worldNamed(plan.world).realProcesses ? '' : ', simulated';
-  return `${plan.name}: ${cluster}${bug}, workload ${plan.workload.name}, ${faultCounts(plan)}${world}, seed ${plan.seed}`;
+  return `${cluster}${bug}, workload ${plan.workload.name}, ${faults}${world}`;
 }
 
 function leaderOf({ leader, reportsRoles }: RunProgress, epochName: string): Pick<ProgressState, 'leader'> {
@@ -159,6 +181,7 @@ export function reportLeftOut(left: readonly LeftBehind[]): void {
 
 /** The stops and cuts of the core phase are reported like faults, so they are counted here too. */
 function faultCounts({ faults, aims, core, phases }: Plan): string {
+  if (aims?.only !== undefined) return `scenario ${aims.only.name}`;
   if (aims?.hasFailovers === true) return 'failover scenarios';
   if (aims !== undefined && faults.length === 0) return 'faults aimed at its goals';
   const ofCore = core === undefined || phases.coreMs === 0 ? 0 : core.stops.length + core.cuts.length;

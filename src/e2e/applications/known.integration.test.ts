@@ -57,6 +57,12 @@ it('only mentions an entry that matches nothing', async () => {
   expect(stdout).toContain('not seen    the known finding { invariant: copied, anomaly: Duplicate write }');
 });
 
+it('does not call an entry unseen after a run without faults', async () => {
+  const { stdout } = await cli('run', suite(system({}), { timeLimit: '3s', nemesis: 'none', known: [duplicates] }), ...simulated);
+  expect(stdout).toMatch(/^PASS .* without faults$/m);
+  expect(stdout).not.toContain('not seen');
+});
+
 it('carries known findings from shards to `merge`', async () => {
   const file = suite(system({ savesTwice: true }), { ...restart, seeds: '1..2', known: [{ invariant: 'copied', reason: 'both' }] });
   for (const shard of ['1/2', '2/2']) await cli('run', file, '--world', 'simulated', '--shard', shard, '--results', 'shards');

@@ -129,7 +129,7 @@ describe('the page of a campaign', () => {
     const page = pageOf(manyRuns(60));
     expect(page.rows[0]?.state).toBe('violation');
     expect(page.rows.at(-1)?.state).toBe('pass');
-    expect(page.counts).toEqual({ violation: 8, broken: 0, inconclusive: 2, expected: 1, pass: 49 });
+    expect(page.counts).toEqual({ violation: 8, broken: 0, inconclusive: 2, expected: 1, pass: 49, skipped: 0 });
     expect(page.runCount).toBe(60);
     expect(page.rows[0]?.link).toMatch(/^\.\.\/results\//);
     expect(page.rows.at(-1)?.link).toBeUndefined();

@@ -12,7 +12,9 @@ import {
   explainRun,
   failedNodeLines,
   formatCount,
+  groupBy,
   nameRun,
+  nameScenarioEntry,
   oneLine,
   outcomeTitle,
   overviewRows,
@@ -21,10 +23,11 @@ import {
   scheduledFaults,
   stateOfRun,
   sumOfCounts,
+  whySkipped,
 } from '../words/index.ts';
 import { CoverageCounts, gridsOf } from './coverage.ts';
 import { groupRuns, type RunGroup, textAfterTitle } from './group-runs.ts';
-import type { CampaignPage, ControlRow, EntryRow, FindingGroup, RunRow } from './page-data.ts';
+import type { CampaignPage, ControlRow, EntryRow, FindingGroup, RunRow, ScenarioRow } from './page-data.ts';
 import { RUNS_LISTED_MAX } from './run-list.ts';
 
 const GROUPS_MAX = 200;
@@ -70,6 +73,7 @@ export function collectCampaign(document: CampaignDocument, { linkOf }: CollectO
     gate,
     controls: controlsOf(document),
     entries,
+    scenarios: scenarioRows(runs, rowOf),
     grids: gridsOf(document.entries ?? [], entries),
     groups: groups.slice(0, GROUPS_MAX).map((group) => groupDataOf(group, rowOf)),
     coverage: document.beyond?.coverage ?? coverageOf(runs),
@@ -90,13 +94,11 @@ function rank(run: RunSummary): number {
 }
 
 function rowOfRun(run: RunSummary, repeat: string, group: number, link: string | undefined): RunRow {
-  const { plan, seed, headline, explanation, ops, faults, durationMs, reproduce } = run;
+  const { plan, seed, explanation, ops, faults, durationMs, reproduce } = run;
   const state = stateOfRun(run);
   const scheduled = scheduledFaults(faults);
   const inForce = scheduled.filter((fault) => fault.state === 'in-force').length;
-  // A violation is described by its headline, an inconclusive or broken run by its reason.
-  const result =
-    state === 'pass' ? '' : state === 'violation' || state === 'expected' ? oneLine(headline ?? explainRun(run)) : explainBriefly(run);
+  const result = describeResult(run);
   return {
     entry: plan ?? '',
     seed,
@@ -110,6 +112,27 @@ function rowOfRun(run: RunSummary, repeat: string, group: number, link: string |
     reproduce,
     group: group < GROUPS_MAX ? group : -1,
   };
+}
+
+/** A violation is described by its headline, and any other run that did not pass by its reason. */
+function describeResult(run: RunSummary): string {
+  if (stateOfRun(run) === 'skipped') return whySkipped(run);
+  if (run.outcome === 'pass') return '';
+  return run.outcome === 'violation' ? oneLine(run.headline ?? explainRun(run)) : explainBriefly(run);
+}
+
+function scenarioRows(runs: readonly RunSummary[], rowOf: (run: RunSummary) => RunRow): ScenarioRow[] {
+  const ofScenarios = runs.filter(({ onlyScenario }) => onlyScenario !== undefined);
+  return [...groupBy(ofScenarios, nameScenarioEntry)].map(([name, same]) => {
+    const worst = same.reduce((first, run) => (rank(run) < rank(first) ? run : first));
+    return {
+      name,
+      description: worst.scenarios?.[0]?.description ?? '',
+      worst: rowOf(worst),
+      sameCount: same.filter((run) => rank(run) === rank(worst)).length,
+      runCount: same.length,
+    };
+  });
 }
 
 function groupDataOf({ state, title, runs, count }: RunGroup, rowOf: (run: RunSummary) => RunRow): FindingGroup {

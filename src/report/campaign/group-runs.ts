@@ -25,12 +25,12 @@ export interface RunGroup {
 
 /**
  * Groups runs with the same result, the worst first: violations by rule and kind of the leading finding (key, node and time differ between
- * seeds), inconclusive runs by the checkers without a verdict, broken runs by their explanation without its numbers. Runs that passed are
- * in no group.
+ * seeds), inconclusive runs by the checkers without a verdict, broken runs by their explanation without its numbers. Runs that passed or
+ * were skipped are in no group.
  */
 export function groupRuns({ summary, beyond }: Pick<CampaignDocument, 'summary' | 'beyond'>): RunGroup[] {
   const groups = groupBy(
-    summary.runs.filter((run) => stateOfRun(run) !== 'pass'),
+    summary.runs.filter((run) => run.outcome !== 'pass'),
     resultKey,
   );
   const all = [...groups].flatMap(([key, runs]) => {

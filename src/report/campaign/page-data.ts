@@ -31,6 +31,7 @@ export interface CampaignPage {
   /** Entries that are expected to show a violation. */
   readonly controls: readonly ControlRow[];
   readonly entries: readonly EntryRow[];
+  readonly scenarios: readonly ScenarioRow[];
   readonly grids: readonly MatrixGrid[];
   readonly groups: readonly FindingGroup[];
   readonly coverage: CampaignCoverage;
@@ -51,6 +52,16 @@ export interface ControlRow {
   readonly sentence: string;
   /** `unmeasured`: none of the entry's runs took place. */
   readonly state: GateState;
+}
+
+/** The runs of an entry that has a single scenario. */
+export interface ScenarioRow {
+  readonly name: string;
+  readonly description: string;
+  readonly worst: RunRow;
+  /** Number of runs with the state of `worst`. */
+  readonly sameCount: number;
+  readonly runCount: number;
 }
 
 export interface EntryRow {

@@ -54,7 +54,7 @@ export class RunList {
   #count(run: RunSummary): void {
     const plan = run.plan ?? '';
     const state = stateOfRun(run);
-    const counts = getOrInsert(this.#entries, plan, () => ({ violation: 0, broken: 0, inconclusive: 0, expected: 0, pass: 0 }));
+    const counts = getOrInsert(this.#entries, plan, () => ({ violation: 0, broken: 0, inconclusive: 0, expected: 0, pass: 0, skipped: 0 }));
     counts[state] += 1;
     if (state === 'pass') return;
     const key = resultKey(run);

@@ -20,6 +20,7 @@ import {
   countRuns,
   describeAnswers,
   describeCampaign,
+  describeFailedScenarios,
   describeRepeats,
   describeSometimes,
   explainRun,
@@ -44,6 +45,7 @@ import {
 } from '../words/index.ts';
 import { overviewLines } from './overview.ts';
 import { type Colors, charsShown, colorsOf, helpLines, labeled, paintOutcome, stepLines, type TerminalOptions } from './progress.ts';
+import { scenarioLineFormat } from './scenarios.ts';
 
 /**
  * Limits of the summary. A CI system shows the end of a job's log first, so the whole summary stays within 40 lines, including the last log
@@ -53,6 +55,8 @@ const REASONS_MAX = 3;
 const FINDINGS_MAX = 3;
 const TEXT_LINES_MAX = 14;
 const LIMITS_MAX = 4;
+/** These lines stand above the summary. */
+const SCENARIO_LINES_MAX = 200;
 
 const SENTENCE_CHARS_MAX = 600;
 const TEXT_CHARS_MAX = 360;
@@ -65,6 +69,7 @@ const countTexts: Readonly<Record<RunState, (count: number) => string>> = {
   inconclusive: (count) => `${formatCount(count)} inconclusive`,
   expected: (count) => `${formatCount(count)} that found the expected bug`,
   pass: (count) => `${formatCount(count)} pass`,
+  skipped: (count) => `${formatCount(count)} skipped`,
 };
 
 /**
@@ -102,6 +107,14 @@ export function formatRuns(document: CampaignDocument, options: TerminalOptions 
   return `${lines.join('\n')}\n`;
 }
 
+/** A line for each run of a single scenario, for an output that has not shown these runs as they ended. Empty if there are none. */
+export function formatScenarioRuns(runs: readonly RunSummary[], options: TerminalOptions = {}): string {
+  const all = runs.filter(({ onlyScenario }) => onlyScenario !== undefined);
+  const lines = all.slice(0, SCENARIO_LINES_MAX).map(scenarioLineFormat(all, options));
+  if (all.length > lines.length) lines.push(`and ${plural(all.length - lines.length, 'more run')}`);
+  return lines.length === 0 ? '' : `${lines.join('\n')}\n\n`;
+}
+
 /** The line about `sometimes` assertions, for `--verbose`; the campaign's page always has them. */
 export function sometimesLine(counts: readonly SometimesCount[] | undefined, { verbose }: TerminalOptions): string[] {
   return verbose !== true || counts === undefined || counts.length === 0 ? [] : [`  sometimes   ${readable(describeSometimes(counts))}`];
@@ -118,7 +131,7 @@ function outcomeOf(document: CampaignDocument): { readonly word: string; readonl
   const { outcome, runs, gate = [], violated } = summary;
   const word = outcomeTitle(summary).toUpperCase();
   const counts = countRuns(document);
-  const [count, total] = [counts[outcome], sumOfCounts(counts)];
+  const [count, total] = [counts[outcome], sumOfCounts(counts) - counts.skipped];
   const share = `${formatCount(count)} of ${plural(total, 'run')}`;
   // An error outside of all runs is not among the findings below, so it is described here.
   if (outcome === 'pass' || (outcome === 'broken' && count === 0)) return { word, sentence: describeCampaign(document) };
@@ -176,7 +189,8 @@ function findingLines(document: CampaignDocument, colors: Colors, options: Termi
         ? []
         : [`    report      ${colors.underline(readable(join(first.dir, 'report.html')))}`];
     const text = stepLines(options.stepsOf?.(first)[0]) ?? textLines(group, first, options);
-    return ['', `  ${title}`, `    first seen  ${seen}`, ...text.map((line) => `    ${line}`), ...report, again];
+    const scenarios = describeFailedScenarios(first).map((line) => `    scenario    ${readable(line)}`);
+    return ['', `  ${title}`, `    first seen  ${seen}`, ...scenarios, ...text.map((line) => `    ${line}`), ...report, again];
   });
   return groups.length > FINDINGS_MAX ? [...lines, `  and ${plural(groups.length - FINDINGS_MAX, 'more kind')} of findings`] : lines;
 }

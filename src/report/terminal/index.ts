@@ -1,5 +1,5 @@
 /** Terminal output of a run: a progress line while it is running, and a short verdict at its end. */
-export { formatRuns } from './campaign.ts';
+export { formatRuns, formatScenarioRuns } from './campaign.ts';
 export { crashProgressLine, formatCrashSearch } from './crash-search.ts';
 export {
   colorsWanted,
@@ -14,5 +14,6 @@ export {
   stepLines,
   type TerminalOptions,
 } from './progress.ts';
+export { scenarioLineFormat } from './scenarios.ts';
 export { type CampaignReport, formatCampaign, type OtherViolation, type VacuousSeed } from './sim-verdict.ts';
 export { formatRunDetails, formatRunLine, formatVerdict } from './verdict.ts';

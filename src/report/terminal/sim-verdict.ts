@@ -141,7 +141,7 @@ function headline(report: CampaignReport): string {
   const { outcome, violated, violationCount, seedCount, first, gate, reasons } = report;
   switch (outcome) {
     case 'pass':
-      return `${describeNothingFound(report)} in ${plural(seedCount, 'seed')}`;
+      return `${describeNothingFound(report)} in ${plural(seedCount, 'seed')}${report.faults.length === 0 ? ' without faults' : ''}`;
     case 'violation':
       if (violated === 'limit') return describeGate(gate ?? [], report);
       return first?.finding === undefined

@@ -6,6 +6,7 @@ import {
   type Finding,
   hasOnlyKnown,
   isKnown,
+  isSkipped,
   openGoals,
   type RunVerdict,
   remediesOf,
@@ -17,6 +18,7 @@ import {
   causeOfFailure,
   countRules,
   describeDuration,
+  describeFailedScenarios,
   describeFigures,
   describeOps,
   describeRules,
@@ -35,6 +37,7 @@ import {
   scheduledFaults,
   summaryLines,
   titleOfChecker,
+  whySkipped,
   withoutHeadline,
 } from '../words/index.ts';
 import { overviewLines } from './overview.ts';
@@ -69,9 +72,7 @@ export function formatVerdict(verdict: RunVerdict, options: VerdictOptions = {})
   const colors = colorsOf(options);
   const headline = readable(explainOutcome(verdict).headline);
   const first =
-    verdict.expected === true
-      ? `${formatRunLine(verdict, options)}\n  ${headline}`
-      : `${paintOutcome(verdict.outcome, colors)}  ${headline}`;
+    verdict.expected === true ? `${formatRunLine(verdict, options)}\n  ${headline}` : `${outcomeWord(verdict, colors)}  ${headline}`;
   return `${first}\n${formatRunDetails(verdict, options)}`;
 }
 
@@ -83,7 +84,11 @@ export function formatRunLine(verdict: RunVerdict, options: TerminalOptions = {}
   const colors = colorsOf(options);
   const name = readable(nameRun(verdict));
   if (verdict.expected === true) return `${paintOutcome('pass', colors, 'EXPECTED')}  ${name}: the expected bug was found`;
-  return `${paintOutcome(verdict.outcome, colors)}  ${name}: ${readable(explainOutcome(verdict).headline)}`;
+  return `${outcomeWord(verdict, colors)}  ${name}: ${readable(explainOutcome(verdict).headline)}`;
+}
+
+function outcomeWord(verdict: RunVerdict, colors: Colors): string {
+  return isSkipped(verdict) ? paintOutcome('inconclusive', colors, 'SKIPPED') : paintOutcome(verdict.outcome, colors);
 }
 
 /** Everything below the headline of a run. */
@@ -96,6 +101,7 @@ export function formatRunDetails(verdict: RunVerdict, options: VerdictOptions = 
   const overview = overviewRows(overviewOfRun(verdict), ({ headline }) => shown.includes(headline));
   const { headline, lede } = explainOutcome(verdict);
   const reached = Object.values(verdict.sometimes ?? {});
+  const scenarios = isSkipped(verdict) ? [whySkipped(verdict)] : describeFailedScenarios(verdict);
   const lines = [
     ...(findings.length > 0 || outcome === 'pass' || reason === undefined
       ? []
@@ -108,6 +114,10 @@ export function formatRunDetails(verdict: RunVerdict, options: VerdictOptions = 
     ...labeled('not checked', outcome === 'pass' ? describeUnchecked(results) : []),
     `  operations  ${describeOps(ops)} in ${describeDuration(verdict)}`,
     `  faults      ${faultsLine(verdict)}`,
+    ...labeled(
+      'scenario',
+      scenarios.map((line) => readable(line)),
+    ),
     ...goalLines(verdict, overviewLines(overview, options)),
     ...(verbose && reached.length > 0 ? [`  sometimes   ${reached.filter(Boolean).length} of ${reached.length} reached`] : []),
     ...labeled('figures', describeFigures(results, verbose)),

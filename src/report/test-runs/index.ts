@@ -2,3 +2,4 @@
 
 export { hostileText, makeCampaign, manyRuns } from './make-campaign.ts';
 export { makeRun, observationsOf, type TestRun } from './make-run.ts';
+export { ofScenario, scenarioRuns, unavailable } from './make-scenarios.ts';

@@ -1,5 +1,5 @@
 import type { CampaignSummary, FaultKind, GatedEntry, GateLimitName, GateResult, RunSummary } from '../../core/index.ts';
-import { brief, getOrInsert, isKnown, type Outcome, type RunVerdict, readable } from '../../core/index.ts';
+import { brief, getOrInsert, isKnown, isSkipped, type Outcome, type RunVerdict, readable } from '../../core/index.ts';
 import { leadAsFinding, weightOf } from '../../findings/index.ts';
 import { formatCount, inconclusiveHeadline, notDecided, plural } from './outcome.ts';
 import { explainFailure, firstLine, oneLine } from './readable.ts';
@@ -58,21 +58,22 @@ export interface FaultTally {
   readonly missing: number;
 }
 
-/** The state of a run as shown to people: `expected` is a violation that the suite expects. */
-export type RunState = RunSummary['outcome'] | 'expected';
+/** The state of a run as shown to people: `expected` is a violation that the suite expects, and `skipped` has not tested its scenario. */
+export type RunState = RunSummary['outcome'] | 'expected' | 'skipped';
 
-/** All states, the worst first. */
-export const runStates: readonly RunState[] = ['violation', 'broken', 'inconclusive', 'expected', 'pass'];
+/** All states, the worst first. A skipped run comes last: if another run of its scenario has a result, that one counts. */
+export const runStates: readonly RunState[] = ['violation', 'broken', 'inconclusive', 'expected', 'pass', 'skipped'];
 
 export type StateCounts = Readonly<Record<RunState, number>>;
 
-export function stateOfRun({ outcome, expected }: RunSummary): RunState {
-  return expected === true ? 'expected' : outcome;
+export function stateOfRun(run: RunSummary): RunState {
+  if (isSkipped(run)) return 'skipped';
+  return run.expected === true ? 'expected' : run.outcome;
 }
 
 /** Number of runs by state, listed or not. `entry`: only those of this entry; a run without the name of a plan is of any. */
 export function countRuns({ summary, beyond }: Pick<CampaignDocument, 'summary' | 'beyond'>, entry?: string): StateCounts {
-  const counts: Record<RunState, number> = { violation: 0, broken: 0, inconclusive: 0, expected: 0, pass: 0 };
+  const counts: Record<RunState, number> = { violation: 0, broken: 0, inconclusive: 0, expected: 0, pass: 0, skipped: 0 };
   for (const run of summary.runs) if (entry === undefined || (run.plan ?? entry) === entry) counts[stateOfRun(run)] += 1;
   for (const [name, more] of beyond?.entries ?? [])
     if (entry === undefined || name === entry) for (const state of runStates) counts[state] += more[state];
@@ -159,7 +160,11 @@ export function bugNotFound({ entry }: Pick<GateResult, 'entry'>): string {
 }
 
 /** The outcome as a heading. A limit that does not hold is worded differently from a finding. */
-export function outcomeTitle({ outcome, violated, gate = [] }: Pick<CampaignSummary, 'outcome' | 'violated' | 'gate'>): string {
+export function outcomeTitle(
+  summary: Pick<CampaignSummary, 'outcome' | 'violated' | 'gate'> & Partial<Pick<CampaignSummary, 'runs'>>,
+): string {
+  const { outcome, violated, gate = [], runs = [] } = summary;
+  if (outcome === 'pass' && runs.length > 0 && runs.every(isSkipped)) return 'skipped';
   if (violated !== 'limit') return outcome;
   return gate.some(({ limit, state }) => limit === 'expected-violation' && state === 'failed')
     ? 'expected bug not found'
@@ -197,10 +202,14 @@ export function describeCampaign(document: Pick<CampaignDocument, 'summary' | 'r
   };
   switch (outcome) {
     case 'pass': {
-      const { expected } = counts;
+      const { expected, skipped } = counts;
+      if (skipped > 0 && skipped === total) return 'Every scenario of this part was skipped, so the other parts decide';
+      const extent = `${plural(total - skipped, 'run')}${isWithoutFaults(document) ? ' without faults' : ''}`;
+      const part = summary.part === undefined ? '' : ` (with ${brief(summary.part, OPTIONS_CHARS_MAX)})`;
+      const ofSkipped = skipped === 0 ? '' : `; ${formatCount(skipped)} more ${skipped === 1 ? 'was' : 'were'} skipped`;
       const known =
         expected === 0 ? '' : `; ${plural(expected, 'violation')} that the suite expects ${expected === 1 ? 'was' : 'were'} found`;
-      return `${describeNothingFound(summary)} in ${plural(total, 'run')}${summary.part === undefined ? '' : ` (with ${brief(summary.part, OPTIONS_CHARS_MAX)})`}${known}${limitsThatHold(gate, document.entries)}`;
+      return `${describeNothingFound(summary)} in ${extent}${part}${ofSkipped}${known}${limitsThatHold(gate, document.entries)}`;
     }
     case 'violation':
       if (summary.violated === 'limit') return summary.reason ?? describeGate(gate);
@@ -212,6 +221,12 @@ export function describeCampaign(document: Pick<CampaignDocument, 'summary' | 'r
     default:
       return outcome satisfies never;
   }
+}
+
+/** A search over crash points reports no faults, because its crashes are no steps of a plan. */
+function isWithoutFaults({ summary: { runs }, beyond }: Pick<CampaignDocument, 'summary' | 'beyond'>): boolean {
+  if (beyond !== undefined && beyond.coverage.faults.length > 0) return false;
+  return runs.length > 0 && runs.every(({ faults, crash }) => faults.length === 0 && crash === undefined);
 }
 
 /** The beginning of a pass's headline. */

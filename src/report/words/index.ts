@@ -8,6 +8,7 @@ export * from './outcome.ts';
 export * from './overview.ts';
 export * from './readable.ts';
 export * from './rules.ts';
+export * from './scenarios.ts';
 export * from './search.ts';
 export * from './sometimes.ts';
 export * from './target.ts';

@@ -8,6 +8,7 @@ import {
   formatSeconds,
   hasOnlyKnown,
   isKnown,
+  isSkipped,
   type LoadPlan,
   plural,
   type RunVerdict,
@@ -17,6 +18,7 @@ import {
 import { describeFinding, describeLoss, findingsInOrder, leadingFinding, levelsOf } from '../../findings/index.ts';
 import { causeOfFailure, explainFailure } from './readable.ts';
 import { describeUnchecked } from './rules.ts';
+import { whySkipped } from './scenarios.ts';
 import { levelLines, summaryLines } from './transactions.ts';
 
 export { formatCount, formatDuration, formatSeconds, plural };
@@ -35,7 +37,7 @@ export interface OutcomeText {
 export function explainOutcome(verdict: RunVerdict): OutcomeText {
   switch (verdict.outcome) {
     case 'pass':
-      return explainPass(verdict);
+      return isSkipped(verdict) ? explainSkipped(verdict) : explainPass(verdict);
     case 'violation':
       return explainViolation(verdict);
     case 'inconclusive':
@@ -63,6 +65,10 @@ export function scheduledFaults(faults: readonly FaultReport[]): readonly FaultR
 export function evaluatedRules(results: RunVerdict['results']): ReadonlyMap<string, number> | undefined {
   const counted = Object.values(results).flatMap(({ rules }) => (rules === undefined ? [] : Object.entries(rules)));
   return Object.values(results).some(({ rules }) => rules !== undefined) ? new Map(counted) : undefined;
+}
+
+function explainSkipped(verdict: RunVerdict): OutcomeText {
+  return { headline: `The scenario ${verdict.onlyScenario?.name} was not tested`, lede: withFullStop(whySkipped(verdict)) };
 }
 
 function explainPass(verdict: RunVerdict): OutcomeText {
@@ -94,8 +100,9 @@ function explainPass(verdict: RunVerdict): OutcomeText {
   const knownCount = verdict.findings?.filter(isKnown).length ?? 0;
   const headline = knownCount > 0 ? `Nothing but ${plural(knownCount, 'known finding')}` : ofChecks;
   const { length: faultCount } = scheduledFaults(verdict.faults).filter(({ state }) => state !== 'idle');
+  const underFaults = faultCount === 0 ? '' : ` under ${plural(faultCount, 'fault')}`;
   return {
-    headline: `${headline}${faultCount === 0 ? '' : ` under ${plural(faultCount, 'fault')}`}`,
+    headline: `${headline}${verdict.faults.length === 0 ? ' without faults' : underFaults}`,
     lede: claims.filter((claim) => claim !== undefined).join(' '),
   };
 }

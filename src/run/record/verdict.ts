@@ -107,7 +107,7 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
     ...defined({ goals: input.goals, scenarios: input.scenarios, onlyScenario: plan.aims?.only }),
     reproduce: input.reproduce,
     results,
-    ...listFindings(results, outcome, plan),
+    ...listFindings(results, outcome, input),
     ...defined({ reason, starvation }),
     ...(broken === undefined ? {} : { code: broken instanceof FaultlineError ? broken.code : 'harness-failed' }),
     ...(failedNodes.length === 0 ? {} : { failedNodes }),
@@ -125,10 +125,11 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
 }
 
 /** Findings outside of what the system promises do not count, and are not listed. */
-function listFindings(results: Results, outcome: Outcome, plan: Plan): Pick<RunSummary, 'findings' | 'unmatched'> {
+function listFindings(results: Results, outcome: Outcome, { plan, faults }: VerdictInput): Pick<RunSummary, 'findings' | 'unmatched'> {
   const findings = distinctFindings(results, plan).filter((finding) => outcome === 'violation' || isKnown(finding));
-  // A shrunk plan lacks the faults of other bugs, so it does not suggest that they are fixed.
-  const unmatched = outcome === 'broken' || plan.isShrunk === true ? [] : unmatchedKnown(plan.known ?? [], findings);
+  // Such a run lacks the faults that a known bug may need, so it does not suggest that the bug is fixed.
+  const lacksFaults = faults.length === 0 || plan.isShrunk === true || plan.aims?.only !== undefined;
+  const unmatched = outcome === 'broken' || lacksFaults ? [] : unmatchedKnown(plan.known ?? [], findings);
   return { ...(findings.length > 0 && { findings }), ...(unmatched.length > 0 && { unmatched }) };
 }
 

@@ -6,9 +6,11 @@ import {
   type Finding,
   isJsonObject,
   isOutcome,
+  isSkipped,
   type Json,
   type JsonObject,
   type Outcome,
+  orUndefined,
   type RunVerdict,
 } from '../../core/index.ts';
 import { describeFinding } from '../../findings/index.ts';
@@ -31,6 +33,7 @@ export interface ShownVerdict {
   readonly resultLine: string;
   /** Set if the suite expects this violation. */
   readonly expected?: true;
+  readonly skipped?: true;
   readonly build?: string;
   readonly reproduce?: string;
   readonly durationMs?: number;
@@ -85,6 +88,7 @@ function shownOf(value: JsonObject, outcome: Outcome): ShownVerdict {
     outcome,
     ...explanationOf(value),
     ...(outcome === 'violation' && value['expected'] === true ? { expected: true as const } : {}),
+    ...(orUndefined(() => isSkipped(value as unknown as RunVerdict)) === true ? { skipped: true as const } : {}),
     ...optionalText('build', value),
     ...optionalText('reproduce', value),
     ...defined({ durationMs, ops }),
@@ -216,6 +220,7 @@ export interface RunFacts {
   readonly outcome?: Outcome;
   /** Set if the suite expects this violation. */
   readonly expected?: true;
+  readonly skipped?: true;
   readonly world?: string;
   readonly system?: string;
   readonly workload?: string;
@@ -255,12 +260,12 @@ const BUGS_MAX = 10;
 
 function verdictFacts(verdict: ShownVerdict | Unreadable | undefined): Partial<RunFacts> {
   if (verdict === undefined || 'trouble' in verdict) return {};
-  const { outcome, durationMs, ops, faults, resultLine, expected, latency } = verdict;
+  const { outcome, durationMs, ops, faults, resultLine, expected, skipped, latency } = verdict;
   const p99 = slowest(latency);
   return {
     outcome,
     headline: resultLine,
-    ...defined({ expected }),
+    ...defined({ expected, skipped }),
     faultCount: faults.length,
     ...defined({ durationMs, ops, p99 }),
   };

@@ -130,7 +130,7 @@ function keyOf(plan: string, name: string): string {
 }
 
 /** The status of a run: its outcome, `running`, or `unfinished` if it ended without an outcome. */
-export const runStatuses = ['violation', 'broken', 'inconclusive', 'expected', 'pass', 'running', 'unfinished'] as const;
+export const runStatuses = ['violation', 'broken', 'inconclusive', 'expected', 'pass', 'skipped', 'running', 'unfinished'] as const;
 export type RunStatus = (typeof runStatuses)[number];
 
 const sortKeys = ['started', 'plan', 'duration', 'ops', 'p99'] as const;
@@ -172,7 +172,8 @@ export function addressOf(query: RunQuery, change: Partial<RunQuery> = {}): stri
   return search === '' ? '/' : `/?${search}`;
 }
 
-export function statusOf({ outcome, expected, running }: ListedRun): RunStatus {
+export function statusOf({ outcome, expected, skipped, running }: ListedRun): RunStatus {
+  if (skipped === true) return 'skipped';
   if (expected === true) return 'expected';
   return outcome ?? (running ? 'running' : 'unfinished');
 }

@@ -33,12 +33,15 @@ export async function runPlanned(
   const jobs = hasSeveralRuns ? jobsFor(planned, flags) : undefined;
   // A single run of a suite without a gate needs no summary, unless its details are folded.
   const hasOverallResult = hasSeveralRuns || planned.gated.some(({ expect, limits }) => expect !== undefined || limits !== undefined);
-  const isSummarized = hasOverallResult || canFold();
+  const plans = planned.runs.map(({ expansion }) => expansion.plan);
+  // Only the summary says what a skipped scenario means for the exit code.
+  const maySkip = plans.some(({ aims }) => aims?.only?.isRequired === false);
+  const isSummarized = hasOverallResult || maySkip || canFold();
   const people = outputForPeople(reporters);
   const output = new CampaignOutput({ kind: 'run', ...planned }, flags, reporters);
   return await withProgress(async (progress) => {
     const isParallel = jobs !== undefined;
-    const view = createRunView(progress, { verdicts: people, verbose: flags.verbose, isSummarized, isParallel, budgetMs });
+    const view = createRunView(progress, { verdicts: people, verbose: flags.verbose, isSummarized, isParallel, budgetMs, plans });
     const result = await runCampaign({
       runs: planned.runs,
       ...defined({ more, budgetMs, jobs }),
@@ -46,6 +49,7 @@ export async function runPlanned(
       stopOnViolation: flags.stopOnViolation === true,
       ...(flags.bail === undefined ? {} : { bail: flags.bail === true ? 1 : flags.bail }),
       gated: planned.gated,
+      isPart: (planned.shard?.count ?? 1) > 1 || planned.continues === true,
       environment,
       ...(flags.keepRunning === true ? { keepRunning: view.keepRunning } : {}),
       keep: (runs, left) => {
@@ -62,7 +66,7 @@ export async function runPlanned(
     return await output.end({ ...result, summary }, hasSeveralRuns, (document) => {
       // Printed before the summary, which comes last.
       if (planned.newBaselines.length > 0) people.write(`${saveBaselines(planned, document.summary)}\n`);
-      const ofRuns = textsOfRuns(document, flags.verbose);
+      const ofRuns = textsOfRuns(document, flags.verbose, true);
       return {
         summary: isSummarized ? ofRuns.summary : undefined,
         fileText: () => [view.verdictTexts(), ...(hasOverallResult ? [ofRuns.fileText()] : [])].join('\n'),

@@ -11,6 +11,7 @@ import { Coverage, Faults } from './parts/faults.tsx';
 import { Goals } from './parts/goals.tsx';
 import { Lanes } from './parts/lanes.tsx';
 import { Navigation } from './parts/navigation.tsx';
+import { Scenarios } from './parts/scenarios.tsx';
 import { Checkers, Header, LogTails, Outcome, Performance, WhatWasRun } from './parts/sections.tsx';
 import { initialState, useSharedState } from './shared-state.ts';
 import type { Hit } from './timeline/layout.ts';
@@ -66,6 +67,7 @@ export function App({ run }: { readonly run: Run }): VNode {
     () => (
       <>
         <Findings run={run} from={1} to={run.findings.length} current={current} show={show} />
+        <Scenarios run={run} setView={setView} timeline={timeline} />
         <Goals goals={run.data.verdict.goals} extent={run.data.extent} />
         <Faults run={run} setView={setView} timeline={timeline} />
         <Coverage run={run} />

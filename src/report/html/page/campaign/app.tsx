@@ -4,6 +4,7 @@ import type { CampaignPage } from '../../../campaign/page-data.ts';
 import { plural, readable } from '../../../words/index.ts';
 import { Goals } from '../parts/goals.tsx';
 import { Runs } from './runs.tsx';
+import { Scenarios } from './scenarios.tsx';
 import { Controls, Coverage, Gate, Grids, Groups, Outcome } from './sections.tsx';
 import { type RunSelection, readSelection, writeSelection } from './selection.ts';
 
@@ -59,6 +60,7 @@ export function App({ page }: { readonly page: CampaignPage }): VNode {
         <Outcome page={page} selectRuns={selectRuns} />
         {page.isLimit ? <Gate gate={page.gate} /> : null}
         <Groups page={page} selectRuns={selectRuns} />
+        <Scenarios rows={page.scenarios} />
         {page.isLimit ? null : <Gate gate={page.gate} />}
         <Controls controls={page.controls} />
         <Grids grids={page.grids} selectRuns={selectRuns} />

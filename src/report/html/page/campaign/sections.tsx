@@ -16,7 +16,7 @@ export type SelectRuns = (what: Partial<RunSelection>) => void;
 export function Outcome({ page, selectRuns }: { readonly page: CampaignPage; readonly selectRuns: SelectRuns }): VNode {
   const { outcome, word, headline, lede, missing, counts, runCount, part } = page;
   return (
-    <Banner tone={outcome} word={word} headline={readable(headline)}>
+    <Banner tone={word === 'skipped' ? word : outcome} word={word} headline={readable(headline)}>
       {part === undefined ? null : (
         <p class="lede">
           Run with <code>{readable(part)}</code>: these options select a part of the suite or change it, so the page does not cover all of

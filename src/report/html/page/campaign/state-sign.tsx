@@ -8,6 +8,7 @@ type Standing = RunState | 'running' | 'unfinished';
 const standings: Readonly<Record<Standing, { readonly sign: string; readonly name: string }>> = {
   pass: { sign: '✓', name: 'pass' },
   expected: { sign: '✓', name: 'violation, expected' },
+  skipped: { sign: '–', name: 'skipped' },
   violation: { sign: '✗', name: 'violation' },
   inconclusive: { sign: '?', name: 'inconclusive' },
   broken: { sign: '!', name: 'broken' },

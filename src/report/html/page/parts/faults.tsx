@@ -1,4 +1,5 @@
 import type { RefObject, VNode } from 'preact';
+import type { Span } from '../../../../core/index.ts';
 import type { FaultInterval } from '../../../data/index.ts';
 import { describeEffect } from '../../../story/effects.ts';
 import { groupFaults } from '../../../story/fault-groups.ts';
@@ -21,11 +22,8 @@ interface FaultsProps {
 
 /** Every fault by its scenario, the proof of its effect, and the outcomes of operations while it was in force. */
 export function Faults({ run, setView, timeline }: FaultsProps): VNode {
-  const { faults, endMs } = run.data;
-  const jump = (span: { readonly fromMs: number; readonly toMs: number }) => {
-    setView(centerOn((span.fromMs + span.toMs) / 2, (span.toMs - span.fromMs) * 1.6, endMs));
-    timeline.current?.scrollIntoView({ block: 'nearest' });
-  };
+  const { faults } = run.data;
+  const jump = (span: Span): void => showSpan({ run, setView, timeline }, span);
   return (
     <Panel id="faults" title="Faults and their effects" isWide>
       {faults.length === 0 ? <p class="none">The plan has no faults.</p> : null}
@@ -39,6 +37,12 @@ export function Faults({ run, setView, timeline }: FaultsProps): VNode {
       ))}
     </Panel>
   );
+}
+
+/** Zooms the timeline to the span, and scrolls to it. */
+export function showSpan({ run, setView, timeline }: FaultsProps, { fromMs, toMs }: Span): void {
+  setView(centerOn((fromMs + toMs) / 2, (toMs - fromMs) * 1.6, run.data.endMs));
+  timeline.current?.scrollIntoView({ block: 'nearest' });
 }
 
 interface FaultTableProps extends Pick<RowProps, 'jump'> {

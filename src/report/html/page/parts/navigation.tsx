@@ -3,12 +3,13 @@ import type { Run } from '../../../story/run.ts';
 
 /** Stays at the top of a run's page. It has buttons instead of anchors, because the address holds the view of the timeline. */
 export function Navigation({ run: { data, findings } }: { readonly run: Run }): VNode {
-  const { goals = [], results } = data.verdict;
+  const { goals = [], scenarios = [], results } = data.verdict;
   const sections = [
     { id: 'report', title: 'Outcome', exists: true },
     { id: 'findings-0', title: 'What happened', exists: findings.length > 0 },
     { id: 'run', title: 'Timeline', exists: true },
     { id: 'findings-1', title: 'More findings', exists: findings.length > 1 },
+    { id: 'scenarios', title: 'Scenarios', exists: scenarios.length > 0 },
     { id: 'goals', title: 'What was tested', exists: goals.length > 0 },
     { id: 'faults', title: 'Faults', exists: true },
     { id: 'coverage', title: 'Coverage', exists: true },

@@ -1,11 +1,12 @@
 import type { VNode } from 'preact';
-import { type CheckerResult, describeImage, type Finding, openGoals, type Verdict } from '../../../../core/index.ts';
+import { type CheckerResult, describeImage, type Finding, isSkipped, openGoals, type Verdict } from '../../../../core/index.ts';
 import { adviceFor, describeClientLoss, transactionsOf } from '../../../../findings/index.ts';
 import type { Run } from '../../../story/run.ts';
 import { storyOf } from '../../../story/story.ts';
 import {
   countRules,
   describeDuration,
+  describeFailedScenarios,
   describeFigures,
   describeLimit,
   describeLoad,
@@ -62,13 +63,15 @@ export function Outcome({ run }: { readonly run: Run }): VNode {
   const log = failedNodeLines(verdict);
   const isViolation = verdict.outcome === 'violation' && first !== undefined;
   const isExpected = verdict.outcome === 'violation' && verdict.expected === true;
-  const word = isExpected ? 'violation, expected by the suite' : verdict.outcome;
+  const state = isSkipped(verdict) ? 'skipped' : verdict.outcome;
+  const word = isExpected ? 'violation, expected by the suite' : state;
   const story = isViolation ? storyOf(run, first.finding) : undefined;
-  const own = { tone: isExpected ? 'expected' : verdict.outcome, word, headline: story?.headline ?? readable(headline) } as const;
+  const own = { tone: isExpected ? 'expected' : state, word, headline: story?.headline ?? readable(headline) } as const;
   const advice = verdict.outcome === 'inconclusive' ? [...new Set(openGoals(verdict.goals).map((goal) => goal.advice))] : [];
   // The findings that fail the run follow in full.
   const rows = [
     ...overviewRows(overviewOfRun(verdict), () => true).filter(({ label }) => label !== 'expected'),
+    { label: 'scenario', lines: describeFailedScenarios(verdict) },
     { label: 'gate', lines: (verdict.missedLimits ?? []).map(describeLimit) },
     { label: 'try', lines: advice },
   ];

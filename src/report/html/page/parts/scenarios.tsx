@@ -1,0 +1,110 @@
+import type { RefObject, VNode } from 'preact';
+import type { ScenarioResult, Span } from '../../../../core/index.ts';
+import type { Run } from '../../../story/run.ts';
+import { formatSeconds, groupBy, nameScenarioState, plural, readable } from '../../../words/index.ts';
+import type { View } from '../timeline/layout.ts';
+import { showSpan } from './faults.tsx';
+import { Panel } from './frame.tsx';
+
+/** The results of a scenario with more places are folded, unless one has failed. */
+const UNFOLDED_MAX = 2;
+const TIMES_SHOWN_MAX = 4;
+
+interface ScenariosProps {
+  readonly run: Run;
+  readonly setView: (view: View) => void;
+  readonly timeline: RefObject<HTMLElement | null>;
+}
+
+/** A row for each scenario, with its result at each place. Failed ones come first. Earlier releases stored none. */
+export function Scenarios({ run, setView, timeline }: ScenariosProps): VNode | null {
+  const { scenarios = [] } = run.data.verdict;
+  if (scenarios.length === 0) return null;
+  const groups = [...groupBy(scenarios, ({ scenario }) => scenario)];
+  const leftOut = groups.filter(([, results]) => results.every(({ state }) => state === 'not-selected'));
+  const rows = groups.filter((group) => !leftOut.includes(group));
+  rows.sort(([, a], [, b]) => Number(hasFailed(b)) - Number(hasFailed(a)));
+  const advice = new Set(leftOut.flatMap(([, [first]]) => first?.advice ?? []));
+  const jump = (span: Span): void => showSpan({ run, setView, timeline }, span);
+  return (
+    <Panel id="scenarios" title="Scenarios" isWide>
+      {rows.length === 0 ? null : (
+        <table class="scenarios">
+          <tbody>
+            {rows.map(([name, results]) => (
+              <tr key={name}>
+                <th scope="row">
+                  {readable(name)}
+                  <div class="reason">{readable(results[0]?.description ?? '')}</div>
+                </th>
+                <td>
+                  <Results results={results} jump={jump} />
+                </td>
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      )}
+      {leftOut.length === 0 ? null : (
+        <p class="dim">
+          Not selected: {readable(leftOut.map(([name]) => name).join(', '))}. {advice.size === 1 ? readable([...advice].join()) : ''}
+        </p>
+      )}
+    </Panel>
+  );
+}
+
+function hasFailed(results: readonly ScenarioResult[]): boolean {
+  return results.some(({ didNotRecover }) => didNotRecover === true);
+}
+
+function Results({ results, jump }: { readonly results: readonly ScenarioResult[]; readonly jump: (span: Span) => void }): VNode {
+  const list = (
+    <ul>
+      {results.map((result) => (
+        <Result key={result.place} result={result} jump={jump} />
+      ))}
+    </ul>
+  );
+  if (results.length <= UNFOLDED_MAX) return list;
+  const counts = [...groupBy(results, nameScenarioState)].map(([state, same]) => `${same.length} ${state}`);
+  return (
+    <details open={hasFailed(results)}>
+      <summary>
+        {plural(results.length, 'place')}: {counts.join(', ')}
+      </summary>
+      {list}
+    </details>
+  );
+}
+
+function Result({ result, jump }: { readonly result: ScenarioResult; readonly jump: (span: Span) => void }): VNode {
+  const { place, detail, advice, spans, didNotRecover } = result;
+  // The system fails in the last repetition.
+  const shown = spans.slice(-TIMES_SHOWN_MAX);
+  return (
+    <li>
+      <span class={`state ${toneOf(result)}`}>{nameScenarioState(result)}</span>
+      <div>
+        {place === undefined ? null : <b>{readable(place)}: </b>}
+        {didNotRecover === true ? 'the system did not recover; ' : ''}
+        {readable(detail)}
+        {advice === undefined || detail.includes(advice) ? null : <div class="reason">{readable(advice)}</div>}
+        <div class="times">
+          {spans.length > shown.length ? <span class="dim">{plural(spans.length - shown.length, 'earlier time')}</span> : null}
+          {shown.map((span) => (
+            <button key={span.fromMs} type="button" class="link" onClick={() => jump(span)}>
+              {formatSeconds(span.fromMs, 1)} to {formatSeconds(span.toMs, 1)}
+            </button>
+          ))}
+        </div>
+      </div>
+    </li>
+  );
+}
+
+function toneOf({ state, didNotRecover }: ScenarioResult): string {
+  if (didNotRecover === true) return 'invalid';
+  if (state === 'tested') return 'valid';
+  return state === 'not-triggered' || state === 'no-time' ? 'unknown' : 'dim';
+}

@@ -1,0 +1,41 @@
+/** What every output says about scenarios as test cases. */
+import { isSkipped, type RunSummary, type ScenarioResult, type ScenarioState } from '../../core/index.ts';
+
+const stateNames: Readonly<Record<ScenarioState, string>> = {
+  tested: 'tested',
+  'not-triggered': 'not triggered',
+  'no-time': 'no time',
+  'not-selected': 'not selected',
+  unavailable: 'unavailable',
+};
+
+export function nameScenarioState({ state, didNotRecover }: ScenarioResult): string {
+  return didNotRecover === true ? 'failed' : stateNames[state];
+}
+
+/** The name of a run's entry, and of its single scenario unless the entry is named after it. */
+export function nameScenarioEntry({ plan, onlyScenario }: Pick<RunSummary, 'plan' | 'onlyScenario'>): string {
+  const scenario = onlyScenario?.name ?? '';
+  if (plan === undefined) return scenario;
+  return plan.includes(scenario) ? plan : `${plan}: ${scenario}`;
+}
+
+/** What the scenario of a skipped run was missing, and the remedy. The first place stands for all. */
+export function whySkipped({ scenarios: [first] = [] }: Pick<RunSummary, 'scenarios'>): string {
+  if (first === undefined) return 'it was not triggered';
+  const { detail, advice = '' } = first;
+  return detail.includes(advice) ? detail : `${detail}. ${advice}`;
+}
+
+/** What follows the name of a single scenario in a list. Empty for a pass without known findings. */
+export function describeScenarioRun(run: RunSummary): string {
+  if (isSkipped(run)) return whySkipped(run);
+  if (run.expected === true) return 'the expected bug was found';
+  return run.outcome === 'pass' && run.findings === undefined ? '' : (run.headline ?? run.outcome);
+}
+
+/** A sentence for each scenario after which the system did not serve again. */
+export function describeFailedScenarios({ scenarios = [] }: Pick<RunSummary, 'scenarios'>): string[] {
+  const failed = scenarios.filter(({ didNotRecover }) => didNotRecover === true);
+  return failed.map(({ scenario, place }) => `the system did not recover from ${scenario}${place === undefined ? '' : ` at ${place}`}`);
+}
