@@ -121,7 +121,9 @@ describe('the recipes of docs/guides/ci.md', () => {
     for (const index of shards) renameSync(join(project, `results-${index}`), join(project, 'shards', `results-${index}`));
     const { status, output } = await shell(commands(jobs?.['verdict']));
     expect(status).toBe(0);
-    expect(output).toMatch(/^::notice title=Faultline%3A tiny%3A pass::Nothing wrong was found in 3 runs; every limit of the gate holds$/m);
+    expect(output).toMatch(
+      /^::notice title=Faultline%3A tiny%3A pass::Nothing wrong was found in 3 runs without faults; every limit of the gate holds$/m,
+    );
     rmSync(join(project, 'shards', 'results-2'), { recursive: true });
     expect(await shell(commands(jobs?.['verdict']))).toMatchObject({ status: 2, output: expect.stringContaining('shard 2/3 is missing') });
   });

@@ -1,0 +1,31 @@
+import { expect, it } from 'vitest';
+import { isReadBack, type Plan } from '../../core/index.ts';
+import { scriptOf } from '../../run/index.ts';
+import { runPlan, simulatedPlan } from '../../run/test-simulated.ts';
+import { withReadBacks, withScript } from './plan-edits.ts';
+import { withoutIdleTime } from './real-reductions.ts';
+import { timelineOf } from './search.ts';
+
+const at = (...readBacksAtMs: number[]): Plan => ({ ...simulatedPlan, load: { ...simulatedPlan.load, readBacksAtMs } });
+const historyOf = (plan: Plan) => runPlan(plan).history;
+
+it('finds the times of the read-backs in the history', () => {
+  expect(withReadBacks(simulatedPlan, historyOf(at(700.5, 2000)))).toEqual(at(700.5, 2000));
+});
+
+it('sends their reads once if the load becomes a script', () => {
+  const plan = at(1000);
+  const script = scriptOf(historyOf(plan), plan);
+  const again = historyOf(withScript(plan, script));
+  expect(scriptOf(again, plan)).toEqual(script);
+  expect(again.filter(isReadBack)).toEqual([]);
+});
+
+it('keeps only the read-back after a fault when idle time is removed', () => {
+  const plan: Plan = {
+    ...at(2000, 6200, 9000),
+    faults: [{ id: 'f1', kind: 'kill', target: ['n1'], when: { atMs: 5000 }, forMs: 1000 }],
+    phases: { ...simulatedPlan.phases, safetyMs: 10_000 },
+  };
+  expect(withoutIdleTime(plan, timelineOf([]))).toMatchObject({ load: { readBacksAtMs: [2200] }, phases: { safetyMs: 3200 } });
+});
