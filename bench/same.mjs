@@ -65,7 +65,7 @@ async function record() {
   const runs = [
     ...(argv.quick ? ['stale-read'] : bugs).map((bug) => [
       undefined,
-      ['sim', '--bug', bug, ...(bug in plans ? ['--plan', bug] : []), '--seeds', '1..20'],
+      ['sim', '--bug', bug, ...(bug in plans ? ['--plan', bug] : ['--explore', 'swarm']), '--seeds', '1..20'],
     ]),
     [1, ['run', '--bug', 'stale-read', '--seed', '1']],
     [0, ['run', 'core.yaml', '--world', 'simulated', '--seed', '1']],

@@ -24,7 +24,7 @@ export function compareWorlds(planCount) {
 
 export function compareBuilds(oldBuild, seedCount, pairCount) {
   return inFolder(async (folder) => {
-    const args = ['sim', '--seeds', `${FIRST_SEED}..${FIRST_SEED + seedCount - 1}`, '--jobs', '1'];
+    const args = ['sim', '--explore', 'swarm', '--seeds', `${FIRST_SEED}..${FIRST_SEED + seedCount - 1}`, '--jobs', '1'];
     const ratios = [];
     for (let pair = 0; pair < pairCount; pair += 1) {
       const before = await measure(path.resolve(oldBuild), folder, args);

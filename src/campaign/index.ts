@@ -13,12 +13,22 @@ export {
   selectionOf,
 } from './campaign-record.ts';
 export { chooseCampaigns, findCampaigns, lineageOf, outstandingRuns } from './choose-campaigns.ts';
-export { drawDeepPlan, drawLocalPlan, drawPlan, type ExploreStrategy, type Fixed, possibleRandomFaults } from './explore/index.ts';
+export {
+  drawDeepPlan,
+  drawLocalPlan,
+  drawPlan,
+  type ExploreStrategy,
+  type Fixed,
+  possibleRandomFaults,
+  type SeedStrategies,
+  strategyOfSeed,
+} from './explore/index.ts';
 export {
   baselineFileOf,
   baselineOf,
   gatedEntries,
   type NewBaseline,
+  readBaseline,
   requireReplaceable,
   updateBaselines,
   writeBaseline,

@@ -108,6 +108,8 @@ export interface BaselineFigures {
   readonly world: string;
   /** Measured for a baseline of format 1: `p99Ms` covers all operations, and medians are compared by the suite's ratios alone. */
   readonly comparesMedians?: true;
+  /** Absent if it was measured before simulated runs had the scenarios, and before the pace of faults followed `timing`. */
+  readonly planVersion?: 2;
   readonly latencyMs: readonly (Ms | null)[];
   readonly p99Ms: readonly (Ms | null)[];
   readonly recoveryMs: readonly (Ms | null)[];

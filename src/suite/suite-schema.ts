@@ -185,10 +185,10 @@ function nemesisSchema(systemFaults: readonly string[]): z.ZodType<'none' | File
           ),
           interval: z.exactOptional(
             duration(
-              'Average time from the start of one fault to the start of the next, within the time limit; default 4s, and for a system with services as soon as it works again',
+              'Average time from the start of one fault to the start of the next, within the time limit; default 4s, or more for a slow `timing`, and for a system with services as soon as it works again',
             ),
           ),
-          duration: z.exactOptional(duration('Average duration of a fault; default 2s')),
+          duration: z.exactOptional(duration('Average duration of a fault; default 2s, or more for a slow `timing`')),
           scenarios: z.exactOptional(
             z
               .union([z.boolean(), z.literal('all'), z.array(name).min(1)], {

@@ -70,9 +70,12 @@ export interface SuiteEntry {
   readonly scenarios?: readonly string[];
   /** After that replacement: the zero-based index of the suite's entry that this one comes from. */
   readonly sourceIndex?: number;
+  /** Its baseline has no `planVersion`. The entry keeps the faults that were measured: a fixed pace, and in simulation the swarm. */
+  readonly hasOldBaseline?: true;
 }
 
-export type OpenKey = 'nodes' | 'interval' | 'duration' | 'concurrency' | 'timeLimit' | 'faults' | 'minOkDuringFaults';
+/** `pace`: the interval and the duration are the defaults of `--nemesis`, which follow `timing` but are not drawn. */
+export type OpenKey = 'pace' | 'nodes' | 'interval' | 'duration' | 'concurrency' | 'timeLimit' | 'faults' | 'minOkDuringFaults';
 
 /** `config` has only the settings of the suite; the system's own settings are the defaults. */
 export type EntrySystem = SystemPlan;

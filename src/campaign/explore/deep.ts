@@ -76,7 +76,7 @@ function variedPlan(entry: SuiteEntry, seed: number, kept: Kept, systems: System
 }
 
 /** A swarm run is several times shorter in simulation, so it gets more of the seeds there. */
-function isSeedOfScenarios(seed: number, { isSimulated }: FaultSupport): boolean {
+export function isSeedOfScenarios(seed: number, { isSimulated }: Pick<FaultSupport, 'isSimulated'>): boolean {
   return isSimulated ? seed % 5 === 0 : seed % 3 !== 0;
 }
 

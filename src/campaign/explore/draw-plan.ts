@@ -8,7 +8,7 @@
 import type { Systems, WorldName } from '../../core/index.ts';
 import { builtInSystems, type Expansion, resolvePlan } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
-import { drawDeepPlan } from './deep.ts';
+import { drawDeepPlan, isSeedOfScenarios } from './deep.ts';
 import { unhurried } from './draw-cluster.ts';
 import { type Fixed, keptOf } from './kept.ts';
 import { randomPlan } from './random-plan.ts';
@@ -16,6 +16,20 @@ import { swarmPlan } from './swarm-plan.ts';
 
 /** The strategies, as named on the command line. */
 export type ExploreStrategy = 'random' | 'swarm' | 'pct' | 'deep';
+
+/** How the seeds of one entry are divided among strategies. */
+export interface SeedStrategies {
+  readonly usual: ExploreStrategy;
+  /** For the seeds that `deep` gives to the scenarios. Default: `usual`. */
+  readonly ofScenarios?: ExploreStrategy;
+  /** This seed runs the entry unchanged. */
+  readonly plainSeed?: number;
+}
+
+export function strategyOfSeed({ usual, ofScenarios = usual, plainSeed }: SeedStrategies, seed: number): ExploreStrategy {
+  if (seed === plainSeed) return 'random';
+  return isSeedOfScenarios(seed, { isSimulated: true }) ? ofScenarios : usual;
+}
 
 /** A swarm plan for real processes: it has only faults that are possible there. Throws like `drawPlan`. */
 export function drawLocalPlan(

@@ -2,5 +2,5 @@
 
 export { possibleRandomFaults } from '../../nemesis/index.ts';
 export { drawDeepPlan } from './deep.ts';
-export { drawLocalPlan, drawPlan, type ExploreStrategy } from './draw-plan.ts';
+export { drawLocalPlan, drawPlan, type ExploreStrategy, type SeedStrategies, strategyOfSeed } from './draw-plan.ts';
 export type { Fixed } from './kept.ts';

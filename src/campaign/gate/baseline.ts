@@ -47,7 +47,7 @@ const STANDARD_DEVIATIONS = 4;
 /** Fewer groups than this do not show how much a suite varies, so its ratio is applied twice. */
 const GROUPS_MIN = 3;
 
-type FigureName = Exclude<keyof BaselineFigures, 'world' | 'comparesMedians' | 'cpuOfOthers' | 'cpuWaiting'>;
+type FigureName = Exclude<keyof BaselineFigures, 'world' | 'planVersion' | 'comparesMedians' | 'cpuOfOthers' | 'cpuWaiting'>;
 
 interface ComparedFigure {
   readonly limit: GateLimitName;
@@ -102,6 +102,7 @@ export function baselineOf(runs: readonly Pick<RunSummary, 'figures' | 'seed'>[]
     });
   return {
     world,
+    planVersion: 2,
     // Runs of the release that wrote format 1 have no `latencyMs`.
     ...(kept.some(({ latencyMs }) => latencyMs === undefined) ? { comparesMedians: true } : {}),
     latencyMs: list(({ latencyMs }) => latencyMs),

@@ -14,13 +14,14 @@ import { explainFailure } from '../../report/index.ts';
 import type { Expansion, SimulatedRun } from '../../run/index.ts';
 import { builtInSystems, openCheckers, simulateRun, summarize } from '../../run/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
-import { drawPlan, type ExploreStrategy, type Fixed } from '../explore/index.ts';
+import { drawPlan, type ExploreStrategy, type Fixed, type SeedStrategies, strategyOfSeed } from '../explore/index.ts';
 
 /** What a campaign runs, as plain data that can be sent to threads. */
 export interface SimSubject {
   /** At least one. A suite may have several. */
   readonly entries: readonly SuiteEntry[];
-  readonly strategy: ExploreStrategy;
+  /** One for all runs, or an item for each entry. */
+  readonly strategy: ExploreStrategy | readonly SeedStrategies[];
   /** What the user has fixed. It is never drawn. */
   readonly fixed: Fixed;
   /** Ends a run at its first certain finding, and sets `earliest` in its result. */
@@ -54,8 +55,9 @@ export class SeedRunner {
   expand({ entry: index, seed }: SimJob): Expansion {
     const { entries, strategy, fixed } = this.#subject;
     const entry = entries[index];
-    if (entry === undefined) throw new Error(`a campaign of ${entries.length} entries has no entry ${index}`);
-    return drawPlan(entry, seed, strategy, fixed, this.#systems);
+    const strategies = typeof strategy === 'string' ? { usual: strategy } : strategy[index];
+    if (entry === undefined || strategies === undefined) throw new Error(`a campaign of ${entries.length} entries has no entry ${index}`);
+    return drawPlan(entry, seed, strategyOfSeed(strategies, seed), fixed, this.#systems);
   }
 
   /** Any error makes the seed `broken`. Writes no files. */

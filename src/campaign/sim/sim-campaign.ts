@@ -35,7 +35,7 @@ export interface SimCampaignOptions extends CampaignOptions {
   /** Whether the summary lists every seed. Otherwise only as many as a page lists are kept, and the others are counted. */
   readonly listRuns: boolean;
   /** The command that runs a seed again. */
-  readonly reproduce: (seed: number, dir: string | undefined) => string;
+  readonly reproduce: (seed: number, dir: string | undefined, entryIndex: number) => string;
   readonly observer: SimObserver;
   /** Default: worker threads. */
   readonly openPool?: (options: PoolOptions) => Pool;
@@ -151,7 +151,7 @@ class SimCampaign extends Campaign {
   async #count(position: number, result: SeedResult): Promise<void> {
     const { violationsMax, reproduce } = this.#options;
     const job = this.#jobAt(position);
-    const bare = { ...result.run, checkers: this.#shared(result.run.checkers), reproduce: reproduce(job.seed, undefined) };
+    const bare = { ...result.run, checkers: this.#shared(result.run.checkers), reproduce: reproduce(job.seed, undefined, job.entry) };
     const isFailing = ['violation', 'broken'].includes(this.gate.countedOutcome(bare));
     const { run, outcome } = this.count(position, isFailing ? await this.#keep(job, bare) : bare, result.failure);
     this.#tally.add({ ...result, vacuous: result.vacuous && outcome === 'inconclusive', run: { ...run, outcome } });
@@ -178,7 +178,7 @@ class SimCampaign extends Campaign {
     // A run that threw an error has no digest: there is nothing to keep.
     if (run.digest === undefined || this.#keptCount >= KEPT_RUNS_MAX) return run;
     this.#keptCount += 1;
-    const reproduce = (dir: string | undefined): string => this.#options.reproduce(job.seed, dir);
+    const reproduce = (dir: string | undefined): string => this.#options.reproduce(job.seed, dir, job.entry);
     try {
       const expansion = this.#runner.expand(job);
       const kept = await inNewTask(expansion.system, () => keepRun({ expansion, run, root: this.#options.root, reproduce }));

@@ -29,7 +29,7 @@ export function defaultSuite(system: SystemRef, systems: Systems): string {
 export function withOpenDefaults(entry: SuiteEntry, flags: SubjectFlags): SuiteEntry {
   if (entry.nemesis.kind !== 'random') return entry;
   const open = [...(entry.open ?? [])];
-  if (flags.nemesis === undefined) open.push('faults');
+  open.push(flags.nemesis === undefined ? 'faults' : 'pace');
   if (entry.nemesis.hasScenarios === true) open.push(...(['concurrency', 'timeLimit'] as const).filter((key) => flags[key] === undefined));
   return { ...entry, open };
 }

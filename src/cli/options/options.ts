@@ -81,7 +81,7 @@ export const subjectOptions: readonly Option[] = [
   withDeprecatedValues(
     new Option(
       '--explore <strategy>',
-      'search strategy (faultline sim --help); without it, real processes run the plans of the suite',
+      'search strategy (faultline sim --help); without it, `run` varies only simulated runs without scenarios',
     ).choices(strategies),
   ),
 ];

@@ -51,6 +51,7 @@ import type { RunFlags, SelectionFlags, SimFlags, SubjectFlags } from './options
 import { narrowedTo, narrowsToOne, onlyScenarioOf } from './scenario-entries.ts';
 import { rerunTemplate, SHARDS_MAX, shareOf } from './shard.ts';
 import { expandStored, isStored, optionsThatChangePlans, storedEntries, subjectOfPlans, withCurrentKnown } from './stored-plans.ts';
+import { hasScenarios, markOldBaselines, strategyOf } from './strategies.ts';
 import {
   fixedBy,
   knownOf,
@@ -58,7 +59,6 @@ import {
   readPlan,
   requirePossibleFaults,
   sameArguments,
-  strategyOf,
   subjectWithPlans,
   worldOf,
 } from './subject.ts';
@@ -102,9 +102,10 @@ export async function planCampaign(paths: readonly string[], flags: RunFlags, en
   const world = worldOf(subject, flags.world);
   await enterWorld(world);
   const stored = await storedEntries(subject, flags);
-  const entries = [...stored, ...subject.entries.map((entry) => withVariables(entry, Object.keys(environment)))];
+  const ofSuite = flags.updateBaseline === true ? subject.entries : markOldBaselines(subject.entries, subject.systems, flags, world);
+  const entries = [...stored, ...ofSuite.map((entry) => withVariables(entry, Object.keys(environment)))];
   requireListableRuns(entries, flags, world);
-  const definition = definitionOf(entries, { kind: 'run', world, strategy: strategyOf(flags) });
+  const definition = definitionOf(entries, { kind: 'run', world, strategy: flags.explore });
   const isContinuing = flags.lastFailed === true;
   const all = isContinuing ? lastJobsOf(entries, subject.name, flags, world, definition) : jobsOf(entries, flags, world);
   const selected = selectRuns(all, flags);
@@ -179,8 +180,7 @@ function* furtherRuns(first: readonly Job[], flags: RunFlags, runOf: (job: Job) 
   const rounds = searched.length === 0 ? 0 : (RUNS_MAX - first.length) / searched.length;
   for (let round = 1; round <= rounds; round += 1) {
     for (const { entry, seed } of searched) {
-      const hasScenarios = entry.nemesis.kind === 'random' && entry.nemesis.hasScenarios === true;
-      const goesDeeper = hasScenarios && flags.explore === undefined && onlyScenarioOf(entry) === undefined;
+      const goesDeeper = hasScenarios(entry) && flags.explore === undefined && onlyScenarioOf(entry) === undefined;
       yield runOf({ entry, seed: seed + round, ...(goesDeeper && { explore: 'deep' }) });
     }
   }
@@ -292,7 +292,7 @@ function withVariables(entry: SuiteEntry, names: readonly string[]): SuiteEntry 
 function expanderOf(suite: string | undefined, flags: RunFlags, world: WorldName, systems: Systems): (job: Job) => Expansion {
   const fixed = fixedBy(suite, flags);
   if (!worldNamed(world).realProcesses)
-    return ({ entry, seed, explore = strategyOf(flags) }) => drawPlan(entry, seed, explore, fixed, systems);
+    return ({ entry, seed, explore = strategyOf(entry, flags) }) => drawPlan(entry, seed, explore, fixed, systems);
   if (flags.explore === 'pct')
     throw badInput('explore-local', '--explore pct needs --world simulated; real processes have swarm, deep and random');
   const upgradeTo = flags.upgradeTo === undefined ? undefined : binaryFor(flags.upgradeTo);
@@ -368,7 +368,7 @@ function titleOf({ entry, seed }: Job): string {
 }
 
 /** A pattern for `--grep` that matches only this run: names of entries are unique. */
-function patternOf(job: Job): string {
+export function patternOf(job: Job): string {
   return `^${titleOf(job).replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')}$`;
 }
 

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { ExploreStrategy, Fixed } from '../../campaign/index.ts';
+import type { Fixed } from '../../campaign/index.ts';
 import {
   badInput,
   defaultWorkloadOf,
@@ -164,11 +164,6 @@ async function openSubject(
   const ofOption = system?.from === undefined ? [] : [system.from];
   const names = [...(system === undefined ? [] : [system.name]), ...(suite === undefined ? [] : systemsOfSuite(suite))];
   return { system, opened: await openSystems([...ofOption, ...(suite === undefined ? [] : modulesOfSuite(suite))], names) };
-}
-
-/** Without `--explore`, a directed plan runs unchanged, because it was written by hand. */
-export function strategyOf(flags: SubjectFlags): ExploreStrategy {
-  return flags.explore ?? (flags.plan === undefined ? 'swarm' : 'random');
 }
 
 /** What the user has fixed, with options or in a suite; it is never drawn. All settings of the built-in suite may be drawn. */

@@ -13,7 +13,7 @@ it.each<readonly [string, string, number]>([
   ['--workload kv --bug stale-read', 'kv', 1],
   ['--workload txn --bug stale-read --seed 2', 'multi-register', 1],
 ])('the exports of a run with %s have its verdict', async (flags, model, code) => {
-  expect((await cli(`run --world simulated --seed 1 ${flags}`)).code).toBe(code);
+  expect((await cli(`run --explore swarm --world simulated --seed 1 ${flags}`)).code).toBe(code);
   for (const format of ['csv', 'jepsen-edn']) await cli(`report latest --export ${format} --output ${format}`);
   const checked = await cli(`check results/latest/history.jsonl csv jepsen-edn --model ${model} --reporter json`);
   expect(checked.code, checked.stderr).toBe(code);

@@ -88,13 +88,13 @@ describe('faultline check FILE --model rw-register', () => {
 });
 
 it('faultline check RUN refuses a level for a run without transactions', async () => {
-  await runCli(folder.path, 'run', '--world', 'simulated', '--time-limit', '1s', '--seed', '1');
+  await runCli(folder.path, 'run', '--explore', 'swarm', '--world', 'simulated', '--time-limit', '1s', '--seed', '1');
   const { code, stderr } = await runCli(folder.path, 'check', 'results/latest', '--consistency', 'serializable');
   expect([code, stderr]).toEqual([254, expect.stringContaining('expected a run whose transactions are checked against a level')]);
 });
 
 it('faultline check RUN says that it ignores --model', async () => {
-  const run = await runCli(folder.path, 'run', '--world', 'simulated', '--time-limit', '1s', '--seed', '1');
+  const run = await runCli(folder.path, 'run', '--explore', 'swarm', '--world', 'simulated', '--time-limit', '1s', '--seed', '1');
   const { code, stderr } = await runCli(folder.path, 'check', 'results/latest', '--model', 'list-append');
   expect([code, stderr]).toEqual([run.code, expect.stringContaining('--model is ignored')]);
 });

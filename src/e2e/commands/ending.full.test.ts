@@ -129,7 +129,17 @@ describe('a run that cannot be carried out', () => {
 
 describe('a program whose output streams are closed', () => {
   it('finishes with the correct exit code', async () => {
-    const { child, ended } = startCli(folder.path, ['run', '--world', 'simulated', '--bug', 'stale-read', '--seed', '1']);
+    const { child, ended } = startCli(folder.path, [
+      'run',
+      '--explore',
+      'swarm',
+      '--world',
+      'simulated',
+      '--bug',
+      'stale-read',
+      '--seed',
+      '1',
+    ]);
     child.stdout?.destroy();
     child.stderr?.destroy();
     expect((await ended).code).toBe(1);

@@ -9,9 +9,9 @@ afterAll(() => folder.remove());
 let first = '';
 beforeAll(async () => {
   // With a bug, so that the verdict is a violation.
-  await runCli(folder.path, 'run', '--world', 'simulated', '--workload', 'kv', '--bug', 'stale-read', '--seed', '1');
+  await runCli(folder.path, 'run', '--explore', 'swarm', '--world', 'simulated', '--workload', 'kv', '--bug', 'stale-read', '--seed', '1');
   first = readFileSync(join(latestRun(folder.path), 'verdict.json'), 'utf8');
-  await runCli(folder.path, 'run', '--world', 'simulated', '--workload', 'kv', '--seed', '4');
+  await runCli(folder.path, 'run', '--explore', 'swarm', '--world', 'simulated', '--workload', 'kv', '--seed', '4');
 });
 
 const report = (...args: string[]) => runCli(folder.path, 'report', ...args);

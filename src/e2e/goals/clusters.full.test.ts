@@ -73,7 +73,7 @@ describe('the default run of a cluster', () => {
 });
 
 it('probes each node with a client that belongs to it', async () => {
-  const { verdict } = await systems.run('--system', 'ricart-agrawala', '--world', 'simulated', '--seed', '14');
+  const { verdict } = await systems.run('--system', 'ricart-agrawala', '--explore', 'swarm', '--world', 'simulated', '--seed', '14');
   expect(verdict.outcome).toBe('pass');
   expect(verdict.goals).toContainEqual(expect.objectContaining({ test: 'writes after the faults', evidence: expect.any(String) }));
 });

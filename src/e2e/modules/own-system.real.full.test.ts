@@ -195,7 +195,20 @@ describe('an own system that can be simulated', () => {
     const sim = await cli('sim', '--system', './virtual.mjs', '--seeds', '1..4', '--jobs', '2', '--time-limit', '4s');
     expect(sim.code, sim.stderr).toBe(0);
     expect(sim.stdout).toContain('4 seeds');
-    const one = await cli('run', '--system', './virtual.mjs', '--world', 'simulated', '--workload', 'kv', '--seed', '1', ...quick);
+    const one = await cli(
+      'run',
+      '--system',
+      './virtual.mjs',
+      '--explore',
+      'swarm',
+      '--world',
+      'simulated',
+      '--workload',
+      'kv',
+      '--seed',
+      '1',
+      ...quick,
+    );
     expect(one.code).toBe(0);
     const again = await cli('replay', 'latest');
     expect(again).toMatchObject({ code: 0, stdout: expect.stringContaining('its imports are unchanged') });

@@ -45,6 +45,7 @@ import { buildId } from '../build-id.ts';
 import { watchingFailovers } from './cluster-scenarios.ts';
 import { withCore, withDefaultCore } from './draw-core.ts';
 import { faultsOf } from './faults.ts';
+import { pacedByTiming } from './pace.ts';
 import { whyNoProgramSimulation } from './programs.ts';
 import { DEFAULT_READY_MS, plannedServices, readyTimeoutsOf, requireSameServices } from './services.ts';
 import {
@@ -163,7 +164,7 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
     }),
     load: { ...defaultLoad, ...entry.load },
     phases,
-    ...faultsOf(entry, {
+    ...faultsOf(pacedByTiming(entry, system, config, phases.safetyMs), {
       seed,
       system,
       config,
@@ -371,7 +372,8 @@ export function overrideEntry(entry: SuiteEntry, overrides: Overrides, systems: 
   const nodes = fixed ?? (overrides.nodeCount === undefined ? entry.system.nodes : nodeNames(overrides.nodeCount));
   const { concurrency, ratePerSecond, safetyMs, checkers, consistency } = overrides;
   // Services are paced only by an interval that the user has stated.
-  const hasDefaultInterval = fixed !== undefined && entry.nemesis.kind !== 'random';
+  const openPace = fixed === undefined ? 'pace' : 'interval';
+  const hasDefaultPace = entry.nemesis.kind !== 'random' && overrides.randomFaults !== undefined;
   return {
     ...entry,
     system: {
@@ -389,7 +391,7 @@ export function overrideEntry(entry: SuiteEntry, overrides: Overrides, systems: 
     },
     phases: safetyMs === undefined ? entry.phases : { ...entry.phases, safetyMs },
     nemesis: nemesisOf(entry, overrides.randomFaults),
-    ...(hasDefaultInterval ? { open: [...(entry.open ?? []), 'interval'] } : {}),
+    ...(hasDefaultPace ? { open: [...(entry.open ?? []), openPace] } : {}),
     ...defined({ checkers, consistency }),
   };
 }

@@ -132,7 +132,7 @@ async function measure(kind: SearchKind, bugs: readonly SystemBug[], flags: BugS
       ? await searchOnProcesses({ ...options, secondsMax, root, world: kind.world, clusters: jobLimitOf(jobs) })
       : await searchSeeds({ ...options, strategy });
   const repeat = ({ seed, reproduce }: Pick<RunSummary, 'seed' | 'reproduce'>, key = '', bug: string[] = []): string =>
-    strategy === undefined ? reproduce : reproduceSimulated(seed, { ...flagsOf(key), bug }, strategy);
+    strategy === undefined ? reproduce : reproduceSeed(undefined, { ...flagsOf(key), bug, explore: strategy }, seed);
   if (failedControl !== undefined) {
     const { control, run } = failedControl;
     if (run.outcome === 'violation') recordViolation();
@@ -148,11 +148,6 @@ async function measure(kind: SearchKind, bugs: readonly SystemBug[], flags: BugS
     ),
   );
   return { search: { ...kind, controlSeeds }, results };
-}
-
-function reproduceSimulated(seed: number, flags: SubjectFlags, strategy: ExploreStrategy): string {
-  const withStrategy = strategy === 'swarm' ? flags : { ...flags, explore: strategy };
-  return reproduceSeed({ suite: undefined, flags: withStrategy, entryCount: 1, seed, dir: undefined });
 }
 
 interface SearchedEntries {

@@ -1,14 +1,16 @@
 /** The implementation of `faultline sim`, loaded only when the command runs. */
 
-import { definitionOf, gatedEntries, runSimCampaign, type SimObserver, selectionOf } from '../../../campaign/index.ts';
+import { definitionOf, gatedEntries, runSimCampaign, type SimObserver, selectionOf, strategyOfSeed } from '../../../campaign/index.ts';
 import { brief, defined } from '../../../core/index.ts';
 import { type CampaignReport, formatCampaign, oneLine, quote, readable, simProgressLine } from '../../../report/index.ts';
 import { busyJobsOf } from '../../../run/index.ts';
 import { countSeeds } from '../../../suite/index.ts';
 import type { SimFlags, SubjectFlags } from '../../options/options.ts';
-import { measureAnew, partOf, selectEntries, selectionArguments } from '../../options/plan-runs.ts';
+import { measureAnew, partOf, patternOf, selectEntries, selectionArguments } from '../../options/plan-runs.ts';
+import { narrowedTo, narrowsToOne } from '../../options/scenario-entries.ts';
 import { rerunTemplate } from '../../options/shard.ts';
-import { fixedBy, parsePositiveDuration, requirePossibleFaults, sameArguments, strategyOf, subjectOf } from '../../options/subject.ts';
+import { markOldBaselines, simStrategiesOf, strategyOf } from '../../options/strategies.ts';
+import { fixedBy, parsePositiveDuration, requirePossibleFaults, sameArguments, subjectOf } from '../../options/subject.ts';
 import { CampaignOutput } from '../../output/campaign-output.ts';
 import { withRelativeDir } from '../../output/job-log.ts';
 import { type Progress, withProgress } from '../../output/progress.ts';
@@ -18,13 +20,24 @@ import { campaignSeeds, drawFirstSeed, seedsToRun } from './seeds.ts';
 export async function sim(suite: string | undefined, flags: SimFlags): Promise<number> {
   const reporters = parseReporters(flags.reporter, campaignReporters);
   const subject = await subjectOf(suite, flags, 'simulated');
-  const entries = selectEntries(subject.entries, flags);
+  const entries = markOldBaselines(selectEntries(subject.entries, flags), subject.systems, flags, 'simulated');
   requirePossibleFaults(subject, entries, flags, 'simulated');
   const budgetMs = flags.budget === undefined ? undefined : parsePositiveDuration(flags.budget, '--budget');
   const allSeeds = budgetMs === undefined ? campaignSeeds(entries, flags.seed) : drawFirstSeed();
   const { shard } = flags;
   const seeds = seedsToRun(allSeeds, entries.length, shard);
-  const strategy = strategyOf(flags);
+  const search = { systems: subject.systems, isBuiltIn: suite === undefined, firstSeed: allSeeds[0]?.first ?? 0 };
+  const strategy = entries.map((entry) => simStrategiesOf(entry, flags, search));
+  const isSingle = narrowsToOne(subject.entries, flags);
+  const reproduce = (seed: number, dir: string | undefined, index: number): string => {
+    if (dir !== undefined && entries.length > 1 && !isSingle) return `npx faultline replay ${quote(dir)}`;
+    const entry = entries[index];
+    const strategies = strategy[index];
+    if (entry === undefined || strategies === undefined) throw new Error(`the campaign has no entry ${index}`);
+    const explore = strategyOfSeed(strategies, seed);
+    const same = { ...narrowedTo(entry, flags), ...(explore !== strategyOf(entry, flags) && { explore }) };
+    return reproduceSeed(suite, same, seed, isSingle ? undefined : patternOf({ entry, seed }));
+  };
   const gated = gatedEntries(entries, {
     planned: () => ({ all: countSeeds(allSeeds), here: seeds.length }),
     world: 'simulated',
@@ -56,7 +69,7 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
       root: flags.results,
       violationsMax,
       listRuns: shard !== undefined || reporters.some(({ name }) => name !== 'text'),
-      reproduce: (seed, dir) => reproduceSeed({ suite, flags, entryCount: entries.length, seed, dir }),
+      reproduce,
       signal: progress.signal,
       observer: showSeeds(progress),
     }),
@@ -79,20 +92,12 @@ function withRelativeDirs(report: CampaignReport): CampaignReport {
   };
 }
 
-interface Reproduction {
-  readonly suite: string | undefined;
-  readonly flags: SubjectFlags;
-  readonly entryCount: number;
-  readonly seed: number;
-  readonly dir: string | undefined;
-}
-
-/** The command that repeats a seed. If the suite has several entries, it uses the kept run, because others would run too. */
-export function reproduceSeed({ suite, flags, entryCount, seed, dir }: Reproduction): string {
-  if (dir !== undefined && entryCount > 1) return `npx faultline replay ${quote(dir)}`;
+/** The command that repeats a simulated run. `flags` must name its strategy, unless that is the default of `run`. */
+export function reproduceSeed(suite: string | undefined, flags: SubjectFlags, seed: number, grep?: string): string {
   return `npx faultline run ${sameArguments(suite, flags, [
     ['--world', 'simulated'],
     ['--seed', seed],
+    ['--grep', grep],
   ])}`;
 }
 

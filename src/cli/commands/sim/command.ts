@@ -17,17 +17,18 @@ Settings in your options and your suite are fixed; everything else may be drawn.
 suite without a nemesis has no faults; \`core: 0\` removes the majority phase.
 
 Strategies of --explore:
-  swarm    draws nearly every setting that is not fixed (the default)
+  swarm    draws nearly every setting that is not fixed
   random   draws only the faults
   pct      like swarm, and gives the links random priorities
   deep     alternates between swarm and the failover scenarios, on three to five nodes (as \`run --budget\` does)
+Without --explore, most seeds use swarm. Every fifth has the scenarios, and so has the first of a suite that asks for them.
 
 States of a fault: in-force (an effect was seen), idle (it had no effect), merged (another fault had already stopped its target),
 missing (it could not be applied). A seed is vacuous, and proves nothing, if more than half of its faults are idle or one is missing.
 
   faultline sim --seeds 1..2000                   # the built-in Raft under all kinds of faults
   faultline sim --bug commit-previous-term        # plant a bug and find it
-  faultline run --world simulated --seed 42       # run one seed, with a report
+  faultline sim --scenario figure-eight           # one scenario, with many seeds
   faultline replay results/latest                 # repeat a run and compare every event
   faultline shrink results/latest                 # find the smallest plan that still fails
 

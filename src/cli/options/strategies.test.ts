@@ -1,0 +1,84 @@
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { strategyOfSeed, writeBaseline } from '../../campaign/index.ts';
+import { makeFolder } from '../../test-resources.ts';
+import type { RunFlags } from './options.ts';
+import { simStrategiesOf } from './strategies.ts';
+import { subjectOf } from './subject.ts';
+import { plansOf, writeEntries } from './test-planning.ts';
+
+const folder = makeFolder();
+afterAll(() => folder.remove());
+const suite = (entry: string) => writeEntries(folder.path, entry);
+const scenarios = 'nemesis: { faults: [partition, kill], scenarios: true }';
+const gate = 'gate: { baseline: baseline.json }';
+const slow = 'config: { electionTimeoutMs: [3000, 6000] }';
+
+function storeBaseline(version: { planVersion?: 2 }): void {
+  const figures = { latencyMs: [], p99Ms: [], recoveryMs: [], okCount: [], availabilityDuringFaults: [], cpuOfOthers: [], cpuWaiting: [] };
+  writeBaseline(join(folder.path, 'baseline.json'), { 's-1': { world: 'simulated', ...version, ...figures } }, 'test');
+}
+
+describe('run --world simulated', () => {
+  const isSwarm = async (flags: Partial<RunFlags>, ...paths: string[]) =>
+    (await plansOf({ seed: '1', ...flags }, ...paths))[0]?.swarmKinds !== undefined;
+
+  it('changes only the world of a run with scenarios', async () => {
+    expect(await isSwarm({})).toBe(false);
+    expect(await isSwarm({}, suite(scenarios))).toBe(false);
+  });
+
+  it('draws a swarm for other runs, and on request', async () => {
+    expect(await isSwarm({ nemesis: 'kill' })).toBe(true);
+    expect(await isSwarm({}, suite('nemesis: { faults: [kill] }'))).toBe(true);
+    expect(await isSwarm({ explore: 'swarm' })).toBe(true);
+  });
+
+  it('keeps the swarm that a baseline has measured, until it is updated', async () => {
+    const file = suite(`${scenarios}, ${gate}`);
+    storeBaseline({});
+    expect(await isSwarm({}, file)).toBe(true);
+    expect(await isSwarm({ updateBaseline: true }, file)).toBe(false);
+    storeBaseline({ planVersion: 2 });
+    expect(await isSwarm({}, file)).toBe(false);
+  });
+});
+
+it.each<[Partial<RunFlags>, string | undefined, string]>([
+  [{}, undefined, 'swarm swarm deep'],
+  [{ explore: 'swarm' }, undefined, 'swarm swarm swarm'],
+  [{ nemesis: 'partition' }, undefined, 'swarm swarm swarm'],
+  [{ scenario: 'figure-eight' }, undefined, 'random random random'],
+  [{}, scenarios, 'random swarm deep'],
+  [{}, `${scenarios}, ${gate}`, 'random random random'],
+  [{}, 'nemesis: { faults: [partition] }', 'swarm swarm swarm'],
+])('sim --seeds 3..5 with %j and the entry %s uses %s', async (options, text, expected) => {
+  const flags = { bug: [], ...options };
+  const { entries, systems } = await subjectOf(text && suite(text), flags, 'simulated');
+  const strategies = entries.map((entry) => simStrategiesOf(entry, flags, { systems, isBuiltIn: text === undefined, firstSeed: 3 }));
+  expect(strategies.flatMap((each) => [3, 4, 5].map((seed) => strategyOfSeed(each, seed))).join(' ')).toBe(expected);
+});
+
+describe('the pace of drawn faults', () => {
+  const flags = { explore: 'random', seed: '1' } as const;
+
+  it.each([
+    [2000, 'timeLimit: 60s, nemesis: { faults: [kill, pause] }'],
+    [9000, `${slow}, timeLimit: 60s, nemesis: { faults: [kill, pause] }`],
+    [6400, `${slow}, timeLimit: 20s, nemesis: { faults: [kill, pause] }`],
+    [2000, `${slow}, timeLimit: 8s, nemesis: { faults: [kill, pause] }`],
+    [1000, `${slow}, timeLimit: 60s, nemesis: { faults: [kill, pause], duration: 1s }`],
+    [4000, `${slow}, timeLimit: 60s, nemesis: { faults: [kill, pause], interval: 5s }`],
+    [2000, `${slow}, timeLimit: 60s, nemesis: { faults: [kill, pause] }, ${gate}`],
+  ])('has faults of %i ms, and each kind, for %s', async (durationMs, entry) => {
+    storeBaseline({});
+    const [plan] = await plansOf(flags, suite(entry));
+    expect(plan?.aims?.durationMs).toBe(durationMs);
+    expect(new Set(plan?.faults.map(({ kind }) => kind))).toEqual(new Set(['kill', 'pause']));
+  });
+
+  it('follows `timing` with --nemesis too', async () => {
+    expect(await plansOf({ ...flags, nemesis: 'kill' }, suite(slow))).toMatchObject([{ aims: { durationMs: 9000 } }]);
+    expect(await plansOf({ ...flags, nemesis: 'kill' })).toMatchObject([{ aims: { durationMs: 1500 } }]);
+  });
+});
