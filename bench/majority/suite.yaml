@@ -1,4 +1,4 @@
-# Like the suite of `faultline init --own`, for a system without compare-and-swap.
+# A suite with a baseline and short runs, for a system without compare-and-swap.
 name: majority
 gate: { baseline: baseline.json }
 defaults:

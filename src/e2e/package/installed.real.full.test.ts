@@ -66,12 +66,12 @@ describe('the README and the page of commands', () => {
   });
 });
 
-/** Makes the suite of `init --own` faster: each entry runs once, for half the time. */
+/** Makes the suite of `init --own` faster: each entry runs once, for three seconds. */
 function shorten(file: string): void {
   const text = readFileSync(file, 'utf8');
   expect(text).toContain('seeds: 1..3\n');
   expect(text).toContain('timeLimit: 6s\n');
-  writeFileSync(file, text.replace('seeds: 1..3\n', 'seeds: 1\n').replace('timeLimit: 6s\n', 'timeLimit: 3s\n'));
+  writeFileSync(file, text.replace('seeds: 1..3\n', 'seeds: 1\n    timeLimit: 3s\n').replace('timeLimit: 6s\n', 'timeLimit: 3s\n'));
 }
 
 function expectedCode(command: string): number {

@@ -186,7 +186,7 @@ function systemArgument(folder: string, name: string): string {
 
 function suiteNext(folder: string): string[] {
   return [
-    `  npx faultline run ${quoted(join(folder, SUITE))}                    # real processes, about a minute`,
+    `  npx faultline run ${quoted(join(folder, SUITE))}                    # real processes, about two minutes`,
     `  npx faultline run ${quoted(join(folder, SUITE))} --world simulated  # the same in virtual time, in seconds`,
   ];
 }
@@ -203,7 +203,7 @@ function ownNext(folder: string, speaks: Speaks): string[] {
       `  npx faultline run ${quoted(join(folder, OWN_SUITE))}`,
     ];
   return [
-    `  npx faultline run ${quoted(join(folder, OWN_SUITE))}    # the example server, real processes, about 30 seconds`,
+    `  npx faultline run ${quoted(join(folder, OWN_SUITE))}    # the example server, real processes, about two minutes`,
     `  npx faultline sim --system ${module} --seeds 1..20    # the same server in the simulation`,
     '',
     `Then replace the server with your program: ${system} explains how.`,

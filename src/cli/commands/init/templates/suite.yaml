@@ -17,23 +17,20 @@ defaults:
   nodes: 5
   config: { @@config@@ }
   workload: { name: kv, keys: 5 }
-  concurrency: 10
   rate: 200
-  timeLimit: 10s
   limits: { minOkDuringFaults: 5 }
 
 entries:
   - name: faults
-    description: Partitions, kills, pauses and power cuts, in an order drawn from the seed.
+    description: The failover scenarios, with partitions, kills, pauses and power cuts.
     seeds: 1..2
-    nemesis:
-      faults: [partition-halves, partition-leader, kill-leader, pause, power-cut]
-      interval: 2s
-      duration: 1s
+    # The faults, scenarios, clients and time of a default run. A short `timeLimit` would leave scenarios out.
+    nemesis: { scenarios: true }
 
   - name: control
     description: A bug is planted, to prove that the tests can find one.
     bug: @@bug@@
     expect: violation
     seeds: 1..2
+    timeLimit: 10s
     nemesis: { faults: [partition-leader], interval: 2s, duration: 1s }

@@ -13,24 +13,23 @@ defaults:
   nodes: 3
   # So many keys are in use at one time. During a run they are replaced by others.
   workload: { name: register, keys: 3 }
-  concurrency: 6
   # Operations per second. To find bugs that need two operations at nearly the same time, use `rate: 0` and more clients. To measure
   # latency, use a rate that the system can sustain.
   rate: 150
-  attemptTimeout: 1s
-  timeLimit: 6s
   limits: { minOkDuringFaults: 5 }
 
 entries:
   - name: faults
-    description: Nodes are cut off from each other, killed and paused.
+    description: Nodes are cut off from each other, killed and paused, and their connections are reset.
     seeds: 1..3
-    # A fault must last longer than your system needs to notice it and to elect another leader. If that takes 5 s, set `duration: 10s`.
-    nemesis: { faults: [partition-halves, kill, pause], interval: 2s, duration: 1s }
+    # The faults, scenarios and time of a default run. Your module says which scenarios apply (`whoServes`, `durable`), and how long an
+    # election takes (`timing`): see docs/reference/failovers.md. A short `timeLimit` would leave scenarios out.
+    nemesis: { scenarios: true }
 
   - name: control
     description: The planted bug must be found. Otherwise a pass of the other entry proves nothing.
     bug: local-reads
     expect: violation
     seeds: 1
+    timeLimit: 6s
     nemesis: { faults: [partition-halves], interval: 2s, duration: 1s }
