@@ -56,7 +56,7 @@ const mutations = [
   ['src/run/phases/liveness.ts', 'system.from !== undefined && okCount === 0', 'system.from !== undefined'],
   ['src/run/phases/liveness.ts', 'return isHealed && !start.isReady;', 'return !start.isReady;', 'src/run/phases/late-starts'],
   ['src/campaign/merge.ts', "return outcome === 'inconclusive' || outcome === 'broken';", "return outcome === 'broken';"],
-  ['src/nemesis/planned/fault-subset.ts', "return randomFault.weight === 'soft' &&", 'return', 'src/campaign/explore/fault-subset'],
+  ['src/nemesis/schedules/fault-subset.ts', "return randomFault.weight === 'soft' &&", 'return', 'src/campaign/explore/fault-subset'],
   ['src/campaign/sim/replay.ts', '(first.rule === first.checker || result.findings.some', '(result.findings.some'],
   ['src/run/record/secrets.ts', 'return [...new Set([value, ...value.split(/\\r?\\n/)])]', 'return [value]'],
   ['src/findings/causes.ts', 'return cut.some((link) => link.from === from', 'return cut.some((link) => link.to === from'],

@@ -41,8 +41,8 @@ export interface InjectOptions {
   readonly onEnd?: () => void;
 }
 
-/** A scenario that observes nothing. It is unrolled before the run, so the plan shows its faults. */
-export interface PlannedScenario<Request, Result = void> {
+/** A sequence of faults that observes nothing. It is unrolled before the run, so the plan shows its faults. */
+export interface Schedule<Request, Result = void> {
   readonly name: string;
   /** One or two sentences for users: the faults, and when a run has them. */
   readonly description: string;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type FaultReport, randomFaults } from '../core/index.ts';
-import { drawSchedule } from './planned/test-requests.ts';
+import { drawSchedule } from './schedules/test-requests.ts';
 import { lead, nodes, play } from './test-play.ts';
 
 const safetyMs = 120_000;

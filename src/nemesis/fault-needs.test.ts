@@ -3,7 +3,7 @@ import { localCapabilities } from '../cluster/local/index.ts';
 import { type Access, type FaultSpec, type FaultStep, type JsonObject, randomFaults } from '../core/index.ts';
 import { resolved } from '../system/test-resolve.ts';
 import { type FaultSupport, supportOf, unmetByRandomFault, unmetNeed } from './fault-needs.ts';
-import { drawSchedule } from './planned/test-requests.ts';
+import { drawSchedule } from './schedules/test-requests.ts';
 
 /** Without root, and without a C compiler. */
 const found = { traces: () => true as const, separateDisks: () => 'not here', setsClocks: () => 'no compiler' };

@@ -18,27 +18,27 @@ export {
 export { FaultGenerator } from './generator.ts';
 export { ModuleScenario } from './module-scenario.ts';
 export { createNemesis, type Nemesis } from './nemesis.ts';
+export { type FaultStart, type NodeActivity, nameOf, type RunView, type ServiceLink } from './run-view.ts';
+export type { ScenarioChecks } from './scenario-call.ts';
+export { scenarioGroups } from './scenarios/index.ts';
+export { spareNodes } from './scenarios/majority-serves.ts';
 export {
   drawCore,
   drawFromTable,
+  drawnSchedules,
   instantMs,
   isAddedTask,
   type KeptFaults,
   latestStartOf,
   leastNodes,
   maintenance,
-  plannedScenarios,
   possibleRandomFaults,
-  randomFaultsScenario,
+  randomSchedule,
   requireDrawable,
   type SwarmRequest,
   servedMs,
   swarm,
   takesNodeAway,
   upgrade,
-} from './planned/index.ts';
-export { type FaultStart, type NodeActivity, nameOf, type RunView, type ServiceLink } from './run-view.ts';
-export type { ScenarioChecks } from './scenario-call.ts';
-export { scenarioGroups } from './scenarios/index.ts';
-export { spareNodes } from './scenarios/majority-serves.ts';
+} from './schedules/index.ts';
 export { type Reference, readReference, referencesIn } from './targets.ts';

@@ -16,8 +16,8 @@ import {
 } from '../core/index.ts';
 import type { Proof } from './active-fault.ts';
 import { beginAbsence, type LeaderAbsence, type Leadership, withLeaderProof } from './leadership.ts';
-import { isAddedTask } from './planned/index.ts';
 import { type ResolveContext, type ResolvedStep, resolveStep } from './resolve-step.ts';
+import { isAddedTask } from './schedules/index.ts';
 import type { SeenOperations } from './seen-operations.ts';
 import { onAnyNode } from './targets.ts';
 import type { Cause, TriggerOutcome, Triggers } from './trigger.ts';

@@ -8,9 +8,9 @@ import {
   inject,
   type Ms,
   type NodeId,
-  type PlannedScenario,
   type RandomFault,
   randomFaults,
+  type Schedule,
   type Script,
   sleep,
 } from '../../../src/core/index.ts';
@@ -27,7 +27,7 @@ export interface NemesisRequest {
 }
 
 /** Unlike in Maelstrom, every named fault comes at least once, however short the run is. */
-export const alternatingFaults: PlannedScenario<NemesisRequest> = {
+export const alternatingFaults: Schedule<NemesisRequest> = {
   name: 'alternating-faults',
   description:
     'Injects one fault at a time, with as much time without faults as with them. A run of ' +

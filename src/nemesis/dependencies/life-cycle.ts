@@ -1,10 +1,10 @@
 /** A deployment stops services in the middle of their work, and starts them whether or not their dependencies are up. */
 import { awaitEnd, awaitWork, goal, heal, inject, type Ms, type ServicePlan, sleep } from '../../core/index.ts';
 import { underLoad } from '../combinators.ts';
-import { instantMs } from '../planned/index.ts';
 import { effectiveFaults, isAnyOf, type RunView } from '../run-view.ts';
 import { roleIn } from '../scenarios/allowed-faults.ts';
 import { type GoalPlace, type GoalScenario, nameFault, nameFaultAndLoad } from '../scenarios/scenario.ts';
+import { instantMs } from '../schedules/index.ts';
 import { callersOf, dependenciesIn, mayUse } from './callers.ts';
 import { isActiveAt } from './outages.ts';
 

@@ -13,8 +13,8 @@ import {
   randomFaultsWith,
   type ServicePlan,
 } from '../../core/index.ts';
-import { instantMs } from '../planned/index.ts';
 import type { RunView, ServiceLink } from '../run-view.ts';
+import { instantMs } from '../schedules/index.ts';
 
 /** These kinds have goals even if the options leave them out, so that a pass can say so. */
 const usualKinds = ['kill', 'pause', 'partition', 'reset'];

@@ -1,7 +1,7 @@
 /** The registry of the scenarios that observe the run. `../generator.ts` says when each one runs. */
 import { applicationScenarios, silentConnections } from '../dependencies/index.ts';
 import { failoverScenarios } from '../failovers/index.ts';
-import { plannedScenarios } from '../planned/index.ts';
+import { drawnSchedules } from '../schedules/index.ts';
 import { brokenLink } from './broken-link.ts';
 import { diskWithData } from './disk-with-data.ts';
 import { eachNode } from './each-node.ts';
@@ -65,7 +65,7 @@ export const scenarioGroups: readonly ScenarioGroup[] = [
   {
     title: 'Drawn before the run',
     introduction: 'These are drawn from the seed, and their faults are steps of the plan.',
-    scenarios: plannedScenarios,
+    scenarios: drawnSchedules,
   },
   {
     title: 'Chosen during the run',

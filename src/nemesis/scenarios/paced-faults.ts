@@ -1,8 +1,8 @@
 /** The faults of a system with services whose suite sets their pace. */
 import { drawOrder, drawUnit, type Ms, type Script, sleep } from '../../core/index.ts';
 import { underLoad } from '../combinators.ts';
-import { instantMs } from '../planned/index.ts';
 import type { RunView, ServiceLink } from '../run-view.ts';
+import { instantMs } from '../schedules/index.ts';
 import { allowedFaults, drawAt, isAllowed, resetOf, usualDurationMs } from './allowed-faults.ts';
 import { linksToReset, nextReset } from './reset-storm.ts';
 import type { LiveScenario } from './scenario.ts';

@@ -1,7 +1,7 @@
 /** A kill must often fall between two statements, so a service that starts quickly gets several. */
 import { drawItem, type Ms, type ServicePlan } from '../../core/index.ts';
 import { underLoad } from '../combinators.ts';
-import { instantMs } from '../planned/index.ts';
+import { instantMs } from '../schedules/index.ts';
 import { type AllowedFault, drawAt } from './allowed-faults.ts';
 import type { LiveScenario } from './scenario.ts';
 import type { ServiceTurn } from './service-turns.ts';

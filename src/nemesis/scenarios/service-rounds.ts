@@ -16,8 +16,8 @@ import {
   stallOfFirstRound,
   withSplitReplies,
 } from '../dependencies/index.ts';
-import { instantMs } from '../planned/index.ts';
 import { linksOf, type RunView } from '../run-view.ts';
+import { instantMs } from '../schedules/index.ts';
 import { type AllowedFault, allowedFaults, drawAt, usualDurationMs } from './allowed-faults.ts';
 import { repeatedKills } from './repeated-kills.ts';
 import { resetStorm } from './reset-storm.ts';

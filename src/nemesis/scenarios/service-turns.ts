@@ -1,7 +1,7 @@
 /** Which fault suits which service of an application, in which order, and for how long. */
 import { faultKindOf, type Ms, needsData, type Script, type ServicePlan, sleep, waitFor } from '../../core/index.ts';
-import { instantMs } from '../planned/index.ts';
 import { dials, hasNoLinks, type RunView } from '../run-view.ts';
+import { instantMs } from '../schedules/index.ts';
 import { type AllowedFault, usualDurationMs } from './allowed-faults.ts';
 import { failoverMsOf, outlastingMs } from './long-outage.ts';
 import { longestSleepMs } from './sleeping-worker.ts';

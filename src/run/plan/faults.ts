@@ -11,7 +11,7 @@ import {
   unroll,
   type Workload,
 } from '../../core/index.ts';
-import { type FaultSupport, maintenance, randomFaultsScenario, requireDrawable, unmetByRandomFault } from '../../nemesis/index.ts';
+import { type FaultSupport, maintenance, randomSchedule, requireDrawable, unmetByRandomFault } from '../../nemesis/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { scenarioAimsOf } from './cluster-scenarios.ts';
 
@@ -41,7 +41,7 @@ export function faultsOf(
   const { randomFaults, intervalMs, durationMs } = nemesis;
   const schedule = { ...request, nodes, randomFaults, intervalMs, durationMs };
   requireDrawable(schedule);
-  const script = maintenance.run({ ...schedule, script: randomFaultsScenario.run(schedule) });
+  const script = maintenance.run({ ...schedule, script: randomSchedule.run(schedule) });
   const isPaced = request.services !== undefined && open?.includes('interval') !== true;
   const pace = isPaced ? { durationMs, intervalMs } : { durationMs };
   const overtimeMs = overtimeMsOf(request);

@@ -3,10 +3,10 @@
  * election begins without the usual wait. Often clients were held meanwhile, so that the node has
  * missed nothing and can win; and often the nodes that it needs have just restarted.
  */
-import { type FaultSpec, majorityOf, type PlannedScenario, type Script, type Target, type When } from '../../core/index.ts';
+import { type FaultSpec, majorityOf, type Schedule, type Script, type Target, type When } from '../../core/index.ts';
 import { isolated, restartAtOnce, type Sequence } from './sequence.ts';
 
-export const leaderExchange: PlannedScenario<Sequence> = {
+export const leaderExchange: Schedule<Sequence> = {
   name: 'leader-exchange',
   description:
     'Reconnects a partitioned node at the instant at which the leader is lost, often while ' +

@@ -6,13 +6,13 @@ import {
   faultKindOf,
   fromSteps,
   type Ms,
-  type PlannedScenario,
   type RandomFault,
+  type Schedule,
   type Script,
   type Target,
   unroll,
 } from '../../core/index.ts';
-import { randomFaultsScenario, requireDrawable, type ScheduleRequest } from './random-faults.ts';
+import { randomSchedule, requireDrawable, type ScheduleRequest } from './random-faults.ts';
 import { aimedAt, takesAnyOneNode } from './steps.ts';
 import {
   boundedDurationMs,
@@ -30,7 +30,7 @@ import { varyFault } from './vary-fault.ts';
  * allows it (a single node and only crashes requested). Throws `FaultlineError` if the cluster is
  * too small for every requested random fault.
  */
-export const faultSubset: PlannedScenario<SwarmRequest> = {
+export const faultSubset: Schedule<SwarmRequest> = {
   name: 'fault-subset',
   description:
     'Repeats a few kinds of fault at a random pace, sometimes always on the leader or on the ' +
@@ -99,7 +99,7 @@ function drawSteps({ faults, stretch }: Attempt, request: SwarmRequest): FaultSt
   const pace = drawPace(request, stretch, target !== undefined);
   const randomFaults = faults.map(({ name }) => name);
   const schedule: ScheduleRequest = { seed, nodes, randomFaults, safetyMs, support, ...pace };
-  return unroll(randomFaultsScenario.run(schedule)).map((drawn) => {
+  return unroll(randomSchedule.run(schedule)).map((drawn) => {
     const step = varyFault(drawn, request);
     if (target === undefined || !takesAnyOneNode(step, support.faults)) return step;
     return aimedAt(step, target, support.faults);

@@ -13,7 +13,7 @@ import {
   fromSteps,
   liesIn,
   type Ms,
-  type PlannedScenario,
+  type Schedule,
   type Script,
   unroll,
 } from '../../core/index.ts';
@@ -26,7 +26,7 @@ import { inOrder, latestStartOf } from './steps.ts';
 import { drawFromTable, isLeftOpen, longEndShare, rankRandomFaults, type SwarmRequest } from './swarm-request.ts';
 
 /** Has no faults at all if the plan of this seed does not consist of sequences. */
-export const faultSequences: PlannedScenario<SwarmRequest> = {
+export const faultSequences: Schedule<SwarmRequest> = {
   name: 'fault-sequences',
   description:
     'Fills a run with `interrupted-change`, `interrupted-catch-up` and `leader-exchange`. Except with `pct`, up to three ' +

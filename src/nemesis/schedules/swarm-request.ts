@@ -1,5 +1,5 @@
 /**
- * What the scenarios of a swarm plan share: the request, the faults that it allows, and the way to
+ * What the schedules of a swarm plan share: the request, the faults that it allows, and the way to
  * draw a setting. The labels of all draws are hashed with the seed, so another word would change
  * every plan.
  */

@@ -1,4 +1,4 @@
-/** What planned scenarios need to know about steps: their times, their targets, and their cost. */
+/** What planned schedules need to know about steps: their times, their targets, and their cost. */
 import {
   type FaultSpec,
   type FaultStep,
@@ -11,7 +11,7 @@ import {
   type Timing,
 } from '../../core/index.ts';
 
-/** The request of a scenario that changes the faults of another script, or adds to them. */
+/** The request of a schedule that changes the faults of another script, or adds to them. */
 export type Wrapping<Request> = Request & { readonly script: Script };
 
 /** When a step begins that waits only for its time. */

@@ -2,17 +2,8 @@
  * Soft faults come independently of the others: so hard faults meet a cluster whose messages are
  * late or whose members are changing.
  */
-import {
-  draw32,
-  drawnFaultsMax,
-  type FaultStep,
-  faultKindOf,
-  fromSteps,
-  type PlannedScenario,
-  type Script,
-  unroll,
-} from '../../core/index.ts';
-import { randomFaultsScenario } from './random-faults.ts';
+import { draw32, drawnFaultsMax, type FaultStep, faultKindOf, fromSteps, type Schedule, type Script, unroll } from '../../core/index.ts';
+import { randomSchedule } from './random-faults.ts';
 import { inOrder, takesAnyOneNode, type Wrapping } from './steps.ts';
 import { boundedDurationMs, drawFromTable, durationFactors, rankRandomFaults, type SwarmRequest } from './swarm-request.ts';
 import { varyFault } from './vary-fault.ts';
@@ -30,7 +21,7 @@ const operatorChoices = [true, false];
  */
 const oneMoreChoices = [true, false, false, false];
 
-export const backgroundFaults: PlannedScenario<Wrapping<SwarmRequest>> = {
+export const backgroundFaults: Schedule<Wrapping<SwarmRequest>> = {
   name: 'background-faults',
   description:
     'Runs a second schedule of mild faults or operator actions beside the first. Except with `pct`, half of the ' +
@@ -66,7 +57,7 @@ function drawBackground(foreground: readonly FaultStep[], request: SwarmRequest)
   const count = drawFromTable(seed, 'count', backgroundCounts);
   const factor = takesOneMore ? 1 : drawFromTable(seed, 'duration', durationFactors);
   const durationMs = boundedDurationMs(timing.failoverMs[1] * factor, safetyMs);
-  const script = randomFaultsScenario.run({
+  const script = randomSchedule.run({
     seed,
     nodes,
     randomFaults: candidates.slice(0, count).map(({ name }) => name),

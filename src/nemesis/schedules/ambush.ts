@@ -8,7 +8,7 @@ import {
   type FaultStep,
   fromSteps,
   isJsonObject,
-  type PlannedScenario,
+  type Schedule,
   type Script,
   triggerRole,
   unroll,
@@ -22,7 +22,7 @@ const ambushedChoices = [true, false];
 const ambushSenderChoices = [true, false];
 const ambushOccurrences = [1, 1, 1, 2, 5];
 
-export const ambush: PlannedScenario<Wrapping<SwarmRequest>> = {
+export const ambush: Schedule<Wrapping<SwarmRequest>> = {
   name: 'ambush',
   description:
     'Begins faults at a message of a random type, often on its sender. Up to half of the runs with ' +

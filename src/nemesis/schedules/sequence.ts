@@ -1,4 +1,4 @@
-/** What the scenarios of `fault-sequences` are built from: named draws, and shared endings. */
+/** What the schedules of `fault-sequences` are built from: named draws, and shared endings. */
 import {
   drawInteger,
   drawItem,

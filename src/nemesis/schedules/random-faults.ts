@@ -17,9 +17,9 @@ import {
   inject,
   type Ms,
   type NodeId,
-  type PlannedScenario,
   type RandomFault,
   randomFaults,
+  type Schedule,
   type Script,
   sleep,
   unroll,
@@ -48,7 +48,7 @@ export interface ScheduleRequest {
 }
 
 /** Every fault ends before `safetyMs` and has no unmet need. Throws like `requireDrawable`. */
-export const randomFaultsScenario: PlannedScenario<ScheduleRequest> = {
+export const randomSchedule: Schedule<ScheduleRequest> = {
   name: 'random-faults',
   description:
     'Injects the chosen faults in a random order, each once before any comes twice, mostly with rests ' +

@@ -2,10 +2,10 @@
  * A node misses what the others do, and a node is lost while it catches up. A former leader may
  * also have to give up what it did alone.
  */
-import type { PlannedScenario, Script } from '../../core/index.ts';
+import type { Schedule, Script } from '../../core/index.ts';
 import { interruptReturn, isolated, type Sequence } from './sequence.ts';
 
-export const interruptedCatchUp: PlannedScenario<Sequence> = {
+export const interruptedCatchUp: Schedule<Sequence> = {
   name: 'interrupted-catch-up',
   description:
     'Lets a node fall behind, and takes a node away, usually the leader, while the first one ' +

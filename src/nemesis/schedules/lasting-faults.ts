@@ -11,7 +11,7 @@ import {
   faultKindOf,
   fromSteps,
   minorityOf,
-  type PlannedScenario,
+  type Schedule,
   type Script,
   type SystemFaults,
   stateUnder,
@@ -24,7 +24,7 @@ import type { SwarmRequest } from './swarm-request.ts';
 const lastingChoices = [true, false, false];
 const staysAwayChoices = [true, false];
 
-export const lastingFaults: PlannedScenario<Wrapping<SwarmRequest>> = {
+export const lastingFaults: Schedule<Wrapping<SwarmRequest>> = {
   name: 'lasting-faults',
   description:
     'Keeps up to a minority of the nodes down, partitioned or removed until the faults end. Up ' +

@@ -2,7 +2,7 @@
  * Messages of some types come late for most of the phase: so answers reach a node that has become a
  * leader, lost an election or restarted since it asked.
  */
-import { drawOrder, type FaultStep, fromSteps, type Ms, type PlannedScenario, type Script } from '../../core/index.ts';
+import { drawOrder, type FaultStep, fromSteps, type Ms, type Schedule, type Script } from '../../core/index.ts';
 import { drawFromTable, isPossible, longEndShare, type SwarmRequest } from './swarm-request.ts';
 import { typeLateness } from './vary-fault.ts';
 
@@ -20,7 +20,7 @@ const lateTypesCounts = [1, 2, 4, 8];
  */
 const lateSenderChoices = [true, false];
 
-export const lateMessages: PlannedScenario<LateMessagesRequest> = {
+export const lateMessages: Schedule<LateMessagesRequest> = {
   name: 'late-messages',
   description:
     'Delays messages of a few types by up to four failovers, beside the other faults. Except with `pct`, up to half of ' +

@@ -1,8 +1,8 @@
 /**
- * The scenarios that observe nothing. Their faults depend only on the seed, and `unroll` turns them
+ * The schedules that observe nothing. Their faults depend only on the seed, and `unroll` turns them
  * into the steps of a plan before the run.
  */
-import type { PlannedScenario } from '../../core/index.ts';
+import type { Schedule } from '../../core/index.ts';
 import { ambush } from './ambush.ts';
 import { backgroundFaults } from './background-faults.ts';
 import { faultSequences } from './fault-sequences.ts';
@@ -13,21 +13,21 @@ import { lastingFaults } from './lasting-faults.ts';
 import { lateMessages } from './late-messages.ts';
 import { leaderExchange } from './leader-exchange.ts';
 import { maintenance } from './maintenance.ts';
-import { randomFaultsScenario } from './random-faults.ts';
+import { randomSchedule } from './random-faults.ts';
 import { swarm } from './swarm.ts';
 import { upgrade } from './upgrade.ts';
 
 export { drawCore } from './core-nodes.ts';
 export { isAddedTask, maintenance } from './maintenance.ts';
-export { instantMs, randomFaultsScenario, requireDrawable } from './random-faults.ts';
+export { instantMs, randomSchedule, requireDrawable } from './random-faults.ts';
 export { latestStartOf, servedMs, takesNodeAway } from './steps.ts';
 export { swarm } from './swarm.ts';
 export { drawFromTable, type KeptFaults, leastNodes, possibleRandomFaults, type SwarmRequest } from './swarm-request.ts';
 export { upgrade } from './upgrade.ts';
 
 /** For `faultline list scenarios`. */
-export const plannedScenarios: readonly Omit<PlannedScenario<never>, 'run'>[] = [
-  randomFaultsScenario,
+export const drawnSchedules: readonly Omit<Schedule<never>, 'run'>[] = [
+  randomSchedule,
   maintenance,
   upgrade,
   swarm,

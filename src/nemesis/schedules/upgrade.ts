@@ -1,14 +1,5 @@
 /** Moves a cluster to another binary, beside the other faults of a plan. */
-import {
-  drawInteger,
-  drawOrder,
-  type FaultSpec,
-  fromSteps,
-  type Ms,
-  type NodeId,
-  type PlannedScenario,
-  type Script,
-} from '../../core/index.ts';
+import { drawInteger, drawOrder, type FaultSpec, fromSteps, type Ms, type NodeId, type Schedule, type Script } from '../../core/index.ts';
 
 export interface UpgradeRequest {
   readonly seed: number;
@@ -22,7 +13,7 @@ export interface UpgradeRequest {
  * Seeds take turns: one node after the other; all at once; or some nodes first, so that the cluster
  * is mixed for about half of the load. Both versions get load alone, too.
  */
-export const upgrade: PlannedScenario<UpgradeRequest> = {
+export const upgrade: Schedule<UpgradeRequest> = {
   name: 'upgrade',
   description:
     'Restarts the nodes on another binary under load: one by one, all at once, or in two stages ' +

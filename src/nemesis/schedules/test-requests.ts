@@ -1,9 +1,9 @@
-/** Requests for tests of planned scenarios: five simulated nodes of Raft, with nothing fixed. */
+/** Requests for tests of planned schedules: five simulated nodes of Raft, with nothing fixed. */
 import { raft } from '../../../nodes/raft/system.ts';
-import { type FaultStep, inject, type NodeId, type PlannedScenario, type Script, sleep, unroll } from '../../core/index.ts';
+import { type FaultStep, inject, type NodeId, type Schedule, type Script, sleep, unroll } from '../../core/index.ts';
 import { resolved } from '../../system/test-resolve.ts';
 import { type FaultSupport, supportOf } from '../fault-needs.ts';
-import { randomFaultsScenario, type ScheduleRequest } from './random-faults.ts';
+import { randomSchedule, type ScheduleRequest } from './random-faults.ts';
 import { Sequence } from './sequence.ts';
 import type { Wrapping } from './steps.ts';
 import { type KeptFaults, possibleRandomFaults, type SwarmRequest } from './swarm-request.ts';
@@ -29,7 +29,7 @@ export function swarmRequest(seed: number, changes: Partial<SwarmRequest> = {}):
 }
 
 /** The steps of a sequence that begins after a second. */
-export function sequenceSteps(scenario: PlannedScenario<Sequence>, seed: number): FaultStep[] {
+export function sequenceSteps(scenario: Schedule<Sequence>, seed: number): FaultStep[] {
   const request = swarmRequest(seed);
   const randomFaults = request.possible.map(([name]) => name);
   const start = { ordinal: 0, atMs: 1000, firstNumber: 1 };
@@ -44,12 +44,12 @@ export function* fiveKills(): Script {
   }
 }
 
-/** What a scenario makes of `fiveKills`, for each seed. */
-export function wrappedKills(scenario: PlannedScenario<Wrapping<SwarmRequest>>, changes: Partial<SwarmRequest> = {}): FaultStep[][] {
+/** What a schedule makes of `fiveKills`, for each seed. */
+export function wrappedKills(scenario: Schedule<Wrapping<SwarmRequest>>, changes: Partial<SwarmRequest> = {}): FaultStep[][] {
   const requests = seeds.map((seed) => ({ ...swarmRequest(seed, changes), script: fiveKills() }));
   return requests.map((request) => unroll(scenario.run(request)));
 }
 
 export function drawSchedule(request: ScheduleRequest): FaultStep[] {
-  return unroll(randomFaultsScenario.run(request));
+  return unroll(randomSchedule.run(request));
 }

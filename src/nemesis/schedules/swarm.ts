@@ -1,9 +1,9 @@
 /**
- * Chooses the mix of scenarios for one seed. A run with every fault at once rarely reaches rare
+ * Chooses the mix of schedules for one seed. A run with every fault at once rarely reaches rare
  * states; a run with a few kinds of fault, for a long time, does (Groce et al., "Swarm Testing",
  * 2012).
  */
-import { drawnFaultsMax, type FaultStep, fromSteps, type PlannedScenario, type Script, unroll } from '../../core/index.ts';
+import { drawnFaultsMax, type FaultStep, fromSteps, type Schedule, type Script, unroll } from '../../core/index.ts';
 import { ambush } from './ambush.ts';
 import { backgroundFaults } from './background-faults.ts';
 import { faultSequences } from './fault-sequences.ts';
@@ -23,7 +23,7 @@ export interface SwarmResult {
 }
 
 /** Throws like `faultSubset`. */
-export const swarm: PlannedScenario<SwarmRequest, SwarmResult> = {
+export const swarm: Schedule<SwarmRequest, SwarmResult> = {
   name: 'swarm',
   description:
     'Gives each seed its own mix of faults and scenarios, so that many seeds reach rare states. ' +

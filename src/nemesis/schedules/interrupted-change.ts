@@ -1,11 +1,11 @@
 /** An operator asks for something, or undoes it, and a node is lost before that is done. */
-import type { PlannedScenario, Script } from '../../core/index.ts';
+import type { Schedule, Script } from '../../core/index.ts';
 import { interrupt, interruptReturn, type Sequence, type SequenceRequest } from './sequence.ts';
 
 /** A procedure of a few round trips is over after about this many messages to each node. */
 const CHANGE_MESSAGES_MAX = 8;
 
-export const interruptedChange: PlannedScenario<Sequence> = {
+export const interruptedChange: Schedule<Sequence> = {
   name: 'interrupted-change',
   description:
     'Starts an operator action, such as a membership change, and takes a node away a few ' +

@@ -11,7 +11,7 @@ import {
   faultKindOf,
   fromSteps,
   type Ms,
-  type PlannedScenario,
+  type Schedule,
   type Script,
   type ServiceFault,
   unroll,
@@ -33,7 +33,7 @@ const GAP_MAX_MS: Ms = 200;
 type MaintenanceRequest = Wrapping<Pick<ScheduleRequest, 'seed' | 'randomFaults' | 'support'>>;
 
 /** Uses only tasks among `randomFaults`. The simulation has its own sequences for this. */
-export const maintenance: PlannedScenario<MaintenanceRequest> = {
+export const maintenance: Schedule<MaintenanceRequest> = {
   name: 'maintenance',
   description:
     'Starts a maintenance task, such as a compaction, on a node just before or after a fault of ' +
