@@ -20,7 +20,9 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/compose': ['src/suite', 'src/core'],
   // What `import 'faultline/system'` gives a module of the user's: it may know nothing of the harness.
   'src/system': ['src/state-machine', 'src/runtime', 'src/core'],
-  'src/nemesis': ['src/cluster', 'src/network', 'src/core'],
+  // Our scenarios get what those of a module get, and nothing else.
+  'src/scenarios': ['src/system'],
+  'src/nemesis': ['src/scenarios', 'src/cluster', 'src/network', 'src/core'],
   'src/application': ['src/compose', 'src/images', 'src/suite', 'src/system', 'src/network', 'src/core'],
   'src/images': ['src/core'],
   'src/store': ['src/core'],
@@ -33,6 +35,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/suite',
     'src/system',
     'src/nemesis',
+    'src/scenarios',
     'src/report',
     'src/findings',
     'src/store',
@@ -142,6 +145,13 @@ describe('the layers of the architecture', () => {
       ({ file, target }) => !file.startsWith('src/') && target.startsWith('src/') && !ofUsers.includes(moduleOf(target)),
     );
     expect(forbidden.map(({ file, target }) => `${file} -> ${target}`)).toEqual([]);
+  });
+
+  it('gives our scenarios only `faultline/system`', () => {
+    const own = files.filter((file) => moduleOf(file) === 'src/scenarios');
+    const outside = own.flatMap(importsOf).filter(({ target }) => moduleOf(target) !== 'src/scenarios');
+    expect([...new Set(outside.map(({ target }) => target))]).toEqual(['src/system/index.ts']);
+    expect(own.filter((file) => /from '[^.]/.test(readFileSync(join(root, file), 'utf8')))).toEqual([]);
   });
 
   it('imports other modules only through their index.ts', () => {

@@ -97,6 +97,7 @@ function schemaOf(form: YamlForm, isModule: boolean): z.ZodType {
     'field names': unlessModule(texts.min(1), isModule),
     patterns: unlessModule(texts, isModule),
     ports: unlessModule(z.union([port, z.object({ client: port, peer: port }).catchall(port)]), isModule),
+    flag: z.boolean(),
     quorum: unlessModule(z.enum(['any', 'majority', 'all']), isModule),
   };
   return forms[form];

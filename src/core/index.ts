@@ -61,6 +61,7 @@ export * from './run.ts';
 export * from './running-cluster.ts';
 export type * from './scenario.ts';
 export * from './scenario-result.ts';
+export type * from './scenario-view.ts';
 export * from './script.ts';
 export * from './services.ts';
 export * from './sometimes.ts';

@@ -65,12 +65,14 @@ export interface AimsPlan {
   readonly durationMs: Ms;
   /** Only for a system with services whose suite sets it: the average time from the start of one fault to that of the next. */
   readonly intervalMs?: Ms;
-  /** The failover scenarios fill the time limit, instead of a schedule that was drawn before the run. */
+  /** The run has the failover scenarios. Without services they fill the time limit, instead of a schedule that was drawn before the run. */
   readonly hasFailovers?: true;
   /** Only if a system with services gets the scenarios for applications: the longest outage of each depth, in rising order. */
   readonly outagesMs?: readonly Ms[];
   /** The names of further random faults, which only the scenarios that need them inject. They have no goals of their own. */
   readonly scenarioFaults?: readonly string[];
+  /** Recovery is judged and written keys are read back after each scenario. Absent in plans of earlier releases, which replay without that. */
+  readonly isChecked?: true;
   /** The run repeats this scenario, and has no other faults. */
   readonly only?: ScenarioSelection;
   /** For how long faults may be added after `safetyMs`. 0 if the user's time limit is short: goals are then not required. */

@@ -1,39 +1,54 @@
-/** The scenarios that a module adds with its field `scenarios`. docs/reference/extending.md has an example. */
+/** The one type of scenario: for those in `src/scenarios`, and for a module's field `scenarios`. docs/reference/extending.md has examples. */
 import type { FaultSpec } from './faults/kinds.ts';
+import type { Goal } from './goal.ts';
 import type { NodeId } from './operation.ts';
+import type { CorePlan } from './plan.ts';
+import type { ChosenFault, FullScenarioView, ScenarioService, ScenarioView } from './scenario-view.ts';
+import type { InjectOptions } from './script.ts';
 import type { Ms } from './time.ts';
 
-/** A sequence of faults that waits for what the system does. It runs once at each of its places. */
-export interface Scenario<Place extends ScenarioPlace = ScenarioService> {
+/** A test case: a sequence of faults that waits for what the system does. */
+export interface Scenario<Place extends ScenarioPlace = ScenarioService, Context extends ScenarioContext = ScenarioContext> {
   readonly name: string;
-  /** One sentence, for `faultline list scenarios`. */
+  /** One or two sentences, for `faultline list scenarios` and the report. */
   readonly description?: string;
-  /** The kinds of fault that it injects. It runs only if the faults of the run include them all. */
+  /** The kinds of fault that it injects, or names like `kill-all`. It runs only if the faults of the run include them all. */
   readonly uses: readonly string[];
-  /** Default: each service. */
-  places?(view: ScenarioView): readonly Place[];
+  /** @experimental It injects other kinds too, and sees to it itself that the run allows them. */
+  readonly usesAnyFault?: boolean;
+  /** @experimental What the system must do: replace a partitioned leader, report its epochs, tolerate reordered messages. */
+  readonly needs?: readonly ('failover' | 'epochs' | 'reordering')[];
+  /** Default: each service. With a `goal`, places of the same name are different ways to meet it. */
+  places?(view: Context['view']): readonly Place[];
+  /** @experimental What the user must change before it can run at this place. */
+  unavailable?(place: Place, view: FullScenarioView): string | undefined;
   /** A generator function. It must use no promise, and no clock or random number of its own. */
-  run(place: Place, context: ScenarioContext): Generator<unknown, unknown, unknown>;
+  run(place: Place, context: Context): Generator<unknown, unknown, unknown>;
+  /**
+   * @experimental Searches the record for evidence, so that the faults of other scenarios count too.
+   * Undefined if a pass need not list the place. Default: it ran to its end, and its faults had an effect.
+   */
+  goal?(place: Place, view: FullScenarioView): ScenarioGoal | undefined;
 }
+
+/** @experimental The same, with the types of all that its context has. */
+export type FullScenario<Place extends ScenarioPlace = ScenarioService> = Scenario<Place, FullScenarioContext>;
 
 /** A name, like that of a node, or anything that has one. */
 export type ScenarioPlace = string | { readonly name: string };
 
-/** The nodes of a system without `services` are one service, named `the cluster`. */
-export interface ScenarioService {
-  readonly name: string;
-  readonly nodes: readonly NodeId[];
-}
-
-export interface ScenarioView {
-  readonly seed: number;
-  readonly services: readonly ScenarioService[];
-  /** The time since the load began. */
-  nowMs(): Ms;
-  /** The node that leads this service, as far as its nodes report it. Default: the first service with a leader. */
-  leaderOf(service?: ScenarioService): NodeId | undefined;
-  /** Whether a write that was sent after this time has been acknowledged: by one of these nodes, or by any. */
-  hasWrittenSince(sinceMs: Ms, nodes?: readonly NodeId[]): boolean;
+/** @experimental */
+export interface ScenarioGoal extends Pick<Goal, 'what' | 'test' | 'place' | 'advice' | 'hasRemedy' | 'isShared'> {
+  /** A text if the goal is met. */
+  readonly evidence: string | false | undefined;
+  /** What happened instead. */
+  readonly lack: string;
+  /** Default: false. */
+  readonly required?: boolean;
+  /** How often the run may repeat the scenario after its time limit to meet the goal. Default: never. */
+  readonly attemptsMax?: number;
+  /** Goals are listed and pursued by their kinds of fault. Those without one come last. */
+  readonly kind?: string;
 }
 
 export interface InjectedFault {
@@ -42,19 +57,98 @@ export interface InjectedFault {
   readonly nodes: readonly NodeId[];
 }
 
+/** A part of a scenario, to be called with `yield*`. */
+export type ScenarioSteps<Result = void> = Generator<unknown, Result, unknown>;
+
+type AnyFaultSpec = FaultSpec | { readonly kind: string; readonly target: string | readonly NodeId[] };
+
 /** Each function must be called with `yield*`. */
 export interface ScenarioContext {
   readonly view: ScenarioView;
   /** Begins a fault, which lasts until it is healed or the scenario ends. It has the fields of a step in plan.json. */
-  inject(
-    fault: FaultSpec | { readonly kind: string; readonly target: string | readonly NodeId[] },
-  ): Generator<unknown, InjectedFault, unknown>;
+  inject(fault: AnyFaultSpec): ScenarioSteps<InjectedFault>;
   /** Ends a fault, and waits until its nodes are back. */
-  heal(fault: InjectedFault): Generator<unknown, void, unknown>;
+  heal(fault: InjectedFault): ScenarioSteps;
   /**
    * Waits until the function returns something truthy, and returns that. If it does not within `withinMs` (default: the suite's
    * `convergence`), the scenario ends here and is listed as not tested.
    */
-  until<Value>(observe: () => Value | false | null | undefined, withinMs?: Ms): Generator<unknown, Value, unknown>;
-  sleep(ms: Ms): Generator<unknown, void, unknown>;
+  until<Value>(observe: () => Value | false | null | undefined, withinMs?: Ms): ScenarioSteps<Value>;
+  sleep(ms: Ms): ScenarioSteps;
+}
+
+/** @experimental The whole context that every scenario gets. */
+export interface FullScenarioContext extends ScenarioContext {
+  readonly view: FullScenarioView;
+  /** Begins a fault that ends by itself, and goes on at once. */
+  start(fault: AnyFaultSpec, options: Omit<InjectOptions, 'id'>): ScenarioSteps;
+  /** One fault by itself: it begins when the nodes work, and the scenario goes on when it has ended. */
+  underLoad(fault: AnyFaultSpec, forMs: Ms): ScenarioSteps;
+  /** Like `until`, but the scenario goes on in any case. Returns whether the condition came true. */
+  waitFor(condition: () => boolean, withinMs?: Ms): ScenarioSteps<boolean>;
+  /** Waits for the end of all faults that have a duration. */
+  awaitEnd(): ScenarioSteps;
+  /** Waits until every node has worked since the last fault, so that the next one meets the load. */
+  awaitWork(): ScenarioSteps;
+  /** Interrupts the load to probe and query the services. If one has not recovered, no further fault follows. */
+  checkRecovery(): ScenarioSteps;
+  /** Ends the scenario as not triggered. `lack` says what was missing, like `no lease was taken`. */
+  giveUp(lack: string): ScenarioSteps<never>;
+  /** Chooses the nodes that stay away in the majority phase. */
+  keepAway(choice: CorePlan): ScenarioSteps;
+  /** Finds the leader of a service, and returns the means to cause failovers. */
+  cluster(service: ScenarioService): ScenarioSteps<ScenarioCluster>;
+}
+
+type Nodes = readonly NodeId[];
+/** The ids of faults. Empty if the run does not allow that kind. */
+type FaultIds = readonly string[];
+
+/**
+ * @experimental The replicas of one service. It knows only leaders, acknowledged writes and whole links.
+ * Shares are shares of the shortest failover. If an `await` function waits in vain, the scenario ends
+ * there as not triggered; after a `try` function it goes on.
+ */
+export interface ScenarioCluster {
+  readonly nodes: Nodes;
+  /** The shortest and the longest failover: as declared, or else as first observed. */
+  readonly shortMs: Ms;
+  readonly longMs: Ms;
+  leader(): NodeId;
+  without(...groups: readonly Nodes[]): NodeId[];
+  /** As many nodes as the cluster can do without: this one first, and none of `others`. */
+  minorityWith(node: NodeId, others?: Nodes): NodeId[];
+  oneOf<Item>(items: readonly Item[]): Item;
+  shuffled<Item>(items: readonly Item[]): Item[];
+  /** A random time between two shares. */
+  drawMs(least: number, most: number): Ms;
+  /** A role if one means just these nodes, so that the fault of a shrunk plan also finds another leader. */
+  targetOf(nodes: Nodes): string | Nodes;
+
+  /** Separates these nodes from the others. Clients, and services that call this one, still reach them. */
+  partition(nodes: Nodes): ScenarioSteps<FaultIds>;
+  /** Holds what some nodes send to others. */
+  hold(from: Nodes, to: Nodes): ScenarioSteps<FaultIds>;
+  /** Holds new requests to a node. */
+  holdClients(node: NodeId): ScenarioSteps<FaultIds>;
+  /** Delays what some nodes send by about this share. */
+  delay(share: number, from: Nodes): ScenarioSteps<FaultIds>;
+  /** Begins one of the chosen faults, for about a failover. */
+  startBriefly(fault: ChosenFault): ScenarioSteps;
+  heal(...faults: readonly FaultIds[]): ScenarioSteps;
+
+  /** Lets the load run for a random time between two shares. */
+  rest(least: number, most: number): ScenarioSteps;
+  /** Waits until one of these nodes acknowledges a write. Default: any. */
+  awaitWrite(nodes?: Nodes): ScenarioSteps<unknown>;
+  tryWrite(nodes: Nodes, withinMs: Ms): ScenarioSteps<boolean>;
+  /** Returns the first of these nodes that reports that it leads, or acknowledges a write. */
+  awaitLeader(nodes: Nodes, withinMs?: Ms): ScenarioSteps<NodeId>;
+  /** Like `awaitLeader`, and then waits for a write. */
+  awaitSuccessor(nodes: Nodes): ScenarioSteps<NodeId>;
+  /** Returns the first of these nodes that enters a later epoch than any of them has now. */
+  awaitCandidate(nodes: Nodes, withinMs?: Ms): ScenarioSteps<NodeId>;
+  tryCandidate(nodes: Nodes, withinMs: Ms): ScenarioSteps<NodeId | undefined>;
+  /** At first the other nodes reach only the favorite. A correct cluster may refuse it, and then elects another. Returns the winner. */
+  awaitElection(favorite: NodeId, nodes: Nodes): ScenarioSteps<NodeId>;
 }

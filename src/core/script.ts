@@ -1,5 +1,5 @@
 /**
- * The language of scenarios. A script is a generator that yields commands, which are values: only
+ * The language of the runner and of schedules. A script is a generator that yields commands, which are values: only
  * the executor of `src/nemesis` touches the cluster. So a script can be tested without processes,
  * and wrapped by a combinator.
  */
@@ -21,6 +21,8 @@ export type Command =
   | { readonly type: 'await-end'; readonly id: string | undefined }
   | { readonly type: 'await-work' }
   | { readonly type: 'check-recovery' }
+  | { readonly type: 'demand-service' }
+  | { readonly type: 'read-back' }
   | { readonly type: 'core'; readonly core: CorePlan };
 
 export interface Injection extends InjectOptions {
@@ -41,7 +43,7 @@ export interface InjectOptions {
   readonly onEnd?: () => void;
 }
 
-/** A sequence of faults that observes nothing. It is unrolled before the run, so the plan shows its faults. */
+/** A sequence of faults that is no test case. One that observes nothing is unrolled before the run, so the plan shows its faults. */
 export interface Schedule<Request, Result = void> {
   readonly name: string;
   /** One or two sentences for users: the faults, and when a run has them. */
@@ -89,6 +91,19 @@ export function* awaitWork(): Script {
 /** Has the services prove that they have recovered. If one has not, the script ends here. */
 export function* checkRecovery(): Script {
   yield { type: 'check-recovery' };
+}
+
+/**
+ * For a system that no longer answers the load: probes it by the rules of the final checks. If it
+ * fails them, the script ends here. Returns false if a fault or a dead node keeps it from being judged.
+ */
+export function* demandService(): Script<boolean> {
+  return (yield { type: 'demand-service' }) === true;
+}
+
+/** Has the clients read the keys that were written since the last time. */
+export function* readBack(): Script {
+  yield { type: 'read-back' };
 }
 
 /** Chooses the nodes that stay away in the core phase. */

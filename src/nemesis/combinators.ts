@@ -1,8 +1,18 @@
 /** Scripts that are made of other scripts. `yield*` puts two in a row. */
 import { isDeepStrictEqual } from 'node:util';
-import { awaitEnd, awaitWork, type FaultSpec, type FaultStep, heal, type Injection, inject, type Ms, type Script } from '../core/index.ts';
-import type { RunView } from './run-view.ts';
-import type { LiveScenario } from './scenarios/scenario.ts';
+import {
+  awaitEnd,
+  awaitWork,
+  type FaultSpec,
+  type FaultStep,
+  heal,
+  type Injection,
+  inject,
+  type Ms,
+  type Schedule,
+  type Script,
+} from '../core/index.ts';
+import { specOf } from '../scenarios/index.ts';
 
 /** One fault by itself: it begins when the nodes work, and the script goes on when it has ended. */
 export function* underLoad(spec: FaultSpec, forMs: Ms): Script {
@@ -12,9 +22,9 @@ export function* underLoad(spec: FaultSpec, forMs: Ms): Script {
   yield* awaitEnd(spec.kind === 'reset' ? undefined : id);
 }
 
-/** Runs a scenario at a place, so that the report lists its faults under its name. */
-export function play<Place>(scenario: LiveScenario<Place>, place: Place, view: RunView): Script {
-  return asScenario(scenario.name, scenario.run(place, view));
+/** Runs a schedule, so that the report lists its faults under its name. */
+export function withSchedule<Request>(schedule: Schedule<Request>, request: Request): Script {
+  return asScenario(schedule.name, schedule.run(request));
 }
 
 /** Attributes the faults of the script to a scenario, unless one that it calls has claimed them. */
@@ -28,7 +38,7 @@ export function* asScenario<Result>(name: string, script: Script<Result>): Scrip
 }
 
 /** Ends the script before its next fault once the condition is false, and heals what it has left. */
-export function* onlyWhile(condition: () => boolean, script: Script): Script {
+export function* onlyWhile(condition: () => boolean, script: Script<unknown>): Script {
   if (!condition()) return;
   for (let next = script.next(); next.done !== true; ) {
     const command = next.value;
@@ -64,10 +74,4 @@ export function* whileAgreeing(stored: readonly FaultStep[], script: Script): Sc
 function isSameFault({ spec, forMs }: Injection, step: FaultStep): boolean {
   const isSameDuration = forMs === undefined || forMs === step.forMs;
   return isSameDuration && isDeepStrictEqual(spec, specOf(step));
-}
-
-/** The fault of a step, without its id and its times. */
-export function specOf(step: FaultStep): FaultSpec {
-  const { id: _id, when: _when, until: _until, forMs: _forMs, ...spec } = step;
-  return spec;
 }

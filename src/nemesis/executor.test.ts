@@ -22,6 +22,7 @@ function execute(script: () => Script, hasRecovered = true) {
     clock,
     nemesis,
     decisions,
+    readBack: { begin: () => void events.push('read back'), isDone: () => true },
     judgeRecovery(done) {
       events.push('check');
       done(hasRecovered);

@@ -31,21 +31,27 @@ import {
 import type { DecisionLog } from './decision-log.ts';
 import type { Nemesis } from './nemesis.ts';
 import { dials, type RunView } from './run-view.ts';
+import { hasGroup } from './selection.ts';
 
 /** How long all nodes get to work again. After that, probes and queries decide whether they have recovered. */
-const WORK_BOUND: Bound = { ms: 3000 };
+export const WORK_BOUND: Bound = { ms: 3000 };
 /** The rest after a fault. A fixed one would always meet the same phase of a worker's loop. */
 export const REST_MIN_MS: Ms = 100;
 const REST_MAX_MS: Ms = 300;
 const EFFECT_POLL_MS: Ms = 2;
+const READ_BACK_POLL_MS: Ms = 5;
 
 export interface ExecutorOptions {
   readonly view: RunView;
   readonly clock: Clock;
   readonly nemesis: Nemesis;
   readonly decisions: DecisionLog;
-  /** Interrupts the load to probe and query the services. Calls back with whether all have recovered. */
-  judgeRecovery(done: (hasRecovered: boolean) => void): void;
+  readonly readBack: { begin(): void; isDone(): boolean };
+  /**
+   * Interrupts the load to probe and query the services. Calls back with whether all have recovered.
+   * `isSilent`: the load gets no answers now, so its earlier writes prove nothing.
+   */
+  judgeRecovery(done: (hasRecovered: boolean) => void, isSilent: boolean): void;
   /** A script has thrown. The caller must end the run with `healAll`. */
   failed(error: Error): void;
 }
@@ -70,6 +76,7 @@ export class Executor {
   /** Since the last check of the recovery: the restarted services, and whether there was any other fault. */
   readonly #restarted = new Set<ServicePlan>();
   #hasBrokenLinks = false;
+  #backgroundCount = 0;
   #lastEndMs: Ms = 0;
   #stuckNodes: readonly NodeId[] | undefined;
   #isStopped = false;
@@ -144,6 +151,10 @@ export class Executor {
         return yield* this.#awaitWork();
       case 'check-recovery':
         return yield* this.#checkRecovery();
+      case 'demand-service':
+        return yield* this.#demandService();
+      case 'read-back':
+        return yield* this.#readBack();
       case 'core':
         return yield* this.#prepareCore(command.core);
       default:
@@ -152,7 +163,7 @@ export class Executor {
   }
 
   *#inject(injection: Injection): Task<string | undefined> {
-    const { view, nemesis, decisions } = this.#options;
+    const { view, decisions } = this.#options;
     const { spec, forMs, isBackground = false } = injection;
     if (this.#couldHideStuckService(spec)) yield* this.#checkRecovery();
     if (this.#stuckNodes !== undefined) return undefined;
@@ -161,11 +172,19 @@ export class Executor {
     const when = { atMs: Math.round(view.elapsedMs()) };
     const step: FaultStep = { ...spec, id, ...defined({ forMs }), when };
     decisions.injected(step);
-    if (isBackground) nemesis.add(step, () => {}, injection.scenario);
+    if (isBackground) this.#beginInBackground(step, injection);
     else this.#begin(step, injection);
     // The script decides what happens during such a fault, so it must be able to rely on its effect.
     while (forMs === undefined && this.#active.get(id)?.isInEffect() === false) yield* this.#sleep(EFFECT_POLL_MS);
     return id;
+  }
+
+  #beginInBackground(step: FaultStep, { scenario }: Injection): void {
+    this.#backgroundCount += 1;
+    const ended = (): void => {
+      this.#backgroundCount -= 1;
+    };
+    this.#options.nemesis.add(step, ended, scenario);
   }
 
   #begin(step: FaultStep, { onEnd, scenario }: Injection): void {
@@ -290,17 +309,35 @@ export class Executor {
   }
 
   /**
-   * A system without services shows its recovery under load, so its load is never interrupted. And
+   * A system without services shows its recovery under load, so a restart needs no check. And
    * while a fault is active, no system has to recover.
    */
   *#checkRecovery(): Task {
-    const { view, judgeRecovery } = this.#options;
-    if (view.plan.system.services === undefined || this.#active.size > 0) return;
+    if (this.#options.view.plan.system.services !== undefined && this.#active.size === 0) yield* this.#judgeRecovery(false);
+  }
+
+  /** A node that has ended by itself stays down until the final checks, and the others need not serve without it. */
+  *#demandService(): Task<boolean> {
+    const { view, nemesis } = this.#options;
+    const isCalm = nemesis.active().length <= this.#backgroundCount && view.plan.system.nodes.every(view.isUp);
+    if (isCalm) yield* this.#judgeRecovery(true);
+    return isCalm;
+  }
+
+  /** The reads go on beside the next scenario if they are slow. */
+  *#readBack(): Task {
+    const { readBack, view } = this.#options;
+    readBack.begin();
+    yield* this.#waitFor(() => readBack.isDone(), { ms: view.plan.load.attemptTimeoutMs }, READ_BACK_POLL_MS);
+  }
+
+  *#judgeRecovery(isSilent: boolean): Task {
+    const { judgeRecovery } = this.#options;
     yield (resume) =>
       judgeRecovery((hasRecovered) => {
         if (!hasRecovered) this.#stuckNodes = [];
         resume();
-      });
+      }, isSilent);
     if (this.#stuckNodes !== undefined) return;
     this.#restarted.clear();
     this.#hasBrokenLinks = false;
@@ -315,7 +352,7 @@ export class Executor {
     decisions.choseCore(core);
     const killed = core.stops.filter(({ node, how }) => how === 'dead' && activity.hasAnswered(node));
     // A new leader may also repair a follower that the failover scenarios have left behind.
-    const isAnyBehind = (): boolean => plan.aims?.hasFailovers === true && activity.behind.size > 0;
+    const isAnyBehind = (): boolean => hasGroup(plan, 'failover') && activity.behind.size > 0;
     const haveRecovered = (): boolean => !isAnyBehind() && killed.every(({ node }) => !activity.awaitingRecovery.has(node));
     const bound = { setting: 'convergence', ms: plan.phases.convergenceMs + plan.phases.coreMs };
     if (!(yield* this.#waitFor(haveRecovered, bound))) this.#stuckNodes = [];

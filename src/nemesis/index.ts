@@ -1,8 +1,9 @@
 /**
- * The faults of a run: the scenarios that choose them, their goals, and the executor, which applies
+ * The faults of a run: the runner and the profiles of its scenarios, the drawn schedules, and the executor, which applies
  * them in any world through the Cluster interface and proves that each had an effect.
  */
 
+export { scenarioGroups } from './catalog.ts';
 export { checkSchedule } from './check-schedule.ts';
 export { DecisionLog } from './decision-log.ts';
 export { Executor, type ExecutorOptions } from './executor.ts';
@@ -15,13 +16,13 @@ export {
   unmetByRandomFault,
   unmetNeed,
 } from './fault-needs.ts';
-export { FaultGenerator } from './generator.ts';
-export { ModuleScenario } from './module-scenario.ts';
 export { createNemesis, type Nemesis } from './nemesis.ts';
-export { type FaultStart, type NodeActivity, nameOf, type RunView, type ServiceLink } from './run-view.ts';
+export { chooseFaults } from './profiles/index.ts';
+export { judgeScenarios, type ScenarioVerdict } from './results.ts';
+export { nameOf, type RunView, type ServiceLink } from './run-view.ts';
+export { ScenarioRunner } from './runner.ts';
 export type { ScenarioChecks } from './scenario-call.ts';
-export { scenarioGroups } from './scenarios/index.ts';
-export { spareNodes } from './scenarios/majority-serves.ts';
+export { spareNodes } from './scenario-view.ts';
 export {
   drawCore,
   drawFromTable,
@@ -41,4 +42,5 @@ export {
   takesNodeAway,
   upgrade,
 } from './schedules/index.ts';
+export { FAILOVER_NODES_MIN } from './selection.ts';
 export { type Reference, readReference, referencesIn } from './targets.ts';

@@ -1,80 +1,116 @@
 /**
- * One call of `run` of a module's scenario. It turns the calls of the public context into commands,
- * refuses wrong ones, and bounds the whole. The module never sees a command.
+ * One call of `run` of a scenario. It turns the calls of the public context into commands,
+ * refuses wrong ones, and bounds the whole. The scenario never sees a command.
  */
 import {
+  awaitEnd,
+  awaitWork,
   type Bound,
+  type CorePlan,
+  checkRecovery,
+  chooseCore,
   type FaultSpec,
+  type FullScenario,
+  type FullScenarioContext,
+  type FullScenarioView,
   formatDuration,
   heal,
   type InjectedFault,
+  type InjectOptions,
   inject,
   type Ms,
-  type Scenario,
-  type ScenarioContext,
+  type ScenarioCluster,
   type ScenarioPlace,
-  type ScenarioView,
   type Script,
   sleep,
   waitFor,
   withinBound,
 } from '../core/index.ts';
-import { nameOf, type RunView } from './run-view.ts';
+import { underLoad } from './combinators.ts';
+import type { Replicas } from './replicas.ts';
+import { createScenarioCluster } from './scenario-cluster.ts';
 
 /** A scenario reacts to an observation within this time. */
 const POLL_MS: Ms = 5;
-/** A scenario gets this long at each place, or the time limit if that is longer. */
-const DURATION_MAX_MS: Ms = 120_000;
 /** This ends a loop in which no time passes. */
 const CALLS_MAX = 100_000;
 
 /** What only the layers above know about a module. */
 export interface ScenarioChecks {
+  /** How long the scenario may take at one place. */
+  readonly durationMaxMs: Ms;
   /** Calls `act`, and throws its error as a mistake in this function of the scenario. */
-  guard<Result>(name: 'places' | 'run', act: () => Result): Result;
+  guard<Result>(name: 'places' | 'unavailable' | 'run' | 'goal', act: () => Result): Result;
   /** The error for a wrong value. */
   unexpected(expected: string, actual: unknown): Error;
   /** Throws unless this is a fault that the system can have, and that a plan can store. */
   parseFault(fault: unknown): FaultSpec;
 }
 
-export interface ScenarioResult {
+/** A mistake in one of our own scenarios is a failure of the harness, and each of their waits has a bound. */
+export const ownChecks: ScenarioChecks = {
+  durationMaxMs: Number.POSITIVE_INFINITY,
+  guard: (_name, act) => act(),
+  unexpected: (expected, actual) => new TypeError(`Expected ${expected}, got ${JSON.stringify(actual)}.`),
+  parseFault: (fault) => fault as FaultSpec,
+};
+
+export interface CallResult {
   /** The ids of the injected faults. */
   readonly faults: readonly string[];
-  /** The end of a sentence about the scenario. Undefined if it has run to its end. */
-  readonly whyUnfinished: string | undefined;
+  /** Those that it injected one by one with `inject`. Each must have an effect. */
+  readonly essential: readonly string[];
+  /** What was missing. Undefined if it has run to its end. */
+  readonly lack: string | undefined;
+  /** The service in which it has caused failovers. */
+  readonly replicas: Replicas | undefined;
+}
+
+interface Callee {
+  readonly scenario: FullScenario<ScenarioPlace>;
+  readonly view: FullScenarioView;
+  readonly checks: ScenarioChecks;
 }
 
 export class ScenarioCall {
-  readonly #scenario: Scenario<ScenarioPlace>;
-  readonly #view: RunView;
+  readonly #scenario: FullScenario<ScenarioPlace>;
+  readonly #view: FullScenarioView;
   readonly #checks: ScenarioChecks;
+  readonly #replicasOf: (serviceName: string) => Replicas;
   readonly #faults: string[] = [];
-  readonly #limitMs: Ms;
   readonly #endMs: Ms;
+  /** The faults before these were not the scenario's own. */
+  #firstStep: number;
+  #replicas: Replicas | undefined;
   /** The call of the context that the scenario must yield next. */
   #pending: { readonly name: string; readonly script: Script<unknown> } | undefined;
-  #whyUnfinished: string | undefined;
+  #lack: string | undefined;
 
-  constructor(scenario: Scenario<ScenarioPlace>, view: RunView, checks: ScenarioChecks) {
+  constructor({ scenario, view, checks }: Callee, replicasOf: (serviceName: string) => Replicas) {
     this.#scenario = scenario;
     this.#view = view;
     this.#checks = checks;
-    this.#limitMs = Math.max(DURATION_MAX_MS, view.plan.phases.safetyMs);
-    this.#endMs = view.elapsedMs() + this.#limitMs;
+    this.#replicasOf = replicasOf;
+    this.#endMs = view.nowMs() + checks.durationMaxMs;
+    this.#firstStep = view.steps().length;
   }
 
-  *run(place: ScenarioPlace): Script<ScenarioResult> {
-    const { guard } = this.#checks;
+  *run(place: ScenarioPlace): Script<CallResult> {
+    const { guard, durationMaxMs } = this.#checks;
     const generator = guard('run', () => this.#start(place));
     let result: unknown;
-    for (let count = 0; this.#whyUnfinished === undefined; count += 1) {
+    for (let count = 0; this.#lack === undefined; count += 1) {
       const script = guard('run', () => this.#scriptOf(generator.next(result), count));
       if (script === undefined) break;
       result = yield* script;
-      if (this.#leftMs() <= 0) this.#whyUnfinished = `did not end within ${formatDuration(this.#limitMs)}`;
+      if (this.#leftMs() <= 0) this.#lack = `it did not end within ${formatDuration(durationMaxMs)}`;
     }
-    return { faults: this.#faults, whyUnfinished: this.#whyUnfinished };
+    if (this.#replicas?.hasUnseenFailover === true) this.#lack ??= 'writes went on without a sign of a new leader';
+    const faults = this.#view
+      .steps()
+      .slice(this.#firstStep)
+      .map(({ id }) => id);
+    return { faults, essential: this.#faults, lack: this.#lack, replicas: this.#replicas };
   }
 
   #start(place: ScenarioPlace): Generator<unknown, unknown, unknown> {
@@ -102,10 +138,10 @@ export class ScenarioCall {
   }
 
   /** Arguments are checked at once, so that the stack of an error has the line of the scenario. */
-  #context(): ScenarioContext {
+  #context(): FullScenarioContext {
     const { unexpected } = this.#checks;
     return {
-      view: publicViewOf(this.#view),
+      view: this.#view,
       inject: (fault) => this.#call('inject', this.#inject(this.#checkedFault(fault))),
       heal: (fault) => {
         if (!this.#faults.includes(fault?.id)) throw unexpected('a result of `yield* inject(...)` to heal', fault);
@@ -113,11 +149,28 @@ export class ScenarioCall {
       },
       until: (observe, withinMs) => {
         if (typeof observe !== 'function') throw unexpected('a function to wait for', observe);
-        const usual = { setting: 'convergence', ms: this.#view.plan.phases.convergenceMs };
-        const bound = withinMs === undefined ? usual : { ms: this.#checkedMs(withinMs) };
-        return this.#call('until', this.#until(observe, bound));
+        return this.#call('until', this.#until(observe, this.#boundOf(withinMs)));
       },
       sleep: (ms) => this.#call('sleep', sleep(Math.min(this.#checkedMs(ms), this.#leftMs()))),
+      start: (fault, options) => this.#call('start', withoutResult(inject(this.#checkedFault(fault), this.#checkedOptions(options)))),
+      underLoad: (fault, forMs) => this.#call('underLoad', underLoad(this.#checkedFault(fault), this.#checkedDuration(forMs))),
+      waitFor: (condition, withinMs) => {
+        if (typeof condition !== 'function') throw unexpected('a function to wait for', condition);
+        const bound = { ms: Math.min(this.#boundOf(withinMs).ms, this.#leftMs()) };
+        return this.#call(
+          'waitFor',
+          waitFor(() => Boolean(this.#observe(condition)), bound),
+        );
+      },
+      awaitEnd: () => this.#call('awaitEnd', awaitEnd()),
+      awaitWork: () => this.#call('awaitWork', awaitWork()),
+      checkRecovery: () => this.#call('checkRecovery', checkRecovery()),
+      giveUp: (lack) => {
+        this.#lack = String(lack);
+        return this.#call('giveUp', sleep(0) as Script<never>);
+      },
+      keepAway: (choice) => this.#call('keepAway', chooseCore(this.#checkedChoice(choice))),
+      cluster: (service) => this.#call('cluster', this.#cluster(this.#replicasOf(service?.name))),
     };
   }
 
@@ -128,9 +181,9 @@ export class ScenarioCall {
   }
 
   #checkedFault(fault: unknown): FaultSpec {
-    const { uses } = this.#scenario;
+    const { uses, usesAnyFault = false } = this.#scenario;
     const spec = this.#checks.parseFault(fault);
-    if (uses.includes(spec.kind)) return spec;
+    if (usesAnyFault || uses.includes(spec.kind)) return spec;
     throw this.#checks.unexpected(`a kind of fault that \`uses\` lists (${uses.join(', ')})`, spec.kind);
   }
 
@@ -139,50 +192,82 @@ export class ScenarioCall {
     throw this.#checks.unexpected('a number of milliseconds', ms);
   }
 
+  #checkedDuration(forMs: unknown): Ms {
+    return Math.max(1, Math.min(this.#checkedMs(forMs), this.#leftMs()));
+  }
+
+  #checkedOptions({ forMs, isBackground, onEnd }: InjectOptions = {}): InjectOptions {
+    if (isBackground === true) return { isBackground };
+    return { forMs: this.#checkedDuration(forMs), ...(onEnd !== undefined && { onEnd: () => this.#checks.guard('run', onEnd) }) };
+  }
+
+  #checkedChoice(choice: CorePlan): CorePlan {
+    const { nodes } = this.#view.plan.system;
+    if (Array.isArray(choice?.cuts) && choice.stops?.every(({ node }) => nodes.includes(node))) return choice;
+    throw this.#checks.unexpected('`stops` and `cuts`, as in `core` of a plan', choice);
+  }
+
+  #boundOf(withinMs: Ms | undefined): Bound {
+    return withinMs === undefined
+      ? { setting: 'convergence', ms: this.#view.plan.phases.convergenceMs }
+      : { ms: this.#checkedMs(withinMs) };
+  }
+
+  *#cluster(replicas: Replicas): Script<ScenarioCluster> {
+    const hasOwnFaults = this.#view.steps().length > this.#firstStep;
+    yield* replicas.findLeader();
+    // The faults that have found the leader are no evidence for the scenario.
+    if (!hasOwnFaults) this.#firstStep = this.#view.steps().length;
+    this.#replicas = replicas;
+    return createScenarioCluster(replicas, {
+      call: (name, script) => this.#call(name, script),
+      giveUp: (lack) => {
+        this.#lack = lack;
+      },
+      unexpected: this.#checks.unexpected,
+    });
+  }
+
+  #observe(observe: () => unknown): unknown {
+    return this.#checks.guard('run', () => {
+      const value = observe();
+      if (typeof Object(value).then !== 'function') return value;
+      throw this.#checks.unexpected('the function to wait for to return a value at once', value);
+    });
+  }
+
   /** A fault whose target is a role begins only when a node has that role. */
   *#inject(spec: FaultSpec): Script<InjectedFault> {
     const { faultStarts } = this.#view.activity;
     const id = yield* inject(spec);
     this.#faults.push(id);
     const start = faultStarts.get(id);
-    if (start === undefined) this.#whyUnfinished = `injected ${id} (${spec.kind}), which did not begin`;
+    if (start === undefined) this.#lack = `${id} (${spec.kind}) did not begin`;
     return { id, nodes: [...(start?.targets ?? [])] };
   }
 
   *#until<Value>(observe: () => Value | false | null | undefined, bound: Bound): Script<Value> {
     let value: unknown;
     const look = (): boolean => {
-      value = observe();
-      if (typeof Object(value).then !== 'function') return Boolean(value);
-      throw this.#checks.unexpected('the function of `until` to return a value at once', value);
+      value = this.#observe(observe);
+      return Boolean(value);
     };
     const ownBound = { ...bound, ms: Math.min(bound.ms, this.#leftMs()) };
-    const isSeen = yield* waitFor(() => this.#checks.guard('run', look), ownBound, POLL_MS);
+    const isSeen = yield* waitFor(look, ownBound, POLL_MS);
     const after = this.#faults.length === 0 ? 'before its first fault' : `after ${this.#faults.at(-1)}`;
-    if (!isSeen) this.#whyUnfinished = `ended early: what it waited for ${after} did not come ${withinBound(bound)}`;
+    if (!isSeen) this.#lack = `what it waited for ${after} did not come ${withinBound(bound)}`;
     return value as Value;
   }
 
   #leftMs(): Ms {
-    return Math.ceil(this.#endMs - this.#view.elapsedMs());
+    return Math.ceil(this.#endMs - this.#view.nowMs());
   }
+}
+
+function* withoutResult(script: Script<unknown>): Script {
+  yield* script;
 }
 
 function* handOver<Result>(call: unknown): Generator<unknown, Result, unknown> {
   return (yield call) as Result;
-}
-
-export function publicViewOf(view: RunView): ScenarioView {
-  const { plan, activity } = view;
-  return {
-    seed: plan.seed,
-    services: view.services().map((service) => ({ name: nameOf(service), nodes: [...service.nodes] })),
-    nowMs: () => view.elapsedMs(),
-    leaderOf: (service) => view.leaders().find((node) => service === undefined || service.nodes.includes(node)),
-    hasWrittenSince(sinceMs, nodes) {
-      const lastWrites = [...activity.writes.values()].flatMap((byNode) => [...byNode]);
-      const wanted = lastWrites.filter(([node]) => nodes === undefined || nodes.includes(node));
-      return wanted.some(([, sentAtMs]) => sentAtMs > activity.loadFromMs + sinceMs);
-    },
-  };
 }

@@ -7,21 +7,27 @@ import {
   defined,
   type FaultReport,
   type FaultSpec,
+  type FaultStart,
   type FaultStep,
+  type FullScenario,
   type Goal,
   type Injection,
   type Ms,
+  type NodeActivity,
   type NodeId,
   type Plan,
+  type ScenarioPlace,
   type Script,
   type ServicePlan,
   servicesOf,
 } from '../core/index.ts';
+import { scenarioChecks } from '../run/goals/scenario-checks.ts';
 import { raftSmokePlan } from '../run/plan/test-plan.ts';
 import { resolved } from '../system/test-resolve.ts';
 import { DecisionLog } from './decision-log.ts';
-import { scenarioGoals } from './goals.ts';
-import type { FaultStart, NodeActivity, RunView, ServiceLink } from './run-view.ts';
+import { declaredStandings, judgeScenarios, type ScenarioVerdict } from './results.ts';
+import type { RunView, ServiceLink } from './run-view.ts';
+import { ScenarioRunner } from './runner.ts';
 
 /** What `awaitWork` takes after the last fault. */
 const REST_MS: Ms = 200;
@@ -61,6 +67,7 @@ interface Setting {
 
 export class ScriptedRun {
   readonly view: RunView;
+  readonly runner: ScenarioRunner;
   /** The types of the commands so far. */
   readonly commands: string[] = [];
   nowMs: Ms = 0;
@@ -82,6 +89,7 @@ export class ScriptedRun {
       activity: {
         loadFromMs: 0,
         lastFaultEndMs: 0,
+        servedAtMs: 0,
         isLoaded: true,
         faultStarts: this.#faultStarts,
         lastWriters: new Map(),
@@ -98,6 +106,8 @@ export class ScriptedRun {
         workedAtMs: () => this.nowMs,
         ...setting.activity,
       },
+      clusters: plan.aims?.hasFailovers === true ? services.flatMap(({ name, hasLeader }) => (hasLeader ? name : [])) : [],
+      isStuck: () => false,
       counts: { okDuringFaults: 100 },
       elapsedMs: () => this.nowMs,
       services: () => services,
@@ -111,6 +121,7 @@ export class ScriptedRun {
       coreOutcome: () => undefined,
       ...setting.view,
     };
+    this.runner = new ScenarioRunner(this.view, (name) => scenarioChecks(name, plan, this.view.system));
   }
 
   get steps(): readonly FaultStep[] {
@@ -128,15 +139,26 @@ export class ScriptedRun {
     return this.steps.slice(countBefore).map((step) => `${step.kind} ${targetOf(step)} ${step.forMs ?? 'lasting'}`);
   }
 
+  /** Plays a scenario at its first place, with these changes. */
+  playFirst<Place extends ScenarioPlace>(scenario: FullScenario<Place>, changes?: Partial<Place>): string[] {
+    const [place] = this.runner.placesOf(scenario);
+    if (place === undefined) return [];
+    return this.play(this.runner.play(scenario, changes === undefined ? place : Object.assign({}, place, changes)));
+  }
+
+  verdict(): ScenarioVerdict {
+    return judgeScenarios(this.runner);
+  }
+
   goal(id: string): Goal | undefined {
-    return scenarioGoals(this.view).find(({ goal }) => goal.id === id)?.goal;
+    return this.verdict().goals.find((goal) => goal.id === id);
   }
 
   /** Plays the scenario of a goal at its place. */
   attempt(id: string): string[] {
-    const found = scenarioGoals(this.view).find(({ goal }) => goal.id === id);
-    if (found === undefined) throw new Error(`expected the goal ${id}`);
-    return this.play(found.attempt());
+    const found = declaredStandings(this.runner).find(({ goal }) => goal?.id === id);
+    if (found?.place === undefined) throw new Error(`expected the goal ${id}`);
+    return this.play(this.runner.play(found.of.scenario, found.place));
   }
 
   #carryOut(command: Command): unknown {
@@ -171,7 +193,7 @@ export class ScriptedRun {
     this.nowMs = nowMs;
   }
 
-  #inject({ spec, forMs, onEnd, id = this.#decisions.nextId(spec.kind) }: Injection): string {
+  #inject({ spec, forMs, onEnd, isBackground, id = this.#decisions.nextId(spec.kind) }: Injection): string {
     const { kind } = spec;
     const step = { ...spec, id, when: { atMs: this.nowMs }, ...defined({ forMs }) };
     const targets = this.#nodesOf(spec);
@@ -179,7 +201,7 @@ export class ScriptedRun {
     this.#decisions.injected(step);
     this.#faultStarts.set(id, { kind, targets, working: targets, leaders: this.view.leaders(), okCount: 10 });
     this.#reports.push({ id, kind, target: targets, state: 'in-force', ...times, ...this.#setting.react?.(step, this.nowMs) });
-    if (forMs === undefined) this.#unhealed.add(id);
+    if (forMs === undefined && isBackground !== true) this.#unhealed.add(id);
     if (onEnd !== undefined) this.#endings.set(onEnd, times.endedAtMs);
     return id;
   }

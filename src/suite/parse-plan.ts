@@ -291,6 +291,7 @@ const plan = z.strictObject({
       hasFailovers: z.exactOptional(z.literal(true)),
       outagesMs: z.exactOptional(z.array(ms).min(1)),
       scenarioFaults: z.exactOptional(z.array(name)),
+      isChecked: z.exactOptional(z.literal(true)),
       only: z.exactOptional(z.strictObject({ name, isRequired: z.boolean() })),
       overtimeMs: ms,
       added: z.array(name),

@@ -19,7 +19,7 @@ import type {
 
 export interface ApplicationDefinition
   extends Partial<
-    Pick<SystemCatalog, 'workloads' | 'defaultWorkload' | 'operations' | 'checkers' | 'defaultFaults' | 'scenarios' | 'noteOn'>
+    Pick<SystemCatalog, 'workloads' | 'defaultWorkload' | 'operations' | 'checkers' | 'defaultFaults' | 'durable' | 'scenarios' | 'noteOn'>
   > {
   readonly name: string;
   readonly description?: string;

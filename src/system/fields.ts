@@ -34,7 +34,7 @@ export type Scope = 'service' | 'run' | 'both';
 /** How YAML writes a value: one of a list of words, or a form that src/application/schema.ts defines. */
 export type YamlForm =
   | readonly string[]
-  | ('sentence' | 'text' | 'texts' | 'duration' | 'command' | 'probe' | 'field names' | 'patterns' | 'ports' | 'quorum');
+  | ('sentence' | 'text' | 'texts' | 'duration' | 'command' | 'probe' | 'field names' | 'patterns' | 'ports' | 'quorum' | 'flag');
 
 export interface Field<Value = unknown> {
   readonly schema: Schema;
@@ -263,7 +263,7 @@ export const fieldGroups: Table = {
       isUsedForPlans: true,
     },
     defaultFaults: { ...nameList, ...yaml('texts', 'The faults of a run without a suite; default reset, kill, pause, partition-isolate') },
-    durable: flag,
+    durable: { ...flag, ...yaml('flag', 'Each replicated service keeps its writes when all its nodes are killed at once; default false') },
     scenarios: { schema: is.withUniqueNames(z.array(is.scenario, 'a list of scenarios')) },
     plans: {
       schema: that(

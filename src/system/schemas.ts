@@ -126,7 +126,14 @@ export const scenario: Schema = shape(
       (value) => typeof value === 'function' && !types.isAsyncFunction(value),
     ),
   },
-  { description: aString, places: aFunction },
+  {
+    description: aString,
+    usesAnyFault: z.boolean('true or false'),
+    needs: z.array(z.enum(['failover', 'epochs', 'reordering'], 'failover, epochs or reordering'), 'a list'),
+    places: aFunction,
+    unavailable: aFunction,
+    goal: aFunction,
+  },
 );
 
 const operation = shape(

@@ -3,6 +3,7 @@ import {
   type ClientEvent,
   type Clock,
   type ErrorMeaning,
+  type FaultStart,
   faultKindOf,
   getOrInsert,
   type HistoryEvent,
@@ -11,6 +12,7 @@ import {
   type Links,
   type LinkUse,
   type Ms,
+  type NodeActivity,
   type NodeId,
   type NodeObservation,
   nodesForClients,
@@ -22,7 +24,6 @@ import {
   stateUnder,
   worldNamed,
 } from '../../core/index.ts';
-import type { FaultStart, NodeActivity } from '../../nemesis/index.ts';
 import { isQuery, isUnanswered } from './application-goals.ts';
 import { CatchUp } from './catch-up.ts';
 import { ReadRouting } from './read-routing.ts';
@@ -85,6 +86,9 @@ export class Activity implements NodeActivity {
   readonly failovers: Set<string> = new Set();
   readonly readRouting: ReadRouting = new ReadRouting();
   lastFaultEndMs: Ms = 0;
+  servedAtMs: Ms = 0;
+  /** When the load was last seen to get no answers, although no fault was active. */
+  silentAtMs: Ms = 0;
   /** The active faults without a failover so far, and when they began. */
   readonly #awaitingFailover = new Map<string, Ms>();
   readonly #options: ActivityOptions;
@@ -231,6 +235,9 @@ export class Activity implements NodeActivity {
       getOrInsert(this.errorsBeforeFaults, event.f, () => new Set()).add(event.error);
     if (invocation !== undefined && event.error !== undefined && isUnanswered(event.error))
       getOrInsert(this.unanswered, event.f, () => new Map()).set(event.node ?? '', invocation.time / 1e6);
+    const isDeclined = event.error !== undefined && event.error !== 'not-leader' && isAnswer(event.error, this.#options.errors);
+    if ((event.type === 'ok' || isDeclined) && invocation !== undefined && !this.#options.isReadOnly(invocation))
+      this.servedAtMs = event.time / 1e6;
     if (event.type !== 'ok' || invocation === undefined) return;
     if (!isQuery(this.#options.plan, event.f)) this.#okCount += 1;
     for (const node of event.node === undefined ? nodesForClients(this.#options.plan.system) : [event.node]) this.#answered(node);

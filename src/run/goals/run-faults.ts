@@ -1,10 +1,9 @@
-/** Connects the phases of a run to the fault generator and the executor, and decides when the load ends. */
+/** Connects the phases of a run to the runner of its scenarios and the executor, and decides when the load ends. */
 import {
   type Bound,
   type Done,
   type FaultReport,
   fromSteps,
-  type Goal,
   type Ms,
   type NodeId,
   openGoals,
@@ -14,10 +13,21 @@ import {
   type Script,
   type ServicePlan,
   sleep,
+  type Workload,
   waitFor,
 } from '../../core/index.ts';
-import { Executor, type ExecutorOptions, FaultGenerator, ModuleScenario, type RunView } from '../../nemesis/index.ts';
+import {
+  chooseFaults,
+  Executor,
+  type ExecutorOptions,
+  judgeScenarios,
+  type RunView,
+  ScenarioRunner,
+  type ScenarioVerdict,
+} from '../../nemesis/index.ts';
 import type { CoreResult } from '../phases/core-phase.ts';
+import { faultSupport } from '../plan/expand.ts';
+import { servicesThatFailOver } from '../plan/scenarios.ts';
 import type { Activity } from './activity.ts';
 import { unseenLinkGoals } from './cluster-goals.ts';
 import type { LoadCounts } from './load-counts.ts';
@@ -32,6 +42,7 @@ const LOAD_OVERTIME: Bound = { ms: 60_000 };
 interface RunFaultsOptions extends Omit<ExecutorOptions, 'view'> {
   readonly plan: Plan;
   readonly system: ResolvedSystem;
+  readonly workload: Workload;
   readonly activity: Activity;
   readonly counts: LoadCounts;
   /** Whether a violation is certain, so that open goals no longer matter. */
@@ -42,8 +53,7 @@ interface RunFaultsOptions extends Omit<ExecutorOptions, 'view'> {
 
 export class RunFaults {
   readonly #options: RunFaultsOptions;
-  readonly #ofModule: readonly ModuleScenario[];
-  readonly #generator: FaultGenerator;
+  readonly #runner: ScenarioRunner;
   readonly #executor: Executor;
   #services: readonly ServicePlan[];
   #loadEndedAtMs: Ms | undefined;
@@ -55,14 +65,15 @@ export class RunFaults {
     this.#options = options;
     this.#services = lastingServicesOf(plan);
     const view = this.#createView();
-    const { scenarios = [] } = system.catalog;
-    this.#ofModule = scenarios.map((scenario) => new ModuleScenario(scenario, view, scenarioChecks(scenario.name, plan, system)));
-    this.#generator = new FaultGenerator(view, this.#ofModule);
-    const judgeRecovery: ExecutorOptions['judgeRecovery'] = (done) =>
+    this.#runner = new ScenarioRunner(view, (name) => scenarioChecks(name, plan, system));
+    const judgeRecovery: ExecutorOptions['judgeRecovery'] = (done, isSilent) => {
+      if (isSilent) activity.silentAtMs = options.clock.now();
       options.judgeRecovery((hasRecovered) => {
-        if (hasRecovered) activity.allRecovered();
+        // The probes of a cluster may all go to its leader.
+        if (hasRecovered && plan.system.services !== undefined) activity.allRecovered();
         done(hasRecovered);
-      });
+      }, isSilent);
+    };
     this.#executor = new Executor({ ...options, view, judgeRecovery });
   }
 
@@ -96,34 +107,45 @@ export class RunFaults {
     this.#services = this.#services.filter(({ nodes }) => !nodes.includes(node));
   }
 
-  remarks(): string[] {
+  /** To be called at the end of the run. */
+  verdict(faults: readonly FaultReport[], core: CoreResult | undefined): ScenarioVerdict {
+    const { plan, sentCount } = this.#options;
+    this.#final = { faults, core };
+    const { results, remarks, goals: ofScenarios } = judgeScenarios(this.#runner);
+    const goals = [...ofScenarios];
+    const script = requiredScriptOf(plan);
+    if (script !== undefined) goals.push(sentGoal(script.length, script.length - sentCount()));
+    if (plan.aims?.only === undefined) goals.push(...unseenLinkGoals(plan));
+    const cutShort = this.isStuck && plan.workload.invariants !== undefined ? openGoals(goals) : [];
+    const advice = 'Follow the advice of the other checks first: the faults ended early because of them';
+    return {
+      results,
+      remarks: this.#whyStuck() ?? remarks,
+      goals: goals.map((goal) => (cutShort.includes(goal) ? { ...goal, advice } : goal)),
+    };
+  }
+
+  #whyStuck(): string[] | undefined {
     const { stuckNodes } = this.#executor;
     const last = this.#options.decisions.toPlan().faults.at(-1);
-    if (stuckNodes === undefined || last === undefined) return this.#ofModule.flatMap((scenario) => scenario.remarks());
+    if (stuckNodes === undefined || last === undefined) return undefined;
     const who = stuckNodes.length === 0 ? '' : ` (${stuckNodes.join(', ')} had stopped working)`;
     const why = `because the system then failed its checks${who}, and a restart could have hidden that`;
     return [`the faults ended after ${last.id} (${last.kind}), ${why}`];
   }
 
-  /** To be called at the end of the run. */
-  goals(faults: readonly FaultReport[], core: CoreResult | undefined): Goal[] {
-    this.#final = { faults, core };
-    const goals = this.#generator.goals();
-    const script = requiredScriptOf(this.#options.plan);
-    if (script !== undefined) goals.push(sentGoal(script.length, script.length - this.#options.sentCount()));
-    const cutShort = this.isStuck && this.#options.plan.workload.invariants !== undefined ? openGoals(goals) : [];
-    const advice = 'Follow the advice of the other checks first: the faults ended early because of them';
-    return [...goals.map((goal) => (cutShort.includes(goal) ? { ...goal, advice } : goal)), ...unseenLinkGoals(this.#options.plan)];
-  }
-
   #createView(): RunView {
-    const { plan, system, activity, counts, clock, nemesis, decisions, isDecided } = this.#options;
+    const { plan, system, workload, activity, counts, clock, nemesis, decisions, isDecided } = this.#options;
+    const { nodes, services, config } = plan.system;
+    const support = faultSupport(system, plan.world, config);
     const nowMs = (): Ms => this.#loadEndedAtMs ?? clock.now();
     return {
       plan,
       system,
       activity,
       counts,
+      clusters: servicesThatFailOver({ system, config, nodes, services, workload, support }),
+      isStuck: () => this.isStuck,
       elapsedMs: () => nowMs() - activity.loadFromMs,
       services: () => this.#services,
       links: () => linksInUse(this.#services, activity, nowMs()),
@@ -139,7 +161,7 @@ export class RunFaults {
 
   *#wholeLoad(): Script {
     const { plan, decisions, counts, isDecided } = this.#options;
-    yield* this.#generator.script(decisions.stored);
+    yield* chooseFaults(this.#runner, decisions.stored);
     yield* this.#loadUpgradedNodes();
     // On a slow machine, the time limit may pass before the wanted number of operations has succeeded.
     const { minOk = 0 } = plan.limits;

@@ -6,10 +6,14 @@ import { isJson, shown } from '../../system/index.ts';
 import { Guard } from '../../system/resolve.ts';
 import { faultSupport } from '../plan/expand.ts';
 
+/** A scenario gets this long at each place, or the time limit if that is longer. */
+const DURATION_MAX_MS = 120_000;
+
 export function scenarioChecks(scenario: string, plan: Plan, system: ResolvedSystem): ScenarioChecks {
   const { from = system.name, nodes, config } = plan.system;
   const guard = new Guard(from);
   return {
+    durationMaxMs: Math.max(DURATION_MAX_MS, plan.phases.safetyMs),
     guard: (name, act) => guard.callOrThrow(`\`${name}\` of the scenario ${scenario}`, act),
     unexpected,
     parseFault(fault): FaultSpec {

@@ -186,7 +186,7 @@ export class WriteProbes {
   #lastDoubtMs({ f, node }: Owed): Ms {
     const { plan, activity } = this.#options;
     const unansweredMs = plan.workload.invariants === undefined ? undefined : activity.unanswered.get(f)?.get(node);
-    return Math.max(activity.lastFaultEndMs, unansweredMs ?? 0);
+    return Math.max(activity.lastFaultEndMs, activity.silentAtMs, unansweredMs ?? 0);
   }
 
   #needsStreak({ f, node }: Owed): boolean {

@@ -238,6 +238,8 @@ class Phases implements RunPhases {
     this.#faults = new RunFaults({
       plan,
       system,
+      workload: options.workload,
+      readBack: this.#readBack,
       activity,
       clock: cluster.clock,
       nemesis: this.#nemesis,
@@ -550,7 +552,7 @@ class Phases implements RunPhases {
     const { cluster, system, recorder, decisions } = this.#options;
     const plan = decisions.toPlan();
     const { counts, remarks: ofMessages = [] } = cluster.endMessages?.() ?? {};
-    const remarks = [...this.#faults.remarks(), ...this.#checks.remarks, ...ofMessages, ...this.#watch.remarks()];
+    const remarks = [...this.#checks.remarks, ...ofMessages, ...this.#watch.remarks()];
     this.#enter('stop', defined({ counts, silentLinks: this.#controls.silentLinks() }));
     for (const thread of this.#threads) thread.close();
     const evidence = { ...this.#evidence, okCount: recorder.tally.ok, hasActed: recorder.hasChanged, late: this.#watch.late.all };
@@ -567,13 +569,15 @@ class Phases implements RunPhases {
       remarks.push(
         `the machine was so busy that the harness stood still ${this.#lagsOutside} times, and perhaps the nodes too. ${system.name} does not promise to survive pauses, so what goes wrong then is no violation`,
       );
+    const ofScenarios = this.#faults.verdict(faults, evidence.core);
     this.#done({
       faults,
       liveness: livenessOf(evidence, plan, system),
-      goals: [...this.#faults.goals(faults, evidence.core), ...writeGoals(evidence.writes ?? [], plan)],
+      goals: [...ofScenarios.goals, ...writeGoals(evidence.writes ?? [], plan)],
+      scenarios: ofScenarios.results,
       deaths: this.#watch.deaths,
       ...defined({ load: this.#load() }),
-      remarks: [...livenessRemarks(evidence), ...remarks],
+      remarks: [...livenessRemarks(evidence), ...ofScenarios.remarks, ...remarks],
       ...defined(this.#scenarioError === undefined ? { broken, interrupted: this.#interrupted } : { broken: this.#scenarioError }),
     });
   }

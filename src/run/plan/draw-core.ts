@@ -10,6 +10,7 @@ import {
   timingOf,
 } from '../../core/index.ts';
 import { drawCore, spareNodes } from '../../nemesis/index.ts';
+import { majorityServes } from '../../scenarios/index.ts';
 
 /**
  * The time within which a majority of real processes must serve. Less than in a simulation, where waiting costs nothing: it is a violation
@@ -29,6 +30,11 @@ export function withDefaultCore(plan: Plan, system: ResolvedSystem): Plan {
 /** Draws the core phase of a plan. A suite can switch it off; `coreMs` is 0 then. */
 export function withCore({ core: _, ...plan }: Plan, system: ResolvedSystem): Plan {
   // The core is probed with a read, and a query that fails is never a violation.
-  if (plan.workload.invariants !== undefined) return { ...plan, phases: { ...plan.phases, coreMs: 0 } };
+  if (plan.workload.invariants !== undefined || isOfAnotherScenario(plan)) return { ...plan, phases: { ...plan.phases, coreMs: 0 } };
   return plan.phases.coreMs === 0 ? plan : { ...plan, core: drawCore(plan.seed, plan.system, plan.faults, system) };
+}
+
+/** The majority phase is a scenario, so a run of any other one has none. */
+function isOfAnotherScenario({ aims }: Plan): boolean {
+  return aims?.only !== undefined && aims.only.name !== majorityServes.name;
 }

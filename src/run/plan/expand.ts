@@ -19,6 +19,7 @@ import {
   type Ms,
   maxNodesOf,
   type NodeId,
+  randomFaults as namedFaults,
   needsNamespaces,
   type PhasesPlan,
   type Plan,
@@ -42,11 +43,12 @@ import {
 import { checkSchedule, type FaultSupport, supportOf, type UnmetNeed, unmetByRandomFault, unmetNeed } from '../../nemesis/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
 import { buildId } from '../build-id.ts';
-import { watchingFailovers } from './cluster-scenarios.ts';
 import { withCore, withDefaultCore } from './draw-core.ts';
 import { faultsOf } from './faults.ts';
 import { pacedByTiming } from './pace.ts';
 import { whyNoProgramSimulation } from './programs.ts';
+import { scenarioNamed } from './scenario-names.ts';
+import { fittedToScenarios } from './scenarios.ts';
 import { DEFAULT_READY_MS, plannedServices, readyTimeoutsOf, requireSameServices } from './services.ts';
 import {
   builtInSystems,
@@ -179,7 +181,7 @@ export function planOf(entry: SuiteEntry, seed: number, systems: Systems, world:
     checkers,
     limits: { ...defaultLimits, ...entry.limits },
   };
-  const plan = watchingFailovers(stated, entry, system, workload);
+  const plan = fittedToScenarios(stated, entry, system, workload);
   return withCore(entry.phases.coreMs === undefined ? withDefaultCore(plan, system) : plan, system);
 }
 
@@ -258,6 +260,7 @@ export function resolvePlan(plan: Plan, systems: Systems = builtInSystems): Expa
   }
   requireSameServices(plan.system, system);
   requireKindsOfScenarios(system);
+  if (plan.aims?.only !== undefined) scenarioNamed(plan.aims.only.name, system);
   const maxNodes = maxNodesOf(system);
   if (plan.system.nodes.length > maxNodes)
     throw badInput('too-many-nodes', `nodes: expected at most ${maxNodes} for ${system.name}, got ${plan.system.nodes.length}`);
@@ -282,7 +285,7 @@ export function resolvePlan(plan: Plan, systems: Systems = builtInSystems): Expa
 function requireKindsOfScenarios({ catalog: { scenarios = [], faults = {} } }: ResolvedSystem): void {
   for (const { name, uses } of scenarios) {
     const known = [...Object.keys(faultKinds), ...Object.keys(faults)];
-    const unknown = uses.find((kind) => !known.includes(kind));
+    const unknown = uses.find((kind) => !known.includes(kind) && !namedFaults.has(kind));
     if (unknown === undefined) continue;
     const expected = `expected kinds of fault (${known.join(', ')})`;
     throw badInput('unknown-fault', `\`uses\` of the scenario ${name}: ${expected}, got "${unknown}"${didYouMean(unknown, known)}`);

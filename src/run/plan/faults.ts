@@ -1,19 +1,17 @@
 /** The faults of a plan: those that are known before the run, and the bounds for those that it adds to meet its goals. */
 import {
-  type AimsPlan,
   declaredTimingOf,
   type JsonObject,
   type Ms,
-  outagesWithin,
   type Plan,
   type ResolvedSystem,
   type ServicePlan,
   unroll,
   type Workload,
 } from '../../core/index.ts';
-import { type FaultSupport, maintenance, randomSchedule, requireDrawable, unmetByRandomFault } from '../../nemesis/index.ts';
+import { type FaultSupport, maintenance, randomSchedule, requireDrawable } from '../../nemesis/index.ts';
 import type { SuiteEntry } from '../../suite/index.ts';
-import { scenarioAimsOf } from './cluster-scenarios.ts';
+import { scenarioAimsOf } from './scenarios.ts';
 
 /** The time limits of the default suites. A shorter one is taken for the wish to have a quick run. */
 const FULL_RUN_MS = { ofServices: 20_000, ofCluster: 10_000 } as const;
@@ -38,33 +36,28 @@ export function faultsOf(
   request: FaultsRequest,
 ): Pick<Plan, 'faults' | 'faultsDrawn' | 'aims'> {
   if (nemesis.kind !== 'random') return { faults: nemesis.kind === 'none' ? [] : nemesis.steps };
-  const { randomFaults, intervalMs, durationMs } = nemesis;
+  const { randomFaults, intervalMs, durationMs, only } = nemesis;
   const schedule = { ...request, nodes, randomFaults, intervalMs, durationMs };
   requireDrawable(schedule);
   const script = maintenance.run({ ...schedule, script: randomSchedule.run(schedule) });
-  const isPaced = request.services !== undefined && open?.includes('interval') !== true;
+  const isAlone = only !== undefined;
+  const isPaced = !isAlone && request.services !== undefined && open?.includes('interval') !== true;
   const pace = isPaced ? { durationMs, intervalMs } : { durationMs };
-  const overtimeMs = overtimeMsOf(request);
-  const hasScenarios = nemesis.hasScenarios === true && !isPaced && overtimeMs > 0;
-  const aimsOf = request.services === undefined ? scenarioAimsOf : applicationAimsOf;
-  const ofScenarios: Partial<AimsPlan> = hasScenarios ? aimsOf(schedule) : {};
+  const isQuick = !isAlone && request.safetyMs < (request.services === undefined ? FULL_RUN_MS.ofCluster : FULL_RUN_MS.ofServices);
+  const overtimeMs = isQuick ? 0 : overtimeMsOf(request);
+  const hasScenarios = nemesis.hasScenarios === true && !isPaced && !isQuick;
+  const ofScenarios = hasScenarios ? scenarioAimsOf({ ...schedule, only, hasDefaultFaults: open?.includes('faults') === true }) : {};
+  const isDrawn = request.services === undefined && ofScenarios.hasFailovers !== true && !isAlone;
   return {
-    faults: request.services === undefined && ofScenarios.hasFailovers !== true ? unroll(script) : [],
+    faults: isDrawn ? unroll(script) : [],
     faultsDrawn: true,
-    ...(randomFaults.length > 0 && { aims: { randomFaults: [...randomFaults], ...pace, ...ofScenarios, overtimeMs, added: [] } }),
+    ...((randomFaults.length > 0 || isAlone) && {
+      aims: { randomFaults: [...randomFaults], ...pace, ...ofScenarios, overtimeMs, added: [] },
+    }),
   };
 }
 
-/** A system that names its `defaultFaults` gets the scenarios with these alone. A pause of the load breaks nothing. */
-function applicationAimsOf({ system, support, safetyMs }: FaultsRequest): Pick<AimsPlan, 'outagesMs' | 'scenarioFaults'> {
-  const wanted = system.catalog.defaultFaults === undefined ? ['hold', 'fragment', 'restart'] : [];
-  const possible = wanted.filter((kind) => support.tolerates(kind) && unmetByRandomFault(kind, support) === undefined);
-  const scenarioFaults = [...possible, 'pause-load'].filter((kind) => !Object.hasOwn(support.faults, kind));
-  return { outagesMs: outagesWithin(safetyMs, support.isSimulated), scenarioFaults };
-}
-
-function overtimeMsOf({ system, config, services, safetyMs }: FaultsRequest): Ms {
-  if (safetyMs < (services === undefined ? FULL_RUN_MS.ofCluster : FULL_RUN_MS.ofServices)) return 0;
+function overtimeMsOf({ system, config, services }: FaultsRequest): Ms {
   const failoverMs = declaredTimingOf(system, config)?.failoverMs[1] ?? 0;
   return OVERTIME_MS_PER_SERVICE * (services?.length ?? 1) + OVERTIME_FAILOVERS * failoverMs;
 }

@@ -1,12 +1,35 @@
-/** The scenarios that a user can select for a system. */
-import type { NodeId, ResolvedSystem } from '../../core/index.ts';
-import { scenarioGroups } from '../../nemesis/index.ts';
+/** The scenarios that a user can select for a system. A module's scenario takes the name from one of ours. */
+import { badInput, didYouMean, fixedNodesOf, type NodeId, type ResolvedSystem } from '../../core/index.ts';
+import { FAILOVER_NODES_MIN } from '../../nemesis/index.ts';
+import { type Registration, registry } from '../../scenarios/index.ts';
 
-export function scenarioNamesOf({ catalog }: ResolvedSystem): string[] {
-  return [...scenarioGroups.flatMap(({ scenarios }) => scenarios), ...(catalog.scenarios ?? [])].map(({ name }) => name);
+export function scenarioNamesOf(system: ResolvedSystem): string[] {
+  return namesWith(registry, system);
 }
 
-export function scenariosOfAll({ catalog, services }: ResolvedSystem, nodes: readonly NodeId[]): string[] {
-  const group = services.length === 1 && nodes.length >= 3 ? scenarioGroups.at(0) : scenarioGroups.at(-1);
-  return [...(group?.scenarios ?? []), ...(catalog.scenarios ?? [])].map(({ name }) => name);
+/** Those that suit a system of this form. Whether each can run shows only in its run, which then names the remedy. */
+export function scenariosOfAll(system: ResolvedSystem, nodes: readonly NodeId[]): string[] {
+  const hasServices = fixedNodesOf(system) !== undefined;
+  const hasReplicas = system.services.some(({ layout, promises }) => {
+    const mayBeReplicated = !hasServices || layout.hasLeader || promises.whoServes !== undefined;
+    return mayBeReplicated && (layout.nodes ?? nodes).length >= FAILOVER_NODES_MIN;
+  });
+  const isSuitable = ({ group, suits }: Registration): boolean => {
+    if (group === 'failover') return hasReplicas;
+    if (group === 'application' || suits === 'services') return hasServices;
+    return suits === undefined || (!hasServices && nodes.length > 1);
+  };
+  return namesWith(registry.filter(isSuitable), system);
+}
+
+/** Throws bad input for an unknown name, as that of a stored plan may be by now. */
+export function scenarioNamed(name: string, system: ResolvedSystem): Pick<Registration, 'scenario'> & Partial<Registration> {
+  const ofModule = system.catalog.scenarios?.find((scenario) => scenario.name === name);
+  const found = ofModule === undefined ? registry.find(({ scenario }) => scenario.name === name) : { scenario: ofModule };
+  if (found !== undefined) return found;
+  throw badInput('unknown-scenario', `expected a scenario of ${system.name}, got "${name}"${didYouMean(name, scenarioNamesOf(system))}`);
+}
+
+function namesWith(ours: readonly Registration[], { catalog: { scenarios = [] } }: ResolvedSystem): string[] {
+  return [...new Set([...ours.map(({ scenario }) => scenario.name), ...scenarios.map(({ name }) => name)])];
 }

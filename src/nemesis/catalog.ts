@@ -1,0 +1,43 @@
+/** The scenarios and schedules, for `faultline list` and the manual. */
+import { registry, type ScenarioGroup } from '../scenarios/index.ts';
+import { loadDuringFaults } from './profiles/load-during-faults.ts';
+import { pacedFaults } from './profiles/paced-faults.ts';
+import { serviceRounds } from './profiles/service-rounds.ts';
+import { storedFaults } from './replay.ts';
+import { drawnSchedules } from './schedules/index.ts';
+
+interface Section {
+  readonly title: string;
+  readonly introduction: string;
+  readonly scenarios: readonly { readonly name: string; readonly description: string }[];
+}
+
+export const scenarioGroups: readonly Section[] = [
+  {
+    title: 'Failovers',
+    introduction:
+      'These are [the default of a cluster](failovers.md) that replaces its leader. A default run tries the possible ones in this order, and the last two at its end. Spare time goes to repeats. `--explore deep` varies the order. A pass lists those that were not triggered under `not tested`.',
+    scenarios: membersOf('failover'),
+  },
+  {
+    title: 'For applications',
+    introduction:
+      'These are part of [the default of a system with services](applications.md#faults), and of a suite with `nemesis.scenarios: true` and no `interval`. There they need a time limit of at least 20 s. Each has a goal at each service or link where it applies.',
+    scenarios: membersOf('application'),
+  },
+  {
+    title: 'For coverage',
+    introduction:
+      'These bring each kind of fault to each service or link. The faults of any scenario or schedule can meet their [goals](goals.md), and a pass lists the open ones under `not tested`.',
+    scenarios: membersOf('coverage'),
+  },
+  {
+    title: 'Schedules',
+    introduction: 'These choose the other generated faults. They are no test cases, so `--scenario` does not take them.',
+    scenarios: [...drawnSchedules, serviceRounds, pacedFaults, loadDuringFaults, storedFaults],
+  },
+];
+
+function membersOf(wanted: ScenarioGroup): Section['scenarios'] {
+  return registry.flatMap(({ scenario: { name, description = '' }, group }) => (group === wanted ? { name, description } : []));
+}

@@ -1,0 +1,53 @@
+/**
+ * A profile is the order of the scenarios in a run. Together they are the one script that chooses the
+ * faults, beside the steps of the plan: first those of the time limit, and then the overtime.
+ */
+import { awaitEnd, type FaultStep, type Script, sleep, worldNamed } from '../../core/index.ts';
+import { onlyWhile, whileAgreeing, withSchedule } from '../combinators.ts';
+import { storedFaults } from '../replay.ts';
+import type { ScenarioRunner } from '../runner.ts';
+import { failoverRounds } from './failovers.ts';
+import { oneScenario } from './one-scenario.ts';
+import { Overtime } from './overtime.ts';
+import { pacedFaults } from './paced-faults.ts';
+import { serviceRounds } from './service-rounds.ts';
+
+/** `stored`: the faults that the run which stored this plan has injected. */
+export function* chooseFaults(runner: ScenarioRunner, stored: readonly FaultStep[]): Script {
+  const { view, run, cases } = runner;
+  const { aims, phases, world } = run.plan;
+  if (aims === undefined) return yield* sleep(phases.safetyMs);
+  // The stored plan of a single scenario is that test case, whichever faults it had the last time.
+  if (view.isAlone) {
+    for (const only of cases) yield* onlyWhile(() => runner.hasRoom(), oneScenario(runner, only));
+    return;
+  }
+
+  const overtime = new Overtime(runner);
+  // Real nodes elect other leaders each time, so the stored targets would miss them.
+  const isChosenAnew = view.hasFailovers && !worldNamed(world).deterministic;
+  const left = yield* whileAgreeing(isChosenAnew ? [] : stored, wholeRun(runner, overtime));
+  if (left.length === 0) return;
+  yield* overtime.postponedBy(withSchedule(storedFaults, { steps: left, view: run }));
+  yield* overtime.run();
+}
+
+function* wholeRun(runner: ScenarioRunner, overtime: Overtime): Script {
+  const profile = profileOf(runner);
+  if (profile !== undefined) {
+    yield* onlyWhile(() => runner.hasRoom(), profile);
+    yield* awaitEnd();
+  }
+  yield* overtime.run();
+}
+
+/** Undefined if the faults within the time limit are steps of the plan. */
+function profileOf(runner: ScenarioRunner): Script | undefined {
+  const { plan, hasFailovers, services } = runner.view;
+  const intervalMs = plan.aims?.intervalMs;
+  if (plan.system.services !== undefined) {
+    return intervalMs === undefined ? withSchedule(serviceRounds, runner) : withSchedule(pacedFaults, { runner, intervalMs });
+  }
+  const [cluster] = services;
+  return hasFailovers && cluster !== undefined ? failoverRounds(runner, cluster) : undefined;
+}

@@ -1,0 +1,111 @@
+/** What the scenarios of a run add to its verdict: a result for each scenario and place, their goals, and remarks. */
+import {
+  drawnFaultsMax,
+  formatDuration,
+  type Goal,
+  goal,
+  messageOf,
+  type ScenarioResult,
+  type ScenarioSelection,
+  testOfScenarios,
+} from '../core/index.ts';
+import { kindsWithGoals } from './allowed-faults.ts';
+import { longerOutageGoals } from './profiles/depths.ts';
+import type { ScenarioRunner } from './runner.ts';
+import { describeMiss, rankOf, type ScenarioCase, type Standing } from './scenario-case.ts';
+import { groupGoals, NO_FAILOVER, unselectedResults } from './selection.ts';
+
+export interface ScenarioVerdict {
+  readonly goals: readonly Goal[];
+  readonly results: readonly ScenarioResult[];
+  readonly remarks: readonly string[];
+}
+
+type CaseStanding = Standing & { readonly of: ScenarioCase };
+
+/** To be called at the end of the run. */
+export function judgeScenarios(runner: ScenarioRunner): ScenarioVerdict {
+  const { run } = runner;
+  const { aims } = run.plan;
+  const standings = runner.cases.flatMap((each) => finalStandings(each).map((standing) => ({ ...standing, of: each })));
+  const remarks = [...runner.remarks, ...scheduleRemarks(runner)];
+  if (aims?.only !== undefined) return { goals: goalsOfOne(aims.only, standings), results: standings.map(({ result }) => result), remarks };
+
+  const goals = byKind(standings, runner).flatMap((standing) => standing.goal ?? []);
+  // A run that chooses no faults has run no scenario, though its schedule may have met their goals.
+  const listed = aims === undefined ? [] : standings.filter(({ goal, result }) => goal !== undefined || result.state === 'tested');
+  return {
+    goals: [...goals, ...longerOutageGoals(runner), ...groupGoals(run)],
+    results: [...listed.map(({ result }) => result), ...unselectedResults(run)],
+    remarks: run.hasViolation() ? remarks : [...remarks, ...moduleRemarks(listed)],
+  };
+}
+
+/** The goals that scenarios declare, in the order in which a run pursues them. */
+export function declaredStandings(runner: ScenarioRunner): CaseStanding[] {
+  const cases = runner.cases.filter(({ scenario }) => scenario.goal !== undefined);
+  return byKind(
+    cases.flatMap((each) => each.standings().map((standing) => ({ ...standing, of: each }))),
+    runner,
+  );
+}
+
+/** The goal of the recovery has no kind and follows the others, because their faults may hide it again. */
+function byKind(standings: readonly CaseStanding[], { run }: ScenarioRunner): CaseStanding[] {
+  const kinds = [...kindsWithGoals(run), undefined];
+  const position = ({ kind, of }: CaseStanding): number => (of.scenario.goal === undefined ? kinds.length : kinds.indexOf(kind));
+  return standings.toSorted((a, b) => position(a) - position(b));
+}
+
+/** A scenario of ours that has no place is left out, unless the user has selected it. */
+function finalStandings(own: ScenarioCase): Standing[] {
+  const { registration, view } = own;
+  try {
+    const standings = own.standings();
+    if (standings.length > 0 || (registration !== undefined && !view.isAlone)) return standings;
+    return [own.standingWithoutPlace(registration?.group === 'failover' ? NO_FAILOVER : undefined)];
+  } catch (error) {
+    if (registration !== undefined) throw error;
+    return [own.standingWithoutPlace({ lack: messageOf(error), advice: 'Correct the scenario' })];
+  }
+}
+
+/** The only required goal of a single scenario is that it was triggered at some place. */
+function goalsOfOne({ name, isRequired }: ScenarioSelection, standings: readonly CaseStanding[]): Goal[] {
+  const [best] = standings.toSorted((a, b) => rankOf(b) - rankOf(a));
+  if (best === undefined) throw new TypeError(`Expected a result of the scenario ${name}.`);
+  const { result } = best;
+  const text = {
+    id: name,
+    scenario: name,
+    what: `the scenario ${name} is triggered`,
+    test: testOfScenarios([name]),
+    lack: describeMiss(result),
+    advice: result.advice ?? 'Raise the time limit',
+    required: isRequired,
+    hasRemedy: true as const,
+  };
+  const ofPlaces = standings.length === 1 ? [] : standings.flatMap((standing) => standing.goal ?? []);
+  return [goal(text, result.state === 'tested' && result.detail), ...ofPlaces.map((each) => ({ ...each, required: false }))];
+}
+
+/** Says why a module's scenario is listed as not tested, which that line has no room for. */
+function moduleRemarks(standings: readonly CaseStanding[]): string[] {
+  const missed = standings.filter(
+    ({ of, result }) => of.registration === undefined && result.state !== 'tested' && result.state !== 'no-time',
+  );
+  const firsts = missed.filter((standing) => missed.find(({ of }) => of === standing.of) === standing);
+  return firsts.map(({ result }) => `${describeMiss(result)}. ${result.advice}`);
+}
+
+function scheduleRemarks({ run }: ScenarioRunner): string[] {
+  const { faults, faultsDrawn, aims, phases } = run.plan;
+  const added = new Set(aims?.added);
+  const drawn = faultsDrawn === true ? faults.filter(({ id }) => !added.has(id)) : [];
+  if (drawn.length < drawnFaultsMax) return [];
+  const lastMs = Math.max(...drawn.map(({ when }) => ('atMs' in when ? when.atMs : 0)));
+  const when = `after ${formatDuration(lastMs)} of ${formatDuration(phases.safetyMs)}`;
+  return [
+    `the faults ended ${when}, because a drawn schedule has at most ${drawnFaultsMax}. Raise \`nemesis.interval\`, or use the scenarios`,
+  ];
+}

@@ -1,0 +1,209 @@
+/**
+ * Does the same around every scenario, ours or a module's: waits until the system serves, runs the
+ * scenario, heals, judges the recovery, reads the written keys back, and records the attempt. So no
+ * later fault repairs or overwrites what a scenario has broken. The profiles decide the order.
+ */
+import {
+  awaitEnd,
+  awaitWork,
+  type Bound,
+  demandService,
+  drawnFaultsMax,
+  type FullScenario,
+  type FullScenarioView,
+  formatDuration,
+  getOrInsert,
+  heal,
+  type Ms,
+  readBack,
+  type ScenarioPlace,
+  type Script,
+  sleep,
+  waitFor,
+} from '../core/index.ts';
+import { asScenario } from './combinators.ts';
+import { WORK_BOUND } from './executor.ts';
+import { Replicas } from './replicas.ts';
+import type { RunView, ServiceLink } from './run-view.ts';
+import { type CallResult, ownChecks, ScenarioCall, type ScenarioChecks } from './scenario-call.ts';
+import { type Attempt, nameOfPlace, ScenarioCase } from './scenario-case.ts';
+import { createScenarioView, serviceNamed } from './scenario-view.ts';
+import { selectedScenarios } from './selection.ts';
+
+/** Each fault costs time in proportion to those before it. */
+const SCENARIO_FAULTS_MAX = 10_000;
+/** The time limit leaves the other faults for open goals. */
+const SHARE_WITHIN_TIME_LIMIT = 0.8;
+/** A system serves if it has answered a write since the last fault, and within this time. */
+const RECENT_MS: Ms = 1000;
+const SERVICE_POLL_MS: Ms = 10;
+
+interface PlayOptions {
+  /** Faults that accompany the scenario, and end with it. */
+  readonly prelude?: Script<unknown>;
+  /** The names of all places that this attempt stands for. */
+  readonly sharedBy?: readonly string[];
+  /** Its faults go on during the next scenario, whose checks count for both. */
+  readonly overlapsNext?: boolean;
+}
+
+export class ScenarioRunner {
+  readonly run: RunView;
+  readonly view: FullScenarioView;
+  /** The selected scenarios: ours in the order of the registry, and then the module's. */
+  readonly cases: readonly ScenarioCase[];
+  /** Why the faults ended early, or were rarer than usual. */
+  readonly remarks: Set<string> = new Set();
+  /** The time limit of the scenarios, since the load began. */
+  endMs: Ms;
+  /** The time that the checks around scenarios have taken. */
+  checkingMs: Ms = 0;
+  /** Plans of earlier releases, and those without scenarios, have no checks after a scenario. */
+  readonly #isChecked: boolean;
+  readonly #faultsMax: number;
+  readonly #replicas = new Map<string, Replicas>();
+  #frozenLinks: readonly ServiceLink[] | undefined;
+
+  /** `checksOf`: for the module's scenario of this name. */
+  constructor(run: RunView, checksOf: (name: string) => ScenarioChecks) {
+    const { aims, phases } = run.plan;
+    this.run = { ...run, links: () => this.#asFrozen(run.links()) };
+    this.view = createScenarioView(this.run);
+    this.endMs = phases.safetyMs;
+    this.#isChecked = aims?.isChecked === true;
+    this.#faultsMax = this.#isChecked ? SCENARIO_FAULTS_MAX : drawnFaultsMax;
+
+    const common = { run: this.run, knownReplicas: (name: string) => this.#replicas.get(name) };
+    const ours = selectedScenarios(run).map(
+      (registration) => new ScenarioCase({ ...common, scenario: registration.scenario, registration, view: this.view, checks: ownChecks }),
+    );
+    const wanted = (run.system.catalog.scenarios ?? []).filter(({ name }) => (aims?.only?.name ?? name) === name);
+    // Each gets its own view, so that a list that it sorts or empties changes nothing for the others.
+    const ofModule = wanted.map(
+      (scenario) =>
+        new ScenarioCase({
+          ...common,
+          scenario,
+          registration: undefined,
+          view: createScenarioView(this.run),
+          checks: checksOf(scenario.name),
+        }),
+    );
+    this.cases = [...ours, ...ofModule];
+  }
+
+  /** Where the scenario can run now. Nowhere, if the run has not selected it. */
+  placesOf<Place extends ScenarioPlace>(scenario: FullScenario<Place>): Place[] {
+    return (this.#caseOf(scenario)?.openPlaces() ?? []) as Place[];
+  }
+
+  /** Returns whether the system serves afterwards. */
+  *play<Place extends ScenarioPlace>(scenario: FullScenario<Place>, place: Place, options: PlayOptions = {}): Script<boolean> {
+    const own = this.#caseOf(scenario);
+    if (own === undefined) throw new TypeError(`Expected a scenario that the run has selected, got ${scenario.name}.`);
+    yield* this.#check(this.#requireService());
+
+    const attempt: Attempt = { places: options.sharedBy ?? [nameOfPlace(place)], fromMs: this.#nowMs() };
+    own.attempts.push(attempt);
+    if (options.prelude !== undefined) yield* asScenario(scenario.name, options.prelude);
+    const call = new ScenarioCall(own, (name) => this.replicasOf(name));
+    attempt.result = yield* asScenario(scenario.name, call.run(place));
+    yield* heal();
+    const serves = options.overlapsNext === true || (yield* this.#recover(attempt.result));
+    attempt.toMs = this.#nowMs();
+    // A mistake in a module's `goal` must break the run while there still is one.
+    if (own.registration === undefined) own.standings();
+    return serves;
+  }
+
+  /** All scenarios of a run share what they learn about a service, like the length of its failover. */
+  replicasOf(serviceName: string): Replicas {
+    return getOrInsert(this.#replicas, serviceName, () => new Replicas(this.run, serviceNamed(serviceName, this.run)));
+  }
+
+  /** A failover scenario needs a leader that stays and takes writes. Returns false if there is none, and the cluster cannot be judged now. */
+  *settle(replicas: Replicas): Script<boolean> {
+    return (yield* replicas.settle()) || (yield* this.#check(demandService())) === true;
+  }
+
+  /** A slow start delays the scenarios, and takes none of their time. Returns whether the load has got going. */
+  *awaitStart(hasStarted: () => boolean): Script<boolean> {
+    if (!this.#isChecked) return true;
+    const { readyTimeoutMs, convergenceMs, safetyMs } = this.run.plan.phases;
+    const fromMs = this.run.elapsedMs();
+    const ms = safetyMs + readyTimeoutMs + convergenceMs;
+    if (yield* waitFor(() => hasStarted() || this.run.hasViolation(), { ms }, SERVICE_POLL_MS)) {
+      this.endMs += this.run.elapsedMs() - fromMs;
+      return true;
+    }
+    this.remarks.add(`the scenarios waited ${formatDuration(ms)} in vain for a first write to succeed; \`readyTimeout\` adds to that time`);
+    return false;
+  }
+
+  /** Whether the plan can hold another fault. */
+  hasRoom(): boolean {
+    if (this.run.decided().faults.length < this.#faultsMax) return true;
+    if (this.run.elapsedMs() < this.endMs)
+      this.remarks.add(`the faults ended before the load, because a run has at most ${this.#faultsMax}`);
+    return false;
+  }
+
+  /** A very long run rests now and then, so that its faults last until its end. It waits at least until `leastMs`. */
+  *keepPace(leastMs: Ms = 0): Script {
+    const usedShare = Math.min(1, this.run.decided().faults.length / (SHARE_WITHIN_TIME_LIMIT * this.#faultsMax));
+    const dueMs = usedShare * this.endMs;
+    const nowMs = this.run.elapsedMs();
+    if (dueMs > Math.max(nowMs, leastMs) + RECENT_MS)
+      this.remarks.add(`the scenarios had rests between them, because a run has at most ${this.#faultsMax} faults`);
+    yield* sleep(Math.max(leastMs, dueMs) - nowMs);
+  }
+
+  /** Traffic that comes too late for a fault, like that of a queue that drains, makes no goal required. */
+  freezeLinks(): void {
+    this.#frozenLinks = this.run.links();
+  }
+
+  #asFrozen(links: readonly ServiceLink[]): readonly ServiceLink[] {
+    const frozen = this.#frozenLinks;
+    if (frozen === undefined) return links;
+    return links.map((link) => frozen.find(({ place }) => place === link.place) ?? { ...link, isBusy: false });
+  }
+
+  #caseOf(scenario: FullScenario<ScenarioPlace>): ScenarioCase | undefined {
+    return this.cases.find((each) => each.scenario === scenario);
+  }
+
+  *#recover({ faults, replicas }: CallResult): Script<boolean> {
+    if (replicas === undefined && faults.length === 0) return true;
+    if (replicas === undefined) {
+      yield* this.#check(awaitWork());
+      yield* this.#check(this.#requireService());
+    } else {
+      yield* awaitEnd();
+      if (!(yield* this.settle(replicas))) return false;
+    }
+    yield* this.#check(readBack());
+    return true;
+  }
+
+  /** The load shows a recovery at no cost. Only if it does not is it interrupted for probes, which have the whole deadline. */
+  *#requireService(): Script {
+    const { activity, plan, isUp } = this.run;
+    if (activity.writes.size === 0 || !plan.system.nodes.every(isUp)) return;
+    const sinceMs = Math.max(activity.lastFaultEndMs, this.#nowMs() - RECENT_MS);
+    const bound: Bound = plan.system.services === undefined ? { ms: plan.phases.convergenceMs } : WORK_BOUND;
+    if (!(yield* waitFor(() => activity.servedAtMs > sinceMs, bound, SERVICE_POLL_MS))) yield* demandService();
+  }
+
+  *#check<Result>(script: Script<Result>): Script<Result | undefined> {
+    if (!this.#isChecked) return undefined;
+    const fromMs = this.run.elapsedMs();
+    const result = yield* script;
+    this.checkingMs += this.run.elapsedMs() - fromMs;
+    return result;
+  }
+
+  #nowMs(): Ms {
+    return this.run.activity.loadFromMs + this.run.elapsedMs();
+  }
+}

@@ -1,0 +1,288 @@
+/** One scenario in one run: where it can run, its attempts so far, and the goals and results that follow from them. */
+import {
+  defined,
+  type FullScenario,
+  type FullScenarioView,
+  type Goal,
+  goal,
+  type Ms,
+  type ScenarioGoal,
+  type ScenarioPlace,
+  type ScenarioResult,
+  type ScenarioState,
+  testOfScenarios,
+} from '../core/index.ts';
+import { ADVICE_IF_NOT_DURABLE, type Registration } from '../scenarios/index.ts';
+import type { Replicas } from './replicas.ts';
+import type { RunView } from './run-view.ts';
+import type { CallResult, ScenarioChecks } from './scenario-call.ts';
+import type { Obstacle } from './selection.ts';
+
+const PLACES_MAX = 100;
+/** Evidence names at most this many faults one by one. */
+const FAULTS_NAMED_MAX = 4;
+const ADVICE_WITHOUT_STATUS = 'If the nodes elect a leader, let `readStatus` return `leads` and the `epoch`';
+
+export interface Attempt {
+  /** The names of the places that share it. */
+  readonly places: readonly string[];
+  /** On the clock of the history. */
+  readonly fromMs: Ms;
+  /** Absent until the checks after the scenario have ended. */
+  toMs?: Ms;
+  /** Absent until the scenario has ended. */
+  result?: CallResult;
+}
+
+/** How a scenario stands at one place. */
+export interface Standing {
+  /** Undefined if the scenario has none. */
+  readonly place: ScenarioPlace | undefined;
+  /** Undefined if the verdict needs no goal for the place. */
+  readonly goal: Goal | undefined;
+  readonly result: ScenarioResult;
+  readonly kind: string | undefined;
+  readonly attemptsMax: number;
+}
+
+interface CaseOptions {
+  readonly scenario: FullScenario<ScenarioPlace>;
+  /** Undefined for a scenario of the module. */
+  readonly registration: Registration | undefined;
+  readonly run: RunView;
+  readonly view: FullScenarioView;
+  readonly checks: ScenarioChecks;
+  /** Undefined until a scenario has caused a failover in the service of this name. */
+  knownReplicas(name: string): Replicas | undefined;
+}
+
+export class ScenarioCase {
+  readonly scenario: FullScenario<ScenarioPlace>;
+  readonly registration: Registration | undefined;
+  readonly view: FullScenarioView;
+  readonly checks: ScenarioChecks;
+  readonly attempts: Attempt[] = [];
+  readonly #options: CaseOptions;
+  /** The places at its last turn. */
+  #places: readonly ScenarioPlace[] | undefined;
+
+  constructor(options: CaseOptions) {
+    this.scenario = options.scenario;
+    this.registration = options.registration;
+    this.view = options.view;
+    this.checks = options.checks;
+    this.#options = options;
+  }
+
+  /** The places at which it can run now. */
+  openPlaces(): ScenarioPlace[] {
+    if (this.#missingFaults() !== undefined) return [];
+    this.#places = this.#findPlaces();
+    return this.#places.filter((place) => this.obstacleAt(place) === undefined);
+  }
+
+  /** What keeps the scenario from running at this place. */
+  obstacleAt(place: ScenarioPlace): Obstacle | undefined {
+    const obstacle = this.#missingFaults() ?? this.#unmetNeed(nameOfPlace(place));
+    if (obstacle !== undefined) return obstacle;
+    return this.checks.guard('unavailable', () => {
+      const advice = this.scenario.unavailable?.(place, this.view);
+      if (advice === undefined) return undefined;
+      if (typeof advice !== 'string') throw this.checks.unexpected('a text or undefined', advice);
+      return { lack: 'it cannot run with this system and these faults', advice };
+    });
+  }
+
+  /** One for each name of a place. A module's `places` may depend on the moment, so only its turn counts. */
+  standings(): Standing[] {
+    const places = this.registration === undefined ? (this.#places ?? []) : this.#findPlaces();
+    const byName = new Map<string, Standing>();
+    for (const place of places) {
+      const name = nameOfPlace(place);
+      const rival = byName.get(name);
+      const standing = this.#standingAt(name, place);
+      if (rival === undefined || rankOf(standing) > rankOf(rival)) byName.set(name, { ...standing, kind: rival?.kind ?? standing.kind });
+    }
+    for (const name of this.attempts.flatMap((attempt) => attempt.places)) {
+      if (!byName.has(name)) byName.set(name, this.#standingAt(name, undefined));
+    }
+    return [...byName.values()];
+  }
+
+  /** For a scenario that has no place, or never had its turn. */
+  standingWithoutPlace(obstacle: Obstacle | undefined = this.#missingFaults() ?? this.#lackOfPlaces()): Standing {
+    const { name } = this.scenario;
+    const result = this.#resultOf([], obstacle);
+    const text = { id: name, scenario: name, what: `the scenario ${name} is triggered`, test: testOfScenarios([name]), required: false };
+    const open = goal({ ...text, lack: describeMiss(result), advice: result.advice ?? '' }, false);
+    return { place: undefined, goal: open, result, kind: undefined, attemptsMax: 0 };
+  }
+
+  #findPlaces(): readonly ScenarioPlace[] {
+    const { scenario, view, checks } = this;
+    return checks.guard('places', () => {
+      const places = scenario.places === undefined ? view.services : scenario.places(view);
+      if (!Array.isArray(places) || (scenario.goal === undefined && places.length > PLACES_MAX)) {
+        throw checks.unexpected(`a list of at most ${PLACES_MAX} places`, places);
+      }
+      const names = new Set<string>();
+      for (const place of places) {
+        const name: unknown = typeof place === 'string' ? place : place?.name;
+        if (typeof name !== 'string' || (names.has(name) && scenario.goal === undefined)) {
+          throw checks.unexpected('each place to be a different name, or to have one as `name`', place);
+        }
+        names.add(name);
+      }
+      return places;
+    });
+  }
+
+  #missingFaults(): Obstacle | undefined {
+    const missing = this.scenario.uses.filter((fault) => !this.view.allows(fault));
+    const [first] = missing;
+    if (first === undefined) return undefined;
+    const lack = `it uses ${missing.join(', ')}, which this run does not generate`;
+    if (first === 'kill-all') return { lack, advice: ADVICE_IF_NOT_DURABLE };
+    if (!this.view.tolerates(first)) return { lack, advice: `If the system survives it, let \`tolerates\` allow \`${first}\`` };
+    return { lack, advice: `Add ${first} to the faults` };
+  }
+
+  #unmetNeed(place: string): Obstacle | undefined {
+    const { view } = this;
+    const { needs = [] } = this.scenario;
+    if (needs.length === 0) return undefined;
+    if (needs.includes('reordering') && !view.tolerates('reorder')) {
+      return { lack: 'it reorders messages', advice: 'If the system survives reordered messages, let `tolerates` allow `reorder`' };
+    }
+    const { nodes } = view.services.find(({ name }) => name === place) ?? view.plan.system;
+    if (needs.includes('epochs') && nodes.every((node) => view.epochOf(node) === undefined)) {
+      return { lack: 'no node reports its epoch', advice: ADVICE_WITHOUT_STATUS };
+    }
+    if (needs.includes('failover') && this.#options.knownReplicas(place)?.keepsItsLeader === true) {
+      return {
+        lack: 'a partitioned leader was not replaced',
+        advice: 'If a partitioned leader is ever replaced, say how soon in `timing`',
+      };
+    }
+    return undefined;
+  }
+
+  #lackOfPlaces(): Obstacle | undefined {
+    if (this.#places === undefined) return undefined;
+    if (this.registration === undefined) return { lack: 'it has no place', advice: 'Let its `places` return one' };
+    return { lack: 'nothing in this system and its faults suits it', advice: `See \`faultline list ${this.scenario.name}\`` };
+  }
+
+  #standingAt(name: string, place: ScenarioPlace | undefined): Standing {
+    const attempts = this.attempts.filter(({ places }) => places.includes(name));
+    const obstacle = place === undefined ? undefined : this.obstacleAt(place);
+    const declared = place === undefined ? undefined : this.#declaredGoal(place);
+    const isWhole = this.view.plan.system.services === undefined && name === this.view.services[0]?.name;
+    const result = { ...this.#resultOf(attempts, obstacle, declared), ...(!isWhole && { place: name }) };
+    if (declared === undefined) {
+      const usual = this.scenario.goal === undefined ? this.#usualGoal(name, result) : undefined;
+      return { place, result, goal: usual, kind: undefined, attemptsMax: 0 };
+    }
+    const { evidence, kind, attemptsMax = 0, required = false, ...text } = declared;
+    const id = `${this.scenario.name}/${name}`;
+    const advice = this.#missingFaults()?.advice ?? text.advice;
+    const own = goal(
+      { id, ...text, required, ...(this.registration?.group !== 'coverage' && { advice }), ...this.#nameIfOfModule() },
+      evidence,
+    );
+    return { place, result, goal: own, kind, attemptsMax: obstacle === undefined ? attemptsMax : 0 };
+  }
+
+  #declaredGoal(place: ScenarioPlace): ScenarioGoal | undefined {
+    return this.checks.guard('goal', () => {
+      const declared = this.scenario.goal?.(place, this.view);
+      if (declared === undefined) return undefined;
+      const { what, test, lack, advice } = Object(declared);
+      if ([what, test, lack, advice].every((text) => typeof text === 'string')) return declared;
+      throw this.checks.unexpected('undefined, or a goal with the texts what, test, lack and advice', declared);
+    });
+  }
+
+  /** It is not required, because whether an election goes the way that a scenario needs is partly chance. */
+  #usualGoal(place: string, result: ScenarioResult): Goal {
+    const { name } = this.scenario;
+    const isOfRun = result.place === undefined && this.registration !== undefined;
+    const text = {
+      id: `${name}/${isOfRun ? 'cluster' : place}`,
+      what: `the scenario ${name}${isOfRun ? '' : ` at ${place}`} is triggered`,
+      test: testOfScenarios([name]),
+      lack: describeMiss(result),
+      required: false,
+      advice: result.advice ?? 'Raise the time limit',
+      ...(isOfRun ? { isShared: true as const } : { place }),
+      ...(result.advice === ADVICE_WITHOUT_STATUS && { hasRemedy: true as const }),
+      ...this.#nameIfOfModule(),
+    };
+    return goal(text, result.state === 'tested' && result.detail);
+  }
+
+  /** A pass names the scenarios of a module that it has tested. */
+  #nameIfOfModule(): Pick<Goal, 'scenario'> {
+    return this.registration === undefined ? { scenario: this.scenario.name } : {};
+  }
+
+  #resultOf(attempts: readonly Attempt[], obstacle: Obstacle | undefined, declared?: ScenarioGoal): ScenarioResult {
+    const { run } = this.#options;
+    const { name, description } = this.scenario;
+    const nowMs = run.activity.loadFromMs + run.elapsedMs();
+    const spans = attempts.map(({ fromMs, toMs = nowMs }) => ({ fromMs: Math.floor(fromMs), toMs: Math.ceil(toMs) }));
+    const last = attempts.at(-1);
+    const didNotRecover = run.isStuck() && last?.result !== undefined && last.toMs === undefined;
+    const common = { scenario: name, ...defined({ description }), spans, ...(didNotRecover && { didNotRecover }) };
+
+    const evidence = declared === undefined ? this.#evidenceIn(attempts) : declared.evidence;
+    if (typeof evidence === 'string') return { ...common, state: 'tested', detail: evidence };
+    if (last !== undefined) {
+      const advice = obstacle?.advice ?? declared?.advice ?? this.#adviceAfter(last);
+      return { ...common, state: 'not-triggered', detail: declared?.lack ?? this.#lackIn(last) ?? '', advice };
+    }
+    if (obstacle !== undefined) return { ...common, state: 'unavailable', detail: obstacle.lack, advice: obstacle.advice };
+    const wasCutShort = run.isStuck() || run.hasViolation();
+    const advice = wasCutShort ? 'Remove what has ended the faults' : (declared?.advice ?? 'Raise the time limit');
+    return { ...common, state: 'no-time', detail: declared?.lack ?? 'the faults ended before its turn', advice };
+  }
+
+  #evidenceIn(attempts: readonly Attempt[]): string | undefined {
+    const faults = attempts.find((attempt) => this.#lackIn(attempt) === undefined)?.result?.faults;
+    if (faults === undefined) return undefined;
+    return faults.length <= FAULTS_NAMED_MAX ? faults.join(', ') : `${faults.length} faults, from ${faults[0]} to ${faults.at(-1)}`;
+  }
+
+  /** Undefined if the attempt has triggered the scenario. */
+  #lackIn({ result }: Attempt): string | undefined {
+    if (result === undefined) return 'the faults ended before it had finished';
+    if (result.lack !== undefined) return result.lack;
+    if (result.faults.length === 0) return 'it injected no fault';
+    const own = this.#options.run.reports().filter(({ id }) => result.faults.includes(id));
+    const useless = own.filter(({ state }) => state === 'idle' || state === 'missing');
+    const blamed = useless.find(({ id }) => useless.length === own.length || result.essential.includes(id));
+    return blamed && `${blamed.id} (${blamed.kind}) had no effect`;
+  }
+
+  #adviceAfter({ result }: Attempt): string {
+    if (result?.replicas === undefined) return 'See in the report what the nodes did meanwhile';
+    return result.replicas.reportsLeaders ? 'Raise the time limit' : ADVICE_WITHOUT_STATUS;
+  }
+}
+
+export function nameOfPlace(place: ScenarioPlace): string {
+  return typeof place === 'string' ? place : place.name;
+}
+
+/** `the scenario split-vote was not triggered: no new leader was elected`. */
+export function describeMiss({ scenario, place, state, detail }: ScenarioResult): string {
+  const where = place === undefined ? '' : ` at ${place}`;
+  return `the scenario ${scenario}${where} ${state === 'not-triggered' ? 'was not triggered' : 'did not run'}: ${detail}`;
+}
+
+const ranks: Readonly<Record<ScenarioState, number>> = { 'not-selected': 0, unavailable: 0, 'no-time': 1, 'not-triggered': 2, tested: 4 };
+
+/** Of several ways to one goal, that with evidence counts, or else one that the run may try. */
+export function rankOf({ result, attemptsMax }: Standing): number {
+  return Math.max(ranks[result.state], attemptsMax > 0 ? 3 : 0);
+}

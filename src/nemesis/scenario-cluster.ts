@@ -1,0 +1,77 @@
+/** The replicas of a service as a scenario gets them: arguments are checked, and a wait that is in vain ends the scenario. */
+import type { Ms, NodeId, ScenarioCluster, ScenarioSteps, Script } from '../core/index.ts';
+import type { Replicas } from './replicas.ts';
+
+/** The call of the scenario that uses the cluster. */
+export interface ClusterCaller {
+  call<Result>(name: string, script: Script<Result>): ScenarioSteps<Result>;
+  giveUp(lack: string): void;
+  unexpected(expected: string, actual: unknown): Error;
+}
+
+const NO_LEADER = 'no new leader was elected';
+
+export function createScenarioCluster(replicas: Replicas, { call, giveUp, unexpected }: ClusterCaller): ScenarioCluster {
+  return {
+    nodes: [...replicas.nodes],
+    get shortMs() {
+      return replicas.shortMs;
+    },
+    get longMs() {
+      return replicas.longMs;
+    },
+    leader: () => replicas.leader(),
+    without: (...groups) => replicas.without(...groups),
+    minorityWith: (node, others) => replicas.minorityWith(node, others),
+    oneOf: (items) => replicas.oneOf(items),
+    shuffled: (items) => replicas.shuffled(items),
+    drawMs: (least, most) => replicas.drawMs(amount(least), amount(most)),
+    targetOf: (nodes) => replicas.targetOf(own(nodes)),
+
+    partition: (nodes) => call('partition', replicas.partition(own(nodes))),
+    hold: (from, to) => call('hold', replicas.hold(own(from), own(to))),
+    holdClients: (node) => call('holdClients', replicas.holdClients(own([node]))),
+    delay: (share, from) => call('delay', replicas.delay(amount(share), own(from))),
+    startBriefly: (fault) => call('startBriefly', replicas.startBriefly(fault.name)),
+    heal(...faults) {
+      if (!faults.every(Array.isArray)) throw unexpected('results of `yield*` with partition, hold, holdClients or delay to heal', faults);
+      return call('heal', replicas.heal(...faults));
+    },
+
+    rest: (least, most) => call('rest', replicas.rest(amount(least), amount(most))),
+    tryWrite: (nodes, ms) => call('tryWrite', replicas.awaitWrite(own(nodes), amount(ms))),
+    tryCandidate: (nodes, ms) => call('tryCandidate', replicas.awaitCandidate(own(nodes), amount(ms))),
+    awaitWrite: (nodes = replicas.nodes) => call('awaitWrite', orGiveUp(replicas.awaitWrite(own(nodes)), 'no write was acknowledged')),
+    awaitLeader(nodes, ms) {
+      const lack = own(nodes).length === 1 ? 'the candidate did not win its election' : NO_LEADER;
+      return call('awaitLeader', orGiveUp(replicas.awaitLeader(nodes, bound(ms)), lack));
+    },
+    awaitSuccessor: (nodes) => call('awaitSuccessor', orGiveUp(replicas.awaitSuccessor(own(nodes)), 'no new leader acknowledged a write')),
+    awaitCandidate: (nodes, ms) =>
+      call('awaitCandidate', orGiveUp(replicas.awaitCandidate(own(nodes), bound(ms)), 'no further election began')),
+    awaitElection(favorite, nodes) {
+      own([favorite]);
+      return call('awaitElection', orGiveUp(replicas.awaitElection(favorite, own(nodes)), NO_LEADER));
+    },
+  };
+
+  function* orGiveUp<Value>(script: Script<Value | undefined>, lack: string): Script<Value> {
+    const value = yield* script;
+    if (!value) giveUp(lack);
+    return value as Value;
+  }
+
+  function own(nodes: readonly NodeId[]): readonly NodeId[] {
+    if (Array.isArray(nodes) && nodes.every((node) => replicas.nodes.includes(node))) return [...nodes];
+    throw unexpected(`a list of nodes of this service (${replicas.nodes.join(', ')})`, nodes);
+  }
+
+  function amount(value: number): number {
+    if (Number.isFinite(value) && value >= 0) return value;
+    throw unexpected('a number that is not negative', value);
+  }
+
+  function bound(ms: Ms | undefined): Ms | undefined {
+    return ms === undefined ? undefined : amount(ms);
+  }
+}

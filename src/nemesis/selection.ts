@@ -1,0 +1,87 @@
+/** Which scenarios a plan selects, and what a pass says about the others. */
+import { type Goal, goal, type Plan, type ScenarioResult } from '../core/index.ts';
+import { type Registration, registry, type ScenarioGroup } from '../scenarios/index.ts';
+import type { RunView } from './run-view.ts';
+
+/** What keeps a scenario from running. */
+export interface Obstacle {
+  readonly lack: string;
+  readonly advice: string;
+}
+
+/** With fewer nodes, no majority is left when the leader fails. */
+export const FAILOVER_NODES_MIN = 3;
+
+export const NO_FAILOVER: Obstacle = {
+  lack: 'the system does not promise to replace its leader, or gets no writes',
+  advice: 'If a majority of three or more nodes serves alone, declare `whoServes: majority`',
+};
+
+const ADVICE_FOR_GROUP =
+  'For the scenarios, use the default faults and time limit, `nemesis: { scenarios: true }` in a suite, or --scenario all';
+
+/** A module's scenario takes the name from one of ours. */
+export function selectedScenarios({ plan, system }: RunView): Registration[] {
+  const name = plan.aims?.only?.name;
+  if (name === undefined) return registry.filter(({ group }) => hasGroup(plan, group));
+  if (system.catalog.scenarios?.some((scenario) => scenario.name === name) === true) return [];
+  return registry.filter(({ scenario }) => scenario.name === name);
+}
+
+/** The goals of coverage follow from the record, so a written schedule has them too. */
+export function hasGroup({ aims }: Plan, group: ScenarioGroup): boolean {
+  if (group === 'failover') return aims?.hasFailovers === true;
+  return group === 'coverage' || aims?.outagesMs !== undefined;
+}
+
+/** One goal for each group that suits the system. It is met if the run has the group, so that one seed of a campaign makes up for the others. */
+export function groupGoals(run: RunView): Goal[] {
+  return suitableGroups(run).map(({ group, title, obstacle }) => {
+    const text = {
+      id: `${group}-scenarios`,
+      what: `the run has ${title}`,
+      test: title,
+      ...obstacle,
+      required: false,
+      isShared: true as const,
+      // A plan that was written or shrunk for one situation needs no such advice.
+      ...(run.plan.isShrunk !== true && (run.plan.faultsDrawn === true || run.plan.faults.length === 0) && { hasRemedy: true as const }),
+    };
+    return goal(text, hasGroup(run.plan, group) && 'its options select them');
+  });
+}
+
+export function unselectedResults(run: RunView): ScenarioResult[] {
+  const leftOut = suitableGroups(run).filter(({ group }) => !hasGroup(run.plan, group));
+  return leftOut.flatMap(({ group, obstacle }) => {
+    const state = obstacle === NO_FAILOVER ? 'unavailable' : 'not-selected';
+    const members = registry.filter((registration) => registration.group === group);
+    return members.map(({ scenario }) => ({ scenario: scenario.name, state, detail: obstacle.lack, advice: obstacle.advice, spans: [] }));
+  });
+}
+
+interface SuitableGroup {
+  readonly group: ScenarioGroup;
+  readonly title: string;
+  /** Why the run lacks it, if it does. */
+  readonly obstacle: Obstacle;
+}
+
+function suitableGroups({ plan, clusters }: RunView): SuitableGroup[] {
+  const { services, nodes, from } = plan.system;
+  const leftOut = { lack: 'the options leave them out', advice: ADVICE_FOR_GROUP };
+  const lacksPartitions = plan.aims?.isChecked === true && services === undefined;
+  const failovers = { group: 'failover', title: 'the failover scenarios' } as const;
+  const groups: SuitableGroup[] = [];
+  if (clusters.length > 0) {
+    const withoutPartitions = {
+      lack: 'the faults include no partition',
+      advice: 'For the failover scenarios, add partition to the faults',
+    };
+    groups.push({ ...failovers, obstacle: lacksPartitions ? withoutPartitions : leftOut });
+  } else if (services === undefined && nodes.length >= FAILOVER_NODES_MIN && from !== undefined) {
+    groups.push({ ...failovers, obstacle: NO_FAILOVER });
+  }
+  if (services !== undefined) groups.push({ group: 'application', title: 'the scenarios for applications', obstacle: leftOut });
+  return groups;
+}

@@ -1,0 +1,153 @@
+/** What `nemesis.scenarios` adds to a plan: faults, time, clients with roles, and quicker polls. */
+import {
+  type AimsPlan,
+  declaresWhoServes,
+  defined,
+  type JsonObject,
+  type Ms,
+  type NodeId,
+  nodesForClients,
+  outagesWithin,
+  type Plan,
+  type ResolvedSystem,
+  readsStatus,
+  type ScenarioSelection,
+  type ServicePlan,
+  serviceOf,
+  servicesOf,
+  timingOf,
+  type Workload,
+  whoServesWith,
+} from '../../core/index.ts';
+import { FAILOVER_NODES_MIN, type FaultSupport, unmetByRandomFault } from '../../nemesis/index.ts';
+import type { SuiteEntry } from '../../suite/index.ts';
+import { canHaveRoles, clientCountFor } from '../clients/roles.ts';
+import { scenarioNamed } from './scenario-names.ts';
+import { checkerNames, checkersFor } from './systems.ts';
+
+/** A write that waits out a partition stays open for this many of the longest failovers. */
+const LONG_TIMEOUT_FAILOVERS = 6;
+/** One round of all scenarios takes about this many of the longest failovers. A default run has that time, within these bounds. */
+const ROUND_FAILOVERS = 28;
+const TIME_LIMIT_MIN_MS: Ms = 28_000;
+const TIME_LIMIT_MAX_MS: Ms = 60_000;
+const POLL_MIN_MS: Ms = 25;
+const POLL_MAX_MS: Ms = 200;
+
+/** A failover scenario alone gets about four repeats. Any other one is at each of its places at least once, however long that takes. */
+const ALONE_FAILOVERS = 10;
+const ALONE_MS = { failoverMin: 8000, failoverMax: 40_000, ofServices: 10_000, ofCluster: 4000 } as const;
+
+interface Subject {
+  readonly system: ResolvedSystem;
+  readonly config: JsonObject;
+  readonly nodes: readonly NodeId[];
+  /** Undefined if the suite chooses the nodes. */
+  readonly services: readonly ServicePlan[] | undefined;
+  readonly workload: Workload;
+  readonly support: FaultSupport;
+}
+
+interface ScenarioRequest extends Subject {
+  readonly randomFaults: readonly string[];
+  /** Whether the user has named no faults. */
+  readonly hasDefaultFaults: boolean;
+  readonly safetyMs: Ms;
+  readonly only: ScenarioSelection | undefined;
+}
+
+export function scenarioAimsOf(request: ScenarioRequest): Partial<AimsPlan> {
+  const { system, nodes, services, randomFaults, hasDefaultFaults, safetyMs, only, support } = request;
+  const kindOf = (name: string): string => support.randomFaults.get(name)?.draw(1, name, nodes, false).kind ?? '';
+  const namedKinds = randomFaults.map(kindOf);
+  // A suite that names the faults of an application keeps the scenarios that it was written for.
+  const wantsFailovers = services === undefined || hasDefaultFaults || only !== undefined;
+  const hasFailovers = wantsFailovers && namedKinds.includes('partition') && servicesThatFailOver(request).length > 0;
+  const mayStopAll = nodes.length > 1 && (services === undefined || hasFailovers) && promisesDurability(system);
+  const ofAllNodes = ['kill-all', 'power-cut-all'];
+
+  const wanted = hasFailovers ? ['delay', 'hold'] : [];
+  // A power cut would give every service of an application another kind of disk.
+  if (namedKinds.includes('kill') && mayStopAll) wanted.push(...(services === undefined ? ofAllNodes : ['kill-all']));
+  if (services !== undefined) wanted.push(...['hold', 'fragment', 'restart'].filter((kind) => !Object.hasOwn(support.faults, kind)));
+  if (only !== undefined && hasDefaultFaults) {
+    const { scenario, isOnRequest } = scenarioNamed(only.name, system);
+    const missing = scenario.uses.filter((name) => !namedKinds.includes(name) && !ofAllNodes.includes(name));
+    if (only.isRequired || isOnRequest !== true) wanted.push(...missing);
+  }
+
+  const scenarioFaults = [...new Set(wanted)].filter((name) => {
+    const kind = kindOf(name);
+    const isLeftOut = kind === '' || (system.catalog.defaultFaults !== undefined && !namedKinds.includes(kind));
+    return !isLeftOut && support.tolerates(kind) && unmetByRandomFault(name, support) === undefined;
+  });
+  // A pause of the load breaks nothing, so even `defaultFaults` does not rule it out.
+  if (services !== undefined && !Object.hasOwn(support.faults, 'pause-load')) scenarioFaults.push('pause-load');
+  return {
+    ...(hasFailovers && { hasFailovers }),
+    ...(services !== undefined && { outagesMs: outagesWithin(safetyMs, support.isSimulated) }),
+    ...(scenarioFaults.length > 0 && { scenarioFaults }),
+    isChecked: true,
+    ...defined({ only }),
+  };
+}
+
+/** The names of the services that get the failover scenarios. These follow acknowledged writes, so the workload must have some. */
+export function servicesThatFailOver(subject: Subject): string[] {
+  if (Object.values(subject.workload.operations).every(({ readOnly }) => readOnly === true)) return [];
+  return servicesOf(subject).flatMap((service) => (canFailOver(service, subject) ? service.name : []));
+}
+
+/** If a durable store with a leader does not say who serves, the first scenario finds out whether it fails over. */
+function canFailOver({ nodes, hasLeader, takesClients, runs }: ServicePlan, { system, config, services, support }: Subject): boolean {
+  if (nodes.length < FAILOVER_NODES_MIN || runs === 'job') return false;
+  const own = { services: [serviceOf(system, nodes[0] ?? '')] } as const;
+  if (!declaresWhoServes(own)) return hasLeader && support.leader && promisesDurability(system);
+  const whoServes = whoServesWith(own, config);
+  const serves = (up: readonly NodeId[]): boolean => whoServes({ nodes, up, cuts: [] }).length > 0;
+  // Without a reported leader, only a service's own answers show a failover. Replicas that each serve alone elect nobody.
+  if (services !== undefined && !hasLeader && (!takesClients || serves(nodes.slice(0, 1)))) return false;
+  return nodes.every((away) => serves(nodes.filter((node) => node !== away)));
+}
+
+function promisesDurability(system: ResolvedSystem): boolean {
+  const known = checkersFor(system);
+  const isImplied = checkerNames(system.catalog.checkers).some((name) => known.get(name)?.impliesDurability === true);
+  return system.catalog.durable ?? isImplied;
+}
+
+/** Gives a plan the time for its scenarios, and the clients and polls that show their effects. What the user has stated holds. */
+export function fittedToScenarios(plan: Plan, entry: SuiteEntry, system: ResolvedSystem, workload: Workload): Plan {
+  const safetyMs = entry.open?.includes('timeLimit') === true ? neededTimeMs(plan, system) : plan.phases.safetyMs;
+  // A single scenario has to be triggered, however few operations its faults let through.
+  const limits = plan.aims?.only === undefined ? plan.limits : { ...plan.limits, minOkDuringFaults: 0, ...entry.limits, maxIdleFaults: 1 };
+  const timed = { ...plan, limits, phases: { ...plan.phases, safetyMs } };
+  return plan.aims?.hasFailovers === true ? watchingFailovers(timed, entry, system, workload) : timed;
+}
+
+function neededTimeMs({ aims, phases, system: { config, services } }: Plan, system: ResolvedSystem): Ms {
+  const longestMs = timingOf(system, config).failoverMs[1];
+  if (aims?.only !== undefined) {
+    const { group } = scenarioNamed(aims.only.name, system);
+    const mayFailOver = group === 'failover' || (group === undefined && services === undefined);
+    if (mayFailOver) return Math.min(ALONE_MS.failoverMax, Math.max(ALONE_MS.failoverMin, ALONE_FAILOVERS * longestMs));
+    return services === undefined ? ALONE_MS.ofCluster : ALONE_MS.ofServices;
+  }
+  // The failovers of a service are added to the time limit.
+  if (aims?.hasFailovers !== true || services !== undefined) return phases.safetyMs;
+  return Math.max(phases.safetyMs, Math.min(TIME_LIMIT_MAX_MS, Math.max(TIME_LIMIT_MIN_MS, ROUND_FAILOVERS * longestMs)));
+}
+
+function watchingFailovers(plan: Plan, entry: SuiteEntry, system: ResolvedSystem, workload: Workload): Plan {
+  const { roundMs, failoverMs } = timingOf(system, plan.system.config);
+  const pollMs = Math.min(POLL_MAX_MS, Math.max(POLL_MIN_MS, Math.round(roundMs / 2)));
+  const phases = { ...plan.phases, ...(readsStatus(system) && { statusIntervalMs: pollMs }) };
+  if (!canHaveRoles(workload, plan.workload)) return { ...plan, phases };
+
+  const { load } = plan;
+  const hasOwnCount = entry.load.concurrency !== undefined && entry.open?.includes('concurrency') !== true;
+  const concurrency = hasOwnCount ? load.concurrency : clientCountFor(nodesForClients(plan.system).length);
+  const { attemptTimeoutMs, operationTimeoutMs } = entry.load;
+  const longTimeoutMs = attemptTimeoutMs ?? operationTimeoutMs ?? Math.max(load.operationTimeoutMs, LONG_TIMEOUT_FAILOVERS * failoverMs[1]);
+  return { ...plan, phases, load: { ...load, concurrency, roles: { readRetryMs: pollMs, longTimeoutMs } } };
+}

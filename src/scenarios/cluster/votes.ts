@@ -1,0 +1,86 @@
+/** Scenarios in which several candidates compete for the same votes. */
+import type { FullScenario, ServiceView } from '../../system/index.ts';
+
+export const splitVote: FullScenario<ServiceView> = {
+  name: 'split-vote',
+  description:
+    'The links between the followers of a partitioned leader are held for about a failover, so that they compete as candidates, and are slow afterwards. Shows nodes that vote twice or miscount votes.',
+  uses: ['partition', 'hold', 'delay'],
+  needs: ['failover'],
+  places: (view) => view.clusters,
+  *run(service, context) {
+    const cluster = yield* context.cluster(service);
+    const leader = cluster.leader();
+    const followers = cluster.without([leader]);
+    yield* cluster.partition([leader]);
+    const held = yield* cluster.hold(followers, followers);
+    yield* context.sleep(cluster.longMs - cluster.drawMs(0.2, 0.3));
+    const slow = yield* cluster.delay(0.25, followers);
+    yield* cluster.heal(held);
+    yield* cluster.rest(1.2, 1.5);
+    yield* cluster.heal(slow);
+    yield* cluster.awaitLeader(followers);
+  },
+};
+
+export const lateVotes: FullScenario<ServiceView> = {
+  name: 'late-votes',
+  description: 'The answers to a candidate are held until it has begun its next election. Shows votes that count in the wrong epoch.',
+  uses: ['partition', 'kill', 'kill-all', 'hold', 'delay'],
+  needs: ['epochs', 'failover'],
+  places: (view) => view.clusters,
+  *run(service, context) {
+    const cluster = yield* context.cluster(service);
+    const leader = cluster.leader();
+    const slow = yield* cluster.delay(0.15, cluster.without([leader]));
+    // A leader that was only partitioned would have the longest log, and refuse every candidate.
+    yield* context.start({ kind: 'kill', target: [leader] }, { forMs: cluster.shortMs });
+    const candidate = yield* cluster.awaitCandidate(cluster.without([leader]));
+    const voters = cluster.without([candidate]);
+    const early = cluster.minorityWith(leader, [candidate]);
+    const late = cluster.without([candidate], early);
+    const lateAnswers = yield* cluster.hold(late, [candidate]);
+    const earlyLinks = [yield* cluster.hold(early, [candidate]), yield* cluster.hold([candidate], early)];
+    const betweenVoters = yield* cluster.hold(voters, voters);
+    // A candidate may store its own vote before it asks for others.
+    yield* cluster.rest(0.3, 0.4);
+    yield* cluster.hold([candidate], late);
+    if ((yield* cluster.tryCandidate([candidate], cluster.longMs)) === undefined) {
+      // Some candidates begin an election only if a majority answers.
+      yield* cluster.heal(...earlyLinks);
+      yield* cluster.awaitCandidate([candidate], cluster.longMs);
+      yield* cluster.hold(early, [candidate]);
+    }
+    yield* cluster.heal(slow, lateAnswers, betweenVoters);
+    yield* cluster.awaitWrite();
+  },
+};
+
+export const voterRestarts: FullScenario<ServiceView> = {
+  name: 'voter-restarts',
+  description:
+    'A new leader is partitioned before it can send anything, its voters restart, and a node that has missed the election asks them. Shows votes that are not stored.',
+  uses: ['partition', 'kill', 'kill-all', 'hold', 'delay'],
+  needs: ['epochs', 'failover'],
+  places: (view) => view.clusters,
+  *run(service, context) {
+    const cluster = yield* context.cluster(service);
+    const absent = cluster.minorityWith(cluster.leader());
+    const present = cluster.without(absent);
+    const slow = yield* cluster.delay(0.15, present);
+    const down = yield* context.inject({ kind: 'kill', target: absent });
+    const candidate = yield* cluster.awaitCandidate(present);
+    const others = cluster.without([candidate]);
+    // Its requests leave within this time, and no answer arrives.
+    yield* cluster.rest(0.03, 0.05);
+    yield* cluster.hold([candidate], others);
+    yield* cluster.awaitLeader([candidate], cluster.shortMs);
+    yield* cluster.partition([candidate]);
+    // The voters start a little later, so that their own election comes second.
+    const voters = cluster.without(absent, [candidate]);
+    yield* context.start({ kind: 'kill', target: voters }, { forMs: cluster.drawMs(0.6, 0.8) });
+    yield* cluster.heal(slow);
+    yield* context.heal(down);
+    yield* cluster.awaitWrite(others);
+  },
+};
