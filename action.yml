@@ -11,6 +11,9 @@ inputs:
   command:
     description: run (one after the other, on real processes or simulated) or sim (many seeds in virtual time)
     default: run
+  scenario:
+    description: Scenarios to run instead of the suite's faults, each on a fresh cluster; names separated by commas, or all
+    default: ''
   shard:
     description: One of several parts, like 2/5; merge them in a job of its own
     default: ''
@@ -51,6 +54,7 @@ runs:
       env:
         FAULTLINE_SUITE: ${{ inputs.suite }}
         FAULTLINE_COMMAND: ${{ inputs.command }}
+        FAULTLINE_SCENARIO: ${{ inputs.scenario }}
         FAULTLINE_SHARD: ${{ inputs.shard }}
         FAULTLINE_ARGS: ${{ inputs.args }}
         FAULTLINE_RESULTS: ${{ inputs.results }}

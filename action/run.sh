@@ -9,6 +9,7 @@ trap 'rm -f "$document"' EXIT
 
 arguments=("${FAULTLINE_COMMAND:-run}")
 [ -n "${FAULTLINE_SUITE:-}" ] && arguments+=("$FAULTLINE_SUITE")
+[ -n "${FAULTLINE_SCENARIO:-}" ] && arguments+=(--scenario "$FAULTLINE_SCENARIO")
 [ -n "${FAULTLINE_SHARD:-}" ] && arguments+=(--shard "$FAULTLINE_SHARD")
 while IFS= read -r argument; do
   [ -n "$argument" ] && arguments+=("$argument")

@@ -32,12 +32,11 @@ describe('faultline init --own', () => {
     expect(commands).toEqual([
       '|',
       'npm ci',
-      expect.stringMatching(/^echo "::error title=No Faultline baseline::.* && exit 1$/),
-      'npx faultline run faultline/suite.yaml --repeat 5 --update-baseline',
+      '|',
       'npx faultline run faultline/suite.yaml --reporter text,github,junit=results/junit.xml',
+      'npx faultline run faultline/suite.yaml --scenario all --jobs auto --reporter text,github,junit=results/junit-scenarios.xml',
+      'npx faultline run faultline/suite.yaml --budget 10m --explore random --reporter text,github,junit=results/junit-search.xml',
     ]);
-    expect(workflow).toContain("if: hashFiles('faultline/baseline.json') == ''");
-    expect(workflow).toMatch(/== '' && github\.event_name != 'workflow_dispatch'\n +run: echo/);
     expect(workflow).toMatch(/path: \|\n +results\n +!results\/latest\n/);
     expect(await cli('init', '--own')).toMatchObject({ code: 254, stderr: expect.stringContaining('nothing was written') });
     expect(await cli('init', '--own', '--force')).toMatchObject({ code: 254, stderr: expect.stringContaining('replaces nothing') });

@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import * as batch from 'kubernetes-models/batch/v1';
@@ -67,7 +67,7 @@ function blocks(language: string): string[] {
 
 interface Job {
   readonly script?: readonly string[];
-  readonly steps?: readonly { readonly run?: string; readonly uses?: string }[];
+  readonly steps?: readonly { readonly run?: string; readonly uses?: string; readonly if?: string }[];
 }
 
 const yaml = blocks('yaml').map((text) => parse(text) as Record<string, Job> & { readonly jobs?: Record<string, Job> });
@@ -175,6 +175,12 @@ describe('the action', () => {
     expect(readdirSync(join(project, 'results'))).toEqual(expect.arrayContaining(['tiny', 'junit.xml']));
   });
 
+  it('runs the scenarios of the input `scenario`', async () => {
+    const { status, summary } = await act({ scenario: 'deposed-leader', args: '--seed\n1' });
+    expect([status, summary]).toEqual([0, expect.stringContaining('deposed-leader')]);
+    expect(await act({ scenario: 'figure-8' })).toMatchObject({ status: 254, output: expect.stringContaining('figure-eight') });
+  });
+
   it("allows user namespaces on GitHub's runners, and changes no other machine", async () => {
     await act({ suite: 'missing.yaml' });
     expect(existsSync(join(project, 'sudo.log'))).toBe(false);
@@ -202,6 +208,33 @@ describe('the action', () => {
 });
 
 describe('faultline init', () => {
+  /** The commands of the workflow in this folder: those of each push, or those that a night adds. */
+  function workflowCommands(folder: string, when: 'push' | 'night'): string {
+    const { steps = [] }: Job = parse(readFileSync(join(folder, '.github/workflows/faultline.yml'), 'utf8')).jobs.faultline;
+    return commands({ steps: steps.filter((step) => (step.if?.includes('NIGHTLY') === true ? 'night' : 'push') === when) });
+  }
+
+  it('creates a workflow that measures a missing baseline with a warning, compares later jobs with it, and searches at night', async () => {
+    mkdirSync(join(project, 'node_modules'));
+    symlinkSync(root, join(project, 'node_modules/faultline'));
+    await runCli(project, 'init', '--own');
+    const file = join(project, 'faultline/suite.yaml');
+    writeFileSync(file, readFileSync(file, 'utf8').replace('seeds: 1..3', 'seeds: 1'));
+    const push = () => shell(workflowCommands(project, 'push').replace('--repeat 5', ''), { CI: 'true' });
+    const warning = '::warning title=New Faultline baseline::';
+    expect(await push()).toEqual({ status: 0, output: expect.stringContaining(warning) });
+
+    // The first run of a search has a fresh seed, and alone it is no sample to compare with a baseline.
+    const night = await shell(workflowCommands(project, 'night').replace('10m', '1ms --grep control'), { CI: 'true' });
+    expect(night.status, night.output).toBe(0);
+    expect(readFileSync(join(project, 'results/junit-scenarios.xml'), 'utf8')).toContain('total-outage');
+    expect(existsSync(join(project, 'results/junit-search.xml'))).toBe(true);
+
+    const baseline = join(project, 'faultline/baseline.json');
+    writeFileSync(baseline, readFileSync(baseline, 'utf8').replace(/"okCount": \[\d+/, '$&00'));
+    expect(await push()).toEqual({ status: 1, output: expect.not.stringContaining(warning) });
+  });
+
   it('creates a valid suite with a schema for editors, and a workflow that runs it', async () => {
     const made = join(project, 'my project');
     expect(await runCli(project, 'init', 'my project')).toMatchObject({
@@ -219,9 +252,8 @@ describe('faultline init', () => {
       [false, true],
       [true, true],
     ]);
-    const workflow = parse(readFileSync(join(made, '.github', 'workflows', 'faultline.yml'), 'utf8')) as { jobs: Record<string, Job> };
     writeFileSync(join(project, 'faultline.yaml'), suite);
-    expect(await shell(commands(workflow.jobs['faultline']))).toMatchObject({ status: 0, output: expect.stringMatching(/^::notice /m) });
+    expect(await shell(workflowCommands(made, 'push'))).toMatchObject({ status: 0, output: expect.stringMatching(/^::notice /m) });
     expect(existsSync(join(project, 'results', 'junit.xml'))).toBe(true);
     expect(readFileSync(join(project, 'sudo.log'), 'utf8')).toMatch(allowsNamespaces);
   });

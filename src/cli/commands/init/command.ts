@@ -215,7 +215,7 @@ function ownNext(folder: string, speaks: Speaks): string[] {
 function installNext(folder: string, files: readonly NewFile[], own: boolean): string[] {
   const install = `Faultline is not installed in this project yet: npm i -D ./${packedFile()} (its README explains how to make that file).`;
   const commit = `The workflow installs Faultline with npm ci: commit ${packedFile()} with package.json and package-lock.json.`;
-  const baseline = 'Then start the workflow once by hand on the default branch: that measures the baseline, without which it fails.';
+  const baseline = 'Its first job measures the baseline, with which later jobs compare their speed.';
   const workflow = own ? [commit, baseline] : [commit];
   const lines = [...(isInstalled(folder) ? [] : [install]), ...(files.some(({ part }) => part === 'workflow') ? workflow : [])];
   return lines.length === 0 ? [] : ['', ...lines];
@@ -328,9 +328,9 @@ function suiteTemplate(name: string, schema: string, system: ResolvedSystem): st
 }
 
 /**
- * A GitHub workflow that runs the suite and keeps the runs. `npm ci` installs Faultline from the project's package.json: the package is not
- * published, so `npx` could not fetch it. `baseline` is the file that the suite compares with: a job that is started by hand measures it,
- * and a cache keeps it. Other jobs fail without it: a baseline measured from the commit under test would accept any regression.
+ * A GitHub workflow that runs the suite, searches further each night, and keeps the runs. `npm ci` installs Faultline from the project's
+ * package.json: the package is not published, so `npx` could not fetch it. `baseline` is the file that the suite compares with, and a cache
+ * keeps it. A job without it measures it and warns, because a baseline from the commit under test accepts any slowdown of that commit.
  */
 function workflowTemplate(suite: string, baseline?: string): string {
   const baselineSteps = baseline === undefined ? '' : fillTemplate('baseline-steps.yml', { suite, baseline });

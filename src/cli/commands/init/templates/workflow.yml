@@ -2,6 +2,8 @@ name: Faultline
 on:
   push:
   pull_request:
+  schedule:
+    - cron: '17 3 * * *'
   workflow_dispatch:
 
 permissions:
@@ -10,7 +12,10 @@ permissions:
 jobs:
   faultline:
     runs-on: ubuntu-latest
-    timeout-minutes: 20
+    timeout-minutes: 90
+    env:
+      # The longer tests run each night, and when you start the workflow by hand.
+      NIGHTLY: ${{ github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' }}
     steps:
       - uses: actions/checkout@v6
       - uses: actions/setup-node@v6
@@ -25,6 +30,13 @@ jobs:
         run: npm ci
 @@baselineSteps@@      - name: Run the suite
         run: npx faultline run @@suite@@ --reporter text,github,junit=results/junit.xml
+      - name: Run each scenario on a fresh cluster
+        if: ${{ !cancelled() && env.NIGHTLY == 'true' }}
+        run: npx faultline run @@suite@@ --scenario all --jobs auto --reporter text,github,junit=results/junit-scenarios.xml
+      # Without `--explore random`, the search also tries other faults, which the limits of the gate may not fit.
+      - name: Search with fresh seeds
+        if: ${{ !cancelled() && env.NIGHTLY == 'true' }}
+        run: npx faultline run @@suite@@ --budget 10m --explore random --reporter text,github,junit=results/junit-search.xml
       - name: Keep the runs and their reports
         if: always()
         uses: actions/upload-artifact@v7
