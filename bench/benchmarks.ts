@@ -24,7 +24,11 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     nodeOptions: LARGE_YOUNG_HEAP,
   },
   crash: { runner: 'zx', file: 'crash.mjs', measures: 'the cost of `faultline crash`' },
-  detection: { runner: 'tsx', file: 'detection.ts', measures: 'the planted bugs of Raft that the default faults find' },
+  detection: {
+    runner: 'tsx',
+    file: 'detection.ts',
+    measures: 'the planted bugs of Raft that a default run, the suite of init and all scenarios find',
+  },
   detectors: { runner: 'zx', file: 'detectors.mjs', measures: 'failure detectors with several settings' },
   disk: { runner: 'zx', file: 'disk.mjs', measures: 'the verdicts on databases that run on the FUSE disk' },
   gate: { runner: 'zx', file: 'gate.mjs', measures: 'how often the gate has the wrong outcome' },

@@ -19,6 +19,12 @@ const violationSchema = z.object({
 });
 const eventSchema = z.object({ time: z.number() });
 const firstEventSchema = z.object({ value: z.object({ monotonicMs: z.number() }) });
+const summarySchema = z.object({ violated: z.string().nullish() });
+
+/** Whether the output of the reporter `json` says that a gate failed although no checker found a violation. */
+export function missedOnlyLimits(summaryFile: string): boolean {
+  return summarySchema.parse(JSON.parse(readFileSync(summaryFile, 'utf8'))).violated === 'limit';
+}
 
 /**
  * A finding's time is that of the last event that it cites, counted from the start of the run.

@@ -1,9 +1,12 @@
 /**
  * npm run bench -- detection: plants each bug of `raft`, runs the default faults, and counts the bugs
  * found. Each seed also runs correct nodes as a control. docs/benchmarks.md has the method.
- * The exit code is 1 if a control has a violation, a run is broken, or this build finds fewer bugs
- * than the other. Build first (`npm run build`).
+ * The exit code is 1 if a control fails, a run is broken, this build finds fewer bugs than the other,
+ * or a row falls short of the default run. Build first (`npm run build`).
  *
+ *   --rows default,init,all
+ *                          the default run; the suite of `init`, which may find three bugs fewer for
+ *                          each seed; `--scenario all --bail` with the first seed, which may not
  *   --seeds 3              runs of each bug and build
  *   --first-seed 1
  *   --only NAME,NAME       default: all bugs that every build has
@@ -32,11 +35,13 @@ import {
   refuse,
   runAll,
 } from './builds.ts';
-import { type FirstFindings, readFirstFindings } from './detection-findings.ts';
+import { type Command, prepareCommands, type RowName, requireOutput, rowNames } from './detection-commands.ts';
+import { type FirstFindings, missedOnlyLimits, readFirstFindings } from './detection-findings.ts';
 import { interrupted } from './interrupts.mjs';
 
 interface Result {
-  readonly outcome: Outcome;
+  /** `missed a limit`: only the gate of the suite failed, which does not count as finding the bug. */
+  readonly outcome: Outcome | 'missed a limit';
   /** Empty unless the outcome is a violation. */
   readonly findings: FirstFindings;
 }
@@ -45,6 +50,7 @@ interface Run extends Result {
   /** The planted bug, or `CONTROL`. */
   readonly variant: string;
   readonly build: Build['name'];
+  readonly row: RowName;
   readonly seed: number;
 }
 
@@ -55,8 +61,11 @@ interface CheckerSet {
 }
 
 const CONTROL = 'control';
+const SUMMARY_FILE = 'summary.json';
 /** A budget uses consecutive seeds, which must not be those of the next one. */
 const SEEDS_PER_BUDGET = 10_001;
+/** How many bugs fewer than the default run a row may find, on average for a seed. */
+const SHORTFALL_MAX = { init: 3, all: 0 } as const;
 const worlds: readonly string[] = ['simulated', 'local', 'namespaces'];
 const checkerSets: readonly CheckerSet[] = [
   { name: 'all checkers', has: () => true },
@@ -70,6 +79,7 @@ const { values: options } = parseArgs({
   options: {
     seeds: { type: 'string', default: '3' },
     'first-seed': { type: 'string', default: '1' },
+    rows: { type: 'string' },
     only: { type: 'string' },
     world: { type: 'string', default: 'simulated' },
     budget: { type: 'string' },
@@ -87,15 +97,21 @@ const firstSeed = countOf('first-seed', options['first-seed']);
 const seeds = Array.from({ length: countOf('seeds', options.seeds) }, (_, i) => firstSeed + i);
 const jobCount = countOf('jobs', options.jobs);
 const builds = chooseBuilds(options.against, options.builds);
+const chosenRows = choose<RowName>('rows', options.rows, budget === undefined ? rowNames : ['default']);
+if (!chosenRows.includes('default') && builds.some(({ name }) => name === 'other'))
+  refuse('--against compares default runs, so --rows must include default');
 const bugs = choose('only', options.only, await commonBugs());
 const folder = mkdtempSync(join(tmpdir(), 'faultline-detection-'));
+const project = join(folder, 'store');
+const commands = await prepareCommands(chosenRows, builds, world, project);
 const runs: Run[] = [];
 
 await runAll(seeds.flatMap(tasksOf), jobCount);
+rmSync(project, { recursive: true, force: true });
 
 printBugs();
 printSeeds();
-const failures = [...failedRuns(), ...regressions()];
+const failures = [...failedRuns(), ...regressions(), ...shortfalls('init'), ...shortfalls('all')];
 for (const failure of failures) console.log(`FAILED  ${failure}`);
 finish(folder, failures.length === 0);
 
@@ -110,10 +126,7 @@ async function commonBugs(): Promise<string[]> {
 }
 
 async function bugsOf(build: Build): Promise<string[]> {
-  const args = ['bugs', '--system', 'raft', '--reporter', 'json'];
-  const { exitCode, stdout, all } = await faultline(build, args);
-  if (interrupted()) process.exit(130);
-  if (exitCode !== 0) refuse(`${build.program} did not list its bugs:\n${all}`);
+  const stdout = await requireOutput(build, ['bugs', '--system', 'raft', '--reporter', 'json']);
   const { raft }: { raft: { name: string }[] } = JSON.parse(stdout);
   return raft.map(({ name }) => name);
 }
@@ -121,19 +134,25 @@ async function bugsOf(build: Build): Promise<string[]> {
 /** The builds take turns, so that a change in the machine's load affects both alike. */
 function tasksOf(seed: number): (() => Promise<void>)[] {
   const variants = [CONTROL, ...bugs];
-  return variants.flatMap((variant) => builds.map((build) => () => (budget === undefined ? measure : search)(variant, build, seed)));
+  const task = budget === undefined ? measure : search;
+  return variants.flatMap((variant) => commandsFor(seed).map((command) => () => task(variant, command, seed)));
 }
 
-async function measure(variant: string, build: Build, seed: number): Promise<void> {
-  const runFolder = join(folder, `${variant}-${build.name}-${seed}`);
+function commandsFor(seed: number): Command[] {
+  return commands.filter(({ row }) => row !== 'all' || seed === firstSeed);
+}
+
+async function measure(variant: string, command: Command, seed: number): Promise<void> {
+  const { build, row } = command;
+  const runFolder = join(folder, `${variant}-${build.name}-${row}-${seed}`);
   mkdirSync(runFolder);
-  const args = ['run', '--world', world, '--seed', `${seed}`, '--results', runFolder];
-  args.push(...defaultFaultArgs(build));
+  const args = ['run', ...command.args, '--world', world, '--seed', `${seed}`, '--results', runFolder];
+  args.push('--reporter', `text,json=${join(runFolder, SUMMARY_FILE)}`);
   if (variant !== CONTROL) args.push('--bug', variant);
   const { exitCode, all } = await faultline(build, args);
   if (interrupted()) return rmSync(runFolder, { recursive: true });
 
-  const run: Run = { variant, build: build.name, seed, ...resultOf(exitCode, runFolder) };
+  const run: Run = { variant, build: build.name, row, seed, ...resultOf(exitCode, runFolder) };
   runs.push(run);
   console.error(describe(run));
   const isFound = variant !== CONTROL && run.outcome === 'violation';
@@ -141,23 +160,15 @@ async function measure(variant: string, build: Build, seed: number): Promise<voi
   else keepRun(runFolder, all);
 }
 
-async function search(variant: string, build: Build, seed: number): Promise<void> {
+async function search(variant: string, { build, row }: Command, seed: number): Promise<void> {
   const script = join(build.checkout, 'bench/detection-budget.ts');
   const args = [`${seed * SEEDS_PER_BUDGET}`, `${budget}`, ...(variant === CONTROL ? [] : [variant])];
   const { failed, stdout } = await execaNode(script, args, { reject: false, stderr: 'inherit' });
   if (interrupted()) return;
   const { outcome, findings } = failed ? { outcome: 'broken', findings: [] } : JSON.parse(stdout);
-  const run: Run = { variant, build: build.name, seed, outcome, findings: new Map(findings) };
+  const run: Run = { variant, build: build.name, row, seed, outcome, findings: new Map(findings) };
   runs.push(run);
   console.error(describe(run));
-}
-
-/** The arguments that select the faults of a plain `faultline run`. */
-function defaultFaultArgs(build: Build): string[] {
-  // The default strategy of a simulation is swarm.
-  if (world === 'simulated') return ['--explore', 'random'];
-  // On real processes, `--bug` runs the bug's directed plan unless a suite is named.
-  return [join(build.checkout, 'workloads/suites/smoke.yaml')];
 }
 
 /** Node also exits with 1 after an uncaught error, so a violation needs its stored verdict. */
@@ -165,6 +176,7 @@ function resultOf(exitCode: number | undefined, runFolder: string): Result {
   const outcome = outcomeOf(exitCode);
   if (outcome !== 'violation') return { outcome, findings: new Map() };
   try {
+    if (missedOnlyLimits(join(runFolder, SUMMARY_FILE))) return { outcome: 'missed a limit', findings: new Map() };
     return { outcome, findings: readFirstFindings(join(runFolder, 'latest')) };
   } catch (error) {
     console.error(`The exit code is 1, but ${runFolder} has no readable violation: ${error}`);
@@ -172,44 +184,46 @@ function resultOf(exitCode: number | undefined, runFolder: string): Result {
   }
 }
 
-function describe({ variant, build, seed, outcome, findings }: Run): string {
+function describe({ variant, build, row, seed, outcome, findings }: Run): string {
   const checkers = [...findings].map(([checker, atMs]) => `, ${checker} at ${formatTime(atMs)}`);
-  return `${variant}, ${build} build, seed ${seed}: ${outcome}${checkers.join('')}`;
+  return `${variant}, ${build} build, ${row}, seed ${seed}: ${outcome}${checkers.join('')}`;
 }
 
 function printBugs(): void {
   const rows: string[][] = [];
   for (const bug of bugs) {
-    for (const { name } of builds) {
-      const planted = plantedRuns(name).filter((run) => run.variant === bug);
-      if (planted.length > 0) rows.push([bug, name, ...detectionCells(planted)]);
+    for (const command of commands) {
+      const planted = plantedRuns(command.build.name, command.row).filter((run) => run.variant === bug);
+      if (planted.length > 0) rows.push([bug, command.build.name, command.row, ...detectionCells(planted)]);
     }
   }
-  printTable(['bug', 'build', ...detectionHeader()], rows);
+  printTable(['bug', 'build', 'row', ...detectionHeader()], rows);
   console.log();
 }
 
 function printSeeds(): void {
-  const header = ['seed', 'build', ...detectionHeader(), 'inconclusive', 'broken', 'control'];
-  const rows = seeds.flatMap((seed) => builds.map(({ name }) => seedRow(seed, name)));
+  const header = ['seed', 'build', 'row', ...detectionHeader(), 'inconclusive', 'broken', 'control'];
+  const rows = seeds.flatMap((seed) => commandsFor(seed).map(({ build, row }) => seedRow(seed, build.name, row)));
   printTable(header, rows);
   const clock = world === 'simulated' ? 'virtual' : 'real';
   console.log(`
 First finding: the ${clock} time from the start of a run to the last event that its earliest stored
 finding cites, or to the run's end if none cites a time; median of the runs that found their bug.`);
+  if (chosenRows.includes('all')) console.log('The row `all` counts only the first scenario that fails, and the time within its run.');
+  if (!chosenRows.includes('default')) console.log('Without the row `default`, no row is compared with it.');
 }
 
-function seedRow(seed: number, build: Build['name']): (string | number)[] {
-  const ofSeed = runs.filter((run) => run.seed === seed && run.build === build);
+function seedRow(seed: number, build: Build['name'], row: RowName): (string | number)[] {
+  const ofSeed = runs.filter((run) => run.seed === seed && run.build === build && run.row === row);
   const planted = ofSeed.filter((run) => run.variant !== CONTROL);
   const inconclusiveCount = planted.filter((run) => run.outcome === 'inconclusive').length;
   const brokenCount = planted.filter((run) => run.outcome === 'broken').length;
   const control = ofSeed.find((run) => run.variant === CONTROL)?.outcome ?? 'not run';
-  return [seed, build, ...detectionCells(planted), inconclusiveCount, brokenCount, control];
+  return [seed, build, row, ...detectionCells(planted), inconclusiveCount, brokenCount, control];
 }
 
-function plantedRuns(build: Build['name']): Run[] {
-  return runs.filter((run) => run.build === build && run.variant !== CONTROL);
+function plantedRuns(build: Build['name'], row: RowName): Run[] {
+  return runs.filter((run) => run.build === build && run.row === row && run.variant !== CONTROL);
 }
 
 function detectionHeader(): string[] {
@@ -244,7 +258,7 @@ function formatTime(timeMs: number | undefined): string {
 
 function failedRuns(): string[] {
   const broken = runs.filter((run) => run.outcome === 'broken');
-  const falseAlarms = runs.filter((run) => run.variant === CONTROL && run.outcome === 'violation');
+  const falseAlarms = runs.filter((run) => run.variant === CONTROL && ['violation', 'missed a limit'].includes(run.outcome));
   return [...broken, ...falseAlarms].map(describe);
 }
 
@@ -252,9 +266,25 @@ function failedRuns(): string[] {
 function regressions(): string[] {
   if (builds.length < 2 || interrupted()) return [];
   return checkerSets.flatMap((checkers) => {
-    const thisCount = detectionTimesMs(plantedRuns('this'), checkers).length;
-    const otherCount = detectionTimesMs(plantedRuns('other'), checkers).length;
+    const thisCount = detectionTimesMs(plantedRuns('this', 'default'), checkers).length;
+    const otherCount = detectionTimesMs(plantedRuns('other', 'default'), checkers).length;
     if (thisCount >= otherCount) return [];
     return [`by ${checkers.name}, this build found ${thisCount} and the other ${otherCount}`];
   });
+}
+
+/** Compares a row with the default runs of the same seeds. All checkers count, because `--bail` stops at the first finding of any. */
+function shortfalls(row: keyof typeof SHORTFALL_MAX): string[] {
+  if (interrupted()) return [];
+  const planted = plantedRuns('this', row);
+  const usedSeeds = new Set(planted.map(({ seed }) => seed));
+  const foundCount = countFound(planted);
+  const defaultCount = countFound(plantedRuns('this', 'default').filter(({ seed }) => usedSeeds.has(seed)));
+  const neededCount = defaultCount - SHORTFALL_MAX[row] * usedSeeds.size;
+  if (foundCount >= neededCount) return [];
+  return [`the row ${row} found ${foundCount}, and needs ${neededCount} because the default run found ${defaultCount}`];
+}
+
+function countFound(planted: readonly Run[]): number {
+  return planted.filter(({ outcome }) => outcome === 'violation').length;
 }

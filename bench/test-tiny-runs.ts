@@ -56,7 +56,7 @@ export const otherRuns: Readonly<Record<string, TinyRun>> = {
   levels: { args: ['--only=stale-read', '--controls=1'], prints: /\| 1 bugs \|.*\n.*1 seeds without a bug/ },
   detection: {
     args: ['--only=stale-read', '--seeds=1', '--jobs=2'],
-    prints: /\| 1 \| this (\| 1 of 1 \| [\d.]+ s ){2}\| 0 \| 0 \| passed \|/,
+    prints: /(\| 1 \| this \| (default|init|all) (\| 1 of 1 \| [\d.]+ s ){2}\| 0 \| 0 \| passed \|\n){3}/,
   },
   // A run would install packages from the registry.
   reported: { args: ['--list'], prints: /\| pg-end \| pg \| 8\.9\.0 \|/ },
