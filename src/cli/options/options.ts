@@ -220,7 +220,7 @@ export function addFormatOption(command: Command): Command {
 const optionGroups: Readonly<Record<string, string>> = {
   'What to test:': '--system --world --nodes --binary --upgrade-to --node-arg --env --bug',
   'Load:': '--workload --isolation --concurrency --rate --time-limit',
-  'Faults:': '--scenario --nemesis --plan --explore',
+  'Faults:': '--nemesis --scenario --plan --explore',
   'Checks:': '--consistency --checkers --known --update-baseline',
   'Which runs:': '--seed --budget --repeat --jobs --grep --grep-invert --shard --last-failed',
   'When to stop:': '--bail --keep-going --stop-on-violation --keep-running',
