@@ -8,13 +8,18 @@ export class DecisionLog {
   readonly stored: readonly FaultStep[];
   readonly #plan: Plan;
   readonly #injected = new Map<string, FaultStep>();
+  readonly #reservedIds: ReadonlySet<string>;
+  /** By prefix: all lower numbers are taken. */
+  readonly #lowestNumbers = new Map<string, number>();
   #core: CorePlan | undefined;
   #executed: Plan | undefined;
 
   constructor(plan: Plan) {
     const storedIds = new Set(plan.aims?.added);
     this.scheduled = plan.faults.filter(({ id }) => !storedIds.has(id));
-    this.stored = plan.faults.filter(({ id }) => storedIds.has(id));
+    // The stored plan of a single scenario is that test case, whichever faults it had the last time.
+    this.stored = plan.aims?.only === undefined ? plan.faults.filter(({ id }) => storedIds.has(id)) : [];
+    this.#reservedIds = new Set([...this.scheduled, ...this.stored].map(({ id }) => id));
     this.#plan = plan;
     this.#core = plan.core;
   }
@@ -37,9 +42,10 @@ export class DecisionLog {
   /** An id that no fault has: `r3` for a reset, `f3` for others. */
   nextId(kind: string): string {
     const prefix = kind === 'reset' ? 'r' : 'f';
-    const taken = new Set([...this.#plan.faults.map(({ id }) => id), ...this.#injected.keys()]);
-    let number = 1;
-    while (taken.has(`${prefix}${number}`)) number += 1;
+    const isTaken = (id: string): boolean => this.#reservedIds.has(id) || this.#injected.has(id);
+    let number = this.#lowestNumbers.get(prefix) ?? 1;
+    while (isTaken(`${prefix}${number}`)) number += 1;
+    this.#lowestNumbers.set(prefix, number);
     return `${prefix}${number}`;
   }
 

@@ -29,7 +29,10 @@ export function judgeScenarios(runner: ScenarioRunner): ScenarioVerdict {
   const { aims } = run.plan;
   const standings = runner.cases.flatMap((each) => finalStandings(each).map((standing) => ({ ...standing, of: each })));
   const remarks = [...runner.remarks, ...scheduleRemarks(runner)];
-  if (aims?.only !== undefined) return { goals: goalsOfOne(aims.only, standings), results: standings.map(({ result }) => result), remarks };
+  if (aims?.only !== undefined) {
+    const bestFirst = standings.toSorted((a, b) => rankOf(b) - rankOf(a));
+    return { goals: goalsOfOne(aims.only, bestFirst), results: bestFirst.map(({ result }) => result), remarks };
+  }
 
   const goals = byKind(standings, runner).flatMap((standing) => standing.goal ?? []);
   // A run that chooses no faults has run no scenario, though its schedule may have met their goals.
@@ -70,14 +73,13 @@ function finalStandings(own: ScenarioCase): Standing[] {
   }
 }
 
-/** The only required goal of a single scenario is that it was triggered at some place. */
+/** The only required goal of a single scenario is that it was triggered at some place. The best standing comes first. */
 function goalsOfOne({ name, isRequired }: ScenarioSelection, standings: readonly CaseStanding[]): Goal[] {
-  const [best] = standings.toSorted((a, b) => rankOf(b) - rankOf(a));
+  const [best] = standings;
   if (best === undefined) throw new TypeError(`Expected a result of the scenario ${name}.`);
   const { result } = best;
   const text = {
     id: name,
-    scenario: name,
     what: `the scenario ${name} is triggered`,
     test: testOfScenarios([name]),
     lack: describeMiss(result),

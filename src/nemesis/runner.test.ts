@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import type { FullScenario, Scenario, ScenarioContext, ScenarioPlace } from '../core/index.ts';
+import type { FullScenario, FullScenarioContext, Scenario, ScenarioContext, ScenarioPlace } from '../core/index.ts';
 import { chooseFaults } from './profiles/index.ts';
 import { ScriptedRun } from './test-scripted-run.ts';
 
@@ -64,7 +64,33 @@ it('is not tested if its fault is ruled out or has no effect', () => {
   expect(play({}, { react: () => ({ state: 'idle' }) }).goals[0]?.lack).toContain('had no effect');
 });
 
-it.each<[string, (context: ScenarioContext) => unknown, string]>([
+it('ends where the scenario gives up, with its reason', () => {
+  const { faults, results } = play({
+    *run(_, context) {
+      yield* context.giveUp('no lease was taken');
+      yield* context.inject(pause);
+    },
+  });
+  expect(faults).toEqual([]);
+  expect(results).toMatchObject([{ state: 'not-triggered', detail: 'no lease was taken' }]);
+});
+
+it('leaves out a place that is unavailable, with the advice of the scenario', () => {
+  const { results } = play({ places: () => ['n1', 'n3'], unavailable: (node) => (node === 'n1' ? 'Give it a lease' : undefined) });
+  expect(results).toMatchObject([
+    { place: 'n1', state: 'unavailable', advice: 'Give it a lease', spans: [] },
+    { place: 'n3', state: 'tested', detail: 'f1' },
+  ]);
+});
+
+it('says when a drawn schedule has reached its bound', () => {
+  const faults = Array.from({ length: 1000 }, (_, i) => ({ ...pause, id: `s${i}`, when: { atMs: i * 1000 }, forMs: 1 }));
+  const remarksWith = (count: number) => new ScriptedRun({ faults: ['pause'], plan: { faults: faults.slice(0, count) } }).verdict().remarks;
+  expect(remarksWith(1000).join()).toContain('a drawn schedule has at most 1000');
+  expect(remarksWith(999)).toEqual([]);
+});
+
+it.each<[string, (context: FullScenarioContext) => unknown, string]>([
   ['a call without yield*', (context) => [context.inject(pause), context.sleep(1)], '`yield*` before inject'],
   ['yield without the star', (context) => [context.sleep(1)].values(), '`yield*` before sleep'],
   ['a function that is no generator', () => undefined, 'expected a generator'],
@@ -72,6 +98,8 @@ it.each<[string, (context: ScenarioContext) => unknown, string]>([
   ['an unknown node', (context) => context.inject({ kind: 'pause', target: 'n9' }), 'got "n9"'],
   ['an undefined target', (context) => context.inject({ kind: 'pause', target: undefined as never }), 'undefined'],
   ['an unknown field', (context) => context.inject({ ...pause, for: '1s' } as never), '"for"'],
+  ['a timed fault without a duration', (context) => context.start(pause, {}), 'milliseconds'],
+  ['a cluster of no service', (context) => context.cluster('n1' as never), '`view.services`'],
   ['a heal of nothing', (context) => context.heal(undefined as never), 'a result of `yield* inject(...)`'],
   ['a duration as text', (context) => context.sleep('1s' as never), 'milliseconds'],
   ['an async condition', (context) => context.until(async () => false), 'a value at once'],

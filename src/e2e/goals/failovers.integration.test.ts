@@ -52,11 +52,7 @@ it('passes a run of a budget in which most drawn faults meet nothing', async () 
 
 it('varies the order of the scenarios within a budget', async () => {
   const runs = await Promise.all([5, 10, 15].map((seed) => simulate([], seed, 'deep')));
-  const secondScenarios = runs.map(({ verdict: { goals = [] } }) => {
-    const reached = goals.filter(({ test, evidence }) => test.startsWith('the scenario') && evidence !== undefined);
-    const startOf = ({ evidence = '' }) => Number(evidence.split(' ')[1]);
-    return reached.toSorted((a, b) => startOf(a) - startOf(b))[1]?.id;
-  });
+  const secondScenarios = runs.map(({ verdict }) => [...new Set(verdict.faults.map(({ scenario }) => scenario))][1]);
   expect(new Set(secondScenarios).size).toBeGreaterThan(1);
 });
 

@@ -2,31 +2,33 @@ import { expect, it } from 'vitest';
 import { isMet } from '../../core/index.ts';
 import { ScriptedRun } from '../test-scripted-run.ts';
 import { failoverCases, failoverRounds } from './failovers.ts';
+import { onlyWhile } from '../combinators.ts';
 
 const all = ['delay', 'hold', 'kill-all', 'power-cut-all'];
 const leaders = ['n1', 'n2', 'n3', 'n1', 'n3', 'n2'];
 
 /** Every `termMs`, the next node enters a new epoch, and then leads and takes the writes. */
-function play({ scenarioFaults = all, termMs = 400, timeLimitMs = 120_000, servesUntilMs = Infinity, reportsRoles = true, system = {} }) {
+function play({ scenarioFaults = all, termMs = 400, timeLimitMs = 120_000, servesFromMs = 0, servesUntilMs = Infinity, reportsRoles = true, system = {} }) {
   const epoch = (): number => Math.floor(run.nowMs / termMs);
   const leader = () => leaders[epoch() % leaders.length] ?? '';
   const acknowledgedAtMs = new Map();
-  acknowledgedAtMs.get = (node) => (node === leader() ? Math.min(run.nowMs, servesUntilMs) : undefined);
+  acknowledgedAtMs.get = (node) => (node === leader() && run.nowMs >= servesFromMs ? Math.min(run.nowMs, servesUntilMs) : undefined);
+  Object.defineProperty(acknowledgedAtMs, 'size', { get: () => (run.nowMs < servesFromMs ? 0 : 1) });
   const run: ScriptedRun = new ScriptedRun({
     faults: ['partition-isolate', 'kill', 'pause'],
-    aims: { hasFailovers: true, scenarioFaults },
+    aims: { hasFailovers: true, isChecked: true, scenarioFaults },
     timeLimitMs,
     system,
     activity: { acknowledgedAtMs },
     view: reportsRoles ? { leaders: () => [leader()], epochOf: (node) => (node === leader() ? epoch() : 0) } : {},
   });
-  const faults = run.play(failoverRounds(run.runner, run.runner.view.services[0] ?? expect.fail()));
+  const faults = run.play(onlyWhile(() => run.runner.hasRoom(), failoverRounds(run.runner, run.runner.view.services[0] ?? expect.fail())));
   const goals = run.verdict().goals.filter(({ what }) => what.endsWith('is triggered'));
   const open = Object.fromEntries(goals.filter((goal) => !isMet(goal)).map(({ id = '', advice }) => [id.split('/')[0], advice]));
   return { run, faults, goals, open, kinds: new Set(run.steps.map(({ kind }) => kind)) };
 }
 
-it('reaches the situation of each scenario, and fills the time limit', () => {
+it('triggers each scenario, and fills the time limit', () => {
   const { run, goals, open, faults } = play({});
   expect(goals).toHaveLength(failoverCases(run.runner).length);
   expect(open).toEqual({});
@@ -66,6 +68,32 @@ it('claims no failover if the leader is never replaced', () => {
 
 it('restarts nothing once the cluster has stopped serving', () => {
   expect([...play({ servesUntilMs: 600 }).kinds]).toEqual(['partition']);
+});
+
+it('has a cluster judged that does not serve after a scenario, and reads back from one that does', () => {
+  expect(play({ servesUntilMs: 600 }).run.commands.at(-1)).toBe('demand-service');
+  const { run } = play({ timeLimitMs: 20_000 });
+  expect(run.commands).not.toContain('demand-service');
+  expect(run.commands.filter((type) => type === 'read-back')).toHaveLength(run.runner.cases.flatMap(({ attempts }) => attempts).length);
+});
+
+it('gives the scenarios their whole time after a slow start', () => {
+  const { run, open } = play({ servesFromMs: 25_000, timeLimitMs: 20_000 });
+  expect(run.startsMs[0]).toBeGreaterThan(25_000);
+  expect(run.nowMs).toBeGreaterThan(40_000);
+  expect(open).not.toHaveProperty('split-vote');
+});
+
+it('says so if the first write never succeeds', () => {
+  const { run, faults } = play({ servesFromMs: Infinity, timeLimitMs: 20_000 });
+  expect(faults).toEqual([]);
+  expect(run.verdict().remarks.join()).toContain('in vain for a first write');
+});
+
+it('has faults in each minute of a long run', () => {
+  const { run } = play({ timeLimitMs: 12 * 60_000 });
+  expect(run.steps.length).toBeGreaterThan(1000);
+  expect(new Set(run.startsMs.map((atMs) => Math.floor(atMs / 60_000))).size).toBeGreaterThanOrEqual(12);
 });
 
 it('lists the scenarios for which the time limit leaves no room', () => {

@@ -17,7 +17,6 @@ export function* chooseFaults(runner: ScenarioRunner, stored: readonly FaultStep
   const { view, run, cases } = runner;
   const { aims, phases, world } = run.plan;
   if (aims === undefined) return yield* sleep(phases.safetyMs);
-  // The stored plan of a single scenario is that test case, whichever faults it had the last time.
   if (view.isAlone) {
     for (const only of cases) yield* onlyWhile(() => runner.hasRoom(), oneScenario(runner, only));
     return;

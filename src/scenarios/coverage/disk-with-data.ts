@@ -19,7 +19,7 @@ export const diskWithData: FullScenario<Place> = {
   description: 'A power cut, or a disk fault without lasting damage, is repeated in a service to meet a disk with data.',
   uses: [],
   usesAnyFault: true,
-  unavailable: unlessChosen,
+  unavailable: (place, view) => (place.kind === 'power-cut' && view.allows('power-cut') ? undefined : unlessChosen(place, view)),
 
   places: (view) =>
     view.goalsOfKinds('disk').flatMap((ofKind): Place[] => {

@@ -114,7 +114,7 @@ export function limitsReached(run: Run): (readonly [string, string])[] {
     [
       'schedule',
       `${plural(plan.faults.length, 'fault')}, as many as a schedule draws: after the last one, at ${formatSeconds(lastEndMs)}, no fault was active`,
-      plan.faults.length >= drawnFaultsMax,
+      plan.faults.length - (plan.aims?.added.length ?? 0) >= drawnFaultsMax,
     ],
   ];
   return rows.flatMap(([name, text, isReached]) => (isReached ? [[name, text] as const] : []));

@@ -1,0 +1,120 @@
+/** What the runner does around each scenario, and scenarios by their names, in whole simulated runs. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import type { RunVerdict } from '../../core/index.ts';
+import { GoalSystems } from './test-systems.ts';
+
+const systems = new GoalSystems();
+afterAll(() => systems.remove());
+
+function write(name: string, text: string): string {
+  writeFileSync(join(systems.folder, name), text);
+  return `./${name}`;
+}
+
+function resultOf({ scenarios = [] }: RunVerdict, name: string) {
+  return scenarios.find(({ scenario }) => scenario === name);
+}
+
+describe('a server that stops taking writes after a scenario', () => {
+  function runSulking(sulkMs: number) {
+    const system = write(
+      `sulking-${sulkMs}.mjs`,
+      `import { defineSystem, error, httpClient, ok } from 'faultline/system';
+      const scenario = (name, kind, forMs) => ({ name, uses: [kind], run: (_, { underLoad }) => underLoad({ kind, target: 'n1' }, forMs) });
+      export default defineSystem({
+        name: 'sulking', operations: ['read', 'write'], maxNodes: 1,
+        scenarios: [scenario('long-pause', 'pause', 6000), scenario('reboot', 'kill', 100)],
+        launch: ({ ports, dataFolder }) => ({
+          file: process.execPath,
+          args: [${JSON.stringify(join(systems.folder, 'sulking.mjs'))}],
+          env: { PORT: String(ports.client), DATA: dataFolder, SULK_MS: '${sulkMs}' },
+          listens: { client: ports.client, peer: ports.peer },
+        }),
+        client: httpClient({
+          request: ({ f, key, value }) => ({ method: 'POST', path: ['', f, key, encodeURIComponent(JSON.stringify(value))].join('/') }),
+          result: (_, { status, body }) => (status === 200 ? ok(body.value) : error('temporarily-unavailable')),
+        }),
+      });`,
+    );
+    return systems.simulate(system);
+  }
+
+  it('is judged before the next scenario restarts it', async () => {
+    const { code, verdict } = await runSulking(1e9);
+    expect(code).toBe(1);
+    expect(verdict.results['liveness']?.findings).toMatchObject([{ rule: 'no-recovery' }]);
+    expect(resultOf(verdict, 'long-pause')).toMatchObject({ didNotRecover: true });
+    expect(verdict.faults.at(-1)).toMatchObject({ scenario: 'long-pause' });
+  });
+
+  it('passes if it recovers within the deadline, and then gets the next scenario', async () => {
+    const { code, verdict } = await runSulking(30_000);
+    expect(code).toBe(0);
+    expect(resultOf(verdict, 'reboot')).toMatchObject({ state: 'tested' });
+  });
+});
+
+describe('a scenario by its name', () => {
+  it('is repeated, has no other fault, and its stored plan gives the same run', async () => {
+    const { code, verdict } = await systems.simulate('raft', '--scenario', 'deposed-leader');
+    expect(code).toBe(0);
+    expect(new Set(verdict.faults.map(({ scenario, kind }) => `${scenario} ${kind}`))).toEqual(new Set(['deposed-leader partition']));
+    expect(verdict.scenarios).toMatchObject([{ scenario: 'deposed-leader', state: 'tested' }]);
+    expect(verdict.scenarios?.[0]?.spans.length).toBeGreaterThan(2);
+    expect((await systems.run('results/latest/plan.json')).verdict.digest).toBe(verdict.digest);
+  });
+
+  it('causes the failovers that it needs', async () => {
+    const { verdict } = await systems.simulate('raft', '--scenario', 'restart-after-failovers', '--time-limit', '1s');
+    expect(verdict.faults.map(({ kind }) => kind)).toEqual(['partition', 'power-cut']);
+  });
+
+  it('makes the run inconclusive if the system does not promise what it needs', async () => {
+    const { code, stdout, verdict } = await systems.simulate(systems.replicas('none'), '--scenario', 'deposed-leader');
+    expect(code).toBe(2);
+    expect(verdict.faults).toEqual([]);
+    expect(stdout).toContain('whoServes');
+  });
+
+  it('stays within `defaultFaults`', async () => {
+    const system = systems.replicas('none', "defaultFaults: ['pause'],");
+    const { code, verdict } = await systems.simulate(system, '--scenario', 'broken-link');
+    expect(code).toBe(2);
+    expect(verdict.faults).toEqual([]);
+  });
+});
+
+it('says in a pass that the options have left the failovers out', async () => {
+  const { code, stdout } = await systems.simulate('raft', '--nemesis', 'pause', '--time-limit', '6s', '--rate', '100');
+  expect(code).toBe(0);
+  expect(stdout).toMatch(/not tested.*the failover\s+scenarios/s);
+});
+
+const replicated = { name: 'store', services: { db: { use: 'raft', replicas: 3, clients: true } }, durable: true };
+
+it('gives a replicated service of a system file the failovers', async () => {
+  const { code, verdict } = await systems.simulate(write('store.yaml', JSON.stringify(replicated)));
+  expect(code).toBe(0);
+  for (const name of ['deposed-leader', 'restart-after-failovers', 'graceful-stop']) {
+    expect(resultOf(verdict, name)).toMatchObject({ place: 'db', state: 'tested' });
+  }
+});
+
+it.each([
+  ['figure-eight', 'cluster/logs', 'figureEight', () => JSON.stringify(replicated)],
+  ['dependency-stall', 'application/outages', 'dependencyStall', () => readFileSync(join(systems.folder, systems.shop()), 'utf8')],
+])('runs a copy of %s in a module', async (name, file, exported, fields) => {
+  const source = readFileSync(new URL(`../../scenarios/${file}.ts`, import.meta.url), 'utf8');
+  const system = write(
+    `${name}.ts`,
+    `${source.replace('../../system/index.ts', 'faultline/system')}
+    export default { ...${fields()}, scenarios: [{ ...${exported}, name: 'copy' }] };`,
+  );
+  const copy = await systems.simulate(system, '--scenario', 'copy', '--time-limit', '3s');
+  const original = await systems.simulate(system, '--scenario', name, '--time-limit', '3s');
+  expect(copy.code).toBe(0);
+  expect(copy.verdict.faults.at(-1)).toMatchObject({ scenario: 'copy' });
+  expect(copy.plan.faults.map(({ kind }) => kind)).toEqual(original.plan.faults.map(({ kind }) => kind));
+});
