@@ -30,7 +30,7 @@ describe('a server that stops taking writes after a scenario', () => {
           file: process.execPath,
           args: [${JSON.stringify(join(systems.folder, 'sulking.mjs'))}],
           env: { PORT: String(ports.client), DATA: dataFolder, SULK_MS: '${sulkMs}' },
-          listens: { client: ports.client, peer: ports.peer },
+          listens: { client: ports.client, peer: ports.client },
         }),
         client: httpClient({
           request: ({ f, key, value }) => ({ method: 'POST', path: ['', f, key, encodeURIComponent(JSON.stringify(value))].join('/') }),
@@ -102,8 +102,12 @@ it('gives a replicated service of a system file the failovers', async () => {
   }
 });
 
+const withEpochs = `{ name: 'store', services: { db: {
+  use: 'raft', replicas: 3, clients: true, readStatus: ({ role, term }) => ({ role, leads: role === 'leader', epoch: term }),
+} } }`;
+
 it.each([
-  ['figure-eight', 'cluster/logs', 'figureEight', () => JSON.stringify(replicated)],
+  ['figure-eight', 'cluster/logs', 'figureEight', () => withEpochs],
   ['dependency-stall', 'application/outages', 'dependencyStall', () => readFileSync(join(systems.folder, systems.shop()), 'utf8')],
 ])('runs a copy of %s in a module', async (name, file, exported, fields) => {
   const source = readFileSync(new URL(`../../scenarios/${file}.ts`, import.meta.url), 'utf8');
