@@ -127,7 +127,7 @@ function seedResult(
   { plan, eventCount, virtualMs }: Pick<SimulatedRun, 'plan' | 'eventCount' | 'virtualMs'>,
   measured = false,
 ): SeedResult {
-  const { dir: _, figures, headline, explanation, goals = [], ...summary } = summarize(verdict);
+  const { dir: _, figures, headline, explanation, goals = [], scenarios, ...summary } = summarize(verdict);
   const { outcome, faults, vacuous } = summary;
   const finding = firstFinding(verdict);
   return {
@@ -135,6 +135,7 @@ function seedResult(
       ...summary,
       faults: faults.map(bare),
       ...(plan.aims === undefined ? {} : { goals }),
+      ...(summary.onlyScenario === undefined && outcome === 'pass' ? {} : defined({ scenarios })),
       reproduce: '',
       ...(outcome === 'pass' ? {} : defined({ headline })),
       ...(explanation === undefined ? {} : { explanation: cut(explanation) }),
