@@ -122,6 +122,10 @@ export abstract class Campaign {
     return this.#begunCount;
   }
 
+  protected describeAllSkipped(): string[] {
+    return this.#isPart ? [] : this.gate.describeAllSkipped();
+  }
+
   /** The planned runs without a result, in order. */
   protected left(): RunName[] {
     const unbegun = Array.from({ length: this.plannedCount - this.#begunCount }, (_, i) => this.#begunCount + i);
@@ -140,7 +144,7 @@ export abstract class Campaign {
     const leftCount = this.#uncounted.size + this.plannedCount - this.#begunCount;
     const all = [...outcomes];
     const reasons = leftCount > 0 ? [describeLeftRuns(leftCount, this.#stopReason)] : [];
-    if (leftCount === 0 && !this.#isPart) reasons.push(...this.gate.describeAllSkipped());
+    if (leftCount === 0) reasons.push(...this.describeAllSkipped());
     if (reasons.length > 0) all.push('inconclusive');
     if (failure !== undefined) all.push('broken');
     const error = this.#error ?? (failure && { code: failure.code, message: failure.message });

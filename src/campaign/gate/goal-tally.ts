@@ -17,7 +17,7 @@ export class GoalTally {
     }
   }
 
-  /** With several entries, each place begins with the name of its entry. */
+  /** With several entries, each place begins with the name of its entry, unless that is the name of the goal's scenario. */
   list(): Goal[] {
     const known = [...this.#goals.values()];
     // The goal of a scenario has no place if a run could not begin it. Another run may have.
@@ -26,7 +26,7 @@ export class GoalTally {
     const all = known.filter(({ entry, goal }) => goal.place !== undefined || !begun.has(`${entry} ${goal.scenario}`));
     const isOneEntry = all.every(({ entry }) => entry === all[0]?.entry);
     return all.map(({ entry, goal }) =>
-      isOneEntry ? goal : { ...goal, place: goal.place === undefined ? entry : `${entry}: ${goal.place}` },
+      isOneEntry || entry === goal.scenario ? goal : { ...goal, place: goal.place === undefined ? entry : `${entry}: ${goal.place}` },
     );
   }
 }

@@ -86,6 +86,9 @@ export function formatRuns(document: CampaignDocument, options: TerminalOptions 
   const limits = limitLines(gate, colors, document);
   // The longest outage may be in a run that is only counted.
   const faults = document.beyond === undefined ? summary.runs.flatMap((run) => run.faults) : [];
+  // These scenarios have their own lines, with the remedies.
+  const listed = new Set(summary.runs.flatMap(({ onlyScenario }) => onlyScenario?.name ?? []));
+  const goals = summary.goals?.filter(({ scenario = '' }) => !listed.has(scenario)) ?? [];
   const lines = [
     `${paintOutcome(outcome, colors, word)}  ${brief(readable(oneLine(sentence)), charsShown(SENTENCE_CHARS_MAX, options))}`,
     ...reasons
@@ -97,7 +100,7 @@ export function formatRuns(document: CampaignDocument, options: TerminalOptions 
     ...(limits.length === 0 ? [] : ['', ...limits]),
     '',
     `  runs        ${formatCount(sumOfCounts(counts))}${states.length === 0 ? '' : `: ${states.join(', ')}`}${shard === undefined ? '' : ` (shard ${shard})`}`,
-    ...testedLines(summary, faults, options, shownRuns(document)),
+    ...testedLines({ ...summary, goals }, faults, options, shownRuns(document)),
     ...sometimesLine(summary.sometimes, options),
     ...helpLines(outcome),
     ...commandForLimit(document, colors),

@@ -63,6 +63,7 @@ export async function sim(suite: string | undefined, flags: SimFlags): Promise<n
       subject: { entries, strategy, fixed: fixedBy(suite, flags) },
       systems: subject.systems,
       gated,
+      isPart: (shard?.count ?? 1) > 1,
       seeds,
       jobs: busyJobsOf(flags.jobs),
       ...defined({ budgetMs }),
