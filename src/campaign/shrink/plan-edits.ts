@@ -4,6 +4,7 @@ import {
   type FaultStep,
   type HistoryEvent,
   isClientEvent,
+  isJsonObject,
   isReadBack,
   type JsonObject,
   type Ms,
@@ -35,6 +36,34 @@ export function withReadBacks(plan: Plan, history: readonly HistoryEvent[]): Pla
   const beginsMs = new Set(reads.flatMap(({ detail }) => detail?.readBackSinceMs ?? []));
   const readBacksAtMs = [...beginsMs].map((atMs) => roundMs(atMs - loadFromMs));
   return withLoadUntil({ ...plan, load: { ...plan.load, readBacksAtMs } }, since(last));
+}
+
+/** The resolution of the simulated clock. */
+const TICK_MS: Ms = 0.001;
+
+/**
+ * The plan with the times that its added faults had in a simulation. The stored times are whole milliseconds, and do not say that a
+ * scenario healed one fault just before it injected the next. Either difference may lead to another leader, which the later faults miss.
+ */
+export function withExactTimes(plan: Plan, history: readonly HistoryEvent[]): Plan {
+  const { steps } = timelineOf(history);
+  const afterHeal = new Set<string>();
+  let healedAtNs: number | undefined;
+  for (const { f, time, value } of history) {
+    if (f === 'fault-end') healedAtNs = time;
+    if (f === 'fault-begin' && time === healedAtNs && isJsonObject(value)) afterHeal.add(String(value['id']));
+  }
+  // A larger difference is no rounding: the fault has waited for its target, or for its nodes to start again.
+  const unrounded = (storedMs: Ms, seenMs: Ms = storedMs): Ms => (Math.abs(seenMs - storedMs) < 1 ? seenMs : storedMs);
+  const faults = plan.faults.map((step): FaultStep => {
+    const { id, when, forMs } = step;
+    if (plan.aims?.added.includes(id) !== true || !('atMs' in when) || forMs === undefined) return step;
+    const beganMs = unrounded(when.atMs, steps.get(id)?.beganMs);
+    const endedMs = unrounded(beganMs + forMs, steps.get(id)?.endedMs);
+    const atMs = roundMs(afterHeal.has(id) ? beganMs + TICK_MS : beganMs);
+    return { ...step, when: { atMs }, forMs: Math.max(1, roundMs(endedMs - atMs)) };
+  });
+  return withFaults(plan, faults);
 }
 
 /** A plan without read-backs stays without them. */

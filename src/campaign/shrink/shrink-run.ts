@@ -24,7 +24,7 @@ import {
   simulateRun,
 } from '../../run/index.ts';
 import { classOfRun, describeClass, type FailureClass, findingOf } from './failure-class.ts';
-import { reduceRoles, withoutMinOk, withoutScriptOvertime, withReadBacks } from './plan-edits.ts';
+import { reduceRoles, withExactTimes, withoutMinOk, withoutScriptOvertime, withReadBacks } from './plan-edits.ts';
 import { keepLastScenario } from './real-reductions.ts';
 import {
   cutOperations,
@@ -82,13 +82,10 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
   if (recorded !== undefined && recorded.outcome !== 'violation') throw noViolation(options.plan, recorded);
   if (!worldNamed(options.plan.world).deterministic) return shrinkRealRun(options);
   const aimed = await simulate(resolvePlan(options.plan, systems));
-  // A run would put back each fault that the search removes.
-  const fixed = withReadBacks(withoutAims(aimed.plan), aimed.history);
-  const plan = withoutScriptOvertime(withoutMinOk(fixed, aimed.history), aimed.history);
-  const isUnchanged = aimed.plan.aims === undefined && aimed.plan.limits.minOk === undefined && aimed.plan.isShrunk !== true;
-  const first = isUnchanged ? aimed : await simulate(resolvePlan(plan, systems));
-  const failure = recorded === undefined ? classOfRun(first.verdict) : classOfRun(recorded);
-  if (failure === undefined) throw noViolation(plan, first.verdict);
+  const failure = classOfRun(recorded ?? aimed.verdict);
+  if (failure === undefined) throw noViolation(aimed.plan, aimed.verdict);
+  const first = await runWithFixedSteps(aimed, failure, systems);
+  const { plan } = first;
   const found = findingOf(failure, first.verdict.results);
   if (found === undefined) return { notReproduced: describeMiss(plan, failure, first.verdict) };
   const oracle = oracleFor(plan, failure, systems);
@@ -109,6 +106,20 @@ export async function shrinkRun(options: ShrinkRunOptions): Promise<ShrinkResult
   const regression = await regressionPlanOf(shrunk.plan, resolvePlan(plan, systems), failure, systems);
   const kept = await keep(regression, failure, before, options.root, systems);
   return { shrunk: { before, end: shrunk.end, trials: shrunk.trials, ...kept } };
+}
+
+/** Repeats the run without its scenarios, which would put back each fault that the search removes. */
+async function runWithFixedSteps(aimed: SimulatedRun, failure: FailureClass, systems: Systems): Promise<SimulatedRun> {
+  const { plan, history } = aimed;
+  if (plan.aims === undefined && plan.limits.minOk === undefined && plan.isShrunk !== true) return aimed;
+  const runFixed = (timed: Plan): Promise<SimulatedRun> => {
+    const fixed = withReadBacks(withoutAims(timed), history);
+    return simulate(resolvePlan(withoutScriptOvertime(withoutMinOk(fixed, history), history), systems));
+  };
+  // The stored times come first, because they are easier to read.
+  const rounded = await runFixed(plan);
+  if (plan.aims === undefined || findingOf(failure, rounded.verdict.results) !== undefined) return rounded;
+  return runFixed(withExactTimes(plan, history));
 }
 
 function describeMiss({ build }: Plan, failure: FailureClass, verdict: RunVerdict): string {

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { isReadBack, type Plan } from '../../core/index.ts';
+import { type FaultStep, type HistoryEvent, isReadBack, type Plan } from '../../core/index.ts';
 import { scriptOf } from '../../run/index.ts';
 import { runPlan, simulatedPlan } from '../../run/test-simulated.ts';
-import { withReadBacks, withScript } from './plan-edits.ts';
+import { withExactTimes, withReadBacks, withScript } from './plan-edits.ts';
 import { withoutIdleTime } from './real-reductions.ts';
 import { timelineOf } from './search.ts';
 
@@ -28,4 +28,26 @@ it('keeps only the read-back after a fault when idle time is removed', () => {
     phases: { ...simulatedPlan.phases, safetyMs: 10_000 },
   };
   expect(withoutIdleTime(plan, timelineOf([]))).toMatchObject({ load: { readBacksAtMs: [2200] }, phases: { safetyMs: 3200 } });
+});
+
+it('restores the exact times of faults, and their order within one instant', () => {
+  const event = (f: 'phase' | 'fault-begin' | 'fault-end', us: number, id: string): HistoryEvent => ({
+    index: 0,
+    time: us * 1000,
+    process: 'nemesis',
+    type: 'info',
+    f,
+    value: { id, name: id },
+  });
+  const pause = (id: string, atMs: number, forMs: number): FaultStep => ({ id, kind: 'pause', target: ['n1'], when: { atMs }, forMs });
+  const history = [
+    event('phase', 0, 'safety'),
+    event('fault-begin', 10_250, 'f1'),
+    event('fault-end', 20_250, 'f1'),
+    event('fault-begin', 20_250, 'f2'),
+    event('fault-end', 90_000, 'f2'),
+  ];
+  const aims = { randomFaults: [], durationMs: 10, overtimeMs: 0, added: ['f1', 'f2'] };
+  const plan = { ...simulatedPlan, aims, faults: [pause('f1', 10, 10), pause('f2', 20, 10)] };
+  expect(withExactTimes(plan, history).faults).toEqual([pause('f1', 10.25, 10), pause('f2', 20.251, 9.999)]);
 });
