@@ -224,8 +224,8 @@ describe('faultline init', () => {
     const warning = '::warning title=New Faultline baseline::';
     expect(await push()).toEqual({ status: 0, output: expect.stringContaining(warning) });
 
-    // The first run of a search has a fresh seed, and alone it is no sample to compare with a baseline.
-    const night = await shell(workflowCommands(project, 'night').replace('10m', '1ms --grep control'), { CI: 'true' });
+    // A control gets no fresh seeds, so this search ends after one run.
+    const night = await shell(workflowCommands(project, 'night').replace('10m', '10m --grep control'), { CI: 'true' });
     expect(night.status, night.output).toBe(0);
     expect(readFileSync(join(project, 'results/junit-scenarios.xml'), 'utf8')).toContain('total-outage');
     expect(existsSync(join(project, 'results/junit-search.xml'))).toBe(true);
