@@ -86,13 +86,18 @@ export function describeUntested(goals: readonly Goal[] = []): string | undefine
   for (const [test, places] of placesOfTest) addTo(testsAtPlaces, [...new Set(places)].join(', '), test);
   const hasOwnLink = links.delete(placeOfLink('node', 'node'));
   const ofRun = [...new Set(unmet.flatMap(({ test, place }) => (place === undefined ? [test] : [])))];
-  const scenarios = ofRun.filter((test) => test.startsWith(SCENARIO_PREFIX));
   const parts = [
-    ...[...testsAtPlaces].map(([places, tests]) => `${tests.join(', ')} of ${places}`),
+    ...[...testsAtPlaces].map(([places, tests]) => `${withScenariosJoined(tests).join(', ')} of ${places}`),
     ...(hasOwnLink ? ['resets between nodes'] : []),
     ...(links.size === 0 ? [] : [`the ${links.size === 1 ? 'link' : 'links'} ${[...links].join(', ')}`]),
-    ...ofRun.filter((test) => !scenarios.includes(test)),
-    ...(scenarios.length === 0 ? [] : [testOfScenarios(scenarios.map((test) => test.slice(SCENARIO_PREFIX.length)))]),
+    ...withScenariosJoined(ofRun),
   ];
   return parts.length === 0 ? undefined : [...new Set(parts)].join('; ');
+}
+
+/** The scenarios among these tests become one phrase, which comes last. */
+function withScenariosJoined(tests: readonly string[]): string[] {
+  const others = tests.filter((test) => !test.startsWith(SCENARIO_PREFIX));
+  const names = tests.filter((test) => !others.includes(test)).map((test) => test.slice(SCENARIO_PREFIX.length));
+  return names.length === 0 ? others : [...others, testOfScenarios(names)];
 }

@@ -87,7 +87,7 @@ function goalsOfOne({ name, isRequired }: ScenarioSelection, standings: readonly
     required: isRequired,
     hasRemedy: true as const,
   };
-  const ofPlaces = standings.length === 1 ? [] : standings.flatMap((standing) => standing.goal ?? []);
+  const ofPlaces = standings.length === 1 || result.state !== 'tested' ? [] : standings.flatMap((standing) => standing.goal ?? []);
   return [goal(text, result.state === 'tested' && result.detail), ...ofPlaces.map((each) => ({ ...each, required: false }))];
 }
 

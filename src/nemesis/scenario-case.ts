@@ -170,7 +170,7 @@ export class ScenarioCase {
   #lackOfPlaces(): Obstacle | undefined {
     if (this.#places === undefined) return undefined;
     if (this.registration === undefined) return { lack: 'it has no place', advice: 'Let its `places` return one' };
-    return { lack: 'nothing in this system and its faults suits it', advice: `See \`faultline list ${this.scenario.name}\`` };
+    return { lack: 'it applies to no service or link here', advice: `\`faultline list ${this.scenario.name}\` says what it needs` };
   }
 
   #standingAt(name: string, place: ScenarioPlace | undefined): Standing {
@@ -178,7 +178,7 @@ export class ScenarioCase {
     const obstacle = place === undefined ? undefined : this.obstacleAt(place);
     const declared = place === undefined ? undefined : this.#declaredGoal(place);
     const isWhole = this.view.plan.system.services === undefined && name === this.view.services[0]?.name;
-    const result = { ...this.#resultOf(attempts, obstacle, declared), ...(!isWhole && { place: name }) };
+    const result = { ...this.#resultOf(attempts, obstacle, declared), ...(!isWhole && { place: describePlace(name, declared) }) };
     if (declared === undefined) {
       const usual = this.scenario.goal === undefined ? this.#usualGoal(name, result) : undefined;
       return { place, result, goal: usual, kind: undefined, attemptsMax: 0 };
@@ -242,7 +242,7 @@ export class ScenarioCase {
       return { ...common, state: 'not-triggered', detail: declared?.lack ?? this.#lackIn(last) ?? '', advice };
     }
     if (obstacle !== undefined) return { ...common, state: 'unavailable', detail: obstacle.lack, advice: obstacle.advice };
-    const wasCutShort = run.isStuck() || run.hasViolation();
+    const wasCutShort = run.isStuck() || (run.hasViolation() && this.registration?.group !== 'failover');
     const advice = wasCutShort ? 'Remove what has ended the faults' : (declared?.advice ?? 'Raise the time limit');
     return { ...common, state: 'no-time', detail: declared?.lack ?? 'the faults ended before its turn', advice };
   }
@@ -272,6 +272,12 @@ export class ScenarioCase {
 
 export function nameOfPlace(place: ScenarioPlace): string {
   return typeof place === 'string' ? place : place.name;
+}
+
+/** The name of a place may be an id, like `kill/api`. Its goal says that in words. */
+function describePlace(name: string, declared: ScenarioGoal | undefined): string {
+  if (declared === undefined || declared.place === name) return name;
+  return declared.place === undefined ? declared.test : `${declared.place} (${declared.test})`;
 }
 
 /** `the scenario split-vote was not triggered: no new leader was elected`. */

@@ -13,8 +13,9 @@ export const majorityServes: FullScenario<string> = {
   uses: [],
   places: () => ['system'],
 
-  unavailable(_, { plan }) {
-    if (plan.core !== undefined && plan.phases.coreMs > 0) return undefined;
+  unavailable(_, { plan, isAlone, promisesService, spareNodes }) {
+    const canShowSomething = !isAlone || (promisesService && spareNodes.length > 0);
+    if (canShowSomething && plan.core !== undefined && plan.phases.coreMs > 0) return undefined;
     return 'If a majority serves alone, declare `whoServes`, and allow kills or partitions';
   },
 
