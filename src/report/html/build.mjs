@@ -33,8 +33,9 @@ export async function bundlePage(entry) {
     outdir: 'page',
     format: 'iife',
     target: ['chrome111', 'firefox113', 'safari16.4'],
-    jsx: 'automatic',
-    jsxImportSource: 'preact',
+    // Children as arguments make a page 3 kB smaller than the automatic runtime of tsconfig.json does.
+    tsconfigRaw: { compilerOptions: { jsx: 'react', jsxFactory: 'jsxElement', jsxFragmentFactory: 'JsxFragment' } },
+    inject: [join(here, 'page/jsx.ts')],
     charset: 'ascii',
     legalComments: 'none',
     // A report is passed on without the package, so it carries the notice itself.
