@@ -37,10 +37,11 @@ export function judgeScenarios(runner: ScenarioRunner): ScenarioVerdict {
   const goals = byKind(standings, runner).flatMap((standing) => standing.goal ?? []);
   // A run that chooses no faults has run no scenario, though its schedule may have met their goals.
   const listed = aims === undefined ? [] : standings.filter(({ goal, result }) => goal !== undefined || result.state === 'tested');
+  const wasInterrupted = runner.cases.some(({ attempts }) => attempts.some(({ result }) => result === undefined));
   return {
     goals: [...goals, ...longerOutageGoals(runner), ...groupGoals(run)],
     results: [...listed.map(({ result }) => result), ...unselectedResults(run)],
-    remarks: run.hasViolation() ? remarks : [...remarks, ...moduleRemarks(listed)],
+    remarks: run.hasViolation() || wasInterrupted ? remarks : [...remarks, ...moduleRemarks(listed)],
   };
 }
 

@@ -1,5 +1,5 @@
 /** Which scenarios a plan selects, and what a pass says about the others. */
-import { type Goal, goal, type Plan, type ScenarioResult } from '../core/index.ts';
+import { declaresWhoServes, type Goal, goal, type Plan, type ScenarioResult } from '../core/index.ts';
 import { type Registration, registry, type ScenarioGroup } from '../scenarios/index.ts';
 import type { RunView } from './run-view.ts';
 
@@ -67,7 +67,7 @@ interface SuitableGroup {
   readonly obstacle: Obstacle;
 }
 
-function suitableGroups({ plan, clusters }: RunView): SuitableGroup[] {
+function suitableGroups({ plan, system, clusters }: RunView): SuitableGroup[] {
   const { services, nodes, from } = plan.system;
   const leftOut = { lack: 'the options leave them out', advice: ADVICE_FOR_GROUP };
   const lacksPartitions = plan.aims?.isChecked === true && services === undefined;
@@ -79,7 +79,7 @@ function suitableGroups({ plan, clusters }: RunView): SuitableGroup[] {
       advice: 'For the failover scenarios, add partition to the faults',
     };
     groups.push({ ...failovers, obstacle: lacksPartitions ? withoutPartitions : leftOut });
-  } else if (services === undefined && nodes.length >= FAILOVER_NODES_MIN && from !== undefined) {
+  } else if (services === undefined && nodes.length >= FAILOVER_NODES_MIN && from !== undefined && !declaresWhoServes(system)) {
     groups.push({ ...failovers, obstacle: NO_FAILOVER });
   }
   if (services !== undefined) groups.push({ group: 'application', title: 'the scenarios for applications', obstacle: leftOut });

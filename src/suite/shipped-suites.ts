@@ -1,6 +1,6 @@
 /** The suites that come with Faultline. A command takes their names in place of a file. */
 import { existsSync, readdirSync } from 'node:fs';
-import { basename } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { badInput, didYouMean, isJsonObject, packageUrl } from '../core/index.ts';
 import { readInputFile } from './input-file.ts';
@@ -28,6 +28,6 @@ export function shippedSuite(name: string): string {
 }
 
 function shippedNames(): string[] {
-  const files = readdirSync(packageUrl('workloads/suites')).filter((file) => file.endsWith('.yaml'));
+  const files = readdirSync(dirname(shippedSuite('smoke'))).filter((file) => file.endsWith('.yaml'));
   return files.map((file) => basename(file, '.yaml')).sort();
 }

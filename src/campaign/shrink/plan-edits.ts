@@ -38,6 +38,12 @@ export function withReadBacks(plan: Plan, history: readonly HistoryEvent[]): Pla
   return withLoadUntil({ ...plan, load: { ...plan.load, readBacksAtMs } }, since(last));
 }
 
+/** A run that was stuck after a scenario has left out its majority phase, whose restarts could cure a plan without scenarios. */
+export function withoutSkippedCore(plan: Plan, history: readonly HistoryEvent[]): Plan {
+  const hadCore = history.some(({ f, value }) => f === 'phase' && isJsonObject(value) && value['name'] === 'core');
+  return hadCore || plan.core === undefined ? plan : withCore(plan, undefined);
+}
+
 /** The resolution of the simulated clock. */
 const TICK_MS: Ms = 0.001;
 

@@ -18,7 +18,7 @@ import { openRun, pointLatest, removeRuns } from '../../store/index.ts';
 import { parsePlan } from '../../suite/index.ts';
 import { runCampaign } from '../run-campaign.ts';
 import { classOfRun, describeClass, type FailureClass, findingsOf } from './failure-class.ts';
-import { withoutMinOk, withReadBacks } from './plan-edits.ts';
+import { withoutMinOk, withoutSkippedCore, withReadBacks } from './plan-edits.ts';
 import { asShrunk, makePortable } from './regression-plan.ts';
 import { type Candidate, type FailedRun, RepeatedSearch } from './repeated-search.ts';
 import { describeShrink, describeSteps, type PlanSize, sizeOf } from './search.ts';
@@ -53,7 +53,7 @@ async function shrinkWith(trials: RealTrials, options: ShrinkRunOptions): Promis
   const failure = classOfRun(first.verdict);
   const run = failure === undefined ? undefined : storedFailure(failure, first.verdict, stored);
   if (failure === undefined || run === undefined) throw noViolation(stored, first.verdict);
-  const plan = withoutMinOk(withReadBacks(stored, run.history), run.history);
+  const plan = withoutMinOk(withReadBacks(withoutSkippedCore(stored, run.history), run.history), run.history);
 
   let failures = recorded === undefined ? 1 : 0;
   const runPlan = async (candidate: Plan, wantedMax: number): Promise<StoredFailure | 'missed' | 'not-run'> => {

@@ -24,7 +24,7 @@ import {
   simulateRun,
 } from '../../run/index.ts';
 import { classOfRun, describeClass, type FailureClass, findingOf } from './failure-class.ts';
-import { reduceRoles, withExactTimes, withoutMinOk, withoutScriptOvertime, withReadBacks } from './plan-edits.ts';
+import { reduceRoles, withExactTimes, withoutMinOk, withoutScriptOvertime, withoutSkippedCore, withReadBacks } from './plan-edits.ts';
 import { keepLastScenario } from './real-reductions.ts';
 import {
   cutOperations,
@@ -113,7 +113,7 @@ async function runWithFixedSteps(aimed: SimulatedRun, failure: FailureClass, sys
   const { plan, history } = aimed;
   if (plan.aims === undefined && plan.limits.minOk === undefined && plan.isShrunk !== true) return aimed;
   const runFixed = (timed: Plan): Promise<SimulatedRun> => {
-    const fixed = withReadBacks(withoutAims(timed), history);
+    const fixed = withReadBacks(withoutSkippedCore(withoutAims(timed), history), history);
     return simulate(resolvePlan(withoutScriptOvertime(withoutMinOk(fixed, history), history), systems));
   };
   // The stored times come first, because they are easier to read.

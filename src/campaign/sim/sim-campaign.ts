@@ -215,7 +215,12 @@ class SimCampaign extends Campaign {
     // The tally decides how the runs count, because it allows a few vacuous seeds.
     const ofSeeds = tally.result(signal.aborted && !stoppedAtViolation ? this.plannedCount - seedCount : 0);
     const open = this.gate.openGoals().map(({ lack, what }) => `in no seed: ${what} (${lack})`);
-    const reasons = [...ofSeeds.reasons, ...open, ...this.describeAllSkipped(), ...(this.#notKept === undefined ? [] : [this.#notKept.message])];
+    const reasons = [
+      ...ofSeeds.reasons,
+      ...open,
+      ...this.describeAllSkipped(),
+      ...(this.#notKept === undefined ? [] : [this.#notKept.message]),
+    ];
     const { runs, beyond } = this.#listed;
     const result = this.conclude(listRuns ? runs : [], this.#notKept, [ofSeeds.outcome]);
     const { outcome, violated, gate, goals, sometimes } = result.summary;

@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { RunVerdict } from '../../core/index.ts';
+import { runCli } from '../support/test-cli.ts';
 import { GoalSystems } from './test-systems.ts';
 
 const systems = new GoalSystems();
@@ -47,10 +48,17 @@ describe('a server that stops taking writes after a scenario', () => {
     expect(verdict.results['liveness']?.findings).toMatchObject([{ rule: 'no-recovery' }]);
     expect(resultOf(verdict, 'long-pause')).toMatchObject({ didNotRecover: true });
     expect(verdict.faults.at(-1)).toMatchObject({ scenario: 'long-pause' });
+    expect(await runCli(systems.folder, 'shrink', 'results/latest', '--budget', '1s')).toMatchObject({ code: 0 });
+  });
+
+  it('has failed if it comes back only after its deadline, during the final checks', async () => {
+    const { verdict } = await runSulking(110_000);
+    expect(verdict.goals?.find(({ id }) => id === 'writes-after-faults/cluster')).toHaveProperty('evidence');
+    expect(verdict.results['liveness']?.findings).toMatchObject([{ rule: 'no-recovery' }]);
   });
 
   it('passes if it recovers within the deadline, and then gets the next scenario', async () => {
-    const { code, verdict } = await runSulking(30_000);
+    const { code, verdict } = await runSulking(60_000);
     expect(code).toBe(0);
     expect(resultOf(verdict, 'reboot')).toMatchObject({ state: 'tested' });
   });

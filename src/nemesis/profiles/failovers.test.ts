@@ -1,14 +1,22 @@
 import { expect, it } from 'vitest';
 import { isMet } from '../../core/index.ts';
+import { onlyWhile } from '../combinators.ts';
 import { ScriptedRun } from '../test-scripted-run.ts';
 import { failoverCases, failoverRounds } from './failovers.ts';
-import { onlyWhile } from '../combinators.ts';
 
 const all = ['delay', 'hold', 'kill-all', 'power-cut-all'];
 const leaders = ['n1', 'n2', 'n3', 'n1', 'n3', 'n2'];
 
 /** Every `termMs`, the next node enters a new epoch, and then leads and takes the writes. */
-function play({ scenarioFaults = all, termMs = 400, timeLimitMs = 120_000, servesFromMs = 0, servesUntilMs = Infinity, reportsRoles = true, system = {} }) {
+function play({
+  scenarioFaults = all,
+  termMs = 400,
+  timeLimitMs = 120_000,
+  servesFromMs = 0,
+  servesUntilMs = Infinity,
+  reportsRoles = true,
+  system = {},
+}) {
   const epoch = (): number => Math.floor(run.nowMs / termMs);
   const leader = () => leaders[epoch() % leaders.length] ?? '';
   const acknowledgedAtMs = new Map();

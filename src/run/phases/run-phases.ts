@@ -176,6 +176,8 @@ class Phases implements RunPhases {
   readonly #controls: QueryControls;
   /** Whether the final checks were made in the middle of the run, and have found a service that does not recover. */
   #isJudged = false;
+  /** The probes that a cluster has failed after a scenario. */
+  #failedWrites: LivenessEvidence['writes'];
   #phase: PhaseProgress['phase'] = 'set-up';
   /** Set during the safety phase. */
   #safetyEndsAt: Ms | undefined;
@@ -338,7 +340,7 @@ class Phases implements RunPhases {
   }
 
   #timeoutFactor(): number {
-    return timeoutFactorOf(this.#options.plan, this.#options.violationFound());
+    return timeoutFactorOf(this.#options.plan, this.#options.violationFound() || this.#failedWrites !== undefined);
   }
 
   /** Waits for a leader, so that the load does not begin during an election. If there is none in time, the run goes on. */
@@ -377,21 +379,40 @@ class Phases implements RunPhases {
     this.interrupt('a scenario failed');
   }
 
-  /** If a service has not recovered, the load stays stopped, and these checks are the final ones. */
+  /** If the system has not recovered, the load stays stopped. For services, these checks are then the final ones. */
   #judgeRecovery(done: (hasRecovered: boolean) => void): void {
     if (this.#options.plan.phases.finalReadsMs === 0) return done(true);
+    const isCluster = this.#options.plan.system.services === undefined;
     const judge = (): void => {
       if (this.#phase !== 'safety') return;
       const stoppedAtMs = this.#options.cluster.clock.now();
       this.#checks.judgeRecovery((hasRecovered) => {
         if (!hasRecovered) this.#loadToMs = stoppedAtMs;
-        this.#isJudged = !hasRecovered;
+        this.#isJudged = !hasRecovered && !isCluster;
+        if (isCluster) this.#setProbesAside(hasRecovered);
         if (hasRecovered) for (const thread of this.#threads) thread.resume();
         done(hasRecovered);
       });
     };
-    const judgeWhenHealthy = (): void => this.#awaitHealth(judge);
+    // As in the final checks, a cluster first gets the time to converge, which grows while it makes progress.
+    const judgeWhenHealthy = (): void => (isCluster ? this.#awaitConvergence(this.#timeoutFactor(), judge) : this.#awaitHealth(judge));
     forAll(this.#threads, (thread, idle) => thread.stop(idle), judgeWhenHealthy);
+  }
+
+  #setProbesAside(hasRecovered: boolean): void {
+    if (!hasRecovered) this.#failedWrites = this.#evidence.writes;
+    this.#evidence.writes = [];
+  }
+
+  /**
+   * A stuck cluster still gets the final checks, so a hang has the same findings as in a shrunk plan,
+   * which has no scenarios. If it has come back by then, it has still missed its deadline.
+   */
+  #liveness(evidence: LivenessEvidence): CheckerResult {
+    const { decisions, system } = this.#options;
+    const atEnd = livenessOf(evidence, decisions.toPlan(), system);
+    if (this.#failedWrites === undefined || atEnd.verdict === 'invalid') return atEnd;
+    return livenessOf({ ...evidence, writes: this.#failedWrites }, decisions.toPlan(), system);
   }
 
   #awaitHealth(next: () => void): void {
@@ -572,7 +593,7 @@ class Phases implements RunPhases {
     const ofScenarios = this.#faults.verdict(faults, evidence.core);
     this.#done({
       faults,
-      liveness: livenessOf(evidence, plan, system),
+      liveness: this.#liveness(evidence),
       goals: [...ofScenarios.goals, ...writeGoals(evidence.writes ?? [], plan)],
       scenarios: ofScenarios.results,
       deaths: this.#watch.deaths,
