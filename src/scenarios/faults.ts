@@ -5,7 +5,7 @@ import type { ChosenFault, FaultSpec, FullScenarioView, LinkView, NodeId, Record
 export const INSTANT_MS = 100;
 const RESET_MS = 20;
 /** A reset that waits for a request gives up after this long. */
-const RESET_WAIT_MAX_MS = 3000;
+export const RESET_WAIT_MAX_MS = 3000;
 
 /** For `unavailable` of a scenario whose places are goals of kinds. */
 export function unlessChosen({ kind }: { readonly kind: string }, view: FullScenarioView): string | undefined {

@@ -18,3 +18,19 @@ it('requires nothing of a quiet link, and loses no reply where none comes', () =
   expect(run.goal('broken-link/request-rst/api/db')?.required).toBe(false);
   expect(run.goal('broken-link/reply-rst/api/db')).toBeUndefined();
 });
+
+it.each([
+  { title: 'outlasts the backoff of a caller after a reset that met no request', aims: { isChecked: true }, waitsMs: [120, 3000, 120] },
+  { title: 'keeps the short waits in a plan of an earlier release', aims: {}, waitsMs: [120, 120, 120] },
+] as const)('$title', ({ aims, waitsMs }) => {
+  const used = link(api, db);
+  const run = new ScriptedRun({
+    faults: ['reset'],
+    services: [db, api],
+    links: [used],
+    aims,
+    react: ({ forMs = 0 }, atMs) => (atMs + forMs < 2000 ? { state: 'idle' } : lostReplies(used, 1)),
+  });
+  for (const way of ['request-fin', 'request-fin', 'request-rst']) run.attempt(`broken-link/${way}/api/db`);
+  expect(run.steps.map(({ forMs }) => forMs)).toEqual(waitsMs);
+});

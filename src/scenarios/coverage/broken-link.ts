@@ -1,7 +1,7 @@
 /** Drivers treat RST, FIN and a lost reply differently, so each link in use is broken in each way. */
-import type { FullScenario, KindGoal, LinkView } from '../../system/index.ts';
+import type { FullScenario, FullScenarioView, KindGoal, LinkView } from '../../system/index.ts';
 import { ATTEMPTS_MAX, brokenOn } from '../evidence.ts';
-import { resetOf } from '../faults.ts';
+import { RESET_WAIT_MAX_MS, resetOf } from '../faults.ts';
 
 /**
  * Most requests between the nodes of a cluster are heartbeats and reads, which may be repeated
@@ -32,7 +32,7 @@ export const brokenLink: FullScenario<Place> = {
     const isCluster = view.plan.system.services === undefined;
     const losesMany = isCluster && rule.loses === 'reply' && link.gapMs <= MANY_REPLIES_GAP_MAX_MS;
     const { spec, forMs } = resetOf(link, losesMany ? { ...rule, ...manyReplies } : rule);
-    return underLoad(spec, forMs);
+    return underLoad(spec, mayBeBackingOff(link, view) ? RESET_WAIT_MAX_MS : forMs);
   },
 
   goal({ kind, link, declared, isPursued, advice }, view) {
@@ -54,3 +54,14 @@ export const brokenLink: FullScenario<Place> = {
     return { ...text, evidence: proof?.label };
   },
 };
+
+/**
+ * Whether the last reset of the link found nothing to break. Its usual pace then does not tell when
+ * the next request comes. Plans of earlier releases keep their short waits, so that they replay.
+ */
+function mayBeBackingOff(link: LinkView, view: FullScenarioView): boolean {
+  if (view.plan.aims?.isChecked !== true) return false;
+  const { from, to } = link;
+  const last = view.faults('reset').findLast(({ step }) => step.kind === 'reset' && step.from === to.target() && step.to === from.target());
+  return last !== undefined && brokenOn(link, last).length === 0;
+}
