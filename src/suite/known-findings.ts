@@ -16,7 +16,7 @@ export function readKnownFindings(source: string, names: FindingNames): readonly
   if (source.trimStart().startsWith('{')) {
     return [parse(source, '--known', knownEntrySchema, (entry) => entryProblems(entry, [], names))];
   }
-  const schema = z.object({ known: knownSchema });
+  const schema = z.object({ known: knownSchema }, { error: 'expected a map with the entries under the key `known`' });
   return parse(readFile(source), source, schema, ({ known }) => knownProblems(known, ['known'], names)).known;
 }
 

@@ -191,11 +191,11 @@ function nemesisSchema(systemFaults: readonly string[]): z.ZodType<'none' | File
           duration: z.exactOptional(duration('Average duration of a fault; default 2s, or more for a slow `timing`')),
           scenarios: z.exactOptional(
             z
-              .union([z.boolean(), z.literal('all'), z.array(name).min(1)], {
-                error: 'expected true, false, all, or a list of scenarios like [deposed-leader]',
+              .union([z.boolean(), z.literal('all'), name, z.array(name).min(1)], {
+                error: 'expected true, false, all, a scenario, or a list like [deposed-leader]',
               })
               .describe(
-                '`true`: one run has the scenarios in turn, as a run without a suite does. A cluster needs a time limit of 10s for that; services need 20s and no `interval`. A list of names, or `all`: one run for each scenario. Scenarios choose their own durations; default false',
+                '`true`: one run has the scenarios in turn, as a run without a suite does. A cluster needs a time limit of 10s for that; services need 20s and no `interval`. A name, a list of names, or `all`: one run for each scenario. Scenarios choose their own durations; default false',
               ),
           ),
           schedule: z.exactOptional(z.array(z.lazy(() => stepSchema(systemFaults))).describe('A list of steps, instead of `faults`')),

@@ -248,7 +248,7 @@ export interface FileLimits {
 
 /** Either `schedule`, a list of steps, or one or both of `scenarios` and `faults`, from which a schedule is drawn. */
 export interface FileNemesis {
-  readonly scenarios?: boolean | 'all' | readonly string[];
+  readonly scenarios?: boolean | string | readonly string[];
   readonly faults?: readonly string[];
   readonly interval?: Duration;
   readonly duration?: Duration;

@@ -92,7 +92,13 @@ describe('nemesis.scenarios', () => {
     expect(names[2]).toHaveLength(planNameLengthMax);
   });
 
+  it('takes a single name without brackets', async () => {
+    const entries = await entriesOf({}, suite('name: a, nemesis: { scenarios: figure-eight }'));
+    expect(entries).toMatchObject([{ nemesis: { only: { name: 'figure-eight', isRequired: true } } }]);
+  });
+
   it.each([
+    ['figure-8', 'did you mean "figure-eight"?'],
     ['[figure-8]', 'did you mean "figure-eight"?'],
     ['[]', 'a list with a length of at least 1'],
     ['all, schedule: []', 'no scenarios beside `schedule`'],
