@@ -9,6 +9,8 @@ import { drawnSchedules } from './schedules/index.ts';
 interface Section {
   readonly title: string;
   readonly introduction: string;
+  /** Precedes each description in a list without sections. */
+  readonly label?: string;
   readonly scenarios: readonly { readonly name: string; readonly description: string }[];
 }
 
@@ -34,6 +36,7 @@ export const scenarioGroups: readonly Section[] = [
   {
     title: 'Schedules',
     introduction: 'These choose the other generated faults. They are no test cases, so `--scenario` does not take them.',
+    label: 'A schedule, not for --scenario. ',
     scenarios: [...drawnSchedules, serviceRounds, pacedFaults, loadDuringFaults, storedFaults],
   },
 ];

@@ -63,6 +63,7 @@ export class ScenarioRunner {
   readonly #faultsMax: number;
   readonly #replicas = new Map<string, Replicas>();
   #frozenLinks: readonly ServiceLink[] | undefined;
+  #hasMissedStart = false;
 
   /** `checksOf`: for the module's scenario of this name. */
   constructor(run: RunView, checksOf: (name: string) => ScenarioChecks) {
@@ -73,7 +74,7 @@ export class ScenarioRunner {
     this.#isChecked = aims?.isChecked === true;
     this.#faultsMax = this.#isChecked ? SCENARIO_FAULTS_MAX : drawnFaultsMax;
 
-    const common = { run: this.run, knownReplicas: (name: string) => this.#replicas.get(name) };
+    const common = { run: this.run, knownReplicas: (name: string) => this.#replicas.get(name), hasMissedStart: () => this.#hasMissedStart };
     const ours = selectedScenarios(run).map(
       (registration) => new ScenarioCase({ ...common, scenario: registration.scenario, registration, view: this.view, checks: ownChecks }),
     );
@@ -136,6 +137,7 @@ export class ScenarioRunner {
       this.endMs += this.run.elapsedMs() - fromMs;
       return true;
     }
+    this.#hasMissedStart = true;
     this.remarks.add(`the scenarios waited ${formatDuration(ms)} in vain for a first write to succeed; \`readyTimeout\` adds to that time`);
     return false;
   }

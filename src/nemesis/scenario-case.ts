@@ -3,6 +3,7 @@ import {
   defined,
   type FullScenario,
   type FullScenarioView,
+  formatDuration,
   type Goal,
   goal,
   type Ms,
@@ -54,6 +55,8 @@ interface CaseOptions {
   readonly checks: ScenarioChecks;
   /** Undefined until a scenario has caused a failover in the service of this name. */
   knownReplicas(name: string): Replicas | undefined;
+  /** Whether the run has waited in vain for its load to get going. */
+  hasMissedStart(): boolean;
 }
 
 export class ScenarioCase {
@@ -170,7 +173,7 @@ export class ScenarioCase {
   #lackOfPlaces(): Obstacle | undefined {
     if (this.#places === undefined) return undefined;
     if (this.registration === undefined) return { lack: 'it has no place', advice: 'Let its `places` return one' };
-    return { lack: 'it applies to no service or link here', advice: `\`faultline list ${this.scenario.name}\` says what it needs` };
+    return { lack: 'it applies to no service or link here', advice: `\`faultline list ${this.scenario.name}\` describes it` };
   }
 
   #standingAt(name: string, place: ScenarioPlace | undefined): Standing {
@@ -242,9 +245,21 @@ export class ScenarioCase {
       return { ...common, state: 'not-triggered', detail: declared?.lack ?? this.#lackIn(last) ?? '', advice };
     }
     if (obstacle !== undefined) return { ...common, state: 'unavailable', detail: obstacle.lack, advice: obstacle.advice };
-    const wasCutShort = run.isStuck() || (run.hasViolation() && this.registration?.group !== 'failover');
-    const advice = wasCutShort ? 'Remove what has ended the faults' : (declared?.advice ?? 'Raise the time limit');
-    return { ...common, state: 'no-time', detail: declared?.lack ?? 'the faults ended before its turn', advice };
+    const { lack, advice } = this.#whyNoTurn(declared);
+    return { ...common, state: 'no-time', detail: declared?.lack ?? lack, advice };
+  }
+
+  #whyNoTurn(declared: ScenarioGoal | undefined): Obstacle {
+    const { run, hasMissedStart } = this.#options;
+    if (hasMissedStart()) {
+      return { lack: 'the system did not begin to serve', advice: "Read the nodes' logs, and raise `readyTimeout` if they start slowly" };
+    }
+    // The failovers of a default run go on after a violation.
+    const stopsAtViolation = this.view.isAlone || this.registration?.group !== 'failover';
+    if (run.isStuck() || (run.hasViolation() && stopsAtViolation)) {
+      return { lack: 'the system had already failed a check', advice: 'Fix that failure first' };
+    }
+    return { lack: 'the faults ended before its turn', advice: declared?.advice ?? 'Raise the time limit' };
   }
 
   #evidenceIn(attempts: readonly Attempt[]): string | undefined {
@@ -266,7 +281,10 @@ export class ScenarioCase {
 
   #adviceAfter({ result }: Attempt): string {
     if (result?.replicas === undefined) return 'See in the report what the nodes did meanwhile';
-    return result.replicas.reportsLeaders ? 'Raise the time limit' : ADVICE_WITHOUT_STATUS;
+    const { reportsLeaders, longMs } = result.replicas;
+    if (!reportsLeaders) return ADVICE_WITHOUT_STATUS;
+    if (result.lack === undefined) return 'Raise the time limit';
+    return `Raise the time limit, or \`timing\` if a failover can stop writes for longer than ${formatDuration(longMs)}`;
   }
 }
 

@@ -171,8 +171,8 @@ export const catalogue: Readonly<Record<string, (systems?: Systems) => Catalogue
       Object.entries(drawn).map(([name, { description }]) => ({ name, description, more: sectionsOf(family.about) })),
     ),
   scenarios: (systems = builtInSystems) => [
-    ...scenarioGroups.flatMap(({ title, scenarios }) =>
-      scenarios.map(({ name, description }): CatalogueItem => ({ name, description, more: [['Group', title]] })),
+    ...scenarioGroups.flatMap(({ title, label = '', scenarios }) =>
+      scenarios.map(({ name, description }): CatalogueItem => ({ name, description: `${label}${description}`, more: [['Group', title]] })),
     ),
     ...[...systems.values()].flatMap(scenarioItems),
   ],

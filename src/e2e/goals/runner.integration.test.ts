@@ -86,6 +86,18 @@ describe('a scenario by its name', () => {
     expect(stdout).toContain('whoServes');
   });
 
+  it('says if a violation came before it, and advises no more time', async () => {
+    const { code, verdict } = await systems.simulate('raft', '--scenario', 'deposed-leader', '--bug', 'stale-read');
+    expect(code).toBe(1);
+    expect(verdict.scenarios).toMatchObject([{ detail: 'the system had already failed a check', advice: 'Fix that failure first' }]);
+  });
+
+  it('is told apart from a schedule in the list', async () => {
+    const { stdout } = await runCli(systems.folder, 'list', 'scenarios');
+    expect(stdout).toMatch(/random-faults +A schedule, not for --scenario/);
+    expect(stdout).toMatch(/deposed-leader +The leader/);
+  });
+
   it('stays within `defaultFaults`', async () => {
     const system = systems.replicas('none', "defaultFaults: ['pause'],");
     const { code, verdict } = await systems.simulate(system, '--scenario', 'broken-link');

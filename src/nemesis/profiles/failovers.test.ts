@@ -93,9 +93,14 @@ it('gives the scenarios their whole time after a slow start', () => {
 });
 
 it('says so if the first write never succeeds', () => {
-  const { run, faults } = play({ servesFromMs: Infinity, timeLimitMs: 20_000 });
+  const { run, faults, open } = play({ servesFromMs: Infinity, timeLimitMs: 20_000 });
   expect(faults).toEqual([]);
   expect(run.verdict().remarks.join()).toContain('in vain for a first write');
+  expect(open['deposed-leader']).toContain('`readyTimeout`');
+});
+
+it('names `timing` if a new leader takes no writes within the time of a failover', () => {
+  expect(play({ termMs: 2000, servesUntilMs: 1500 }).open['deposed-leader']).toMatch(/`timing` .* longer than \d/);
 });
 
 it('has faults in each minute of a long run', () => {

@@ -30,7 +30,7 @@ interface Place extends KindGoal<'failover'> {
 export const longOutage: FullScenario<Place> = {
   name: 'long-outage',
   description:
-    'A partition, and a kill or pause, last until the other nodes have taken over, or, if they need not, for longer than the failover that `timing` declares. They meet the leader, or each of the first five nodes if the leader is unknown.',
+    'A partition, and a kill or pause, last until the other nodes have taken over, or, if they need not, for longer than the failover that `timing` declares. They meet the leader, or each of the first five nodes if the leader is unknown. It needs `timing` or `whoServes`.',
   uses: [],
   usesAnyFault: true,
   unavailable: unlessChosen,
