@@ -83,7 +83,7 @@ export const registry: readonly Registration[] = [
 
 // The profiles give these scenarios a particular turn, and inject some faults between them.
 export { dependenciesIn, type Outage } from './application/outages.ts';
-export { SPLIT_MS, TRUNCATION_MS } from './application/partial-replies.ts';
+export { hasSleptThroughTruncations, SPLIT_MS, TRUNCATION_MS } from './application/partial-replies.ts';
 export { isWorthRepeating } from './application/repeated-kills.ts';
 export { linksToReset, nextReset } from './application/reset-storm.ts';
 export { longestSleepMs } from './application/sleeping-worker.ts';

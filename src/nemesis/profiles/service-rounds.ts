@@ -16,6 +16,7 @@ import {
 import {
   dependencyStall,
   gracefulStop,
+  hasSleptThroughTruncations,
   isWorthRepeating,
   linksOf,
   repeatedKills,
@@ -24,6 +25,7 @@ import {
   silentConnections,
   sleepingWorker,
   splitReplies,
+  truncatedReplies,
 } from '../../scenarios/index.ts';
 import { asScenario, underLoad } from '../combinators.ts';
 import type { ScenarioRunner } from '../runner.ts';
@@ -108,6 +110,9 @@ function* resetLinks({ lengthMs, isWholeRound }: Slot, runner: ScenarioRunner): 
   const sleeping = runner.placesOf(sleepingWorker);
   yield* partialReplies(runner);
   for (const link of sleeping) yield* runner.play(sleepingWorker, link, { prelude: splitMeanwhile(link, runner) });
+  for (const link of runner.placesOf(truncatedReplies)) {
+    if (hasSleptThroughTruncations(link, view)) yield* runner.play(truncatedReplies, link);
+  }
 }
 
 /** A worker on a timer may have slept through the splits, so they go on while the resets wait for it. */

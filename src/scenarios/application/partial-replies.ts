@@ -1,7 +1,9 @@
 /** On loopback, a reply arrives in one piece or not at all. On a network, a parser also meets a part of one. */
 import type { FullScenario, FullScenarioView, LinkView, RecordedFault, ResetRule, ScenarioGoal } from '../../system/index.ts';
 import { brokenOn } from '../evidence.ts';
+import { resetOf } from '../faults.ts';
 import { SKIP_MAX, storm } from './reset-storm.ts';
+import { longestSleepMs, WAIT_MAX_MS } from './sleeping-worker.ts';
 
 export const SPLIT_MS = 2500;
 export const TRUNCATION_MS = 2000;
@@ -33,17 +35,36 @@ export const truncatedReplies: FullScenario<LinkView & { readonly together?: rea
   usesAnyFault: true,
   places: linksWithReplies,
 
-  run(link, context) {
+  *run(link, context) {
+    const { view, start, awaitEnd } = context;
     const only = (link.together ?? [link]).map(({ place }) => place);
-    return storm({ untilMs: context.view.nowMs() + TRUNCATION_MS, only, ruleFor: nextTruncation }, context);
+    yield* storm({ untilMs: view.nowMs() + TRUNCATION_MS, only, ruleFor: nextTruncation }, context);
+    if (link.together !== undefined) return;
+    yield* awaitEnd();
+    if (!hasSleptThroughTruncations(link, view)) return;
+    yield* start(resetOf(link, nextTruncation(link, view)).spec, { forMs: WAIT_MAX_MS });
+    yield* awaitEnd();
   },
 
-  goal(link, view) {
-    const ids = truncationsOf(link, view);
-    const proof = view.effectiveFaults('reset').find((fault) => ids.includes(fault.report.id) && brokenOn(link, fault).length > 0);
-    return { ...goalText(link, 'truncated replies', 'ends in its middle'), evidence: proof?.label };
-  },
+  goal: (link, view) => ({
+    ...goalText(link, 'truncated replies', 'ends in its middle'),
+    evidence: effectiveTruncation(link, view)?.label,
+  }),
 };
+
+/**
+ * The checks after a scenario end when a worker has worked, so one on a timer has just gone to sleep
+ * when the next begins. A scenario that is alone has no earlier faults that show such a timer.
+ */
+export function hasSleptThroughTruncations(link: LinkView, view: FullScenarioView): boolean {
+  if (view.plan.aims?.isChecked !== true || effectiveTruncation(link, view) !== undefined) return false;
+  return view.isAlone ? link.from.runs === 'worker' : longestSleepMs(link.from, view) > 0;
+}
+
+function effectiveTruncation(link: LinkView, view: FullScenarioView): RecordedFault | undefined {
+  const ids = truncationsOf(link, view);
+  return view.effectiveFaults('reset').find((fault) => ids.includes(fault.report.id) && brokenOn(link, fault).length > 0);
+}
 
 function linksWithReplies(view: FullScenarioView): LinkView[] {
   return view.links().filter(({ from, to, hasReplies }) => from !== to && hasReplies);

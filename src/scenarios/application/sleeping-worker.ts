@@ -11,7 +11,7 @@ import type {
 import { resetOf } from '../faults.ts';
 import { REST_MS, SKIP_MAX, useCountNow } from './reset-storm.ts';
 
-const WAIT_MAX_MS = 12_000;
+export const WAIT_MAX_MS = 12_000;
 const RETRY_MAX_MS = 1000;
 
 export const sleepingWorker: FullScenario<LinkView> = {
