@@ -209,6 +209,9 @@ export interface LateStart {
   readonly logFile?: string;
 }
 
+/** `possible`: the log has the report of an uncaught error, but the program may have printed it itself and then exited on purpose. */
+export type UncaughtError = 'certain' | 'possible';
+
 export interface NodeDeath {
   readonly node: NodeId;
   readonly boot: number;
@@ -216,6 +219,8 @@ export interface NodeDeath {
   readonly how: string;
   /** The node's last output, at most 32 lines. If it ends with a longer stack trace, these are the first lines of the stack trace. */
   readonly lastLines: readonly string[];
+  /** Set if an uncaught error has ended it. */
+  readonly uncaught?: UncaughtError;
   /** It was not ready yet. */
   readonly isStarting?: true;
   /** Its `restart` would start it again, which this world cannot do. The run must fail with this error, unless it starts the node itself. */

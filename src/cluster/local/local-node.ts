@@ -340,7 +340,9 @@ function exited(self: NodeRecord, process: NodePrograms, exit: ProcessExit): voi
   context.exited(node);
   if (byItself && exit.how === 'exit code 0' && context.service.layout.life?.mayFinish === true) return context.finished?.();
   if (!byItself || neverUp) return;
-  const death = { node, boot: self.boot, how: exit.how, lastLines: process.lastLines(), logFile: shownLogFile };
+  const [, exitCode] = /^exit code (\d+)/.exec(exit.how) ?? [];
+  const uncaught = exitCode === undefined ? undefined : process.uncaughtError(Number(exitCode));
+  const death = { node, boot: self.boot, how: exit.how, lastLines: process.lastLines(), logFile: shownLogFile, ...defined({ uncaught }) };
   if (isStarting && process.listens !== undefined) self.unreportedDeath = death;
   else context.died(death, isStarting);
 }

@@ -46,6 +46,17 @@ export function openLogPart(file: string, heading: string, lines?: LogLines): Lo
  * filtered before it is cut, so that no part of a secret remains.
  */
 export function readLastLines(file: string, offset: number, filter: (line: string) => string = (line) => line): string[] {
+  const lines = readTail(file, offset).map((line) => filter(line));
+  // A stack trace of many threads, as in Go, is longer than what is kept. Its beginning shows why the node ended.
+  const { from: errorFrom = lines.length, at = errorFrom } = findError(lines) ?? {};
+  const kept = lines.slice(Math.max(0, Math.min(errorFrom, lines.length - LAST_LINE_COUNT_MAX)));
+  // Python writes its error after the frames.
+  if (at > errorFrom && kept.length > LAST_LINE_COUNT_MAX) return [...kept.slice(0, 1), ...kept.slice(1 - LAST_LINE_COUNT_MAX)].map(cut);
+  return withRootCause(kept, LAST_LINE_COUNT_MAX).map(cut);
+}
+
+/** The lines after `offset` in the last `TAIL_BYTES_MAX` of the log, unfiltered. */
+export function readTail(file: string, offset: number): string[] {
   const fd = openSync(file, 'r');
   try {
     const { size } = fstatSync(fd);
@@ -56,13 +67,7 @@ export function readLastLines(file: string, offset: number, filter: (line: strin
     if (lines.at(-1) === '') lines.pop();
     // The first line may be incomplete. It is left out, because only complete lines can be filtered.
     if (from > offset) lines.splice(0, 1, ...(lines.length === 1 ? [LONG_LINE_NOTICE] : []));
-    const shown = lines.map((line) => filter(line));
-    // A stack trace of many threads, as in Go, is longer than what is kept. Its beginning shows why the node ended.
-    const { from: errorFrom = lines.length, at = errorFrom } = findError(shown) ?? {};
-    const kept = shown.slice(Math.max(0, Math.min(errorFrom, lines.length - LAST_LINE_COUNT_MAX)));
-    // Python writes its error after the frames.
-    if (at > errorFrom && kept.length > LAST_LINE_COUNT_MAX) return [...kept.slice(0, 1), ...kept.slice(1 - LAST_LINE_COUNT_MAX)].map(cut);
-    return withRootCause(kept, LAST_LINE_COUNT_MAX).map(cut);
+    return lines;
   } finally {
     closeSync(fd);
   }

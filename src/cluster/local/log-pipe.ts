@@ -137,6 +137,12 @@ export class LogLines {
     return all.subarray(end, end + CHUNK_BYTES);
   }
 
+  /** How many lines were written from this time on. */
+  countSince(atMs: Ms): number {
+    const first = firstIndex(this.#marks.length, (i) => (this.#marks[i]?.atMs ?? 0) >= atMs);
+    return this.#lineCount - (this.#marks[first]?.lineCount ?? this.#lineCount);
+  }
+
   /** `line` counts from 1. Undefined for a line that did not pass a pipe. */
   timeOf(line: number): Ms | undefined {
     if (line > this.#lineCount + 1) return undefined;

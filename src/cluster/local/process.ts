@@ -17,18 +17,22 @@ import {
   type ResolvedSystem,
   type ServiceNodes,
 } from '../../core/index.ts';
-import { openLogPart, readLastLines } from './log-file.ts';
+import type { UncaughtError } from '../cluster.ts';
+import { openLogPart, readLastLines, readTail } from './log-file.ts';
 import { type LogLines, openLogPipe } from './log-pipe.ts';
 import { folderOf, type NodeUser } from './node-user.ts';
 import { openPipes, type Pipes } from './pipes.ts';
 import { hasMark, isOfRun, MARK_VARIABLE, NODE_VARIABLE, newMark, ProcessTree, RUN_VARIABLE, send, withLimitMark } from './process-tree.ts';
 import { isListening, readChildren, readStartTime } from './procfs.ts';
 import type { SharedMemory } from './shared-memory.ts';
+import { uncaughtErrorIn } from './uncaught-errors.ts';
 
 const LEFTOVERS_POLL_MS: Ms = 5;
 const DAEMON_POLL_MS: Ms = 100;
 /** How long to wait for the other processes after the first has ended. A process that is left then hangs in the kernel. */
 const LEFTOVERS_MAX_MS: Ms = 20_000;
+/** A program that exits later than this after the report of an error, and has written more, has outlived that error. */
+const REPORT_AGE_MAX_MS: Ms = 2000;
 
 /** A node's first process and all its descendants, from the spawn until the last of them has exited. */
 export interface NodeProcess {
@@ -47,6 +51,8 @@ export interface NodeProcess {
   flushLog(): void;
   /** The last lines of its log, filtered. */
   lastLines(): string[];
+  /** To be called when it has just exited with this code. */
+  uncaughtError(exitCode: number): UncaughtError | undefined;
   /** Undefined while any of its processes lives. */
   exit(): ProcessExit | undefined;
   /** Sends SIGKILL until no process is left. */
@@ -202,6 +208,13 @@ export function spawnProcess(options: SpawnOptions): NodeProcess {
     lastLines() {
       logPipe?.drain();
       return readLastLines(logFile, log.offset, filter);
+    },
+    uncaughtError(exitCode) {
+      logPipe?.drain();
+      const lines = readTail(logFile, log.offset);
+      const timedLines = logPipe === undefined ? undefined : options.logPipe?.lines;
+      const recentCount = timedLines?.countSince(clock.now() - REPORT_AGE_MAX_MS) ?? lines.length;
+      return uncaughtErrorIn({ lines, recentCount, exitCode });
     },
     exit: () => exited,
     kill() {

@@ -62,6 +62,7 @@ export function spawnPrograms({ command, name, guard, startsAgain, ...options }:
     logOffset: own.logOffset,
     flushLog: own.flushLog,
     lastLines: own.lastLines,
+    uncaughtError: own.uncaughtError,
     pipes: own.pipes,
     trees,
     controls: Object.fromEntries(Object.keys(commands).map((program) => [program, controlOf(program)])),

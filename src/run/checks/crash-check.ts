@@ -1,6 +1,7 @@
 /** A node must not end by itself. */
 import type { NodeDeath } from '../../cluster/index.ts';
 import {
+  type Advice,
   type CheckerResult,
   type CrashEvidence,
   commonNameIn,
@@ -36,12 +37,22 @@ const changingFiles: readonly FaultKind[] = [
 ];
 const FAULTS_NAMED_MAX = 3;
 
+const uncaughtAdvice: Advice = {
+  cause: 'Nothing handles the error of a call or a connection while a dependency is away, or its handler fails itself.',
+  fix: 'Handle the error, or exit on purpose. If a supervisor starts the service again after any error, give it `restart: on-failure`.',
+};
+
+export interface Crash extends NodeDeath {
+  /** Set if a deliberate exit at that time would have been excused: `2.0 s after f1 (kill) took a dependency away`. */
+  readonly afterOutage?: string;
+}
+
 /**
  * One finding for each death, in their order. It contains the last lines of the log, which may be gone when somebody reads the result.
  * `logged`: the findings of `LogCheck`, which follow. `plan`: for services, which often crash with their connections.
  */
 export function checkCrashes(
-  deaths: readonly NodeDeath[],
+  deaths: readonly Crash[],
   faults: readonly FaultReport[],
   history: readonly HistoryEvent[],
   logged: readonly Finding[] = [],
@@ -49,7 +60,7 @@ export function checkCrashes(
 ): CheckerResult {
   const described = new Set<string>();
   const findings = deaths.map((death): Finding => {
-    const { node, boot, how, lastLines, logFile } = death;
+    const { node, boot, how, lastLines, logFile, afterOutage } = death;
     const died = eventOf(death, history);
     const binary = upgradesIn(faults).findLast(({ givenAtMs }) => (givenAtMs[node] ?? Infinity) < (died?.time ?? 0) / 1e6)?.binary;
     const what =
@@ -67,16 +78,27 @@ export function checkCrashes(
     const onDisk = described.has(description) ? [] : whatStruckDisk(node, faults, (died?.time ?? 0) / 1e6);
     described.add(description);
     const stopped = `${blamed(node, faults)} had stopped ${node}${boot > 1 ? `, which had been started ${boot} times` : ''}.`;
+    const onLinks = plan === undefined ? [] : whatStruckLinks(plan, node, faults, (died?.time ?? 0) / 1e6);
+    const ofOutage = `It died of an uncaught error ${afterOutage}. An outage excuses only a deliberate exit, unless the service has \`restart: on-failure\`.`;
     return {
       rule: 'node-died',
-      about: { title: 'a node crashed' },
-      message: [stopped, ...onDisk, ...(plan !== undefined ? whatStruckLinks(plan, node, faults, (died?.time ?? 0) / 1e6) : [])].join(' '),
+      about: { title: 'a node crashed', ...(afterOutage !== undefined && { advice: uncaughtAdvice }) },
+      message: [stopped, ...(afterOutage === undefined ? [] : [ofOutage]), ...onDisk, ...onLinks].join(' '),
       evidence: { type: 'crash', ...failed, ...defined({ event: died?.index }) } satisfies CrashEvidence,
     };
   });
   if (findings.length + logged.length === 0) return { verdict: 'valid', findings };
   const reasons = [...[...described].map((description) => `${description}.`), ...logged.slice(0, 1).map(({ message }) => message)];
   return { verdict: 'invalid', reason: reasons.join(' '), findings: [...findings, ...logged] };
+}
+
+/** An exit that may have been a crash is no pass. `exit`: a sentence about it. */
+export function withUnclearExit(result: CheckerResult, exit: string | undefined): CheckerResult {
+  if (exit === undefined) return result;
+  const doubt = 'Its log has the report of an uncaught error, but the program may have printed that itself';
+  const advice = 'If the exit is meant, give the service `restart: on-failure`. If not, put the error into `logPatterns`';
+  const reason = `${exit}. ${doubt}. ${advice}`;
+  return result.verdict === 'invalid' ? { ...result, undecided: reason } : { verdict: 'unknown', reason, findings: [] };
 }
 
 /** A fault that a user's module defines may do anything to a node, so the finding names it. */

@@ -170,6 +170,11 @@ export class Activity implements NodeActivity {
     return this.#answeredAtMs.has(node);
   }
 
+  /** Whether the node has sent a client any answer since this time, even a 5xx. */
+  hasRespondedSince(node: NodeId, sinceMs: Ms): boolean {
+    return Math.max(this.#answeredAtMs.get(node) ?? 0, this.serverErrorAtMs.get(node) ?? 0) > sinceMs;
+  }
+
   /** The links between nodes on which bytes were seen. */
   links(): LinkUse[] {
     const { nodes } = this.#options.plan.system;

@@ -25,11 +25,11 @@ import {
 } from '../../core/index.ts';
 import { knownReasonOf } from '../../findings/index.ts';
 import type { Nemesis } from '../../nemesis/index.ts';
-import { checkCrashes } from '../checks/crash-check.ts';
+import { type Crash, checkCrashes } from '../checks/crash-check.ts';
 import type { Recorder } from '../clients/recorder.ts';
 import { type Activity, seesLinks } from '../goals/activity.ts';
 import { LateStarts, type LivenessEvidence } from './liveness.ts';
-import type { Outages } from './outages.ts';
+import type { Outage, Outages } from './outages.ts';
 import { answersIn, askNodes, describeException, type StatusResponses } from './statuses.ts';
 
 /** Time between two status requests. */
@@ -52,7 +52,9 @@ export interface NodeWatchOptions {
 /** Follows the nodes through a run: their roles, from traces or statuses, their deaths and their late starts. It tells the nemesis of each. */
 export class NodeWatch {
   /** Without the deaths that a disk fault excuses. */
-  readonly deaths: NodeDeath[] = [];
+  readonly deaths: Crash[] = [];
+  /** A sentence about the first exit in an outage that may have been deliberate, or a crash. */
+  unclearExit: string | undefined;
   readonly late: LateStarts = new LateStarts();
   /** The number of leaders that were elected so far, and when the last one was seen. */
   elections: { readonly count: number; readonly lastAtMs: Ms } = { count: 0, lastAtMs: 0 };
@@ -98,24 +100,39 @@ export class NodeWatch {
         this.#nemesis.trace(event);
       },
       died: (death) => {
-        const excuse = this.#hasNewOutage(death.node) ? this.#outages.excuseFor(death) : undefined;
-        if (excuse === undefined && death.restartRefusal !== undefined) return failed(death.restartRefusal);
-        if (isSettingUp() && servicePlanOf(plan.system, death.node)?.runs === 'worker') return failed(failedStart(death));
         // Many programs exit if they cannot connect at their start. The node must start once the faults have ended.
         const isStarting = death.isStarting === true || this.#isWorkerStarting(death.node);
+        const outage = this.#hasNewOutage(death.node) ? this.#outages.causeOf(death) : undefined;
+        const uncaught = outage === undefined || isStarting ? undefined : this.#uncaughtErrorDuring(outage, death);
+        const excuse = uncaught === 'certain' ? undefined : outage;
+        if (excuse === undefined && death.restartRefusal !== undefined) return failed(death.restartRefusal);
+        if (isSettingUp() && servicePlanOf(plan.system, death.node)?.runs === 'worker') return failed(failedStart(death));
         const lackedNeed = isStarting && nodesNeededBy(plan.system, death.node).length > 0 && !this.late.isHealed;
-        if (excuse !== undefined) this.#noteGivingUp(death, excuse);
+        if (excuse !== undefined) this.#noteGivingUp(death, excuse, uncaught === 'possible' && death.diskFailed !== true);
         else if (lackedNeed) this.#unstarted.add(death.node);
-        else if (cluster.lost(death.node) === undefined && death.diskFailed !== true) this.deaths.push(death);
+        else if (cluster.lost(death.node) === undefined && death.diskFailed !== true) this.#noteCrash(death, outage);
         else this.#excused.push(death.node);
-        if (this.deaths.includes(death) && this.#mayBeDisturbedJob(death.node)) this.#ofPossibleJobs.add(death);
+        const crash = this.deaths.find(({ node, boot }) => node === death.node && boot === death.boot);
+        if (crash !== undefined && this.#mayBeDisturbedJob(death.node)) this.#ofPossibleJobs.add(crash);
         recorder.nemesis('node-died', { node: death.node, boot: death.boot, how: death.how });
         this.#nemesis.died(death.node, death.diskFailed);
         if (excuse !== undefined || lackedNeed) this.#reviveAfterOutage(death.node);
-        else if (this.deaths.includes(death) && !isStarting && this.#isKnownCrash(death)) this.#reviveAfterCrash(death.node);
+        else if (crash !== undefined && !isStarting && this.#isKnownCrash(crash)) this.#reviveAfterCrash(death.node);
       },
       late: (start) => this.late.add(start, this.#nemesis.reports(), this.deaths),
     };
+  }
+
+  /** An outage excuses a deliberate exit, but no uncaught error, unless the node has `restart` or is still in its start. */
+  #uncaughtErrorDuring(outage: Outage, { node, uncaught, restartRefusal }: NodeDeath): NodeDeath['uncaught'] {
+    if (restartRefusal !== undefined) return undefined;
+    // A server may listen before it connects. Whether a probe sees it ready in between is a matter of luck.
+    const startedAtMs = this.#outages.startDuring(outage, node);
+    return startedAtMs !== undefined && !this.#activity.hasRespondedSince(node, startedAtMs) ? undefined : uncaught;
+  }
+
+  #noteCrash(death: NodeDeath, outage: Outage | undefined): void {
+    this.deaths.push({ ...death, ...defined({ afterOutage: outage && this.#describeOutage(outage) }) });
   }
 
   /** Whether a node has crashed, and the plan does not accept that. */
@@ -140,13 +157,17 @@ export class NodeWatch {
     });
   }
 
-  #noteGivingUp({ node, how, lastLines }: NodeDeath, { id, kind, fromMs }: { id: string; kind: string; fromMs: Ms }): void {
-    if (this.#gaveUp.has(node)) return;
-    const after = formatDuration(this.#options.cluster.clock.now() - fromMs);
+  #noteGivingUp({ node, how, lastLines }: NodeDeath, outage: Outage, mayHaveCrashed: boolean): void {
     const error = explainLog(lastLines).why ?? lastLines.at(-1);
     const log = error === undefined ? '' : ` (its log ends with "${brief(error, QUOTED_CHARS_MAX)}")`;
-    const exit = `${node} ${describeExit(how)}, ${after} after ${id} (${kind}) took a dependency away${log}`;
-    this.#gaveUp.set(node, `${exit}, and was started again, which is no violation`);
+    const exit = `${node} ${describeExit(how)}, ${this.#describeOutage(outage)}${log}`;
+    if (mayHaveCrashed) this.unclearExit ??= exit;
+    else if (!this.#gaveUp.has(node))
+      this.#gaveUp.set(node, `${exit}, and was started again, which is no violation unless \`logPatterns\` names it`);
+  }
+
+  #describeOutage({ id, kind, fromMs }: Outage): string {
+    return `${formatDuration(this.#options.cluster.clock.now() - fromMs)} after ${id} (${kind}) took a dependency away`;
   }
 
   /** A node is started again only once for each outage, since the next exit must have another cause. */

@@ -43,7 +43,7 @@ it.each<[string, number, Fault[], object, boolean]>([
   ['while another replica is down', 3000, [['kill', 'api-2', 0]], {}, false],
 ])('judges a node that exits %s', (_, nowMs, faults, fields, isExcused) => {
   const death = { node: 'api-1', boot: 1, how: 'exit code 1', lastLines: [], ...fields };
-  expect(outagesAt(nowMs, faults).excuseFor(death) !== undefined).toBe(isExcused);
+  expect(outagesAt(nowMs, faults).causeOf(death) !== undefined).toBe(isExcused);
 });
 
 it('grants twice a long outage of a dependency for the backoff', () => {

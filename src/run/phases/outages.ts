@@ -1,5 +1,5 @@
 /**
- * What a correct service may do about an outage of its dependency: exit, or back off. Both rules
+ * What a correct service may do about an outage of its dependency: exit on purpose, or back off. Both rules
  * follow from the faults that have happened, so they hold for a written schedule and a shrunk plan too.
  */
 import type { NodeDeath } from '../../cluster/index.ts';
@@ -30,7 +30,7 @@ const BACKOFF_FACTOR = 2;
 /** The time for keepalive probes or a timeout to find a silent connection. */
 const SILENCE_MS: Ms = 60_000;
 
-interface Outage {
+export interface Outage {
   readonly id: string;
   readonly kind: string;
   /** The nodes that are down or paused. */
@@ -94,19 +94,24 @@ export class Outages {
   }
 
   /** The outage because of which the node may have exited just now. */
-  excuseFor({ node, how }: NodeDeath): Outage | undefined {
+  causeOf({ node, how }: Pick<NodeDeath, 'node' | 'how'>): Outage | undefined {
     if (!how.startsWith('exit code')) return undefined;
     const nowMs = this.#options.clock.now();
-    const restarts = this.#outages.filter(({ kind, nodes }) => restartsNodes(kind) && nodes.includes(node));
-    return this.#feltBy(node).findLast(({ kind, fromMs, toMs }) => {
+    return this.#feltBy(node).findLast((outage) => {
+      const { kind, fromMs, toMs } = outage;
       // Its connections stay silent after its end.
       if (kind === 'blackhole') return nowMs - fromMs > STAYS_AWAY_MS && nowMs - fromMs < SILENCE_MS;
       if (nowMs > toMs + SHUTDOWN_MS) return false;
-      const hasStartedMeanwhile = restarts.some((restart) => restart.fromMs < toMs && restart.toMs > fromMs);
-      if (hasStartedMeanwhile) return true;
+      if (this.startDuring(outage, node) !== undefined) return true;
       if (nowMs <= toMs) return nowMs - fromMs > STAYS_AWAY_MS;
       return toMs - fromMs > LONG_OUTAGE_MS;
     });
+  }
+
+  /** When the node was last started, if that was during the outage. Infinite while it is not ready. */
+  startDuring({ fromMs, toMs }: Outage, node: NodeId): Ms | undefined {
+    const restarts = this.#outages.filter(({ kind, nodes }) => restartsNodes(kind) && nodes.includes(node));
+    return restarts.findLast((restart) => restart.fromMs < toMs && restart.toMs > fromMs)?.toMs;
   }
 
   #feltBy(node: NodeId): Outage[] {

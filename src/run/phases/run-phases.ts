@@ -1,4 +1,4 @@
-import type { NodeDeath, StartOptions } from '../../cluster/index.ts';
+import type { StartOptions } from '../../cluster/index.ts';
 import {
   type CheckerResult,
   type ClientContext,
@@ -32,6 +32,7 @@ import {
   withJob,
 } from '../../core/index.ts';
 import { createNemesis, type DecisionLog, type Nemesis } from '../../nemesis/index.ts';
+import type { Crash } from '../checks/crash-check.ts';
 import { openThreads } from '../clients/client-thread.ts';
 import { ReadBack } from '../clients/read-back.ts';
 import { clientRulesOf } from '../clients/service-clients.ts';
@@ -80,7 +81,9 @@ export interface RunPhasesResult {
   readonly goals?: readonly Goal[];
   readonly scenarios?: readonly ScenarioResult[];
   /** Without nodes that ended because their disk was damaged: a node must do that. */
-  readonly deaths: readonly NodeDeath[];
+  readonly deaths: readonly Crash[];
+  /** See `NodeWatch`. */
+  readonly unclearExit?: string;
   /** From the start of the load until its last stop. Absent if it never began. */
   readonly load?: Span;
   /** The harness failed. */
@@ -597,7 +600,7 @@ class Phases implements RunPhases {
       goals: [...ofScenarios.goals, ...writeGoals(evidence.writes ?? [], plan)],
       scenarios: ofScenarios.results,
       deaths: this.#watch.deaths,
-      ...defined({ load: this.#load() }),
+      ...defined({ load: this.#load(), unclearExit: this.#watch.unclearExit }),
       remarks: [...livenessRemarks(evidence), ...ofScenarios.remarks, ...remarks],
       ...defined(this.#scenarioError === undefined ? { broken, interrupted: this.#interrupted } : { broken: this.#scenarioError }),
     });

@@ -29,7 +29,7 @@ import { Capture } from '../calls/capture.ts';
 import { citedCalls, idsOfCalls } from '../calls/cited-calls.ts';
 import { type LogTimes, timedLogLines } from '../calls/nearby-logs.ts';
 import { AssertionCheck } from '../checks/assertion-check.ts';
-import { checkCrashes } from '../checks/crash-check.ts';
+import { checkCrashes, withUnclearExit } from '../checks/crash-check.ts';
 import { KnownFailures } from '../checks/known-failures.ts';
 import { LogCheck } from '../checks/log-check.ts';
 import { openCheckers, type RunCheckers } from '../checks/open-checkers.ts';
@@ -194,7 +194,7 @@ export class RunRecord {
   }
 
   /** The results of all checks. Called once, after the phases. */
-  results({ liveness, deaths, faults, broken, goals = [], scenarios }: RunPhasesResult): Record<string, CheckerResult> {
+  results({ liveness, deaths, faults, broken, goals = [], scenarios, unclearExit }: RunPhasesResult): Record<string, CheckerResult> {
     const failed = [...deaths, ...(broken instanceof FaultlineError && broken.failedNode !== undefined ? [broken.failedNode] : [])];
     const hasSeveralServices = servicesOf(this.#options.plan.system).length > 1;
     const logged = this.logs.conclude({
@@ -207,10 +207,11 @@ export class RunRecord {
     this.#logRemarks = logged.remarks;
     this.#scenarios = scenarios;
     this.#goals = [...runGoals(this.#executedPlan(), faults, this.counts, isUnavailable(liveness), this.history), ...goals];
+    const crashes = checkCrashes(deaths, faults, this.history, logged.findings, hasSeveralServices ? this.#options.plan : undefined);
     return this.#knownFailures.addTo({
       ...this.checkerResults(),
       liveness: withSilentNodes(liveness, this.#executedPlan(), faults, this.history),
-      crashes: checkCrashes(deaths, faults, this.history, logged.findings, hasSeveralServices ? this.#options.plan : undefined),
+      crashes: withUnclearExit(crashes, unclearExit),
       ...defined({ trace: this.#traceCheck?.result(), assertions: this.assertions.result() }),
       vacuity: judgeGoals(this.#goals, faults, this.counts.okDuringFaults),
     });

@@ -260,6 +260,7 @@ export class ProgramNode {
     }
     if (!wasAsked && this.#hasLackedSomething()) return;
     const { hasFailed, damage } = disk;
+    const hasThrown = this.process?.hasThrown === true;
     this.kill();
     if (wasAsked) return;
     if (started !== undefined && damage !== undefined) this.lost = `${node} found its disk damaged: ${damage}`;
@@ -274,6 +275,7 @@ export class ProgramNode {
         boot: this.#boot,
         how,
         lastLines: this.#lastLines,
+        ...(hasThrown && { uncaught: 'certain' }),
         ...(started && { isStarting: true }),
         ...(wouldRestart && { restartRefusal: new FaultlineError('cannot-simulate', message) }),
         ...(hasFailed ? { diskFailed: true } : {}),

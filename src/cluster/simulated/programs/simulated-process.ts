@@ -65,6 +65,8 @@ export class SimulatedProcess implements RunningProcess {
   readonly waiters: Set<() => void> = new Set();
   cwd: string;
   alive = true;
+  /** Whether an uncaught error has ended it. */
+  hasThrown = false;
   /** Called at each point between two system calls, while a fault waits for one. */
   atSystemCall: (() => void) | undefined;
   readonly #builtins = new Map<string, unknown>();
@@ -319,10 +321,13 @@ export class SimulatedProcess implements RunningProcess {
       if (origin === 'unhandledRejection' && this.process.emit(origin, error, promise)) return;
       this.process.emit('uncaughtExceptionMonitor', error, origin);
       if (this.process.emit('uncaughtException', error, origin)) return;
+      this.hasThrown = true;
       if (this.options.thread === undefined) this.print(2, `${withoutSimulatorFrames(inspect(error))}\n`);
       else this.options.thread.threw(error);
       this.exit(1);
     } catch (inHandler) {
+      // `exit` throws too, once the process has ended.
+      this.hasThrown ||= this.alive;
       if (this.alive) this.print(2, `${withoutSimulatorFrames(inspect(inHandler))}\n`);
       this.#endBy('exit code 7');
     }

@@ -1,0 +1,126 @@
+/**
+ * Tells from the end of a log whether a program died of an uncaught error, or exited on purpose.
+ * A program that gives up often logs an error with its stack, so only the report of the runtime
+ * itself counts. Each rule here is tested against its real runtime.
+ */
+import { rubyError, TRACEBACK, withoutColors } from '../../core/index.ts';
+import type { UncaughtError } from '../cluster.ts';
+
+export interface LastOutput {
+  readonly lines: readonly string[];
+  /** So many of the last lines were written just before the exit. */
+  readonly recentCount: number;
+  readonly exitCode: number;
+}
+
+interface Report {
+  /** The index of the line after it. */
+  readonly end: number;
+  /** Set if the program may have printed the same text and gone on: the line that says where the error came from. */
+  readonly ambiguousLine?: string | undefined;
+}
+
+/** A handler may log an error and raise it again. If the log has it more often, the program has survived it before. */
+const PRINTED_MAX = 2;
+
+type Finder = (lines: readonly string[], exitCode: number) => Report | undefined;
+
+const finders: readonly Finder[] = [findInNode, findInGo, findInRust, findInJava, findInPython, findInRuby, findDeadThread];
+
+/** Undefined if the log has no such report, or if the program has outlived it. */
+export function uncaughtErrorIn({ lines: whole, recentCount, exitCode }: LastOutput): UncaughtError | undefined {
+  const lines = whole.map((line) => withoutColors(line).trimEnd());
+  const writtenCount = lines.findLastIndex((line) => line !== '') + 1;
+  const judge = ({ end, ambiguousLine }: Report): UncaughtError | undefined => {
+    const isLast = end >= writtenCount;
+    if (!isLast && end <= lines.length - recentCount) return undefined;
+    if (ambiguousLine === undefined) return 'certain';
+    // Exit hooks and other threads write after a report, but so does a handler that gives up.
+    const printedCount = lines.filter((line) => line === ambiguousLine).length;
+    return isLast && printedCount <= PRINTED_MAX ? 'certain' : 'possible';
+  };
+  const judged = finders.flatMap((find) => find(lines, exitCode) ?? []).map(judge);
+  return judged.includes('certain') ? 'certain' : judged.find((each) => each !== undefined);
+}
+
+/** Node ends its report with its version, whatever was thrown. A wrapper like npm may write after it. */
+function findInNode(lines: readonly string[]): Report | undefined {
+  const at = lines.findLastIndex((line) => /^Node\.js v\d+\.\d+\.\d+\S*$/.test(line));
+  return at < 0 ? undefined : { end: at + 1 };
+}
+
+/** Go exits with 2, which `go run` only prints. */
+function findInGo(lines: readonly string[], exitCode: number): Report | undefined {
+  const hasCode = exitCode === 2 || lines.includes('exit status 2');
+  // The stacks of all goroutines may be longer than what is read of a log. A handler that recovers prints only the running one.
+  const isOfRuntime = (line: string): boolean => /^(?:panic: |fatal error: |goroutine \d+ [^[]*\[(?!running))/.test(line);
+  return hasCode && lines.some(isOfRuntime) ? { end: lines.length } : undefined;
+}
+
+const rustPanic = /^thread '.*panicked at /;
+
+/** Rust exits with 101 if a panic reaches the end of `main`. */
+function findInRust(lines: readonly string[], exitCode: number): Report | undefined {
+  const hasPanicked = exitCode === 101 && lines.some((line) => rustPanic.test(line));
+  return hasPanicked ? { end: lines.length } : undefined;
+}
+
+/** The launcher exits with 1 once the other threads and the shutdown hooks have ended. */
+function findInJava(lines: readonly string[], exitCode: number): Report | undefined {
+  const hasThrown = exitCode === 1 && lines.some((line) => line.includes('Exception in thread "main" '));
+  return hasThrown ? { end: lines.length } : undefined;
+}
+
+/**
+ * A traceback begins at the frame that has caught the error, so that of an uncaught one begins at
+ * the top level. A handler at the top level can print the very same text.
+ */
+function findInPython(lines: readonly string[], exitCode: number): Report | undefined {
+  const at = lines.findLastIndex(beginsTraceback);
+  const isOfTopLevel = /^[ |]+File ".*", line \d+, in (?:<module>|_run_module_as_main)$/.test(lines[at + 1] ?? '');
+  if (exitCode !== 1 || at < 0 || !isOfTopLevel) return undefined;
+  return { end: endOfTraceback(lines, at), ambiguousLine: lines[at + 1] };
+}
+
+/** The tracebacks of the members of an exception group are indented further. */
+function beginsTraceback(line: string): boolean {
+  return line.endsWith(`${TRACEBACK}:`) && !/^\s+\|/.test(line);
+}
+
+/** The error is the first line after the frames. */
+function endOfTraceback(lines: readonly string[], at: number): number {
+  const raised = lines.findIndex((line, i) => i > at && /^\S/.test(line));
+  const isGroup = lines[at]?.includes('Exception Group') === true;
+  if (raised < 0) return lines.length;
+  return isGroup ? raised : endOfDetails(lines, raised + 1);
+}
+
+/** `full_message` gives a handler the very same text. */
+function findInRuby(lines: readonly string[], exitCode: number): Report | undefined {
+  const at = lines.findLastIndex((line) => rubyError.test(line));
+  const isOfThread = rubyThread.test(lines[at - 1] ?? '');
+  if (exitCode !== 1 || at < 0 || isOfThread) return undefined;
+  // The frames follow a message of any number of lines.
+  const lastFrame = lines.findLastIndex((line) => line.startsWith('\tfrom '));
+  return { end: endOfDetails(lines, Math.max(at, lastFrame) + 1), ambiguousLine: lines[at] };
+}
+
+const rubyThread = /^#<Thread:.* terminated with exception \(report_on_exception is true\):$/;
+
+/** An uncaught error of another thread ends only that thread. If the process has no other work, it then exits with 0. */
+function findDeadThread(lines: readonly string[], exitCode: number): Report | undefined {
+  const at = lines.findLastIndex((line) => line.startsWith('Exception in thread ') || rustPanic.test(line) || rubyThread.test(line));
+  if (exitCode !== 0 || at < 0) return undefined;
+  if (beginsTraceback(lines[at + 1] ?? '')) return { end: endOfTraceback(lines, at + 1), ambiguousLine: lines[at] };
+  // Rust and Ruby write the error on the next line.
+  const errorAt = lines[at]?.endsWith(':') === true ? at + 1 : at;
+  return { end: endOfDetails(lines, errorAt + 1), ambiguousLine: lines[at] };
+}
+
+/** Frames, causes, a runtime's hints, and further lines of a message that are indented or in brackets. */
+const detail = /^(?:$|\s|\(.*\)$|\[.*\]$|Caused by: |note: |stack backtrace:|Did you mean\?)/;
+
+function endOfDetails(lines: readonly string[], from: number): number {
+  const end = lines.findIndex((line, i) => i >= from && !detail.test(line));
+  return end < 0 ? lines.length : end;
+}
