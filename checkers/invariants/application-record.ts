@@ -8,6 +8,7 @@ import {
   type InvariantPlan,
   isJsonObject,
   type JsonObject,
+  type NodeId,
   type Plan,
   type SilentLink,
 } from '../../src/core/index.ts';
@@ -29,6 +30,13 @@ export interface Fault {
   isIdle?: boolean;
 }
 
+/** The restart with which a run has tested whether its lists can grow. */
+export interface RestartControl {
+  readonly nodes: readonly NodeId[];
+  /** The calls and queries after it. They show only how long a list can be. */
+  readonly calls: readonly Call[];
+}
+
 export class ApplicationRecord {
   readonly plan: Plan;
   readonly actions: readonly Call[];
@@ -39,12 +47,14 @@ export class ApplicationRecord {
   /** When the last fault ended; minus infinity without any. */
   readonly lastFaultAt: number;
   readonly silentLinks: readonly SilentLink[];
+  readonly restart: RestartControl | undefined;
   readonly #effectTimes: readonly EffectTime[];
 
-  constructor(plan: Plan, history: readonly HistoryEvent[], actions: readonly Call[]) {
+  constructor(plan: Plan, history: readonly HistoryEvent[], actions: readonly Call[], restart?: RestartControl) {
     const faults = faultsIn(history, plan);
     this.plan = plan;
     this.actions = actions;
+    this.restart = restart;
     this.faults = faults.filter(({ isIdle }) => isIdle !== true);
     this.firstFaultAt = Math.min(...faults.map(({ from }) => from));
     this.lastFaultAt = Math.max(...faults.map(({ to }) => to));

@@ -11,6 +11,7 @@ import {
   readableFields,
 } from '../../src/core/index.ts';
 import type { ApplicationRecord, Call } from './application-record.ts';
+import { describeGrowth } from './partial-lists.ts';
 import { describeSuspects, type Standstill } from './suspects.ts';
 
 /** A finding cites at most so many actions, and so many rows. */
@@ -36,6 +37,8 @@ interface Violation {
   readonly rows: readonly Json[];
   readonly lost?: ReadonlyMap<Call, Counted> | undefined;
   readonly standstill: Standstill | undefined;
+  /** A sentence about why the list is no page. */
+  readonly growth?: string | undefined;
 }
 
 export class Explainer {
@@ -78,7 +81,8 @@ export class Explainer {
     return this.#finding({ rule, name, title: `"${name}" does not hold`, calls: makers, query, answer, rows, standstill });
   }
 
-  effects({ name, action, withinMs }: InvariantPlan, rule: string, found: ReadonlyMap<Call, Counted>, standstill?: Standstill): Finding {
+  effects(invariant: InvariantPlan, rule: string, found: ReadonlyMap<Call, Counted>, standstill?: Standstill): Finding {
+    const { name, action, withinMs } = invariant;
     const sorted = [...found].sort(([a], [b]) => a.invocation.index - b.invocation.index);
     const calls = sorted.map(([call]) => call);
     const many = `${calls.length} ${calls.length === 1 ? 'call' : 'calls'} of ${action}`;
@@ -93,15 +97,16 @@ export class Explainer {
     const title = `"${name}" does not hold: ${what}`;
     const answer = `counted the effects: ${counted.join(', ')}${waited}`;
     const lost = rule === 'effect-missing' ? found : undefined;
-    return this.#finding({ rule, name, title, calls, query, answer, rows, lost, standstill });
+    const growth = lost && describeGrowth(invariant, query, this.#record);
+    return this.#finding({ rule, name, title, calls, query, answer, rows, lost, standstill, growth });
   }
 
-  #finding({ rule, name, title, calls, query, answer, rows, lost, standstill }: Violation): Finding {
+  #finding({ rule, name, title, calls, query, answer, rows, lost, standstill, growth = '' }: Violation): Finding {
     const cited = calls.slice(0, CITED_MAX);
     // Faults that only met a call on its way say nothing about a node that had stopped.
     const describe = (call: Call): string => (standstill === undefined ? this.#describe(call, lost?.get(call)) : describeCall(call));
     const operations = cited.map((call) => citation(call, describe(call)));
-    const conclusion = [`The query of "${name}" on ${query.node} ${answer}.`, ...(standstill?.sentences ?? [])].join(' ');
+    const conclusion = [`The query of "${name}" on ${query.node} ${answer}.`, ...(standstill?.sentences ?? []), growth].join(' ').trimEnd();
     const evidence = {
       type: 'operations',
       kind: `${rule} ${name}`,

@@ -12,10 +12,13 @@ import {
   type Json,
   type Plan,
   pairOperations,
+  restartedByControl,
+  type StoppedLists,
 } from '../../src/core/index.ts';
-import { ApplicationRecord, type Call } from './application-record.ts';
+import { ApplicationRecord, type Call, type RestartControl } from './application-record.ts';
 import { Explainer } from './explain.ts';
 import { judgeOnce } from './once.ts';
+import { describeGrowth } from './partial-lists.ts';
 import { queriesAmong } from './queries.ts';
 import { judgeRows } from './rows.ts';
 
@@ -99,9 +102,9 @@ export const invariants: Checker = {
 function judge(plan: Plan, history: readonly HistoryEvent[]): CheckerResult {
   const { invariants: all = [] } = plan.workload;
   if (all.length === 0) return { verdict: 'unknown', reason: 'the system has no invariants', findings: [] };
-  const calls: Call[] = [...pairOperations(history.filter(isClientEvent))];
+  const { calls, restart } = splitAtRestart(history);
   const actions = calls.filter(({ invocation }) => !all.some(({ f }) => f === invocation.f));
-  const record = new ApplicationRecord(plan, history, actions);
+  const record = new ApplicationRecord(plan, history, actions, restart);
   const explainer = new Explainer(record);
   const counts = { 'effect-missing': 0, 'effect-repeated': 0, 'effect-refused': 0, 'rows-found': 0, 'rows-left': 0 };
   const answers = judgeAnswers(record, explainer);
@@ -115,15 +118,17 @@ function judge(plan: Plan, history: readonly HistoryEvent[]): CheckerResult {
     } as const;
     for (const rule of rules[invariant.kind]) counts[rule] += queries.length;
     const judgeQueries = invariant.kind === 'once' ? judgeOnce : judgeRows;
-    const { findings, doubt } = judgeQueries(invariant, queries, record, explainer);
+    const { doubt, hasStopped, ...judged } = judgeQueries(invariant, queries, record, explainer);
+    const hasGrown = queries.some(({ isFinal, completion }) => isFinal && describeGrowth(invariant, completion, record) !== undefined);
+    const findings = judged.findings.map((finding) => withAdviceOfStandstill(finding, hasGrown));
     const failure = own.findLast(({ completion }) => completion?.type !== 'ok')?.completion;
     const unasked = `was not evaluated after the faults${failure === undefined ? '' : `: ${failure.seen ?? failure.error}`}`;
     const unclear = queries.findLast(({ asked, answer }) => answer.doubt !== undefined && asked?.control === undefined)?.answer.doubt;
     const why = queries.some(({ isFinal }) => isFinal) ? (unclear === undefined ? doubt : `has a query that ${unclear}`) : unasked;
     const reason = why ?? (plan.hasGoals === true ? unansweredReplica(own, actions, record.lastFaultAt) : undefined);
-    return { findings, doubt: reason && `"${invariant.name}" ${reason}` };
+    return { findings, doubt: reason && `"${invariant.name}" ${reason}`, stoppedLists: hasStopped === true ? [invariant.f] : [] };
   });
-  const found = [...answers.findings, ...results.flatMap((result) => result.findings)].map(withAdviceOfStandstill);
+  const found = [...answers.findings, ...results.flatMap((result) => result.findings)];
   // While work is still pending, a missing effect may yet come.
   const isPending = results.some(
     (result, i) => all[i]?.kind === 'eventually' && (result.findings.length > 0 || result.doubt !== undefined),
@@ -131,17 +136,35 @@ function judge(plan: Plan, history: readonly HistoryEvent[]): CheckerResult {
   const findings = found.filter(({ rule }) => !isPending || rule !== 'effect-missing');
   const doubts = [...results.flatMap(({ doubt }) => doubt ?? []), ...neverAcknowledged(actions)];
   const undecided = doubts.length > 0 && { undecided: doubts.join('; ') };
-  if (findings.length > 0)
-    return { verdict: 'invalid', reason: [...new Set(findings.map(({ title }) => title))].join('; '), findings, counts, ...undecided };
-  if (doubts.length > 0) return { verdict: 'unknown', reason: doubts.join('; '), findings, counts };
+  const stoppedLists = results.flatMap((result) => result.stoppedLists);
+  const stopped = stoppedLists.length > 0 && { data: { stoppedLists } satisfies StoppedLists };
+  if (findings.length > 0) {
+    const reason = [...new Set(findings.map(({ title }) => title))].join('; ');
+    return { verdict: 'invalid', reason, findings, counts, ...undecided, ...stopped };
+  }
+  if (doubts.length > 0) return { verdict: 'unknown', reason: doubts.join('; '), findings, counts, ...stopped };
   return { verdict: 'valid', findings, data: { summary: [...all.map(({ name }) => `"${name}" holds.`), ...answers.remarks] } };
 }
 
-/** The effects that a stopped node owes may still be stored somewhere, so they are not called lost. */
-function withAdviceOfStandstill(finding: Finding): Finding {
-  if (finding.rule !== 'effect-missing' || finding.node === undefined) return finding;
+/** A restart may repair a service, or make it lose more, so only the calls and queries before that control are judged. */
+function splitAtRestart(history: readonly HistoryEvent[]): { calls: Call[]; restart?: RestartControl } {
+  const calls: Call[] = [...pairOperations(history.filter(isClientEvent))];
+  const event = history.find((each) => restartedByControl(each) !== undefined);
+  if (event === undefined) return { calls };
+  const isLater = ({ invocation }: Call): boolean => invocation.index > event.index;
+  const restart = { nodes: restartedByControl(event) ?? [], calls: calls.filter(isLater) };
+  return { calls: calls.filter((call) => !isLater(call)), restart };
+}
+
+/**
+ * The effects that a stopped node owes may still be stored somewhere, so they are not called lost.
+ * `hasGrown`: a restart has made the list grow again, so some node had stopped, but not which.
+ */
+function withAdviceOfStandstill(finding: Finding, hasGrown: boolean): Finding {
+  if (finding.rule !== 'effect-missing' || (finding.node === undefined && !hasGrown)) return finding;
   const { holds: _, ...ofRule } = invariants.rules?.['effect-missing'] ?? {};
-  return { ...finding, about: { ...ofRule, anomaly: 'missing effect', advice: stuckAdvice } };
+  const anomaly = finding.node !== undefined && { anomaly: 'missing effect' };
+  return { ...finding, about: { ...ofRule, ...anomaly, advice: stuckAdvice } };
 }
 
 /**

@@ -3,7 +3,7 @@ import { areNewest, type ClientEvent, type InvariantPlan, type Json } from '../.
 import { type ApplicationRecord, type Call, idOf } from './application-record.ts';
 import type { Counted, Explainer } from './explain.ts';
 import { doubtAboutPage, doubtAboutSessions } from './partial-lists.ts';
-import { isExhausted, type Judged, lastQueries, type Query } from './queries.ts';
+import { type Doubt, isExhausted, type Judged, lastQueries, type Query } from './queries.ts';
 import { findStandstill } from './suspects.ts';
 import { findUnclearCalls } from './unclear-calls.ts';
 
@@ -31,7 +31,7 @@ export function judgeOnce(invariant: InvariantPlan, queries: readonly Query[], r
     missing.delete(call);
     refused.delete(call);
   }
-  const doubt = excuseMissing(invariant, queries, tally, record);
+  const excuse = excuseMissing(invariant, queries, tally, record);
 
   const standstill = isTail(tally, queries) ? findStandstill(invariant, record) : undefined;
   const findings = [
@@ -41,7 +41,7 @@ export function judgeOnce(invariant: InvariantPlan, queries: readonly Query[], r
   ];
   const left = unasked.size + awaited.size;
   const outOfTime = `was not decided for ${left} ids when the time for final reads was over: raise \`${unasked.size > 0 ? 'finalReads' : 'within'}\``;
-  return { findings, doubt: doubt ?? (left === 0 ? unclear?.doubt : outOfTime) };
+  return { findings, doubt: left === 0 ? unclear?.doubt : outOfTime, ...excuse };
 }
 
 function countEffects(invariant: InvariantPlan, queries: readonly Query[], calls: readonly Call[]): Tally {
@@ -85,7 +85,7 @@ function describeNoEffect({ action }: InvariantPlan, queries: readonly Query[]):
 }
 
 /** Removes the missing effects that a partial list or a slow worker can explain, and returns that explanation. */
-function excuseMissing(invariant: InvariantPlan, queries: readonly Query[], tally: Tally, record: ApplicationRecord): string | undefined {
+function excuseMissing(invariant: InvariantPlan, queries: readonly Query[], tally: Tally, record: ApplicationRecord): Doubt | undefined {
   const { missing, shown } = tally;
   const calls = [...missing.keys()];
   if (calls.length === 0) return undefined;
@@ -94,10 +94,10 @@ function excuseMissing(invariant: InvariantPlan, queries: readonly Query[], tall
   // Plans without goals are those of earlier releases, which keep their verdict.
   const isAfterFaults = record.plan.hasGoals === true && calls.every(({ invocation }) => invocation.time > record.lastFaultAt);
 
-  let doubt = doubtAboutSessions(queries, record);
-  if (slowness !== undefined && isTail(tally, queries)) doubt ??= `${mayBeLate}. ${slowness}`;
+  let doubt = doubtAboutSessions(invariant, queries, record);
+  if (slowness !== undefined && isTail(tally, queries)) doubt ??= { doubt: `${mayBeLate}. ${slowness}` };
   doubt ??= doubtAboutPage(invariant, queries, missing, record);
-  if (isAfterFaults && isTail(tally, queries) && findStandstill(invariant, record) === undefined) doubt ??= mayBeLate;
+  if (isAfterFaults && isTail(tally, queries) && findStandstill(invariant, record) === undefined) doubt ??= { doubt: mayBeLate };
   if (doubt !== undefined) missing.clear();
 
   // A slow worker has lost only what it has passed over.

@@ -23,7 +23,11 @@ export interface Judged {
   readonly findings: Finding[];
   /** The end of a sentence about the invariant. */
   readonly doubt: string | undefined;
+  /** The doubt is about a list that has stopped growing, which a restart of the services that feed it may settle. */
+  readonly hasStopped?: boolean | undefined;
 }
+
+export type Doubt = Omit<Judged, 'findings'>;
 
 export function queriesAmong(calls: readonly Call[], { plan, lastFaultAt }: ApplicationRecord): Query[] {
   return calls.flatMap(({ invocation, completion }) => {

@@ -2,7 +2,7 @@
 import type { InvariantPlan } from '../../src/core/index.ts';
 import type { ApplicationRecord } from './application-record.ts';
 import type { Explainer } from './explain.ts';
-import { doubtAboutUnseenRows } from './partial-lists.ts';
+import { doubtAboutUnseenRows, IF_WHOLE } from './partial-lists.ts';
 import { isExhausted, type Judged, lastQueries, type Query } from './queries.ts';
 import { findStandstill } from './suspects.ts';
 
@@ -10,7 +10,7 @@ export function judgeRows(invariant: InvariantPlan, queries: readonly Query[], r
   const isAlways = invariant.kind === 'always';
   const judged = isAlways ? queries.filter(({ asked }) => asked?.control !== 'before-load') : lastQueries(queries);
   const withRows = judged.filter(({ answer }) => answer.count > 0);
-  if (withRows.length === 0) return undecided(doubtAboutUnseenRows(invariant, queries, record));
+  if (withRows.length === 0) return { findings: [], doubt: undefined, ...doubtAboutUnseenRows(invariant, queries, record) };
 
   const grown = queriesWithNewRows(queries);
   const withNewRows = withRows.filter((query) => grown.has(query));
@@ -26,12 +26,12 @@ export function judgeRows(invariant: InvariantPlan, queries: readonly Query[], r
   if (slowness !== undefined) return undecided(`${left}, whose work may only be late: raise \`within\`. ${slowness}`);
   const standstill = findStandstill(invariant, record);
   const { nextPage } = proof.answer;
-  if (nextPage !== undefined && standstill === undefined)
-    return undecided(`${left} on one page (${nextPage}), which may hide progress: let its query list or count all rows`);
+  if (nextPage !== undefined && standstill === undefined && invariant.isWhole !== true)
+    return undecided(`${left} on one page (${nextPage}), which may hide progress: let its query list or count all rows. ${IF_WHOLE}`);
   return { findings: [explainer.rows(invariant, proof.answer, proof.completion, standstill)], doubt: undefined };
 }
 
-function undecided(doubt: string | undefined): Judged {
+function undecided(doubt: string): Judged {
   return { findings: [], doubt };
 }
 

@@ -202,6 +202,7 @@ function callSchemas(isModule: boolean): Readonly<Record<'action' | 'invariant' 
     ...optional({
       select: [text, 'A JSONPath that picks the list or the count from the answer'],
       returns: [z.enum(['rows', 'count', 'exists']), 'Whether the answer is a list of rows, their count, or whether there is any'],
+      whole: [z.boolean(), 'Whether the answer has all rows, for every client, so that it is never taken for a page'],
     }),
   });
   const invariant = z.strictObject(

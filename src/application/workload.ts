@@ -55,9 +55,9 @@ export function invariantsOf({ invariants = {}, actions = {} }: ApplicationDefin
     const kind = once !== undefined ? 'once' : always !== undefined ? 'always' : 'eventually';
     const withinMs = within === undefined ? { once: EFFECT_MS, always: 0, eventually: 15_000 }[kind] : parseDuration(within);
     const at = ['invariants', name, kind === 'once' ? 'query' : kind];
-    return query === undefined
-      ? []
-      : [{ name, f, kind, at, ...(once && { action: once }), withinMs, query, isForEachId: namesIn(query).includes('id') }];
+    if (query === undefined) return [];
+    const declared = { ...(once && { action: once }), ...(query.whole === true && { isWhole: query.whole }) };
+    return [{ name, f, kind, at, ...declared, withinMs, query, isForEachId: namesIn(query).includes('id') }];
   });
 }
 

@@ -1,6 +1,6 @@
 /** The invariants of an application as a plan stores them, and what a history holds about their queries. */
-import type { Json } from './json.ts';
-import type { NodeId } from './operation.ts';
+import { isJsonObject, type Json } from './json.ts';
+import type { HistoryEvent, NodeId } from './operation.ts';
 import type { Ms } from './time.ts';
 
 /** Ids are large, so that no other number in a row is taken for one. They fit a column of 32 bits. */
@@ -15,12 +15,14 @@ export interface InvariantPlan {
   readonly action?: string;
   /** How long after the faults the query may show the same missing ids or rows. */
   readonly withinMs: Ms;
+  /** The user has declared that the query gives all rows, to every client. */
+  readonly isWhole?: true;
 }
 
 /** The argument of a query while no call is open. During the load it is null. */
 export type FinalQuery = {
   /** Set if the query is made to test the query itself. Such an answer proves no loss. */
-  readonly control?: 'before-load' | 'before-faults' | 'after-faults';
+  readonly control?: 'before-load' | 'before-faults' | 'after-faults' | 'after-restart';
   /** For a query that is made for each id: the ids that it covers. */
   readonly ids?: readonly number[];
   /** For how long earlier queries have shown no progress, and how many ids or rows were left then. */
@@ -87,3 +89,15 @@ export type SilentLink = {
   readonly to: NodeId;
   readonly lastRequestAtMs: Ms;
 };
+
+/** The `data` of the checker of invariants: the operations of the queries whose lists have stopped growing, and may be pages. */
+export type StoppedLists = { readonly stoppedLists: readonly string[] };
+
+/**
+ * After the final queries, a control may restart nodes to see whether a list can grow. Its phase event names them as `restarted`.
+ * Undefined for any other event. Nothing that follows is held against the system.
+ */
+export function restartedByControl({ process, f, value }: HistoryEvent): NodeId[] | undefined {
+  const restarted = process === 'nemesis' && f === 'phase' && isJsonObject(value) ? value['restarted'] : undefined;
+  return Array.isArray(restarted) ? restarted.map(String) : undefined;
+}

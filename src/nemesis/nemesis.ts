@@ -75,6 +75,8 @@ export interface Nemesis {
   died(node: NodeId, diskFailed?: true): void;
   /** Starts such a node before the heal phase. */
   revive(node: NodeId): void;
+  /** Restarts these nodes gracefully after `endAll`, as no fault of the run. Calls `done` when they are up, or cannot be started. */
+  restart(nodes: readonly NodeId[], done: () => void): void;
   /** Each operation of the load must pass it. */
   readonly loadGate: Pick<LoadGate, 'pass'>;
   /** To be called when a node has stopped serving because a fault made its disk fail. It is restarted once its disk works again. */
@@ -183,6 +185,7 @@ export function createNemesis(options: NemesisOptions): Nemesis {
       keeper.died(node, diskFailed);
     },
     revive: keeper.revive,
+    restart: (targets, done) => keeper.restart('control', targets, {}, () => done()),
     loadGate: context.loadGate,
     halted: keeper.halted,
     beginCore(done, core) {

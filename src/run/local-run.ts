@@ -253,6 +253,7 @@ class LocalRun {
       decisions: this.#decisions,
       violationFound: () => this.#findings > 0,
       acceptsFailure: record.acceptsFailure.bind(record),
+      stoppedLists: record.stoppedLists.bind(record),
       hold: (release) => {
         if (keepRunning === undefined) release();
         else keepRunning(cluster).then(release, release);

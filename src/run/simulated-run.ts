@@ -212,6 +212,7 @@ class Simulation {
       decisions: this.#decisions,
       violationFound: () => this.#findingCount > 0,
       acceptsFailure: record.acceptsFailure.bind(record),
+      stoppedLists: record.stoppedLists.bind(record),
       hold: (release) => release(),
     };
     const begun = (phases: RunPhases): void => {

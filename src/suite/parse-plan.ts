@@ -251,6 +251,7 @@ const plan = z.strictObject({
           kind: z.enum(['once', 'always', 'eventually']),
           action: z.exactOptional(name),
           withinMs: z.number().min(0),
+          isWhole: z.exactOptional(z.literal(true)),
         }),
       ),
     ),

@@ -162,6 +162,8 @@ export interface QueryDefinition extends CallDefinition {
   readonly select?: string;
   /** Whether the answer is a list of rows, their count, or whether there is any. Default: what the answers show. */
   readonly returns?: 'rows' | 'count' | 'exists';
+  /** Declares that the answer has all rows, for every client. Default: a list that stops growing may be a page. */
+  readonly whole?: boolean;
 }
 
 export interface InvariantDefinition {

@@ -18,6 +18,7 @@ import {
   isJsonObject,
   type Ms,
   type NodeId,
+  restartedByControl,
   withoutColors,
 } from '../../core/index.ts';
 import { formatSeconds } from '../../report/index.ts';
@@ -150,6 +151,8 @@ function excuseOf({ node, text, atMs = Number.POSITIVE_INFINITY }: Message, { fa
       beganAtMs <= atMs + FAULT_PROOF_MS,
   );
   if (fault !== undefined) return `after the ${fault.kind} (${fault.id})`;
+  const restart = history.find((event) => restartedByControl(event) !== undefined);
+  if (restart !== undefined && Number.isFinite(atMs) && atMs > restart.time / 1e6) return 'after the restart of a control';
   const stop = history.findLast(({ f, value }) => f === 'phase' && isJsonObject(value) && value['name'] === 'stop');
   return stop !== undefined && Number.isFinite(atMs) && atMs > stop.time / 1e6 ? 'while the nodes are stopped at the end' : undefined;
 }

@@ -78,6 +78,8 @@ export class Activity implements NodeActivity {
   readonly notNeededForWrites: Set<NodeId> = new Set();
   /** For each kind of write: when the last one began that each node has acknowledged. A driver may not name the node: that is `''`. */
   readonly writes: Map<string, Map<NodeId, Ms>> = new Map();
+  /** For each action: the nodes that have acknowledged it in a control before the load. That may have been all that they can give. */
+  readonly controlWrites: Map<string, Set<NodeId>> = new Map();
   /** Like `writes`: when the last call began that got no answer, or a 5xx. */
   readonly unanswered: Map<string, Map<NodeId, Ms>> = new Map();
   readonly acknowledgedAtMs: Map<NodeId, Ms> = new Map();
@@ -116,8 +118,9 @@ export class Activity implements NodeActivity {
     return this.#writersBeforeFaults.size > 1 && !this.#hasReferred;
   }
 
-  /** Whether the load has got going: a write has succeeded, or about one read of each client. */
+  /** Whether the load has got going: a write has succeeded, or about one read of each client. If only controls have succeeded, a refusal will do. */
   get isLoaded(): boolean {
+    if (this.controlWrites.size > 0 && this.servedAtMs > 0) return true;
     return this.writes.size > 0 || this.#okCount >= this.#options.plan.load.concurrency;
   }
 
@@ -136,6 +139,11 @@ export class Activity implements NodeActivity {
     if (event.f === 'phase' && ['core', 'heal'].includes(String(event.value['name']))) this.readRouting.loadEnded();
     if (event.f === 'fault-begin') this.#faultBegan(event.value, atMs);
     if (event.f === 'fault-end') this.#faultEnded(String(event.value['id']), event.value['state'] === 'in-force', atMs);
+  }
+
+  /** Takes the place of `event` before the load, so that scenarios still wait for the load itself. */
+  controlEvent({ type, f, node = '' }: ClientEvent): void {
+    if (type === 'ok' && !isQuery(this.#options.plan, f)) getOrInsert(this.controlWrites, f, () => new Set()).add(node);
   }
 
   /** Must be called for each attempt that was not answered `ok`. The history names only the last node of an operation. */

@@ -23,9 +23,7 @@ interface Call {
 
 export function applicationGoals(plan: Plan, faults: readonly FaultReport[], history: readonly HistoryEvent[]): Goal[] {
   if (plan.hasGoals !== true || plan.workload.invariants === undefined) return [];
-  // The calls of controls come before the load.
-  const loadFrom = history.findIndex(({ f, value }) => f === 'phase' && isJsonObject(value) && value['name'] === 'safety');
-  const calls = callsIn(history.slice(loadFrom + 1)).filter(({ invocation }) => !isQuery(plan, invocation.f));
+  const calls = callsIn(history).filter(({ invocation }) => !isQuery(plan, invocation.f));
   return [
     ...(plan.faultsDrawn === true ? acknowledgedGoals(calls) : []),
     ...retryGoals(calls, faults),

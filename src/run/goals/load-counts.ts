@@ -19,6 +19,8 @@ export const rejections: readonly string[] = ['bad-request', 'too-large', 'refus
 export interface LoadCounts {
   readonly okDuringFaults: number;
   readonly okInSafety: number;
+  /** The calls that the controls of an application made before the load, and that succeeded. They may use up all that it can give. */
+  readonly okInSetUp?: number;
   /** Operations that may change something and succeeded, in all phases. */
   readonly okChanges: number;
   /** When the last of these began, not counting the probes at the end of the run. */
@@ -47,6 +49,7 @@ export class LoadCounter implements LoadCounts {
   /** The invocation of each open operation, by process. A completion may have the answer in place of the argument. */
   readonly #invocations = new Map<number, ClientEvent>();
   #isOutsideSafety = false;
+  #isSettingUp = false;
   #isHealed = false;
   readonly #operations: Workload['operations'] | undefined;
   readonly #done = new Set<string>();
@@ -54,6 +57,7 @@ export class LoadCounter implements LoadCounts {
   readonly canSee: boolean;
   okDuringFaults = 0;
   okInSafety = 0;
+  okInSetUp = 0;
   okChanges = 0;
   lastChangeMs = 0;
   sights = 0;
@@ -76,6 +80,7 @@ export class LoadCounter implements LoadCounts {
     if (!isClientEvent(event)) {
       const { id = '', name } = isJsonObject(event.value) ? event.value : {};
       if (event.f === 'phase') this.#isOutsideSafety = name !== 'safety';
+      if (event.f === 'phase') this.#isSettingUp = name === 'set-up';
       if (event.f === 'phase' && name === 'convergence') this.#isHealed = true;
       if (event.f === 'fault-begin') this.#inForce.add(String(id));
       if (event.f === 'fault-end') this.#inForce.delete(String(id));
@@ -100,6 +105,7 @@ export class LoadCounter implements LoadCounts {
       if (!this.#isHealed) this.lastChangeMs = Math.max(this.lastChangeMs, time / 1e6);
     }
     if (!this.#isLoad(event.f)) return;
+    if (this.#isSettingUp) this.okInSetUp += 1;
     if (this.#ofSafety.has(event.process)) this.okInSafety += 1;
     if (this.#duringFault.has(event.process)) this.okDuringFaults += 1;
   }

@@ -33,7 +33,7 @@ export function runGoals(
 ): Goal[] {
   const counted = countedFaults(plan, faults);
   const script = requiredScriptOf(plan);
-  const isServed = counts.okInSafety > 0 && !unavailable;
+  const isServed = okCountOf(counts) > 0 && !unavailable;
   return [
     ...inForceGoals(faults),
     ...effectGoals(plan, counted),
@@ -83,19 +83,25 @@ function effectGoals({ limits: { maxIdleFaults = 0.5 } }: Plan, counted: readonl
   return [goal(text, idleCount <= counted.length * maxIdleFaults && `${counted.length - idleCount} of ${counted.length}`)];
 }
 
-function loadGoal({ okInSafety }: LoadCounts): Goal {
+function okCountOf({ okInSafety, okInSetUp = 0 }: LoadCounts): number {
+  return okInSafety + okInSetUp;
+}
+
+function loadGoal(counts: LoadCounts): Goal {
+  const okCount = okCountOf(counts);
   const text = {
     what: 'operations of the load succeed',
     test: 'load',
     lack: 'not one operation succeeded in the load phase',
     advice: 'Let `faultline doctor` try the client',
   };
-  return goal(text, okInSafety > 0 && plural(okInSafety, 'operation'));
+  return goal(text, okCount > 0 && plural(okCount, 'operation'));
 }
 
 /** If no operation has succeeded, `loadGoal` says so. */
-function loadSizeGoals({ limits: { minOk } }: Plan, { okInSafety }: LoadCounts): Goal[] {
-  if (minOk === undefined || okInSafety === 0) return [];
+function loadSizeGoals({ limits: { minOk } }: Plan, counts: LoadCounts): Goal[] {
+  const { okInSafety } = counts;
+  if (minOk === undefined || okCountOf(counts) === 0) return [];
   const succeeded = plural(okInSafety, 'operation');
   const text = {
     what: 'enough operations of the load succeed',

@@ -72,6 +72,7 @@ export class NodeWatch {
   /** The deaths, after a fault, of programs that may be meant to run only once. */
   readonly #ofPossibleJobs = new Set<NodeDeath>();
   readonly #elections = new Elections();
+  #isJudging = true;
   #isOver = false;
 
   constructor(options: NodeWatchOptions, nemesis: Nemesis, evidence: LivenessEvidence, activity: Activity, outages: Outages) {
@@ -100,6 +101,7 @@ export class NodeWatch {
         this.#nemesis.trace(event);
       },
       died: (death) => {
+        if (!this.#isJudging) return this.#nemesis.died(death.node, death.diskFailed);
         // Many programs exit if they cannot connect at their start. The node must start once the faults have ended.
         const isStarting = death.isStarting === true || this.#isWorkerStarting(death.node);
         const outage = this.#hasNewOutage(death.node) ? this.#outages.causeOf(death) : undefined;
@@ -119,7 +121,9 @@ export class NodeWatch {
         if (excuse !== undefined || lackedNeed) this.#reviveAfterOutage(death.node);
         else if (crash !== undefined && !isStarting && this.#isKnownCrash(crash)) this.#reviveAfterCrash(death.node);
       },
-      late: (start) => this.late.add(start, this.#nemesis.reports(), this.deaths),
+      late: (start) => {
+        if (this.#isJudging) this.late.add(start, this.#nemesis.reports(), this.deaths);
+      },
     };
   }
 
@@ -263,6 +267,11 @@ export class NodeWatch {
     for (const [node, body] of answersIn(bodies)) {
       this.#activity.observe({ node, ...serviceOf(this.#options.system, node).observation.readStatus?.(body) });
     }
+  }
+
+  /** Later deaths and late starts follow from a control, and do not count. */
+  stopJudging(): void {
+    this.#isJudging = false;
   }
 
   stopPolling(): void {

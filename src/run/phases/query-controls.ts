@@ -22,6 +22,7 @@ import {
   type Operation,
   type Plan,
   type QueryAnswer,
+  type ResolvedSystem,
   type SilentLink,
   servicePlanOf,
   type Workload,
@@ -29,12 +30,15 @@ import {
 import type { ClientThread } from '../clients/client-thread.ts';
 import type { Recorder } from '../clients/recorder.ts';
 import type { Activity } from '../goals/activity.ts';
+import { feedersOf } from './feeders.ts';
 
 /** The calls of each action in one round before the faults. */
 const CALLS_PER_ROUND = 4;
 /** The calls that show whether a list still grows, even if the service loses most of them. */
 const GROWTH_CALLS = 12;
 const EFFECT_WAIT_MAX_MS: Ms = 15_000;
+/** How long a list gets to grow after a restart, unless `within` is longer. */
+const GROWTH_WAIT_MS: Ms = 5000;
 /** The pause between two polls is a fifth of the time so far, within these bounds. */
 const POLL_MIN_MS: Ms = 20;
 const POLL_MAX_MS: Ms = 250;
@@ -48,6 +52,11 @@ interface QueryControlsOptions {
   readonly recorder: Recorder;
   readonly threads: readonly ClientThread[];
   readonly activity: Activity;
+  readonly system: ResolvedSystem;
+  /** The operations of the queries whose lists the checker cannot tell from pages. Default: none. */
+  readonly stoppedLists?: (silentLinks: readonly SilentLink[]) => readonly string[];
+  /** Restarts these nodes gracefully. From then on, nothing is held against the system. */
+  restart(nodes: readonly NodeId[], done: () => void): void;
   fitNodes(): NodeId[];
   /** Whether the run has ended. No callback is called then. */
   isOver(): boolean;
@@ -69,7 +78,12 @@ export class QueryControls {
   readonly #openSinceMs = new Map<number, Ms>();
   readonly #effectTimes = new Map<InvariantPlan, EffectTime>();
   readonly #rowCounts = new Map<InvariantPlan, number>();
+  /** The actions of which a list has lacked calls after the faults. */
+  readonly #unlisted = new Set<string>();
+  /** By query: the length of its longest list before any restart of a control. */
+  readonly #longestCounts = new Map<string, number>();
   #workingLinks: readonly Link[] = [];
+  #beforeRestart: { readonly silentLinks: SilentLink[] | undefined } | undefined;
   #callCount = 0;
 
   constructor(options: QueryControlsOptions) {
@@ -78,7 +92,7 @@ export class QueryControls {
     this.#options = options;
     this.#invariants = plan.hasControls === true ? invariants : [];
     this.#actions = Object.keys(mix).filter((f) => mix[f] !== 0 && workload.operations[f]?.readOnly !== true);
-    if (this.#invariants.length > 0) recorder.listen((event) => this.#noteCall(event));
+    if (this.#invariants.length > 0) recorder.listen((event) => this.#note(event));
   }
 
   /** Whether any action has been sent. */
@@ -96,12 +110,18 @@ export class QueryControls {
     this.#run(this.#afterFaults(), done);
   }
 
+  /** A list that has stopped growing is no page if it grows once the services that feed it are restarted. This ends the run's checks. */
+  afterFinalReads(done: () => void): void {
+    this.#run(this.#restartFeeders(), done);
+  }
+
   effectTimes(): EffectTime[] | undefined {
     return this.#effectTimes.size === 0 ? undefined : [...this.#effectTimes.values()];
   }
 
   /** The links between two services that carried the work of the controls, and no request since the last call of any action. */
   silentLinks(): SilentLink[] | undefined {
+    if (this.#beforeRestart !== undefined) return this.#beforeRestart.silentLinks;
     const { plan, activity } = this.#options;
     const servicesOf = ({ from, to }: Link): string => [from, to].map((node) => servicePlanOf(plan.system, node)?.name).join(' ');
     const calledAtMs = Math.min(...this.#calledAtMs.values());
@@ -179,7 +199,7 @@ export class QueryControls {
   }
 
   *#afterFaults(): Task {
-    const incomplete = new Set<string>();
+    this.#unlisted.clear();
     for (const invariant of this.#invariants) {
       const lastId = this.#acknowledged.get(invariant.action ?? '')?.slice(-1) ?? [];
       const answers = yield* this.#ask(invariant, 'after-faults', lastId);
@@ -187,11 +207,39 @@ export class QueryControls {
         const listed = new Set(listing.ids.map(Number));
         for (const [action, ids] of this.#acknowledged) {
           const belongsThere = invariant.action === undefined ? ids.some((id) => listed.has(id)) : action === invariant.action;
-          if (belongsThere && ids.some((id) => !listed.has(id))) incomplete.add(action);
+          if (belongsThere && ids.some((id) => !listed.has(id))) this.#unlisted.add(action);
         }
       }
     }
-    for (const action of incomplete) yield* this.#call(action, GROWTH_CALLS);
+    for (const action of this.#unlisted) yield* this.#call(action, GROWTH_CALLS);
+  }
+
+  *#restartFeeders(): Task {
+    const { plan, system, workload, cluster, activity, stoppedLists, restart } = this.#options;
+    if (this.#unlisted.size === 0) return;
+    const silentLinks = this.silentLinks();
+    const names = stoppedLists?.(silentLinks ?? []) ?? [];
+    const stopped = this.#invariants.filter(({ f }) => names.includes(f));
+    const queried = stopped.flatMap(({ f }) => workload.operations[f]?.service ?? []);
+    const feeders = feedersOf(queried, plan.system, system, activity.links()).filter((node) => cluster.state(node) === 'up');
+    if (feeders.length === 0) return;
+
+    this.#beforeRestart = { silentLinks };
+    yield (resume) => restart(feeders, resume);
+    for (const action of this.#unlisted) yield* this.#call(action, GROWTH_CALLS);
+    for (const invariant of stopped) yield* this.#awaitGrowth(invariant);
+  }
+
+  *#awaitGrowth(invariant: InvariantPlan): Task {
+    const { clock } = this.#options.cluster;
+    const countBefore = this.#longestCounts.get(invariant.f) ?? 0;
+    const deadline = new Deadline(clock, { ms: Math.max(GROWTH_WAIT_MS, invariant.withinMs) });
+    while (!deadline.isExpired()) {
+      const answers = yield* this.#ask(invariant, 'after-restart', []);
+      const counts = answers.flatMap((answer) => listingOf(invariant, answer)?.count ?? []);
+      if (counts.length > 0 && counts.every((count) => count > countBefore)) return;
+      yield (resume) => void clock.timer(POLL_MAX_MS, resume);
+    }
   }
 
   /** Shares the calls among the threads. Returns the ids of those that were acknowledged. */
@@ -236,6 +284,13 @@ export class QueryControls {
       }
     }
     return answers;
+  }
+
+  #note(event: HistoryEvent): void {
+    const invariant = event.type === 'ok' ? this.#invariants.find(({ f }) => f === event.f) : undefined;
+    if (invariant === undefined) return this.#noteCall(event);
+    const count = listingOf(invariant, event.value as QueryAnswer)?.count ?? 0;
+    if (this.#beforeRestart === undefined) this.#longestCounts.set(event.f, Math.max(count, this.#longestCounts.get(event.f) ?? 0));
   }
 
   #noteCall({ process, type, f, value, time }: HistoryEvent): void {

@@ -14,6 +14,7 @@ function goalsAfter(errors: string[]) {
     threads: [thread],
     activity: {
       writes: new Map([['cas', new Map([['n1', 10]])]]),
+      controlWrites: new Map(),
       errorsBeforeFaults: new Map([['cas', new Set(['mismatch'])]]),
       lastFaultEndMs: 20,
     },

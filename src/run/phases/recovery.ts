@@ -114,7 +114,8 @@ export class WriteProbes {
 
   #owed(nodes: readonly NodeId[]): Owed[] {
     const { plan, activity } = this.#options;
-    return [...activity.writes].flatMap(([f, writers]): Owed[] => {
+    const onlyInControls = [...activity.controlWrites].filter(([f]) => !activity.writes.has(f));
+    return [...activity.writes, ...onlyInControls].flatMap(([f, writers]): Owed[] => {
       const services = new Set([...writers.keys()].map((node) => servicePlanOf(plan.system, node)));
       // Each replica of an application gets actions, and one that does not lead says so.
       if (plan.workload.invariants !== undefined)
@@ -132,7 +133,7 @@ export class WriteProbes {
     const script = requiredScriptOf(plan);
     const [thread] = threads;
     if (script === undefined || thread === undefined) return [];
-    const writes: Operation[] = script.filter(({ f, readOnly }) => !readOnly && !activity.writes.has(f));
+    const writes: Operation[] = script.filter(({ f, readOnly }) => !readOnly && !activity.writes.has(f) && !activity.controlWrites.has(f));
     const hasActions = plan.workload.invariants !== undefined && writes.length > 0;
     const sampleCount = hasActions || activity.writes.size > 0 ? 0 : SAMPLED_WRITES;
     for (let attempt = 0; attempt < sampleCount; attempt += 1) {

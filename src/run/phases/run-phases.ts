@@ -70,6 +70,8 @@ export interface RunPhasesOptions extends NodeWatchOptions {
   readonly violationFound: () => boolean;
   /** For `FinalChecks`. */
   readonly acceptsFailure?: (liveness: CheckerResult, silentLinks: readonly SilentLink[]) => boolean;
+  /** For `QueryControls`. */
+  readonly stoppedLists?: (silentLinks: readonly SilentLink[]) => readonly string[];
   /** Called after the final reads. The cluster is stopped once `release` is called. */
   readonly hold: (release: () => void) => void;
 }
@@ -232,7 +234,7 @@ class Phases implements RunPhases {
       fitNodes: () => this.#watch.fitNodes(),
       isOver: () => this.#over || this.#interrupted !== undefined,
     };
-    this.#controls = new QueryControls(ofChecks);
+    this.#controls = new QueryControls({ ...ofChecks, restart: (nodes, restarted) => this.#restartAsControl(nodes, restarted) });
     this.#checks = new FinalChecks({
       ...ofChecks,
       controls: this.#controls,
@@ -292,8 +294,8 @@ class Phases implements RunPhases {
       isReadOnly: ({ f, value }) => isReadOnly(f, value),
     });
     recorder.listen((event) => {
-      // The calls of controls are no load.
-      if (this.#phase !== 'set-up' || event.process === 'nemesis') activity.event(event);
+      if (this.#phase === 'set-up' && event.process !== 'nemesis') activity.controlEvent(event);
+      else activity.event(event);
       if (event.type === 'invoke' && this.#phase === 'safety') cluster.noteLoad?.();
     });
     return activity;
@@ -565,7 +567,16 @@ class Phases implements RunPhases {
   }
 
   #holdAndFinish(): void {
-    this.#watch.awaitPossibleJobs(() => this.#options.hold(() => this.#finish()));
+    // A user who holds the cluster wants to see it as the faults have left it.
+    const finish = (): void => this.#controls.afterFinalReads(() => this.#finish());
+    this.#watch.awaitPossibleJobs(() => this.#options.hold(finish));
+  }
+
+  #restartAsControl(nodes: readonly NodeId[], done: () => void): void {
+    this.#watch.stopJudging();
+    this.#checks.remarks.add(`after the final queries, a control restarted ${nodes.join(', ')} to see whether a list could still grow`);
+    this.#enter('final-reads', { restarted: nodes });
+    this.#nemesis.restart(nodes, done);
   }
 
   #finish(broken?: Error): void {

@@ -15,6 +15,7 @@ import {
   type RunSummary,
   type RunVerdict,
   type SilentLink,
+  type StoppedLists,
   serviceOf,
   servicesOf,
   type TraceItem,
@@ -177,8 +178,18 @@ export class RunRecord {
 
   /** Whether known findings explain why the services have not recovered in the middle of the run. */
   acceptsFailure(liveness: CheckerResult, silentLinks: readonly SilentLink[]): boolean {
-    const { plan, workload, checkers } = this.#options;
-    if (plan.known === undefined) return false;
+    return this.#options.plan.known !== undefined && this.#knownFailures.accept({ ...this.#checkInvariants(silentLinks), liveness });
+  }
+
+  /** The operations of the queries whose lists would leave the run inconclusive, because they have stopped growing. */
+  stoppedLists(silentLinks: readonly SilentLink[]): readonly string[] {
+    const data = this.#checkInvariants(silentLinks)['invariants']?.data as Partial<StoppedLists> | undefined;
+    return data?.stoppedLists ?? [];
+  }
+
+  /** The result of a run that ends here. */
+  #checkInvariants(silentLinks: readonly SilentLink[]): Record<string, CheckerResult> {
+    const { workload, checkers } = this.#options;
     const interim = openCheckers({
       plan: this.#executedPlan(),
       model: workload.model,
@@ -187,10 +198,9 @@ export class RunRecord {
       found: () => undefined,
     });
     for (const event of this.history) interim.history(event);
-    // The findings must be those of a run that ends here, since the entries were copied from such a run.
     const now = { index: this.history.length, time: this.history.at(-1)?.time ?? 0 };
     interim.history({ ...now, process: 'nemesis', type: 'info', f: 'phase', value: { name: 'stop', silentLinks } });
-    return this.#knownFailures.accept({ ...interim.finish(), liveness });
+    return interim.finish();
   }
 
   /** The results of all checks. Called once, after the phases. */
