@@ -47,7 +47,7 @@ function guardClient(
   const abandon = (): void => guard.call('client.abandon', undefined, () => client.abandon());
   return {
     attempt(node, operation, identity, done) {
-      const reading = { name: 'client.attempt', subject: `operation ${operation.f}`, node };
+      const reading = { name: 'client.attempt', subject: `operation ${operation.f}`, operation: operation.f, node };
       let over = false;
       // Only the first call counts. After a time-out the caller ignores the result.
       const once = (result: AttemptResult): void => {

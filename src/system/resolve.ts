@@ -17,7 +17,7 @@ export { checkFields, completeFields } from './define-system.ts';
 /** @internal Left out of the declarations, because its type needs Zod, which users do not install. */
 export { fields, type YamlForm } from './fields.ts';
 export { FunctionFailure, Guard, mistakeIn, whereOf, withThrown } from './module-failure.ts';
-export { type RunMoment, TypeErrors } from './type-errors.ts';
+export { type Reading, type RunMoment, TypeErrors } from './type-errors.ts';
 
 type Failed = (error: FaultlineError) => void;
 

@@ -10,7 +10,9 @@ export interface Reading {
   readonly name: string;
   /** Calls with the same subject run the same code, such as all attempts of one kind of operation. */
   readonly subject: string;
-  readonly node?: NodeId;
+  readonly node?: NodeId | undefined;
+  /** Set for an attempt of a client: the kind of its operation. */
+  readonly operation?: string;
   /** A probe also gets the answers of a node that is still starting or electing, and is repeated until it works. */
   readonly isProbe?: true;
 }
@@ -21,12 +23,18 @@ export interface RunMoment {
   readonly isUnderLoad: boolean;
 }
 
+/** A TypeError that did not end the run. Without a node, it may have come at any. */
+export interface ExcusedError {
+  readonly reading: Reading;
+  readonly failure: FaultlineError;
+}
+
 interface Subject {
   hasWorked: boolean;
   /** The first error while no fault was in force. */
-  whileCalm?: FaultlineError;
+  whileCalm?: ExcusedError;
   /** The error of the last call for each node, if that call threw. */
-  readonly lasting: Map<NodeId | undefined, RunMoment & { readonly failure: FaultlineError; readonly isProbe: boolean }>;
+  readonly lasting: Map<NodeId | undefined, RunMoment & ExcusedError>;
 }
 
 /** The TypeErrors of one run. */
@@ -39,11 +47,12 @@ export class TypeErrors {
   }
 
   /** Notes the error. Returns whether the node's answer may have caused it. */
-  excuses({ subject, node, isProbe }: Reading, failure: FaultlineError): boolean {
+  excuses(reading: Reading, failure: FaultlineError): boolean {
+    const { subject, node, isProbe } = reading;
     const moment = this.#moment();
     const known = this.#subject(subject);
-    if (moment.faults !== 'in-force') known.whileCalm ??= failure;
-    known.lasting.set(node, { ...moment, failure, isProbe: isProbe === true });
+    if (moment.faults !== 'in-force') known.whileCalm ??= { reading: { ...reading, node: undefined }, failure };
+    known.lasting.set(node, { ...moment, reading, failure });
     return isProbe === true || moment.faults !== 'undisturbed';
   }
 
@@ -56,14 +65,18 @@ export class TypeErrors {
 
   /** At the end of a run: the error of a function that threw without a fault, and either never worked or did not work again. */
   mistake(): FaultlineError | undefined {
-    const neverWorked = [...this.#subjects.values()].find(({ hasWorked, whileCalm }) => !hasWorked && whileCalm !== undefined);
-    return neverWorked?.whileCalm ?? this.#lasting().find(({ faults }) => faults === 'undisturbed')?.failure;
+    return (this.#neverWorked()[0] ?? this.#lasting().find(({ faults }) => faults === 'undisturbed'))?.failure;
   }
 
-  /** At the end of a run: an error after the load that did not go away. It may be why a node seemed not to recover. */
-  doubt(): FaultlineError | undefined {
+  /** At the end of a run: the errors that did not go away after the load, or ever. They may be why a node seemed not to recover. */
+  doubts(): ExcusedError[] {
+    const all = [...this.#lasting().filter(({ isUnderLoad }) => !isUnderLoad), ...this.#neverWorked()];
     // The check of liveness itself knows which probes threw.
-    return this.#lasting().find(({ isUnderLoad, isProbe }) => !isUnderLoad && !isProbe)?.failure;
+    return all.filter(({ reading }) => reading.isProbe !== true);
+  }
+
+  #neverWorked(): ExcusedError[] {
+    return [...this.#subjects.values()].flatMap(({ hasWorked, whileCalm }) => (hasWorked ? [] : (whileCalm ?? [])));
   }
 
   #lasting() {

@@ -1,12 +1,9 @@
 /** Turns the errors of a user's module into a broken run. */
-import type { CheckerResult, FaultlineError, Plan, ResolvedSystem, Workload } from '../../core/index.ts';
+import type { CheckerResult, FaultlineError, Finding, Plan, ResolvedSystem, Workload } from '../../core/index.ts';
 import { guardWorkload } from '../../system/index.ts';
-import { guardResolved, type RunMoment, TypeErrors } from '../../system/resolve.ts';
+import { guardResolved, type Reading, type RunMoment, TypeErrors } from '../../system/resolve.ts';
 import { catchingUncaught } from '../uncaught.ts';
 import type { RunPhases, RunPhasesResult } from './run-phases.ts';
-
-/** The liveness result if the description of the system failed: what it reports about nodes cannot be trusted. */
-const unknownLiveness: CheckerResult = { verdict: 'unknown', reason: 'the description of the system failed', findings: [] };
 
 /** The system and the workload of one run. Those of a user's module are guarded: their errors end the run as a failure of the harness. */
 export class RunSystem {
@@ -37,15 +34,25 @@ export class RunSystem {
     if (this.#failure !== undefined) phases.fail(this.#failure);
   }
 
-  /** Adds a failure of the system's description to the result of the phases. */
+  /**
+   * Adds a failure of the system's description to the result of the phases. A failure ends the phases at once, so it cannot have caused
+   * what they had found. An excused error voids the findings that it can have caused.
+   */
   withFailure(result: RunPhasesResult): RunPhasesResult {
     const isComplete = result.broken === undefined && result.interrupted === undefined && result.deaths.length === 0;
     if (isComplete) this.#failure ??= this.#typeErrors.mistake();
-    if (this.#failure !== undefined) return { ...result, broken: this.#failure, liveness: unknownLiveness };
-    const doubt = result.liveness.verdict === 'invalid' ? this.#typeErrors.doubt() : undefined;
-    if (doubt === undefined) return result;
-    const reason = `${doubt.message.split('\n')[0]}. That may be a mistake in the module, so it is not held against the nodes`;
-    return { ...result, liveness: { verdict: 'unknown', reason, findings: [] } };
+    const liveness = this.#withoutDoubtful(result.liveness);
+    if (this.#failure === undefined) return { ...result, liveness };
+    return { ...result, broken: this.#failure, liveness: leaveUndecided(liveness.findings, 'the description of the system failed') };
+  }
+
+  #withoutDoubtful(liveness: CheckerResult): CheckerResult {
+    const doubts = this.#typeErrors.doubts().filter(({ reading }) => liveness.findings.some((finding) => canCause(reading, finding)));
+    const [first] = doubts;
+    if (first === undefined) return liveness;
+    const findings = liveness.findings.filter((finding) => !doubts.some(({ reading }) => canCause(reading, finding)));
+    const error = first.failure.message.split('\n')[0];
+    return leaveUndecided(findings, `${error}. That may be a mistake in the module, so it is not held against the nodes`);
   }
 
   /** Awaits `run`. If the module throws an error meanwhile that nobody catches, the run ends in good order, as with its other errors. */
@@ -67,4 +74,31 @@ export class RunSystem {
     this.#failure ??= error;
     this.#phases?.fail(error);
   }
+}
+
+/** A finding about operations rests on the client, and one about statuses on the functions that read them. */
+function canCause({ node, operation }: Reading, { rule, evidence, ...finding }: Finding): boolean {
+  const isOfClient = operation !== undefined;
+  const isAtItsNode = node === undefined || finding.node === undefined || node === finding.node;
+  switch (rule) {
+    case 'no-answer':
+      return isOfClient && isAtItsNode;
+    case 'no-recovery':
+      return isAtItsNode && operation === evidence?.['operation'];
+    case 'core-stuck':
+      return isOfClient === (evidence?.['waitedFor'] !== 'agreement');
+    case 'no-convergence':
+    case 'core-restless':
+      return !isOfClient;
+    case 'did-not-come-back':
+      return false;
+    default:
+      return true;
+  }
+}
+
+/** The result of the check of liveness, if it cannot rule out more than these findings. */
+function leaveUndecided(findings: readonly Finding[], reason: string): CheckerResult {
+  if (findings.length === 0) return { verdict: 'unknown', reason, findings };
+  return { verdict: 'invalid', reason: findings.map(({ message }) => message).join(' '), findings, undecided: reason };
 }

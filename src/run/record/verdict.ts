@@ -220,15 +220,17 @@ function excusedFrom({ faults, history }: Pick<VerdictInput, 'faults' | 'history
 }
 
 /**
- * Finds out which results count. If a client saw something wrong before the system was excused, only that counts. Otherwise `isExcused` is
+ * Finds out which results count. If a client saw something wrong or a node crashed before the system was excused, only that counts. Otherwise `isExcused` is
  * true, and all findings are kept to explain the run.
  */
 function excuse(input: VerdictInput): { readonly counted: Results; readonly isExcused: boolean } {
   const { results, history } = input;
   const fromMs = excusedFrom(input);
   if (!Number.isFinite(fromMs)) return { counted: results, isExcused: false };
-  const isEarly = ({ events = [] }: Finding): boolean =>
-    events.length > 0 && events.every((index) => (history[index]?.time ?? Number.POSITIVE_INFINITY) / 1e6 < fromMs);
+  const isEarly = (finding: Finding): boolean => {
+    const events = eventsOf(finding);
+    return events.length > 0 && events.every((index) => (history[index]?.time ?? Number.POSITIVE_INFINITY) / 1e6 < fromMs);
+  };
   if (!Object.values(results).some(({ findings }) => findings.some((each) => isEarly(each) && !isKnown(each))))
     return { counted: results, isExcused: true };
   const reason = 'what it found came after a fault that the system does not promise to survive';
@@ -238,6 +240,12 @@ function excuse(input: VerdictInput): { readonly counted: Results; readonly isEx
     return [name, { ...result, findings, ...(isLate ? { verdict: 'unknown', reason } : {}) }];
   });
   return { counted: Object.fromEntries(counted), isExcused: false };
+}
+
+/** The events that date a finding. A crash has its own in its evidence. */
+function eventsOf({ events = [], rule, evidence }: Finding): readonly number[] {
+  const ofDeath = rule === 'node-died' ? evidence?.['event'] : undefined;
+  return typeof ofDeath === 'number' ? [ofDeath] : events;
 }
 
 function outcomeWith(results: Results, isExcused: boolean, { broken, interrupted }: VerdictInput): Outcome {
