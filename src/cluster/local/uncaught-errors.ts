@@ -25,7 +25,7 @@ const PRINTED_MAX = 2;
 
 type Finder = (lines: readonly string[], exitCode: number) => Report | undefined;
 
-const finders: readonly Finder[] = [findInNode, findInGo, findInRust, findInJava, findInPython, findInRuby, findDeadThread];
+const finders: readonly Finder[] = [findInNode, findInOldNode, findInGo, findInRust, findInJava, findInPython, findInRuby, findDeadThread];
 
 /** Undefined if the log has no such report, or if the program has outlived it. */
 export function uncaughtErrorIn({ lines: whole, recentCount, exitCode }: LastOutput): UncaughtError | undefined {
@@ -47,6 +47,16 @@ export function uncaughtErrorIn({ lines: whole, recentCount, exitCode }: LastOut
 function findInNode(lines: readonly string[]): Report | undefined {
   const at = lines.findLastIndex((line) => /^Node\.js v\d+\.\d+\.\d+\S*$/.test(line));
   return at < 0 ? undefined : { end: at + 1 };
+}
+
+/** Before version 17, only its beginning shows the report: the place, the line of the source, and a mark under it. */
+function findInOldNode(lines: readonly string[], exitCode: number): Report | undefined {
+  const at = lines.findLastIndex((line, i) => /^\S.*:\d+$/.test(line) && /^\s*\^+$/.test(lines[i + 2] ?? ''));
+  // The stack of a SyntaxError begins in the same way.
+  const errorAt = lines.findIndex((line, i) => i > at + 2 && line !== '');
+  if (exitCode !== 1 || at < 0 || lines[errorAt]?.startsWith('SyntaxError') === true) return undefined;
+  const end = lines.findIndex((line, i) => i > errorAt && !/^(?:$|\s|[}\]]|Emitted '|\(Use `)/.test(line));
+  return { end: end < 0 ? lines.length : end };
 }
 
 /** Go exits with 2, which `go run` only prints. */

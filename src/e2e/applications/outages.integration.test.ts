@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { copierProject } from './test-copier.ts';
 
 const { path, system, suite, cli } = copierProject();
@@ -24,6 +24,32 @@ it('carries out a written schedule with each fault of the scenarios, and starts 
   const [, paused, resumed] = latest('history.jsonl').split('"id":"f4"');
   expect(paused).not.toContain('"invoke"');
   expect(resumed?.split('"heal"')[0]).toContain('"invoke"');
+});
+
+describe('a service whose dependency stays away', () => {
+  const away = (ms: number, ...more: object[]) => ({
+    timeLimit: `${ms + 2000}ms`,
+    nemesis: { schedule: [{ kind: 'kill', target: 'source', at: '1s', for: `${ms}ms` }, ...more] },
+  });
+  const startedMeanwhile = away(3000, { kind: 'kill', target: 'copier', ignoresNeeds: true, at: '1100ms', for: '100ms' });
+  const exits = { awayMs: 2000, whenAway: 'exit' };
+  const throws = { awayMs: 2000, whenAway: 'throw' };
+  const excused = /copier-1 exited with code 1, .* took a dependency away .* started again, .* `logPatterns`/;
+  it.each([
+    ['may log the error, and exit', exits, {}, away(3000), 0, excused],
+    ['may not die of it', throws, {}, away(3000), 1, /A node crashed.*uncaught error .* after f1 \(kill\).*`restart: on-failure`/s],
+    ['may die of it with `restart`', throws, { restart: 'on-failure' }, away(3000), 0, excused],
+    ['may die of it in its start', { atStart: 'throw' }, {}, startedMeanwhile, 0, excused],
+    ['may not stay stuck after such a start', { atStart: 'stop' }, {}, startedMeanwhile, 1, /had no effect/],
+    ['may not exit at once', { ...exits, awayMs: 0 }, {}, away(3000), 1, /A node crashed/],
+    ['may not exit with a line that is declared fatal', exits, { logPatterns: ['is away'] }, away(3000), 1, /reported a fatal error/],
+    ['may back off', { backoff: 2 }, {}, away(55_000), 0, /PASS/],
+    ['may not back off for good', { awayMs: 30_000, whenAway: 'stop' }, {}, away(55_000), 1, /had no effect/],
+  ])('%s', async (_, quirks, fields, keys, code, output) => {
+    const result = await cli('run', suite(system(quirks, fields), keys), '--world', 'simulated', '--seed', '1');
+    expect(result.stdout + result.stderr).toMatch(output);
+    expect(result.code, result.stdout).toBe(code);
+  });
 });
 
 it.each(['local', 'simulated'])('refuses a blackhole in the world %s with the reason', async (world) => {

@@ -33,16 +33,17 @@ it.each<[string, number, Fault[], object, boolean]>([
   ['at its start without the dependency', 400, [down, ['kill', 'api-1', 100, 300]], {}, true],
   ['at the end of a shutdown that has waited for the dependency', 5200, [back], {}, true],
   ['when keepalive has found a silent connection', 11_000, [['blackhole', 'api-1 -> db-1', 0, 1000]], {}, true],
+  ['as soon as a connection has gone silent', 500, [['blackhole', 'api-1 -> db-1', 0, 1000]], {}, false],
+  ['over a minute after that', 61_000, [['blackhole', 'api-1 -> db-1', 0, 1000]], {}, false],
   ['as soon as the connection breaks', 50, [down], {}, false],
   ['by a signal', 3000, [down], { how: 'SIGSEGV' }, false],
-  ['after such a shutdown, whatever it has logged', 5200, [back], { lastLines: ['Error: gave up', '    at f (a.js:1:1)'] }, true],
   ['when its dependency returns from a short outage', 1200, [['kill', 'db-1', 0, 1000]], {}, false],
   ['long after the outage', 7000, [back], {}, false],
   ['while its caller is down', 3000, [['kill', 'web-1', 0]], {}, false],
   ['while its caller is partitioned', 3000, [['partition', 'web-1', 0]], {}, false],
   ['while another replica is down', 3000, [['kill', 'api-2', 0]], {}, false],
 ])('judges a node that exits %s', (_, nowMs, faults, fields, isExcused) => {
-  const death = { node: 'api-1', boot: 1, how: 'exit code 1', lastLines: [], ...fields };
+  const death = { node: 'api-1', boot: 1, how: 'exit code 1', ...fields };
   expect(outagesAt(nowMs, faults).causeOf(death) !== undefined).toBe(isExcused);
 });
 

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { CheckerResult, ClientEvent, FaultReport, HistoryEvent, Json, NemesisEvent } from '../../core/index.ts';
+import { checkCrashes } from '../checks/crash-check.ts';
 import { judgeGoals } from '../goals/goal.ts';
 import { LoadCounter } from '../goals/load-counts.ts';
 import { runGoals } from '../goals/run-goals.ts';
@@ -61,6 +62,17 @@ describe('what a run comes to', () => {
     expect([early.outcome, early.results['a']?.findings.length, early.results['b']?.verdict]).toEqual(['violation', 1, 'unknown']);
     const late = buildVerdict({ ...base, results: { a: found(1) } });
     expect([late.outcome, late.results['a']?.findings.length]).toEqual(['inconclusive', 1]);
+  });
+
+  it.each([
+    ['before', 1000, 'violation'],
+    ['after', 3000, 'inconclusive'],
+  ])('a crash %s a fault that the system does not survive', (_, atMs, outcome) => {
+    const death = { node: 'n1', boot: 1, how: 'exit code 1', lastLines: [] };
+    const history = [{ index: 0, time: atMs * 1e6, process: 'nemesis', type: 'info', f: 'node-died', value: death } as const];
+    const faults: FaultReport[] = [{ ...fault('missing'), beganAtMs: 2000, isOutside: true }];
+    const base = { plan, startedAt: new Date(0), durationMs: 1, history, faults, reproduce: 'again', remarks: [] };
+    expect(buildVerdict({ ...base, results: { crashes: checkCrashes([death], faults, history) } }).outcome).toBe(outcome);
   });
 
   it('counts an operation that was never answered as unknown', () => {

@@ -14,6 +14,7 @@ const listed = { once: 'sign', query: get('/entries') };
 const byId = { once: 'sign', query: get('/entries/{id}') };
 const picked = { once: 'sign', query: get('/entries', '$[?@.id == {id}]') };
 const rated = { always: get('/entries', '$[?@.stars < 0]') };
+const declared = { once: 'sign', query: { ...listed.query, whole: true } };
 const drained = { eventually: get('/drafts') };
 
 const calm = {};
@@ -26,6 +27,10 @@ const lateKill = schedule({ kind: 'kill', target: 'book', at: '3500ms', for: '10
 const pause = schedule({ kind: 'pause', target: 'book' });
 const partition = schedule({ kind: 'partition', between: ['printer', 'book'] });
 
+const reset = schedule({ kind: 'reset', between: ['desk', 'book'], loses: 'reply' });
+// Faults at a desk that loses nothing, so frequent that one of them meets the end of any page.
+const resets = { nemesis: { faults: ['reset'] } };
+
 let count = 0;
 
 async function expectVerdict(_: string, quirks: object, rule: object, keys: object, code: number, message: RegExp) {
@@ -33,10 +38,11 @@ async function expectVerdict(_: string, quirks: object, rule: object, keys: obje
   const QUIRKS = JSON.stringify(quirks);
   const book = { command: 'node guestbook.mjs', env: { PORT: '{port}', DATA: '{data}', QUIRKS } };
   const printer = { command: 'node guestbook.mjs printer', needs: ['book'], env: { BOOK: '{book.url}', QUIRKS } };
+  const desk = { command: 'node guestbook.mjs desk', needs: ['book'], env: { ...book.env, BOOK: '{book.url}' } };
   const system = {
     name: 'guestbook',
-    services: 'hasPrinter' in quirks ? { book, printer } : { book },
-    actions: { sign: { service: 'book', request: 'POST /entries/{id}' } },
+    services: { book, ...('hasPrinter' in quirks && { printer }), ...('hasDesk' in quirks && { desk }) },
+    actions: { sign: { service: 'hasDesk' in quirks ? 'desk' : 'book', request: 'POST /entries/{id}', refused: [409] } },
     invariants: { rule },
   };
   const suite = { name: 'guests', system: `./book-${count}.yaml`, timeLimit: '4s', rate: 20, limits: { minOkDuringFaults: 0 }, ...keys };
@@ -67,11 +73,60 @@ describe('a list that lacks ids', () => {
   ])('%s', expectVerdict);
 });
 
+describe('a list that stops growing', () => {
+  const desk = { hasDesk: true };
+  const grown = /Lost write.*is no page: it grew to \d+ once desk-1 had been restarted.*never reconnects/s;
+  const unchanged = /did not grow after a restart of desk-1 either.*`whole: true`/;
+  it.each<Row>([
+    ['has a stuck sender', desk, listed, resets, 1, grown],
+    ['has one, and a filter for bad rows', desk, rated, reset, 0, /a control restarted desk-1/],
+    ['is a page behind a sender', { ...desk, pageSize: 17 }, listed, calm, 2, unchanged],
+    ['is a page behind a sender that cannot start again', { ...desk, pageSize: 17, startsOnce: true }, listed, calm, 2, unchanged],
+    ['is a page whose holder is never restarted', { pageSize: 17 }, listed, calm, 2, /at 17 rows, and lacks \d+ calls\. It may be a page/],
+    ['is full, and the service turns nobody down', { room: 50, whenFull: 202 }, listed, lateKill, 2, /may be a page.*`whole: true`/],
+    ['is full, and declared whole', { room: 50, whenFull: 202 }, declared, lateKill, 1, /Lost write/],
+    ['is full, and has a filter', { room: 50, whenFull: 202 }, rated, calm, 2, /stopped growing at 50 rows.*`whole: true`/],
+    [
+      'is full, and has a filter that is declared whole',
+      { room: 50, whenFull: 202 },
+      { always: { ...rated.always, whole: true } },
+      calm,
+      0,
+      /PASS/,
+    ],
+    ['differs between clients, but is declared whole', { isPrivate: true }, declared, calm, 1, /Lost write/],
+  ])('%s', expectVerdict);
+});
+
+describe('a service whose room the controls use up', () => {
+  it.each<Row>([
+    ['turns the load down', { room: 3, whenFull: 409 }, listed, calm, 0, /PASS/],
+    ['fails from then on', { room: 3, whenFull: 500 }, listed, calm, 1, /book-1 did not serve again/],
+    ['has no room at all', { room: 0, whenFull: 409 }, listed, calm, 2, /not one operation succeeded/],
+    [
+      'does not make up for a load of a given size',
+      { room: 3, whenFull: 409 },
+      listed,
+      { limits: { minOk: 2 } },
+      2,
+      /limits.minOk asks for 2/,
+    ],
+  ])('%s', expectVerdict);
+});
+
 describe('a filter for bad rows', () => {
   it.each<Row>([
     ['does not pass the first page', { pageSize: 17, badFrom: 30 }, rated, calm, 2, /stopped growing at 17 rows/],
     ['does not pass the last page', { pageSize: 17, order: 'newest' }, rated, calm, 2, /stopped growing at 17 rows/],
     ['finds them in the whole list', { badFrom: 30 }, rated, calm, 1, /Broken invariant/],
+    [
+      'finds them among values of the same type',
+      { badFrom: 30 },
+      { always: get('/entries', '$[?@.stars != 1]') },
+      calm,
+      1,
+      /Broken invariant/,
+    ],
     ['blames no row for its type', {}, { always: get('/entries', "$[?@.stars != '1']") }, calm, 2, /compares a number with a text/],
     ['passes a whole list that lags', { everyMs: 3000 }, rated, calm, 0, /PASS/],
     ['passes a list that a restart empties', { startsEmpty: true }, rated, kill, 0, /PASS/],

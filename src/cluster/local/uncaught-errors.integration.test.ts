@@ -1,0 +1,199 @@
+/** Each runtime dies of an uncaught error, beside programs that log the same error and exit on purpose. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { debianPython, hasProgram } from '../../../nodes/test-programs.ts';
+import { makeFolder } from '../../test-resources.ts';
+import { uncaughtErrorIn } from './uncaught-errors.ts';
+
+const folder = makeFolder();
+afterAll(() => folder.remove());
+
+/** Both streams go to one pipe, as those of a node do. */
+function outputOf(...command: string[]) {
+  const { stdout, status } = spawnSync('sh', ['-c', '"$@" 2>&1', 'sh', ...command], { cwd: folder.path, encoding: 'utf8' });
+  const lines = stdout.split('\n').slice(0, -1);
+  return { lines, recentCount: lines.length, exitCode: status ?? expect.fail(stdout) };
+}
+
+function expectJudged(command: string[], expected: string | undefined) {
+  const output = outputOf(...command);
+  expect(output.lines.join('\n')).toMatch(/away/);
+  expect(uncaughtErrorIn(output), output.lines.join('\n')).toBe(expected);
+}
+
+function expectOfScript(interpreter: string, name: string) {
+  return (_: string, source: string, expected: string | undefined) => {
+    writeFileSync(join(folder.path, name), `${source}\n`);
+    expectJudged([interpreter, name], expected);
+  };
+}
+
+function compile(name: string, source: string, ...compiler: [string, ...string[]]) {
+  writeFileSync(join(folder.path, name), source);
+  execFileSync(compiler[0], [...compiler.slice(1), name], { cwd: folder.path, stdio: 'pipe' });
+}
+
+type Script = [what: string, source: string, expected: string | undefined];
+
+describe('Node', () => {
+  const fields = 'Object.fromEntries(Array.from({ length: 60 }, (_, i) => ["field" + i, i]))';
+  const child = `require('node:child_process').spawnSync(process.execPath, ['-e', 'throw new Error("away")'], { stdio: 'inherit' })`;
+  it.each<Script>([
+    ['throws', 'setTimeout(() => { throw new Error("away"); })', 'certain'],
+    ['rejects', 'Promise.reject(new Error("away"))', 'certain'],
+    ['throws a text', 'throw "away"', 'certain'],
+    ['throws an error with many fields', `throw Object.assign(new Error("away"), ${fields})`, 'certain'],
+    ['emits an error', 'new (require("node:events"))().emit("error", new Error("away"))', 'certain'],
+    ['throws in its last handler', 'process.on("uncaughtException", (error) => error.cause.away); throw new Error()', 'certain'],
+    ['throws under a wrapper', `${child}; console.error("the script has failed"); process.exit(1)`, 'certain'],
+    ['logs the error', 'console.error(new TypeError("away")); process.exit(1)', undefined],
+    ['exits in its last handler', 'process.on("uncaughtException", (e) => { console.error(e); process.exit(1); }); away()', undefined],
+  ])('%s', expectOfScript(process.execPath, 'program.cjs'));
+
+  it.each<Script>([
+    ['throws', `throw Object.assign(new Error("away"), { code: 1 })`, 'certain'],
+    ['rejects', 'Promise.reject(new Error("away"))', 'certain'],
+    [
+      'logs the error of a file that it cannot parse',
+      'try { new (require("node:vm").Script)("away away"); } catch (e) { console.error(e); process.exit(1); }',
+      undefined,
+    ],
+  ])('%s, and leaves out its version as before Node 17', (_, source, expected) => {
+    expectJudged([process.execPath, '--no-extra-info-on-fatal-exception', '-e', source], expected);
+  });
+
+  it('has outlived the error of a child if it writes more, and exits much later', () => {
+    const output = outputOf(process.execPath, '-e', `${child}; console.error("giving up"); process.exit(1)`);
+    expect(uncaughtErrorIn({ ...output, recentCount: 1 })).toBeUndefined();
+  });
+});
+
+describe.skipIf(!hasProgram(debianPython))('Python', () => {
+  const head = 'import asyncio, atexit, logging, sys, threading, traceback\ndef ask(text="away"): raise OSError(text)\n';
+  const handler = (...body: string[]) => `def main():\n try: ask()\n except OSError:\n  ${body.join('\n  ')}\nmain()`;
+  const group = 'async def task(): ask()\nasync def main():\n async with asyncio.TaskGroup() as group: group.create_task(task())\n';
+  const scripts: Script[] = [
+    ['raises', 'ask()', 'certain'],
+    ['raises in a handler', handler('None.cause'), 'certain'],
+    ['logs the error, and raises it again', 'try: ask()\nexcept OSError:\n logging.exception("failed")\n raise', 'certain'],
+    ['raises an error with details', 'ask("away\\n\\tIs it running?\\n\\n(Background: see the manual)")', 'certain'],
+    ['raises in a group of tasks', `${group}asyncio.run(main())`, 'certain'],
+    ['raises in its last thread', 'threading.Thread(target=ask).start()', 'certain'],
+    ['logs the error', handler('logging.exception("giving up")', 'sys.exit(1)'), undefined],
+    ['exits with a message', handler('sys.exit("OSError: away")'), undefined],
+    ['prints the error at the top level, and exits with 3', 'try: ask()\nexcept OSError:\n traceback.print_exc()\n sys.exit(3)', undefined],
+    ['outlives a thread', 'thread = threading.Thread(target=ask)\nthread.start()\nthread.join()\nsys.exit(1)', undefined],
+    ['prints it there, and says more', 'try: ask()\nexcept OSError:\n traceback.print_exc()\n sys.exit("giving up")', 'possible'],
+    ['prints it there again and again', 'for _ in range(3):\n try: ask()\n except OSError: traceback.print_exc()\nsys.exit(1)', 'possible'],
+    ['raises, and a hook says more', 'atexit.register(print, "closing")\nask()', 'possible'],
+  ];
+  it.each(scripts.map(([what, source, expected]): Script => [what, head + source, expected]))(
+    '%s',
+    expectOfScript(debianPython, 'program.py'),
+  );
+
+  it('raises in a module that -m runs', () => {
+    writeFileSync(join(folder.path, 'service.py'), `${head}ask()\n`);
+    expectJudged([debianPython, '-m', 'service'], 'certain');
+  });
+});
+
+describe.skipIf(!hasProgram('ruby'))('Ruby', () => {
+  const head = 'def ask(text = "away") = raise(IOError, text)\n';
+  const scripts: Script[] = [
+    ['raises', 'ask', 'certain'],
+    ['raises in a handler', 'begin; ask; rescue => error; error.cause.code; end', 'certain'],
+    ['raises an error of several lines', 'ask "away\\nIs it running?"', 'certain'],
+    ['joins a thread that has raised', 'Thread.new { ask }.join', 'certain'],
+    ['raises in its last thread', 'thread = Thread.new { ask }; Thread.pass while thread.alive?', 'certain'],
+    ['logs the error', 'require "logger"; begin; ask; rescue => error; Logger.new($stderr).fatal(error); exit 1; end', undefined],
+    ['prints its frames', 'begin; ask; rescue => error; warn error.inspect, error.backtrace; exit 1; end', undefined],
+    ['outlives a thread', 'thread = Thread.new { ask }; Thread.pass while thread.alive?; exit 1', undefined],
+    ['prints the whole report, and says more', 'begin; ask; rescue => error; warn error.full_message; abort "giving up"; end', 'possible'],
+  ];
+  it.each(scripts.map(([what, source, expected]): Script => [what, head + source, expected]))('%s', expectOfScript('ruby', 'program.rb'));
+});
+
+describe.skipIf(!hasProgram('go', ['version']))('Go', () => {
+  const source = `package main
+    import ("log"; "os"; "runtime/debug"; "time")
+    func main() {
+      switch os.Args[1] {
+      case "panics": panic("away")
+      case "panics in a goroutine": go func() { panic("away") }(); time.Sleep(time.Hour)
+      case "deadlocks": println("away"); select {}
+      case "logs the error": log.Fatal("panic: away")
+      case "recovers, and exits with 2":
+        defer func() { log.Printf("panic: %v\\n%s", recover(), debug.Stack()); os.Exit(2) }()
+        panic("away")
+      }
+    }`;
+  beforeAll(() => compile('program.go', source, 'go', 'build', '-o', 'of-go'));
+
+  it.each([
+    ['panics', 'certain'],
+    ['panics in a goroutine', 'certain'],
+    ['deadlocks', 'certain'],
+    ['logs the error', undefined],
+    ['recovers, and exits with 2', undefined],
+  ])('%s', (mode, expected) => expectJudged(['./of-go', mode], expected));
+
+  it('panics under `go run`, which exits with 1', () => expectJudged(['go', 'run', 'program.go', 'panics'], 'certain'));
+
+  it('prints more stacks than are read', () => {
+    const output = outputOf('./of-go', 'deadlocks');
+    const lines = output.lines.slice(output.lines.findIndex((line) => line.startsWith('goroutine ')));
+    expect(uncaughtErrorIn({ ...output, lines })).toBe('certain');
+  });
+});
+
+describe.skipIf(!hasProgram('rustc'))('Rust', () => {
+  const source = `fn main() -> Result<(), String> {
+      let ask = || panic!("away");
+      match std::env::args().nth(1).unwrap().as_str() {
+        "panics" => ask(),
+        "unwraps the panic of a thread" => std::thread::spawn(ask).join().unwrap(),
+        "panics in its last thread" => drop(std::thread::spawn(ask).join()),
+        "outlives a thread" => { drop(std::thread::spawn(ask).join()); std::process::exit(1) }
+        _ => return Err("away".into()),
+      }
+      Ok(())
+    }`;
+  beforeAll(() => compile('program.rs', source, 'rustc', '-o', 'of-rust'));
+
+  it.each([
+    ['panics', 'certain'],
+    ['unwraps the panic of a thread', 'certain'],
+    ['panics in its last thread', 'certain'],
+    ['outlives a thread', undefined],
+    ['returns an error', undefined],
+  ])('%s', (mode, expected) => expectJudged(['./of-rust', mode], expected));
+});
+
+describe.skipIf(!hasProgram('javac'))('Java', () => {
+  const source = `class Program {
+      static void ask() { throw new IllegalStateException("away", new java.io.IOException("refused")); }
+      public static void main(String[] args) throws Exception {
+        Thread thread = new Thread(Program::ask);
+        switch (args[0]) {
+          case "throws, and a hook says more":
+            Runtime.getRuntime().addShutdownHook(new Thread(() -> System.out.println("closing")));
+          case "throws": ask();
+          case "throws in its last thread": thread.start(); return;
+          case "outlives a thread": thread.start(); thread.join(); System.exit(1);
+          default: try { ask(); } catch (Exception error) { error.printStackTrace(); System.exit(1); }
+        }
+      }
+    }`;
+  beforeAll(() => compile('Program.java', source, 'javac'));
+
+  it.each([
+    ['throws', 'certain'],
+    ['throws, and a hook says more', 'certain'],
+    ['throws in its last thread', 'certain'],
+    ['outlives a thread', undefined],
+    ['prints the stack', undefined],
+  ])('%s', (mode, expected) => expectJudged(['java', '-cp', '.', 'Program', mode], expected));
+});
