@@ -12,19 +12,12 @@ import {
 } from '../../src/core/index.ts';
 import type { ApplicationRecord, Call } from './application-record.ts';
 import { describeGrowth } from './partial-lists.ts';
+import type { Counted } from './queries.ts';
 import { describeSuspects, type Standstill } from './suspects.ts';
 
 /** A finding cites at most so many actions, and so many rows. */
 const CITED_MAX = 3;
 const ROW_CHARS_MAX = 120;
-
-/** What the queries have shown about the effects of a call. */
-export interface Counted {
-  readonly count: number;
-  readonly query: ClientEvent;
-  /** For a lost effect: the last answer that still had it. */
-  readonly shownBy?: ClientEvent | undefined;
-}
 
 interface Violation {
   readonly rule: string;

@@ -1,9 +1,9 @@
 /** Judges `once`. An effect too many counts in any answer, whatever repairs it later. A missing one counts only in the last answers. */
 import { areNewest, type ClientEvent, type InvariantPlan, type Json } from '../../src/core/index.ts';
 import { type ApplicationRecord, type Call, idOf } from './application-record.ts';
-import type { Counted, Explainer } from './explain.ts';
+import type { Explainer } from './explain.ts';
 import { doubtAboutPage, doubtAboutSessions } from './partial-lists.ts';
-import { type Doubt, isExhausted, type Judged, lastQueries, type Query } from './queries.ts';
+import { type Counted, type Doubt, isExhausted, type Judged, lastQueries, type Query } from './queries.ts';
 import { findStandstill } from './suspects.ts';
 import { findUnclearCalls } from './unclear-calls.ts';
 

@@ -13,8 +13,7 @@ import {
   restartsNodes,
 } from '../../src/core/index.ts';
 import { type ApplicationRecord, type Call, idOf } from './application-record.ts';
-import type { Counted } from './explain.ts';
-import { type Doubt, lastQueries, type Query, queriesAmong } from './queries.ts';
+import { type Counted, type Doubt, lastQueries, type Query, queriesAmong } from './queries.ts';
 
 const ADVICE = 'let it list all rows, or ask for one {id}';
 export const IF_WHOLE = 'If it does list all rows, give the query `whole: true`';

@@ -19,6 +19,14 @@ export interface Query {
   readonly completion: ClientEvent;
 }
 
+/** What the queries have shown about the effects of a call. */
+export interface Counted {
+  readonly count: number;
+  readonly query: ClientEvent;
+  /** For a lost effect: the last answer that still had it. */
+  readonly shownBy?: ClientEvent | undefined;
+}
+
 export interface Judged {
   readonly findings: Finding[];
   /** The end of a sentence about the invariant. */
