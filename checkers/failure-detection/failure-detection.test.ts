@@ -79,7 +79,20 @@ describe('failure-detection', () => {
     expect(result).toMatchObject({ verdict: 'unknown', reason: 'no trace has a `watch` event with `noticesWithinMs`' });
   });
 
-  it('calls no suspicion outdated if there are no incarnations', () => {
-    expect(check(`${untilMs(2000)}\n2000 n1 alive of=n2\n2100 n1 suspect of=n2`).verdict).toBe('valid');
+  it('checks the suspicions of nodes that do not say how soon they notice a crash', () => {
+    const suspicion = (incarnation: number) => check(`100 n1 alive of=n2 incarnation=2\n200 n1 suspect of=n2 incarnation=${incarnation}`);
+    expect(suspicion(2)).toMatchObject({ verdict: 'valid', reason: expect.stringContaining('crash-unnoticed was not tested') });
+    expect(suspicion(1).findings).toMatchObject([{ rule: 'outdated-suspicion' }]);
+  });
+
+  it('skips only the rule for incarnations if there are none', () => {
+    const result = check(`${untilMs(2000)}\n2000 n1 alive of=n2\n2100 n1 suspect of=n2`);
+    expect(result).toMatchObject({ verdict: 'valid', reason: expect.stringContaining('outdated-suspicion was not tested') });
+    expect(check(`${untilMs(2800)}\n2800 n1 alive of=n2`).findings).toMatchObject([{ rule: 'crash-unnoticed' }]);
+  });
+
+  it('remembers an incarnation across an event without one', () => {
+    const { findings } = check('100 n1 alive of=n2 incarnation=2\n150 n1 alive of=n2\n200 n1 suspect of=n2 incarnation=1');
+    expect(findings).toMatchObject([{ rule: 'outdated-suspicion' }]);
   });
 });

@@ -10,10 +10,12 @@ import {
   isClientEvent,
   type Ms,
   type NodeId,
+  numberIn,
   referTo,
   type TraceEvent,
   type TraceReader,
   traceSession,
+  withSkippedRules,
 } from '../../src/core/index.ts';
 
 const about: About = {
@@ -156,16 +158,22 @@ class FailureDetectionSession implements TraceReader {
       ...boundFindings(this.#findings, FINDINGS_MAX, ({ rule }) => rule),
     ];
     const hasWatcher = boots.some(({ noticesWithinMs }) => Number.isFinite(noticesWithinMs));
-    const undecided = reason ?? (hasWatcher ? undefined : 'no trace has a `watch` event with `noticesWithinMs`');
+    const isIdle = !hasWatcher && suspicions.length === 0;
+    const undecided = reason ?? (isIdle ? 'no trace has a `watch` event with `noticesWithinMs`' : undefined);
     if (undecided !== undefined && findings.length === 0) return { verdict: 'unknown', reason: undecided, findings };
-    return {
+    const withIncarnation = suspicions.filter(({ suspicion }) => numberIn(suspicion.event, 'incarnation') !== undefined);
+    const needs: Record<string, string> = {};
+    if (!hasWatcher) needs['crash-unnoticed'] = 'a `watch` event with `noticesWithinMs`';
+    if (suspicions.length > 0 && withIncarnation.length === 0)
+      needs['outdated-suspicion'] = 'a number in `incarnation` of `suspect` events';
+    const result: CheckerResult = {
       verdict: findings.length === 0 ? 'valid' : 'invalid',
       ...(undecided !== undefined && { undecided }),
       findings,
       counts: {
-        'crash-unnoticed': crashes.length,
+        'crash-unnoticed': hasWatcher ? crashes.length : 0,
         'suspicion-stays': suspicions.length,
-        'outdated-suspicion': suspicions.length,
+        'outdated-suspicion': withIncarnation.length,
         noticedMedianMs: Math.round(noticed[noticed.length >> 1] ?? 0),
         noticedSlowestMs: Math.round(noticed.at(-1) ?? 0),
         mistakes: mistakes.length,
@@ -173,6 +181,7 @@ class FailureDetectionSession implements TraceReader {
         mistakenMs: Math.round(mistakes.reduce((sum, { suspicion: { fromMs, toMs } }) => sum + Math.min(toMs, this.#endMs) - fromMs, 0)),
       },
     };
+    return withSkippedRules(result, needs);
   }
 
   #bootOf({ node, boot, at }: TraceEvent): Boot {
@@ -189,9 +198,10 @@ class FailureDetectionSession implements TraceReader {
     if (event.event === 'suspect' && open !== undefined) open.event = event;
     else if (event.event === 'suspect')
       boot.suspicions.push({ of, event, fromMs: event.at, toMs: Number.POSITIVE_INFINITY, endSeq: Number.POSITIVE_INFINITY });
+    const incarnation = numberIn(event, 'incarnation');
+    if (incarnation === undefined) return;
     const latest = boot.latest.get(of);
-    // A detector without incarnations has no outdated suspicions.
-    const isOutdated = latest !== undefined && Number(event['incarnation']) < Number(latest['incarnation']);
+    const isOutdated = latest !== undefined && incarnation < Number(latest['incarnation']);
     if (!isOutdated) boot.latest.set(of, event);
     else if (event.event === 'suspect')
       this.#findings.push(

@@ -1,12 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import type { CheckContext, CheckerResult, ClientEvent, Json, TraceEvent } from '../../src/core/index.ts';
+import type { CheckContext, CheckerResult, ClientEvent, HistoryEvent, Json, TraceEvent } from '../../src/core/index.ts';
 import { leaderElection } from './index.ts';
 
 const context = { traced: true } as unknown as CheckContext;
 
 /** One line for each event: `500 n1 lead 7` at 500 ms, `600 n1 send`, `700 n1 step-down`. `answers`: what clients were told. */
-function check(lines: string, answers: readonly Json[] = []): CheckerResult {
+function check(lines: string, answers: readonly Json[] = [], nemesis: readonly HistoryEvent[] = []): CheckerResult {
   const session = leaderElection.open(context);
+  for (const event of nemesis) session.history(event);
   for (const [index, line] of lines.trim().split('\n').entries()) {
     const [at, node = '', event = '', epoch] = line.trim().split(' ');
     const common: TraceEvent = { node, boot: 1, seq: index + 1, at: Number(at), event };
@@ -74,10 +75,40 @@ describe('leader-election', () => {
     expect(check('100 n1 send', answers).verdict).toBe('invalid');
   });
 
-  it('does not take leaders without an epoch for leaders of the same one', () => {
-    expect(check('100 n1 lead\n200 n2 lead')).toMatchObject({
-      verdict: 'unknown',
-      reason: 'a `lead` event of n1 has no number in `epoch`',
-    });
+  it('checks the epochs in answers if no trace says who led', () => {
+    const result = check('100 n1 send', [{ leader: 'n1', epoch: 1 }]);
+    expect(result).toMatchObject({ verdict: 'valid', notEvaluated: { 'two-leaders': '`lead` events' } });
+  });
+});
+
+describe('leaders without an epoch', () => {
+  const note = (atMs: number, f: string, value: Json) =>
+    ({ index: 0, time: atMs * 1e6, process: 'nemesis', type: 'info', f, value }) as HistoryEvent;
+  const stop = note(9000, 'phase', { name: 'stop' });
+  const fault = (kind: string, target: string, fromMs: number, toMs: number) => [
+    note(fromMs, 'fault-begin', { id: 'f1', kind, target: [target] }),
+    note(toMs, 'fault-end', { id: 'f1' }),
+  ];
+
+  it.each([
+    ['one node leads', '100 n1 lead', []],
+    ['the first one steps down', '100 n1 lead\n150 n1 lead\n200 n2 lead\n210 n1 step-down', []],
+    ['the first one was killed', '100 n1 lead\n600 n2 lead', fault('kill', 'n1', 500, 900)],
+    ['the first one was paused, and never acts again', '100 n1 lead\n600 n2 lead', fault('pause', 'n1', 500, 900)],
+  ])('pass if %s, and the rule for epochs is named', (_, lines, faults) => {
+    const result = check(lines, [], [...faults, stop]);
+    expect(result).toMatchObject({ verdict: 'valid', counts: { 'one-per-epoch': 0 } });
+    expect(result.reason).toBe('one-per-epoch was not tested, since it needs a number in `epoch` of `lead` events');
+  });
+
+  it.each([
+    ['both send', '100 n1 lead\n200 n2 lead\n300 n1 send\n400 n2 send\n500 n1 step-down', [], 100],
+    ['neither steps down', '100 n1 lead\n200 n2 lead', [], 8800],
+    ['a fault comes later', '100 n1 lead\n200 n2 lead', fault('kill', 'n1', 500, 900), 300],
+    ['the first one stays after a partition', '100 n1 lead\n600 n2 lead', fault('partition', 'n1 -> n2', 500, 900), 8400],
+  ])('overlap if %s', (_, lines, faults, forMs) => {
+    const { findings } = check(lines, [], [...faults, stop]);
+    expect(findings).toMatchObject([{ rule: 'two-leaders', evidence: { forMs } }]);
+    expect(findings[0]?.message).toContain('n2 began to lead while n1 still led.');
   });
 });

@@ -6,10 +6,12 @@ import {
   type Finding,
   getOrInsert,
   type NodeId,
+  numberIn,
   referTo,
   type TraceEvent,
   type TraceReader,
   traceSession,
+  withSkippedRules,
 } from '../../src/core/index.ts';
 
 const about: About = {
@@ -48,7 +50,7 @@ type Rule = keyof typeof rules;
 
 /**
  * The trace events that it reads: `enter` and `leave` with the `lock` and the `timestamp` of the node's request, and the `send` events of
- * messages `request` and `reply` with the same two fields.
+ * messages `request` and `reply` with the same two fields. An entry without a timestamp is checked only for `two-inside`.
  */
 export const mutualExclusion: Checker = {
   name: 'mutual-exclusion',
@@ -102,23 +104,25 @@ class MutualExclusionSession implements TraceReader {
     if (reason !== undefined) return { verdict: 'unknown', reason, findings: [] };
     const entries = [...this.#visits.values()].reduce((sum, { length }) => sum + length, 0);
     if (entries === 0) return { verdict: 'unknown', reason: 'no trace has an `enter` event with a `lock`', findings: [] };
-    const malformed = [...this.#visits.values()].flat().find(({ enter }) => Number.isNaN(Number(enter['timestamp'] ?? Number.NaN)));
-    if (malformed !== undefined)
-      return { verdict: 'unknown', reason: `an \`enter\` event of ${malformed.enter.node} has no number in \`timestamp\``, findings: [] };
+    const stamped = [...this.#visits.values()].flat().filter(({ enter }) => hasTimestamp(enter)).length;
     this.#endVisitsAtRestarts();
     const findings = [...this.#visits.values()].flatMap((visits) => this.#check(visits));
     const shown = findings.filter(({ rule }, i) => findings.slice(0, i).filter((other) => other.rule === rule).length < FINDINGS_MAX);
-    return {
+    const result: CheckerResult = {
       verdict: findings.length === 0 ? 'valid' : 'invalid',
       ...(findings.length === 0 ? {} : { reason: `rules were broken ${findings.length} times in ${entries} entries` }),
       findings: shown,
       counts: {
-        ...Object.fromEntries(Object.keys(rules).map((rule) => [rule, entries])),
+        'two-inside': entries,
+        'out-of-order': stamped,
+        'no-permission': stamped,
         entries,
         messages: this.#messages,
         repeatedMessages: this.#repeated,
       },
     };
+    const need = 'a number in `timestamp` of `enter` events';
+    return withSkippedRules(result, stamped === 0 ? { 'out-of-order': need, 'no-permission': need } : {});
   }
 
   #visitsOf({ lock }: TraceEvent): Visit[] {
@@ -144,12 +148,14 @@ class MutualExclusionSession implements TraceReader {
         const finding = findingOf(rule, title, [other, visit.enter]);
         const [first, second] = isEarlier(other, visit.enter) ? [other, visit.enter] : [visit.enter, other];
         // Whoever asked first must let the other one wait.
-        const isToBlame = this.#hasReplied(first.node, second);
+        const isToBlame = hasTimestamp(first) && hasTimestamp(second) && this.#hasReplied(first.node, second);
         const message = `${finding.message} ${first.node} let ${second.node} in, although it had asked earlier itself.`;
         findings.push(isToBlame ? { ...finding, message, node: first.node } : finding);
       };
       if (last !== undefined && last.leftAt > visit.enter.at)
         add('two-inside', `${node} entered a lock while ${last.enter.node} was inside`, last.enter);
+      if (last === undefined || visit.leftAt >= last.leftAt) last = visit;
+      if (!hasTimestamp(visit.enter)) continue;
       if (latest !== undefined && !isEarlier(latest.enter, visit.enter))
         add('out-of-order', `${node} entered a lock after ${latest.enter.node}, which had asked later`, latest.enter);
       else latest = visit;
@@ -162,7 +168,6 @@ class MutualExclusionSession implements TraceReader {
           ...findingOf('no-permission', `${node} entered a lock without a reply from ${silent.join(' and ')}`, [visit.enter]),
           node,
         });
-      if (last === undefined || visit.leftAt >= last.leftAt) last = visit;
     }
     return findings;
   }
@@ -177,6 +182,10 @@ function messageId(type: string, from: NodeId, to: unknown, { lock, timestamp }:
   return JSON.stringify([type, from, to, lock, timestamp]);
 }
 
+function hasTimestamp(event: TraceEvent): boolean {
+  return numberIn(event, 'timestamp') !== undefined;
+}
+
 function isEarlier(a: TraceEvent, b: TraceEvent): boolean {
   const [first, second] = [Number(a['timestamp']), Number(b['timestamp'])];
   return first < second || (first === second && a.node < b.node);
@@ -185,10 +194,11 @@ function isEarlier(a: TraceEvent, b: TraceEvent): boolean {
 function findingOf(rule: Rule, title: string, events: readonly TraceEvent[]): Finding {
   const lock = String(events[0]?.['lock']);
   const requests = events.map(({ node, timestamp }) => `${node}: ${timestamp}`).join(', ');
+  const timestamps = events.every(hasTimestamp) ? ` (timestamps of the requests: ${requests})` : '';
   return {
     rule,
     title,
-    message: `${title}: ${lock} (timestamps of the requests: ${requests}).`,
+    message: `${title}: ${lock}${timestamps}.`,
     key: lock,
     trace: events.map(referTo),
   };

@@ -92,8 +92,15 @@ describe('mutual-exclusion', () => {
     expect(rulesIn(check(lines, [restart(10)]))).toEqual(['two-inside']);
   });
 
-  it('does not order entries without a timestamp', () => {
+  it('skips only the rules that need a timestamp', () => {
     const result = check('1 n1 enter\n2 n1 leave\n3 n2 enter');
-    expect(result).toMatchObject({ verdict: 'unknown', reason: 'an `enter` event of n1 has no number in `timestamp`' });
+    expect(result).toMatchObject({ verdict: 'valid', counts: { 'two-inside': 2, 'out-of-order': 0, 'no-permission': 0 } });
+    expect(Object.keys(result.notEvaluated ?? {})).toEqual(['out-of-order', 'no-permission']);
+    const overlap = check('1 n1 enter\n2 n2 enter\n3 n1 leave');
+    expect(overlap.findings).toMatchObject([{ rule: 'two-inside', message: 'n2 entered a lock while n1 was inside: k.' }]);
+  });
+
+  it('checks the entries with a timestamp beside one without', () => {
+    expect(rulesIn(check('1 n1 enter\n2 n1 leave\n3 n2 enter 4'))).toEqual(['no-permission']);
   });
 });

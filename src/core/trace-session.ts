@@ -36,3 +36,17 @@ export function withVerdict(result: Omit<CheckerResult, 'verdict' | 'reason'>, u
   if (first !== undefined) return { verdict: 'invalid', reason: first.message, ...result, ...undecided };
   return unknownBecause === undefined ? { verdict: 'valid', ...result } : { verdict: 'unknown', reason: unknownBecause, ...result };
 }
+
+/** Names the rules that a trace lacks a field or an event for. `needs`: by rule, what is missing. */
+export function withSkippedRules(result: CheckerResult, needs: Readonly<Record<string, string>>): CheckerResult {
+  const skipped = Object.entries(needs).map(([rule, what]) => `${rule} was not tested, since it needs ${what}`);
+  if (skipped.length === 0) return result;
+  if (result.verdict !== 'valid') return { ...result, notEvaluated: needs };
+  return { ...result, reason: skipped.join('; '), notEvaluated: needs };
+}
+
+/** The number in a field of an event, which may be written as a text. Undefined if it has none. */
+export function numberIn(event: TraceEvent, field: string): number | undefined {
+  const value = Number(event[field] ?? Number.NaN);
+  return Number.isNaN(value) ? undefined : value;
+}
