@@ -311,12 +311,41 @@ describe('statuses', () => {
   it.each<[string, Partial<NodeObservation>, string, number]>([
     ['election-safety: term 4 had two leaders, a and b', { leads: true, epoch: 4 }, 'b', 1],
     ['state-machine-safety: a and b had different data at index 9', { state: { index: 9, hash: 'y' } }, 'b', 1],
-    ['monotonic: the term of a went back from 4 to 3', { epoch: 3 }, 'a', 1],
+    ['monotonic: the term of a went back from 4 to 0', { epoch: 0 }, 'a', 1],
     ['monotonic: the commit index of a went back from 9 to 8', { progress: { committed: 8 } }, 'a', 1],
     ['recovery: a forgot its term', { epoch: 3 }, 'a', 2],
   ])('show %s, but only if a second one confirms it', (title, status, node, boot) => {
     expect(checkStatuses([...led, ...polls(node, 1, status, boot)]).verdict).toBe('valid');
     expect(titles(checkStatuses([...led, ...polls(node, 2, status, boot)]))).toEqual([title]);
+  });
+
+  const inTerms = (terms: readonly number[], boot = 1) => terms.flatMap((epoch) => polls('a', 1, { epoch }, boot));
+
+  it.each([[[5, 5, 6, 5, 5]], [[6, 5, 5]], [[6, 6, 5, 6, 6]], [[5, 5, 6, 5]], [[6, 6, 5, 7]]])('show the terms %j going back', (terms) => {
+    expect(titles(checkStatuses(inTerms(terms)))).toEqual(['monotonic: the term of a went back from 6 to 5']);
+  });
+
+  it('show a commit index going back from the first answer of a boot', () => {
+    const statuses = [9, 8, 8].flatMap((committed) => polls('a', 1, { progress: { committed } }));
+    expect(titles(checkStatuses(statuses))).toEqual(['monotonic: the commit index of a went back from 9 to 8']);
+  });
+
+  it('allow a term that was seen once to be lost in a restart', () => {
+    const duringRestart: NodeObservation = { node: 'a', atMs: 0, polled: { askedAtMs: 0 }, epoch: 6 };
+    expect(checkStatuses([...led, ...inTerms([6]), ...inTerms([5, 5], 2)]).verdict).toBe('valid');
+    expect(checkStatuses([...led, duringRestart, ...inTerms([5, 5], 2)]).verdict).toBe('valid');
+    expect(checkStatuses([...led, ...inTerms([6, 5, 5])], 'kill-server').verdict).toBe('valid');
+    expect(checkStatuses([...led, ...inTerms([6, 6, 5, 5])], 'kill-server').verdict).toBe('invalid');
+  });
+
+  it('allow an answer to be overtaken by one with a higher term', () => {
+    const withLate = (askedAtMs: number): NodeObservation[] => [
+      ...led,
+      ...polls('a', 1, { epoch: 6 }, 1, 200),
+      { node: 'a', atMs: 300, polled: { askedAtMs, boot: 1 }, epoch: 5 },
+    ];
+    expect(checkStatuses(withLate(100)).verdict).toBe('valid');
+    expect(checkStatuses(withLate(250)).verdict).toBe('invalid');
   });
 
   it('need no confirmation if they are atomic', () => {

@@ -68,6 +68,8 @@ interface PolledNode {
   /** The highest values in the boot of `last`. */
   term: Reached | undefined;
   committed: Reached | undefined;
+  /** Whether two answers in a row had the same term in the boot of `last`. */
+  isTermConfirmed: boolean;
   /** The highest term that every later boot must have. */
   storedTerm: Reached | undefined;
 }
@@ -75,7 +77,8 @@ interface PolledNode {
 /**
  * Checks the statuses of one group. No rule compares the times of different nodes, so an answer may be late. Its fields may have been read
  * at different moments, as in a new role with the old term. So unless it is `atomic`, a pair of values counts only if two answers in a row
- * have it: one value was then read between two equal readings of the other, which never decreases.
+ * have it: one value was then read between two equal readings of the other, which never decreases. A term alone is
+ * no pair, so one answer shows it.
  */
 export class StatusCheck {
   readonly #context: RuleContext;
@@ -94,11 +97,19 @@ export class StatusCheck {
     const source = { node, at: atMs, occasion: `status at ${(atMs / 1000).toFixed(1)} s` };
     const known = this.#nodes.get(node);
     const last = known !== undefined && this.#isSameStart(known.last, poll) ? known.last : undefined;
-    const polled = known ?? { last: poll, pollsInTerm: 0, term: undefined, committed: undefined, storedTerm: undefined };
+    const polled = known ?? {
+      last: poll,
+      pollsInTerm: 0,
+      term: undefined,
+      committed: undefined,
+      isTermConfirmed: false,
+      storedTerm: undefined,
+    };
     this.#nodes.set(node, polled);
     if (last === undefined) {
       polled.term = undefined;
       polled.committed = undefined;
+      polled.isTermConfirmed = false;
     }
     polled.pollsInTerm = last?.epoch === epoch ? polled.pollsInTerm + 1 : 1;
     polled.last = poll;
@@ -106,20 +117,30 @@ export class StatusCheck {
     if (state !== undefined && confirming?.state?.index === state.index && confirming.state.hash === state.hash)
       this.#facts.state(state.index, state.hash, source);
     const committed = progress?.committed;
-    if (committed !== undefined && confirming?.progress?.committed !== undefined)
-      polled.committed = this.#raise(
-        polled.committed,
-        Math.max(committed, confirming.progress.committed),
-        committed,
-        source,
-        'commit index',
-      );
-    // A node that has not loaded its state may report term 0, but it cannot lead in it.
-    if (epoch === undefined || confirming?.epoch !== epoch) return;
-    const isLeader = leads === true && confirming.leads === true && epoch > 0;
-    if (isLeader) this.#facts.led(epoch, source);
-    this.#checkStoredTerm(polled, epoch, isLeader, source);
-    polled.term = this.#raise(polled.term, epoch, epoch, source, 'term');
+    if (committed !== undefined) {
+      const atMost = Math.max(committed, confirming?.progress?.committed ?? Number.POSITIVE_INFINITY);
+      if (Number.isFinite(atMost) || this.#restarts.areCounted)
+        polled.committed = this.#raise(polled.committed, atMost, committed, source, 'commit index');
+    }
+    if (epoch === undefined) return;
+    const isConfirmed = confirming?.epoch === epoch;
+    if (isConfirmed) {
+      // A node that has not loaded its state may report term 0, but it cannot lead in it.
+      const isLeader = leads === true && confirming.leads === true && epoch > 0;
+      if (isLeader) this.#facts.led(epoch, source);
+      this.#checkStoredTerm(polled, epoch, isLeader, source);
+      polled.isTermConfirmed = true;
+    }
+    if (isConfirmed || this.#countsAlone(poll, polled.term)) polled.term = this.#raise(polled.term, epoch, epoch, source, 'term');
+  }
+
+  /**
+   * Whether one answer is enough to compare its term with the highest so far. A module's fault may restart a program unseen, a node may
+   * report term 0 while it loads its state, and an answer that was asked for earlier may be older.
+   */
+  #countsAlone({ epoch, askedAtMs }: Poll, highest: Reached | undefined): boolean {
+    if (!this.#restarts.areCounted || epoch === undefined || epoch <= 0) return false;
+    return highest === undefined || epoch >= highest.value || askedAtMs >= highest.source.at;
   }
 
   /** The log of a node that has stopped. */
@@ -159,7 +180,7 @@ export class StatusCheck {
       const message = `${describe(source)} is in term ${term}, though ${describe(storedTerm.source)} had been in term ${storedTerm.value}.`;
       this.#violated('recovery', `${source.node} forgot its term`, message, source);
       polled.storedTerm = undefined;
-    } else if (storedTerm !== undefined && polled.term === undefined) this.#context.ledger.account('recovery').evaluated += 1;
+    } else if (storedTerm !== undefined && !polled.isTermConfirmed) this.#context.ledger.account('recovery').evaluated += 1;
     const isStored = (isLeader && !isSingleNode) || (areDisksPrompt && pollCount >= POLLS_UNTIL_STORED);
     if (areDisksSound && isStored && term > (polled.storedTerm?.value ?? 0)) polled.storedTerm = { value: term, source };
   }
