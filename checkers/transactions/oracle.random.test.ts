@@ -1,23 +1,25 @@
-/** `FAULTLINE_ORACLE_HISTORIES=100000 npx vitest run checkers/transactions/oracle.full.test.ts` compares more histories of each model. */
+/** `FAULTLINE_ORACLE_HISTORIES=100000 npx vitest run checkers/transactions/oracle.random.test.ts` compares more histories of each model. */
 import { expect, it } from 'vitest';
 import { consistencyLevels } from '../../src/core/index.ts';
 import { compareWithOracle } from './test-histories.ts';
 
-const count = Number(process.env['FAULTLINE_ORACLE_HISTORIES'] ?? 2000);
+const FULL_COUNT = 2000;
+const count = Number(process.env['FAULTLINE_ORACLE_HISTORIES'] ?? FULL_COUNT * Number(process.env['FUZZ_ROUNDS'] ?? 1));
 /** Otherwise the verdict is compared at two levels, and the others are compared by `refuted`. */
 const promised = process.env['FAULTLINE_ORACLE_LEVELS'] === 'all' ? consistencyLevels : undefined;
-const ofBoth = [
+const common = [
   'G1a',
-  'G1b',
-  'G1c',
   'G-single-item',
   'G2-item',
   'G-single-item-process',
   'G-single-item-realtime',
   'G1c-realtime',
   'internal',
+  'lost-update',
+  'unwritten-value',
 ];
-const alsoOfBoth = ['lost-update', 'future-read', 'unwritten-value', 'cyclic-versions'];
+/** The sample of the gate may lack these, and those of a single model. */
+const rare = ['G1b', 'G1c', 'future-read', 'cyclic-versions'];
 
 it.each([
   ['list-append', ['G0', 'G0-process', 'G0-realtime', 'dirty-update', 'duplicate-elements', 'incompatible-order']],
@@ -39,7 +41,8 @@ it.each([
     }
     expect(mistakes).toEqual([]);
     expect(cases).toBeGreaterThan(0);
-    expect([...ofBoth, ...alsoOfBoth, ...own].filter((name) => seen[name] === undefined)).toEqual([]);
+    const expected = count < FULL_COUNT ? common : [...common, ...rare, ...own];
+    expect(expected.filter((name) => seen[name] === undefined)).toEqual([]);
     for (const level of consistencyLevels) expect([holds[level] === undefined, holds[level] === count], level).toEqual([false, false]);
     if ('FAULTLINE_ORACLE_HISTORIES' in process.env) console.log({ model, count, edges, cases, seen, holds });
   },
