@@ -2,30 +2,23 @@ import {
   type CheckOptions,
   type CheckResult,
   type ColumnHistory,
-  checkParsed,
-  checkParsedColumns,
   describeMinimum,
-  eventTypes,
   type FailedCas,
   fileModels,
   hasSeveralLines,
-  listed,
   type Minimum,
   type Model,
   minimize,
   models,
   type NilReads,
-  nothing,
-  operationsOf,
   type ParsedCheck,
   type ParsedCheckOptions,
   type RecordedHistory,
-  saysEmpty,
   withFailedCas,
   withInit,
-  words,
 } from 'porcupine-wasm';
 import { freeMemoryBytes, mustFitMemory, readLongHistory } from 'porcupine-wasm/files';
+import { checkObjectColumns, checkObjectEvents, objectVocabulary } from 'porcupine-wasm/internal/reading';
 import {
   badInput,
   boundFindings,
@@ -39,7 +32,7 @@ import {
   type SmallestProof,
   type Verdict,
 } from '../../src/core/index.ts';
-import type { HistoryChecker, ReadingLog, Vocabulary } from '../recorded/index.ts';
+import type { HistoryChecker, ReadingLog } from '../recorded/index.ts';
 import { type EventSource, numbered, sourceOf, sourceOfColumns } from './event-source.ts';
 import { excerptOf } from './excerpt.ts';
 import { asFinding, type ExplainedKey, explainWorst, findingsLimit, worstKeys } from './finding.ts';
@@ -100,11 +93,6 @@ type PartitionVerdict = { readonly key: string; readonly verdict: Verdict; reado
 /** The models of these have no compare-and-swap, and those of the first two no read. */
 const locks = ['mutex', 'lease'];
 const withoutCas = [...locks, 'set', 'counter', 'queue', 'stack', 'priority-queue', 'log', 'bank'];
-const resultsOf: Readonly<Record<string, readonly string[]>> = {
-  lease: ['acquire'],
-  log: ['append'],
-  'versioned-register': ['write', 'cas'],
-};
 
 /** The checker of a model for the front end. `init` is the state in which each key starts. */
 export function objectChecker(
@@ -117,7 +105,7 @@ export function objectChecker(
     name: model.name,
     init: locks.includes(name) ? null : model.init,
     uses: ['init', ...(locks.includes(name) ? [] : (['nil'] as const)), ...(withoutCas.includes(name) ? [] : (['failedCas'] as const))],
-    vocabulary: vocabularyOf(model, name),
+    vocabulary: objectVocabulary(model, name),
     method: 'is checked for linearizability',
     reading: { model },
     // `minimize` needs the events as objects.
@@ -125,13 +113,6 @@ export function objectChecker(
       options.minimize === true ? undefined : checkColumns(model, () => readLongHistory(file, reading), options, log),
     checkRead: (read, unit) => checkEvents(model, read, options, unit),
   };
-}
-
-/** A user's model has no `name` here, and refuses what it does not know itself. */
-function vocabularyOf({ collection = 'set' }: Model, name: string): Vocabulary {
-  const operations = operationsOf[name];
-  if (operations === undefined) return {};
-  return { operations: collection === 'set' ? operations : [...operations, 'drain'], results: resultsOf[name] ?? [] };
 }
 
 /** Checks events that are already in Faultline's own form. */
@@ -142,7 +123,7 @@ export function checkHistory(events: readonly HistoryEvent[], model: string, opt
 /** `unit`: how findings name an event; by its time if undefined. */
 function checkEvents(model: Model, read: RecordedHistory, options: HistoryCheckOptions, unit: 'line' | 'event' | undefined): HistoryCheck {
   const started = performance.now();
-  const checked = withFailedAnswers(checkParsed(model, read, rulesOf(options)), read.events, options);
+  const checked = checkObjectEvents(model, read, rulesOf(options));
   const { lines } = checked.history;
   // Only a violation or a page needs the events again. Events of the nemesis leave empty slots.
   const events: ClientEvent[] = [];
@@ -157,30 +138,6 @@ function checkEvents(model: Model, read: RecordedHistory, options: HistoryCheckO
   if (options.minimize !== true) return result;
   const name = (position: number): string => `${places.unit} ${numberAt(position)}`;
   return { ...result, ...defined({ minimum: minimumOf(checked.model, events, checked.result, { ...options, spentMs: result.ms }, name) }) };
-}
-
-type Failure = { readonly type: string; readonly f: string; readonly error?: string | undefined };
-
-/** A failed operation says nothing, but some clients record an empty queue or a missing key as a failure. A pass gets a hint of that. */
-function withFailedAnswers<History>(
-  checked: ParsedCheck<History>,
-  events: Iterable<Failure>,
-  { nil }: HistoryCheckOptions,
-): ParsedCheck<History> {
-  if (checked.result.verdict !== 'valid' || nil === 'nothing') return checked;
-  for (const event of events) {
-    if (!mayHaveFoundNothing(event)) continue;
-    const found = `a ${event.f} that failed ${event.error === undefined ? 'without an error' : `with ${listed([event.error])}`}`;
-    const warning = `${found} is ignored; if it found nothing, record it as an ok with the value null`;
-    return { ...checked, warnings: [...checked.warnings, warning] };
-  }
-  return checked;
-}
-
-function mayHaveFoundNothing({ type, f, error }: Failure): boolean {
-  if (type !== 'fail' && (type !== 'info' || error === undefined)) return false;
-  if (f === 'dequeue' || f === 'pop') return saysEmpty(error ?? 'empty');
-  return (f === 'read' || f === 'get') && words.missing.test(error ?? '');
 }
 
 function rulesOf(options: HistoryCheckOptions): ParsedCheckOptions {
@@ -318,27 +275,7 @@ export function checkColumns(
   const read = configured.plain === undefined ? undefined : readColumns();
   if (read === undefined) return undefined;
   const started = performance.now();
-  const checked = checkParsedColumns(configured, read, rulesOf(options));
+  const checked = checkObjectColumns(configured, read, rulesOf(options), log);
   if (checked === undefined) return undefined;
-  if (log !== undefined) noteResults(read, log);
-  return asHistoryCheck(withFailedAnswers(checked, failuresOf(read), options), sourceOfColumns(checked.history), options, started);
-}
-
-function noteResults({ columns: { process, type, f, functions, value, values }, lines }: ColumnHistory, log: ReadingLog): void {
-  const [invoke, ok] = [eventTypes.indexOf('invoke'), eventTypes.indexOf('ok')];
-  const decoded = (code = nothing): unknown => (code === nothing ? null : values === undefined ? code : values[code]);
-  const calls: (number | undefined)[] = [];
-  for (let event = 0; event < lines.length; event += 1) {
-    const client = process[event] ?? -1;
-    if (client < 0) continue;
-    if (type[event] === invoke) calls[client] = value[event];
-    else if (type[event] === ok && value[event] !== calls[client])
-      log.addResult(functions[f[event] ?? 0] ?? '', decoded(calls[client]), decoded(value[event]), lines[event] ?? 1);
-  }
-}
-
-function* failuresOf({ columns: { type, f, functions, extras } }: ColumnHistory): Generator<Failure> {
-  const fail = eventTypes.indexOf('fail');
-  for (let event = type.indexOf(fail); event !== -1; event = type.indexOf(fail, event + 1))
-    yield { type: 'fail', f: functions[f[event] ?? 0] ?? '', error: extras?.get(event)?.error };
+  return asHistoryCheck(checked, sourceOfColumns(checked.history), options, started);
 }

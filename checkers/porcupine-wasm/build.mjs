@@ -50,8 +50,8 @@ function compileTypes() {
 
 async function bundle() {
   await build({
-    entryPoints: ['index.ts', 'node.ts', 'files/index.ts', 'formats/json.ts', 'cli/main.ts', 'async/worker.ts'].map((path) =>
-      join(here, 'src', path),
+    entryPoints: ['index.ts', 'node.ts', 'files/index.ts', 'formats/json.ts', 'reading/index.ts', 'cli/main.ts', 'async/worker.ts'].map(
+      (path) => join(here, 'src', path),
     ),
     outdir: out,
     outbase: join(here, 'src'),

@@ -1,19 +1,7 @@
-import {
-  type FailedCas,
-  type FieldMap,
-  type NilReads,
-  ParseError,
-  type RecordedHistory,
-  type RecordOptions,
-  readRecords,
-} from 'porcupine-wasm';
-import { FileError, type FileOptions, fileFormats, historyInStore, readHistoryFile } from 'porcupine-wasm/files';
+import { type FailedCas, type FieldMap, type NilReads, ParseError, type RecordedHistory } from 'porcupine-wasm';
+import { FileError, fileFormats, historyInStore } from 'porcupine-wasm/files';
+import { type Judged, readAndCheck, type Source, type SourceChecker } from 'porcupine-wasm/internal/reading';
 import { badInput, defined, type HistoryReading, type Json, type QueuePromises } from '../../src/core/index.ts';
-import { ReadingLog } from './reading.ts';
-import { checkKnown, type Judged, type Vocabulary } from './vocabulary.ts';
-
-/** The path of a file or a Jepsen store folder, `-` for standard input, or the records themselves. */
-export type Source = string | readonly unknown[];
 
 /** The options of `faultline check`. */
 export interface HistoryOptions extends Pick<QueuePromises, 'unansweredDequeue'> {
@@ -55,23 +43,13 @@ const modelOptions = {
 export type ModelOption = keyof typeof modelOptions;
 
 /** A model, with the options of one check applied. */
-export interface HistoryChecker<Result> {
-  readonly name: string;
+export interface HistoryChecker<Result> extends SourceChecker<Result> {
   readonly uses: readonly ModelOption[];
-  readonly vocabulary: Vocabulary;
-  /** The value of each key at the start, unless an option or the format gives one. Absent if the first read shows it. */
-  readonly init?: unknown;
   /** How it differs from other models, for the message about an option. */
   readonly method?: string;
-  /** How to read records, unless an option says otherwise. */
-  readonly reading: RecordOptions;
-  /** Checks a long file without keeping its events as objects. Undefined if it must be read as a whole, also to report an error. */
-  checkLong(file: string, reading: FileOptions, log: ReadingLog): Result | undefined;
-  /** `unit`: what the lines of `read` count. Throws ParseError. */
-  checkRead(read: RecordedHistory, unit: 'line' | 'event', log: ReadingLog): Result;
 }
 
-/** Throws FaultlineError for bad input. */
+/** `source` may also be a Jepsen store folder. Throws FaultlineError for bad input. */
 export function checkSource<Result extends Judged>(
   source: Source,
   checker: HistoryChecker<Result>,
@@ -82,51 +60,16 @@ export function checkSource<Result extends Judged>(
   const format = fileFormats.find((known) => known === options.format);
   if (format !== options.format)
     throw badInput('unknown-format', `expected a format out of ${fileFormats.join(', ')}, got '${options.format}'`);
-  const log = new ReadingLog(checker.name, checker.vocabulary, options);
-  const reading: FileOptions = {
-    ...checker.reading,
-    ...defined({ format, fields, operations, order, independent }),
-    onField: log.addField,
-    onFailedOk: log.addFailedOk,
-    onIgnored: log.refuseIfStrict,
-    onLayout(layout) {
-      log.layout = layout;
-    },
-  };
-  const described = (result: Result): Result & { readonly reading: HistoryReading } => {
-    const { init = (checker.name === 'kv' ? log.layout.init : log.init) ?? checker.init } = options;
-    return log.addedTo(result, init as Json | undefined);
-  };
+  const reading = defined({ format, fields, operations, order, independent });
   const file = typeof source === 'string' ? (historyInStore(source) ?? source) : undefined;
   try {
-    if (file === undefined) {
-      const checked = described(checkWhole(readRecords(source as readonly unknown[], reading), 'event', checker, log, options));
-      return { ...checked, warnings: checked.warnings.map(linesAsEvents) };
-    }
-    const ofLong = operations === undefined ? checker.checkLong(file, reading, log) : undefined;
-    if (ofLong !== undefined && (ofLong.verdict !== 'invalid' || log.doubt === undefined)) return described(ofLong);
-    return described(checkWhole(readHistoryFile(file, reading), 'line', checker, log, options));
+    const checked = readAndCheck(file ?? source, checker, { ...options, reading });
+    const warnings = file === undefined ? checked.warnings.map(linesAsEvents) : checked.warnings;
+    // Initial values come from JSON.
+    return { ...checked, warnings, reading: checked.reading as HistoryReading };
   } catch (error) {
     throw asInputError(error, file);
   }
-}
-
-function checkWhole<Result extends Judged>(
-  read: RecordedHistory,
-  unit: 'line' | 'event',
-  checker: HistoryChecker<Result>,
-  log: ReadingLog,
-  options: HistoryOptions,
-): Result {
-  const rules = { model: checker.name, vocabulary: checker.vocabulary, skipped: options.skipFields };
-  const check = (history: RecordedHistory): Result => checkKnown(history, rules, (known) => checker.checkRead(known, unit, log));
-  options.onRead?.(read);
-  for (const [position, event] of read.events.entries()) log.addEvent(event, read.lines[position]);
-  const literal = check(read);
-  if (literal.verdict !== 'invalid' || log.doubt === undefined) return literal;
-  const cautious = check(log.withoutDoubtfulOks(read));
-  if (cautious.verdict !== 'invalid') throw log.doubt;
-  return { ...cautious, warnings: literal.warnings };
 }
 
 function refuseUnused({ name, uses, method }: HistoryChecker<unknown>, options: HistoryOptions): void {

@@ -2,10 +2,10 @@
 
 import { checkReadings, hasSeveralLines, type ParsedEvent, type RecordedHistory } from 'porcupine-wasm';
 import { freeMemoryBytes, streamEvents } from 'porcupine-wasm/files';
+import type { ReadingLog } from 'porcupine-wasm/internal/reading';
 import { defined, type Verdict } from '../../src/core/index.ts';
 import type { HistoryChecker, HistoryOptions } from './check-source.ts';
 import { RefusedEvent } from './check-source.ts';
-import type { ReadingLog } from './reading.ts';
 
 export type Limits = Pick<HistoryOptions, 'budgetMs' | 'memoryBytes'>;
 

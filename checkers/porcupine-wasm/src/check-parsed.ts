@@ -1,5 +1,5 @@
 /**
- * From a history that was read to its verdict, for `faultline check`, Faultline's `check()` and the command `porcupine-wasm`.
+ * From a history that was read to its verdict. The commands come here through `reading`, which also judges the records.
  */
 import { canonical } from './canonical.ts';
 import { type ColumnHistory, eventAt } from './columns/index.ts';

@@ -4,16 +4,17 @@
  * this program.
  */
 import { parseArgs } from 'node:util';
-import { checkParsed, checkParsedColumns, nameByLine, type ParsedCheck } from '../check-parsed.ts';
+import { nameByLine, type ParsedCheck } from '../check-parsed.ts';
 import type { CheckOptions, CheckResult, Verdict } from '../evidence.ts';
 import { describe, type Explanation, explain, type NameEvent } from '../explain.ts';
-import { FileError, type FileOptions, fileFormats, historyInStore, readHistoryFile, readLongHistory } from '../files/index.ts';
+import { FileError, type FileOptions, fileFormats, historyInStore, readLongHistory } from '../files/index.ts';
 import { type FieldMap, ParseError, parseExactJson, parseFieldMap } from '../formats/index.ts';
 import { HistoryError, type HistoryEvent } from '../history.ts';
 import { describeMinimum, type Minimum, minimize } from '../minimize/index.ts';
 import type { Model } from '../model.ts';
 import { fileModels as models } from '../models/index.ts';
 import { type FailedCas, withFailedCas, withInit } from '../models/operation.ts';
+import { checkObjectColumns, checkObjectEvents, objectVocabulary, readAndCheck, type SourceChecker } from '../reading/index.ts';
 import type { NilReads } from '../recorded.ts';
 
 /** The streams that the command writes to, compatible with `process`. */
@@ -110,6 +111,7 @@ interface CommandLine {
   readonly files: readonly string[];
   readonly model: string;
   readonly reading: FileOptions;
+  readonly skipFields: readonly string[];
   /** Undefined: the default of the format or of the model. */
   readonly init: { readonly value: unknown } | undefined;
   readonly failedCas: FailedCas;
@@ -132,6 +134,8 @@ A FILE may be gzipped, the folder of a Jepsen test, or - for standard input.
   --init JSON         the initial state, instead of the model's or the format's own
   --format NAME       ${fileFormats.join(', ')}; default: detected from the content
   --field ROLE=NAME   the field that has a role, like value=payload or key=request.path; repeatable
+  --skip-field NAME   a field that does not matter; repeatable
+  --operation OP=NAME read the operation OP as one that the model knows; OP= skips it; repeatable
   --order HOW         what orders the events: lines or time. Default: both must give the same verdict
   --independent HOW   whether values are pairs [key value]: yes or no. Default: detected
   --failed-cas HOW    what a failed compare-and-swap proves. observe: the value was not the expected one; ignore:
@@ -159,10 +163,12 @@ function readCommandLine(args: readonly string[]): CommandLine | 'help' {
     model,
     reading: {
       fields: parseFields(values.field ?? []),
+      ...(values.operation === undefined ? {} : { operations: Object.fromEntries(values.operation.map(parseOperation)) }),
       ...(values.format === undefined ? {} : { format: oneOf('--format', values.format, fileFormats) }),
       ...(values.order === undefined ? {} : { order: oneOf('--order', values.order, ['lines', 'time'] as const) }),
       ...(values.independent === undefined ? {} : { independent: oneOf('--independent', values.independent, ['yes', 'no']) === 'yes' }),
     },
+    skipFields: values['skip-field'] ?? [],
     init: values.init === undefined ? undefined : { value: parseInit(values.init) },
     failedCas:
       values['failed-cas'] === undefined ? 'by-error' : oneOf('--failed-cas', values['failed-cas'], ['observe', 'ignore'] as const),
@@ -185,6 +191,8 @@ function parse(args: readonly string[]) {
         format: { type: 'string' },
         'failed-cas': { type: 'string' },
         field: { type: 'string', multiple: true },
+        'skip-field': { type: 'string', multiple: true },
+        operation: { type: 'string', multiple: true },
         order: { type: 'string' },
         independent: { type: 'string' },
         nil: { type: 'string' },
@@ -214,6 +222,12 @@ function parseFields(texts: readonly string[]): FieldMap {
   } catch (error) {
     throw error instanceof TypeError ? new InputError('bad-option', `--field: ${error.message}`) : error;
   }
+}
+
+function parseOperation(text: string): [name: string, known: string] {
+  const at = text.lastIndexOf('=');
+  if (at > 0) return [text.slice(0, at), text.slice(at + 1)];
+  throw new InputError('bad-option', `--operation: expected NAME=KNOWN, or NAME= to skip the operation, got "${text}"`);
 }
 
 function parseInit(text: string): unknown {
@@ -252,6 +266,7 @@ interface CheckedFile {
   readonly model: string;
   /** The line of each event. */
   readonly lines: ArrayLike<number>;
+  readonly verdict: Verdict;
   readonly warnings: readonly string[];
   readonly result: CheckResult;
   readonly explanation: Explanation;
@@ -263,16 +278,25 @@ interface CheckedFile {
 
 function checkFile(file: string, model: Model, line: CommandLine): CheckedFile {
   const options = { ...budgetsOf(line), init: line.init?.value, nil: line.nil };
-  // `minimize` needs every event of an invalid history.
-  const long = model.plain === undefined || line.minimize ? undefined : readLongHistory(file, line.reading);
-  let started = performance.now();
-  const ofColumns = long === undefined ? undefined : checkParsedColumns(model, long, options);
-  if (ofColumns !== undefined) return explained(file, ofColumns, performance.now() - started);
-  const read = readHistoryFile(file, { ...line.reading, model });
-  started = performance.now();
-  const checked = checkParsed(model, read, options);
-  const ms = performance.now() - started;
-  return { ...explained(file, checked, ms), ...minimumOf(line, checked.model, checked.history.events, checked.result, ms) };
+  const checker: SourceChecker<CheckedFile> = {
+    name: model.name,
+    vocabulary: objectVocabulary(model, line.model),
+    reading: { model },
+    checkLong(path, reading, log) {
+      // `minimize` needs every event of an invalid history.
+      const long = model.plain === undefined || line.minimize ? undefined : readLongHistory(path, reading);
+      const started = performance.now();
+      const checked = long === undefined ? undefined : checkObjectColumns(model, long, options, log);
+      return checked === undefined ? undefined : explained(file, checked, performance.now() - started);
+    },
+    checkRead(read) {
+      const started = performance.now();
+      const checked = checkObjectEvents(model, read, options);
+      const ms = performance.now() - started;
+      return { ...explained(file, checked, ms), ...minimumOf(line, checked.model, checked.history.events, checked.result, ms) };
+    },
+  };
+  return readAndCheck(file, checker, { reading: line.reading, skipFields: line.skipFields });
 }
 
 function explained(file: string, checked: ParsedCheck<Pick<CheckedFile, 'lines'>>, ms: number): CheckedFile {
@@ -282,6 +306,7 @@ function explained(file: string, checked: ParsedCheck<Pick<CheckedFile, 'lines'>
     file,
     model: model.name,
     lines: history.lines,
+    verdict: result.verdict,
     warnings,
     result,
     explanation: explain(result),

@@ -1,14 +1,8 @@
 /** What a model reads of a history, and what becomes of the operations that it does not know. */
-import {
-  isMetadata,
-  isStandardName,
-  listed,
-  mayBeTime,
-  type ParsedEvent,
-  ParseError,
-  plainName,
-  type RecordedHistory,
-} from 'porcupine-wasm';
+import { ParseError } from '../formats/event.ts';
+import { isMetadata, isStandardName, listed, mayBeTime, plainName } from '../formats/fields.ts';
+import type { RecordedHistory } from '../formats/records.ts';
+import type { ParsedEvent } from '../history.ts';
 
 /** Patterns are matched against the name of a field in lower case, without punctuation. */
 export interface Vocabulary {

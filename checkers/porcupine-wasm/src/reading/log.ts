@@ -1,22 +1,10 @@
 /** Notes how a history is read and what is left unread. The literal reading decides, so this is all that warns of a misunderstanding. */
-import {
-  excerpt,
-  fieldNames,
-  type HistoryLayout,
-  isMetadata,
-  listed,
-  type ParsedEvent,
-  ParseError,
-  plainName,
-  type RecordedHistory,
-  reportsFailure,
-  roles,
-  saysEmpty,
-  saysFailure,
-  saysMoreThanSuccess,
-  words,
-} from 'porcupine-wasm';
-import { defined, type HistoryReading, type Json } from '../../src/core/index.ts';
+import { reportsFailure, saysEmpty, saysFailure, saysMoreThanSuccess } from '../formats/answers.ts';
+import { excerpt, ParseError } from '../formats/event.ts';
+import { isMetadata, listed, plainName } from '../formats/fields.ts';
+import type { HistoryLayout, RecordedHistory } from '../formats/records.ts';
+import { fieldNames, roles, words } from '../formats/spellings.ts';
+import type { ParsedEvent } from '../history.ts';
 import { changed, descriptive, type Judged, remedyFor, type Vocabulary } from './vocabulary.ts';
 
 const changes: ReadonlySet<string> = new Set([
@@ -40,7 +28,17 @@ const lookups: readonly string[] = ['read', 'get', 'dequeue', 'pop', 'delete', '
 const NAMES_MAX = 1000;
 const recordOutcome = 'record an operation without effect with the type fail, and one of unknown outcome with info';
 
-interface ReadingOptions {
+/** How a history was read. */
+export interface Reading {
+  /** For each role that the history has, the name of its field. */
+  readonly fields: Readonly<Partial<Record<string, string>>>;
+  readonly order: HistoryLayout['order'];
+  readonly init?: unknown;
+  readonly unread: Readonly<Record<'fields' | 'results' | 'operations', readonly string[]>>;
+}
+
+export interface LogOptions {
+  /** Refuses a history with a field, a result or an operation that is not read. */
   readonly strict?: boolean;
   readonly skipFields?: readonly string[];
 }
@@ -64,7 +62,7 @@ export class ReadingLog {
   private readonly failureFields = new Set<string>();
   private readonly arguments = new Map<number | string, unknown>();
 
-  constructor(model: string, vocabulary: Vocabulary, { strict = false, skipFields = [] }: ReadingOptions) {
+  constructor(model: string, vocabulary: Vocabulary, { strict = false, skipFields = [] }: LogOptions) {
     this.model = model;
     this.vocabulary = vocabulary;
     this.isStrict = strict;
@@ -139,7 +137,7 @@ export class ReadingLog {
   }
 
   /** Adds the reading, and warnings about what no other warning names. */
-  addedTo<Result extends Judged>(result: Result, init: Json | undefined): Result & { readonly reading: HistoryReading } {
+  addedTo<Result extends Judged>(result: Result, init: unknown): Result & { readonly reading: Reading } {
     const unread = { fields: [...this.fields].sort(), results: [...this.results.keys()], operations: [...this.operations] };
     const warnings = [...result.warnings];
     const [example] = this.results.values();
@@ -155,7 +153,7 @@ export class ReadingLog {
     const { fields: found, order } = this.layout;
     const read = roles.filter((role) => found[role] !== undefined);
     const fields = Object.fromEntries(read.map((role) => [role, found[role]]));
-    return { ...result, warnings, reading: { fields, order, ...defined({ init }), unread } };
+    return { ...result, warnings, reading: { fields, order, ...(init !== undefined && { init }), unread } };
   }
 
   private readsField(name: string, value: unknown, event: ParsedEvent, line: number): boolean {

@@ -1,0 +1,86 @@
+/** How the models of linearizability read a history, as events or as the columns of a long file. */
+import { checkParsed, checkParsedColumns, type ParsedCheck, type ParsedCheckOptions } from '../check-parsed.ts';
+import { type ColumnHistory, eventTypes, nothing } from '../columns/index.ts';
+import { saysEmpty } from '../formats/answers.ts';
+import { listed } from '../formats/fields.ts';
+import type { RecordedHistory } from '../formats/records.ts';
+import { words } from '../formats/spellings.ts';
+import type { Located } from '../formats/times.ts';
+import type { Model } from '../model.ts';
+import { operationsOf } from '../models/operation.ts';
+import type { ReadingLog } from './log.ts';
+import type { Vocabulary } from './vocabulary.ts';
+
+const resultsOf: Readonly<Record<string, readonly string[]>> = {
+  lease: ['acquire'],
+  log: ['append'],
+  'versioned-register': ['write', 'cas'],
+};
+
+/** A user's model has no `name` here, and refuses what it does not know itself. */
+export function objectVocabulary({ collection = 'set' }: Model, name: string): Vocabulary {
+  const operations = operationsOf[name];
+  if (operations === undefined) return {};
+  return { operations: collection === 'set' ? operations : [...operations, 'drain'], results: resultsOf[name] ?? [] };
+}
+
+/** Throws ParseError for a history that does not fit the model. */
+export function checkObjectEvents(model: Model, read: RecordedHistory, options: ParsedCheckOptions): ParsedCheck<Located> {
+  return withFailedAnswers(checkParsed(model, read, options), read.events, options);
+}
+
+/** Undefined if the history must be read as events, also to report an error. */
+export function checkObjectColumns(
+  model: Model,
+  read: ColumnHistory,
+  options: ParsedCheckOptions,
+  log: ReadingLog | undefined,
+): ParsedCheck<ColumnHistory> | undefined {
+  const checked = checkParsedColumns(model, read, options);
+  if (checked === undefined) return undefined;
+  if (log !== undefined) noteResults(read, log);
+  return withFailedAnswers(checked, failuresOf(read), options);
+}
+
+type Failure = { readonly type: string; readonly f: string; readonly error?: string | undefined };
+
+/** A failed operation says nothing, but some clients record an empty queue or a missing key as a failure. A pass gets a hint of that. */
+function withFailedAnswers<History>(
+  checked: ParsedCheck<History>,
+  events: Iterable<Failure>,
+  { nil }: ParsedCheckOptions,
+): ParsedCheck<History> {
+  if (checked.result.verdict !== 'valid' || nil === 'nothing') return checked;
+  for (const event of events) {
+    if (!mayHaveFoundNothing(event)) continue;
+    const found = `a ${event.f} that failed ${event.error === undefined ? 'without an error' : `with ${listed([event.error])}`}`;
+    const warning = `${found} is ignored; if it found nothing, record it as an ok with the value null`;
+    return { ...checked, warnings: [...checked.warnings, warning] };
+  }
+  return checked;
+}
+
+function mayHaveFoundNothing({ type, f, error }: Failure): boolean {
+  if (type !== 'fail' && (type !== 'info' || error === undefined)) return false;
+  if (f === 'dequeue' || f === 'pop') return saysEmpty(error ?? 'empty');
+  return (f === 'read' || f === 'get') && words.missing.test(error ?? '');
+}
+
+function noteResults({ columns: { process, type, f, functions, value, values }, lines }: ColumnHistory, log: ReadingLog): void {
+  const [invoke, ok] = [eventTypes.indexOf('invoke'), eventTypes.indexOf('ok')];
+  const decoded = (code = nothing): unknown => (code === nothing ? null : values === undefined ? code : values[code]);
+  const calls: (number | undefined)[] = [];
+  for (let event = 0; event < lines.length; event += 1) {
+    const client = process[event] ?? -1;
+    if (client < 0) continue;
+    if (type[event] === invoke) calls[client] = value[event];
+    else if (type[event] === ok && value[event] !== calls[client])
+      log.addResult(functions[f[event] ?? 0] ?? '', decoded(calls[client]), decoded(value[event]), lines[event] ?? 1);
+  }
+}
+
+function* failuresOf({ columns: { type, f, functions, extras } }: ColumnHistory): Generator<Failure> {
+  const fail = eventTypes.indexOf('fail');
+  for (let event = type.indexOf(fail); event !== -1; event = type.indexOf(fail, event + 1))
+    yield { type: 'fail', f: functions[f[event] ?? 0] ?? '', error: extras?.get(event)?.error };
+}
