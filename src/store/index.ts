@@ -25,5 +25,5 @@ export {
 } from './campaigns.ts';
 export { createRun, createSearchFolder, pointLatest, type RunWriter } from './create-run.ts';
 export { isRunning, parseRunName, runFiles, temporaryBeside, writeAll, writeAtomically } from './files.ts';
-export { cleanRuns, findRun, listRunFolders, listRuns, type RunFolder, removeRuns } from './list-runs.ts';
+export { cleanRuns, findRun, listRunFolders, listRuns, type RunFolder, removeRuns, runBeforeSearch } from './list-runs.ts';
 export { openRun, parseObservation, type RunReader, readLines } from './open-run.ts';

@@ -1,5 +1,5 @@
 import { existsSync, lstatSync, readdirSync, readFileSync, realpathSync, rmdirSync, rmSync, statSync, unlinkSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { badInput, defined, FaultlineError, isJsonObject, isOutcome, messageOf, type Outcome, orUndefined } from '../core/index.ts';
 import { isRunning, latestLink, parseRunName, runFiles } from './files.ts';
 
@@ -61,10 +61,12 @@ const SHOWN_MAX = 10;
 
 /**
  * Finds the folder of a run. `reference` is a path; `latest`; a plan's name, for its newest run; or the beginning of a run's name
- * (`20261121T06`) or of `<plan>/<name>`, if only one run begins with it.
+ * (`20261121T06`) or of `<plan>/<name>`, if only one run begins with it. `onSearch`: see `runBeforeSearch`.
  */
-export function findRun(root: string, reference: string): string {
+export function findRun(root: string, reference: string, onSearch?: (note: string) => void): string {
   if (isRunFolder(reference)) return realpathSync(reference);
+  const earlier = runBeforeSearch(reference === latestLink ? join(root, latestLink) : reference, onSearch);
+  if (earlier !== undefined) return earlier;
   if (reference === latestLink) return findLatest(root);
   refuseCrashSearch(reference);
   const runs = listRuns(root);
@@ -83,6 +85,22 @@ export function findRun(root: string, reference: string): string {
   );
 }
 
+/**
+ * A search of `crash` has no plan or history. If `path` is a link `latest` to one, or names such a file in it, this is the same path in the
+ * newest run, and `onSearch` gets a sentence that says so. Otherwise it is undefined.
+ */
+export function runBeforeSearch(path: string, onSearch?: (note: string) => void): string | undefined {
+  const file = basename(path) === latestLink ? '' : basename(path);
+  const link = file === '' ? path : dirname(path);
+  if (basename(link) !== latestLink || !existsSync(join(link, runFiles.search))) return undefined;
+  if (file !== '' && existsSync(path)) return undefined;
+  const [newest] = listRuns(dirname(link));
+  if (newest === undefined) return undefined;
+  const shown = join(dirname(link), newest.plan, newest.name);
+  onSearch?.(`${link} is a search of \`faultline crash\`, so the latest run is taken: ${shown}`);
+  return join(newest.dir, file);
+}
+
 /** The target of the `latest` link; without a link, the newest run. */
 function findLatest(root: string): string {
   const link = join(resolve(root), latestLink);
@@ -93,7 +111,6 @@ function findLatest(root: string): string {
   return newest.dir;
 }
 
-/** An earlier run must not be taken for the search that the user means. */
 function refuseCrashSearch(path: string): void {
   if (path === '' || !existsSync(join(path, runFiles.search))) return;
   const message = `Expected a run, got a search of \`faultline crash\`, which has no plan or history. Its page is ${join(path, runFiles.report)}; \`faultline list runs\` shows the runs.`;

@@ -233,12 +233,18 @@ describe('findRun', () => {
   });
 });
 
-it('makes a finished search of crash points the latest, and takes no earlier run for it', () => {
+it('makes a finished search of crash points the latest, and takes the newest run where one is needed', () => {
   const run = record();
   const search = createSearchFolder(root, 'crash', new Date(), 1);
   expect(findRun(root, 'latest')).toBe(run);
   search.close(verdict, 'page');
   expect(readdirSync(join(root, 'latest'))).toEqual(['crash.json', 'report.html']);
+  for (const reference of ['latest', join(root, 'latest'), `${root}/latest/`]) {
+    const notes: string[] = [];
+    expect(findRun(root, reference, (note) => notes.push(note))).toBe(run);
+    expect(notes).toEqual([expect.stringContaining(`so the latest run is taken: ${run}`)]);
+  }
+  expect(() => findRun(root, search.dir)).toThrow('got a search of `faultline crash`');
+  rmSync(run, { recursive: true });
   expect(() => findRun(root, 'latest')).toThrow('got a search of `faultline crash`');
-  expect(() => findRun(root, join(root, 'latest'))).toThrow('got a search of `faultline crash`');
 });

@@ -5,10 +5,11 @@ import { movePlan, type RecordedRun, replayRun, runCampaign } from '../../campai
 import { badInput, defined, exitCodes, type Outcome, type Plan, type Systems, type WorldName, worldNamed } from '../../core/index.ts';
 import { formatReplay, quote } from '../../report/index.ts';
 import { buildId, inNewTask, resolvePlan } from '../../run/index.ts';
-import { findRun, openRun } from '../../store/index.ts';
+import { openRun } from '../../store/index.ts';
 import { isPlanFile, parsePlan } from '../../suite/index.ts';
 import { enterWorld } from '../enter-world.ts';
 import { addAlias } from '../options/deprecated.ts';
+import { findRunFolder, pathInRun } from '../options/latest-run.ts';
 import { environmentOption, resultsOption, wholeNumber, worldOption } from '../options/options.ts';
 import { readEnvironment } from '../options/plan-runs.ts';
 import { readPlan } from '../options/subject.ts';
@@ -50,7 +51,7 @@ Exit codes: 0 no difference, 1 a difference (the first event that differs is sho
 with. With --world local: as for faultline run, the worst of all runs.`,
     )
     .action(async (run: string, flags: ReplayFlags) => {
-      process.exitCode = await replay(run, flags);
+      process.exitCode = await replay(pathInRun(run), flags);
     });
   return addAlias(command, '--times <n>', '--repeat');
 }
@@ -133,7 +134,7 @@ async function readRecorded(
     const { plan, systems } = await readPlan(run);
     return { recorded: { plan }, systems, file: run };
   }
-  const reader = openRun(isPlanOfRun ? dirname(run) : findRun(root, run), parsePlan);
+  const reader = openRun(isPlanOfRun ? dirname(run) : findRunFolder(root, run), parsePlan);
   const file = join(reader.dir, 'plan.json');
   const { plan, systems } = await readPlan(file);
   const verdict = reader.verdict();

@@ -5,9 +5,10 @@ import { rebuildCampaignPage } from '../../campaign/index.ts';
 import { badInput, defined } from '../../core/index.ts';
 import { type ExportFormat, type ExportWindow, exportFormats } from '../../report/index.ts';
 import { exportRun, rebuildReport } from '../../run/index.ts';
-import { findCampaign, findRun, temporaryBeside, writeAll } from '../../store/index.ts';
+import { findCampaign, temporaryBeside, writeAll } from '../../store/index.ts';
 import { parseDuration } from '../../suite/index.ts';
 import { standardOutput } from '../ending.ts';
+import { findRunFolder } from '../options/latest-run.ts';
 import { resultsOption } from '../options/options.ts';
 import { exportBundle } from '../output/bundle-folder.ts';
 import { escapeDocument, escapeForLog } from '../output/job-log.ts';
@@ -33,7 +34,9 @@ export function reportCommand(): Command {
     .option('--from <time>', 'start of the exported part of the run, like 12s')
     .option('--to <time>', 'end of the exported part of the run, like 13.5s')
     .action(async (runs: string[], flags: ReportFlags) => {
-      const subjects = (runs.length === 0 ? ['latest'] : runs).map((run) => findCampaign(run) ?? resolve(findRun(flags.results, run)));
+      const subjects = (runs.length === 0 ? ['latest'] : runs).map(
+        (run) => findCampaign(run) ?? resolve(findRunFolder(flags.results, run)),
+      );
       if (flags.export !== undefined) {
         const folders = subjects.filter((subject) => typeof subject === 'string');
         if (folders.length < subjects.length)

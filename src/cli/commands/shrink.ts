@@ -5,9 +5,10 @@ import { Command } from 'commander';
 import { describeSize, type FailureRate, type ShrinkProgress, type ShrunkRun, shrinkRun } from '../../campaign/index.ts';
 import { type CampaignSummary, exitCodes, type Plan, type RunVerdict, type Systems, worldNamed } from '../../core/index.ts';
 import { jobLimitOf } from '../../run/index.ts';
-import { findRun, openRun } from '../../store/index.ts';
+import { openRun } from '../../store/index.ts';
 import { isPlanFile, parsePlan } from '../../suite/index.ts';
 import { enterWorld } from '../enter-world.ts';
+import { findRunFolder, pathInRun } from '../options/latest-run.ts';
 import { environmentOption, type Jobs, jobsOption, resultsOption } from '../options/options.ts';
 import { readEnvironment } from '../options/plan-runs.ts';
 import { parsePositiveDuration, readPlan } from '../options/subject.ts';
@@ -46,7 +47,7 @@ that it can be reproduced. On real processes each smaller plan is run several ti
 Exit codes: 0 a plan that still fails, 2 the failure could not be reproduced, 254 no such run or no violation, 255 broken harness.`,
     )
     .action(async (run: string, flags: ShrinkFlags) => {
-      process.exitCode = await shrink(run, flags);
+      process.exitCode = await shrink(pathInRun(run), flags);
     });
 }
 
@@ -78,7 +79,7 @@ async function shrink(run: string, flags: ShrinkFlags): Promise<number> {
 /** A run folder contains the verdict of the run; a plan file does not. */
 async function readRun(run: string, results: string): Promise<{ plan: Plan; systems: Systems; recorded?: RunVerdict }> {
   if (isPlanFile(run)) return readPlan(run);
-  const reader = openRun(findRun(results, run), parsePlan);
+  const reader = openRun(findRunFolder(results, run), parsePlan);
   const read = await readPlan(join(reader.dir, 'plan.json'));
   const recorded = reader.verdict();
   return recorded === undefined ? read : { ...read, recorded: { ...recorded, dir: reader.dir } };

@@ -7,6 +7,7 @@ import { type CampaignDocument, formatVerdict, quote } from '../../../report/ind
 import { recheckRun, stepsOf, summarizeAll } from '../../../run/index.ts';
 import { runFiles } from '../../../store/index.ts';
 import { parseDuration } from '../../../suite/index.ts';
+import { pathInRun } from '../../options/latest-run.ts';
 import { openedSystem } from '../../options/system-option.ts';
 import { escapeForLog } from '../../output/job-log.ts';
 import {
@@ -78,8 +79,9 @@ export function checkCommand(): Command {
     )
     .addOption(reporterOption('; for history files only text, json and html; for trace files text and json'))
     .addOption(verboseOption())
-    .action(async (paths: string[], options: CheckOptions) => {
+    .action(async (given: string[], options: CheckOptions) => {
       await fitAddressSpace();
+      const paths = given.map(pathInRun);
       const folders = paths.filter((path) => isRunFolder(path, options));
       const missing = paths.find((path) => path !== '-' && !existsSync(path));
       // Among several history files, a missing one must not hide the verdicts of the others.

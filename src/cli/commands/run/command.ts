@@ -1,5 +1,6 @@
 import { Command, Option } from 'commander';
 import { maxRepeat } from '../../../suite/index.ts';
+import { pathInRun } from '../../options/latest-run.ts';
 import {
   addCampaignOptions,
   budgetOption,
@@ -35,6 +36,6 @@ export function runCommand(): Command {
     )
     .action(async (paths: string[], flags: RunFlags) => {
       const { run } = await import('./campaign.ts');
-      process.exitCode = await run(paths, flags);
+      process.exitCode = await run(paths.map(pathInRun), flags);
     });
 }
