@@ -4,6 +4,7 @@
  */
 import type { FileOperation, Goal, Ms } from '../core/index.ts';
 import type { Example } from './kept-finding.ts';
+import type { Crossing } from './sandbox.ts';
 import type { Trials, WorkloadRun } from './trials.ts';
 
 export const crossingAdvice =
@@ -27,13 +28,18 @@ export class Crossings {
   readonly #operations: readonly FileOperation[];
   /** The files that the program has written in place of a failed call. */
   readonly #copies: ReadonlySet<string>;
+  /** The positions of the changes to these files that the program would make anyway. */
+  readonly #ownChanges: ReadonlySet<number>;
   #isUndecided: boolean;
 
   constructor({ crossings, record: { operations } }: WorkloadRun) {
-    const staged = operations.flatMap(({ from, file }) => (from !== undefined && crossings.includes(file) ? from : []));
-    this.#paths = crossings;
+    const paths = [...new Set(crossings.map(({ path }) => path))];
+    const staged = operations.flatMap(({ from, file }) => (from !== undefined && paths.includes(file) ? from : []));
+    this.#paths = paths;
     this.#operations = operations;
-    this.#copies = new Set([...crossings, ...staged]);
+    this.#copies = new Set([...paths, ...staged]);
+    const copied = staged.length > 0 ? [] : paths;
+    this.#ownChanges = new Set(copied.flatMap((path) => ownChangesOf(path, crossings, operations)));
     // A program that stages its copy has code of its own for EXDEV, so its usual code has not run.
     this.#isUndecided = staged.length > 0;
   }
@@ -43,7 +49,9 @@ export class Crossings {
     const last = kind === 'io-error' ? point : point - 1;
     const operations = record?.operations ?? this.#operations;
     const causes = losses.length > 0 ? losses.map(({ index }) => index) : [last];
-    const isExcused = causes.some((index) => this.#isOfCopy(operations[index]));
+    // The record of another run may end inside a copy.
+    const isOwn = (index: number): boolean => record === undefined && this.#ownChanges.has(index);
+    const isExcused = causes.some((index) => this.#isOfCopy(operations[index]) && !isOwn(index));
     this.#isUndecided ||= isExcused;
     return isExcused;
   }
@@ -61,4 +69,28 @@ export class Crossings {
   #isOfCopy(operation: FileOperation | undefined): boolean {
     return operation !== undefined && [...this.#copies].some((path) => `${operation.file}/`.startsWith(`${path}/`));
   }
+}
+
+const contentChanges: readonly FileOperation['call'][] = ['create', 'unlink', 'truncate', 'write', 'fallocate'];
+
+/** The positions of the changes to a file that belong to no copy. A copy starts the file anew, and ends at the size of its source. */
+function ownChangesOf(path: string, crossings: readonly Crossing[], operations: readonly FileOperation[]): number[] {
+  const sizes = new Set(crossings.filter((crossing) => crossing.path === path).map(({ size }) => size));
+  if (sizes.has(undefined)) return [];
+  const own = new Set<number>();
+  /** The changes since the file was started anew. */
+  let possibleCopy: number[] = [];
+  let length = 0;
+  for (const [index, { call, file, offset = 0, size = 0 }] of operations.entries()) {
+    if (file !== path || !contentChanges.includes(call)) continue;
+    const isStart = call === 'create' || call === 'unlink' || (call === 'truncate' && size === 0);
+    if (isStart && length > 0) possibleCopy = [];
+    length = isStart || call === 'truncate' ? size : Math.max(length, offset + size);
+    own.add(index);
+    possibleCopy.push(index);
+    if (!sizes.has(length)) continue;
+    for (const copied of possibleCopy) own.delete(copied);
+    possibleCopy = [];
+  }
+  return [...own];
 }

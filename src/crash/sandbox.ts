@@ -65,6 +65,14 @@ export interface Command {
   readonly awaitsBackground?: () => boolean;
 }
 
+/** A rename or link that has failed, because its other path was outside the mount of the disk. */
+export interface Crossing {
+  /** In the data folder. */
+  readonly path: string;
+  /** Of the source, if that is a file from outside. */
+  readonly size: number | undefined;
+}
+
 export interface Exit {
   /** Undefined if the command was killed: by `kill`, or at its limit. */
   readonly code: number | undefined;
@@ -119,10 +127,12 @@ export class Sandbox {
     return !this.#isKilled;
   }
 
-  /** The paths in the data folder whose rename or link has failed, because the other path was outside the mount of their disk. */
-  crossings(): string[] {
-    const paths = orUndefined(() => readFileSync(join(this.#folder, 'crossings'), 'utf8').split('\0')) ?? [];
-    return [...new Set(paths.slice(0, -1))].map((path) => relative(DATA_FOLDER, path));
+  crossings(): Crossing[] {
+    const notes = orUndefined(() => readFileSync(join(this.#folder, 'crossings'), 'utf8')) ?? '';
+    return [...notes.matchAll(/([^\0]+)\0(\d*)\0/g)].map(([, path = '', size]) => ({
+      path: relative(DATA_FOLDER, path),
+      size: size === '' ? undefined : Number(size),
+    }));
   }
 
   /** When the promise resolves, no process of the command is left, except a resident one. */

@@ -99,7 +99,7 @@ export async function searchCrashes(options: SearchOptions): Promise<CrashResult
     const { isSystem } = trials.program;
     const what = isSystem ? 'expected the system to run without a fault, but the run' : '--run: expected exit code 0, but the workload';
     const [crossing] = run.crossings;
-    const hint = crossing === undefined ? '' : `\n${describeCrossing(crossing)} ${crossingAdvice}`;
+    const hint = crossing === undefined ? '' : `\n${describeCrossing(crossing.path)} ${crossingAdvice}`;
     if (run.failure !== undefined) throw badInput('workload-failed', `${what} ${run.failure}${hint}`);
     search = new Search(options, trials, run, workloadMs);
     await search.run();

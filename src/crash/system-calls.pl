@@ -88,13 +88,15 @@ sub report_sync {
 }
 
 # /dev/shm is another file system without Faultline too, and a link from /proc names an open file.
+# A note has the path on the disk, and the size of the source if that is a file from outside.
 sub note_crossing {
   my ($file, $from, $to, @disks) = @_;
   return if !@$from || !@$to || $from->[0] == $to->[0];
   return if grep { $_ == $from->[0] || $_ == $to->[0] } map { (stat)[0] } '/dev/shm', '/proc';
   my %is_disk = map { ((stat)[0], 1) } @disks;
   open my $notes, '>>', $file or return;
-  print $notes "$_->[1]\0" for grep { $is_disk{$_->[0]} } $from, $to;
+  my $size = lstat($from->[1]) && -f _ && !$is_disk{$from->[0]} ? (-s _ || 0) : '';
+  print $notes "$_->[1]\0$size\0" for grep { $is_disk{$_->[0]} } $from, $to;
 }
 
 # The device and the real path of a name at this address of a process. Empty if its folder cannot be opened.

@@ -47,7 +47,7 @@ export function canMakeSystemCalls(): boolean {
 /**
  * The beginning of a command that runs the rest under a filter. `disks`: the folders of the FUSE disks that are told of `sync` and `syncfs`.
  * `refusesChown`: giving a file away fails with EPERM, and not with the EINVAL of a user namespace that has no other user.
- * `crossingsFile`: gets the path on a disk of each rename or link from or to another file system, with a zero after it.
+ * `crossingsFile`: gets the path on a disk of each rename or link from or to another file system, and a size, each with a zero after it.
  */
 export function filterCommand(disks: readonly string[], refusesChown: boolean, crossingsFile = ''): string[] {
   const [LOAD, IF_EQUAL, RETURN, ALLOW, NOTIFY, EPERM, UNCHANGED] = [0x20, 0x15, 0x06, 0x7fff_0000, 0x7fc0_0000, 0x0005_0001, 0xffff_ffff];

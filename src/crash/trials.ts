@@ -21,7 +21,7 @@ import { contentOf, FOLDER_MODE } from './disk-state.ts';
 import type { Judgement, Program } from './program.ts';
 import { CrashRecord, type Moment, type State } from './record.ts';
 import { type Contents, fileSystemOf, type Model } from './replay.ts';
-import { type Command, type Exit, Sandbox } from './sandbox.ts';
+import { type Command, type Crossing, type Exit, Sandbox } from './sandbox.ts';
 
 /** Trials use a tmpfs if their files need at most this share of the free memory. */
 const MEMORY_SHARE = 1 / 8;
@@ -69,7 +69,7 @@ export interface WorkloadRun extends Pick<Exit, 'hasLeftProcesses'> {
   readonly isReached: boolean;
   readonly isKilled: boolean;
   /** With `watchesRenames`: see `Sandbox.crossings`. */
-  readonly crossings: readonly string[];
+  readonly crossings: readonly Crossing[];
   /** Absent if no check has run. */
   readonly checked?: CheckResult;
 }
