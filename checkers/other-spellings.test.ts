@@ -27,6 +27,25 @@ const final = { final: true };
 const transfer: Call = ['transfer', { from: 0, to: 1, amount: 5 }];
 const balances: Call = ['read', null, { 0: 45, 1: 55 }];
 
+it('a set that ends under load shows a loss only in a read that is marked as final', () => {
+  const withRead = (seen: number[], mark: object = {}) =>
+    check('set-full', [
+      ['add', 7],
+      ['read', null, seen, mark],
+      ['add', 8],
+    ]);
+  expect(withRead([7]).verdict).toBe('valid');
+  expect(withRead([])).toMatchObject({ verdict: 'unknown', reason: expect.stringContaining('is not marked as final') });
+  expect(withRead([], final).verdict).toBe('invalid');
+});
+
+it('cells that may be one number hide no violation that does not depend on them', () => {
+  const endingWith = (seen: string) => checkText('register', `op,value,start,end\nwrite,2.0,1,2\nwrite,2,3,4\nread,${seen},5,6\n`);
+  expect(endingWith('2').verdict).toBe('valid');
+  expect(endingWith('2.0')).toMatchObject({ verdict: 'unknown', reason: expect.stringContaining('write each number in one way') });
+  expect(endingWith('3').verdict).toBe('invalid');
+});
+
 describe('an unknown operation', () => {
   const audit: Call[] = [transfer, balances, ['audit', null, { 0: 45, 1: 5 }]];
 

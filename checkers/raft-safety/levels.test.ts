@@ -361,9 +361,16 @@ describe('statuses', () => {
     expect(checkStatuses(restarted(3)).verdict).toBe('valid');
     expect(checkStatuses(restarted(20), 'power-cut').verdict).toBe('valid');
     expect(titles(checkStatuses(restarted(20)))).toEqual(['recovery: a forgot its term']);
-    const quicklyPolled = open([], [], false, { statusIntervalMs: 25 });
-    for (const observation of restarted(20)) quicklyPolled.status?.(observation);
-    expect(quicklyPolled.finish().verdict).toBe('valid');
+  });
+
+  it('give a term no less time to be stored if they are polled quickly', () => {
+    const afterPolls = (count: number) => {
+      const session = open([], [], false, { statusIntervalMs: 25 });
+      for (const each of [...led, ...polls('a', count, { epoch: 5 }), ...polls('a', 9, { epoch: 4 }, 2)]) session.status?.(each);
+      return session.finish();
+    };
+    expect(afterPolls(20).verdict).toBe('valid');
+    expect(titles(afterPolls(80))).toEqual(['recovery: a forgot its term']);
   });
 
   it("allow a module's fault to restart a program within a boot", () => {
@@ -390,6 +397,17 @@ describe('statuses', () => {
       'election-safety: group g1: term 1 had two leaders, a and b',
     ]);
   });
+});
+
+it('finds two leaders of a term in a trace that lacks the messages that it declares', () => {
+  const { scenario } = clusterWithLeader();
+  const items = withoutKinds(scenario.items, ['send']);
+  const swapped = (text: string) => text.replace(/"n([12])"/g, (_, number) => (number === '1' ? '"n2"' : '"n1"'));
+  const ofRival = items.filter((item) => item.kind === 'event' && item.event.node === 'n1');
+  const others = items.filter((item) => item.kind === 'event' && item.event.node !== 'n2');
+  const result = check([...others, ...JSON.parse(swapped(JSON.stringify(ofRival)))], 'full');
+  expect(result.verdict).toBe('invalid');
+  expect(titles(result)).toContainEqual(expect.stringContaining('had two leaders'));
 });
 
 it('checks each group of a trace alone', () => {

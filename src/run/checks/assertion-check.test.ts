@@ -60,6 +60,12 @@ it('does not pass over a malformed assertion, unless a kill tore it', () => {
   expect(readEvent('sometimes', { condition: true })?.reason).toContain('expected a name');
 });
 
+it('finds a failure in a line that a kill may have torn, and beside a malformed one', () => {
+  expect(readLog('FAULTLINE_ALWAYS a: false').result()?.verdict).toBe('invalid');
+  const result = readLog('FAULTLINE_ALWAYS a false ---\nFAULTLINE_ALWAYS b: false\n').result();
+  expect(result).toMatchObject({ verdict: 'invalid', undecided: expect.stringMatching(/^line 1 of/) });
+});
+
 it('refuses names that contain values, but still finds a failure', () => {
   const many = Array.from({ length: 1001 }, (_, i) => `FAULTLINE_ALWAYS index ${i}: true\n`).join('');
   expect(readLog(many).result()?.reason).toContain('at most 1000 names');
