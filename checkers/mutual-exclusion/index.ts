@@ -50,7 +50,8 @@ type Rule = keyof typeof rules;
 
 /**
  * The trace events that it reads: `enter` and `leave` with the `lock` and the `timestamp` of the node's request, and the `send` events of
- * messages `request` and `reply` with the same two fields. An entry without a timestamp is checked only for `two-inside`.
+ * messages `request` and `reply` with the same two fields. An entry without a timestamp has no place in the order, and any earlier reply
+ * for its lock counts as its permission.
  */
 export const mutualExclusion: Checker = {
   name: 'mutual-exclusion',
@@ -76,6 +77,8 @@ class MutualExclusionSession implements TraceReader {
   readonly #visits = new Map<string, Visit[]>();
   /** When each message was sent for the first time. */
   readonly #sentAt = new Map<string, number>();
+  /** When each node first replied to another one about a lock, whatever the request. */
+  readonly #firstReplyAt = new Map<string, number>();
   /** The time of the first event of each boot, by `node/boot`. */
   readonly #bootedAt = new Map<string, number>();
   /** Requests and replies of all entries, without repeated ones. */
@@ -97,6 +100,7 @@ class MutualExclusionSession implements TraceReader {
       const message = messageId(event['type'], event.node, event['to'], event);
       if (this.#sentAt.has(message)) this.#repeated += 1;
       else this.#sentAt.set(message, event.at);
+      if (event['type'] === 'reply') getOrInsert(this.#firstReplyAt, pairId(event.node, event['to'], event), () => event.at);
     }
   }
 
@@ -115,14 +119,13 @@ class MutualExclusionSession implements TraceReader {
       counts: {
         'two-inside': entries,
         'out-of-order': stamped,
-        'no-permission': stamped,
+        'no-permission': entries,
         entries,
         messages: this.#messages,
         repeatedMessages: this.#repeated,
       },
     };
-    const need = 'a number in `timestamp` of `enter` events';
-    return withSkippedRules(result, stamped === 0 ? { 'out-of-order': need, 'no-permission': need } : {});
+    return withSkippedRules(result, stamped === 0 ? { 'out-of-order': 'a number in `timestamp` of `enter` events' } : {});
   }
 
   #visitsOf({ lock }: TraceEvent): Visit[] {
@@ -155,10 +158,11 @@ class MutualExclusionSession implements TraceReader {
       if (last !== undefined && last.leftAt > visit.enter.at)
         add('two-inside', `${node} entered a lock while ${last.enter.node} was inside`, last.enter);
       if (last === undefined || visit.leftAt >= last.leftAt) last = visit;
-      if (!hasTimestamp(visit.enter)) continue;
-      if (latest !== undefined && !isEarlier(latest.enter, visit.enter))
-        add('out-of-order', `${node} entered a lock after ${latest.enter.node}, which had asked later`, latest.enter);
-      else latest = visit;
+      if (hasTimestamp(visit.enter)) {
+        if (latest !== undefined && !isEarlier(latest.enter, visit.enter))
+          add('out-of-order', `${node} entered a lock after ${latest.enter.node}, which had asked later`, latest.enter);
+        else latest = visit;
+      }
       const others = this.#nodes.filter((other) => other !== node);
       this.#messages += others.filter((other) => this.#sentAt.has(messageId('request', node, other, visit.enter))).length;
       this.#messages += others.filter((other) => this.#sentAt.has(messageId('reply', other, node, visit.enter))).length;
@@ -173,13 +177,19 @@ class MutualExclusionSession implements TraceReader {
   }
 
   #hasReplied(from: NodeId, enter: TraceEvent): boolean {
-    const sentAt = this.#sentAt.get(messageId('reply', from, enter.node, enter));
+    const sentAt = hasTimestamp(enter)
+      ? this.#sentAt.get(messageId('reply', from, enter.node, enter))
+      : this.#firstReplyAt.get(pairId(from, enter.node, enter));
     return sentAt !== undefined && sentAt <= enter.at;
   }
 }
 
 function messageId(type: string, from: NodeId, to: unknown, { lock, timestamp }: TraceEvent): string {
   return JSON.stringify([type, from, to, lock, timestamp]);
+}
+
+function pairId(from: NodeId, to: unknown, { lock }: TraceEvent): string {
+  return JSON.stringify([from, to, lock]);
 }
 
 function hasTimestamp(event: TraceEvent): boolean {

@@ -92,15 +92,23 @@ describe('mutual-exclusion', () => {
     expect(rulesIn(check(lines, [restart(10)]))).toEqual(['two-inside']);
   });
 
-  it('skips only the rules that need a timestamp', () => {
-    const result = check('1 n1 enter\n2 n1 leave\n3 n2 enter');
-    expect(result).toMatchObject({ verdict: 'valid', counts: { 'two-inside': 2, 'out-of-order': 0, 'no-permission': 0 } });
-    expect(Object.keys(result.notEvaluated ?? {})).toEqual(['out-of-order', 'no-permission']);
-    const overlap = check('1 n1 enter\n2 n2 enter\n3 n1 leave');
-    expect(overlap.findings).toMatchObject([{ rule: 'two-inside', message: 'n2 entered a lock while n1 was inside: k.' }]);
-  });
+  describe('without timestamps', () => {
+    const permitted = `${permissions('n1', 0, Number.NaN)}\n${permissions('n2', 0, Number.NaN)}`;
 
-  it('checks the entries with a timestamp beside one without', () => {
-    expect(rulesIn(check('1 n1 enter\n2 n1 leave\n3 n2 enter 4'))).toEqual(['no-permission']);
+    it('skips only the rule for the order', () => {
+      const result = check(`${permitted}\n1 n1 enter\n2 n1 leave\n3 n2 enter`);
+      expect(result).toMatchObject({ verdict: 'valid', counts: { 'two-inside': 2, 'out-of-order': 0, 'no-permission': 2 } });
+      expect(result.reason).toBe('out-of-order was not tested, since it needs a number in `timestamp` of `enter` events');
+    });
+
+    it('finds two nodes inside', () => {
+      const { findings } = check(`${permitted}\n1 n1 enter\n2 n2 enter\n3 n1 leave`);
+      expect(findings).toMatchObject([{ rule: 'two-inside', message: 'n2 entered a lock while n1 was inside: k.' }]);
+    });
+
+    it('finds an entry before any reply, and accepts a reply that has a timestamp', () => {
+      expect(rulesIn(check(`1 n1 enter\n${permissions('n1', 2, 7)}`))).toEqual(['no-permission']);
+      expect(check(`${permissions('n1', 2, 7)}\n3 n1 enter`).verdict).toBe('valid');
+    });
   });
 });
