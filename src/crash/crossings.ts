@@ -71,7 +71,7 @@ export class Crossings {
   }
 }
 
-const contentChanges: readonly FileOperation['call'][] = ['create', 'unlink', 'truncate', 'write', 'fallocate'];
+const contentChanges: readonly FileOperation['call'][] = ['create', 'remove', 'truncate', 'write', 'fallocate'];
 
 /** The positions of the changes to a file that belong to no copy. A copy starts the file anew, and ends at the size of its source. */
 function ownChangesOf(path: string, crossings: readonly Crossing[], operations: readonly FileOperation[]): number[] {
@@ -83,7 +83,7 @@ function ownChangesOf(path: string, crossings: readonly Crossing[], operations: 
   let length = 0;
   for (const [index, { call, file, offset = 0, size = 0 }] of operations.entries()) {
     if (file !== path || !contentChanges.includes(call)) continue;
-    const isStart = call === 'create' || call === 'unlink' || (call === 'truncate' && size === 0);
+    const isStart = call === 'create' || call === 'remove' || (call === 'truncate' && size === 0);
     if (isStart && length > 0) possibleCopy = [];
     length = isStart || call === 'truncate' ? size : Math.max(length, offset + size);
     own.add(index);
