@@ -58,7 +58,7 @@ const mutations = [
   ['src/campaign/merge.ts', "return outcome === 'inconclusive' || outcome === 'broken';", "return outcome === 'broken';"],
   ['src/nemesis/schedules/fault-subset.ts', "return randomFault.weight === 'soft' &&", 'return', 'src/campaign/explore/fault-subset'],
   ['src/campaign/sim/replay.ts', '(first.rule === first.checker || result.findings.some', '(result.findings.some'],
-  ['src/run/record/secrets.ts', 'return [...new Set([value, ...value.split(/\\r?\\n/)])]', 'return [value]'],
+  ['src/secrets/encodings.ts', 'return [...new Set([value, ...value.split(/\\r?\\n/)])]', 'return [value]'],
   ['src/findings/causes.ts', 'return cut.some((link) => link.from === from', 'return cut.some((link) => link.to === from'],
   ['src/report/words/target.ts', 'a.size === b.size &&', '', 'src/report/words/words'],
   ['src/report/export/export-source.ts', 'atMs >= window.fromMs &&', '', 'src/report/export/csv'],

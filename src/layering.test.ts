@@ -26,10 +26,12 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/application': ['src/compose', 'src/images', 'src/suite', 'src/system', 'src/network', 'src/core'],
   'src/images': ['src/core'],
   'src/store': ['src/core'],
+  'src/secrets': ['src/cluster/local', 'src/core'],
   'src/findings': ['src/core'],
   'src/report': ['src/findings', 'src/core'],
   'src/serve': ['src/report', 'src/findings', 'src/store', 'src/core'],
   'src/run': [
+    'src/secrets',
     'src/application',
     'src/images',
     'src/suite',

@@ -3,6 +3,7 @@
  * ready and stop, nothing here uses a promise or any time except the cluster's.
  */
 
+export { environmentNamePattern, MASKED_CHARS_MIN, type NodeEnvironment, requireEnvironment, Secrets } from '../secrets/index.ts';
 export { buildId, packedFile } from './build-id.ts';
 export { writeBundle } from './bundle/write-bundle.ts';
 export { AssertionCheck } from './checks/assertion-check.ts';
@@ -50,7 +51,6 @@ export {
 } from './plan/systems.ts';
 export { rebuildReport, recheckRun, watchRun } from './recheck-run.ts';
 export { describeCpu, formatShare, formatTime, isBusy, isPartOf, whyPartial } from './record/figures.ts';
-export { environmentNamePattern, MASKED_CHARS_MIN, type NodeEnvironment, requireEnvironment, Secrets } from './record/secrets.ts';
 export { buildVerdict, summarize, summarizeAll } from './record/verdict.ts';
 export { exportRun, scriptOf, stepsOf } from './record/write-report.ts';
 export { busyJobsOf, type JobLimit, jobLimitOf, spawnController, whyRepeatAlone } from './shared-machine.ts';

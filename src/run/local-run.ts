@@ -26,7 +26,6 @@ import {
   nodesWithJobs,
   type Plan,
   possibleFaults,
-  publicEnvOf,
   type ResolvedSystem,
   type RunVerdict,
   roundMs,
@@ -39,6 +38,7 @@ import {
   worldNamed,
 } from '../core/index.ts';
 import { DecisionLog } from '../nemesis/index.ts';
+import { findingShape, type NodeEnvironment, Secrets } from '../secrets/index.ts';
 import { createRun, type RunWriter } from '../store/index.ts';
 import type { CallRecorder } from './calls/call-recorder.ts';
 import { ExhaustionWatch } from './checks/exhaustion.ts';
@@ -58,9 +58,8 @@ import {
   type RunPhasesResult,
 } from './phases/run-phases.ts';
 import { RunSystem } from './phases/run-system.ts';
-import { reservedWords } from './record/reserved-words.ts';
+import { declarationsOf } from './record/declarations.ts';
 import { RunRecord } from './record/run-record.ts';
-import { type NodeEnvironment, Secrets } from './record/secrets.ts';
 import type { AskGate } from './record/verdict.ts';
 
 /** A connection to a Unix socket shows only while it is open, so the run looks this often. A look at TCP's table takes much longer. */
@@ -159,7 +158,7 @@ class LocalRun {
     this.#system = new RunSystem(plan, system, workload);
     this.#writer = writer;
     this.#exhaustion = new ExhaustionWatch(plan, writer, (error) => this.#phases?.fail(error));
-    this.#secrets = new Secrets({ ...options.environment, ...tokensOf(credentials) }, reservedWords(plan, system), publicEnvOf(system));
+    this.#secrets = new Secrets({ ...options.environment, ...tokensOf(credentials) }, declarationsOf(plan, system));
     this.#decisions = new DecisionLog(plan);
     this.#record = new RunRecord({
       decisions: this.#decisions,
@@ -336,7 +335,7 @@ class LocalRun {
     // Whether the run was starved is known only at its end.
     if (isLivenessFinding(checker, finding)) return;
     this.#findings += 1;
-    this.#options.found?.(checker, this.#secrets.maskValue(finding));
+    this.#options.found?.(checker, this.#secrets.maskValue(finding, findingShape));
     if (this.#options.stopOnViolation) this.#phases?.interrupt('a violation was found, and --stop-on-violation was given');
   }
 

@@ -11,12 +11,12 @@ import {
   type NodeId,
   type NodeObservation,
   type Plan,
-  publicEnvOf,
   type RunVerdict,
   runsPrograms,
   type TraceItem,
 } from '../core/index.ts';
 import { DecisionLog } from '../nemesis/index.ts';
+import { Secrets } from '../secrets/index.ts';
 import { createRun, type RunWriter } from '../store/index.ts';
 import { mapServices } from '../system/resolve.ts';
 import type { CallRecorder } from './calls/call-recorder.ts';
@@ -27,9 +27,8 @@ import { RunSystem } from './phases/run-system.ts';
 import type { Expansion } from './plan/expand.ts';
 import { programSimulator, providedModules } from './plan/programs.ts';
 import { servicesInSimulation } from './plan/systems.ts';
-import { reservedWords } from './record/reserved-words.ts';
+import { declarationsOf } from './record/declarations.ts';
 import { RunRecord } from './record/run-record.ts';
-import { Secrets } from './record/secrets.ts';
 import type { AskGate } from './record/verdict.ts';
 
 export interface SimulatedRunOptions {
@@ -120,7 +119,7 @@ class Simulation {
       mapServices(system, (service) => this.#module?.bridge(service) ?? {}),
       workload,
     );
-    this.#secrets = this.#module === undefined ? undefined : new Secrets({}, reservedWords(plan, system), publicEnvOf(system));
+    this.#secrets = this.#module === undefined ? undefined : new Secrets({}, declarationsOf(plan, system));
     this.#decisions = new DecisionLog(plan);
     this.#record = new RunRecord({
       decisions: this.#decisions,

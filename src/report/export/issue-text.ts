@@ -23,6 +23,8 @@ interface Issue {
   readonly variables: readonly string[];
   /** The files of the bundle in which a secret was replaced. */
   readonly maskedFiles: readonly string[];
+  /** How many bodies of messages the stories lack. */
+  readonly leftOutBodyCount: number;
 }
 
 const FAULTS_MAX = 20;
@@ -34,6 +36,7 @@ export function renderIssue(issue: Issue): string {
   const blocks = [
     `# ${escaped(`${plan.system.name}: ${run.headline ?? run.outcome}`)}`,
     `Faultline, a fault injection tool, ran ${escaped(plan.system.name)} ${world}, with ${size}. The attached folder has the timeline (\`report.html\`), each operation (\`history.jsonl\`), and any logs of the nodes (\`logs\`).`,
+    ...describeLeftOut(issue.leftOutBodyCount),
     ...section('What happened', (stepLines(steps) ?? [run.explanation ?? '']).map(escaped).join('\n\n')),
     ...section('Faults', list(faultLines(run.faults))),
     ...section(
@@ -46,6 +49,11 @@ export function renderIssue(issue: Issue): string {
     ...section('Versions', list(versionLines(issue))),
   ];
   return `${blocks.join('\n\n')}\n`;
+}
+
+function describeLeftOut(count: number): string[] {
+  if (count === 0) return [];
+  return [`The timeline leaves out ${plural(count, 'message body', 'message bodies')} whose format cannot be searched for secrets.`];
 }
 
 function faultLines(faults: readonly FaultReport[]): string[] {
@@ -88,7 +96,14 @@ function list(items: readonly string[]): string {
   return items.map((item) => `- ${escaped(item)}`).join('\n');
 }
 
-/** The sender edits this text, so it has backslashes where the summary of a CI job has entities. */
+/** What GitHub turns into a link or a mention: the number of an issue, a user or team, the end of a mail address, and a URL. */
+const references = /((?:#\d+|GH-\d+|@[\w-]+(?:[./][\w-]+)*|(?:\b[a-z][a-z\d+]{0,20}:\/\/|www\.)[^\s`]*[^\s`.,;:)"'])+)/i;
+
+/**
+ * The sender edits this text, so it has backslashes where the summary of a CI job has entities. GitHub looks for references after it has
+ * resolved both, but not in code.
+ */
 function escaped(text: string): string {
-  return readable(text).replace(/[\\`*[\]<&|~$]|\b_|_\b/g, '\\$&');
+  const parts = readable(text).split(references);
+  return parts.map((part, i) => (i % 2 === 1 ? `\`${part}\`` : part.replace(/[\\`*[\]<&|~$]|\b_|_\b/g, '\\$&'))).join('');
 }

@@ -7,6 +7,7 @@ import { release, type } from 'node:os';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { badInput, defined, messageOf, type Plan, type RunVerdict, variablesOf } from '../../core/index.ts';
 import { type BundleVersions, renderIssue } from '../../report/index.ts';
+import { isSecretName, lineShape, noteShape, observationShape, REDACTED, type Shape } from '../../secrets/index.ts';
 import { openRun, type RunReader, readLines, runFiles } from '../../store/index.ts';
 import { parsePlan, readInputFile } from '../../suite/index.ts';
 import { rebuildReport } from '../recheck-run.ts';
@@ -15,10 +16,16 @@ import { stepsOf } from '../record/write-report.ts';
 import { EXTERNAL } from './local-paths.ts';
 import { filesNamedBy, isInProject, type ProjectFile, variablesReadBy } from './project-files.ts';
 import { Redactor } from './redactor.ts';
-import { isSecretName, REDACTED } from './written-secrets.ts';
 
 /** Lines are collected up to this size before they are written. */
 const WRITE_CHARS = 256 * 1024;
+
+/** Other files have what the nodes wrote. */
+const shapes: Readonly<Record<string, Shape | 'history'>> = {
+  [runFiles.history]: 'history',
+  [runFiles.notes]: noteShape,
+  [runFiles.observations]: observationShape,
+};
 
 /** Writes the bundle of the run in `dir` into the folder `target`. Returns the files that the receiver must supply. */
 export function writeBundle(dir: string, target: string, warn: (warning: string) => void): string[] {
@@ -38,7 +45,7 @@ export function writeBundle(dir: string, target: string, warn: (warning: string)
   for (const [path, text] of inputs) write(join(target, path), text);
   copyRecord(reader, target, redactor);
   const reproduce = ['npx faultline run plan.json', ...env.map((name) => `--env ${name}`)].join(' ');
-  const verdict: RunVerdict = { ...redactor.record(recorded), dir: '.', reproduce };
+  const verdict: RunVerdict = { ...redactor.verdict(recorded), dir: '.', reproduce };
   write(join(target, runFiles.verdict), jsonText(verdict));
   // The page embeds compressed data, so it is built again from the redacted files.
   rebuildReport(target);
@@ -55,6 +62,7 @@ export function writeBundle(dir: string, target: string, warn: (warning: string)
     missingFiles,
     variables: [...new Set([...env, ...secretNames, ...variablesOf(services)])],
     maskedFiles: [...inputs].filter(([, text]) => text.includes(REDACTED)).map(([path]) => path),
+    leftOutBodyCount: redactor.leftOutBodyCount,
   });
   write(join(target, 'ISSUE.md'), issue);
   return missingFiles;
@@ -90,12 +98,13 @@ function placeOf(path: string, description: ProjectFile): string {
 
 /** The nodes' data and earlier exports are left out. */
 function copyRecord(reader: RunReader, target: string, redactor: Redactor): void {
-  const copy = (path: string): boolean => copyLines(join(reader.dir, path), join(target, path), redactor);
+  const copy = (path: string): boolean =>
+    copyLines(join(reader.dir, path), join(target, path), (line) => redactor.line(line, shapes[path] ?? lineShape));
   for (const name of readdirSync(reader.dir).filter((each) => each.endsWith('.jsonl'))) copy(name);
   for (const node of reader.traces().keys()) copy(join(runFiles.trace, `${node}.jsonl`));
   for (const { path } of reader.logs()) copy(join(runFiles.logs, basename(path)));
   const calls = reader.calls();
-  if (calls !== undefined) write(join(target, runFiles.calls), jsonText(redactor.record(calls)));
+  if (calls !== undefined) write(join(target, runFiles.calls), jsonText(redactor.stories(calls)));
   if (!existsSync(join(reader.dir, runFiles.events))) return;
   // `replay` would report each redacted event as a difference. Without the file, it compares the digests.
   const isChanged = copy(runFiles.events);
@@ -103,12 +112,12 @@ function copyRecord(reader: RunReader, target: string, redactor: Redactor): void
 }
 
 /** Returns whether a line was changed. */
-function copyLines(from: string, to: string, redactor: Redactor): boolean {
+function copyLines(from: string, to: string, redact: (line: string) => string): boolean {
   write(to, '');
   let isChanged = false;
   let chunk = '';
   for (const { text, complete } of readLines(from)) {
-    const line = redactor.line(text);
+    const line = redact(text);
     if (line !== text) isChanged = true;
     chunk += complete ? `${line}\n` : line;
     if (chunk.length < WRITE_CHARS) continue;

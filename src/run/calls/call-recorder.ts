@@ -13,7 +13,7 @@ import {
   type Links,
   type OpaqueLink,
 } from '../../core/index.ts';
-import type { Secrets } from '../record/secrets.ts';
+import type { Secrets } from '../../secrets/index.ts';
 import type { CallIds } from './call-ids.ts';
 import { CallSearch } from './call-search.ts';
 import { type Capture, recordKinds } from './capture.ts';

@@ -1,6 +1,6 @@
 /** Searches captured traffic for the messages of some calls, and notes the links on which no call can be seen. */
 import { addTo, type CallEvent, type ClientMessage, getOrInsert, type Link, type OpaqueLink, roundMs } from '../../core/index.ts';
-import type { Secrets } from '../record/secrets.ts';
+import type { Secrets } from '../../secrets/index.ts';
 import { type CallIds, decodeWithId } from './call-ids.ts';
 import type { CitedCall } from './cited-calls.ts';
 import { Exchange, type PlacedEvent } from './exchange.ts';

@@ -1,8 +1,8 @@
 /** The log lines beside the story of a call: those with its id, then those nearest in time to its messages. Those of other calls come last. */
 import { type CallEvent, type CallLogLine, type CallStory, type Ms, type NodeId, roundMs, withoutColors } from '../../core/index.ts';
+import type { Secrets } from '../../secrets/index.ts';
 import type { RunReader } from '../../store/index.ts';
 import { linesOf } from '../checks/assertion-check.ts';
-import type { Secrets } from '../record/secrets.ts';
 import { shownText } from './shown-text.ts';
 
 export const LOG_LINES_MAX = 12;

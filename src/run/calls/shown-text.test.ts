@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { Secrets } from '../record/secrets.ts';
+import { Secrets } from '../../secrets/index.ts';
 import { shownText, TEXT_CHARS_MAX } from './shown-text.ts';
 
 const ID = 1_000_001;

@@ -17,11 +17,11 @@ import {
   type Reply,
   type Request,
 } from '../../core/index.ts';
+import type { Secrets } from '../../secrets/index.ts';
 import { type ClientThread, openThreads } from '../clients/client-thread.ts';
 import { Recorder } from '../clients/recorder.ts';
 import { clientRulesOf } from '../clients/service-clients.ts';
 import type { Expansion } from '../plan/expand.ts';
-import type { Secrets } from '../record/secrets.ts';
 import type { TriedStep } from './try-faults.ts';
 
 /** How long a client tries an operation, and how long nodes may take to exchange something or to agree. */

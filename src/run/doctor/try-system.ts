@@ -18,16 +18,15 @@ import {
   type FaultlineError,
   messageOf,
   nodesWithJobs,
-  publicEnvOf,
   runsPrograms,
   type ServiceClient,
   worldNamed,
 } from '../../core/index.ts';
+import { Secrets, type ShapeOf } from '../../secrets/index.ts';
 import { mapServices, mistakeIn } from '../../system/resolve.ts';
 import { RunSystem } from '../phases/run-system.ts';
 import type { Expansion } from '../plan/expand.ts';
-import { reservedWords } from '../record/reserved-words.ts';
-import { Secrets } from '../record/secrets.ts';
+import { declarationsOf } from '../record/declarations.ts';
 import { Stopped, Trial } from './trial.ts';
 import { changeClock, tryWithoutFaults } from './try-cluster.ts';
 import { type TriedStep, tryFaults } from './try-faults.ts';
@@ -35,6 +34,8 @@ import { comeBack } from './try-kill.ts';
 
 /** The trial's disks are chosen for these faults. */
 const TRIED_DISK_FAULTS = ['power-cut', 'slow-disk'];
+
+const stepShape: ShapeOf<TriedStep> = { what: 'data', works: 'own', advice: 'data', isFinding: 'own' };
 
 /**
  * Tries a system on real processes, one step after the other: its nodes start, answer a client, reach each other through their links, agree,
@@ -46,11 +47,7 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
   const runSystem = new RunSystem(plan, expansion.system, expansion.workload);
   const runFolder = mkdtempSync(join(tmpdir(), 'faultline-doctor-'));
   const state: { cluster?: LocalCluster; mistake?: FaultlineError | undefined } = {};
-  const secrets = new Secrets(
-    {},
-    new Set([...reservedWords(plan, expansion.system), 'works', 'advice', 'isFinding']),
-    publicEnvOf(expansion.system),
-  );
+  const secrets = new Secrets({}, declarationsOf(plan, expansion.system));
   let works = true;
   let lastAdvice = '';
   const report = (step: TriedStep): void => {
@@ -60,7 +57,7 @@ export async function trySystem(expansion: Expansion, tried: (step: TriedStep) =
     if (!step.works) lastAdvice = step.advice ?? '';
     // The temporary folder is gone when somebody reads this.
     const advice = logFolder === undefined ? step.advice : step.advice?.replaceAll(join(runFolder, 'logs'), logFolder);
-    tried(secrets.maskValue({ ...step, ...defined({ advice }) }));
+    tried(secrets.maskValue({ ...step, ...defined({ advice }) }, stepShape));
   };
   const noteMistake = (result: AttemptResult): void => {
     if (!runSystem.isDisturbed && plan.system.from !== undefined) state.mistake ??= mistakeIn(plan.system.from, result);

@@ -24,6 +24,7 @@ import {
 } from '../../core/index.ts';
 import { knownReasonOf } from '../../findings/index.ts';
 import type { DecisionLog } from '../../nemesis/index.ts';
+import { noteShape, observationShape, type Secrets, type Shape, verdictShape } from '../../secrets/index.ts';
 import { openRun, type RunReader, type RunWriter } from '../../store/index.ts';
 import { CallRecorder } from '../calls/call-recorder.ts';
 import { Capture } from '../calls/capture.ts';
@@ -43,7 +44,6 @@ import { runGoals } from '../goals/run-goals.ts';
 import { isUnavailable } from '../phases/core-phase.ts';
 import type { RunPhasesResult } from '../phases/run-phases.ts';
 import { readOnlyOperations } from '../plan/systems.ts';
-import type { Secrets } from './secrets.ts';
 import { type AskGate, buildVerdict, summarize } from './verdict.ts';
 import { buildReport } from './write-report.ts';
 
@@ -129,7 +129,7 @@ export class RunRecord {
   }
 
   event(event: HistoryEvent): void {
-    this.#write((writer) => writer.history(this.#masked(event)));
+    this.#write((writer) => writer.history(this.#options.secrets?.maskEvent(event) ?? event));
     this.history.push(event);
     this.counts.history(event);
     this.#checkers.history(event);
@@ -159,11 +159,11 @@ export class RunRecord {
   }
 
   note(note: Parameters<RunWriter['note']>[0]): void {
-    this.#write((writer) => writer.note(this.#masked(note)));
+    this.#write((writer) => writer.note(this.#masked(note, noteShape)));
   }
 
   observation(observation: NodeObservation): void {
-    this.#write((writer) => writer.observation(this.#masked(observation)));
+    this.#write((writer) => writer.observation(this.#masked(observation, observationShape)));
     this.#checkers.observation(observation);
   }
 
@@ -243,7 +243,7 @@ export class RunRecord {
         ...defined({ dir: writer?.dir, broken, interrupted, sometimes: this.assertions.sometimes() }),
         isReadOnly: readOnlyOperations(plan, this.#options.workload),
       });
-      return this.#maskedVerdict({ ...verdict, ...askGate?.(summarize(verdict)) });
+      return this.#masked({ ...verdict, ...askGate?.(summarize(verdict)) }, verdictShape);
     };
     const verdict = verdictWith(outcome.broken);
     if (writer === undefined || (isBrief && verdict.outcome === 'pass')) return verdict;
@@ -276,14 +276,8 @@ export class RunRecord {
     return this.#options.decisions?.toPlan() ?? this.#options.plan;
   }
 
-  #masked<T>(value: T): T {
-    return this.#options.secrets?.maskValue(value) ?? value;
-  }
-
-  /** The run's folder, build, start time and command come from the harness and contain nothing of a node. */
-  #maskedVerdict(verdict: RunVerdict): RunVerdict {
-    const { dir, build, startedAt, reproduce } = verdict;
-    return { ...this.#masked(verdict), ...defined({ dir }), build, startedAt, reproduce };
+  #masked<T>(value: T, shape: Shape): T {
+    return this.#options.secrets?.maskValue(value, shape) ?? value;
   }
 
   #write(write: (writer: RunWriter) => void): void {

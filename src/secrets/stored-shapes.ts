@@ -1,0 +1,454 @@
+/**
+ * The shape of each file of a run. For a new field, write `own` only if no system or module can put anything into it. The names of nodes
+ * and operations are `own`, because the plan has them.
+ */
+import {
+  type Advice,
+  type CallDetail,
+  type CallLogLine,
+  type CallMessage,
+  type CallStories,
+  type CallStory,
+  type CheckerResult,
+  type ClientEvent,
+  type CrashEvidence,
+  type DependencyView,
+  type Disconnect,
+  type EvidenceType,
+  type FailedNode,
+  type FaultReport,
+  type FinalQuery,
+  type Finding,
+  type FindingClass,
+  type GateResult,
+  type Goal,
+  isJsonObject,
+  type Json,
+  type LanesData,
+  type LinearizabilityEvidence,
+  type LogsEvidence,
+  type NemesisEvent,
+  type NodeObservation,
+  type Observation,
+  type OperationsEvidence,
+  type OperationView,
+  type Plan,
+  type QueryAnswer,
+  type RunFigures,
+  type RunVerdict,
+  type ScenarioResult,
+  type StuckEvidence,
+  type TransactionsEvidence,
+} from '../core/index.ts';
+import { type FieldsOf, Named, type Shape } from './shape.ts';
+
+/** For an object that our code writes without a type: its numbers are counts, and the rest may be anything. */
+function counted(value: Json): Shape {
+  return typeof value === 'number' ? 'word' : 'data';
+}
+
+function fieldOf(value: Json, name: string): Json | undefined {
+  return isJsonObject(value) ? value[name] : undefined;
+}
+
+// Faults
+
+const effect = new Named(counted, { answer: 'data', broken: 'word', loss: 'word', damaged: 'word', boots: 'word' });
+
+const fault: FieldsOf<FaultReport> = {
+  id: 'own',
+  kind: 'own',
+  target: 'own',
+  state: 'own',
+  beganAtMs: 'own',
+  endedAtMs: 'own',
+  effect: () => effect,
+  reason: 'data',
+  ofCore: 'own',
+  isOutside: 'own',
+  scenario: 'word',
+  restarts: { node: 'own', fromMs: 'own', toMs: 'own' },
+};
+
+// The history
+
+const detail: FieldsOf<CallDetail> = {
+  readBackSinceMs: 'own',
+  steps: 'data',
+  retried: 'own',
+  isWritten: 'own',
+  redirects: 'data',
+  shapes: 'data',
+  variants: 'data',
+  followsRead: 'own',
+  violation: 'data',
+  assertion: 'data',
+};
+
+const clientEvent: FieldsOf<ClientEvent> = {
+  index: 'own',
+  time: 'own',
+  process: 'own',
+  type: 'own',
+  f: 'word',
+  key: 'data',
+  value: 'data',
+  node: 'data',
+  error: 'data',
+  seen: 'data',
+  detail,
+};
+
+const query: FieldsOf<FinalQuery & QueryAnswer> = {
+  control: 'word',
+  ids: 'own',
+  waitedMs: 'own',
+  left: 'word',
+  progress: 'word',
+  count: 'word',
+  rows: 'data',
+  isUncounted: 'own',
+  unfiltered: { count: 'word', ids: 'data' },
+  nextPage: 'data',
+  isOfDatabase: 'own',
+  hasSetUp: 'own',
+  doubt: 'data',
+};
+const queryEvent: Shape = { ...clientEvent, value: query };
+
+const nemesisEvent: FieldsOf<NemesisEvent> = { index: 'own', time: 'own', process: 'own', type: 'own', f: 'own', value: () => faultValue };
+const faultValue = new Named(counted, fault);
+const phaseEvent: Shape = { ...nemesisEvent, value: new Named('word', { name: 'own' }) };
+
+export function historyShape(invariants: Plan['workload']['invariants'] = []): Shape {
+  return (event) => {
+    const f = fieldOf(event, 'f');
+    if (fieldOf(event, 'process') === 'nemesis') return f === 'phase' ? phaseEvent : nemesisEvent;
+    return invariants.some((invariant) => invariant.f === f) ? queryEvent : clientEvent;
+  };
+}
+
+// What clients and nodes report
+
+export const noteShape: Shape = {
+  invocation: 'own',
+  process: 'own',
+  attempt: 'own',
+  node: 'data',
+  error: 'data',
+  hint: 'data',
+  atMs: 'own',
+};
+
+const status: FieldsOf<Omit<Observation, 'groups'>> = {
+  role: 'data',
+  leads: 'own',
+  epoch: 'word',
+  progress: { stored: 'word', committed: 'word', applied: 'word' },
+  state: { index: 'word', hash: 'data' },
+  atomic: 'own',
+  halted: 'own',
+};
+
+export const observationShape: Shape = {
+  ...status,
+  groups: new Named(status),
+  node: 'own',
+  boot: 'own',
+  atMs: 'own',
+  polled: { askedAtMs: 'own', boot: 'own' },
+  log: { entries: { index: 'word', term: 'word', digest: 'data' }, committed: 'word', group: 'word' },
+} satisfies FieldsOf<NodeObservation>;
+
+/** A node's code chooses the names of its events, of its messages and records, and of their fields. */
+const traceEvent = new Named('data', {
+  node: 'data',
+  boot: 'own',
+  seq: 'own',
+  at: 'own',
+  event: 'word',
+  type: 'word',
+  length: 'word',
+  records: new Named('data', { kind: 'word' }),
+});
+
+/** A line of JSON from a node. */
+export function lineShape(line: Json): Shape {
+  const isTraceEvent = typeof fieldOf(line, 'event') === 'string' && typeof fieldOf(line, 'seq') === 'number';
+  return isTraceEvent ? traceEvent : 'data';
+}
+
+// Findings
+
+const operation: FieldsOf<OperationView> = {
+  invoke: 'own',
+  complete: 'own',
+  process: 'own',
+  node: 'data',
+  f: 'word',
+  input: 'data',
+  output: 'data',
+  seen: 'data',
+  outcome: 'word',
+  fromNs: 'own',
+  toNs: 'own',
+};
+
+const linearizability: FieldsOf<LinearizabilityEvidence> = {
+  type: 'own',
+  operation,
+  order: { ...operation, state: 'data' },
+  orderOmitted: 'own',
+  states: { state: 'data', lastChange: operation },
+  statesOmitted: 'own',
+  statesComplete: 'own',
+  open: { ...operation, ordered: 'own' },
+  openOmitted: 'own',
+  anomaly: { kind: 'own', missed: operation, wrote: operation, witness: operation, answer: operation, further: operation },
+  whyNot: { invoke: 'own', next: 'own', state: 'data' },
+  smallest: { operations: { ...operation, weakened: 'own' }, originalOperations: 'own', forgotten: 'data', complete: 'own' },
+};
+
+const end: FieldsOf<DependencyView['from']> = { transaction: 'own', step: 'own' };
+const dependency: FieldsOf<DependencyView> = { kind: 'own', from: end, to: end, sentence: 'data' };
+const cited = { invoke: 'own', complete: 'own', line: 'own', process: 'own', node: 'data', outcome: 'own' } as const;
+
+const transactions: FieldsOf<TransactionsEvidence> = {
+  type: 'own',
+  kind: 'word',
+  commonName: 'word',
+  level: 'own',
+  forbiddenBy: 'own',
+  transactions: {
+    ...cited,
+    name: 'word',
+    steps: { f: 'word', key: 'data', value: 'data', text: 'data', isCited: 'own' },
+    stepsOmitted: 'own',
+  },
+  edges: dependency,
+  isCycle: 'own',
+  cases: { label: 'word', assumption: 'data', earlier: end, later: end, edges: dependency },
+  conclusion: 'data',
+  areOperations: 'own',
+};
+
+const operations: FieldsOf<OperationsEvidence> = {
+  type: 'own',
+  kind: 'word',
+  count: 'word',
+  operations: { ...cited, f: 'word', text: 'data', isWrong: 'own' },
+  lacks: 'own',
+  conclusion: 'data',
+};
+
+const failedNode: FieldsOf<FailedNode> = { node: 'own', what: 'data', why: 'data', lastLines: 'data', logFile: 'word', expected: 'data' };
+const crash: FieldsOf<CrashEvidence & FailedNode> = { ...failedNode, type: 'own', event: 'own' };
+const stuck: FieldsOf<StuckEvidence> = { type: 'own', waitedFor: 'own', states: 'data' };
+const logs: FieldsOf<LogsEvidence> = {
+  type: 'own',
+  index: 'word',
+  logs: new Named(new Named(counted, { lastIndex: 'word', entries: new Named(counted, { index: 'word' }) })),
+};
+
+/** A checker may add fields to a kind of evidence, or give evidence of no kind. */
+const evidenceByType: Readonly<Record<EvidenceType, Shape>> = {
+  linearizability: new Named('data', linearizability),
+  transactions: new Named('data', transactions),
+  operations: new Named('data', operations),
+  crash: new Named('data', crash),
+  liveness: new Named('data', stuck),
+  logs: new Named('data', logs),
+};
+const otherEvidence = new Named('data', { kind: 'word', logs: logs.logs });
+
+function evidence(value: Json): Shape {
+  const type = fieldOf(value, 'type');
+  if (typeof type === 'string' && Object.hasOwn(evidenceByType, type)) return evidenceByType[type as EvidenceType];
+  // The first releases stored no type.
+  return fieldOf(value, 'statesComplete') === undefined ? otherEvidence : evidenceByType.linearizability;
+}
+
+const advice: FieldsOf<Advice> = { cause: 'data', fix: 'data' };
+
+export const findingShape: Shape = {
+  rule: 'word',
+  message: 'data',
+  title: 'data',
+  node: 'data',
+  about: {
+    anomaly: 'word',
+    title: 'data',
+    why: 'data',
+    advice,
+    rank: 'own',
+    explains: 'own',
+    isConsequence: 'own',
+    isLiveness: 'own',
+    mayHide: 'data',
+  },
+  harm: 'own',
+  topic: 'word',
+  key: 'data',
+  invariant: 'data',
+  knownReason: 'data',
+  events: 'own',
+  trace: { node: 'data', boot: 'own', seq: 'own', at: 'own' },
+  cause: { clause: 'data', faults: 'word' },
+  note: 'data',
+  evidence,
+} satisfies FieldsOf<Finding>;
+
+// The verdict
+
+const lanes: FieldsOf<LanesData> = {
+  type: 'own',
+  title: 'data',
+  caption: 'data',
+  lanes: { name: 'data', spans: { fromMs: 'own', toMs: 'own', label: 'data' } },
+};
+
+/** A checker's code names the fields of its data. The texts in them may quote the system. */
+function measured(value: Json): Shape {
+  return isJsonObject(value) ? measurements : counted(value);
+}
+const measurements = new Named(measured, { state: 'word', verdict: 'word', key: 'data', value: 'data' });
+
+const result: Shape = {
+  verdict: 'own',
+  reason: 'data',
+  findings: findingShape,
+  undecided: 'data',
+  counts: 'word',
+  figures: 'word',
+  rules: 'word',
+  notEvaluated: new Named('data'),
+  nextLevel: 'data',
+  data: (value) => (fieldOf(value, 'type') === 'lanes' ? lanes : measured),
+} satisfies Record<keyof CheckerResult, Shape>;
+
+const goal: FieldsOf<Goal> = {
+  id: 'word',
+  scenario: 'word',
+  what: 'data',
+  required: 'own',
+  evidence: 'data',
+  lack: 'data',
+  advice: 'data',
+  hasRemedy: 'own',
+  isShared: 'own',
+  isPerRun: 'own',
+  test: 'word',
+  place: 'word',
+};
+
+const scenario: FieldsOf<ScenarioResult> = {
+  scenario: 'word',
+  description: 'data',
+  place: 'word',
+  state: 'own',
+  detail: 'data',
+  advice: 'data',
+  spans: { fromMs: 'own', toMs: 'own' },
+  didNotRecover: 'own',
+};
+
+const figures: FieldsOf<RunFigures> = {
+  okCount: 'own',
+  duringFaults: { answered: 'own', asked: 'own', p99Ms: 'own' },
+  p99Ms: 'own',
+  overallP99Ms: 'own',
+  latencyMs: 'own',
+  recovery: { longestMs: 'own', count: 'own', cutShort: { longestMs: 'own', count: 'own' } },
+  rules: 'word',
+  lag: { ms: 'own', operations: 'own' },
+  cpu: { others: 'own', waiting: 'own' },
+  ofCheckers: 'word',
+};
+
+const limit: FieldsOf<GateResult> = {
+  limit: 'own',
+  figure: 'own',
+  entry: 'own',
+  state: 'own',
+  measured: 'data',
+  allowed: 'data',
+  measuredValue: 'word',
+  allowedValue: 'own',
+  note: 'data',
+};
+
+const findingClass: FieldsOf<FindingClass> = { checker: 'word', rule: 'word', invariant: 'data', anomaly: 'word', service: 'word' };
+
+/** Only the summary of a search for crash points has `crash`, and that search takes no secrets. */
+export const verdictShape: Shape = {
+  format: 'own',
+  plan: 'own',
+  build: 'own',
+  dir: 'own',
+  reproduce: 'own',
+  seed: 'own',
+  startedAt: 'own',
+  durationMs: 'own',
+  wallMs: 'own',
+  outcome: 'own',
+  code: 'word',
+  reason: 'data',
+  headline: 'data',
+  explanation: 'data',
+  note: 'data',
+  digest: 'own',
+  systemVersion: 'data',
+  images: { reference: 'data', digest: 'word', user: 'data', nodes: 'own' },
+  restarts: 'word',
+  checkers: new Named({ verdict: 'own', reason: 'data' }),
+  results: new Named(result),
+  leading: { checker: 'word', rule: 'word', kind: 'word', anomaly: 'word', title: 'data', rank: 'own', advice },
+  findings: { ...findingClass, headline: 'data', knownReason: 'data', mayHide: 'data' },
+  unmatched: { ...findingClass, reason: 'data' },
+  failedNodes: failedNode,
+  ops: { ok: 'own', fail: 'own', info: 'own' },
+  faults: fault,
+  goals: goal,
+  scenarios: scenario,
+  onlyScenario: { name: 'own', isRequired: 'own' },
+  figures,
+  sometimes: 'data',
+  starvation: { loadEndMs: 'own', duringLoad: 'data', afterLoad: 'data' },
+  missedLimits: limit,
+  expected: 'own',
+  expectsOther: 'own',
+  noReport: 'own',
+  vacuous: 'own',
+} satisfies FieldsOf<Omit<RunVerdict, 'crash'>>;
+
+// Stories
+
+const callEvent: FieldsOf<Omit<CallMessage, 'type'> & Omit<Disconnect, 'type'> & { type: string }> = {
+  type: 'own',
+  atMs: 'own',
+  from: 'own',
+  to: 'own',
+  role: 'own',
+  text: 'data',
+  delivery: { sentBytes: 'own', deliveredBytes: 'own', atMs: 'own' },
+  isUnanswered: 'own',
+  fault: 'own',
+};
+
+const story: Record<keyof CallStory, Shape> = {
+  invoke: 'own',
+  id: 'own',
+  events: callEvent,
+  messagesOmitted: 'own',
+  logLines: { node: 'own', line: 'own', atMs: 'own', text: 'data' } satisfies FieldsOf<CallLogLine>,
+  logLinesOmitted: 'own',
+};
+
+export const storiesShape: Shape = {
+  format: 'own',
+  stories: story,
+  omitted: 'own',
+  opaqueLinks: { from: 'own', to: 'own', reason: 'own' },
+  isUnproxied: 'own',
+  stopped: { atMs: 'own', reason: 'data' },
+} satisfies Record<keyof CallStories, Shape>;
