@@ -21,8 +21,9 @@ function headBeforeBinary(message: string): string[] {
 
 function isReadable(shown: string): boolean {
   if (shown.includes('·')) return false;
-  const body = withoutChunkSizes(shown.replace(/… \(\d+ characters\)$/, '')).trim();
-  return [isJson, isForm, isXml, isMultipart, isResp].some((isFormat) => isFormat(body));
+  const beginning = shown.replace(/… \(\d+ characters\)$/, '');
+  const body = withoutChunkSizes(beginning).trim();
+  return isJson(body) || isForm(body) || isXml(body, beginning !== shown) || isMultipart(body) || isResp(body);
 }
 
 function withoutChunkSizes(body: string): string {
@@ -42,8 +43,9 @@ function isForm(body: string): boolean {
 }
 
 /** Each text must be the content of an element. */
-function isXml(body: string): boolean {
-  const withoutLeaves = body.replace(/<([\w:.-]+)(?:\s[^<>]*)?>(?:<!\[CDATA\[.*?\]\]>|[^<]*)(?:<\/\1>|$)/gs, '');
+function isXml(body: string, isCut: boolean): boolean {
+  const whole = isCut ? body.slice(0, body.lastIndexOf('</')).replace(/[^>]*$/, '') : body;
+  const withoutLeaves = whole.replace(/<([\w:.-]+)(?:\s[^<>]*)?>(?:<!\[CDATA\[.*?\]\]>|[^<]*)<\/\1>/gs, '');
   return body.startsWith('<') && withoutLeaves.replace(/<[?/]?[\w:.-]+(?:\s[^<>]*)?\/?>/g, '').trim() === '';
 }
 

@@ -61,7 +61,10 @@ export class RecordSecrets {
     },
     // A fencing token is evidence.
     number: (value, leaf, field) => (leaf === 'data' && isSecretName(field) && !/token/i.test(field) ? REDACTED : value),
-    nameOf: (key, field) => (isSecretName(field) && !/token/i.test(field) ? field : key),
+    nameOf(key, { name }, field) {
+      if (isSecretName(field) && !/token/i.test(field)) return field;
+      return key === 'value' && typeof name === 'string' ? name : key;
+    },
   };
 
   constructor(secrets: Secrets) {

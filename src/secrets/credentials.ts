@@ -51,17 +51,16 @@ interface Search {
   readonly limit: ValueLimit;
 }
 
-/** What may follow a name. Each pattern has two groups: what stands between the name and the value, and the value with its quotes. */
-interface Syntax {
-  readonly pattern: RegExp;
-  /** Must match the name together with the two characters before it. The beginning of the text counts as a new line. */
-  readonly name?: RegExp;
+/**
+ * A notation that may follow a name. Its two groups are what stands between the name and the value, and the value with its quotes.
+ * `name`: what must stand before the separator, if not every name can have this notation.
+ */
+function after(separator: string, value: string, name = ''): RegExp {
+  return new RegExp(`(?<=${name})(${separator})(${value})`, 'iuy');
 }
 
-function after(separator: string, value: string, name?: RegExp): Syntax {
-  return { pattern: new RegExp(`(${separator})(${value})`, 'iuy'), ...(name !== undefined && { name }) };
-}
-
+const anyName = String.raw`[\w.%\[\]\-]{1,120}`;
+const openingTag = String.raw`<(?:\w{1,40}:)?${anyName}`;
 const quoted = String.raw`"(?:[^"\\\n]|\\.)+"|'(?:[^'\n]|'')+'|\x60[^\x60\n]+\x60`;
 /** A string of JSON inside another one. */
 const quotedTwice = String.raw`\\"(?:\\\\\\.|(?!\\").)*(?:\\")?`;
@@ -78,35 +77,36 @@ const valueInMessage = [
 ].join('|');
 const fieldSeparator = String.raw`\\?["']?\s{0,4}(?:=>|[=:])[ \t]{0,4}`;
 
-const anywhere: readonly Syntax[] = [
+const anywhere: readonly RegExp[] = [
   // An option, also in a list of arguments.
-  after(`(?: +|["']?, *)(?!["']?-)`, `${quoted}|${word}`, /^..--/s),
+  after(`(?: +|["']?, *)(?!["']?-)`, `${quoted}|${word}`, `--${anyName}`),
   // A statement, and a line of the configuration of Redis.
-  after(' ', String.raw`'[\w!#%*+\-][^'\s]*'`, /password$/i),
-  after(' ', word, /(?:requirepass|masterauth)$/),
+  after(' ', String.raw`'[\w!#%*+\-][^'\s]*'`, 'password'),
+  after(' ', word, 'requirepass|masterauth'),
   // An element of XML.
-  after(String.raw`(?: [^<>]{0,400})?(?<!/)>\s*<!\[CDATA\[`, String.raw`(?:(?!\]\]>)[^])+`, /^.<|^.:/s),
-  after(String.raw`(?: [^<>]{0,400})?(?<!/)>\s*`, String.raw`[^<\s](?:[^<]*[^<\s])?(?=\s*(?:</|$))`, /^.<|^.:/s),
+  after(String.raw`(?: [^<>]{0,400})?(?<!/)>\s*<!\[CDATA\[`, String.raw`(?:(?!\]\]>)[^])+`, openingTag),
+  after(String.raw`(?: [^<>]{0,400})?(?<!/)>\s*`, String.raw`[^<\s](?:[^<]*[^<\s])?(?=\s*(?:</|$))`, openingTag),
+  after(`["'][^<>]{0,400}(?<!/)>`, '[^<]+(?=</)', `=["']${anyName}`),
   // A name and its value in fields or attributes of their own.
   after(String.raw`\\?["'],? {0,4}\\?["']?value${fieldSeparator}`, `${quotedTwice}|${quoted}`),
   // A part of a multipart form, also with its line breaks escaped.
-  after(String.raw`"?(?:;.*)?(?:\r?\n[\w\-]+:.*)*\r?\n\r?\n`, String.raw`(?:(?!\r?\n--)[^])+`, /^(?:="|e=)/),
+  after(String.raw`"?(?:;.*)?(?:\r?\n[\w\-]+:.*)*\r?\n\r?\n`, String.raw`(?:(?!\r?\n--)[^])+`, `name="?${anyName}`),
   after(String.raw`\\?"(?:\\r)?\\n(?:\\r)?\\n`, String.raw`(?:(?!(?:\\r)?\\n--).)+`),
 ];
 
-const assigned: readonly Syntax[] = [
+const assigned: readonly RegExp[] = [
   after(String.raw`["'\]]{0,2} *(?:=>|[:=]|\?\?|\|\|) *`, quoted),
   after(String.raw`\\"\s*: *`, quotedTwice),
   after('=|:-', word),
 ];
-const entry = after(String.raw`["']?(?:: +(?:&\w+ +)?|: *[\|>]-?\s+)`, restOfEntry);
+const entry = after(String.raw`["']?(?:: +(?:&\w+ +)?| += +|: *[\|>]-?\s+)`, restOfEntry);
 const field = after(fieldSeparator, valueInMessage);
 
-const syntaxes: Readonly<Record<TextKind, readonly Syntax[]>> = {
+const notations: Readonly<Record<TextKind, readonly RegExp[]>> = {
   message: [
     // A header.
-    after(': ', '.+', /^.\n[\w.%\]-]+$/s),
-    after(': ?', '.+', /(?:cookie|authorization)$/i),
+    after(': ', '.+', String.raw`(?:^|\n)${anyName}`),
+    after(': ?', '.+', 'cookie|authorization'),
     ...anywhere,
     field,
     after(String.raw`["']?\s*:\s+`, quoted),
@@ -115,13 +115,13 @@ const syntaxes: Readonly<Record<TextKind, readonly Syntax[]>> = {
     // A binary format that writes a name, a length and a text. The last byte of the length may be printable.
     after(String.raw`[\0-\x09\x0b\x0c\x0e-\x1f\ufffd·]{1,9}`, String.raw`(?:[^\p{Cc}\ufffd·][\0·]+)?[^\p{Cc}\ufffd·]+`),
   ],
-  log: [...anywhere, ...assigned, entry, after(`["']? += +`, restOfEntry), field],
-  // Elsewhere in a line, `token = token + 1` is a statement.
-  settings: [...anywhere, ...assigned, entry, after(`["']? += +`, restOfEntry, /^(?:.\n|\s\s)/s)],
+  log: [...anywhere, ...assigned, entry, field],
+  settings: [...anywhere, ...assigned, entry],
   code: [...anywhere, ...assigned],
 };
 
 const NAME_CHARS_MAX = 60;
+const DOUBTFUL_CHARS_MAX = 2048;
 const nameCharacter = /[\w.%[\]-]/;
 const stems = new RegExp(NAME_STEMS, 'gi');
 
@@ -146,10 +146,11 @@ function valuesAfter(search: Search, name: Span): Span[] {
   const placedName = text.slice(Math.max(0, name.from - 2), name.from).padStart(2, '\n') + text.slice(name.from, name.to);
   const rating = ratePlacedName(placedName, kind);
   if (rating === undefined) return [];
-  for (const { pattern, name: wanted } of syntaxes[kind]) {
-    if (wanted?.test(placedName) === false) continue;
+  // A value that is rejected is searched again from its beginning, so a long line would take quadratic time.
+  const searched = rating === 'secret' ? text : text.slice(0, name.to + DOUBTFUL_CHARS_MAX);
+  for (const pattern of notations[kind]) {
     pattern.lastIndex = name.to;
-    const [, separator = '', value] = pattern.exec(text) ?? [];
+    const [, separator = '', value] = pattern.exec(searched) ?? [];
     if (value === undefined) continue;
     const from = name.to + separator.length;
     return secretsInValue(search, { from, to: from + value.length }, rating, placedName);
@@ -169,7 +170,7 @@ function ratePlacedName(placedName: string, kind: TextKind): NameRating | undefi
 const noSecret = /^(?:true|false|null|none|yes|no|on|off|undefined|\*\*\*|\$[A-Z_]+|\$\d|\?|)$|^(?:\.{1,2}\/|process\.env|REDACTED)/;
 /** The sources of a `capture`. */
 const source = /^\$(?:$|[.[])|^(?:header|cookie) +\S+(?: +decoded)?$/;
-const placeholder = /\$\{[^}]*\}?|\{[A-Za-z][\w.-]*(?:\}|$)/g;
+const placeholder = /\$\{[^}]*\}?|\{[A-Za-z][\w.-]*(?:\}(?![A-Za-z\d])|$)/g;
 /** What stands between two strings of code, as in `'token: ' + token + '.'`. */
 const betweenStrings = /^\s*[+,)].*[+,(:]\s*$/;
 
@@ -199,7 +200,7 @@ export function secretsInValue({ text, kind, limit }: Search, written: Span, rat
 /** The parts of a template or a URL that look like tokens. `offset`: where the value begins. */
 export function generatedParts(value: string, offset: number): Span[] {
   const literal = value.replace(placeholder, (name) => ' '.repeat(name.length));
-  const parts = [...literal.matchAll(/[\w+~-]+=*(?![\w{ ])|[\w+~-]+/g)].filter(([part]) => looksGenerated(part));
+  const parts = [...literal.matchAll(/[\w+~-]+/g)].filter(([part]) => looksGenerated(part));
   return parts.map(({ index, 0: part }) => ({ from: offset + index, to: offset + index + part.length }));
 }
 
@@ -215,8 +216,14 @@ const forms: readonly Form[] = [
   { sign: /-----BEGIN/, pattern: /(-----BEGIN [A-Z ]*PRIVATE KEY-----\s*)([^-]*[^-\s])/g, rating: 'secret' },
   { sign: /eyJ/, pattern: /((?<![\w-])|\\[nt])(eyJ[\w-]+\.[\w-]+\.[\w-]*)/g, rating: 'secret' },
   { sign: /Bearer |Basic /, pattern: /(\b(?:Bearer|Basic) )(?![a-z]+\b(?![.~+/=-]\w))([\w.~+/=-]{8,})/g, rating: 'secret' },
-  { sign: /bearer /i, pattern: /(\bBearer )([\w.~+/=-]+)/gi, rating: 'secret', kind: 'message' },
-  { sign: /identified by/i, pattern: /(identified by )('[\w!#%*+-][^'\s]*')/gi, rating: 'secret' },
+  { sign: /[Bb]earer |BEARER /, pattern: /(\bBearer )([\w.~+/=-]+)/gi, rating: 'secret', kind: 'message' },
+  { sign: /identified |IDENTIFIED /, pattern: /(identified by )('[\w!#%*+-][^'\s]*')/gi, rating: 'secret' },
+  // Even in code, this is rather a line of a template than an expression.
+  {
+    sign: /PASSWORD|SECRET|TOKEN|KEY/,
+    pattern: /((?:PASSWORD|SECRET|TOKEN|KEY)\w{0,40}: *)([\w+/=-]{12,})(?![\w.(])/g,
+    rating: 'doubtful',
+  },
   // The password and the user of a URL.
   { sign: /@/, pattern: /(:\/\/[^\s:/@]{0,200}:)([^\s/"']+)(?=@)/g, rating: 'secret' },
   { sign: /@/, pattern: /(:\/\/[^\s:/@]{0,200}:)([^\s/]{1,400})(?=@)/g, rating: 'secret', kind: 'message' },
@@ -225,7 +232,7 @@ const forms: readonly Form[] = [
   { sign: /@/, pattern: /((?<![\w:/.-])[\w.-]{1,64}:)([^\s/"']{1,200})(?=@(?!sha\d+:)(?:[\w.{}-]*[(/]|[\w.-]+:\d))/g, rating: 'secret' },
   { sign: /@/, pattern: /((?<![\w:/.-])[\w.-]{1,64}:)([^\s/"']{1,200})(?=@(?!sha\d+:))/g, rating: 'doubtful' },
 ];
-const anySign = new RegExp([...new Set(forms.map(({ sign }) => sign.source))].join('|'), 'i');
+const anySign = new RegExp([...new Set(forms.map(({ sign }) => sign.source))].join('|'));
 
 function findByForm(search: Search): Span[] {
   const { text, kind } = search;

@@ -63,7 +63,10 @@ function findInYaml(text: string): Span[] {
   const scalars = scalarsOf(text);
   const limit = (at: number): number | undefined => {
     const scalar = scalars.find(({ from, to }) => from <= at && at < to);
-    return scalar?.isSyntax === true ? undefined : (scalar?.to ?? text.length);
+    if (scalar === undefined) return text.length;
+    // In a statement, a value without quotes is an expression.
+    const isExpression = scalar.keys[0] === 'sql' && /= +[^'"]$/.test(text.slice(scalar.from, at + 1));
+    return scalar.isSyntax || isExpression ? undefined : scalar.to;
   };
   const ofValues = scalars.flatMap((scalar) => {
     const [name = '', parent] = scalar.keys;

@@ -27,8 +27,18 @@ const hasShortWord = new RegExp(` (?:${shortWords}|sid|sig|auth) `);
 /** Names in capitals need not show where a word ends: `PGPASS`. */
 const secretInCapitals = /(?:(?<!BY)PASS|PW|CREDS?|[A-Z\d]_(?:KEY|AUTH))$/;
 
+/** A log repeats few names very often. */
+const ratings = new Map<string, NameRating | undefined>();
+const RATINGS_MAX = 1000;
+
 /** A plain `key` has no rating, and neither has an idempotency key: these explain many findings. */
 export function rateName(name: string): NameRating | undefined {
+  if (ratings.size >= RATINGS_MAX) ratings.clear();
+  if (!ratings.has(name)) ratings.set(name, rateWords(name));
+  return ratings.get(name);
+}
+
+function rateWords(name: string): NameRating | undefined {
   const words = ` ${wordsOf(name).join(' ')} `;
   const letters = words.replaceAll(' ', '');
   if (endsInLongWord.test(letters) || endsInShortWord.test(words) || secretInCapitals.test(name)) return 'secret';
@@ -72,9 +82,11 @@ function isReadable(part: string): boolean {
   return part.length <= READABLE_CHARS_MAX && readablePart.test(part) && part.length >= wordsOf(part).length * LETTERS_PER_WORD_MIN;
 }
 
-/** A value like `debug` or `read-only`, which code may also use as a name. */
+const identifier = /^[a-z]{0,16}(?:[A-Z][a-z]{0,14}|\d{1,2}[a-z]?){0,5}$/;
+
+/** A value like `debug`, `read-only` or `write skew (G2)`, which code may also use as a name. */
 export function isEverydayWord(value: string): boolean {
-  return /^[a-z]{1,16}(?:[A-Z][a-z]{1,14}|-[a-z]{1,14}|\d{1,2}){0,4}$/.test(value) && !looksGenerated(value.replace('-', ' '));
+  return /^[A-Za-z]/.test(value) && value.split(/[ ()-]/).every((part) => identifier.test(part)) && !looksGenerated(value);
 }
 
 /** A password like `postgres` also names programs and users, so it is masked only where it stands as a password. */

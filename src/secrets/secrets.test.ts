@@ -1,9 +1,8 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import type { Json, Plan } from '../../core/index.ts';
-import { reservedWords } from './reserved-words.ts';
-import { requireEnvironment, Secrets } from './secrets.ts';
+import type { Plan } from '../core/index.ts';
+import { requireEnvironment } from './environment.ts';
+import { Secrets } from './secrets.ts';
+import { findingShape } from './stored-shapes.ts';
 
 const token = 'pa"ss\\wo rd/42';
 const secrets = new Secrets({ TOKEN: token, PORT: '80', PIN: '12345' });
@@ -38,7 +37,7 @@ describe('secrets', () => {
   });
 
   it.each(['9081726354455', '90817263544559081726354455'])('of many digits are hidden within longer numbers: %s', (pin) => {
-    const hidden = new Secrets({ PIN: pin }, new Set(['account', 'said']));
+    const hidden = new Secrets({ PIN: pin }, { words: ['account', 'said'] });
     for (const said of [pin, `-${pin}`, `${pin}.5`, `1${pin}`, `[{"deep":${pin}}]`, `"${pin}"`, `"a \\" ${pin}"`]) {
       const line = hidden.maskLine(`{"account":${said},"said":"1","index":3}`);
       expect(line).not.toContain(pin.slice(0, 8));
@@ -70,60 +69,41 @@ describe('secrets', () => {
   });
 });
 
-describe('values that are words of what is stored', () => {
-  const stored = join(import.meta.dirname, '..', 'fixtures', 'simulated-run-1');
-  const plan = JSON.parse(readFileSync(join(stored, 'plan.json'), 'utf8')) as Plan;
-  const files = ['history.jsonl', 'notes.jsonl', 'verdict.json', 'trace/n1.jsonl', 'trace/n2.jsonl', 'trace/n3.jsonl'];
-  const lines = files.flatMap((file) => readFileSync(join(stored, file), 'utf8').trim().split('\n'));
+describe('a value that is also one of our words', () => {
+  const secrets = new Secrets({ LOG_LEVEL: 'info', FORMAT: 'value' });
 
-  it('leave names of fields, and what is said with a word of a few, in their places', () => {
-    const words = new Set(lines.flatMap((line) => wordsOf(JSON.parse(line) as Json)));
-    for (const word of ['info', 'violation', 'invalid', 'in-force', 'disk-loss', 'linearizability', 'lastIndex'])
-      expect(words).toContain(word);
-    const all = new Secrets(Object.fromEntries([...words].map((word, i) => [`V${i}`, word])), reservedWords(plan));
-    for (const line of lines) expect(wordsOf(JSON.parse(all.maskLine(line)) as Json)).toEqual(wordsOf(JSON.parse(line) as Json));
+  it('stays in our keys and tags, and is masked in what the system has said', () => {
+    const event = { index: 1, type: 'info', f: 'get', value: { value: 'info', info: 1 }, error: 'no info' };
+    expect(secrets.maskEvent(event)).toEqual({ ...event, value: { '***': 1 }, error: 'no ***' });
+    expect(secrets.maskEvent({ type: 'ok', value: ['info'] })).toEqual({ type: 'ok', value: ['***'] });
+    expect(secrets.maskLine('{"level":"info"}')).toBe('{"level":"***"}');
   });
 
-  const valueFields = ['value', 'error', 'seen', 'input', 'output'];
-
-  it('leave the numbers that the harness counts in, and those alone', () => {
-    const numbers = lines.flatMap((line) => numbersOf(JSON.parse(line) as Json)).filter((digits) => digits.length < 8);
-    const all = new Secrets(Object.fromEntries([...new Set(numbers)].map((digits, i) => [`V${i}`, digits])), reservedWords(plan));
-    expect(all.isEmpty).toBe(false);
-    const kept = (line: string): Json =>
-      JSON.parse(line, (name, value: Json) => (valueFields.includes(name) && typeof value !== 'object' ? null : value)) as Json;
-    for (const line of lines) expect(numbersOf(kept(all.maskLine(line)))).toEqual(numbersOf(kept(line)));
+  it('is masked in and below a field that we do not know', () => {
+    expect(secrets.maskEvent({ type: 'info', more: { type: 'info' }, info: 1 })).toEqual({ type: 'info', more: { type: '***' }, '***': 1 });
   });
 
-  it('are hidden everywhere else', () => {
-    const secrets = new Secrets({ LOG_LEVEL: 'info', PART: 'viola' }, reservedWords(plan));
-    expect(secrets.maskValue({ type: 'info', outcome: 'violation', value: 'info!', message: 'a violation' })).toEqual({
-      type: 'info',
-      outcome: 'violation',
-      value: '***!',
-      message: 'a ***tion',
-    });
-    expect(secrets.mask('level info')).toBe('level ***');
+  it('stays in the steps of a transaction, which its answer repeats', () => {
+    const ofSteps = new Secrets({ MODE: 'append' });
+    for (const type of ['invoke', 'ok']) expect(ofSteps.maskEvent({ type, value: [['append', 1, 2]] }).value).toEqual([['append', 1, 2]]);
   });
 
-  const enumerated = ['type', 'f', 'outcome', 'verdict', 'state', 'kind', 'event', 'process', 'role', 'from', 'node', 'target'];
+  it("stays in the names that a checker chooses, unless the variable's name or the value's form says that it is secret", () => {
+    const finding = (word: string) => ({ rule: `lost-${word}`, evidence: { [word]: word } });
+    const masked = (name: string, word: string) => new Secrets({ [name]: word }).maskValue(finding(word), findingShape);
+    expect(masked('MODE', 'write')).toEqual({ rule: 'lost-write', evidence: { write: '***' } });
+    expect(masked('DB_PASSWORD', 'write')).toEqual(finding('***'));
+    expect(masked('MODE', 'x7Kq92mZp0')).toEqual(finding('***'));
+  });
+});
 
-  function numbersOf(value: Json): string[] {
-    if (typeof value === 'number') return [String(value)];
-    if (typeof value !== 'object' || value === null) return [];
-    return Object.values(value).flatMap((item) => numbersOf(item as Json));
-  }
-
-  /** Names of fields, and what stands in those that say one word of a few. */
-  function wordsOf(value: Json): string[] {
-    if (Array.isArray(value)) return value.flatMap((item) => wordsOf(item as Json));
-    if (typeof value !== 'object' || value === null) return [];
-    return Object.entries(value as Record<string, Json>).flatMap(([name, item]) => [
-      name,
-      ...(enumerated.includes(name) && typeof item === 'string' && !/[ \d]/.test(item) ? [item] : []),
-      ...wordsOf(item),
-    ]);
-  }
+it('a password that a description spells out stays in logs, and is masked in stories', () => {
+  const secrets = new Secrets({}, { publicNames: ['DB_PW', 'MODE'] });
+  secrets.learn({ DB_PW: 'hunter-22', MODE: 'replicated' });
+  expect([secrets.mask('hunter-22 replicated'), secrets.maskMessage('hunter-22 replicated')]).toEqual([
+    'hunter-22 replicated',
+    '*** replicated',
+  ]);
 });
 
 describe('a plan whose nodes had variables', () => {

@@ -35,7 +35,7 @@ export interface Masker {
   text(text: string, leaf: 'word' | 'data', field: string): string;
   number(value: number, leaf: 'word' | 'data', field: string): Json;
   /** The name under which a part of data is judged, if not its own key. */
-  nameOf?(key: string, field: string): string;
+  nameOf?(key: string, object: JsonObject, field: string): string;
 }
 
 export function maskByShape(value: Json, shape: Shape, masker: Masker, field = ''): Json {
@@ -60,7 +60,7 @@ function maskObject(value: JsonObject, shape: Exclude<Shape, Choice>, masker: Ma
   const entries = Object.entries(value).map(([key, item]): [string, Json] => {
     const listed = typeof fields === 'object' && Object.hasOwn(fields, key) ? fields[key] : undefined;
     if (listed !== undefined) return [key, maskByShape(item, listed, masker, key)];
-    return [masker.text(key, leaf, ''), maskByShape(item, others, masker, masker.nameOf?.(key, field) ?? key)];
+    return [masker.text(key, leaf, ''), maskByShape(item, others, masker, masker.nameOf?.(key, value, field) ?? key)];
   });
   return Object.fromEntries(entries);
 }

@@ -47,6 +47,12 @@ function counted(value: Json): Shape {
   return typeof value === 'number' ? 'word' : 'data';
 }
 
+/** A checker's code names the fields of its data. The texts in them may quote the system. */
+function measured(value: Json): Shape {
+  return isJsonObject(value) ? measurements : counted(value);
+}
+const measurements = new Named(measured, { kind: 'word', state: 'word', verdict: 'word', key: 'data', value: 'data' });
+
 function fieldOf(value: Json, name: string): Json | undefined {
   return isJsonObject(value) ? value[name] : undefined;
 }
@@ -170,6 +176,7 @@ const traceEvent = new Named('data', {
   type: 'word',
   length: 'word',
   records: new Named('data', { kind: 'word' }),
+  entries: new Named('data'),
 });
 
 /** A line of JSON from a node. */
@@ -250,16 +257,19 @@ const logs: FieldsOf<LogsEvidence> = {
   logs: new Named(new Named(counted, { lastIndex: 'word', entries: new Named(counted, { index: 'word' }) })),
 };
 
+const rows: Shape = { id: 'data', effects: 'word' };
+
 /** A checker may add fields to a kind of evidence, or give evidence of no kind. */
 const evidenceByType: Readonly<Record<EvidenceType, Shape>> = {
   linearizability: new Named('data', linearizability),
   transactions: new Named('data', transactions),
-  operations: new Named('data', operations),
+  // The rows are those of a query, or our count for each id.
+  operations: new Named('data', { ...operations, rows }),
   crash: new Named('data', crash),
   liveness: new Named('data', stuck),
-  logs: new Named('data', logs),
+  logs: new Named(measured, logs),
 };
-const otherEvidence = new Named('data', { kind: 'word', logs: logs.logs });
+const otherEvidence = new Named('data', { kind: 'word', logs: logs.logs, rows });
 
 function evidence(value: Json): Shape {
   const type = fieldOf(value, 'type');
@@ -306,12 +316,6 @@ const lanes: FieldsOf<LanesData> = {
   caption: 'data',
   lanes: { name: 'data', spans: { fromMs: 'own', toMs: 'own', label: 'data' } },
 };
-
-/** A checker's code names the fields of its data. The texts in them may quote the system. */
-function measured(value: Json): Shape {
-  return isJsonObject(value) ? measurements : counted(value);
-}
-const measurements = new Named(measured, { state: 'word', verdict: 'word', key: 'data', value: 'data' });
 
 const result: Shape = {
   verdict: 'own',

@@ -1,17 +1,8 @@
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { gunzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
 import { makeFolder, runBuilt } from '../support/test-cli.ts';
-import { password, writeShop, writeShopPrograms } from '../support/test-shop.ts';
-
-/** All files of a folder, and the data inside its page. */
-function contentOf(folder: string): string {
-  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
-  const [embedded = ''] = /H4sI[\w+/=]{100,}/.exec(readFileSync(join(folder, 'report.html'), 'utf8')) ?? [];
-  const texts = files.map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'utf8'));
-  return [...texts, gunzipSync(Buffer.from(embedded, 'base64'))].join('\n');
-}
+import { contentOf, password, writeShop, writeShopPrograms } from '../support/test-shop.ts';
 
 describe.each(['simulated', 'local'])('the double charge of the shop in the %s world', (world) => {
   const sender = makeFolder('faultline sender ');

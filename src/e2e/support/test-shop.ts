@@ -1,6 +1,7 @@
 /** The shop of the manual in a test's folder. Its ledger has a password, and logs it beside its own paths. */
-import { appendFileSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { repository } from './test-own-project.ts';
 
 export const password = 'correct-horse-7';
@@ -26,4 +27,12 @@ export function writeShopPrograms(folder: string): void {
   mkdirSync(join(folder, 'app'), { recursive: true });
   for (const name of ['api.mjs', 'ledger.mjs']) copyFileSync(join(example, name), join(folder, 'app', name));
   appendFileSync(join(folder, 'app/ledger.mjs'), "console.log('ledger uses', process.env.DB_PASSWORD, import.meta.url, DATA);\n");
+}
+
+/** All files of a folder, and the data inside its page. */
+export function contentOf(folder: string): string {
+  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+  const [embedded = ''] = /H4sI[\w+/=]{100,}/.exec(readFileSync(join(folder, 'report.html'), 'utf8')) ?? [];
+  const texts = files.map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'utf8'));
+  return [...texts, gunzipSync(Buffer.from(embedded, 'base64'))].join('\n');
 }

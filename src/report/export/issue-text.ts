@@ -97,7 +97,7 @@ function list(items: readonly string[]): string {
 }
 
 /** What GitHub turns into a link or a mention: the number of an issue, a user or team, the end of a mail address, and a URL. */
-const references = /((?:#\d+|GH-\d+|@[\w-]+(?:[./][\w-]+)*|(?:\b[a-z][a-z\d+]{0,20}:\/\/|www\.)[^\s`]*[^\s`.,;:)"'])+)/i;
+const references = /((?:#\d+|GH-\d+|@[\w-]+(?:[./][\w-]+)*|(?:[a-z]{0,20}:\/\/|www\.)(?:[^\s`]*[^\s`.,;:)"'])?)+)/i;
 
 /**
  * The sender edits this text, so it has backslashes where the summary of a CI job has entities. GitHub looks for references after it has

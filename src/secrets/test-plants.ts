@@ -1,0 +1,40 @@
+/** Secrets for tests to plant, with the names and the notations that programs give them. */
+import fc from 'fast-check';
+
+/** No other text of a run begins like these. */
+export const tokens: fc.Arbitrary<string> = fc.stringMatching(/^[A-Za-z0-9]{6,20}$/).map((rest) => `zq7${rest}`);
+
+const words = [['password'], ['db', 'pass'], ['db', 'pw'], ['client', 'secret'], ['api', 'key'], ['access', 'token'], ['broker', 'creds']];
+const capitalized = (word: string): string => word.charAt(0).toUpperCase() + word.slice(1);
+const styles: readonly ((parts: readonly string[]) => string)[] = [
+  (parts) => parts.join('_'),
+  (parts) => parts.join('-'),
+  (parts) => parts.join('_').toUpperCase(),
+  (parts) => parts.map(capitalized).join(''),
+  ([first, ...rest]) => first + rest.map(capitalized).join(''),
+];
+
+export const secretNames: fc.Arbitrary<string> = fc
+  .tuple(fc.constantFrom(...words), fc.constantFrom(...styles))
+  .map(([parts, style]) => style(parts));
+
+export const waysToWrite: readonly ((name: string, value: string) => string)[] = [
+  (name, value) => `${name}: ${value}`,
+  (name, value) => `a=1&${name}=${value}&b=2`,
+  (name, value) => `user%5B${name}%5D=${value}`,
+  (name, value) => JSON.stringify({ [name]: value }),
+  (name, value) => JSON.stringify({ [name]: [value] }),
+  (name, value) => JSON.stringify({ body: JSON.stringify({ [name]: value }) }),
+  (name, value) => JSON.stringify({ name, value }),
+  (name, value) => `{ ${name}: '${value}' }`,
+  (name, value) => `{"${name}" => "${value}"}`,
+  (name, value) => `server --${name} ${value} --port 1`,
+  (name, value) => `<user ${name}="${value}"/>`,
+  (name, value) => `<user><${name}>${value}</${name}></user>`,
+  (name, value) => `<s:${name} type="text">\n  ${value}\n</s:${name}>`,
+  (name, value) => `<${name}><![CDATA[${value}]]></${name}>`,
+  (name, value) => `<field name="${name}">${value}</field>`,
+  (name, value) => `<input name="${name}" value="${value}"/>`,
+  (name, value) => `--b\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n${value}\r\n--b--`,
+  (name, value) => `--b\r\nContent-Disposition: form-data; name=${name}\r\nContent-Type: text/plain\r\n\r\nline\r\n${value}\r\n--b--`,
+];
