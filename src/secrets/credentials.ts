@@ -221,7 +221,7 @@ const forms: readonly Form[] = [
   // Even in code, this is rather a line of a template than an expression.
   {
     sign: /PASSWORD|SECRET|TOKEN|KEY/,
-    pattern: /((?:PASSWORD|SECRET|TOKEN|KEY)\w{0,40}: *)([\w+/=-]{12,})(?![\w.(])/g,
+    pattern: /((?:PASSWORD|SECRET|TOKEN|KEY)\w{0,40} *[:=] *)([\w+/=-]{12,})(?![\w.(])/g,
     rating: 'doubtful',
   },
   // The password and the user of a URL.

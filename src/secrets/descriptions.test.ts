@@ -34,7 +34,7 @@ it.each([
   ['app.yaml', 'body: { user: test, pass: SECRET }\n# was: password=SECRET'],
   ['app.yaml', "headers: { cookie: 'sid={sid}; gate=SECRET' }"],
   ['app.yaml', 'command: [db, --db-pw, SECRET]'],
-  ['system.mjs', "env: { UPSTREAM: 'SECRET', PORT: `${port}` }"],
+  ['system.mjs', "env: { UPSTREAM: 'SECRET', PORT: String(port) }"],
   ['system.mjs', "const signer = 'SECRET';\nlaunch: () => ({ env: { SIGNER: signer } })"],
   ['system.mjs', "env: { SIGNER: process.env.SIGNER ?? 'SECRET' }"],
   ['.env', 'SIGNER=SECRET\nMODE=fast'],

@@ -167,17 +167,11 @@ export const observationShape: Shape = {
 } satisfies FieldsOf<NodeObservation>;
 
 /** A node's code chooses the names of its events, of its messages and records, and of their fields. */
-const traceEvent = new Named('data', {
-  node: 'data',
-  boot: 'own',
-  seq: 'own',
-  at: 'own',
-  event: 'word',
-  type: 'word',
-  length: 'word',
-  records: new Named('data', { kind: 'word' }),
-  entries: new Named('data'),
-});
+function traced(value: Json): Shape {
+  return isJsonObject(value) ? tracedRecord : 'data';
+}
+const tracedRecord = new Named(traced, { kind: 'word', type: 'word', length: 'word', value: 'data', details: 'data' });
+const traceEvent = new Named(traced, { ...tracedRecord.fields, node: 'data', boot: 'own', seq: 'own', at: 'own', event: 'word' });
 
 /** A line of JSON from a node. */
 export function lineShape(line: Json): Shape {

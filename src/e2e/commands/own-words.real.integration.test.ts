@@ -112,7 +112,7 @@ it('a run on real processes prints and stores its proof with all its keys in --e
 function proofOf({ results }: RunVerdict) {
   return findingsInOrder(results).map(({ finding }) => ({
     kind: failureKindOf(finding),
-    operations: operationsOf(finding).map(({ invoke }) => invoke),
+    operations: operationsOf(finding).map(({ event }) => event),
     otherFields: Object.keys(otherFieldsOf(finding, true)),
   }));
 }
