@@ -16,6 +16,7 @@ import {
   operationErrors,
   type Request,
   type Response,
+  type Timer,
 } from '../core/index.ts';
 import { type ClientContext, completeContext } from './deprecated.ts';
 import { classOfMistake, named, Unexpected, withThrown } from './module-failure.ts';
@@ -103,6 +104,7 @@ class HttpClient<Config> implements Client {
   readonly #context: CallContext<Config>;
   readonly #connections = new Map<NodeId, Connection>();
   readonly #textAnswers: TextAnswers;
+  #referralTimer: Timer | undefined;
   /** The node of the current attempt. */
   #current: NodeId | undefined;
 
@@ -113,6 +115,14 @@ class HttpClient<Config> implements Client {
   }
 
   attempt(node: NodeId, operation: Operation, identity: Identity, done: (result: AttemptResult) => void): void {
+    const referral = this.#textAnswers.takeReferral(node, operation);
+    if (referral !== undefined) {
+      this.#referralTimer = this.#context.clock.timer(0, () => {
+        this.#referralTimer = undefined;
+        done(referral);
+      });
+      return;
+    }
     const send = (request: Request, isFirst: boolean): void => {
       this.#current = node;
       const sent: Request = request.acceptsText === true ? request : { ...request, marksText: true };
@@ -121,7 +131,7 @@ class HttpClient<Config> implements Client {
         // `refused` says that the attempt had no effect, but an earlier request of it may have had one.
         if (!reply.ok) return done({ type: 'error', error: isFirst || reply.error !== 'refused' ? reply.error : 'internal' });
         const translate = (response: Response): Translation => this.#translate(operation, response, request);
-        const result = named('result', () => this.#textAnswers.translate(operation, request, reply.response, translate));
+        const result = named('result', () => this.#textAnswers.translate(node, operation, request, reply.response, translate));
         if (typeof result === 'object' && 'next' in result) send(result.next, false);
         else done(result);
       });
@@ -133,6 +143,8 @@ class HttpClient<Config> implements Client {
   }
 
   abandon(): void {
+    if (this.#referralTimer !== undefined) this.#context.clock.cancel(this.#referralTimer);
+    this.#referralTimer = undefined;
     if (this.#current === undefined) return;
     this.#connections.get(this.#current)?.close();
     this.#connections.delete(this.#current);

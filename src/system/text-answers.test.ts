@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import type { AttemptResult, Response } from '../core/index.ts';
+import type { AttemptResult, ClientContext, Response } from '../core/index.ts';
 import { createClientConnection } from '../network/index.ts';
 import { type HttpRequest, httpClient } from './http-client.ts';
 import { error, ok } from './results.ts';
@@ -21,7 +21,9 @@ it.each([
   ['read', 404, 'unknown key', ok(null)],
   ['write', 200, 'stored', ok('stored')],
   ['cas', 409, 'differs', error('precondition-failed')],
-  ['write', 503, 'follower', error('not-leader')],
+  ['write', 307, 'follower', error('not-leader')],
+  ['write', 429, 'busy', error('not-leader')],
+  ['read', 503, 'follower', error('not-leader')],
 ])('gives result the text of a %s with %i', async (f, status, text, expected) => {
   expect(await attempts(f, forText, [whole(status, text)])).toEqual([expected]);
 });
@@ -55,8 +57,25 @@ it('takes no text for a success where the store usually answers JSON', async () 
   expect(await attempts('read', forText, [whole(200, '7'), whole(200, 'blue')])).toEqual([ok(7), ok('blue')]);
 });
 
-it('counts every result if the request accepts text', async () => {
-  expect(await attempts('write', forText, [whole(500, 'follower')], { acceptsText: true })).toEqual([error('not-leader')]);
+it.each([303, 408, 499, 503])('leaves a write unknown after a text with %i, and names the declaration', async (status) => {
+  const warnings: string[] = [];
+  const warn = (text: string): void => void warnings.push(text);
+  expect(await attempts('write', forText, [whole(status, 'Timeout')], {}, { warn })).toEqual([malformed]);
+  expect(warnings).toEqual([expect.stringContaining('acceptsText: true')]);
+});
+
+it('keeps a 503 in JSON definite', async () => {
+  expect(await attempts('write', forText, [whole(503, '{}')])).toEqual([error('not-leader')]);
+});
+
+it('sends the next write on from a follower that answers in text, without asking it', async () => {
+  const answers = [whole(503, 'follower'), whole(200, 'never asked'), whole(200, 'leads now')];
+  const results = await attempts('write', forText, answers, {}, { nodes: ['n1', 'n2'] });
+  expect(results).toEqual([malformed, error('not-leader'), ok('leads now')]);
+});
+
+it.each([500, 503])('counts every result for a %i if the request accepts text', async (status) => {
+  expect(await attempts('write', forText, [whole(status, 'follower')], { acceptsText: true })).toEqual([error('not-leader')]);
 });
 
 function whole(status: number, body: string): string {
@@ -64,7 +83,13 @@ function whole(status: number, body: string): string {
 }
 
 /** The results of one client, which makes an attempt for each answer of the server. */
-async function attempts(f: string, result: Result, answers: readonly string[], more: Partial<HttpRequest> = {}): Promise<AttemptResult[]> {
+async function attempts(
+  f: string,
+  result: Result,
+  answers: readonly string[],
+  more: Partial<HttpRequest> = {},
+  context: Partial<ClientContext> = {},
+): Promise<AttemptResult[]> {
   const results: AttemptResult[] = [];
   const server = createServer((socket) => {
     socket.on('error', () => {});
@@ -73,7 +98,8 @@ async function attempts(f: string, result: Result, answers: readonly string[], m
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const address = { host: '127.0.0.1', port: (server.address() as AddressInfo).port };
   const open = httpClient({ request: () => ({ method: 'POST', path: '/', ...more }), result: (_, response) => result(response) });
-  const client = open({ clock: {} as never, nodes: ['n1'], connect: () => createClientConnection({ address, refused: () => false }) });
+  const clock = { timer: (ms: number, fire: () => void) => setTimeout(fire, ms) } as never;
+  const client = open({ clock, nodes: ['n1'], connect: () => createClientConnection({ address, refused: () => false }), ...context });
   onTestFinished(() => {
     client.close();
     server.close();

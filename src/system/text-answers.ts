@@ -6,8 +6,10 @@
 import {
   type AttemptResult,
   type ClientContext,
+  type CommonError,
   isOperationError,
   messageOf,
+  type NodeId,
   type Operation,
   operationErrors,
   type Request,
@@ -24,19 +26,38 @@ type Translate = (response: Response) => Translation;
 const NOT_FOUND = 404;
 const CONFLICT = 409;
 const PRECONDITION_FAILED = 412;
+/**
+ * These say nothing about the effect, and neither does a 5xx. A 303 follows a request that was carried out. A timeout in front of a handler
+ * sends 408, 499 or 503 while the handler goes on.
+ */
+const WITH_ANY_EFFECT: readonly number[] = [303, 408, 499];
 const UNAVAILABLE = 503;
 
 /** Passes the responses of one client to `result`, and checks what it returns for a text. */
 export class TextAnswers {
-  readonly #context: Pick<ClientContext, 'warn'>;
+  readonly #context: Pick<ClientContext, 'warn' | 'nodes'>;
   /** Each combination of operation, method and status that has had a JSON body. A text in its place is not the store's usual answer. */
   readonly #answeredInJson = new Set<string>();
+  /** By node: the error that `result` has made of its last text, if that did not count and would have sent the client on. */
+  readonly #referrals = new Map<NodeId, AttemptResult>();
 
-  constructor(context: Pick<ClientContext, 'warn'>) {
+  constructor(context: Pick<ClientContext, 'warn' | 'nodes'>) {
     this.#context = context;
   }
 
-  translate(operation: Operation, request: Request, response: Response, translate: Translate): Translation {
+  /**
+   * A write with an unknown outcome is not repeated elsewhere, so a client of a follower that answers in text would never find the leader.
+   * Its next write to that node therefore gets the follower's error without being sent, which makes the error true. Undefined if the
+   * operation must be sent.
+   */
+  takeReferral(node: NodeId, { readOnly }: Operation): AttemptResult | undefined {
+    if (readOnly === true) return undefined;
+    const referral = this.#referrals.get(node);
+    this.#referrals.delete(node);
+    return referral;
+  }
+
+  translate(node: NodeId, operation: Operation, request: Request, response: Response, translate: Translate): Translation {
     const kind = `${operation.f} ${request.method} ${response.status}`;
     if (response.isText !== true) {
       if (isCertainlyJson(response)) this.#answeredInJson.add(kind);
@@ -44,6 +65,11 @@ export class TextAnswers {
     }
     const translation = translateText(operation, response, translate);
     if (typeof translation === 'string') return this.#reject(response, translation);
+    if (isUnconfirmedError(operation, response, translation)) {
+      const isReferral = response.status === UNAVAILABLE && operationErrors[translation.error].retry;
+      if (isReferral && this.#context.nodes.length > 1) this.#referrals.set(node, translation);
+      return this.#reject(response, `this status does not confirm \`${translation.error}\``);
+    }
     if (isSuccess(translation) && this.#answeredInJson.has(kind)) return this.#reject(response, 'earlier answers like it were JSON');
     return translation;
   }
@@ -60,7 +86,7 @@ function isCertainlyJson({ body }: Response): boolean {
   return body !== null && typeof body !== 'number' && typeof body !== 'boolean';
 }
 
-/** Returns the translation, or why it does not count. */
+/** Returns the translation, or why it does not count. The status must still confirm a definite error. */
 function translateText(operation: Operation, response: Response, translate: Translate): Translation | string {
   const { status } = response;
   let hasReadStatus = false;
@@ -83,7 +109,7 @@ function translateText(operation: Operation, response: Response, translate: Tran
   if (!isError && !isSuccess(translation)) return '`result` returned neither ok nor a code of operationErrors';
   if (isError && !operationErrors[error].definite) return translation;
   if (status >= 300 && !hasReadStatus) return '`result` did not read the status';
-  if (isError) return confirmsError(status, error) ? translation : `this status does not confirm \`${error}\``;
+  if (isError) return translation;
   return doubtOfSuccess(operation, status, translation) ?? translation;
 }
 
@@ -92,10 +118,21 @@ function isSuccess(translation: Translation): boolean {
   return type === 'ok' || next !== undefined;
 }
 
-function confirmsError(status: number, error: string): boolean {
+function isUnconfirmedError(
+  operation: Operation,
+  { status }: Response,
+  translation: Translation,
+): translation is AttemptResult & { readonly error: CommonError } {
+  const { type, error } = Object(translation);
+  return type === 'error' && isOperationError(error) && operationErrors[error].definite && !confirmsError(operation, status, error);
+}
+
+function confirmsError({ readOnly }: Operation, status: number, error: string): boolean {
   // This error also makes a claim about the key's value.
   if (error === 'precondition-failed') return [NOT_FOUND, CONFLICT, PRECONDITION_FAILED].includes(status);
-  return (status >= 300 && status < 500) || status === UNAVAILABLE;
+  // A read has no effect, however it ends.
+  if (status === UNAVAILABLE || WITH_ANY_EFFECT.includes(status)) return readOnly === true;
+  return status >= 300 && status < 500;
 }
 
 function doubtOfSuccess({ readOnly, answers }: Operation, status: number, translation: Translation): string | undefined {
