@@ -64,6 +64,8 @@ function withoutVoter(description: string, becomes: 'removed' | 'learner' | 'lea
   const isMinority = becomes === 'learners';
   return {
     description,
+    // A leader that has not committed the change by then may be partitioned, so the next one is asked.
+    timeoutMs: 1000,
     about: {
       property: 'Old and new members never decide without each other, so no write is lost and a term has one leader.',
       broken: 'Lost writes, or two leaders of one term.',

@@ -23,6 +23,8 @@ export const shardFaults: Readonly<Record<string, ServiceFault>> = {
     about,
     begin: changing('leave', ({ groups }, node) => (groups.length > 1 ? pick(groups, node) : undefined)),
     end: join,
+    // A leader that has not committed the change by then may be partitioned, so the next one is asked.
+    timeoutMs: 1000,
   },
 };
 

@@ -95,8 +95,9 @@ export interface Cluster {
   /**
    * Asks a node directly, without its links. Convergence, the report and some faults use this; the load never does. The error has the code
    * `refusedNow` if the node answered that it cannot do this now, `tooLate` if it did not answer in time, and `probeThrew`.
+   * `timeoutMs` replaces the world's time for this form of probe.
    */
-  ask(node: NodeId, probe: Probe, done: (error: Error | undefined, answer?: Json) => void): void;
+  ask(node: NodeId, probe: Probe, done: (error: Error | undefined, answer?: Json) => void, timeoutMs?: Ms): void;
   /** When the node must be healthy. Undefined without a health check, and once its current program has answered an `ask`. */
   startPeriodOf?(node: NodeId): Deadline | undefined;
   /** The observer gets trace items as the harness reads them, nodes that ended by themselves, and late starts. */
@@ -134,6 +135,8 @@ export interface ControlCall {
   /** For messages. */
   readonly name: string;
   readonly config: JsonObject;
+  /** Default: a multiple of `readyTimeout`. */
+  readonly timeoutMs?: Ms | undefined;
   act(cluster: RunningCluster): Promise<Json | undefined> | Promise<void>;
 }
 

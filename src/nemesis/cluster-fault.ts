@@ -9,6 +9,7 @@ import {
   type Json,
   type LinkRule,
   type Links,
+  type Ms,
   type NodeId,
   type RunningCluster,
   type ServiceFault,
@@ -32,6 +33,7 @@ interface ClusterFaultStep {
   /** The position of the step in the schedule. */
   readonly order: number;
   readonly targets: readonly NodeId[];
+  readonly timeoutMs?: Ms | undefined;
 }
 
 export function isControl(request: ServiceFault['begin'] | undefined): request is ClusterControl {
@@ -47,7 +49,7 @@ export function holdOf(step: string, node: NodeId): string {
 }
 
 export function createClusterFault(
-  { id, kind, order, targets }: ClusterFaultStep,
+  { id, kind, order, targets, timeoutMs }: ClusterFaultStep,
   begin: ClusterControl,
   end: ClusterControl | undefined,
   { cluster, nodes, links, keeper, config, failed }: ClusterFaultContext,
@@ -65,8 +67,14 @@ export function createClusterFault(
         const effect = { answer, actions };
         if (error === undefined) proof = { state: 'in-force', effect };
         else proof = { state: isRefusal(error) ? 'idle' : 'missing', effect, reason: error.message };
-        if (error !== undefined && !isRefusal(error)) failed(halfDone(error));
-        done();
+        if (error === undefined || isRefusal(error)) return done();
+        const giveUp = (): void => {
+          failed(halfDone(error));
+          done();
+        };
+        // The function may have changed something that outlasts the run, and that only `end` undoes.
+        if (end === undefined) giveUp();
+        else control(end, giveUp);
       });
     },
     end(done) {
@@ -81,7 +89,7 @@ export function createClusterFault(
 
   function control(request: ClusterControl, done: (error: Error | undefined, answer?: Json) => void): void {
     if (cluster.control === undefined) throw new TypeError(`Expected real processes for ${name}.`);
-    cluster.control({ name, config, act: (running) => request.control(controlled(running)) }, done);
+    cluster.control({ name, config, timeoutMs, act: (running) => request.control(controlled(running)) }, done);
   }
 
   function controlled(running: RunningCluster): ControlledCluster {

@@ -93,7 +93,7 @@ function createOnNodes(step: NodeStep, order: number, struck: readonly NodeId[],
     case 'services': {
       const own = context.faults[step.kind];
       if (own === undefined) throw new TypeError(`Expected the system to define the fault ${step.kind}.`);
-      const { begin, end } = own;
+      const { begin, end, timeoutMs } = own;
       if ('restartWith' in begin)
         return createRestartFault(
           step.id,
@@ -103,8 +103,8 @@ function createOnNodes(step: NodeStep, order: number, struck: readonly NodeId[],
         );
       const { id, kind } = step;
       if (isControl(begin))
-        return createClusterFault({ id, kind, order, targets: struck }, begin, isControl(end) ? end : undefined, context);
-      return createServiceFault(`${id} (${kind})`, { begin, end: isControl(end) ? undefined : end }, struck, context);
+        return createClusterFault({ id, kind, order, targets: struck, timeoutMs }, begin, isControl(end) ? end : undefined, context);
+      return createServiceFault(`${id} (${kind})`, { begin, end: isControl(end) ? undefined : end, timeoutMs }, struck, context);
     }
     default:
       throw new TypeError(`Expected the kind ${step.kind} to say what it does to nodes (\`acts\`), got nothing.`);

@@ -113,8 +113,64 @@ describe('a fault that nodes begin and end on request', () => {
   });
 });
 
+/** A node that carries out each request after its time. `beginError`: what it answers to `begin`, although that has its effect. */
+function onSlowNode(takesMs: { begin: number; end: number }, options: { timeoutMs?: number; beginError?: Error; isPaused?: true } = {}) {
+  const { cluster, runUntil } = createTestWorld(['n1']);
+  const { clock } = cluster;
+  const failures: string[] = [];
+  const done: string[] = [];
+  let isPaused = false;
+  const ask: Cluster['ask'] = (_node, probe, answer, timeoutMs = 1000) => {
+    const name = probe === begin ? 'begin' : 'end';
+    const isLate = takesMs[name] > timeoutMs;
+    isPaused = name === 'begin' && options.isPaused === true;
+    if (isLate) clock.timer(timeoutMs, () => answer(new FaultlineError(tooLate, 'No answer.')));
+    clock.timer(takesMs[name], () => {
+      isPaused = false;
+      done.push(name);
+      if (!isLate) answer(name === 'begin' ? options.beginError : undefined);
+    });
+  };
+  const fault = createServiceFault('f1 (stale)', { begin, end, timeoutMs: options.timeoutMs }, ['n1'], {
+    cluster: { ...cluster, ask, state: () => (isPaused ? 'paused' : 'up') },
+    clock,
+    nodes: ['n1'],
+    doomed: [],
+    leader: () => undefined,
+    failed: ({ message }) => failures.push(message),
+  });
+  fault.begin(() => fault.end(() => {}));
+  runUntil(600_000);
+  return { state: fault.proof().state, done, failures };
+}
+
+describe('a fault of a slow node', () => {
+  const inOrder = { done: ['begin', 'end'], failures: [] };
+
+  it('waits longer than a probe, and as long as the module says', () => {
+    expect(onSlowNode({ begin: 3000, end: 8000 })).toEqual({ state: 'in-force', ...inOrder });
+    expect(onSlowNode({ begin: 40_000, end: 40_000 }, { timeoutMs: 60_000 })).toEqual({ state: 'in-force', ...inOrder });
+  });
+
+  it('is ended after a begin that failed, or that reached a paused node', () => {
+    expect(onSlowNode({ begin: 10, end: 10 }, { beginError: new Error('500') })).toEqual({ state: 'missing', ...inOrder });
+    expect(onSlowNode({ begin: 40_000, end: 10 }, { isPaused: true })).toEqual({ state: 'merged', ...inOrder });
+  });
+
+  it('is not ended after a refusal', () => {
+    const beginError = new FaultlineError(refusedNow, 'not now');
+    expect(onSlowNode({ begin: 10, end: 10 }, { beginError })).toEqual({ state: 'idle', done: ['begin'], failures: [] });
+  });
+
+  it('ends the run if a request is still open, and names the setting', () => {
+    const lateBegin = onSlowNode({ begin: 40_000, end: 10 });
+    expect(lateBegin).toMatchObject({ done: ['end', 'begin'], failures: [expect.stringMatching(/may still begin.*`timeoutMs`/)] });
+    expect(onSlowNode({ begin: 10, end: 40_000 }).failures).toEqual([expect.stringMatching(/could not be ended.*`timeoutMs`/)]);
+  });
+});
+
 /** Whoever leads keeps the list of members. n1 leads until 1 s, then nobody, and n2 from 1.5 s. After `lastMs` nobody leads. */
-function memberFault(beginAtMs: number, refusesUntilMs = 0, lastMs = Number.POSITIVE_INFINITY) {
+function memberFault(beginAtMs: number, refusesUntilMs = 0, lastMs = Number.POSITIVE_INFINITY, refusesFromMs = Number.POSITIVE_INFINITY) {
   const world = createTestWorld(['n1', 'n2', 'n3']);
   const { clock } = world.cluster;
   const failures: Error[] = [];
@@ -137,8 +193,8 @@ function memberFault(beginAtMs: number, refusesUntilMs = 0, lastMs = Number.POSI
         ask: (node, probe, done) =>
           clock.timer(10, () => {
             const { method, body } = probe as Request;
-            if (node !== leader() || (method === 'POST' && clock.now() < refusesUntilMs))
-              return done(new FaultlineError(refusedNow, 'not now'));
+            const refuses = clock.now() < refusesUntilMs || clock.now() > refusesFromMs;
+            if (node !== leader() || (method === 'POST' && refuses)) return done(new FaultlineError(refusedNow, 'not now'));
             if (method === 'POST') members = body as string[];
             done(undefined, members);
           }),
@@ -179,6 +235,14 @@ describe('a fault that the leader begins and ends', () => {
     end();
     runUntil(60_000);
     expect(failures).toEqual([]);
+  });
+
+  it('ends the run if a leader keeps refusing to end it', () => {
+    const kept = memberFault(500, 0, Number.POSITIVE_INFINITY, 900);
+    kept.runUntil(950);
+    kept.end();
+    kept.runUntil(60_000);
+    expect([kept.members(), kept.failures]).toMatchObject([['n1', 'n2'], [{ code: 'fault-not-ended' }]]);
   });
 
   it('waits for a leader, and has no effect if the leader refuses for long', () => {

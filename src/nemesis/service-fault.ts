@@ -8,6 +8,7 @@ import {
   forAll,
   type Json,
   type LeaderRequest,
+  type Ms,
   messageOf,
   type NodeId,
   type Probe,
@@ -23,8 +24,13 @@ const BEGIN_BY_LEADER_MS = 2000;
  * How long the request to end a fault is repeated. A fault that stays in force would look like the system's failure to recover. A leader may
  * first have to be elected, and to bring other nodes up to date.
  */
-const END_TIMEOUT_MS = 5000;
+const END_RETRY_MS = 5000;
 const END_BY_LEADER_MS = 30_000;
+/**
+ * How long the answer to `begin` or `end` may take if the fault has an `end`. This is much more than for a probe, because a `begin` that is
+ * given up may take effect after the `end`.
+ */
+const ANSWER_TIMEOUT_MS = 30_000;
 const ASK_AGAIN_MS = 250;
 /** The connections of a node that ends may break this long before its end is known. */
 const END_NOTICED_MS = 1000;
@@ -43,28 +49,43 @@ export interface ServiceFaultContext {
   mayFail?(): boolean;
 }
 
+interface FaultRequests {
+  readonly begin: FaultRequest;
+  readonly end?: FaultRequest | undefined;
+  readonly timeoutMs?: Ms | undefined;
+}
+
 /**
  * A fault that nodes begin and end on request. A node that restarted meanwhile no longer has it, unless the leader ends it. `title`: for
  * people.
  */
 export function createServiceFault(
   title: string,
-  { begin, end }: { readonly begin: FaultRequest; readonly end?: FaultRequest | undefined },
+  { begin, end, timeoutMs }: FaultRequests,
   nodes: readonly NodeId[],
   context: ServiceFaultContext,
 ): ActiveFault {
   const { cluster, clock, failed } = context;
+  const answerMs = timeoutMs ?? (end === undefined ? undefined : ANSWER_TIMEOUT_MS);
   const answers: Record<NodeId, Json> = {};
   const strikes = new Map<NodeId, Strike>();
+  /** The nodes on which `begin` may have taken effect. */
+  const affected = new Set<NodeId>();
+  /** The nodes that may still be carrying out `begin`, each with the error of that request. */
+  const overdue = new Map<NodeId, Error>();
 
   function beginOn(node: NodeId, done: () => void): void {
     const isGone = (): boolean => cluster.lost(node) !== undefined || cluster.state(node) !== 'up';
     const boot = cluster.boot(node);
+    const hasEnded = (): boolean => cluster.state(node) === 'down' || cluster.boot(node) !== boot;
+    const askedAtMs = clock.now();
     const conclude = (strike: Strike): void => {
       strikes.set(node, strike);
       done();
     };
     const answered = (error: Error | undefined, answer: Json = null): void => {
+      // A leader that gave no answer may nevertheless have done what it was asked for, and a paused node does it when it goes on.
+      if (error === undefined || isByLeader(begin) || !(hasEnded() || hadNoEffect(error))) affected.add(node);
       if (error === undefined) {
         answers[node] = answer;
         conclude({ state: 'in-force' });
@@ -72,13 +93,22 @@ export function createServiceFault(
       else if (hadNoEffect(error)) conclude({ state: 'idle', reason: error.message });
       else {
         strikes.set(node, { state: 'missing', reason: error.message });
-        const hasEnded = (): boolean => cluster.state(node) === 'down' || cluster.boot(node) !== boot;
-        clock.timer(END_NOTICED_MS, () => (hasEnded() ? conclude({ state: 'merged' }) : done()));
+        const isLate = codeOf(error) === tooLate || clock.now() - askedAtMs >= (answerMs ?? Number.POSITIVE_INFINITY);
+        clock.timer(END_NOTICED_MS, () => {
+          if (hasEnded() && !isByLeader(begin)) affected.delete(node);
+          if (hasEnded()) return conclude({ state: 'merged' });
+          if (isLate) overdue.set(node, error);
+          done();
+        });
       }
     };
-    if (isByLeader(begin)) askLeader(begin, node, new Deadline(clock, { ms: BEGIN_BY_LEADER_MS }), context, answered);
+    if (isByLeader(begin)) askLeader(begin, node, { deadline: retryFor(BEGIN_BY_LEADER_MS), answerMs }, context, answered);
     else if (isGone()) conclude({ state: 'merged' });
-    else cluster.ask(node, begin, answered);
+    else cluster.ask(node, begin, answered, answerMs);
+  }
+
+  function retryFor(ms: Ms): Deadline {
+    return new Deadline(clock, { ms: Math.max(ms, timeoutMs ?? 0) });
   }
 
   /**
@@ -92,40 +122,54 @@ export function createServiceFault(
   }
 
   function endOn(node: NodeId, done: () => void): void {
+    const giveUp = (what: string, cause: Error): void => {
+      const advice = 'If the node only needs longer, give the fault a `timeoutMs`.';
+      const message = `${title} ${what} on ${node}, so nothing after it shows what the system does: ${cause.message} ${advice}`;
+      failed(new FaultlineError('fault-not-ended', message, { cause }));
+    };
     const ended = (error?: Error): void => {
-      if (error !== undefined && !(isByLeader(end) && leftToChecks.has(codeOf(error)))) {
-        const message = `${title} could not be ended on ${node}, so nothing after it shows what the system does: ${error.message}`;
-        failed(new FaultlineError('fault-not-ended', message, { cause: error }));
-      }
+      const lateBegin = overdue.get(node);
+      if (error !== undefined && !(isByLeader(end) && leftToChecks.has(codeOf(error)))) giveUp('could not be ended', error);
+      else if (lateBegin !== undefined) giveUp('may still begin after its end', lateBegin);
       done();
     };
     if (end === undefined) done();
-    else if (isByLeader(end)) askLeader(end, node, new Deadline(clock, { ms: END_BY_LEADER_MS }), context, ended);
-    else askUntil(end, node, new Deadline(clock, { ms: END_TIMEOUT_MS }), ended);
+    // A short wait lets the next leader be asked. If a late answer had its effect, that leader has nothing left to change.
+    else if (isByLeader(end)) askLeader(end, node, { deadline: retryFor(END_BY_LEADER_MS), answerMs: timeoutMs }, context, ended);
+    else askUntil(end, node, retryFor(END_RETRY_MS), ended);
   }
 
   function askUntil(probe: Probe, node: NodeId, deadline: Deadline, done: Done): void {
+    const again = (until: Deadline): void => void clock.timer(ASK_AGAIN_MS, () => askUntil(probe, node, until, done));
     const state = cluster.state(node);
     // A paused node still has the fault when it goes on, and then gets the whole time.
-    if (state === 'paused') return void clock.timer(ASK_AGAIN_MS, () => askUntil(probe, node, new Deadline(clock, deadline.bound), done));
+    if (state === 'paused') return again(new Deadline(clock, deadline.bound));
     if (state !== 'up') return done();
-    cluster.ask(node, probe, (error) => {
-      if (error !== undefined && !deadline.isExpired()) clock.timer(ASK_AGAIN_MS, () => askUntil(probe, node, deadline, done));
+    const boot = cluster.boot(node);
+    const answered: Done = (error) => {
+      if (error === undefined || cluster.boot(node) !== boot) done();
+      else if (cluster.state(node) !== 'up' || !deadline.isExpired()) again(deadline);
       else done(error);
-    });
-  }
-
-  /** A leader that gave no answer may nevertheless have done what it was asked for. */
-  function mayLast(node: NodeId): boolean {
-    const state = strikes.get(node)?.state;
-    return state === 'in-force' || (state !== undefined && isByLeader(begin));
+    };
+    cluster.ask(node, probe, answered, answerMs);
   }
 
   return {
     begin: (done) => forAll(nodes, beginOn, done),
-    end: (done) => forAll(nodes.filter(mayLast), endOn, done),
+    end: (done) =>
+      forAll(
+        nodes.filter((node) => affected.has(node)),
+        endOn,
+        done,
+      ),
     proof: () => proveStrikes(strikes, { answers: { ...answers } }),
   };
+}
+
+/** Until when a request is repeated, and how long each change may take. */
+interface Limits {
+  readonly deadline: Deadline;
+  readonly answerMs: Ms | undefined;
 }
 
 /**
@@ -135,14 +179,14 @@ export function createServiceFault(
 function askLeader(
   request: LeaderRequest,
   node: NodeId,
-  deadline: Deadline,
+  limits: Limits,
   context: ServiceFaultContext,
   done: (error: Error | undefined, answer?: Json) => void,
   wasAsked = false,
 ): void {
   const { cluster, clock } = context;
   const again = (error: Error, asked = wasAsked): void => {
-    if (!deadline.isExpired()) clock.timer(ASK_AGAIN_MS, () => askLeader(request, node, deadline, context, done, asked));
+    if (!limits.deadline.isExpired()) clock.timer(ASK_AGAIN_MS, () => askLeader(request, node, limits, context, done, asked));
     else done(error);
   };
   const leader = context.leader();
@@ -158,7 +202,8 @@ function askLeader(
     }
     if (change === undefined && wasAsked) return done(undefined, answer);
     if (change === undefined) return done(new FaultlineError(unchanged, `${leader} had nothing to change`));
-    cluster.ask(leader, change, (refusal, changed) => (refusal === undefined ? done(undefined, changed) : again(refusal, true)));
+    const answered: typeof done = (refusal, changed) => (refusal === undefined ? done(undefined, changed) : again(refusal, true));
+    cluster.ask(leader, change, answered, limits.answerMs);
   });
 }
 
@@ -168,10 +213,10 @@ const unchanged = 'nothing-to-change';
 const mistaken = 'change-failed';
 
 /**
- * Errors of a request to the leader that do not break the run. If there is no leader for so long, or if it refuses for so long, the system
- * itself has failed, and the checks of the healed cluster show it.
+ * Errors of a request to the leader that do not break the run. If there is no leader for so long, the system itself has failed, and the
+ * checks of the healed cluster show it. A leader that refuses or is late may work well, and only keep the fault.
  */
-const leftToChecks: ReadonlySet<string | undefined> = new Set([leaderless, unchanged, refusedNow, tooLate]);
+const leftToChecks: ReadonlySet<string | undefined> = new Set([leaderless, unchanged]);
 
 function codeOf(error: Error): string | undefined {
   return error instanceof FaultlineError ? error.code : undefined;

@@ -175,12 +175,12 @@ export class StdioRouter {
   }
 
   /** Sends a probe's request. `done` gets the body of a 2xx response. */
-  ask(node: NodeId, request: Request, done: (error: Error | undefined, answer?: Json) => void): void {
+  ask(node: NodeId, request: Request, done: (error: Error | undefined, answer?: Json) => void, timeoutMs: Ms = PROBE_TIMEOUT_MS): void {
     const { clock } = this.#options;
     const fail = (got: string): void => done(new FaultlineError('node-silent', `Expected an answer of ${node}; got: ${got}.`));
-    const deadline = new Deadline(clock, { ms: PROBE_TIMEOUT_MS }).onExpiry(() => {
+    const deadline = new Deadline(clock, { ms: timeoutMs }).onExpiry(() => {
       cancel();
-      fail(`none within ${PROBE_TIMEOUT_MS} ms`);
+      fail(`none within ${timeoutMs} ms`);
     });
     const cancel = this.#request(undefined, node, request, (reply) => {
       deadline.cancel();

@@ -215,7 +215,15 @@ export const fault: Schema = checked<{ readonly begin: unknown; readonly end?: u
   shape(
     'a kind of fault',
     { description: aString, begin: faultRequest },
-    { end: faultRequest, ...each(onlyTrue, 'isolates', 'isInstant'), target: aName, liarsMax: aFunction, minNodes: aCount, about },
+    {
+      end: faultRequest,
+      timeoutMs: aCount,
+      ...each(onlyTrue, 'isolates', 'isInstant'),
+      target: aName,
+      liarsMax: aFunction,
+      minNodes: aCount,
+      about,
+    },
   ),
   ({ begin, end }) => [
     end !== undefined && isRestart(begin) && [['end'], 'nothing, because the end of the fault restarts the node by itself'],

@@ -331,9 +331,9 @@ function systemCalls({ system, nodes, disks, calls, drive, readyTimeoutMs }: Ope
         drive.bound(done),
       );
     },
-    control({ name, config, act }, done) {
+    control({ name, config, timeoutMs, act }, done) {
       const answer = drive.bound(done);
-      const bound = readyBound(readyTimeoutMs, CONTROL_TIMEOUT_FACTOR);
+      const bound = timeoutMs === undefined ? readyBound(readyTimeoutMs, CONTROL_TIMEOUT_FACTOR) : { setting: 'timeoutMs', ms: timeoutMs };
       calls.call({ name, config, bound, act: async (running) => (await act(running)) ?? null }, (error, result) =>
         answer(error !== undefined && isRefusal(statusOf(error)) ? new FaultlineError(refusedNow, error.message) : error, result),
       );
@@ -484,7 +484,7 @@ function clientCalls(open: OpenCluster): Pick<Cluster, 'connect' | 'address' | '
       if (open.closing !== undefined) setImmediate(() => answer(isClosed()));
       else proxies.address(thread, node, (address) => answer(undefined, address));
     },
-    ask(node, probe, done) {
+    ask(node, probe, done, timeoutMs) {
       const answer = drive.bound(done);
       const localNode = localNodeOf(open, node);
       if (localNode instanceof Error) return void setImmediate(() => answer(localNode));
@@ -492,7 +492,7 @@ function clientCalls(open: OpenCluster): Pick<Cluster, 'connect' | 'address' | '
       if (ports === undefined) return void setImmediate(() => answer(notAnswered('node-down', node, 'the node is down')));
       const closed = open.containers.closedPort(node);
       if (closed !== undefined) return void setImmediate(() => answer(notAnswered('node-silent', node, `its port ${closed} is closed`)));
-      if (stdio !== undefined && 'path' in probe) return stdio.router.ask(node, probe, answer);
+      if (stdio !== undefined && 'path' in probe) return stdio.router.ask(node, probe, answer, timeoutMs);
       const target = {
         node,
         runId,
@@ -502,6 +502,7 @@ function clientCalls(open: OpenCluster): Pick<Cluster, 'connect' | 'address' | '
         ports,
         programs: localNode.programs(),
         container: open.machines?.containerOf(node),
+        timeoutMs,
       };
       const giveUp = probeNode(probe, target, open.clock, (result) => {
         probes.delete(giveUp);

@@ -232,6 +232,8 @@ interface ProbedNode {
   readonly ports: Required<Listening>;
   readonly programs: NodePrograms['controls'];
   readonly container?: Container | undefined;
+  /** The default depends on the form of the probe. */
+  readonly timeoutMs?: Ms | undefined;
 }
 
 /** `answer`: the node's answer. `reason`: why there is no valid answer. `code`: see `Cluster.ask`. */
@@ -242,7 +244,7 @@ type ProbeResult = { readonly answer: Json } | { readonly reason: string; readon
  * time limit. The returned function cancels the probe; then there is no callback.
  */
 export function probeNode(probe: Probe, node: ProbedNode, clock: Clock, done: (result: ProbeResult) => void): () => void {
-  const timeoutMs = timeoutOf(probe, node);
+  const timeoutMs = node.timeoutMs ?? timeoutOf(probe, node);
   const controller = new AbortController();
   let isOver = false;
   const conclude = (result: ProbeResult): void => {

@@ -55,7 +55,7 @@ export function createSimulatedCluster(options: SimulatedClusterOptions): Simula
         done(undefined, Object.fromEntries(victims.map((node) => [node, base.at(node).disk.cutPower()])));
       }),
     connect: (thread, node) => clients.connect(thread, node, base.at(node)),
-    ask: (node, probe, done) => ask(base, node, probe, done),
+    ask: (node, probe, done, timeoutMs) => ask(base, node, probe, done, timeoutMs),
     drive(main, done) {
       try {
         withoutRealWorld(() => {
@@ -99,7 +99,7 @@ function createNode(node: NodeId, { plan, system }: SimulatedClusterOptions, bas
   });
 }
 
-function ask(base: Base, node: NodeId, probe: Probe, done: Parameters<Cluster['ask']>[2]): void {
+function ask(base: Base, node: NodeId, probe: Probe, done: Parameters<Cluster['ask']>[2], timeoutMs = ASK_TIMEOUT_MS): void {
   const { loop, clock } = base;
   if (typeof probe === 'function' || 'file' in probe) {
     const got = `got ${typeof probe === 'function' ? 'a function' : 'a command'}`;
@@ -115,9 +115,7 @@ function ask(base: Base, node: NodeId, probe: Probe, done: Parameters<Cluster['a
     if (status >= 200 && status < 300) return done(undefined, body);
     done(new FaultlineError(isRefusal(status) ? refusedNow : 'no-answer', `Node ${node} answered with ${status}: ${JSON.stringify(body)}`));
   };
-  const timeout = clock.timer(ASK_TIMEOUT_MS, () =>
-    answer(new FaultlineError(tooLate, `Node ${node} did not answer within ${ASK_TIMEOUT_MS} ms.`)),
-  );
+  const timeout = clock.timer(timeoutMs, () => answer(new FaultlineError(tooLate, `Node ${node} did not answer within ${timeoutMs} ms.`)));
   loop.soon(() => {
     const simulatedNode = base.at(node);
     if (!simulatedNode.listens) return answer(new FaultlineError('node-down', `Node ${node} is ${simulatedNode.state}.`));

@@ -137,12 +137,18 @@ export interface ServiceFault {
   readonly about?: FaultAbout;
   /**
    * Begins the fault on one node: a request, a command or a function, as for `status`, or a request to the leader about this node. The
-   * answer is stored as the proof. A node that refuses now (status 409, 429 or 503) makes the fault `idle`, no answer makes it `missing`.
+   * answer is stored as the proof. A node that refuses now (status 409, 429 or 503) makes the fault `idle`. Any other failure makes it
+   * `missing`, and `end` is sent, because the fault may have begun.
    * Or settings, with which the node runs until the fault ends. Or a function that controls the whole cluster.
    */
   readonly begin: FaultRequest | OtherSettings | ClusterControl;
   /** Ends the fault on a node that is still up, or by the leader. Absent: it ends by itself, or when the node restarts. */
   readonly end?: FaultRequest | ClusterControl;
+  /**
+   * How long `begin` and `end` may each take. Default: 30 s for a fault with an `end`, the time of a probe for one without, and six times
+   * `readyTimeout` for `control`.
+   */
+  readonly timeoutMs?: number;
   /** An affected node may be unable to serve, so only a minority is affected at one time. */
   readonly isolates?: true;
   /** The fault is over as soon as it is answered. */

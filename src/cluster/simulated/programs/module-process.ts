@@ -117,7 +117,7 @@ export class ModuleProcess {
     return createClientConnection({ address: { host: LOOPBACK, port }, refused: () => false }, this.#credentialsOf(node));
   }
 
-  request(node: NodeId, port: number, request: Request, done: Answered): void {
+  request(node: NodeId, port: number, request: Request, done: Answered, timeoutMs: number = REQUEST_TIMEOUT_MS): void {
     const ask = (signal: AbortSignal): Promise<Json> =>
       new Promise((answered, reject) => {
         const connection = this.connect(node, port);
@@ -130,7 +130,7 @@ export class ModuleProcess {
           else reject(Object.assign(new Error(`it answered with ${status}: ${JSON.stringify(body)}`), { status }));
         });
       });
-    this.ask(`${request.method} ${request.path} of ${node}`, ask, done, REQUEST_TIMEOUT_MS);
+    this.ask(`${request.method} ${request.path} of ${node}`, ask, done, timeoutMs);
   }
 
   /** Runs an asynchronous function in this process. Errors have the codes of `Cluster.ask`, unless they are Faultline's own. */

@@ -126,7 +126,7 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
         ),
       connect: (thread, node) => router?.connect(thread, node) ?? this.#ownProcess().connect(node, this.#clientAliasOf(thread, node)),
       address: (thread, node, done) => process.nextTick(() => done(undefined, addressOf(this.#clientAliasOf(thread, node)))),
-      ask: (node, probe, done) => this.#ask(node, probe, done),
+      ask: (node, probe, done, timeoutMs) => this.#ask(node, probe, done, timeoutMs),
       drive: (main, done) => {
         try {
           expectNewTask();
@@ -266,8 +266,8 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
     });
   }
 
-  #ask(node: NodeId, probe: Probe, done: Answered): void {
-    if (this.#router !== undefined && 'path' in probe) return this.#router.ask(node, probe, done);
+  #ask(node: NodeId, probe: Probe, done: Answered, timeoutMs?: number): void {
+    if (this.#router !== undefined && 'path' in probe) return this.#router.ask(node, probe, done, timeoutMs);
     const { ports, state: nodeState } = this.at(node);
     if (ports === undefined || nodeState === 'down')
       return void this.loop.soon(() => done(new FaultlineError('node-down', `Node ${node} is ${nodeState}.`)));
@@ -277,10 +277,10 @@ class ProgramCluster extends VirtualCluster<ProgramNode> {
         if (answer === false) throw new Error('it answered false');
         return answer ?? null;
       };
-      return this.#ownProcess().ask(`The function that asks ${node}`, call, done);
+      return this.#ownProcess().ask(`The function that asks ${node}`, call, done, timeoutMs);
     }
     if ('file' in probe) return this.#finish(new FaultlineError('cannot-simulate', `The command ${probe.file} cannot be simulated.`));
-    this.#ownProcess().request(node, ports.status, probe, done);
+    this.#ownProcess().request(node, ports.status, probe, done, timeoutMs);
   }
 
   #ownProcess(): ModuleProcess {
