@@ -28,6 +28,8 @@ export interface DistinctFinding extends FindingClass {
   readonly knownReason?: string;
   /** For a known finding: the other findings that it can hide. */
   readonly mayHide?: string;
+  /** A crash of the same run can explain each of them. */
+  readonly mayFollowCrash?: true;
 }
 
 /** All findings of one class in a campaign. */

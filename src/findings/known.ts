@@ -15,7 +15,7 @@ import {
 import { describeFinding, nameOfAnomaly } from './headline.ts';
 import { crash } from './kinds/crash.ts';
 import { readAs } from './kinds/kind.ts';
-import { findingsInOrder, type ReportedFinding } from './rank.ts';
+import { findingsInOrder, mayFollowCrash, type ReportedFinding } from './rank.ts';
 
 type Results = Readonly<Record<string, CheckerResult>>;
 type Accepting = Pick<Plan, 'system' | 'known'>;
@@ -47,17 +47,19 @@ export function classOfFinding({ checker, finding }: ReportedFinding, { system }
 /** One for each class of proven findings, the worst first. */
 export function distinctFindings(results: Results, plan: Accepting): DistinctFinding[] {
   const distinct = new Map<string, DistinctFinding>();
+  const withOtherCause = new Set<string>();
   for (const reported of findingsInOrder(results)) {
     const { checker, finding } = reported;
     if (results[checker]?.verdict !== 'invalid') continue;
     const found = classOfFinding(reported, plan);
+    if (!mayFollowCrash(reported, results)) withOtherCause.add(keyOfClass(found));
     getOrInsert(distinct, keyOfClass(found), () => ({
       ...found,
       headline: describeFinding(finding),
       ...(isKnown(finding) && defined({ knownReason: finding.knownReason, mayHide: whatItHides(checker, finding) })),
     }));
   }
-  return [...distinct.values()];
+  return [...distinct].map(([key, found]) => (withOtherCause.has(key) ? found : { ...found, mayFollowCrash: true }));
 }
 
 /** Invariants and assertions are judged one by one. Other checkers reason from a state that the finding has spoiled. */

@@ -44,6 +44,13 @@ export function findingsInOrder(results: Results): ReportedFinding[] {
     .map(({ found }) => found);
 }
 
+/** Whether a crash of this run can explain the finding. What a dead node did not do may have been asked of it before the crash. */
+export function mayFollowCrash({ checker, finding }: ReportedFinding, results: Results): boolean {
+  const crashedAt = firstCrash(results);
+  if (checker === 'crashes' || crashedAt === undefined) return false;
+  return finding.about?.isLiveness === true || mayFollow(finding, crashedAt);
+}
+
 /** The index in the history at which the first node crashed; undefined if none did. */
 function firstCrash({ crashes }: Results): number | undefined {
   const events = (crashes?.findings ?? [])

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import type { GatedEntry, GateLimits, Outcome, RunFigures, RunSummary } from '../../core/index.ts';
+import type { CheckerResult, Finding, GatedEntry, GateLimits, Outcome, Plan, RunFigures, RunSummary } from '../../core/index.ts';
+import { distinctFindings } from '../../findings/index.ts';
 import { describeCampaign } from '../../report/index.ts';
 import { baselineOf } from './baseline.ts';
 import { checkCampaign, Gate } from './gate.ts';
@@ -205,6 +206,31 @@ describe('an expected violation', () => {
     expect(new Gate([control(unsharded(1))]).add(both).outcome).toBe('pass');
     // A violation without a failed checker: the stored run was edited.
     expect(new Gate([control(unsharded(1), ['linearizability'])]).add({ ...died, checkers: {} }).outcome).toBe('violation');
+  });
+
+  it('is not a consequence of a crash, unless the entry names it', () => {
+    const dead = violationOf('control', 1, 'liveness', 'crashes');
+    const result = resultOf([control(unsharded(1))], [dead]);
+    expect(result.outcome).toBe('violation');
+    expect(limit(result, 'expected-violation')?.note).toContain('expect: { violation: [liveness, crashes] }');
+    expect(resultOf([control(unsharded(1), ['liveness', 'crashes'])], [dead]).outcome).toBe('pass');
+    expect(resultOf([control(unsharded(1))], [violationOf('control', 1, 'liveness')]).outcome).toBe('pass');
+  });
+
+  it.each<[string, Partial<Finding>[], Outcome]>([
+    ['a wrong answer before the crash', [{ events: [3] }], 'pass'],
+    ['wrong answers before and after it', [{ events: [12] }, { events: [3] }], 'pass'],
+    ['a wrong answer after it', [{ events: [3, 12] }], 'violation'],
+    ['work that the dead node never did', [{ events: [3], about: { title: 'undone', isLiveness: true } }], 'violation'],
+  ])('beside a crash and %s', (_, found, outcome) => {
+    const invalid = (findings: Partial<Finding>[]): CheckerResult => ({
+      verdict: 'invalid',
+      reason: 'wrong',
+      findings: findings.map((finding) => ({ rule: 'wrong', message: 'It is wrong.', ...finding })),
+    });
+    const results = { own: invalid(found), crashes: invalid([{ evidence: { event: 10 } }]) };
+    const findings = distinctFindings(results, { system: {} as Plan['system'] });
+    expect(resultOf([control(unsharded(1))], [{ ...violationOf('control', 1, 'own', 'crashes'), findings }]).outcome).toBe(outcome);
   });
 
   it('is a pass with a note if one run finds it', () => {

@@ -329,6 +329,8 @@ class ExpectedViolation {
   #brokenCount = 0;
   #foundCount = 0;
   #first: string | undefined;
+  /** The checkers that failed in the first run which had only a crash and its consequences. */
+  #failedWithCrash: readonly string[] | undefined;
 
   constructor(entry: GatedEntry, { checkers }: Expectation) {
     this.#entry = entry;
@@ -336,10 +338,11 @@ class ExpectedViolation {
   }
 
   /** The outcome that the run has for the campaign. */
-  countedOutcome({ outcome, checkers }: RunSummary): Outcome {
+  countedOutcome(run: RunSummary): Outcome {
+    const { outcome } = run;
     switch (outcome) {
       case 'violation':
-        return this.#isExpected(invalidBy(checkers)) ? 'pass' : 'violation';
+        return this.#isExpected(run) ? 'pass' : 'violation';
       case 'broken':
         return 'broken';
       // Another run may find the violation. If none does, the gate fails.
@@ -352,18 +355,24 @@ class ExpectedViolation {
   }
 
   /**
-   * With named checkers, only they may fail: a known issue must not hide a new one. Otherwise a checker besides `crashes` must fail: nodes
-   * that died, perhaps for lack of memory, do not prove that the other checkers work.
+   * With named checkers, only they may fail: a known issue must not hide a new one. Otherwise a checker must find something that no crash
+   * explains: nodes that died, perhaps for lack of memory, do not prove that the other checkers work.
    */
-  #isExpected(failed: readonly string[]): boolean {
-    if (this.#checkers === undefined) return failed.some((name) => name !== CRASHES);
+  #isExpected(run: RunSummary): boolean {
+    const failed = invalidBy(run.checkers);
+    if (this.#checkers === undefined) return failed.some((name) => !failed.includes(CRASHES) || !isExplainedByCrash(name, run));
     return failed.length > 0 && failed.every((name) => this.#checkers?.includes(name));
   }
 
   add(run: RunSummary): void {
     this.#runCount += 1;
     if (run.outcome === 'broken') this.#brokenCount += 1;
-    if (run.outcome !== 'violation' || this.countedOutcome(run) !== 'pass') return;
+    if (run.outcome !== 'violation') return;
+    if (!this.#isExpected(run)) {
+      const failed = invalidBy(run.checkers);
+      if (this.#checkers === undefined && failed.includes(CRASHES)) this.#failedWithCrash ??= failed;
+      return;
+    }
     this.#foundCount += 1;
     this.#first ??= `seed ${run.seed}, by ${invalidBy(run.checkers).join(', ')}`;
   }
@@ -384,12 +393,22 @@ class ExpectedViolation {
     const carriedOut = this.#runCount - this.#brokenCount;
     if (carriedOut < here) return { ...result, state: 'unmeasured', note: `${carriedOut} of its ${here} runs were carried out` };
     if (isPartOf(this.#entry)) return { ...result, state: 'deferred', note: whyPartial(this.#entry) };
-    return {
-      ...result,
-      state: 'failed',
-      note: 'see whether the bug still has an effect; if it has, give the entry more seeds, more clients or longer faults',
-    };
+    return { ...result, state: 'failed', note: this.#advice() };
   }
+
+  #advice(): string {
+    if (this.#failedWithCrash === undefined)
+      return 'see whether the bug still has an effect; if it has, give the entry more seeds, more clients or longer faults';
+    const named = `expect: { violation: [${this.#failedWithCrash.join(', ')}] }`;
+    return `a crash and what it can explain count only if named; if the bug is meant to crash a node, write \`${named}\``;
+  }
+}
+
+/** For a run with a crash. The findings of earlier releases lack the mark, but a dead node always explains those of `liveness`. */
+function isExplainedByCrash(checker: string, { findings = [] }: RunSummary): boolean {
+  if (checker === CRASHES || checker === 'liveness') return true;
+  const own = findings.filter((finding) => finding.checker === checker);
+  return own.length > 0 && own.every(({ mayFollowCrash }) => mayFollowCrash === true);
 }
 
 function invalidBy(checkers: RunSummary['checkers']): string[] {
