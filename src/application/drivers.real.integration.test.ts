@@ -154,6 +154,25 @@ function testSql(call: ReturnType<typeof useServer>, setUp: string, schema: stri
     await expect(call({ sql: [insert, 'commit', insert] }, false)).rejects.toMatchObject({ error: 'rejected-midway' });
   });
 
+  it('knows that a write after the end of its transaction stays', async () => {
+    await call({ sql: 'create table berths (id int primary key)' });
+    const insert = 'insert into berths values ({id})';
+    await expect(call({ sql: ['rollback', insert, insert] }, false)).rejects.toMatchObject({ error: 'rejected-midway' });
+    expect(await call({ sql: 'select id from berths' })).toEqual([{ id: 7 }]);
+  });
+
+  it('takes the loser of a deadlock for rolled back', async () => {
+    await call({ sql: 'create table forks (id int primary key, uses int); insert into forks values (1, 0), (2, 0)' });
+    const sessions = [await call.open(), await call.open()];
+    const take = (id: number): string[] => [`update forks set uses = uses + 1 where id = ${id}`];
+    for (const [i, session] of sessions.entries()) {
+      for (const statement of session.begin?.(undefined) ?? []) await session.query([statement]);
+      await session.query(take(1 + i));
+    }
+    const ends = await Promise.all(sessions.map(({ query, meaningOf }, i) => query(take(2 - i)).then(() => 'won', meaningOf)));
+    expect(ends.sort()).toEqual(['rolled-back', 'won']);
+  });
+
   it('keeps the first column first', async () => {
     expect(JSON.stringify(await call({ sql: 'select id, 1 as "1" from orders' }))).toBe('[{"id":7,"_1":1}]');
   });
@@ -279,6 +298,23 @@ create view ids as select id from orders;`;
     await call({ sql: `create table ${name} (id int primary key) engine ${engine}` });
     await call({ sql: `create procedure fill_${name}() begin start transaction; ${insert} ${between} ${insert} commit; end` });
     await expect(call({ sql: `call fill_${name}()` }, false)).rejects.toMatchObject({ error });
+  });
+
+  it.each<[string, string[], number]>([
+    ['locked', ['lock tables T write', 'WRITE', 'FAIL'], 1],
+    ['locked_by_hand', ['WRITE', 'set autocommit = 0', 'lock tables T write', 'FAIL'], 1],
+    ['defined', ['WRITE', 'create table beside (id int)', 'FAIL'], 1],
+    ['analyzed', ['WRITE', 'analyze table T', 'FAIL'], 1],
+    ['in_one_text', ['WRITE; flush tables T; FAIL'], 1],
+    ['altered', ['WRITE', 'alter table T add check (id < 0)'], 1],
+    ['in_procedure', ['begin not atomic WRITE; drop table if exists missing; FAIL; end'], 1],
+    ['uncommitted', ['WRITE', 'savepoint s', 'set @a = 1', 'select 1', 'FAIL'], 0],
+    ['handled', ['begin not atomic declare exit handler for sqlexception begin rollback; resignal; end; WRITE; FAIL; end'], 0],
+  ])('knows whether a write stays after an implicit commit: %s', async (table, statements, rowCount) => {
+    await call({ sql: `create table ${table} (id int primary key)` });
+    const sql = statements.map((text) => text.replace(/WRITE|FAIL/g, 'insert into T values (1)').replace(/\bT\b/g, table));
+    await expect(call({ sql }, false)).rejects.toMatchObject({ error: rowCount === 0 ? 'rolled-back' : 'rejected-midway' });
+    expect(await call({ sql: `select id from ${table}` })).toHaveLength(rowCount);
   });
 
   it('does not take an ambiguous column for a violated constraint', async () => {

@@ -61,7 +61,7 @@ export const asService: Required<Pick<System, 'url' | 'driver'>> = {
           commits.observe(sql, rows);
           return resultSetsOf(rows, fields);
         } catch (error) {
-          if (refusalOf(error) !== undefined) isUndone = await commits.rollBack(connection, sql);
+          if (refusalOf(error) !== undefined) isUndone = await commits.rollBack(connection, sql, isConflict(error)).catch(() => false);
           throw error;
         }
       }
@@ -90,9 +90,15 @@ function refusalOf(error: unknown): 'not-leader' | 'rolled-back' | undefined {
   const { errno, sqlState } = Object(error);
   // An ambiguous column is a mistake, but has the SQLSTATE of a violated constraint.
   if (errno === 1052) return undefined;
-  // A read-only server; a row that has changed since the snapshot, a deadlock, or a violated constraint.
+  // A read-only server; a conflict, or a violated constraint.
   if (errno === 1290) return 'not-leader';
-  return errno === 1020 || sqlState === '40001' || sqlState === '23000' ? 'rolled-back' : undefined;
+  return isConflict(error) || sqlState === '23000' ? 'rolled-back' : undefined;
+}
+
+/** A row that has changed since the snapshot, or a deadlock. */
+function isConflict(error: unknown): boolean {
+  const { errno, sqlState } = Object(error);
+  return errno === 1020 || sqlState === '40001';
 }
 
 /** Files with procedures have `DELIMITER`, which is a command of the program `mariadb`. The server finds the end of a procedure itself. */

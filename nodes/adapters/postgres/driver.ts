@@ -51,6 +51,7 @@ export const driver: Driver = {
     });
     // The statements of an action may have a COMMIT of their own.
     let hasCommitted = false;
+    let hasBegun = false;
     client.connection.on('commandComplete', ({ text }) => {
       hasCommitted ||= text === 'COMMIT';
     });
@@ -59,6 +60,8 @@ export const driver: Driver = {
     async function resultSets(words: readonly string[], values: readonly Json[] = []): Promise<ResultSet[]> {
       const text = (await withParameters(client, { words, values }, isInTransaction)).replace(restriction, '');
       const results = [await client.query({ text, values: [...values], rowMode: 'array' })].flat();
+      // Whatever has ended the transaction, each later statement commits by itself.
+      hasCommitted ||= hasBegun && !isInTransaction;
       return results
         .filter(({ fields }) => described.has(fields))
         .map(({ fields, rows }) => {
@@ -72,6 +75,7 @@ export const driver: Driver = {
       query: async (words, values) => (await resultSets(words, values)).at(-1)?.slice(),
       begin(isolation) {
         hasCommitted = false;
+        hasBegun = true;
         return [isolation === undefined ? 'begin' : `begin isolation level ${isolation}`];
       },
       isPrimary: async () => (await client.query('select pg_is_in_recovery() as standby')).rows[0].standby === false,
