@@ -89,6 +89,16 @@ describe('a system with services', () => {
   });
 
   it.each([
+    ['1..9', '{v}'],
+    ['[1.5, -2, true]', '{v}'],
+    ['[red, 2020-01-02]', '{v}'],
+    ['[dark red, "a; b"]', "'{v}'"],
+  ])('accepts the values %s as %s in a script', async (values, placeholder) => {
+    const call = `with: { v: ${values} }, command: [psql, -tAc, "call pay({id}, ${placeholder})"]`;
+    expect(plannedServices(await load(shop.replace("request: 'POST /op/{id}'", call)))).toEqual(plannedServices(await load(shop)));
+  });
+
+  it.each([
     ['replicas: 2', 'replica: 2', 5, 'did you mean "replicas"'],
     ['replicas: 2', 'tolerates: [kill]', 5, 'expected `tolerates` in a module'],
     ['replicas: 2', 'defaultFaults: [kill]', 5, 'expected `defaultFaults` at the top level'],
@@ -101,7 +111,9 @@ describe('a system with services', () => {
     [' --port {port}', '', 11, 'a service with a port'],
     ['/op/{id}', '/op/{ids}', 11, 'got {ids}'],
     ['/op/{id}', '/op', 13, 'an action that sends its {id}'],
-    ["request: 'POST /op/{id}'", "with: { who: [a] }, command: [sh, -c, 'pay {id} {who}']", 11, '{who} as an argument, not in a script'],
+    ["request: 'POST /op/{id}'", "with: { who: [a, b;c] }, command: [sh, -c, 'pay {id} {who}']", 11, '{who} as an argument, not in a'],
+    ["request: 'POST /op/{id}'", `with: { who: ["d'Or"] }, command: [psql, -tAc, "call pay({id}, '{who}')"]`, 11, "as in sql: 'insert"],
+    ["request: 'POST /op/{id}'", "steps: [{ command: a, capture: { n: $.n } }, { command: [sh, -c, 'pay {id} {n}'] }]", 11, '{n} as an'],
     ['service: db, sql', 'service: api, sql', 13, 'a service that understands sql'],
     ['sql: select id from debits', `sql: "select 1 where id = '{id}'"`, 13, '{id} outside quotes'],
     ["'{db.url}'", '{db.url}', 7, 'in quotes'],

@@ -6,7 +6,7 @@ import { hasPort } from './addresses.ts';
 import { callKinds, dialPlaceholders } from './calls.ts';
 import { driverOf } from './database.ts';
 import { fillPath, whyNoPath } from './paths.ts';
-import { scriptsIn } from './scripts.ts';
+import { adviceFor, type Drawn, isOnlyData, scriptsIn } from './scripts.ts';
 import { stepsOf } from './steps.ts';
 import { namesIn, quotedNamesIn, shellSyntaxIn, withLiteralComments, wordsOf } from './templates.ts';
 import { hasFunction } from './workload.ts';
@@ -19,6 +19,13 @@ export interface Expectations {
   oneOf(name: string, known: readonly string[], at: Path): boolean;
   placeholders(value: unknown, known: readonly string[], at: Path): void;
   command(command: unknown, known: readonly string[], at: Path): void;
+}
+
+type DrawnValues = ReadonlyMap<string, Drawn>;
+
+interface CallPlace {
+  readonly isLogin?: boolean;
+  readonly drawn?: DrawnValues;
 }
 
 type At = (...more: Path) => Path;
@@ -48,7 +55,7 @@ export class CallCheck {
     const known: string[] = [];
     for (const [i, step] of [login ?? []].flat().entries()) {
       const at = under('services', service, 'login', ...(Array.isArray(login) ? [i] : []));
-      this.#call({ ...step, service }, known, at, false);
+      this.#call({ ...step, service }, known, at, { isLogin: true });
       for (const path of Object.keys(step.expect ?? {}))
         this.#is.expect(
           path === 'status',
@@ -90,10 +97,13 @@ export class CallCheck {
       if (!this.#is.oneOf(action.service, this.#lasting(), at('service'))) return;
     }
     const known = ['id', 'key', ...Object.keys(action.with ?? {})];
+    const drawn = new Map(Object.entries(action.with ?? {}));
     for (const [i, step] of stepsOf(action).entries()) {
       const ofStep = action.steps === undefined ? at : under(...at('steps', i));
-      this.#call({ ...step, service: step.service ?? action.service }, known, ofStep);
-      known.push(...this.#answer(step, known, ofStep));
+      this.#call({ ...step, service: step.service ?? action.service }, known, ofStep, { drawn });
+      const captured = this.#answer(step, known, ofStep);
+      for (const value of captured) drawn.delete(value);
+      known.push(...captured);
     }
   }
 
@@ -166,9 +176,9 @@ export class CallCheck {
   }
 
   /** `given`: the values that the call gets, besides those of its service's login. */
-  #call(call: CallDefinition, given: readonly string[], at: At, isLoggedIn = true): void {
+  #call(call: CallDefinition, given: readonly string[], at: At, { isLogin = false, drawn = new Map() }: CallPlace = {}): void {
     const { expect } = this.#is;
-    const known = [...given, ...(isLoggedIn ? this.#capturedBy(call.service) : [])];
+    const known = [...given, ...(isLogin ? [] : this.#capturedBy(call.service))];
     const [kind, other] = callKinds.filter((each) => call[each] !== undefined);
     expect(kind !== undefined && other === undefined, at(), `one of ${callKinds.join(', ')}`);
     for (const [field, owner] of [
@@ -182,7 +192,7 @@ export class CallCheck {
     const service = this.#is.oneOf(call.service, this.#lasting(), at('service')) ? this.#definition.services[call.service] : undefined;
     if (service === undefined || kind === undefined || kind === 'call') return;
     expect(kind !== 'exec' || service.image !== undefined, at(kind), '`exec` only for a service with an `image`; use `command`', 'key');
-    if (kind === 'command' || kind === 'exec') return this.#command(call[kind], known, at(kind));
+    if (kind === 'command' || kind === 'exec') return this.#command(call[kind], known, drawn, at(kind));
     const { language, syntax } = driverOf(service, this.#shipped) ?? {};
     if (kind === 'request') expect(hasPort(service), at('service'), 'a service with a port: give {port} to it in `command` or `env`');
     else expect(language === kind, at('service'), `a service that understands ${kind}, by \`use\` or \`speaks\`, got "${call.service}"`);
@@ -198,15 +208,14 @@ export class CallCheck {
     expect(typeof call.redis !== 'string' || shellSyntaxIn(call.redis, /['"]/) === undefined, at(kind), 'each quote to be closed');
   }
 
-  #command(command: CallDefinition['command'], known: readonly string[], at: Path): void {
+  #command(command: CallDefinition['command'], known: readonly string[], drawn: DrawnValues, at: Path): void {
     this.#is.command(command, [...known, ...dialPlaceholders], at);
     const words = typeof command === 'function' || command === undefined ? [] : wordsOf(command);
     // {id} and {key} are integers, which mean nothing else in any language.
-    const parsed = namesIn(scriptsIn(words)).find((name) => known.includes(name) && name !== 'id' && name !== 'key');
-    this.#is.expect(
-      parsed === undefined,
-      at,
-      `{${parsed}} as an argument, not in a script, as in [sh, -c, 'work "$1"', sh, '{${parsed}}']`,
-    );
+    const given = known.filter((name) => name !== 'id' && name !== 'key');
+    for (const script of scriptsIn(words)) {
+      const parsed = namesIn(script).find((name) => given.includes(name) && !isOnlyData(script, name, drawn.get(name)));
+      if (!this.#is.expect(parsed === undefined, at, adviceFor(words, `{${parsed}}`))) return;
+    }
   }
 }

@@ -1,4 +1,15 @@
-/** Finds the words of a command line that an interpreter reads as code. Options are read as `getopt` does, so `-tAc` ends with `-c`. */
+/**
+ * Finds the words of a command line that an interpreter reads as code, and the values that could change that code. Options are read as
+ * `getopt` does, so `-tAc` ends with `-c`.
+ */
+import type { ActionDefinition } from '../system/index.ts';
+import { namesIn } from './templates.ts';
+
+/** A number, or a word like `red`, `2020-01-02` or `a@b.org`. Two dashes would begin a comment. */
+const plainWord = /^(?!.*--)[\p{L}\p{N}_.@:+/-]+$/u;
+/** A text that neither ends its quotes nor is expanded in them. */
+const plainText = /^[^'"`\\$\p{Cc}]*$/u;
+const inQuotes = /'[^']*'|"[^"]*"/g;
 
 interface Interpreter {
   readonly name: RegExp;
@@ -12,6 +23,8 @@ interface Interpreter {
   readonly permutes?: true;
   /** Whether the script is the first operand, and its option only a flag, as in `sh -ce`. */
   readonly takesOperand?: true;
+  /** Whether the script is SQL, which can use neither arguments nor variables of the command. */
+  readonly readsSql?: true;
 }
 
 const interpreters: readonly Interpreter[] = [
@@ -25,19 +38,48 @@ const interpreters: readonly Interpreter[] = [
   },
   { name: /^ruby[\d.]*$/, script: /^-e$/, valued: /^-[rICE]$/, attached: /^-[FiWx]$/ },
   { name: /^perl[\d.]*$/, script: /^-[eE]$/, valued: /^-I$/, attached: /^-[CFimMx]$/ },
-  { name: /^psql$/, script: /^(?:-c|--command)$/, valued: /^-[dfFhLopPRTUv]$/, permutes: true },
-  { name: /^(?:mysql|mariadb)$/, script: /^(?:-e|--execute|--init-command)$/, valued: /^-[DhPSu]$/, attached: /^-p$/, permutes: true },
+  { name: /^psql$/, script: /^(?:-c|--command)$/, valued: /^-[dfFhLopPRTUv]$/, permutes: true, readsSql: true },
+  {
+    name: /^(?:mysql|mariadb)$/,
+    script: /^(?:-e|--execute|--init-command)$/,
+    valued: /^-[DhPSu]$/,
+    attached: /^-p$/,
+    permutes: true,
+    readsSql: true,
+  },
   { name: /^su$/, script: /^(?:-c|--(?:session-)?command)$/, valued: /^-[gGsw]$/, permutes: true },
   // Other shells, like fish, mongosh and cqlsh.
   { name: /^\w*sh$/, script: /^(?:-[ce]|--command|--eval|--execute)$/, permutes: true },
 ];
 
+/** A range of integers, or a list. */
+export type Drawn = NonNullable<ActionDefinition['with']>[string];
+
+/** Whether each value of `name` is only data where the script has it. `values` is undefined for a captured value, which may be anything. */
+export function isOnlyData(script: string, name: string, values: Drawn | undefined): boolean {
+  if (values === undefined) return false;
+  const isRangeOfIntegers = typeof values === 'string';
+  const isQuoted = !namesIn(script.replace(inQuotes, ' ')).includes(name);
+  return isRangeOfIntegers || values.every((value) => (isQuoted ? plainText : plainWord).test(String(value)));
+}
+
 /** The interpreter may stand anywhere, as in `timeout 5 sh -c`. */
 export function scriptsIn(words: readonly string[]): string[] {
   return words.flatMap((word, i) => {
-    const interpreter = interpreters.find(({ name }) => name.test(word.slice(word.lastIndexOf('/') + 1)));
+    const interpreter = interpreterOf(word);
     return interpreter === undefined ? [] : scriptsOf(interpreter, words.slice(i + 1));
   });
+}
+
+/** Completes the sentence "expected ..." for a placeholder that must leave the script of this command. */
+export function adviceFor(words: readonly string[], placeholder: string): string {
+  if (words.some((word) => interpreterOf(word)?.readsSql))
+    return `${placeholder} as a parameter, not in a script: replace the command, as in sql: 'insert into t values (${placeholder})'`;
+  return `${placeholder} as an argument, not in a script, as in [sh, -c, 'work "$1"', sh, '${placeholder}']`;
+}
+
+function interpreterOf(word: string): Interpreter | undefined {
+  return interpreters.find(({ name }) => name.test(word.slice(word.lastIndexOf('/') + 1)));
 }
 
 function scriptsOf({ script, valued, attached, permutes, takesOperand }: Interpreter, args: readonly string[]): string[] {
