@@ -66,6 +66,8 @@ runs:
       with:
         name: ${{ inputs.artifact }}
         # `latest` links to the last run, which would be uploaded twice.
+        # One name that NTFS forbids, as in the data of a node, would fail the upload.
         path: |
           ${{ inputs.results }}
           !${{ inputs.results }}/latest
+          !${{ inputs.results }}/**/*[":<>|*?]*

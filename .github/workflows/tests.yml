@@ -23,7 +23,7 @@ jobs:
       - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
@@ -36,4 +36,7 @@ jobs:
         uses: actions/upload-artifact@v7
         with:
           name: results
-          path: results/ci
+          # One name that NTFS forbids, as in the data of a node, would fail the upload.
+          path: |
+            results/ci
+            !results/ci/**/*[":<>|*?]*

@@ -7,6 +7,8 @@ import type { DiskOwner } from './node-disks.ts';
 
 const FOLDER = 'zeroed';
 const RUN_BYTES_MAX = 4 * 2 ** 20;
+/** With the number and the node before it, a name stays below the limit of file systems. */
+const NAME_CHARS_MAX = 150;
 
 export class ZeroedFiles {
   readonly #runFolder: string;
@@ -32,9 +34,16 @@ export class ZeroedFiles {
     if (!stats.isFile() || this.#bytes + stats.size > RUN_BYTES_MAX) return undefined;
     this.#count += 1;
     this.#bytes += stats.size;
-    const copy = join(FOLDER, `${this.#count}-${node}-${basename(file)}`);
+    const copy = join(FOLDER, `${this.#count}-${node}-${portableName(file)}`);
     mkdirSync(join(this.#runFolder, FOLDER), { recursive: true });
     writeFileSync(join(this.#runFolder, copy), readFileSync(source));
     return copy;
   }
+}
+
+/** A colon, or another character that NTFS forbids, would fail the upload of the whole results as a CI artifact. */
+function portableName(file: string): string {
+  return basename(file)
+    .replace(/[^\w.+=@-]/g, '_')
+    .slice(-NAME_CHARS_MAX);
 }

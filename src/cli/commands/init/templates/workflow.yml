@@ -43,6 +43,8 @@ jobs:
         with:
           name: faultline-results
           # `latest` links to the last run, which would be uploaded twice.
+          # One name that NTFS forbids, as in the data of a node, would fail the upload.
           path: |
             results
             !results/latest
+            !results/**/*[":<>|*?]*
