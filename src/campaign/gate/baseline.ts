@@ -41,7 +41,7 @@ export type BaselineEntries = Readonly<Record<string, BaselineFigures>>;
 const baselineFormat = 2;
 /** A file keeps at most this many runs of an entry; if there are more, an even selection is kept. */
 const STORED_RUNS_MAX = 200;
-/** At most this many runs of an entry are compared, the first ones. The result mentions it if there are more. */
+/** The compared runs are selected from at most this many of an entry, the first ones. The result mentions a selection. */
 const RUNS_MAX = 10_000;
 const STANDARD_DEVIATIONS = 4;
 /** Fewer groups than this do not show how much a suite varies, so its ratio is applied twice. */
@@ -210,6 +210,13 @@ export class BaselineComparison {
     });
   }
 
+  /** Empty if every run is compared. */
+  #describeSelection(): string[] {
+    if (this.#runCount <= STORED_RUNS_MAX) return [];
+    const among = this.#runCount > RUNS_MAX ? `the first ${RUNS_MAX}` : `all ${this.#runCount}`;
+    return [`measured in ${STORED_RUNS_MAX} runs, spread evenly over ${among}`];
+  }
+
   #compare(figure: ComparedFigure, values: readonly number[], stored: readonly number[]): GateResult {
     const { limit, ratio, atLeast, format } = figure;
     const ofRuns = this.#comparesMedians ? median : figure.ofRuns;
@@ -235,7 +242,7 @@ export class BaselineComparison {
     const notes = [
       `${times}baseline: ${low === high ? low : `${low} to ${high}`}`,
       ...(this.#comparesMedians ? ['a median of format 1; --update-baseline also stores the spread'] : []),
-      ...(this.#runCount > RUNS_MAX ? [`of the first ${RUNS_MAX} runs`] : []),
+      ...this.#describeSelection(),
     ];
     const result = (state: GateResult['state'], ...more: string[]): GateResult => ({
       ...base,

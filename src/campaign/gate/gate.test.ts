@@ -321,6 +321,13 @@ describe('a baseline', () => {
     });
   });
 
+  it('says how many of its runs it has compared', () => {
+    const noteOf = (runCount: number) => limit(compare(...Array(runCount).fill({})), 'baseline-latency')?.note;
+    expect(noteOf(200)).not.toContain('measured in');
+    expect(noteOf(201)).toContain('measured in 200 runs, spread evenly over all 201');
+    expect(noteOf(10_001)).toContain('measured in 200 runs, spread evenly over the first 10000');
+  });
+
   it('fails if most runs are slower than the ratio allows, but not for one slow run', () => {
     expect(compare({ latencyMs: 200 }, { latencyMs: 16 }, { latencyMs: 15 }).outcome).toBe('pass');
     const slower = compare({ latencyMs: 17 }, { latencyMs: 18 }, { latencyMs: 10 });
