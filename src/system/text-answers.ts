@@ -122,7 +122,7 @@ function isUnconfirmedError(
   operation: Operation,
   { status }: Response,
   translation: Translation,
-): translation is AttemptResult & { readonly error: CommonError } {
+): translation is { readonly type: 'error'; readonly error: CommonError } {
   const { type, error } = Object(translation);
   return type === 'error' && isOperationError(error) && operationErrors[error].definite && !confirmsError(operation, status, error);
 }

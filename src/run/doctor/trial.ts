@@ -28,6 +28,7 @@ import type { TriedStep } from './try-faults.ts';
 const WAIT_MAX_MS: Ms = 10_000;
 const LOOK_AGAIN_MS: Ms = 100;
 const SHOWN_CHARS_MAX = 500;
+const UNAVAILABLE = 503;
 /** A thread takes the next process number after each operation whose outcome is unknown. */
 const PROCESSES_PER_THREAD = 1000;
 
@@ -53,6 +54,9 @@ export class Trial {
   readonly pairs: readonly Link[];
   /** A sentence about the last HTTP answer to the latest operation, if it got one. */
   #lastAnswer: string | undefined;
+  /** Whether that answer was a 503 in text, which leaves a write unknown. */
+  #wasUnavailable = false;
+  #hasNamedTexts = false;
   #threadCount = 0;
 
   constructor(expansion: Expansion, cluster: LocalCluster, report: (step: TriedStep) => void, secrets: Secrets) {
@@ -123,6 +127,7 @@ export class Trial {
     const response = reply.ok ? reply.response : reply.partial;
     if (response === undefined) return;
     const answer = `${node} answered ${method} ${path} with the status ${response.status} and the body ${this.show(response.body ?? null)}.`;
+    this.#wasUnavailable = response.isText === true && response.status === UNAVAILABLE;
     this.#lastAnswer = reply.ok ? answer : `${answer} It had no Content-Length, so it may have been cut off.`;
   }
 
@@ -138,8 +143,29 @@ export class Trial {
     return answer;
   }
 
-  /** Retries and redirects as in a run. Returns the answer, or why there is none. */
+  /**
+   * Retries and redirects as in a run. Returns the answer, or why there is none. A follower or a node that starts may answer with a 503 in
+   * text. A run then goes on with its next write, so this one is repeated.
+   */
   async perform(thread: ClientThread, operation: Operation, node?: NodeId): Promise<Answer | string> {
+    let answer: Answer | string = '';
+    await this.until(async () => {
+      answer = await this.#performOnce(thread, operation, node);
+      const isRepeated = typeof answer === 'string' && this.#wasUnavailable && !operation.readOnly;
+      if (isRepeated) this.#nameTexts();
+      return !isRepeated;
+    });
+    return answer;
+  }
+
+  #nameTexts(): void {
+    if (this.#hasNamedTexts || this.#warnings.length === 0) return;
+    this.#hasNamedTexts = true;
+    this.report({ what: 'the outcome of a write was unknown', works: true, advice: [...new Set(this.#warnings)].join('\n') });
+  }
+
+  async #performOnce(thread: ClientThread, operation: Operation, node: NodeId | undefined): Promise<Answer | string> {
+    this.#wasUnavailable = false;
     this.#warnings.length = 0;
     this.#attempts.clear();
     this.#lastAnswer = undefined;
