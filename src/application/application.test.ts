@@ -89,6 +89,15 @@ describe('a system with services', () => {
   });
 
   it.each([
+    'always: { service: db, returns: count, sql: select count(*) from debits',
+    "once: pay, query: { service: db, returns: count, sql: 'select count(*) from debits where id = {id}'",
+  ])('accepts a count that is declared: %s', async (invariant) => {
+    const changed = shop.replace('once: pay, query: { service: db, sql: select id from debits', invariant);
+    expect(changed).not.toBe(shop);
+    expect(plannedServices(await load(changed))).toEqual(plannedServices(await load(shop)));
+  });
+
+  it.each([
     ['1..9', '{v}'],
     ['[1.5, -2, true]', '{v}'],
     ['[red, 2020-01-02]', '{v}'],
@@ -121,6 +130,7 @@ describe('a system with services', () => {
     ['select id from', 'select id, sum from', 13, 'in quotes'],
     ['once: pay, query: { service: db, sql: select id', 'always: { service: db, sql: select count(*)', 13, 'got a count'],
     ['once: pay, query: { service: db, sql: select id', 'always: { service: db, sql: select sum(id) = 0', 13, 'got an aggregate'],
+    ['sql: select id from debits', 'sql: select count(*) from debits, returns: count', 13, 'must list the ids'],
     ['once: pay, ', '', 13, 'one of `once`, `always` and `eventually`'],
   ])('refuses %s changed to %s, with its line', async (old, changed, line, words) => {
     const error = { exitCode: 254, place: expect.objectContaining({ line }), message: expect.stringContaining(words) };

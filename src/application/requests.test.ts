@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { CallFailure } from './calls.ts';
 import { Cookies } from './requests.ts';
 import { serveAction } from './test-http.ts';
 
@@ -119,6 +120,32 @@ it.each([
   await act();
   isKnown = true;
   expect(await act()).toMatchObject(result);
+});
+
+it.each([
+  ['{"room":1}', ok],
+  ['{"room":2}', { error: 'unexpected' }],
+  ['{}', { error: 'unexpected' }],
+])('demands the expected value in the body %s of a repeat', async (body, result) => {
+  let count = 0;
+  const act = await serveAction({ request: 'POST /', retry: 2, expect: { status: 201, '$.room': 1 } }, (_, response) => {
+    count += 1;
+    if (count === 1) return response.writeHead(201).end('{"room":1}');
+    return count === 2 ? response.destroy() : response.writeHead(200).end(body);
+  });
+  await act();
+  expect(await act()).toMatchObject(result);
+});
+
+it.each([
+  ['GET /hold/{id}', 'interrupted'],
+  ['GET /form', 'refused'],
+])('knows whether %s may have stored the id of an action that was not carried out', async (request, error) => {
+  const notCarriedOut = (): never => {
+    throw new CallFailure('refused');
+  };
+  const act = await serveAction({ steps: [{ request }, { call: notCarriedOut }] }, (_, response) => response.end('{}'));
+  expect(await act()).toMatchObject({ error });
 });
 
 it('takes the only match of a filter for its value', async () => {

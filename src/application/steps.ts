@@ -18,7 +18,7 @@ import type { Path } from '../suite/index.ts';
 import type { ActionDefinition, CallValues, StepDefinition } from '../system/index.ts';
 import { type Answer, CallFailure, codeIn, isDefinite, isMistake } from './calls.ts';
 import type { Mistakes } from './mistakes.ts';
-import { fillPath, matchesOf } from './paths.ts';
+import { fillPath } from './paths.ts';
 import { bytesOf, isSameLocation, type Origin, urlOf } from './requests.ts';
 import { expectedLocationOf, isLocation, onlyMatchOf, pathOf, type Session, showAnswer } from './sessions.ts';
 import { fill, fillJson, namesIn } from './templates.ts';
@@ -273,8 +273,8 @@ export class ActionCall {
       mistakes.worked(withStatus);
     } else {
       this.#demandWorked(path, `${found === undefined ? '' : 'exactly one match of '}${source}, got ${showAnswer(answer.json)}`);
-      // Our own repeat may get another status, like a 204, that never comes with this value.
-      const isAbsent = !isPath || matchesOf(answer.json, filled).length === 0;
+      // Our own repeat may get another status, like a 204, that never comes with a body or this header. A body must have the value.
+      const isAbsent = !isPath || answer.isEmpty === true;
       if (isAbsent && this.#repeated.has(step) && !mistakes.hasWorked(withStatus)) return;
     }
     if ([found, onlyMatch].some((value) => value !== undefined && isExpected(value, expected))) return;
