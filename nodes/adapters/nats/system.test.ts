@@ -17,3 +17,13 @@ it('takes both codes for a wrong last sequence as a definite refusal, and no oth
   const errors = [10_071, 10_164, 10_008].map((err_code) => new JetStreamApiError({ code: 400, err_code, description: 'refused' }));
   expect(errors.map(isOutdated)).toEqual([true, true, false]);
 });
+
+it.each([
+  [3, 2, true],
+  [5, 4, true],
+  [5, 3, false],
+])('of %i nodes, demands service of %i: %s', (nodeCount, upCount, mustServe) => {
+  const nodes = Array.from({ length: nodeCount }, (_, i) => `n${i + 1}`);
+  const up = nodes.slice(0, upCount);
+  expect(nats.whoServes?.({ nodes, up, cuts: [] })).toEqual(mustServe ? [up] : []);
+});

@@ -45,17 +45,20 @@ async function failOver(cluster: ControlledCluster, old: NodeId): Promise<Json> 
   const promoted = standbys.reduce((best, node) => ((positions[node] ?? 0) > (positions[best] ?? 0) ? node : best));
   cluster.state['primary'] = promoted;
   await askUntil(cluster, promoted, promotion, 'promoted');
-  // A copy by `pg_basebackup` has no WAL from before the copy, so a standby that is further behind could never catch up.
-  const oldest = await oldestPosition(cluster, promoted);
-  const stranded = standbys.filter((node) => node !== promoted && (positions[node] ?? 0) < oldest);
+  const segment = String((await askUntil(cluster, promoted, oldestSegment, 'listed'))['name']);
+  const stranded = standbys.filter((node) => node !== promoted && isStranded(positions[node] ?? 0, segment));
   for (const node of [old, ...stranded]) await cluster.rebuild(node);
   return { promoted, positions };
 }
 
-/** Where the node's WAL begins. After the timeline, a segment's name has the upper 32 bits of its position, and its number within them. */
-async function oldestPosition(cluster: ControlledCluster, node: NodeId): Promise<number> {
-  const name = String((await askUntil(cluster, node, oldestSegment, 'listed'))['name']);
-  return Number.parseInt(name.slice(0, 8), 16) * 2 ** 32 + Number.parseInt(name.slice(8), 16) * WAL_SEGMENT_MIB * 2 ** 20;
+/**
+ * Whether a standby needs WAL from before the primary's oldest segment, and so can never catch up: a copy by `pg_basebackup` has none from
+ * before the copy. After the timeline, a segment's name has the upper 32 bits of its position, and its number within them.
+ */
+export function isStranded(position: number, segment: string): boolean {
+  const upper = Number.parseInt(segment.slice(0, 8), 16);
+  const number = Number.parseInt(segment.slice(8), 16);
+  return position < upper * 2 ** 32 + number * WAL_SEGMENT_MIB * 2 ** 20;
 }
 
 const oldestSegment = "select min(substr(name, 9)) as name, count(*) > 0 as listed from pg_ls_waldir() where name ~ '^[0-9A-F]{24}$'";

@@ -333,7 +333,7 @@ function systemCalls({ system, nodes, disks, calls, drive, readyTimeoutMs }: Ope
     },
     control({ name, config, timeoutMs, act }, done) {
       const answer = drive.bound(done);
-      const bound = timeoutMs === undefined ? readyBound(readyTimeoutMs, CONTROL_TIMEOUT_FACTOR) : { setting: 'timeoutMs', ms: timeoutMs };
+      const bound = timeoutMs === undefined ? readyBound(readyTimeoutMs, CONTROL_TIMEOUT_FACTOR) : { ms: timeoutMs };
       calls.call({ name, config, bound, act: async (running) => (await act(running)) ?? null }, (error, result) =>
         answer(error !== undefined && isRefusal(statusOf(error)) ? new FaultlineError(refusedNow, error.message) : error, result),
       );

@@ -3,54 +3,17 @@ import { chownSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { hasProgram } from '../../../nodes/test-programs.ts';
-import { buildImage } from '../../images/test-images.ts';
 import { Project } from '../support/test-containers.ts';
-import { probeImages, sh } from './test-probes.ts';
+import { buildAppImage, writeLifeSuite } from './test-life.ts';
+import { sh } from './test-probes.ts';
 
 const project = new Project();
 afterAll(() => project.remove());
 
-/** On a busy machine, a command takes seconds to start in a container. */
-const patient = { concurrency: 2, attemptTimeout: '30s', operationTimeout: '30s' };
-
-interface Options {
-  readonly fault?: object;
-  /** The `services` of the system file. */
-  readonly changes?: object;
-  /** What the action does after it has written the file `$1`. */
-  readonly afterWrite?: string;
-  /** The service whose folder /data is queried. */
-  readonly reader?: string;
-  /** What the action does before it writes. */
-  readonly steps?: readonly object[];
-  readonly convergence?: string;
-}
-
-/** The action writes files to /data of `db`. The image exposes the ports 79 and 80. */
-function suiteOf(
-  services: Record<string, object>,
-  { fault, changes, steps = [], afterWrite = 'sync $1 .', reader = 'db', convergence = '60s' }: Options = {},
-): string {
-  const withImage = Object.entries(services).map(([name, service]) => [name, { image: 'oci:images:app', ...service }]);
-  project.write('compose.yaml', JSON.stringify({ services: Object.fromEntries(withImage), volumes: { data: {} } }));
-  const script = `cd /data && echo x > $1 && ${afterWrite}`;
-  const actions = { note: { service: 'db', steps: [...steps, { exec: ['sh', '-c', script, 'sh', '{id}'] }] } };
-  const query = { service: reader, exec: ['sh', '-c', 'cd /data && (grep -ls x [0-9]* || true)'] };
-  const invariants = { kept: { once: 'note', query } };
-  project.write('system.yaml', JSON.stringify({ name: 'life', compose: 'compose.yaml', services: changes, actions, invariants }));
-  const nemesis = fault === undefined ? 'none' : { schedule: [{ at: '2s', for: '100ms', ...fault }] };
-  const times = { timeLimit: fault === undefined ? '2s' : '4s', convergence, limits: { minOkDuringFaults: 0, harnessLag: '60s' } };
-  return project.write('suite.yaml', JSON.stringify({ name: 'life', system: './system.yaml', rate: 10, nemesis, ...times, ...patient }));
-}
+const suiteOf = writeLifeSuite.bind(undefined, project);
 
 describe.skipIf(!hasProgram('busybox', ['true']))('a Compose project', () => {
-  beforeAll(async () => {
-    const { layers, config } = probeImages().plain;
-    await buildImage(join(project.folder, 'images'), 'app', {
-      layers,
-      config: { ...config, ExposedPorts: { '79/tcp': {}, '80/tcp': {} } },
-    });
-  });
+  beforeAll(() => buildAppImage(project));
   const db = { expose: [80], volumes: ['data:/data'] };
   const cut = { kind: 'power-cut', target: 'db' };
 
@@ -141,11 +104,8 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a Compose project', () => {
     expect(await project.faultline('run', suiteOf({ db: failing }, { changes: { db: { restart: own } } }))).toMatchObject({ exitCode });
   });
 
-  it.each([
-    [6, undefined],
-    [11, '1m'],
-  ])('lets a program drain for %i s (stop_grace_period: %s)', async (seconds, grace) => {
-    const slow = { ...db, ...sh(`trap "sleep ${seconds}; echo drained; exit" TERM; serve & wait`), stop_grace_period: grace };
+  it('lets a program use a grace period beyond the default', async () => {
+    const slow = { ...db, ...sh('trap "sleep 11; echo drained; exit" TERM; serve & wait'), stop_grace_period: '1m' };
     const [run] = await project.run(suiteOf({ db: slow }, { fault: { kind: 'restart', target: 'db' } }));
     expect(run?.log('db-1')).toMatch(/^drained$/m);
   });
@@ -162,21 +122,6 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a Compose project', () => {
     expect(project.read('ids')).toBe('old');
   });
 
-  it.each([
-    ['sleep 6', undefined, 'pass'],
-    ['sleep 999', '8s', 'violation'],
-  ])('gives a restarted service its start period, and no more (%s)', async (warmUp, readyTimeout, outcome) => {
-    const cache = {
-      ...sh(`httpd -p 80; mkdir /again || ${warmUp}; touch /run/up; sleep 999`),
-      expose: [80],
-      tmpfs: '/run',
-      healthcheck: { test: 'ls /run/up', start_period: '1m' },
-    };
-    const options = { fault: { kind: 'kill', target: 'cache' }, convergence: '1s', changes: { cache: { readyTimeout } } };
-    const [run] = await project.run(suiteOf({ db: { ...db, depends_on: ['cache'] }, cache }, options));
-    expect(run?.outcome, run?.explanation).toBe(outcome);
-  });
-
   it('lets a health check take longer than other probes', async () => {
     const healthcheck = { test: 'ls /checked || { sleep 11; touch /checked; }', timeout: '1m' };
     const [run] = await project.run(suiteOf({ db: { ...db, healthcheck } }));
@@ -188,15 +133,6 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a Compose project', () => {
     const script = 'await "ls /data/started"; nc api 80; touch /data/dialled; await "nc api 80"; serve';
     const [run] = await project.run(suiteOf({ db: { ...db, ...sh(script) }, api }, { fault: { kind: 'reset', between: ['db', 'api'] } }));
     expect(run?.log('db-1')).toMatch(/Connection refused\nserving/);
-  });
-
-  it.each([
-    ['sleep 5', undefined, 254, 'Give seed `job: true` if it runs once'],
-    ['sleep 999', '8s', 1, 'seed-1 exited with code 3'],
-  ])('observes whether a program that a fault has failed runs once (%s)', async (rest, readyTimeout, exitCode, text) => {
-    const seed = { ...sh(`mkdir /again || exec ${rest}; while nc db 80; do sleep 0.05; done; exit 3`), depends_on: ['db'] };
-    const suite = suiteOf({ db, seed }, { fault: { kind: 'kill', target: 'db', for: '1s' }, changes: { seed: { readyTimeout } } });
-    expect(await project.faultline('run', suite)).toMatchObject({ exitCode, all: expect.stringContaining(text) });
   });
 
   it('needs no field for a script that ends before the faults', async () => {

@@ -50,6 +50,18 @@ it('passes a run of a budget in which most drawn faults meet nothing', async () 
   expect(verdict.outcome).toBe('pass');
 });
 
+it('finds a bug in that run', async () => {
+  const { verdict } = await simulate(['stale-read'], 1_010_107, 'deep');
+  expect(verdict.outcome).toBe('violation');
+});
+
+it('keeps the limit on idle faults that a suite declares', async () => {
+  const { entries, systems } = await subjectOf(undefined, { bug: [] }, 'simulated');
+  const declaring = entries.map((entry) => ({ ...entry, limits: { ...entry.limits, maxIdleFaults: 0.1 } }));
+  const plans = declaring.map((entry) => drawPlan(entry, 1_010_107, 'deep', { keepSuite: true }, systems).plan);
+  expect(plans).toMatchObject([{ limits: { maxIdleFaults: 0.1 } }]);
+});
+
 it('varies the order of the scenarios within a budget', async () => {
   const runs = await Promise.all([5, 10, 15].map((seed) => simulate([], seed, 'deep')));
   const secondScenarios = runs.map(({ verdict }) => [...new Set(verdict.faults.map(({ scenario }) => scenario))][1]);
