@@ -122,7 +122,6 @@ describe('a system with services', () => {
     ['/op/{id}', '/op', 13, 'an action that sends its {id}'],
     ["request: 'POST /op/{id}'", "with: { who: [a, b;c] }, command: [sh, -c, 'pay {id} {who}']", 11, '{who} as an argument, not in a'],
     ["request: 'POST /op/{id}'", `with: { who: ["d'Or"] }, command: [psql, -tAc, "call pay({id}, '{who}')"]`, 11, "as in sql: 'insert"],
-    ["request: 'POST /op/{id}'", "steps: [{ command: a, capture: { n: $.n } }, { command: [sh, -c, 'pay {id} {n}'] }]", 11, '{n} as an'],
     ['service: db, sql', 'service: api, sql', 13, 'a service that understands sql'],
     ['sql: select id from debits', `sql: "select 1 where id = '{id}'"`, 13, '{id} outside quotes'],
     ["'{db.url}'", '{db.url}', 7, 'in quotes'],

@@ -28,6 +28,7 @@ import type { CallDefinition, CallValues, Computed } from '../system/index.ts';
 import { partsOf } from './addresses.ts';
 import { requestText, statementsText } from './call-texts.ts';
 import { type RequestContext, requestOf } from './requests.ts';
+import { adviceFor, findCode } from './scripts.ts';
 import { fill, namesIn, parametersOf, programOf, withLiteralComments, wordsOf } from './templates.ts';
 
 export const callKinds = ['request', 'sql', 'redis', 'command', 'exec', 'call'] as const;
@@ -64,6 +65,16 @@ export function isDefinite(error: string): boolean {
 
 export function isMistake(error: unknown): boolean {
   return error instanceof FaultlineError && error.code === descriptionMistake;
+}
+
+/** Throws if the system has given a value that the script of the command could read as code. The message omits it, since it may be secret. */
+function refuseCode(command: CallDefinition['command'], values: CallValues): void {
+  if (command === undefined || typeof command === 'function') return;
+  const words = wordsOf(command);
+  const name = findCode(words, new Map(Object.entries(values).map(([each, value]) => [each, [value]])));
+  if (name === undefined) return;
+  const message = `The captured value of {${name}} could be read as code by ${words[0]}: expected ${adviceFor(words, `{${name}}`)}`;
+  throw new FaultlineError(descriptionMistake, message, { exitCode: 254 });
 }
 
 export interface Answer {
@@ -162,6 +173,7 @@ export class Caller {
       sending?.(words.join(' '));
       return answerOf(await this.#inSession((session) => session.query(words)));
     }
+    refuseCode(call.exec ?? call.command, values);
     const { host, port } = call.exec === undefined ? await this.#address() : this.#ownAddress();
     const place = { node: this.#node, host, port, url: this.#options.urlAt(`${host}:${port}`) };
     const all = { ...values, ...partsOf(`${host}:${port}`), ...place };

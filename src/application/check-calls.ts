@@ -6,7 +6,7 @@ import { hasPort } from './addresses.ts';
 import { callKinds, dialPlaceholders } from './calls.ts';
 import { driverOf } from './database.ts';
 import { fillPath, whyNoPath } from './paths.ts';
-import { adviceFor, type Drawn, isOnlyData, scriptsIn } from './scripts.ts';
+import { adviceFor, type Drawn, findCode } from './scripts.ts';
 import { stepsOf } from './steps.ts';
 import { namesIn, quotedNamesIn, shellSyntaxIn, withLiteralComments, wordsOf } from './templates.ts';
 import { hasFunction } from './workload.ts';
@@ -211,11 +211,8 @@ export class CallCheck {
   #command(command: CallDefinition['command'], known: readonly string[], drawn: DrawnValues, at: Path): void {
     this.#is.command(command, [...known, ...dialPlaceholders], at);
     const words = typeof command === 'function' || command === undefined ? [] : wordsOf(command);
-    // {id} and {key} are integers, which mean nothing else in any language.
-    const given = known.filter((name) => name !== 'id' && name !== 'key');
-    for (const script of scriptsIn(words)) {
-      const parsed = namesIn(script).find((name) => given.includes(name) && !isOnlyData(script, name, drawn.get(name)));
-      if (!this.#is.expect(parsed === undefined, at, adviceFor(words, `{${parsed}}`))) return;
-    }
+    // A captured value is checked when it is known.
+    const parsed = findCode(words, drawn);
+    this.#is.expect(parsed === undefined, at, adviceFor(words, `{${parsed}}`));
   }
 }

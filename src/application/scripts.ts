@@ -55,9 +55,13 @@ const interpreters: readonly Interpreter[] = [
 /** A range of integers, or a list. */
 export type Drawn = NonNullable<ActionDefinition['with']>[string];
 
-/** Whether each value of `name` is only data where the script has it. `values` is undefined for a captured value, which may be anything. */
-export function isOnlyData(script: string, name: string, values: Drawn | undefined): boolean {
-  if (values === undefined) return false;
+/** The first of these placeholders that stands in a script of the command, and has a value that could be read as code there. */
+export function findCode(words: readonly string[], values: ReadonlyMap<string, Drawn>): string | undefined {
+  const ofScript = (script: string): string[] => namesIn(script).filter((name) => !isOnlyData(script, name, values.get(name) ?? []));
+  return scriptsIn(words).flatMap(ofScript)[0];
+}
+
+function isOnlyData(script: string, name: string, values: Drawn): boolean {
   const isRangeOfIntegers = typeof values === 'string';
   const isQuoted = !namesIn(script.replace(inQuotes, ' ')).includes(name);
   return isRangeOfIntegers || values.every((value) => (isQuoted ? plainText : plainWord).test(String(value)));
