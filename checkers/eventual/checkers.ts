@@ -1,5 +1,5 @@
 /** The models, and the checkers that runs use. */
-import type { Checker, CheckerResult } from '../../src/core/index.ts';
+import { type Checker, type CheckerResult, defined } from '../../src/core/index.ts';
 import { gCounter, pnCounter } from './counters.ts';
 import { kafka } from './kafka.ts';
 import { checkLog, type Model, type Promises } from './model.ts';
@@ -12,12 +12,13 @@ import { watch } from './watch.ts';
 export const models: readonly Model[] = [setFull, broadcast, gCounter, pnCounter, uniqueIds, totalQueue, atLeastOnceQueue, kafka, watch];
 
 export const eventualCheckers: readonly Checker[] = models.map((model) => {
-  const { name, description, about, rules } = model;
+  const { name, description, about, rules, words } = model;
   return {
     name,
     description,
     about,
     rules,
+    ...defined({ words }),
     open({ plan }) {
       const log = new OperationLog();
       const promises = { ...plan.workload.queue, settleMs: plan.phases.settleMs };

@@ -25,6 +25,8 @@ export interface Model<Rule extends string = string> {
   /** The worst first. */
   readonly rules: Readonly<Record<Rule, ModelRule>>;
   readonly vocabulary: Vocabulary & { readonly operations: readonly string[] };
+  /** The names of the fields in its answers. See `Checker`. */
+  readonly words?: readonly string[];
   /** What each object starts with, unless it starts empty. */
   readonly init?: number;
   /** Whether Jepsen's pairs `[key value]` can be told from the model's own values. */

@@ -110,6 +110,8 @@ const knownFields: Readonly<Record<string, readonly [argument: readonly string[]
   delete: [[], []],
 };
 
+export const answerFields: readonly string[] = Object.values(knownFields).flatMap(([, ofAnswer]) => ofAnswer);
+
 /** Notes the fields within the argument and the answer that the model does not read. */
 export function examineFields(log: OperationLog, { f, argument, answer, outcome, invoke, complete }: Operation): void {
   const [ofArgument, ofAnswer] = knownFields[f] ?? [];

@@ -9,6 +9,7 @@ import { gapInFinalReads, NEVER, noneIsFinal, type Operation, type OperationLog 
 import { UnseenRevisions } from './unseen-revisions.ts';
 import { badValue, counted, elementIn, shown, ValueMap } from './values.ts';
 import {
+  answerFields,
   type Change,
   changeOfWrite,
   cite,
@@ -30,6 +31,7 @@ type Rule = keyof typeof watchRules;
 export const watch: Model<Rule> = {
   name: 'watch',
   description: 'All watchers get the same changes, in order, and none is missing or repeated.',
+  words: answerFields,
   about: {
     property: 'One log of the writes, whose revisions increase in real time, explains every watch and every snapshot.',
     broken: 'A watch that skips, repeats or invents a change, or that cannot resume; a revision that is used twice or decreases.',

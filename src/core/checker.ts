@@ -60,7 +60,7 @@ export interface Checker {
   readonly rules?: Readonly<Record<string, CheckerRule>>;
   /** The rules and anomalies of its findings that `rules` does not list. Entries of `known` may name them. */
   readonly findingNames?: { readonly rules?: readonly string[]; readonly anomalies?: readonly string[] };
-  /** Words in trace events that the checker must be able to read. They are never masked as values of secret variables. */
+  /** Words in trace events or answers that the checker must be able to read. They are never masked as values of secret variables. */
   readonly words?: readonly string[];
   open(context: CheckContext): CheckerSession;
   /** Given if the checker can check trace files without a run. */

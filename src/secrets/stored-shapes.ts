@@ -401,7 +401,7 @@ export const verdictShape: Shape = {
   checkers: new Named({ verdict: 'own', reason: 'data' }),
   results: new Named(result),
   leading: { checker: 'word', rule: 'word', kind: 'word', anomaly: 'word', title: 'data', rank: 'own', advice },
-  findings: { ...findingClass, headline: 'data', knownReason: 'data', mayHide: 'data' },
+  findings: { ...findingClass, headline: 'data', knownReason: 'data', mayHide: 'data', mayFollowCrash: 'own' },
   unmatched: { ...findingClass, reason: 'data' },
   failedNodes: failedNode,
   ops: { ok: 'own', fail: 'own', info: 'own' },
