@@ -40,6 +40,21 @@ describe.skipIf(!hasProgram('busybox', ['true']))('a Compose project', () => {
   });
 
   it.each([
+    ['sleep 11; rm /run/slow', undefined, 'pass'],
+    ['sleep 999', '4s', 'violation'],
+  ])('lets a health check take longer than other probes, but not for ever (%s)', async (slowly, readyTimeout, outcome) => {
+    const cache = {
+      ...sh('mkdir /again || touch /run/slow; httpd -p 80; touch /run/up; sleep 999'),
+      expose: [80],
+      tmpfs: '/run',
+      healthcheck: { test: `ls /run/up && if ls /run/slow; then ${slowly}; fi`, timeout: '1m' },
+    };
+    const options = { fault: { kind: 'kill', target: 'cache' }, changes: { cache: { readyTimeout } } };
+    const [run] = await project.run(suiteOf({ db: { ...db, depends_on: ['cache'] }, cache }, options));
+    expect(run?.outcome, run?.explanation).toBe(outcome);
+  });
+
+  it.each([
     ['sleep 5', undefined, 254, 'Give seed `job: true` if it runs once'],
     ['sleep 999', '8s', 1, 'seed-1 exited with code 3'],
   ])('observes whether a program that a fault has failed runs once (%s)', async (rest, readyTimeout, exitCode, text) => {
