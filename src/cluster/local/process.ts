@@ -18,6 +18,7 @@ import {
   type ServiceNodes,
 } from '../../core/index.ts';
 import type { UncaughtError } from '../cluster.ts';
+import { readSourceFile } from './error-handlers.ts';
 import { openLogPart, readLastLines, readTail } from './log-file.ts';
 import { type LogLines, openLogPipe } from './log-pipe.ts';
 import { folderOf, type NodeUser } from './node-user.ts';
@@ -214,7 +215,9 @@ export function spawnProcess(options: SpawnOptions): NodeProcess {
       const lines = readTail(logFile, log.offset);
       const timedLines = logPipe === undefined ? undefined : options.logPipe?.lines;
       const recentCount = timedLines?.countSince(clock.now() - REPORT_AGE_MAX_MS) ?? lines.length;
-      return uncaughtErrorIn({ lines, recentCount, exitCode });
+      const readSource = (path: string) =>
+        command.image === undefined ? readSourceFile(resolve(cwd ?? user?.cwd ?? '.', path)) : undefined;
+      return uncaughtErrorIn({ lines, recentCount, exitCode, readSource });
     },
     exit: () => exited,
     kill() {

@@ -1,10 +1,11 @@
 /** Each runtime dies of an uncaught error, beside programs that log the same error and exit on purpose. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { debianPython, hasProgram } from '../../../nodes/test-programs.ts';
 import { makeFolder } from '../../test-resources.ts';
+import { readSourceFile } from './error-handlers.ts';
 import { uncaughtErrorIn } from './uncaught-errors.ts';
 
 const folder = makeFolder();
@@ -14,7 +15,8 @@ afterAll(() => folder.remove());
 function outputOf(...command: string[]) {
   const { stdout, status } = spawnSync('sh', ['-c', '"$@" 2>&1', 'sh', ...command], { cwd: folder.path, encoding: 'utf8' });
   const lines = stdout.split('\n').slice(0, -1);
-  return { lines, recentCount: lines.length, exitCode: status ?? expect.fail(stdout) };
+  const readSource = (path: string) => readSourceFile(resolve(folder.path, path));
+  return { lines, recentCount: lines.length, exitCode: status ?? expect.fail(stdout), readSource };
 }
 
 function expectJudged(command: string[], expected: string | undefined) {
@@ -73,6 +75,8 @@ describe('Node', () => {
 describe.skipIf(!hasProgram(debianPython))('Python', () => {
   const head = 'import asyncio, atexit, logging, sys, threading, traceback\ndef ask(text="away"): raise OSError(text)\n';
   const handler = (...body: string[]) => `def main():\n try: ask()\n except OSError:\n  ${body.join('\n  ')}\nmain()`;
+  const guarded = (classes: string, body: string) =>
+    `if __name__ == "__main__":\n try:\n# The service.\n  ask()\n\n except ${classes}:\n  ${body}\n  sys.exit(1)`;
   const group = 'async def task(): ask()\nasync def main():\n async with asyncio.TaskGroup() as group: group.create_task(task())\n';
   const scripts: Script[] = [
     ['raises', 'ask()', 'certain'],
@@ -85,14 +89,26 @@ describe.skipIf(!hasProgram(debianPython))('Python', () => {
     ['exits with a message', handler('sys.exit("OSError: away")'), undefined],
     ['prints the error at the top level, and exits with 3', 'try: ask()\nexcept OSError:\n traceback.print_exc()\n sys.exit(3)', undefined],
     ['outlives a thread', 'thread = threading.Thread(target=ask)\nthread.start()\nthread.join()\nsys.exit(1)', undefined],
-    ['prints it there, and says more', 'try: ask()\nexcept OSError:\n traceback.print_exc()\n sys.exit("giving up")', 'possible'],
-    ['prints it there again and again', 'for _ in range(3):\n try: ask()\n except OSError: traceback.print_exc()\nsys.exit(1)', 'possible'],
-    ['raises, and a hook says more', 'atexit.register(print, "closing")\nask()', 'possible'],
+    ['raises, and a hook says more', 'atexit.register(print, "closing")\nask()', 'certain'],
+    ['logs any error at the top level', guarded('Exception as error', 'logging.exception("giving up")'), undefined],
+    ['prints its class there', guarded('(\n  ValueError,\n  OSError,\n )', 'traceback.print_exc()'), undefined],
+    ['prints a base class there, which the source does not show', guarded('EnvironmentError', 'traceback.print_exc()'), 'possible'],
+    ['raises past a handler that prints no traceback', guarded('ValueError', 'print("bad setting")'), 'certain'],
+    ['raises past a handler for Ctrl-C', guarded('KeyboardInterrupt', 'traceback.print_exc()'), 'certain'],
+    ['raises in a handler at the top level', guarded('Exception as error', 'logging.exception(error.code)'), 'certain'],
+    ['raises after a statement with a handler', 'try: pass\nexcept Exception: traceback.print_exc()\nask()', 'certain'],
   ];
   it.each(scripts.map(([what, source, expected]): Script => [what, head + source, expected]))(
     '%s',
     expectOfScript(debianPython, 'program.py'),
   );
+
+  it.each<Script>([
+    ['raises', 'ask()', 'certain'],
+    ['raises an error with details', 'ask("away\\n\\tIs it running?\\n\\n(Background: see the manual)")', 'certain'],
+    ['prints the error, and says more', 'try: ask()\nexcept OSError:\n traceback.print_exc()\n sys.exit("giving up")', 'possible'],
+    ['prints it again and again', 'for _ in range(3):\n try: ask()\n except OSError: traceback.print_exc()\nsys.exit(1)', 'possible'],
+  ])('%s, and has no source that can be read', (_, source, expected) => expectJudged([debianPython, '-c', head + source], expected));
 
   it('raises in a module that -m runs', () => {
     writeFileSync(join(folder.path, 'service.py'), `${head}ask()\n`);
@@ -102,6 +118,7 @@ describe.skipIf(!hasProgram(debianPython))('Python', () => {
 
 describe.skipIf(!hasProgram('ruby'))('Ruby', () => {
   const head = 'def ask(text = "away") = raise(IOError, text)\n';
+  const failedThread = 'thread = Thread.new { begin; ask; rescue; ask "again"; end }; Thread.pass while thread.alive?';
   const scripts: Script[] = [
     ['raises', 'ask', 'certain'],
     ['raises in a handler', 'begin; ask; rescue => error; error.cause.code; end', 'certain'],
@@ -111,7 +128,10 @@ describe.skipIf(!hasProgram('ruby'))('Ruby', () => {
     ['logs the error', 'require "logger"; begin; ask; rescue => error; Logger.new($stderr).fatal(error); exit 1; end', undefined],
     ['prints its frames', 'begin; ask; rescue => error; warn error.inspect, error.backtrace; exit 1; end', undefined],
     ['outlives a thread', 'thread = Thread.new { ask }; Thread.pass while thread.alive?; exit 1', undefined],
-    ['prints the whole report, and says more', 'begin; ask; rescue => error; warn error.full_message; abort "giving up"; end', 'possible'],
+    ['raises, and flushes its output afterwards', 'puts "started"; ask', 'certain'],
+    ['raises after a thread with a cause', `${failedThread}; ask`, 'certain'],
+    ['outlives a thread with a cause', `${failedThread}; abort "giving up"`, undefined],
+    ['prints the whole report', 'begin; ask; rescue => error; warn error.full_message; exit 1; end', 'possible'],
   ];
   it.each(scripts.map(([what, source, expected]): Script => [what, head + source, expected]))('%s', expectOfScript('ruby', 'program.rb'));
 });

@@ -5,12 +5,14 @@
  */
 import { rubyError, TRACEBACK, withoutColors } from '../../core/index.ts';
 import type { UncaughtError } from '../cluster.ts';
+import { type Printer, printerOfBacktrace, printerOfTraceback, type ReadSource } from './error-handlers.ts';
 
 export interface LastOutput {
   readonly lines: readonly string[];
   /** So many of the last lines were written just before the exit. */
   readonly recentCount: number;
   readonly exitCode: number;
+  readonly readSource: ReadSource;
 }
 
 interface Report {
@@ -18,28 +20,32 @@ interface Report {
   readonly end: number;
   /** Set if the program may have printed the same text and gone on: the line that says where the error came from. */
   readonly ambiguousLine?: string | undefined;
+  /** What the source says about such a text. */
+  readonly printer?: Printer;
 }
 
 /** A handler may log an error and raise it again. If the log has it more often, the program has survived it before. */
 const PRINTED_MAX = 2;
 
-type Finder = (lines: readonly string[], exitCode: number) => Report | undefined;
+type Finder = (lines: readonly string[], exitCode: number, readSource: ReadSource) => Report | undefined;
 
 const finders: readonly Finder[] = [findInNode, findInOldNode, findInGo, findInRust, findInJava, findInPython, findInRuby, findDeadThread];
 
 /** Undefined if the log has no such report, or if the program has outlived it. */
-export function uncaughtErrorIn({ lines: whole, recentCount, exitCode }: LastOutput): UncaughtError | undefined {
+export function uncaughtErrorIn({ lines: whole, recentCount, exitCode, readSource }: LastOutput): UncaughtError | undefined {
   const lines = whole.map((line) => withoutColors(line).trimEnd());
   const writtenCount = lines.findLastIndex((line) => line !== '') + 1;
-  const judge = ({ end, ambiguousLine }: Report): UncaughtError | undefined => {
+  const judge = ({ end, ambiguousLine, printer }: Report): UncaughtError | undefined => {
     const isLast = end >= writtenCount;
     if (!isLast && end <= lines.length - recentCount) return undefined;
-    if (ambiguousLine === undefined) return 'certain';
+    if (ambiguousLine === undefined || printer === 'runtime') return 'certain';
+    if (printer === 'handler') return undefined;
+    if (printer === 'either') return 'possible';
     // Exit hooks and other threads write after a report, but so does a handler that gives up.
     const printedCount = lines.filter((line) => line === ambiguousLine).length;
     return isLast && printedCount <= PRINTED_MAX ? 'certain' : 'possible';
   };
-  const judged = finders.flatMap((find) => find(lines, exitCode) ?? []).map(judge);
+  const judged = finders.flatMap((find) => find(lines, exitCode, readSource) ?? []).map(judge);
   return judged.includes('certain') ? 'certain' : judged.find((each) => each !== undefined);
 }
 
@@ -85,11 +91,16 @@ function findInJava(lines: readonly string[], exitCode: number): Report | undefi
  * A traceback begins at the frame that has caught the error, so that of an uncaught one begins at
  * the top level. A handler at the top level can print the very same text.
  */
-function findInPython(lines: readonly string[], exitCode: number): Report | undefined {
+function findInPython(lines: readonly string[], exitCode: number, readSource: ReadSource): Report | undefined {
   const at = lines.findLastIndex(beginsTraceback);
-  const isOfTopLevel = /^[ |]+File ".*", line \d+, in (?:<module>|_run_module_as_main)$/.test(lines[at + 1] ?? '');
-  if (exitCode !== 1 || at < 0 || !isOfTopLevel) return undefined;
-  return { end: endOfTraceback(lines, at), ambiguousLine: lines[at + 1] };
+  const [frame = '', statement = ''] = lines.slice(at + 1);
+  const [, scope] = /^[ |]+File ".*", line \d+, in (<module>|_run_module_as_main)$/.exec(frame) ?? [];
+  if (exitCode !== 1 || at < 0 || scope === undefined) return undefined;
+  const end = endOfTraceback(lines, at);
+  // Under `python -m`, no handler of the program is around these frames.
+  if (scope !== '<module>') return { end };
+  const error = lines.slice(at + 1, end).find((line) => /^\S/.test(line)) ?? '';
+  return { end, ambiguousLine: frame, printer: printerOfTraceback(frame, statement, error, readSource) };
 }
 
 /** The tracebacks of the members of an exception group are indented further. */
@@ -105,14 +116,21 @@ function endOfTraceback(lines: readonly string[], at: number): number {
   return isGroup ? raised : endOfDetails(lines, raised + 1);
 }
 
-/** `full_message` gives a handler the very same text. */
-function findInRuby(lines: readonly string[], exitCode: number): Report | undefined {
-  const at = lines.findLastIndex((line) => rubyError.test(line));
-  const isOfThread = rubyThread.test(lines[at - 1] ?? '');
-  if (exitCode !== 1 || at < 0 || isOfThread) return undefined;
+/** The report of the main thread ends at `<main>`. If that thread has joined a failed one, it repeats the other's report. */
+function findInRuby(lines: readonly string[], exitCode: number, readSource: ReadSource): Report | undefined {
+  if (exitCode !== 1) return undefined;
+  const isOfThread = (i: number): boolean => rubyThread.test(lines[i - 1] ?? '');
+  const ofThreads = new Set(lines.filter((_, i) => isOfThread(i)));
+  const lastFrame = lines.findLastIndex((line) => /^\tfrom \S.*:in [`']<main>'$|^\S.*:in [`']<main>': /.test(line));
+  const joinedAt = lines.findLastIndex((line, i) => ofThreads.has(line) && !isOfThread(i));
+  const at = Math.max(
+    joinedAt,
+    lines.findLastIndex((line, i) => i <= lastFrame && rubyError.test(line)),
+  );
+  if (at < 0) return undefined;
   // The frames follow a message of any number of lines.
-  const lastFrame = lines.findLastIndex((line) => line.startsWith('\tfrom '));
-  return { end: endOfDetails(lines, Math.max(at, lastFrame) + 1), ambiguousLine: lines[at] };
+  const end = endOfDetails(lines, Math.max(at, lastFrame) + 1);
+  return { end, ambiguousLine: lines[at], printer: printerOfBacktrace(lines.slice(at, end), readSource) };
 }
 
 const rubyThread = /^#<Thread:.* terminated with exception \(report_on_exception is true\):$/;
