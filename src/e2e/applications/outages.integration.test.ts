@@ -38,6 +38,14 @@ describe('a service whose dependency stays away', () => {
   it.each([
     ['may log the error, and exit', exits, {}, away(3000), 0, excused],
     ['may not die of it', throws, {}, away(3000), 1, /A node crashed.*uncaught error .* after f1 \(kill\).*`restart: on-failure`/s],
+    [
+      'is not blamed for an error that it has logged before',
+      { ...throws, throwsText: true },
+      {},
+      away(3000),
+      1,
+      /exited with code 1; its log ends with "'away'"/,
+    ],
     ['may die of it with `restart`', throws, { restart: 'on-failure' }, away(3000), 0, excused],
     ['may die of it in its start', { atStart: 'throw' }, {}, startedMeanwhile, 0, excused],
     ['may not stay stuck after such a start', { atStart: 'stop' }, {}, startedMeanwhile, 1, /had no effect/],

@@ -6,6 +6,7 @@ import {
   defined,
   describeExit,
   Elections,
+  errorIn,
   explainLog,
   FaultlineError,
   forAll,
@@ -162,7 +163,7 @@ export class NodeWatch {
   }
 
   #noteGivingUp({ node, how, lastLines }: NodeDeath, outage: Outage, mayHaveCrashed: boolean): void {
-    const error = explainLog(lastLines).why ?? lastLines.at(-1);
+    const error = errorIn(lastLines);
     const log = error === undefined ? '' : ` (its log ends with "${brief(error, QUOTED_CHARS_MAX)}")`;
     const exit = `${node} ${describeExit(how)}, ${this.#describeOutage(outage)}${log}`;
     if (mayHaveCrashed) this.unclearExit ??= exit;

@@ -82,6 +82,8 @@ export class ProgramNode {
   #started: Started | undefined;
   #stopped: (() => void) | undefined;
   #lastLines: string[] = [];
+  /** The last process that has begun to print the report of an uncaught error. */
+  #reporting: SimulatedProcess | undefined;
   #lastAnswer = '';
   #lastFailure: ProbeFailure | undefined;
   #streams: StdioStreams | undefined;
@@ -199,6 +201,9 @@ export class ProgramNode {
 
   #printed(process: SimulatedProcess, line: string): void {
     this.#options.log((process.world.loop.nowUs + process.aheadUs) / 1000, line);
+    // What was logged before an uncaught error did not end the process.
+    if (process.hasThrown && this.#reporting !== process) this.#lastLines = [];
+    if (process.hasThrown) this.#reporting = process;
     if (this.#lastLines.push(line) > LAST_LINES_MAX) this.#lastLines.shift();
     const streams = this.#streams;
     if (streams !== undefined) return outsideSteps(() => streams.logged(line));
