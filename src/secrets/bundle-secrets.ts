@@ -3,7 +3,7 @@
  * description and the plan spell out, and whatever a name or a form gives away.
  */
 import { unescape as percentDecoded } from 'node:querystring';
-import { type CallEvent, type CallStories, getOrInsert, type Json } from '../core/index.ts';
+import { type CallEvent, type CallStories, getOrInsert, type Json, withoutColors } from '../core/index.ts';
 import { withoutUnreadableBody } from './bodies.ts';
 import { maskCredentials, REDACTED, replaceSpans } from './credentials.ts';
 import { type DescriptionFile, findInDescription } from './descriptions.ts';
@@ -77,7 +77,8 @@ export class RecordSecrets {
   }
 
   text(text: string): string {
-    return maskCredentials(this.#secrets.mask(text), 'log');
+    // Colour codes may stand between a name and its value.
+    return maskCredentials(this.#secrets.mask(withoutColors(text)), 'log');
   }
 
   value<T>(value: T, shape: Shape): T {

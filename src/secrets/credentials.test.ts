@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { BundleSecrets } from './bundle-secrets.ts';
 import { maskCredentials } from './credentials.ts';
 import { secretNames, tokens, waysToWrite } from './test-plants.ts';
 
@@ -20,10 +21,16 @@ it.each([
   'dial app:SECRET@db:5432/shop',
   "{ sessionId: 'SECRET' }",
   '{"stripeKey":"SECRET"}',
+  'curl -u admin:SECRET http://db/',
   'got eyJhbGci.eyJzdWIi.SECRET',
   '-----BEGIN PRIVATE KEY-----\nSECRET\n-----END PRIVATE KEY-----',
 ])('masks the token in %j', (form) => {
   for (const kind of ['message', 'log'] as const) expect(maskCredentials(form.replace('SECRET', 'x7Kq92mZp0'), kind)).not.toContain('x7Kq');
+});
+
+it('masks a value in the log of a bundle although colour codes stand around it', () => {
+  const line = '\u001b[36mpassword\u001b[0m=\u001b[1mhunter2\u001b[0m id=7';
+  expect(new BundleSecrets([], []).forRecord({}).text(line)).toBe('password=REDACTED id=7');
 });
 
 it('masks a text that follows its name in a binary format', () => {
@@ -36,6 +43,7 @@ it.each([
   '{"key":"3f2a9c1e77b0","idempotencyKey":"3f2a9c1e77b0","bypass":true,"shipping":2}',
   'image: redis:7@sha256:3f2a9c1e77b0',
   '<tokenizer>words</tokenizer>',
+  'run --user app:staff',
 ])('keeps %j in a log', (text) => {
   expect(maskCredentials(text, 'log')).toBe(text);
 });

@@ -224,6 +224,8 @@ const forms: readonly Form[] = [
     pattern: /((?:PASSWORD|SECRET|TOKEN|KEY)\w{0,40} *[:=] *)([\w+/=-]{12,})(?![\w.(])/g,
     rating: 'doubtful',
   },
+  // The option of curl.
+  { sign: /-u |--user/, pattern: /((?<!\S)(?:-u|--user)[ =]['"]?[\w.@-]{1,64}:)(?!\d+\b)([^\s'"]+)/g, rating: 'doubtful' },
   // The password and the user of a URL.
   { sign: /@/, pattern: /(:\/\/[^\s:/@]{0,200}:)([^\s/"']+)(?=@)/g, rating: 'secret' },
   { sign: /@/, pattern: /(:\/\/[^\s:/@]{0,200}:)([^\s/]{1,400})(?=@)/g, rating: 'secret', kind: 'message' },
