@@ -163,8 +163,7 @@ function splitAtRestart(history: readonly HistoryEvent[]): { calls: Call[]; rest
 function withAdviceOfStandstill(finding: Finding, hasGrown: boolean): Finding {
   if (finding.rule !== 'effect-missing' || (finding.node === undefined && !hasGrown)) return finding;
   const { holds: _, ...ofRule } = invariants.rules?.['effect-missing'] ?? {};
-  const anomaly = finding.node !== undefined && { anomaly: 'missing effect' };
-  return { ...finding, about: { ...ofRule, ...anomaly, advice: stuckAdvice } };
+  return { ...finding, about: { ...ofRule, anomaly: 'missing effect', advice: stuckAdvice } };
 }
 
 /**

@@ -75,7 +75,7 @@ describe('a list that lacks ids', () => {
 
 describe('a list that stops growing', () => {
   const desk = { hasDesk: true };
-  const grown = /Lost write.*is no page: it grew to \d+ once desk-1 had been restarted.*never reconnects/s;
+  const grown = /Missing effect.*is no page: it grew to \d+ once desk-1 had been restarted.*never reconnects/s;
   const unchanged = /did not grow after a restart of desk-1 either.*`whole: true`/;
   it.each<Row>([
     ['has a stuck sender', desk, listed, resets, 1, grown],
@@ -102,6 +102,14 @@ describe('a service whose room the controls use up', () => {
   it.each<Row>([
     ['turns the load down', { room: 3, whenFull: 409 }, listed, calm, 0, /PASS/],
     ['fails from then on', { room: 3, whenFull: 500 }, listed, calm, 1, /book-1 did not serve again/],
+    [
+      'turns all calls down during a fault',
+      { room: 3, whenFull: 409 },
+      listed,
+      { ...pause, limits: {} },
+      2,
+      /were turned down.*used up.*minOkDuringFaults/s,
+    ],
     ['has no room at all', { room: 0, whenFull: 409 }, listed, calm, 2, /not one operation succeeded/],
     [
       'does not make up for a load of a given size',

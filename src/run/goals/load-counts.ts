@@ -18,6 +18,8 @@ export const rejections: readonly string[] = ['bad-request', 'too-large', 'refus
 /** Counts of a run's operations that show whether anything was tested. */
 export interface LoadCounts {
   readonly okDuringFaults: number;
+  /** The calls that began while a fault was in force, and that an application turned down. */
+  readonly rejectedDuringFaults?: number;
   readonly okInSafety: number;
   /** The calls that the controls of an application made before the load, and that succeeded. They may use up all that it can give. */
   readonly okInSetUp?: number;
@@ -56,6 +58,7 @@ export class LoadCounter implements LoadCounts {
   readonly neverDone: Map<string, string[]> = new Map();
   readonly canSee: boolean;
   okDuringFaults = 0;
+  rejectedDuringFaults = 0;
   okInSafety = 0;
   okInSetUp = 0;
   okChanges = 0;
@@ -97,6 +100,7 @@ export class LoadCounter implements LoadCounts {
     const { value: argument = null, time = 0 } = this.#invocations.get(event.process) ?? {};
     this.#invocations.delete(event.process);
     this.#noteKind(event);
+    if (event.error === 'rejected' && this.#duringFault.has(event.process)) this.rejectedDuringFaults += 1;
     if (this.#shows(event, argument)) this.sights += 1;
     // If no operation returns a value, a refusal that names what was in the way counts as an answer.
     if (event.type !== 'ok' && (this.canSee || event.seen === undefined)) return;

@@ -112,13 +112,16 @@ function loadSizeGoals({ limits: { minOk } }: Plan, counts: LoadCounts): Goal[] 
   return [goal(text, okInSafety >= minOk && succeeded)];
 }
 
-function serviceGoal({ limits: { minOkDuringFaults } }: Plan, { okDuringFaults }: LoadCounts): Goal {
+function serviceGoal({ limits: { minOkDuringFaults } }: Plan, { okDuringFaults, rejectedDuringFaults = 0 }: LoadCounts): Goal {
   const succeeded = plural(okDuringFaults, 'operation');
+  const isRefusing = okDuringFaults === 0 && rejectedDuringFaults > 0;
+  const rejected = isRefusing ? `; ${formatCount(rejectedDuringFaults)} were turned down` : '';
+  const remedy = isRefusing ? 'If the first calls have used up a stock, enlarge it' : 'Raise the rate or the time limit';
   const text = {
     what: 'enough operations succeed while faults are active',
     test: 'load during faults',
-    lack: `only ${succeeded} succeeded while faults were active, and ${minOkDuringFaults} are asked for`,
-    advice: 'Raise the rate or the time limit, or lower limits.minOkDuringFaults',
+    lack: `only ${succeeded} succeeded while faults were active, and ${minOkDuringFaults} are asked for${rejected}`,
+    advice: `${remedy}, or lower limits.minOkDuringFaults`,
   };
   return goal(text, okDuringFaults >= minOkDuringFaults && succeeded);
 }
