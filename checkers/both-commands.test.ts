@@ -105,7 +105,13 @@ it('both commands read random odd records alike', () => {
     }),
     { numRuns: 250 },
   );
-  expect([...outcomes]).toEqual(expect.arrayContaining(['valid', 'invalid', 'unclear-result', 'unknown-operation']));
+  expect([...outcomes]).toEqual(expect.arrayContaining(['valid', 'invalid', 'unclear-result']));
+});
+
+// Few random histories have both.
+it('both commands refuse a history that is invalid without its unknown operation', () => {
+  const records = [...call('write', 7), ...call('ping', null), ...call('read', null, { value: 8 })];
+  expect(compare(jsonl(records), 'register')).toBe('unknown-operation');
 });
 
 it.each([0, 2 ** 23])('an ok that reports a failure proves no violation in a file with %i further bytes', (bytes) => {

@@ -31,6 +31,8 @@ const common: Readonly<Record<string, string>> = {
   redis: 'the key under which the actions of an application give such commands, beside sql',
   'exactly-once': 'the delivery that any queue may promise',
   truncate: 'damage to a file',
+  events: 'what a history consists of, and a field in the answer of a watch',
+  entries: 'the parts of a suite or a baseline, and a field in the snapshot of a watch',
   lastIndex: 'a field of the evidence that the report draws as logs side by side',
 };
 
