@@ -237,12 +237,12 @@ describe('a fault that the leader begins and ends', () => {
     expect(failures).toEqual([]);
   });
 
-  it('ends the run if a leader keeps refusing to end it', () => {
+  it('leaves a leader that keeps refusing to end it to the checks', () => {
     const kept = memberFault(500, 0, Number.POSITIVE_INFINITY, 900);
     kept.runUntil(950);
     kept.end();
     kept.runUntil(60_000);
-    expect([kept.members(), kept.failures]).toMatchObject([['n1', 'n2'], [{ code: 'fault-not-ended' }]]);
+    expect([kept.members(), kept.failures]).toEqual([['n1', 'n2'], []]);
   });
 
   it('waits for a leader, and has no effect if the leader refuses for long', () => {

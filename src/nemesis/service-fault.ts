@@ -213,10 +213,10 @@ const unchanged = 'nothing-to-change';
 const mistaken = 'change-failed';
 
 /**
- * Errors of a request to the leader that do not break the run. If there is no leader for so long, the system itself has failed, and the
- * checks of the healed cluster show it. A leader that refuses or is late may work well, and only keep the fault.
+ * Errors of a request to the leader that do not break the run. If there is no leader for so long, or if it refuses for so long, the system
+ * itself has failed, and the checks of the healed cluster show it.
  */
-const leftToChecks: ReadonlySet<string | undefined> = new Set([leaderless, unchanged]);
+const leftToChecks: ReadonlySet<string | undefined> = new Set([leaderless, unchanged, refusedNow, tooLate]);
 
 function codeOf(error: Error): string | undefined {
   return error instanceof FaultlineError ? error.code : undefined;
