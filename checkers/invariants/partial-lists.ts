@@ -161,7 +161,7 @@ function doubtAboutFullList(
   const hasStoodStill = calls.some(isGrowthCall) && !listed.some(isGrowthCall);
   const wasRestarted = record.faults.some(({ kind }) => restartsNodes(kind));
   if (!hasStoodStill && !areLater(missing, listed) && (!hasOnlyNewest || wasRestarted)) return undefined;
-  const doubt = `${lack}${describeRestart(record)}. It may be a page: ${ADVICE}. ${IF_WHOLE}. If they may only be late, raise \`within\``;
+  const doubt = `${lack}${describeRestart(record)}. It may be a page: ${ADVICE}. ${IF_WHOLE}. Or the calls may only be late: raise \`within\``;
   return { doubt, hasStopped: true };
 }
 

@@ -215,7 +215,7 @@ describe('a mistake in the description', () => {
     ['a query that answers every id', perId, /:18:\d+: .*never sent, got \{"count":0\}.*`select: \$\.count`/],
     [
       'a value in a script',
-      ['actions:', "actions:\n  run: { service: api, with: { a: [x] }, command: [timeout, 5, sh, -c, 'echo {a}'] }"],
+      ['actions:', "actions:\n  run: { service: api, with: { a: [x;y] }, command: [timeout, 5, sh, -c, 'echo {a}'] }"],
       /:11:\d+: .*as an argument/,
     ],
   ])('is refused with its line: %s', async (_, change, message) => {
