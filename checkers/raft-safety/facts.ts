@@ -54,7 +54,6 @@ export class Facts {
       message: `Term ${term} has two leaders: ${describe(first)} and ${describe(second)}.`,
       evidence: { term, leaders: [first.node, second.node] },
       harm: 'split',
-      topic: `term ${term}`,
       about: { ...raftRules['election-safety'], rank: 0 },
     });
   }
@@ -68,7 +67,6 @@ export class Facts {
       title: `${source.node} voted twice in term ${term}`,
       message: `In term ${term}, ${describe(known.source)} voted for ${known.value}, and ${describe(source)} for ${candidate}. A node has one vote in a term, even if it crashes.`,
       evidence: { term, voter: source.node, candidates: [known.value, candidate] },
-      topic: `term ${term}`,
     });
   }
 

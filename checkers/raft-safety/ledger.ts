@@ -23,7 +23,7 @@ const MAX_BLIND_SPOTS = 20;
 const MAX_HELD_PER_RULE = 100;
 
 /** A violation of one rule. */
-export interface Violation extends Pick<Finding, 'about' | 'harm' | 'node' | 'topic'> {
+export interface Violation extends Pick<Finding, 'about' | 'harm' | 'node'> {
   readonly rule: RuleName;
   /** What went wrong and on which nodes, as `Finding.title`. */
   readonly title: string;
@@ -73,12 +73,11 @@ export class Ledger {
     const hasBlindSpots = (): boolean => this.hasBlindSpots;
     return {
       account: (rule) => this.account(rule),
-      violated: ({ title, message, topic, ...violation }) =>
+      violated: ({ title, message, ...violation }) =>
         this.violated({
           ...violation,
           title: `group ${name}: ${title}`,
           message: `Group ${name}: ${message}`,
-          ...(topic !== undefined && { topic: `group ${name}: ${topic}` }),
         }),
       addBlindSpot: (reason) => this.addBlindSpot(`group ${name}: ${reason}`),
       get hasBlindSpots() {

@@ -3,6 +3,8 @@ import type { Json, JsonObject } from './json.ts';
 import { isKnown } from './known.ts';
 import type { HistoryEvent, NodeId } from './operation.ts';
 import type { Plan } from './plan.ts';
+import type { Span } from './spans.ts';
+import type { Ms } from './time.ts';
 import type { NodeObservation, TraceEvent, TraceItem } from './trace.ts';
 
 /**
@@ -119,12 +121,12 @@ export interface Finding {
   /** The checker's description of the rule. `run` adds it to every finding, so that findings can be shown without the checker. */
   readonly about?: RuleExplanation;
   /**
-   * How the violation damaged the data, which makes it a cause of later findings. `split`: two nodes led at the same time, each without the
+   * How the violation damaged the data, so that no later fault is blamed. `split`: two nodes led at the same time, each without the
    * writes of the other. `lost`: a node no longer has data that it had accepted. `key`: the value of the finding's `key` may be
    * wrong from then on.
    */
   readonly harm?: 'split' | 'lost' | 'key';
-  /** Findings of the same topic belong together: one about a single node explains those about several nodes. */
+  /** @deprecated It has no effect: the earlier of two findings comes first. */
   readonly topic?: string;
   readonly key?: string;
   /** The name of the invariant or assertion that does not hold. */
@@ -135,12 +137,46 @@ export interface Finding {
   readonly events?: readonly number[];
   /** Trace events that contradict each other. `at` is the event's own time, where the checker gives it. */
   readonly trace?: readonly { readonly node: NodeId; readonly boot: number; readonly seq: number; readonly at?: number }[];
+  /** The time in which it happened, on the clock of the history. `run` sets this and the next two fields. */
+  readonly when?: Span;
+  /** The scenarios that ran in that time, the earliest first. */
+  readonly scenarios?: readonly FindingScenario[];
+  /** The roles of the nodes at its moments, if the system reports any. */
+  readonly states?: readonly FindingState[];
   /** What caused the violation. Absent if the record does not prove a cause: a fault that was merely in force at that time is not one. */
   readonly cause?: FindingCause;
   /** What the system says about it: see its `noteOn`. */
   readonly note?: string;
   /** Other data for the report: the order reached, the states, the logs side by side. */
   readonly evidence?: JsonObject;
+}
+
+export interface FindingScenario {
+  readonly name: string;
+  readonly description?: string;
+  /** Absent if the scenario concerns the whole cluster. */
+  readonly place?: string;
+}
+
+export interface FindingState {
+  /** When the missed write was acknowledged, when the wrong answer came, or else the end of the finding's time. */
+  readonly moment: 'write' | 'answer' | 'finding';
+  readonly atMs: Ms;
+  /** The node that acknowledged, answered or broke the rule. */
+  readonly node?: NodeId;
+  /** Without the nodes that were down. */
+  readonly nodes: readonly NodeState[];
+}
+
+export interface NodeState {
+  readonly node: NodeId;
+  readonly role: string;
+  readonly leads: boolean;
+  readonly epoch?: number;
+  /** Its commit index. */
+  readonly committed?: number;
+  /** If the values come from a polled status: how long after the moment it arrived. Negative for an earlier one. */
+  readonly polledAfterMs?: Ms;
 }
 
 /** What usually causes a violation, and what usually fixes it, each in a sentence or two. */
@@ -159,11 +195,11 @@ export interface RuleExplanation {
   readonly why?: string;
   /** Default: the advice for the `anomaly`, if that is a common one. */
   readonly advice?: Advice;
-  /** The finding whose rule has the lowest rank is shown first. Default: after all others. */
+  /** Of findings that happened at the same time, the one with the lowest rank is shown first. Default: after all others. */
   readonly rank?: number;
   /** The anomaly that clients can see because of the violation. */
   readonly explains?: AnomalyKind;
-  /** The rule is broken because nodes hold different data. An earlier finding with a `harm` is the cause. */
+  /** The rule is broken because nodes hold different data. No later fault is blamed. */
   readonly isConsequence?: true;
   /** A violation says only that something did not happen in time, so it does not count if the run was starved meanwhile. */
   readonly isLiveness?: true;
@@ -171,11 +207,11 @@ export interface RuleExplanation {
   readonly mayHide?: string;
 }
 
-/** The earliest event that is known to have caused a finding. */
+/** The fault that is known to have taken part in a finding. */
 export interface FindingCause {
   /** The end of a sentence about the finding: `while n5 was cut off from n2`, `after n1 was killed`. */
   readonly clause: string;
-  /** Ids of the faults in the clause; empty if nodes caused it without a fault. */
+  /** Ids of the faults in the clause. */
   readonly faults: readonly string[];
 }
 

@@ -1,4 +1,4 @@
-import type { Advice, CheckerResult, Outcome, Verdict, Violated } from './checker.ts';
+import type { Advice, CheckerResult, Finding, Outcome, Verdict, Violated } from './checker.ts';
 import type { UsedImage } from './container.ts';
 import type { CrashResult } from './crash-search.ts';
 import type { FailedNode } from './failed-node.ts';
@@ -54,8 +54,10 @@ export interface RunSummary {
     readonly title?: string;
     readonly rank?: number;
     readonly advice?: Advice;
+    readonly when?: Finding['when'];
+    readonly scenarios?: Finding['scenarios'];
   };
-  /** One for each class of findings that count or are known, the worst first. Absent if there are none, and in runs of earlier releases. */
+  /** One for each class of findings that count or are known, the earliest first. Absent if there are none, and in runs of earlier releases. */
   readonly findings?: readonly DistinctFinding[];
   /** The entries of `known` that matched nothing. */
   readonly unmatched?: readonly KnownFinding[];

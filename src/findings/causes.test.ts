@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { CheckerResult, FaultReport, FaultStep, Finding, HistoryEvent } from '../core/index.ts';
 import { raftSmokePlan } from '../run/plan/test-plan.ts';
-import { describeFinding, withCauses } from './index.ts';
+import { describeFinding, withCircumstances } from './index.ts';
 
 const plan = { ...raftSmokePlan, system: { ...raftSmokePlan.system, nodes: ['n1', 'n2', 'n3', 'n4', 'n5'] } };
 const operation = (node: string, fromMs: number) => ({ node, fromNs: fromMs * 1e6, toNs: (fromMs + 1) * 1e6 });
@@ -27,7 +27,7 @@ function headlines(findings: readonly Finding[], faults: readonly FaultReport[] 
     kind === 'partition' ? [{ id, kind, shape: 'isolate', when: { atMs: 0 } }] : [],
   );
   const result: CheckerResult = { verdict: 'invalid', findings };
-  const results = withCauses({ checker: result }, { plan: { ...plan, faults: steps }, faults, history });
+  const results = withCircumstances({ checker: result }, { plan: { ...plan, faults: steps }, faults, history });
   return (results['checker']?.findings ?? []).map((finding) => describeFinding(finding));
 }
 
@@ -39,7 +39,8 @@ describe('of several power cuts', () => {
       effect: { loss: { n2: { lostBytes: 0, torn: false, ...loss } } },
     }) as FaultReport;
   const blamed = (finding: Finding, faults: readonly FaultReport[], history: readonly HistoryEvent[] = []) =>
-    withCauses({ checker: { verdict: 'invalid', findings: [finding] } }, { plan, faults, history })['checker']?.findings[0]?.cause?.faults;
+    withCircumstances({ checker: { verdict: 'invalid', findings: [finding] } }, { plan, faults, history })['checker']?.findings[0]?.cause
+      ?.faults;
 
   it.each(['lost-write', 'missed-write'] as const)('a %s is explained by the one that removed something', (kind) => {
     for (const loss of [{ lostBytes: 9 }, { undone: ['create log'] }])
@@ -55,7 +56,10 @@ describe('of several power cuts', () => {
 
     // The first cut has lost a write of another key.
     const other = { ...finding, key: 'k2', evidence: { anomaly, operation: operation('n2', 116) } };
-    const results = withCauses({ checker: { verdict: 'invalid', findings: [finding, other] } }, { plan, faults: cuts, history: [read] });
+    const results = withCircumstances(
+      { checker: { verdict: 'invalid', findings: [finding, other] } },
+      { plan, faults: cuts, history: [read] },
+    );
     expect(results['checker']?.findings.map(({ cause }) => cause?.faults)).toEqual([['f2'], ['f1']]);
   });
 });

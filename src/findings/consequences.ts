@@ -4,7 +4,7 @@ import { crash } from './kinds/crash.ts';
 import { askKind } from './kinds/index.ts';
 import { readAs } from './kinds/kind.ts';
 import { anomalyKindOf, nodeOf, wrongAnswerOf } from './kinds/linearizability.ts';
-import { leadingFinding } from './rank.ts';
+import { outlineOf } from './outline.ts';
 
 /**
  * The effect of a violation on clients, in one sentence: `A client read 3 after 5 had been acknowledged.`, or that no client noticed, which
@@ -15,8 +15,9 @@ export function describeClientLoss({ results, ops }: Pick<RunVerdict, 'results' 
   const lostCount = found.filter((finding) => anomalyKindOf(finding) === 'lost-write' && !isKnown(finding)).length;
   // Each finding is about one key, which may have lost several writes.
   if (lostCount > 1) return `At least ${lostCount} acknowledged writes are gone.`;
-  const leading = leadingFinding(results)?.finding;
-  if (leading === undefined) return undefined;
+  const outline = outlineOf(results);
+  if (outline === undefined) return undefined;
+  const { finding: leading } = outline.harm ?? outline.first;
   const effect = askKind(leading, (kind, parsed) => kind.effect?.(parsed, ops));
   if (effect !== undefined) return effect;
   if (ops.ok + ops.fail + ops.info === 0) return 'Nothing is lost: no client sent a request in this run.';

@@ -1,9 +1,9 @@
 /**
- * What findings mean: their headlines, their order, their causes, and the operations that they cite. Only this module reads the fields of
+ * What findings mean: their headlines, their order, their times and causes, and the operations that they cite. Only this module reads the fields of
  * evidence. A new kind of evidence needs its type in `core/evidence.ts`, a file in `kinds/`, a line in `kinds/index.ts` and a view in the report.
  */
 export { adviceFor } from './advice.ts';
-export { unseenSyncRemarks, withCauses } from './causes.ts';
+export { describeWhen, nameScenarios, withCircumstances } from './circumstances.ts';
 export { describeClientLoss, nodeToBlame } from './consequences.ts';
 export { describeFinding, leadAsFinding, nameOfAnomaly, oneOfEachKind, titleOfFinding } from './headline.ts';
 export { collectFailedNodes, describeFailedNode } from './kinds/crash.ts';
@@ -13,4 +13,7 @@ export { type Log, logsOf } from './kinds/logs.ts';
 export { summaryOf } from './kinds/operations.ts';
 export { levelsOf, transactionsOf } from './kinds/transactions.ts';
 export { classOfFinding, distinctFindings, knownReasonOf, markKnown } from './known.ts';
+export { describeState, StatusLog } from './node-states.ts';
+export { describeViolation, type Outline, outlineOf } from './outline.ts';
+export { unseenSyncRemarks } from './power-cuts.ts';
 export { findingsInOrder, leadingFinding, orderFindings, type ReportedFinding, weightOf } from './rank.ts';

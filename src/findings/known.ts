@@ -44,7 +44,7 @@ export function classOfFinding({ checker, finding }: ReportedFinding, { system }
   return { checker, rule, ...defined({ invariant, anomaly: nameOfAnomaly(finding), service }) };
 }
 
-/** One for each class of proven findings, the worst first. */
+/** One for each class of proven findings, in the order of all outputs. */
 export function distinctFindings(results: Results, plan: Accepting): DistinctFinding[] {
   const distinct = new Map<string, DistinctFinding>();
   const withOtherCause = new Set<string>();

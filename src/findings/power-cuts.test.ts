@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { FaultReport, Finding, HistoryEvent } from '../core/index.ts';
 import { raftSmokePlan as plan } from '../run/plan/test-plan.ts';
-import { adviceFor, withCauses } from './index.ts';
+import { adviceFor, withCircumstances } from './index.ts';
 
 const usual = { cause: 'Too early.', fix: 'Commit first.' };
 /** n1 acknowledges a write at 100 ms, and lacks it at 200 ms. */
@@ -16,7 +16,7 @@ function cut(id: string, node: string, beganAtMs: number, hasZeros = true): Faul
 }
 
 function explained(finding: Finding, faults: readonly FaultReport[]): Finding {
-  const results = withCauses({ checker: { verdict: 'invalid', findings: [finding] } }, { plan, faults, history });
+  const results = withCircumstances({ checker: { verdict: 'invalid', findings: [finding] } }, { plan, faults, history });
   return results['checker']?.findings[0] as Finding;
 }
 

@@ -70,6 +70,19 @@ function describeZeros({ id, effect }: FaultReport, node: NodeId): string[] {
     });
 }
 
+/** What to know about a violation after a power cut of a FUSE disk, which alone lists files and names. Empty if another fault is the cause. */
+export function unseenSyncRemarks(finding: Finding | undefined, faults: readonly FaultReport[]): string[] {
+  const blamed = finding?.cause?.faults ?? [];
+  const isSuspect = ({ id, target, effect, beganAtMs = 0 }: FaultReport): boolean =>
+    (blamed.length === 0 || blamed.includes(id)) &&
+    beganAtMs <= (finding?.when?.toMs ?? Infinity) &&
+    target.some((node) => ['files', 'undone'].some((list) => list in lossOf(effect, node)));
+  if (finding === undefined || !faults.some(isSuspect)) return [];
+  return [
+    'the FUSE disk cannot see sync, syncfs and sync_file_range. If the program relies on one of them, confirm this on real ext4: run it again as root with FAULTLINE_DISK=image',
+  ];
+}
+
 /** What a power cut removed from the node's disk. Empty for other faults. */
 export function lossOf(effect: Json | undefined, node: NodeId): JsonObject {
   const byNode = isJsonObject(effect) ? effect['loss'] : undefined;

@@ -1,8 +1,9 @@
 /** The order of findings: within one checker when the verdict is built, and across checkers in every output. */
-import { type CheckerResult, type Finding, isKnown } from '../core/index.ts';
+import { type CheckerResult, type Finding, isKnown, type Ms } from '../core/index.ts';
 import { askKind } from './kinds/index.ts';
 import { RANKS_OF_KINDS } from './kinds/kind.ts';
 import { nodeOf, wrongAnswerOf } from './kinds/linearizability.ts';
+import { transactionsOf } from './kinds/transactions.ts';
 
 /** Rank of a finding whose rule has none. */
 const RANK_MAX = 1000;
@@ -21,27 +22,59 @@ export interface ReportedFinding {
 }
 
 /**
- * Every finding of a run, the worst first. All outputs (terminal, page, JUnit, annotations, campaigns) use this order, so that they all
- * begin with the same finding. Findings that prove a violation come first, then a crash before its possible consequences, then the more severe (`weightOf`: a lost write before a stale
- * read). Among equally severe findings the checker's order decides: `run` puts findings with a known cause first, since a reader looks for
- * a cause, and then those with a small proof.
+ * Every finding of a run, the earliest first. All outputs (terminal, page, JUnit, annotations, campaigns) use this order, so that they all
+ * begin with the same finding. Findings that prove a violation come before all others. Where the dates do not decide, a crash comes before
+ * its possible consequences, and then the more severe finding (`weightOf`: a lost write before a stale read). After that the checker's
+ * order decides: `run` puts findings with a known cause first, and then those with a small proof.
  */
 export function findingsInOrder(results: Results): ReportedFinding[] {
   const crashedAt = firstCrash(results);
+  const timesMs = sortingTimes(results);
   return Object.entries(results)
     .flatMap(([checker, { verdict, findings }]) =>
       findings.map((finding) => ({
         found: { checker, finding },
         proves: verdict === 'invalid' && !isKnown(finding) ? 0 : 1,
+        atMs: timesMs.get(finding) ?? Number.MAX_VALUE,
         follows: Number(checker !== 'crashes' && mayFollow(finding, crashedAt)),
         weight: weightOf(finding),
       })),
     )
     .sort(
       (a, b) =>
-        a.proves - b.proves || a.follows - b.follows || a.weight - b.weight || Number(isLiveness(a.found)) - Number(isLiveness(b.found)),
+        a.proves - b.proves ||
+        a.atMs - b.atMs ||
+        a.follows - b.follows ||
+        a.weight - b.weight ||
+        Number(isLiveness(a.found)) - Number(isLiveness(b.found)),
     )
     .map(({ found }) => found);
+}
+
+/**
+ * The time by which each dated finding had certainly happened. Wrong answers get the same time if the record does not show which came
+ * first: their spans overlap, or their checker reports one example of each kind, which need not be the earliest.
+ */
+function sortingTimes(results: Results): ReadonlyMap<Finding, Ms> {
+  const timesMs = new Map<Finding, Ms>();
+  for (const { findings } of Object.values(results)) {
+    const dated = findings.flatMap((finding) => (finding.when === undefined ? [] : [{ finding, ...finding.when }]));
+    const answers = dated.filter(({ finding }) => isSeenByClients(finding) && !isKnown(finding)).sort((a, b) => a.toMs - b.toMs);
+    for (const { finding, toMs } of dated) timesMs.set(finding, toMs);
+    const groupEndsMs: Ms[] = [];
+    for (const { finding, fromMs, toMs } of answers) {
+      const isExample = transactionsOf(finding) !== undefined;
+      const endMs = groupEndsMs.find((each) => isExample || fromMs <= each);
+      if (endMs === undefined) groupEndsMs.push(toMs);
+      else timesMs.set(finding, endMs);
+    }
+  }
+  return timesMs;
+}
+
+/** Whether the finding is an answer that a client got, and not a broken rule of the nodes, a crash or an outage. */
+export function isSeenByClients(finding: Finding): boolean {
+  return weightOf(finding) < RANKS_OF_KINDS;
 }
 
 /** Whether a crash of this run can explain the finding. What a dead node did not do may have been asked of it before the crash. */
@@ -73,7 +106,7 @@ function isLiveness({ checker }: ReportedFinding): boolean {
   return checker === 'liveness';
 }
 
-/** The finding that describes a violation; undefined if the checkers that found the violation reported no finding. */
+/** The first finding of a violation; undefined if the checkers that found the violation reported no finding. */
 export function leadingFinding(results: Results): ReportedFinding | undefined {
   const [first] = findingsInOrder(Object.fromEntries(Object.entries(results).filter(([, { verdict }]) => verdict === 'invalid')));
   return first === undefined || isKnown(first.finding) ? undefined : first;

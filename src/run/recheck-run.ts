@@ -106,6 +106,7 @@ export function recheckRun(dir: string, options: RecheckOptions = {}): RunVerdic
     faults,
     goals: earlier?.goals,
     scenarios: earlier?.scenarios,
+    statuses: record.statuses,
     reproduce: earlier?.reproduce ?? `npx faultline run ${quote(fromHere(join(reader.dir, 'plan.json')))}`,
     remarks: [...(earlier?.note === undefined ? [] : [earlier.note]), ...reader.warnings],
     ...(earlier === undefined ? { interrupted: notEnded } : {}),

@@ -20,6 +20,7 @@ import {
   type FinalQuery,
   type Finding,
   type FindingClass,
+  type FindingScenario,
   type GateResult,
   type Goal,
   isJsonObject,
@@ -37,6 +38,7 @@ import {
   type RunFigures,
   type RunVerdict,
   type ScenarioResult,
+  type Span,
   type StuckEvidence,
   type TransactionsEvidence,
 } from '../core/index.ts';
@@ -274,6 +276,9 @@ function evidence(value: Json): Shape {
 
 const advice: FieldsOf<Advice> = { cause: 'data', fix: 'data' };
 
+const span: FieldsOf<Span> = { fromMs: 'own', toMs: 'own' };
+const findingScenario: FieldsOf<FindingScenario> = { name: 'word', description: 'data', place: 'data' };
+
 export const findingShape: Shape = {
   rule: 'word',
   message: 'data',
@@ -297,6 +302,14 @@ export const findingShape: Shape = {
   knownReason: 'data',
   events: 'own',
   trace: { node: 'data', boot: 'own', seq: 'own', at: 'own' },
+  when: span,
+  scenarios: findingScenario,
+  states: {
+    moment: 'own',
+    atMs: 'own',
+    node: 'data',
+    nodes: { node: 'data', role: 'data', leads: 'own', epoch: 'own', committed: 'own', polledAfterMs: 'own' },
+  },
   cause: { clause: 'data', faults: 'word' },
   note: 'data',
   evidence,
@@ -400,7 +413,17 @@ export const verdictShape: Shape = {
   restarts: 'word',
   checkers: new Named({ verdict: 'own', reason: 'data' }),
   results: new Named(result),
-  leading: { checker: 'word', rule: 'word', kind: 'word', anomaly: 'word', title: 'data', rank: 'own', advice },
+  leading: {
+    checker: 'word',
+    rule: 'word',
+    kind: 'word',
+    anomaly: 'word',
+    title: 'data',
+    rank: 'own',
+    advice,
+    when: span,
+    scenarios: findingScenario,
+  },
   findings: { ...findingClass, headline: 'data', knownReason: 'data', mayHide: 'data', mayFollowCrash: 'own' },
   unmatched: { ...findingClass, reason: 'data' },
   failedNodes: failedNode,

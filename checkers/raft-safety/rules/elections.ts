@@ -40,7 +40,6 @@ export function electionSafety(context: RuleContext): Rule {
             trace: [earlier.location, locationOf(event)],
             evidence: { term: event.term, voter: view.node, candidates: [earlier.candidate, candidate] },
             title: `${view.node} voted twice in term ${event.term}`,
-            topic: `term ${event.term}`,
             isContradiction: true,
           });
       }
@@ -63,7 +62,6 @@ export function electionSafety(context: RuleContext): Rule {
             evidence: { term: event.term, leaders: [first.leader, second.leader] },
             title: `term ${event.term} had two leaders, ${first.leader} and ${second.leader}`,
             harm: 'split',
-            topic: `term ${event.term}`,
             // Two leaders in one term are reported before the double vote that caused them, because they say more.
             about: { ...raftRules[rule], rank: 0 },
           }),
@@ -310,7 +308,6 @@ export function leaderLease({ ledger, hasOneClock, declaration }: RuleContext): 
       title: `${location.node} still answered reads alone when ${leader} led already`,
       message: `${location.node} (boot ${location.boot}), leader of term ${term}, answers reads for another ${leftMs} ms without asking the others, but ${leader} ${isBefore ? 'was' : 'had already been'} elected in term ${election.term}. It takes writes that ${location.node} does not know.`,
       trace: isBefore ? [location, election.location] : [election.location, location],
-      topic: `term ${term}`,
     });
   }
 }

@@ -15,7 +15,15 @@ import {
   readable,
   whyUndecided,
 } from '../../core/index.ts';
-import { describeFinding, describeLoss, findingsInOrder, leadingFinding, levelsOf } from '../../findings/index.ts';
+import {
+  describeFinding,
+  describeLoss,
+  describeViolation,
+  findingsInOrder,
+  leadingFinding,
+  levelsOf,
+  outlineOf,
+} from '../../findings/index.ts';
 import { causeOfFailure, explainFailure } from './readable.ts';
 import { describeUnchecked } from './rules.ts';
 import { whySkipped } from './scenarios.ts';
@@ -108,14 +116,15 @@ function explainPass(verdict: RunVerdict): OutcomeText {
 }
 
 function explainViolation({ results, reason }: RunVerdict): OutcomeText {
-  const first = leadingFinding(results);
-  if (first === undefined) {
+  const outline = outlineOf(results);
+  if (outline === undefined) {
     const [name, result] = Object.entries(results).find(([, each]) => each.verdict === 'invalid' && !hasOnlyKnown(each)) ?? [];
     return { headline: `${name ?? 'A checker'} found a violation`, lede: asSentence(result?.reason ?? reason ?? 'It gave no details') };
   }
+  const { first } = outline;
   // The message has whole sentences and is not capitalized: its first word may be the name of a node.
   const message = withFullStop(brief(describeLoss(first.finding) + first.finding.message, LEDE_CHARS_MAX));
-  return { headline: describeFinding(first.finding), lede: [message, ...moreFindings(findingsInOrder(results).length)].join(' ') };
+  return { headline: describeViolation(outline), lede: [message, ...moreFindings(findingsInOrder(results).length)].join(' ') };
 }
 
 /** `2 more findings.`, without words such as "below", because each output places the sentence elsewhere. */

@@ -22,7 +22,7 @@ import {
   toError,
   type Workload,
 } from '../../core/index.ts';
-import { knownReasonOf } from '../../findings/index.ts';
+import { knownReasonOf, StatusLog } from '../../findings/index.ts';
 import type { DecisionLog } from '../../nemesis/index.ts';
 import { noteShape, observationShape, type Secrets, type Shape, verdictShape } from '../../secrets/index.ts';
 import { openRun, type RunReader, type RunWriter } from '../../store/index.ts';
@@ -95,6 +95,7 @@ interface EndedRun {
  */
 export class RunRecord {
   readonly history: HistoryEvent[] = [];
+  readonly statuses: StatusLog = new StatusLog();
   readonly counts: LoadCounter;
   readonly assertions: AssertionCheck;
   readonly logs: LogCheck;
@@ -164,6 +165,7 @@ export class RunRecord {
 
   observation(observation: NodeObservation): void {
     this.#write((writer) => writer.observation(this.#masked(observation, observationShape)));
+    this.statuses.add(observation);
     this.#checkers.observation(observation);
   }
 
@@ -240,6 +242,7 @@ export class RunRecord {
       const verdict = buildVerdict({
         ...{ plan, startedAt: this.#startedAt, history: this.history, faults, goals: this.#goals, remarks, ...ended },
         scenarios: this.#scenarios,
+        statuses: this.statuses,
         ...defined({ dir: writer?.dir, broken, interrupted, sometimes: this.assertions.sometimes() }),
         isReadOnly: readOnlyOperations(plan, this.#options.workload),
       });

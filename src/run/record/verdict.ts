@@ -33,8 +33,9 @@ import {
   markKnown,
   nameOfAnomaly,
   orderFindings,
+  type StatusLog,
   unseenSyncRemarks,
-  withCauses,
+  withCircumstances,
 } from '../../findings/index.ts';
 import { checkerFigures, explainOutcome } from '../../report/index.ts';
 import { describeStarvation, excuseStarvation } from '../checks/starvation.ts';
@@ -55,6 +56,7 @@ interface VerdictInput {
   readonly isReadOnly?: IsReadOnly;
   readonly goals?: RunSummary['goals'] | undefined;
   readonly scenarios?: RunSummary['scenarios'] | undefined;
+  readonly statuses?: StatusLog;
   readonly reproduce: string;
   readonly remarks: readonly string[];
   /** Only for real processes, if the machine reports it. */
@@ -79,7 +81,7 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
   const input = excuseStarvation(measured);
   const { plan, broken, interrupted, starvation } = input;
   const { counted, isExcused } = excuse({ ...input, results: markKnown(input.results, plan) });
-  const results = orderFindings(withCauses(counted, input));
+  const results = orderFindings(withCircumstances(counted, input));
   const reason = broken === undefined ? interrupted : `${broken.message}`;
   const notStarted = broken instanceof FaultlineError && broken.failedNode !== undefined ? [broken.failedNode] : [];
   const failedNodes = collectFailedNodes(results, notStarted);
@@ -200,6 +202,7 @@ function leadOf({ outcome, results }: RunVerdict): Pick<RunSummary, 'leading'> {
       checker,
       rule: finding.rule,
       ...defined({ kind, anomaly: kind === undefined ? nameOfAnomaly(finding) : undefined, title, rank, advice }),
+      ...defined({ when: finding.when, scenarios: finding.scenarios }),
     },
   };
 }

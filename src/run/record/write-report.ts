@@ -15,7 +15,7 @@ import {
   type TraceEvent,
   type TraceItem,
 } from '../../core/index.ts';
-import { anomalyKindOf, leadingFinding, transactionsOf } from '../../findings/index.ts';
+import { anomalyKindOf, outlineOf, transactionsOf } from '../../findings/index.ts';
 import {
   collectReport,
   type ExportFormat,
@@ -68,9 +68,10 @@ function readSteps(run: RunVerdict | RunSummary): Steps {
   }
 }
 
-/** Only anomalies have steps, and they come before all other findings. */
+/** Only anomalies have steps. */
 function hasSteps({ results }: RunVerdict): boolean {
-  const { finding = {} } = leadingFinding(results) ?? {};
+  const outline = outlineOf(results);
+  const { finding = {} } = outline?.harm ?? outline?.first ?? {};
   return (anomalyKindOf(finding) ?? transactionsOf(finding)) !== undefined;
 }
 

@@ -1,0 +1,92 @@
+/** Adds to each finding of a run what its record shows around it: the time, the scenario, the nodes' states, and a cause if one is proven. */
+import {
+  type CheckerResult,
+  defined,
+  type FaultReport,
+  type Finding,
+  type FindingState,
+  formatSeconds,
+  type HistoryEvent,
+  type Ms,
+  type NodeId,
+  type Plan,
+  readable,
+  type ScenarioResult,
+} from '../core/index.ts';
+import { Causes } from './causes.ts';
+import { scenariosOf, spanOf } from './dating.ts';
+import { wrongAnswerOf } from './kinds/linearizability.ts';
+import { missedWriteOf } from './missed-write.ts';
+import type { StatusLog } from './node-states.ts';
+import { withAdviceOnZeros } from './power-cuts.ts';
+
+type Results = Readonly<Record<string, CheckerResult>>;
+
+export interface RecordOfRun {
+  readonly plan: Plan;
+  readonly history: readonly HistoryEvent[];
+  readonly faults: readonly FaultReport[];
+  readonly scenarios?: readonly ScenarioResult[] | undefined;
+  readonly statuses?: StatusLog | undefined;
+}
+
+export function withCircumstances(results: Results, record: RecordOfRun): Results {
+  if (Object.values(results).every(({ findings }) => findings.length === 0)) return results;
+  const dated = mapFindings(results, (finding, checker) => withDate(finding, checker, record));
+  const causes = new Causes(
+    Object.values(dated).flatMap(({ findings }) => findings),
+    record,
+  );
+  return mapFindings(dated, (finding) => {
+    const explained = { ...finding, ...defined({ cause: causes.of(finding) }) };
+    return withAdviceOnZeros(explained, record.plan, record.history, record.faults);
+  });
+}
+
+function mapFindings(results: Results, change: (finding: Finding, checker: string) => Finding): Results {
+  const changed = Object.entries(results).map(([checker, result]): [string, CheckerResult] => [
+    checker,
+    { ...result, findings: result.findings.map((finding) => change(finding, checker)) },
+  ]);
+  return Object.fromEntries(changed);
+}
+
+function withDate(finding: Finding, checker: string, record: RecordOfRun): Finding {
+  const when = spanOf(finding, checker, record.history);
+  if (when === undefined) return finding;
+  const scenarios = scenariosOf(when, checker, record.scenarios ?? [], record.faults);
+  const states = statesOf(finding, when.toMs, checker, record).filter(({ nodes }) => nodes.length > 0);
+  return { ...finding, when, ...(scenarios.length > 0 && { scenarios }), ...(states.length > 0 && { states }) };
+}
+
+function statesOf(finding: Finding, endMs: Ms, checker: string, { history, faults, statuses }: RecordOfRun): FindingState[] {
+  // An outage has no single moment, and its message tells the statuses.
+  if (statuses === undefined || checker === 'liveness') return [];
+  const stateAt = (moment: FindingState['moment'], atMs: Ms, node: NodeId | undefined): FindingState => ({
+    moment,
+    atMs,
+    ...defined({ node }),
+    nodes: statuses.at(atMs, faults),
+  });
+  const missed = missedWriteOf(finding, history);
+  if (missed !== undefined) {
+    const { write, read } = missed;
+    return [stateAt('write', write.toMs, write.node), stateAt('answer', read.toMs, read.node)];
+  }
+  const answer = wrongAnswerOf(finding)?.answer;
+  return [answer === undefined ? stateAt('finding', endMs, finding.node) : stateAt('answer', endMs, answer.node)];
+}
+
+/** `at 9.93 s`, or `between 8.92 s and 10.49 s`. Undefined for a finding without a date. */
+export function describeWhen({ when }: Pick<Finding, 'when'>): string | undefined {
+  if (when === undefined) return undefined;
+  const from = formatSeconds(when.fromMs);
+  const to = formatSeconds(when.toMs);
+  return from === to ? `at ${to}` : `between ${from} and ${to}`;
+}
+
+/** `stale-leader-returns`, `reset-storm at api -> db or slow-replies`. Undefined if no scenario ran at the time of the finding. */
+export function nameScenarios({ scenarios = [] }: Pick<Finding, 'scenarios'>): string | undefined {
+  const names = scenarios.map(({ name, place }) => (place === undefined ? name : `${name} at ${place}`));
+  return names.length === 0 ? undefined : readable(names.join(' or '));
+}

@@ -1,0 +1,112 @@
+/**
+ * Says when each finding happened, and in which scenario. A trace dates a mistake of the nodes exactly. A lost write lies between the
+ * last answer that showed it and the first that missed it. Any other finding lies within the operations that it cites.
+ */
+import {
+  defined,
+  type FaultReport,
+  type Finding,
+  type FindingScenario,
+  type HistoryEvent,
+  isClientEvent,
+  isJsonObject,
+  type Ms,
+  monotonicStartOf,
+  type ScenarioResult,
+  type Span,
+} from '../core/index.ts';
+import { wrongAnswerOf } from './kinds/linearizability.ts';
+import { type MissedWrite, missedWriteOf } from './missed-write.ts';
+
+const SCENARIOS_NAMED_MAX = 3;
+
+/** Undefined if the finding cites nothing that has a time. */
+export function spanOf(finding: Finding, checker: string, history: readonly HistoryEvent[]): Span | undefined {
+  const missed = missedWriteOf(finding, history);
+  if (missed?.mayBeLost === true) return { fromMs: lastShownMs(missed, history), toMs: missed.read.toMs };
+  const { fromNs, toNs } = wrongAnswerOf(finding)?.answer ?? {};
+  if (fromNs !== undefined && toNs !== undefined) return { fromMs: fromNs / 1e6, toMs: toNs / 1e6 };
+  const atMs = mistakeMs(finding, history) ?? timeOf(finding.evidence?.['event'], history);
+  if (atMs !== undefined) return { fromMs: atMs, toMs: atMs };
+  const citedMs = (finding.events ?? []).flatMap((index) => timeOf(index, history) ?? []);
+  if (citedMs.length > 0) return { fromMs: citedMs.reduce((a, b) => Math.min(a, b)), toMs: citedMs.reduce((a, b) => Math.max(a, b)) };
+  return checker === 'liveness' ? outageSpan(finding, history) : undefined;
+}
+
+/** The time of the last trace event that the finding cites. The rule was not broken before it. */
+function mistakeMs({ trace = [] }: Finding, history: readonly HistoryEvent[]): Ms | undefined {
+  const times = trace.flatMap(({ at }) => at ?? []);
+  return times.length === 0 ? undefined : Math.max(...times) - monotonicStartOf(history);
+}
+
+function timeOf(index: unknown, history: readonly HistoryEvent[]): Ms | undefined {
+  const event = typeof index === 'number' ? history[index] : undefined;
+  return event === undefined ? undefined : event.time / 1e6;
+}
+
+/** The write still existed when it was acknowledged, and at the call of each later read that returned it. */
+function lastShownMs({ write, read, key, value }: MissedWrite, history: readonly HistoryEvent[]): Ms {
+  let shownMs = write.toMs;
+  if (value === undefined) return shownMs;
+  const calledMs = new Map<number, Ms>();
+  for (const event of history) {
+    const atMs = event.time / 1e6;
+    if (atMs > read.fromMs) break;
+    if (!isClientEvent(event) || event.key !== key) continue;
+    if (event.type === 'invoke') calledMs.set(event.process, atMs);
+    const seen = event.type === 'ok' ? event.value : event.seen;
+    if (seen === value) shownMs = Math.max(shownMs, calledMs.get(event.process) ?? 0);
+  }
+  return shownMs;
+}
+
+/** A finding of the majority phase lasts as long as that phase. Any other outage lasts from the last success to the end of the run. */
+function outageSpan({ rule, node }: Finding, history: readonly HistoryEvent[]): Span {
+  const endMs = (history.at(-1)?.time ?? 0) / 1e6;
+  const phases = history.filter(({ f, process }) => f === 'phase' && process === 'nemesis');
+  const startOf = (name: string): number => phases.findIndex(({ value }) => isJsonObject(value) && value['name'] === name);
+  const majority = startOf('core');
+  if (rule.startsWith('core-') && majority !== -1) {
+    const next = phases[majority + 1];
+    return { fromMs: (phases[majority]?.time ?? 0) / 1e6, toMs: next === undefined ? endMs : next.time / 1e6 };
+  }
+  // Reads may go on in an outage, and the final ones come long after it began.
+  const loadEnd = phases[startOf('heal')]?.index ?? history.length;
+  const lastOk = history.findLast(
+    (event) => isClientEvent(event) && event.index < loadEnd && event.type === 'ok' && (node === undefined || event.node === node),
+  );
+  return { fromMs: (lastOk?.time ?? 0) / 1e6, toMs: endMs };
+}
+
+/**
+ * The scenarios of that time, the earliest first. Those that had a fault active then are preferred, because a span may begin in the
+ * checks after a scenario. For an outage, the runner has recorded which scenario the system did not recover from.
+ */
+export function scenariosOf(
+  span: Span,
+  checker: string,
+  results: readonly ScenarioResult[],
+  faults: readonly FaultReport[],
+): FindingScenario[] {
+  const attempts = results
+    .flatMap((result) => result.spans.map((ran) => ({ result, ran })))
+    .filter(({ ran }) => overlap(ran, span))
+    .sort((a, b) => a.ran.fromMs - b.ran.fromMs);
+  const active = faults.filter(({ beganAtMs, endedAtMs = Infinity }) => {
+    return beganAtMs !== undefined && overlap({ fromMs: beganAtMs, toMs: endedAtMs }, span);
+  });
+  const withFault = attempts.filter(({ result, ran }) =>
+    active.some(({ scenario, beganAtMs = 0 }) => scenario === result.scenario && overlap(ran, { fromMs: beganAtMs, toMs: beganAtMs })),
+  );
+  const unrecovered = checker === 'liveness' ? results.filter(({ didNotRecover }) => didNotRecover === true) : [];
+  const candidates = (withFault.length > 0 ? withFault : attempts.slice(-1)).map(({ result }) => result);
+  const named = unrecovered.length > 0 ? unrecovered : candidates;
+  return named
+    .filter(({ scenario }, i) => named.findIndex((other) => other.scenario === scenario) === i)
+    .slice(0, SCENARIOS_NAMED_MAX)
+    .map(({ scenario, description, place }) => ({ name: scenario, ...defined({ description, place }) }));
+}
+
+export function overlap(a: Span, b: Span): boolean {
+  return a.fromMs <= b.toMs && b.fromMs <= a.toMs;
+}

@@ -1,0 +1,104 @@
+/** What the nodes had reported about themselves at the moments of a finding, from their traces or from polled statuses. */
+import {
+  defined,
+  type FaultReport,
+  type FindingState,
+  firstIndex,
+  formatCount,
+  getOrInsert,
+  type Ms,
+  type NodeId,
+  type NodeObservation,
+  type NodeState,
+  readable,
+  stateUnder,
+} from '../core/index.ts';
+
+/** A report of a node, completed with the values that still hold from its earlier ones. */
+interface Status {
+  readonly atMs: Ms;
+  readonly boot: number | undefined;
+  readonly isPolled: boolean;
+  readonly role: string | undefined;
+  readonly leads: boolean;
+  readonly epoch: number | undefined;
+  readonly committed: number | undefined;
+}
+
+export class StatusLog {
+  readonly #byNode = new Map<NodeId, Status[]>();
+
+  /** The observations of one node must come in order. */
+  add({ node, atMs, boot, polled, role, leads, epoch, progress }: NodeObservation): void {
+    if (role === undefined && epoch === undefined && progress?.committed === undefined) return;
+    const statuses = getOrInsert(this.#byNode, node, () => []);
+    const last = statuses.at(-1);
+    const isPolled = polled !== undefined;
+    // A trace shows every change, so a poll adds nothing to it.
+    if (isPolled && last?.isPolled === false && last.role !== undefined) return;
+    const earlier = !isPolled && last?.boot === boot ? last : undefined;
+    statuses.push({
+      atMs,
+      boot,
+      isPolled,
+      role: role ?? earlier?.role,
+      leads: role === undefined ? earlier?.leads === true : leads === true,
+      epoch: epoch ?? earlier?.epoch,
+      committed: progress?.committed ?? earlier?.committed,
+    });
+  }
+
+  /** Leaves out each node that is down, or whose process has not reported a role. */
+  at(atMs: Ms, faults: readonly FaultReport[]): NodeState[] {
+    const states = [...this.#byNode].flatMap(([node, statuses]): NodeState[] => {
+      const stopsMs = faults.flatMap(({ kind, target, state, beganAtMs }) =>
+        stateUnder(kind) === 'down' && state === 'in-force' && target.includes(node) ? (beganAtMs ?? []) : [],
+      );
+      const status = statusNear(statuses, atMs, stopsMs);
+      if (status?.role === undefined) return [];
+      const { role, leads, epoch, committed, isPolled } = status;
+      const polledAfterMs = isPolled ? Math.round(status.atMs - atMs) : undefined;
+      return [{ node, role, leads, ...defined({ epoch, committed, polledAfterMs }) }];
+    });
+    return states.sort((a, b) => a.node.localeCompare(b.node, 'en', { numeric: true }));
+  }
+}
+
+/** A node may have been elected since its last poll, so the next poll is taken if it is nearer. */
+function statusNear(statuses: readonly Status[], atMs: Ms, stopsMs: readonly Ms[]): Status | undefined {
+  const next = firstIndex(statuses.length, (i) => (statuses[i]?.atMs ?? 0) > atMs);
+  const ofSameProcess = (status: Status | undefined): Status | undefined => {
+    const isStopped = stopsMs.some((stopMs) => stopMs < atMs !== stopMs < (status?.atMs ?? 0));
+    return isStopped ? undefined : status;
+  };
+  const before = ofSameProcess(statuses[next - 1]);
+  const after = ofSameProcess(statuses[next]);
+  if (before === undefined || !before.isPolled || before.leads || after === undefined) return before;
+  return after.atMs - atMs < atMs - before.atMs ? after : before;
+}
+
+/**
+ * `n5 led term 7 with commit index 211`, for each node that considered itself the leader, and for the node that acknowledged or answered.
+ * `epochName`: the system's word, like `term`.
+ */
+export function describeState({ node: involved, nodes }: FindingState, epochName: string): string {
+  const leaders = nodes.filter(({ leads }) => leads).sort((a, b) => (a.epoch ?? 0) - (b.epoch ?? 0));
+  const follower = nodes.filter(({ node, leads }) => node === involved && !leads);
+  const latest = leaders.at(-1);
+  const clauses = [...follower, ...leaders].map((state) => describeNode(state, state.leads && state !== latest, epochName));
+  if (latest === undefined) clauses.push('no node reported that it led');
+  return readable(clauses.join(', and '));
+}
+
+function describeNode({ node, role, leads, epoch, committed, polledAfterMs }: NodeState, isReplaced: boolean, epochName: string): string {
+  const ofEpoch = (word: string): string => (epoch === undefined ? '' : ` ${word} ${epochName} ${epoch}`);
+  const verb = isReplaced ? 'still considered itself' : 'was';
+  const position = leads ? `${verb} the ${role}${ofEpoch('of')}` : `was a ${role}${ofEpoch('in')}`;
+  const index = committed === undefined ? '' : ` with commit index ${committed}`;
+  return `${node} ${position}${index}${describePoll(polledAfterMs)}`;
+}
+
+function describePoll(afterMs: Ms | undefined): string {
+  if (afterMs === undefined) return '';
+  return ` (polled ${formatCount(Math.abs(afterMs))} ms ${afterMs > 0 ? 'later' : 'earlier'})`;
+}
