@@ -22,6 +22,7 @@ import {
 } from '../core/index.ts';
 import { describeThisProcess, latestLink, orUnwritable, runFiles, runName, writeAll, writeAtomically } from './files.ts';
 import { removeRuns } from './list-runs.ts';
+import type { LogTime } from './open-run.ts';
 
 /** Maximum number of runs of one plan and seed that begin in the same millisecond. */
 const SUFFIX_MAX = 1000;
@@ -156,6 +157,7 @@ export interface RunWriter {
   /** The file is complete or does not exist. */
   verdict(verdict: RunVerdict): void;
   calls(stories: CallStories): void;
+  logTimes(times: Iterable<LogTime>): void;
   report(html: string): void;
   /** Ends the run. A second call does nothing. */
   close(): void;
@@ -193,6 +195,11 @@ function openRunWriter(dir: string, runId: string): RunWriter {
       replace(join(dir, runFiles.verdict), `${JSON.stringify(verdict)}\n`);
     },
     calls: (stories) => write(dir, runFiles.calls, stories),
+    logTimes(times) {
+      const file = new GatheredFile(join(dir, runFiles.logTimes));
+      for (const time of times) file.add(JSON.stringify(time));
+      file.flush();
+    },
     report: (html) => replace(join(dir, runFiles.report), html),
     close() {
       history.close();

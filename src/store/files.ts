@@ -16,6 +16,7 @@ export const runFiles = {
   running: 'running.json',
   trace: 'trace',
   logs: 'logs',
+  logTimes: 'log-times.jsonl',
   work: 'work',
   /** In place of a plan and a verdict, for `faultline crash`. */
   search: 'crash.json',

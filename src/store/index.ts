@@ -2,7 +2,7 @@
  * The run directory. It is written while the run goes on, so a killed controller loses nothing that was recorded.
  *
  *     <root>/<plan>/<time>-<seed>/  plan.json  history.jsonl  notes.jsonl  observations.jsonl  trace/<node>.jsonl  logs/<node>.log  work/
- *                                   verdict.json  report.html
+ *                                   log-times.jsonl  verdict.json  report.html
  *     <root>/latest -> the newest
  *     <root>/<suite>/<time>.campaign.json              the results of all runs of one command
  *     <root>/<suite>/<time>.campaign.html              the page of these runs, if there are several
@@ -26,4 +26,4 @@ export {
 export { createRun, createSearchFolder, pointLatest, type RunWriter } from './create-run.ts';
 export { isRunning, parseRunName, runFiles, temporaryBeside, writeAll, writeAtomically } from './files.ts';
 export { cleanRuns, findRun, listRunFolders, listRuns, type RunFolder, removeRuns, runBeforeSearch } from './list-runs.ts';
-export { openRun, parseObservation, type RunReader, readLines } from './open-run.ts';
+export { type LogTime, openRun, parseObservation, type RunReader, readLines } from './open-run.ts';

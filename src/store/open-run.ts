@@ -27,6 +27,14 @@ export interface LogFile {
   readonly path: string;
 }
 
+/** When a real process wrote these lines of its log. Lines count from 1. */
+export interface LogTime {
+  readonly node: NodeId;
+  readonly fromLine: number;
+  readonly toLine: number;
+  readonly atMs: number;
+}
+
 /** Reads one recorded run. Each iterator reads its file lazily, and from the beginning. */
 export interface RunReader {
   /** Absolute path. */
@@ -49,6 +57,8 @@ export interface RunReader {
   /** The stories of the calls that findings cite. Undefined if the run has none, or none in a format that this release reads. */
   calls(): CallStories | undefined;
   logs(): readonly LogFile[];
+  /** Those of one node are in order. Empty for a simulation, and for a run of an earlier release. */
+  logTimes(): Iterable<LogTime>;
   /** What `notes.jsonl` holds: attempts that were not answered `ok`, and other remarks. Empty if the file does not exist. */
   notes(): Iterable<JsonObject>;
   /** The lines of `events.log`. Undefined if the file does not exist, as for every run on real processes. */
@@ -71,7 +81,8 @@ export function openRun(dir: string, parsePlan: PlanParser): RunReader {
     verdict: () => readVerdict(join(folder, runFiles.verdict)),
     calls: () => readCalls(join(folder, runFiles.calls)),
     logs: () => filesOf(join(folder, runFiles.logs), '.log').map(({ name, path }) => ({ node: name, path })),
-    notes: () => readNotes(join(folder, runFiles.notes)),
+    logTimes: () => readLogTimes(join(folder, runFiles.logTimes)),
+    notes: () => readObjects(join(folder, runFiles.notes)),
     events: () => readEvents(join(folder, runFiles.events)),
   };
 }
@@ -124,11 +135,18 @@ export function parseObservation(line: string): NodeObservation | undefined {
   return isWhole ? (value as unknown as NodeObservation) : undefined;
 }
 
-function* readNotes(path: string): Generator<JsonObject> {
+function* readLogTimes(path: string): Generator<LogTime> {
+  for (const { node, fromLine, toLine, atMs } of readObjects(path)) {
+    if (typeof node !== 'string' || typeof atMs !== 'number') continue;
+    if (typeof fromLine === 'number' && typeof toLine === 'number') yield { node, fromLine, toLine, atMs };
+  }
+}
+
+function* readObjects(path: string): Generator<JsonObject> {
   if (!existsSync(path)) return;
   for (const { text } of readLines(path)) {
-    const note = parseObject(text);
-    if (note !== undefined) yield note;
+    const value = parseObject(text);
+    if (value !== undefined) yield value;
   }
 }
 

@@ -1,4 +1,5 @@
 import {
+  type CallLogLine,
   type CallStories,
   type CheckerResult,
   defined,
@@ -15,12 +16,23 @@ import {
   roundMs,
   type TraceEvent,
 } from '../../core/index.ts';
-import { findingsInOrder } from '../../findings/index.ts';
+import { findingsInOrder, oneOfEachKind, outlineOf } from '../../findings/index.ts';
 import { NemesisCollector } from './faults.ts';
 import { MessageCollector } from './messages.ts';
+import { LineSampler } from './node-lines.ts';
 import { NodeCollector } from './nodes.ts';
 import { lastTimeMs, OperationCollector } from './operations.ts';
-import { absent, boundFields, boundJson, type OperationColumns, type ReportData, shorten, type TraceLine } from './report-data.ts';
+import {
+  absent,
+  boundFields,
+  boundJson,
+  type NodeLines,
+  type OperationColumns,
+  type ReportData,
+  shorten,
+  type TraceLine,
+} from './report-data.ts';
+import { describeTraceFields } from './trace-text.ts';
 
 const NODES_MAX = 200;
 /** The report shows at most this many last lines of each node's log. */
@@ -49,6 +61,8 @@ export interface ReportSource {
   /** CLOCK_MONOTONIC, in milliseconds, at the zero of the history's `time`. Default: the value recorded in the history. */
   readonly monotonicStartMs?: number;
   readonly calls?: CallStories | undefined;
+  /** The lines of the nodes' logs that have a time. Those of one node are in order. */
+  readonly logLines?: Iterable<CallLogLine>;
   /** The last lines of the nodes' logs. */
   readonly logTails?: Readonly<Record<NodeId, readonly string[]>>;
   /** Nodes whose log has more lines before these. */
@@ -65,6 +79,7 @@ export function collectReport({
   epochName,
   lies = [],
   bugs = {},
+  logLines = [],
   logTails = {},
   cutLogs = [],
   observations,
@@ -87,12 +102,15 @@ export function collectReport({
   const lines = new TraceLineCollector(verdict);
   const messages = new MessageCollector(plan.system.nodes.slice(0, NODES_MAX), findingTimes(verdict, operations), epochName);
   const collectors = new Map(plan.system.nodes.slice(0, NODES_MAX).map((node) => [node, new NodeCollector(node)]));
+  const nodeLines = new NodeLineCollector([...collectors.keys()], verdict);
   for (const event of trace) {
     const atMs = roundMs(event.at - monotonicStartMs);
     collectors.get(event.node)?.add(event, atMs);
     if (lines.add(event, atMs)) messages.around(atMs);
     messages.add(event, atMs);
+    nodeLines.addEvent(event, atMs);
   }
+  for (const line of logLines) nodeLines.addLogLine(line);
   for (const observation of observations) collectors.get(observation.node)?.observe(observation);
 
   const faults = nemesis.faults(plan, verdict.faults, operations, endMs, lies);
@@ -117,6 +135,7 @@ export function collectReport({
     messages: messages.finish(plan, timelines, faults, endMs),
     ...defined({ calls: source.calls }),
     traceLines: lines.finish(),
+    nodeLines: nodeLines.finish(),
     logTails: Object.fromEntries(Object.entries(logTails).map(([node, tail]) => [node, boundLog(tail)])),
     cutLogs: Object.entries(logTails).flatMap(([node, tail]) => (tail.length > LOG_LINES_MAX || cutLogs.includes(node) ? [node] : [])),
     omitted: {
@@ -229,6 +248,45 @@ class TraceLineCollector {
 
   finish(): readonly TraceLine[] {
     return this.#lines.sort((a, b) => (a.node < b.node ? -1 : a.node > b.node ? 1 : a.boot - b.boot || a.seq - b.seq));
+  }
+}
+
+/** Lines are kept around the moments of this many kinds of findings. */
+const KINDS_WITH_LINES_MAX = 4;
+/** Log lines are of one kind if they begin alike, apart from their numbers. */
+const KIND_CHARS = 40;
+
+class NodeLineCollector {
+  readonly #byNode: ReadonlyMap<NodeId, Readonly<Record<NodeLines['source'], LineSampler>>>;
+
+  constructor(nodes: readonly NodeId[], { results }: RunVerdict) {
+    const outline = outlineOf(results);
+    const ordered = [outline?.first ?? [], outline?.harm ?? [], findingsInOrder(results)].flat();
+    const kinds = oneOfEachKind(ordered.map(({ finding }) => finding)).slice(0, KINDS_WITH_LINES_MAX);
+    const momentsMs = kinds.flatMap(({ finding: { when, states = [] } }) =>
+      when === undefined ? [] : [when.fromMs, when.toMs, ...states.map(({ atMs }) => atMs)],
+    );
+    const newSampler = (): LineSampler => new LineSampler(momentsMs, nodes.length);
+    this.#byNode = new Map(nodes.map((node) => [node, { log: newSampler(), trace: newSampler() }]));
+  }
+
+  addEvent(traced: TraceEvent, atMs: number): void {
+    if (frequentEvents.includes(traced.event)) return;
+    const { node, event, fields } = lineOf(traced, atMs);
+    this.#byNode.get(node)?.trace.add(atMs, event, `${event} ${describeTraceFields(fields)}`);
+  }
+
+  addLogLine({ node, atMs, text }: CallLogLine): void {
+    const kind = text.slice(0, evidenceBounds.chars).replace(/\d+/g, '').slice(0, KIND_CHARS);
+    this.#byNode.get(node)?.log.add(atMs, kind, text);
+  }
+
+  finish(): NodeLines[] {
+    const all = [...this.#byNode].flatMap(([node, { log, trace }]): NodeLines[] => [
+      { node, source: 'log', lines: log.finish(), count: log.count },
+      { node, source: 'trace', lines: trace.finish(), count: trace.count },
+    ]);
+    return all.filter(({ count }) => count > 0);
   }
 }
 

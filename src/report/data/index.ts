@@ -10,6 +10,8 @@ export type {
   IndexSeries,
   MessageColumns,
   MessageOutcome,
+  NodeLine,
+  NodeLines,
   NodeTimeline,
   OperationColumns,
   ReportData,
@@ -18,3 +20,4 @@ export type {
   TraceLine,
 } from './report-data.ts';
 export { absent, columnNames, lowerBound, messageColumnNames, messageOutcomeCodes, outcomeCodes } from './report-data.ts';
+export { describeTraceFields } from './trace-text.ts';

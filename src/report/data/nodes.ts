@@ -61,15 +61,16 @@ export class NodeCollector {
     }
     if (this.#elections.observe(observation)) this.electionsWon += 1;
     this.#changeRole(observation);
-    if (polled !== undefined && role !== undefined) this.#polls.add(atMs, 0);
-    if (progress?.committed !== undefined) this.#committed.add(atMs, progress.committed);
-    if (progress?.applied !== undefined) this.#applied.add(atMs, progress.applied);
+    if (polled !== undefined && role !== undefined) this.#polls.add(atMs, 0, true);
+    if (progress?.committed !== undefined) this.#committed.add(atMs, progress.committed, polled !== undefined);
+    if (progress?.applied !== undefined) this.#applied.add(atMs, progress.applied, polled !== undefined);
   }
 
   finish(plan: Plan, faults: readonly FaultInterval[], deaths: readonly DeathMark[], endMs: number): NodeTimeline {
     return {
       node: this.node,
       roles: this.#roles,
+      ...(this.rolesOmitted > 0 && { hasMoreRoles: true }),
       polledAtMs: this.#polls.finish().atMs,
       states: this.#states(faults, deaths, endMs),
       clock: clockOf(this.node, plan, faults, endMs),
@@ -133,8 +134,10 @@ class StepSeries {
   #value: number[] = [];
   #spacingMs = 0;
   #pending: { atMs: number; value: number } | undefined;
+  #hasPolls = false;
 
-  add(atMs: number, value: number): void {
+  add(atMs: number, value: number, isPolled: boolean): void {
+    if (isPolled) this.#hasPolls = true;
     const lastMs = this.#atMs.at(-1);
     if (lastMs !== undefined && atMs - lastMs < this.#spacingMs) {
       this.#pending = { atMs, value };
@@ -145,7 +148,8 @@ class StepSeries {
 
   finish(): IndexSeries {
     if (this.#pending !== undefined) this.#push(this.#pending.atMs, this.#pending.value);
-    return { atMs: this.#atMs, value: this.#value };
+    const isSampled = this.#hasPolls || this.#spacingMs > 0;
+    return { atMs: this.#atMs, value: this.#value, ...(isSampled && { isSampled }) };
   }
 
   #push(atMs: number, value: number): void {

@@ -41,6 +41,8 @@ export interface ReportData {
   readonly messages: MessageColumns;
   /** Trace events that findings name and some events around them, by node, in order of (boot, seq). */
   readonly traceLines: readonly TraceLine[];
+  /** What each node wrote over time. A node may have a log and a trace. */
+  readonly nodeLines: readonly NodeLines[];
   /** The last lines of each node's log, if given. */
   readonly logTails: Readonly<Record<NodeId, readonly string[]>>;
   /** Nodes whose log has more lines than these. */
@@ -189,6 +191,8 @@ export interface NodeTimeline {
   readonly node: NodeId;
   /** Each role lasts until the next. */
   readonly roles: readonly RoleChange[];
+  /** Later changes of its role were left out. */
+  readonly hasMoreRoles?: true;
   /** When statuses told the node's role, in order. A long run keeps only some. */
   readonly polledAtMs: readonly Ms[];
   readonly states: readonly NodeStateSpan[];
@@ -218,6 +222,25 @@ export interface NodeStateSpan extends Span {
 export interface IndexSeries {
   readonly atMs: readonly Ms[];
   readonly value: readonly number[];
+  /** The values come from polls, or only some were kept. So a value is known only at its own time. */
+  readonly isSampled?: true;
+}
+
+export interface NodeLines {
+  readonly node: NodeId;
+  /** Of a trace, the events that occur many times in each step are left out, and not counted. */
+  readonly source: 'log' | 'trace';
+  /** In order. */
+  readonly lines: readonly NodeLine[];
+  /** Number of lines, with those that were not kept. */
+  readonly count: number;
+}
+
+export interface NodeLine {
+  /** From 1. Where numbers are missing, lines were not kept. */
+  readonly number: number;
+  readonly atMs: Ms;
+  readonly text: string;
 }
 
 export interface TraceLine {

@@ -44,6 +44,7 @@ import { runGoals } from '../goals/run-goals.ts';
 import { isUnavailable } from '../phases/core-phase.ts';
 import type { RunPhasesResult } from '../phases/run-phases.ts';
 import { readOnlyOperations } from '../plan/systems.ts';
+import { logTimesOf } from './log-times.ts';
 import { type AskGate, buildVerdict, summarize } from './verdict.ts';
 import { buildReport } from './write-report.ts';
 
@@ -254,6 +255,7 @@ export class RunRecord {
       if (plan.aims !== undefined) writer.plan(plan);
       writer.verdict(verdict);
       const reader = openRun(writer.dir, () => plan);
+      if (logTimeOf !== undefined) writer.logTimes(logTimesOf(reader, logTimeOf));
       this.#storeCalls(verdict, reader, logTimeOf);
       const history = secrets === undefined || secrets.isEmpty ? this.history : reader.history();
       writer.report(buildReport({ plan, verdict, history, reader }));

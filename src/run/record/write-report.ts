@@ -28,6 +28,7 @@ import {
 import { openRun, type RunReader } from '../../store/index.ts';
 import { parsePlan } from '../../suite/index.ts';
 import { describeBugs, epochNameOf, liesOf, observationsOf, readOnlyOperations, workloadNamed } from '../plan/systems.ts';
+import { storedLogLines } from './log-times.ts';
 
 /** The report shows the end of each node's log, at most this much of it. */
 const LOG_TAIL_BYTES = 64 * 1024;
@@ -88,6 +89,7 @@ function collectRun({ plan, verdict, history, reader }: ReportInput): ReportData
     epochName: epochNameOf(plan),
     lies: liesOf(plan),
     bugs: describeBugs(plan),
+    logLines: storedLogLines(reader),
     logTails: Object.fromEntries(tails.map(({ node, lines }) => [node, lines])),
     cutLogs: tails.filter(({ isCut }) => isCut).map(({ node }) => node),
   });
