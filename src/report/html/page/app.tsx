@@ -1,11 +1,11 @@
 import type { VNode } from 'preact';
 import { useCallback, useMemo, useRef, useState } from 'preact/hooks';
-import type { Finding } from '../../../core/index.ts';
 import type { Run } from '../../story/run.ts';
-import { type Anchor, anchorOf, linesOf, storyOf } from '../../story/story.ts';
 import { formatSeconds } from '../../words/index.ts';
 import { filterOf } from './filter.ts';
 import { Findings } from './finding/findings.tsx';
+import { focusOf, momentsOf } from './finding/focus.ts';
+import { kindsOf, labelOfFinding } from './finding/kinds.ts';
 import { Help, pageKeys, useKeys } from './keys.tsx';
 import { Coverage, Faults } from './parts/faults.tsx';
 import { Goals } from './parts/goals.tsx';
@@ -16,20 +16,16 @@ import { Checkers, Header, LogTails, Outcome, Performance, WhatWasRun } from './
 import { initialState, useSharedState } from './shared-state.ts';
 import type { Hit } from './timeline/layout.ts';
 import { centerOn, type View, wholeRun } from './timeline/layout.ts';
+import { momentAfter } from './timeline/moment.ts';
 import { Timeline } from './timeline/timeline.tsx';
 
-/** Minimum length of the view around a finding. */
-const FINDING_WINDOW_MS = 600;
-
-/** Share of a story's length that is free on either side of it. */
-const STORY_ROOM = 0.15;
-
-/** Holds the page's state: the view, the filter, the pinned item and the current finding. */
+/** Holds the page's state: the view, the filter, the pinned item, the selected moment and the current finding. */
 export function App({ run }: { readonly run: Run }): VNode {
   const { endMs } = run.data;
-  const start = useMemo(() => initialState(run, (finding) => findingView(run, finding)), [run]);
+  const start = useMemo(() => initialState(run), [run]);
   const [view, setView] = useState<View>(start.view ?? wholeRun(endMs));
   const [pinned, setPinned] = useState<Hit | undefined>(start.pinned);
+  const [momentMs, setMomentMs] = useState(start.momentMs);
   const [current, setCurrent] = useState(start.finding ?? -1);
   const [filterText, setFilterText] = useState(start.filter ?? '');
   const [isHelpOpen, setHelpOpen] = useState(false);
@@ -40,17 +36,43 @@ export function App({ run }: { readonly run: Run }): VNode {
   const show = useCallback(
     (finding: number, row?: number) => {
       setCurrent(finding);
-      const shown = findingView(run, finding);
+      const shown = focusOf(run, finding);
       if (shown.view === undefined) return;
       setView(shown.view);
       setPinned(row === undefined ? shown.pinned : { kind: 'operation', row, atMs: run.startMs(row) });
+      setMomentMs(row === undefined ? shown.momentMs : run.endMs(row));
       timeline.current?.scrollIntoView({ block: 'nearest' });
     },
     [run],
   );
-  useSharedState({ run, view, pinned, finding: current, filter: filterText }, { setView, setPinned, setCurrent, setFilterText });
+  const selectMoment = (atMs: number | undefined): void => {
+    setMomentMs(atMs);
+    if (atMs !== undefined && (atMs < view.fromMs || atMs > view.toMs)) setView(centerOn(atMs, view.toMs - view.fromMs, endMs));
+  };
+  const stepMoment = (direction: 1 | -1): void => {
+    const namedMs = momentsOf(run, current).map(({ atMs }) => atMs);
+    const edgeMs = direction === 1 ? view.fromMs : view.toMs;
+    selectMoment(momentAfter(run, namedMs, momentMs ?? edgeMs, direction) ?? momentMs ?? edgeMs);
+  };
+  useSharedState(
+    { run, view, pinned, momentMs, finding: current, filter: filterText },
+    { setView, setPinned, setMomentMs, setCurrent, setFilterText },
+  );
   useKeys(
-    pageKeys({ run, view, current, pinned, filter, setView, setPinned, show, filterInput, toggleHelp: () => setHelpOpen((open) => !open) }),
+    pageKeys({
+      run,
+      view,
+      current,
+      pinned,
+      filter,
+      setView,
+      setPinned,
+      selectMoment,
+      stepMoment,
+      show,
+      filterInput,
+      toggleHelp: () => setHelpOpen((open) => !open),
+    }),
   );
 
   // Parts that do not depend on the view are rendered once: at every step of a zoom a long run's tables would cost more than its timeline.
@@ -58,7 +80,7 @@ export function App({ run }: { readonly run: Run }): VNode {
     () => (
       <>
         <Outcome run={run} />
-        <Findings run={run} from={0} to={1} current={current} show={show} />
+        <Findings run={run} current={current} show={show} />
       </>
     ),
     [run, current, show],
@@ -66,7 +88,6 @@ export function App({ run }: { readonly run: Run }): VNode {
   const after = useMemo(
     () => (
       <>
-        <Findings run={run} from={1} to={run.findings.length} current={current} show={show} />
         <Scenarios run={run} setView={setView} timeline={timeline} />
         <Goals goals={run.data.verdict.goals} extent={run.data.extent} />
         <Faults run={run} setView={setView} timeline={timeline} />
@@ -79,7 +100,7 @@ export function App({ run }: { readonly run: Run }): VNode {
         <LogTails run={run} />
       </>
     ),
-    [run, current, show],
+    [run],
   );
 
   return (
@@ -94,6 +115,9 @@ export function App({ run }: { readonly run: Run }): VNode {
           setView={setView}
           pinned={pinned}
           setPinned={setPinned}
+          momentMs={momentMs}
+          selectMoment={selectMoment}
+          stepMoment={stepMoment}
           current={current}
           show={show}
           filter={filter}
@@ -107,35 +131,9 @@ export function App({ run }: { readonly run: Run }): VNode {
       </main>
       <Help isOpen={isHelpOpen} close={() => setHelpOpen(false)} />
       <p class="spoken" aria-live="polite">
-        {current < 0 ? '' : `Finding ${current + 1} of ${run.findings.length}: ${run.findings[current]?.title ?? ''}`}
+        {current < 0 ? '' : `Finding ${labelOfFinding(run, current)} of ${kindsOf(run).length}: ${run.findings[current]?.title ?? ''}`}
         {`. Showing ${formatSeconds(view.fromMs, 3)} to ${formatSeconds(view.toMs, 3)}`}
       </p>
     </>
   );
-}
-
-/** The view of a finding, with its operation pinned. */
-function findingView(run: Run, finding: number): { readonly view?: View; readonly pinned?: Hit } {
-  const found = run.findings[finding];
-  const anchor = found === undefined ? undefined : anchorOf(run, found.finding);
-  if (found === undefined || anchor === undefined) return {};
-  const view = storyView(run, found.finding, anchor);
-  return anchor.row === undefined ? { view } : { view, pinned: { kind: 'operation', row: anchor.row, atMs: anchor.atMs } };
-}
-
-/** All that explains the finding, with some room around it: the story's operations, the trace events, and the faults that caused it. */
-function storyView(run: Run, finding: Finding, { atMs, spanMs }: Anchor): View {
-  const { parts, mistake } = storyOf(run, finding) ?? {};
-  const rows = [...(parts?.keys() ?? [])];
-  const lines = [finding, ...(mistake === undefined ? [] : [mistake.finding])].flatMap((each) => linesOf(run, each));
-  const faults = run.data.faults.filter(({ id }) => finding.cause?.faults.includes(id) === true);
-  const moments = [
-    ...[atMs - spanMs / 2, atMs + spanMs / 2],
-    ...rows.flatMap((row) => [run.startMs(row), run.endMs(row)]),
-    ...lines.map((line) => line.atMs),
-    ...faults.flatMap(({ span }) => span?.fromMs ?? []),
-  ];
-  const [fromMs, toMs] = [Math.min(...moments), Math.max(...moments)];
-  const roomMs = Math.max((toMs - fromMs) * STORY_ROOM, FINDING_WINDOW_MS / 4);
-  return centerOn((fromMs + toMs) / 2, Math.max(toMs - fromMs + 2 * roomMs, FINDING_WINDOW_MS), run.data.endMs);
 }

@@ -3,8 +3,9 @@ import { useEffect, useRef } from 'preact/hooks';
 import { firstIndex } from '../../../core/index.ts';
 import type { Run } from '../../story/run.ts';
 import { type Filter, filterHelp } from './filter.ts';
+import { findingAfter } from './finding/kinds.ts';
 import type { Hit } from './timeline/layout.ts';
-import { centerOn, panBy, type View, wholeRun, zoomAt } from './timeline/layout.ts';
+import { panBy, type View, wholeRun, zoomAt } from './timeline/layout.ts';
 
 const typing: readonly string[] = ['INPUT', 'TEXTAREA', 'SELECT'];
 const ZOOM = 1.5;
@@ -16,9 +17,10 @@ const keyHelp: readonly (readonly [readonly string[], string])[] = [
   [['A', 'D'], 'move left and right (or shift-drag; the arrow keys too)'],
   [['0'], 'show the whole run (or double-click)'],
   [['.', ','], 'next and previous finding'],
+  [['E', 'Q'], 'select the next or previous moment at which a role or a fault changed (or click any moment)'],
   [[']', '['], 'pin the next or previous operation'],
   [['/'], 'filter the operations'],
-  [['Esc'], 'unpin'],
+  [['Esc'], 'unpin, and close the moment'],
   [['?'], 'this list'],
 ];
 
@@ -30,15 +32,20 @@ interface KeyContext {
   readonly filter: Filter | undefined;
   readonly setView: (view: View) => void;
   readonly setPinned: (hit: Hit | undefined) => void;
+  readonly selectMoment: (atMs: number | undefined) => void;
+  readonly stepMoment: (direction: 1 | -1) => void;
   readonly show: (finding: number) => void;
   readonly filterInput: RefObject<HTMLInputElement | null>;
   readonly toggleHelp: () => void;
 }
 
 export function pageKeys(context: KeyContext): Readonly<Record<string, () => void>> {
-  const { run, view, current, setView, setPinned, show, filterInput, toggleHelp } = context;
+  const { run, view, current, setView, setPinned, selectMoment, stepMoment, show, filterInput, toggleHelp } = context;
   const { endMs } = run.data;
-  const count = run.findings.length;
+  const stepFinding = (direction: 1 | -1): void => {
+    const next = findingAfter(run, current, direction);
+    if (next !== undefined) show(next);
+  };
   const middle = (view.fromMs + view.toMs) / 2;
   const step = (view.toMs - view.fromMs) * STEP_SHARE;
   const left = () => setView(panBy(view, -step, endMs));
@@ -51,18 +58,23 @@ export function pageKeys(context: KeyContext): Readonly<Record<string, () => voi
     ArrowLeft: left,
     ArrowRight: right,
     '0': () => setView(wholeRun(endMs)),
-    '.': () => count > 0 && show((current + 1) % count),
-    ',': () => count > 0 && show((Math.max(current, 0) - 1 + count) % count),
+    '.': () => stepFinding(1),
+    ',': () => stepFinding(-1),
+    e: () => stepMoment(1),
+    q: () => stepMoment(-1),
     ']': () => pinNext(context, 1),
     '[': () => pinNext(context, -1),
     '/': () => filterInput.current?.focus(),
     '?': toggleHelp,
-    Escape: () => setPinned(undefined),
+    Escape: () => {
+      setPinned(undefined);
+      selectMoment(undefined);
+    },
   };
 }
 
 /** Pins the next or previous operation, starting from the pinned one or from the left edge of the view. The view follows if necessary. */
-function pinNext({ run, view, pinned, filter, setView, setPinned }: KeyContext, direction: 1 | -1): void {
+function pinNext({ run, view, pinned, filter, setPinned, selectMoment }: KeyContext, direction: 1 | -1): void {
   const { count } = run.data.operations;
   const first = firstIndex(count, (row) => run.startMs(row) >= view.fromMs) - (direction === 1 ? 1 : 0);
   let row = (pinned?.kind === 'operation' ? pinned.row : first) + direction;
@@ -70,7 +82,7 @@ function pinNext({ run, view, pinned, filter, setView, setPinned }: KeyContext, 
   if (row < 0 || row >= count) return;
   const startMs = run.startMs(row);
   setPinned({ kind: 'operation', row, atMs: startMs });
-  if (startMs < view.fromMs || startMs > view.toMs) setView(centerOn(startMs, view.toMs - view.fromMs, run.data.endMs));
+  selectMoment(startMs);
 }
 
 /** Keys for the whole page, except while the user types or a dialog is open. */

@@ -17,5 +17,6 @@ void startPage({
 
 /** Opens all findings and faults before printing, because nothing can be unfolded on paper. */
 function unfold(): void {
-  for (const details of document.querySelectorAll<HTMLDetailsElement>('details.finding, details.fault-group')) details.open = true;
+  for (const details of document.querySelectorAll<HTMLDetailsElement>('details.finding, details.findings, details.fault-group'))
+    details.open = true;
 }

@@ -2,6 +2,7 @@ import type { VNode } from 'preact';
 import type { ScenarioRow } from '../../../campaign/page-data.ts';
 import { formatCount, formatDuration, readable } from '../../../words/index.ts';
 import { Panel } from '../parts/frame.tsx';
+import { Prose } from '../parts/prose.tsx';
 import { RunLink, State } from './state-sign.tsx';
 
 /** A row for each scenario that has runs of its own. */
@@ -25,7 +26,9 @@ export function Scenarios({ rows }: { readonly rows: readonly ScenarioRow[] }): 
             <tr key={name}>
               <th scope="row">
                 <RunLink row={worst} text={readable(name)} />
-                <div class="reason">{readable(description)}</div>
+                <div class="reason">
+                  <Prose text={description} />
+                </div>
               </th>
               <td>
                 <State state={worst.state} />

@@ -1,9 +1,15 @@
 import { Fragment, type VNode } from 'preact';
+import { useRef } from 'preact/hooks';
 import { type Scene, type SceneRow, stateText } from '../../../story/explanation.ts';
 import { describeAttempts, type OperationRows } from '../../../story/run.ts';
 import { brief, formatCount, plural } from '../../../words/index.ts';
+import { useWidth } from '../parts/use-width.ts';
 
 const WIDTH = 760;
+/** A narrower diagram is not scaled down. It has the texts of each operation above and below its bar. */
+const SCALED_WIDTH_MIN = 600;
+const LEFT_STACKED = 40;
+const ROW_HEIGHT_STACKED = 58;
 const LEFT_PLAIN = 112;
 /** Left margin if each operation has a note below its client's name. */
 const LEFT_NOTED = 138;
@@ -26,10 +32,10 @@ const TITLE_CHARS_MAX = 200;
  * Time runs to the right but is not to scale: times in which nothing begins or ends are shortened.
  */
 export function Diagram({ run, scene }: { readonly run: OperationRows; readonly scene: Scene }): VNode {
-  const noted = scene.rows.some(({ note }) => note !== undefined);
-  const left = noted ? LEFT_NOTED : LEFT_PLAIN;
-  const rowHeight = noted ? ROW_HEIGHT_NOTED : ROW_HEIGHT_PLAIN;
-  const x = timeScale(run, scene, left);
+  const element = useRef<HTMLDivElement | null>(null);
+  const frame = frameOf(scene, useWidth(element));
+  const { width, left, rowHeight } = frame;
+  const x = timeScale(run, scene, frame);
   const topOf = (i: number): number => {
     const gaps = scene.rows.slice(0, i + 1).filter(({ skipped }) => skipped !== undefined);
     return TOP + i * rowHeight + gaps.length * GAP_HEIGHT;
@@ -38,21 +44,39 @@ export function Diagram({ run, scene }: { readonly run: OperationRows; readonly 
   const height = bottom + (scene.ordered ? STATE_LINES * STATE_LINE_HEIGHT + 6 : 0);
   const points = scene.rows.filter(({ pointMs }) => pointMs !== undefined);
   return (
-    <svg
-      class="diagram"
-      viewBox={`0 0 ${WIDTH} ${height}`}
-      role="img"
-      aria-label={scene.ordered ? 'The operations of the finding, in the order that explains them' : 'The operations, by time'}
-    >
-      {points.map(({ row, pointMs }) => (
-        <line key={row} class="point" x1={x(pointMs ?? 0)} x2={x(pointMs ?? 0)} y1={TOP - 6} y2={bottom} />
-      ))}
-      {scene.rows.map((item, i) => (
-        <Bar key={item.row} run={run} item={item} y={topOf(i)} x={x} />
-      ))}
-      {scene.ordered ? <States points={points} x={x} y={bottom + STATE_LINE_HEIGHT} left={left} /> : null}
-    </svg>
+    <div ref={element}>
+      <svg
+        class="diagram"
+        viewBox={`0 0 ${width} ${height}`}
+        role="img"
+        aria-label={scene.ordered ? 'The operations of the finding, in the order that explains them' : 'The operations, by time'}
+      >
+        {points.map(({ row, pointMs }) => (
+          <line key={row} class="point" x1={x(pointMs ?? 0)} x2={x(pointMs ?? 0)} y1={TOP - 6} y2={bottom} />
+        ))}
+        {scene.rows.map((item, i) => (
+          <Bar key={item.row} run={run} item={item} y={topOf(i)} x={x} frame={frame} />
+        ))}
+        {scene.ordered ? <States points={points} x={x} y={bottom + STATE_LINE_HEIGHT} left={left} width={width} /> : null}
+      </svg>
+    </div>
   );
+}
+
+interface Frame {
+  readonly width: number;
+  readonly left: number;
+  readonly rowHeight: number;
+  readonly isStacked: boolean;
+}
+
+function frameOf({ rows }: Scene, availableWidth: number): Frame {
+  if (availableWidth > 0 && availableWidth < SCALED_WIDTH_MIN) {
+    return { width: availableWidth, left: LEFT_STACKED, rowHeight: ROW_HEIGHT_STACKED, isStacked: true };
+  }
+  if (rows.every(({ note }) => note === undefined))
+    return { width: WIDTH, left: LEFT_PLAIN, rowHeight: ROW_HEIGHT_PLAIN, isStacked: false };
+  return { width: WIDTH, left: LEFT_NOTED, rowHeight: ROW_HEIGHT_NOTED, isStacked: false };
 }
 
 function Bar({
@@ -60,11 +84,13 @@ function Bar({
   item,
   y,
   x,
+  frame,
 }: {
   readonly run: OperationRows;
   readonly item: SceneRow;
   readonly y: number;
   readonly x: (ms: number) => number;
+  readonly frame: Frame;
 }): VNode {
   const operation = run.describe(item.row);
   const from = x(run.startMs(item.row));
@@ -80,6 +106,8 @@ function Bar({
   const inside = labelWidth + 10 < width;
   const onTheRight = from + width + labelWidth + 8 < WIDTH;
   const labelX = inside ? from + 6 : onTheRight ? from + width + 5 : from - 5;
+  const { isStacked } = frame;
+  const barY = isStacked ? y + BAR_HEIGHT : y;
   return (
     <g>
       <title>{`${operation.client}: ${brief(operation.call, TITLE_CHARS_MAX)}, ${brief(operation.result, TITLE_CHARS_MAX)}, ${run.formatMoment(run.startMs(item.row))} to ${run.formatMoment(run.endMs(item.row))}`}</title>
@@ -93,15 +121,33 @@ function Bar({
         {operation.node === '' ? '' : ` at ${operation.node}`}
       </text>
       {item.note === undefined ? null : (
-        <text class={`note ${item.part}`} x={0} y={y + 26}>
+        <text
+          class={`note ${item.part}`}
+          x={isStacked ? frame.width : 0}
+          y={isStacked ? y + 13 : y + 26}
+          text-anchor={isStacked ? 'end' : 'start'}
+        >
           {item.note}
         </text>
       )}
-      <rect class={`bar ${item.part === 'stuck' ? 'stuck' : operation.outcome}`} x={from} y={y} width={width} height={BAR_HEIGHT} rx={3} />
-      {item.pointMs === undefined ? null : <circle class="point" cx={x(item.pointMs)} cy={y + BAR_HEIGHT} r={3} />}
-      <text class={inside ? 'call inside' : 'call'} x={labelX} y={y + 12.5} text-anchor={inside || onTheRight ? 'start' : 'end'}>
-        {label}
-      </text>
+      <rect
+        class={`bar ${item.part === 'stuck' ? 'stuck' : operation.outcome}`}
+        x={from}
+        y={barY}
+        width={width}
+        height={BAR_HEIGHT}
+        rx={3}
+      />
+      {item.pointMs === undefined ? null : <circle class="point" cx={x(item.pointMs)} cy={barY + BAR_HEIGHT} r={3} />}
+      {isStacked ? (
+        <text class="call" x={0} y={barY + BAR_HEIGHT + 13}>
+          {label}
+        </text>
+      ) : (
+        <text class={inside ? 'call inside' : 'call'} x={labelX} y={y + 12.5} text-anchor={inside || onTheRight ? 'start' : 'end'}>
+          {label}
+        </text>
+      )}
     </g>
   );
 }
@@ -115,10 +161,11 @@ interface StatesProps {
   readonly x: (ms: number) => number;
   readonly y: number;
   readonly left: number;
+  readonly width: number;
 }
 
 /** Each new state, below the point that led to it. If no line has room for it, only the table shows it. */
-function States({ points, x, y, left }: StatesProps): VNode {
+function States({ points, x, y, left, width }: StatesProps): VNode {
   const freeFrom = new Array<number>(STATE_LINES).fill(left - 20);
   return (
     <g>
@@ -130,7 +177,7 @@ function States({ points, x, y, left }: StatesProps): VNode {
         if (before?.state === state) return null;
         const text = brief(stateText(state), STATE_CHARS_MAX);
         const half = (text.length * CHARACTER_WIDTH) / 2;
-        const middle = Math.min(Math.max(x(pointMs ?? 0), left + half - 8), WIDTH - half);
+        const middle = Math.min(Math.max(x(pointMs ?? 0), left + half - 8), width - half);
         const line = freeFrom.findIndex((from) => from <= middle - half);
         if (line < 0) return null;
         freeFrom[line] = middle + half + 10;
@@ -145,7 +192,7 @@ function States({ points, x, y, left }: StatesProps): VNode {
 }
 
 /** Maps times to positions: each distinct moment is at least one step right of the previous one, and slightly more after a long gap. */
-function timeScale(run: OperationRows, { rows }: Scene, left: number): (ms: number) => number {
+function timeScale(run: OperationRows, { rows }: Scene, { left, width }: Frame): (ms: number) => number {
   const moments = [
     ...new Set(rows.flatMap(({ row, pointMs }) => [run.startMs(row), run.endMs(row), ...(pointMs === undefined ? [] : [pointMs])])),
   ].sort((a, b) => a - b);
@@ -153,7 +200,7 @@ function timeScale(run: OperationRows, { rows }: Scene, left: number): (ms: numb
   const typical = [...gaps].sort((a, b) => a - b)[Math.floor(gaps.length / 2)] ?? 1;
   const positions = [0];
   for (const gap of gaps) positions.push((positions.at(-1) ?? 0) + 1 + Math.min(2, gap / Math.max(typical, 0.001) / 4));
-  const scale = (WIDTH - left - RIGHT) / Math.max(1, positions.at(-1) ?? 1);
+  const scale = (width - left - RIGHT) / Math.max(1, positions.at(-1) ?? 1);
   const byMoment = new Map(moments.map((moment, i) => [moment, left + (positions[i] ?? 0) * scale]));
   return (ms) => byMoment.get(ms) ?? left;
 }

@@ -71,7 +71,7 @@ function faultFacts(run: Run, atMs: number): string[] {
     const list = active.map(
       (fault) => `${readable(fault.name)} (${readable(describeStruck(fault))}, since ${formatSeconds(fault.span?.fromMs ?? 0)})`,
     );
-    return [`In force at that moment: ${list.join('; ')}.`];
+    return [`Faults active at that moment: ${list.join('; ')}.`];
   }
   const past = run.data.faults.filter(({ span }) => span !== undefined && span.toMs < atMs);
   const last = past.sort((a, b) => (a.span?.toMs ?? 0) - (b.span?.toMs ?? 0)).at(-1);

@@ -1,88 +1,128 @@
-import type { VNode } from 'preact';
-import type { Finding, Json, TransactionView } from '../../../../core/index.ts';
-import { otherFieldsOf, transactionsOf } from '../../../../findings/index.ts';
-import type { TraceLine } from '../../../data/index.ts';
+import type { ComponentChildren, VNode } from 'preact';
+import { type Finding, isKnown, type TransactionView } from '../../../../core/index.ts';
+import { describeWhen, logsOf, nameScenarios, otherFieldsOf, transactionsOf } from '../../../../findings/index.ts';
+import { describeTraceFields, type TraceLine } from '../../../data/index.ts';
 import { proofOf, sceneOf } from '../../../story/explanation.ts';
 import type { Run, TitledFinding } from '../../../story/run.ts';
-import { anchorOf, describeClient, linesOf, type Story, storyOf } from '../../../story/story.ts';
-import { formatSeconds, plural, readable, readableJson, withoutHeadline, withoutNumbers } from '../../../words/index.ts';
+import { describeClient, linesOf, type Story, storyOf } from '../../../story/story.ts';
+import { capitalize, formatSeconds, plural, readable, withoutHeadline } from '../../../words/index.ts';
 import { Tree } from '../parts/tree.tsx';
+import { timeOfFinding } from './focus.ts';
+import { type FindingKind, kindsOf, labelOfFinding } from './kinds.ts';
 import { Calls } from './views/calls.tsx';
 import { Contradiction, Operations } from './views/linearizability.tsx';
 import { Logs } from './views/logs.tsx';
 import { type Placement, Transactions } from './views/transactions.tsx';
 
-/** This many findings are shown in full; the others are folded. */
-const OPEN_MAX = 1;
-
 interface FindingsProps {
   readonly run: Run;
-  readonly from: number;
-  readonly to: number;
+  /** Index of the current finding; -1 for none. */
   readonly current: number;
-  readonly show: Show;
+  /** Shows a finding on the timeline, with the operation in this row pinned instead of its own. */
+  readonly show: (finding: number, row?: number) => void;
 }
 
-/** Shows a finding on the timeline, with the operation in this row pinned instead of its own. */
-type Show = (finding: number, row?: number) => void;
-
-/** The findings from index `from` up to but not including `to`, each with its evidence. */
-export function Findings({ run, from, to, current, show }: FindingsProps): VNode | null {
-  const shown = run.findings.slice(from, to).map((found, i) => ({ found, number: from + i }));
-  if (shown.length === 0) return null;
-  const isRepeated = ({ found, number }: (typeof shown)[number]) =>
-    run.findings.findIndex(({ title }) => withoutNumbers(title) === withoutNumbers(found.title)) < number;
-  const repeated = shown.filter(isRepeated);
-  const others = shown.filter((each) => !repeated.includes(each));
-  const panelOf = ({ found, number }: (typeof shown)[number]) => (
-    <FindingPanel key={number} run={run} found={found} number={number} isOpen={number < OPEN_MAX || number === current} show={show} />
-  );
+/** The first finding and the harm that clients saw, each with its evidence. The other kinds are folded below them. */
+export function Findings(props: FindingsProps): VNode | null {
+  const kinds = kindsOf(props.run);
+  if (kinds.length === 0) return null;
+  const open = kinds.filter(isOpenAtFirst);
+  const folded = (part: FindingKind['part']): FindingKind[] => kinds.filter((kind) => kind.part === part && !open.includes(kind));
   return (
-    <section aria-labelledby={`findings-${from}`}>
-      <h2 id={`findings-${from}`}>{from === 0 ? 'What happened' : plural(shown.length, 'more finding')}</h2>
-      {others.map(panelOf)}
-      {repeated.length === 0 ? null : (
-        <details open={repeated.some(({ number }) => number === current)}>
-          <summary>{plural(repeated.length, 'finding')}: the same again, with other nodes, keys or times</summary>
-          {repeated.map(panelOf)}
-        </details>
-      )}
+    <section aria-labelledby="findings">
+      <h2 id="findings">What happened</h2>
+      {open.map((kind) => (
+        <KindPanel key={kind.number} {...props} kind={kind} />
+      ))}
+      <FoldedKinds {...props} kinds={folded('later')} title="Possible consequences of finding 1" />
+      <FoldedKinds {...props} kinds={folded('other')} title="Findings that are known or prove no violation" />
     </section>
   );
 }
 
-interface FindingPanelProps {
-  readonly run: Run;
-  readonly found: TitledFinding;
-  readonly number: number;
-  readonly isOpen: boolean;
-  readonly show: Show;
+function isOpenAtFirst({ number, part }: FindingKind): boolean {
+  return number === 1 || part === 'harm';
 }
 
-function FindingPanel({ run, found, number, isOpen, show }: FindingPanelProps): VNode {
+function FoldedKinds({
+  kinds,
+  title,
+  ...props
+}: FindingsProps & { readonly kinds: readonly FindingKind[]; readonly title: string }): VNode | null {
+  if (kinds.length === 0) return null;
+  const count = kinds.reduce((sum, { findings }) => sum + findings.length, 0);
+  return (
+    <details class="findings" open={kinds.some(({ findings }) => findings.includes(props.current))}>
+      <summary>
+        <b>{title}:</b> {plural(count, 'finding')} of {plural(kinds.length, 'kind')}
+      </summary>
+      {kinds.map((kind) => (
+        <KindPanel key={kind.number} {...props} kind={kind} />
+      ))}
+    </details>
+  );
+}
+
+function KindPanel({ kind, ...props }: FindingsProps & { readonly kind: FindingKind }): VNode {
+  const [head, ...repeats] = kind.findings;
+  return (
+    <FindingPanel
+      {...props}
+      index={head}
+      isOpen={isOpenAtFirst(kind) || kind.findings.includes(props.current)}
+      repeatCount={repeats.length}
+    >
+      {repeats.length === 0 ? null : (
+        <details class="findings" open={repeats.includes(props.current)}>
+          <summary>{repeats.length} more of this kind</summary>
+          {repeats.map((index) => (
+            <FindingPanel key={index} {...props} index={index} isOpen={index === props.current} />
+          ))}
+        </details>
+      )}
+    </FindingPanel>
+  );
+}
+
+interface FindingPanelProps extends FindingsProps {
+  readonly index: number;
+  readonly isOpen: boolean;
+  readonly repeatCount?: number;
+  readonly children?: ComponentChildren;
+}
+
+function FindingPanel({ run, index, isOpen, repeatCount = 0, show, children }: FindingPanelProps): VNode | null {
+  const found = run.findings[index];
+  if (found === undefined) return null;
   const { checker, finding, title } = found;
-  const anchor = anchorOf(run, finding);
+  const label = labelOfFinding(run, index);
+  const atMs = timeOfFinding(run, finding);
   const story = storyOf(run, finding);
   const transactions = transactionsOf(finding);
-  const isHeadline = number === 0 && run.data.verdict.outcome === 'violation';
+  const scenarios = nameScenarios(finding);
+  const remarks = [checker, isKnown(finding) ? 'known' : [], repeatCount === 0 ? [] : `${repeatCount + 1} times`].flat();
   const place = (transaction: TransactionView): Placement | undefined => {
     const row = run.rowOfEvent(transaction.invoke);
     if (row === undefined) return undefined;
     const [fromMs, toMs] = [run.startMs(row), run.endMs(row)];
     const when = `${formatSeconds(fromMs, 3)} to ${formatSeconds(toMs, 3)}`;
-    return { who: describeClient(run, transaction), when, fromMs, toMs, show: () => show(number, row) };
+    return { who: describeClient(run, transaction), when, fromMs, toMs, show: () => show(index, row) };
   };
   return (
-    <details class="finding panel" open={isOpen} id={`finding-${number + 1}`}>
+    <details class="finding panel" open={isOpen} id={`finding-${label}`}>
       <summary>
-        <span class="flag">{number + 1}</span>
-        <h3>{isHeadline ? 'The evidence' : (story?.headline ?? title)}</h3>
-        <span class="dim">{readable(finding.knownReason === undefined ? checker : `${checker}, known`)}</span>
+        <span class="flag">{label}</span>
+        <h3>{title}</h3>
+        <span class="dim">{readable(remarks.join(', '))}</span>
       </summary>
-      {anchor === undefined ? null : (
-        <button type="button" class="jump" onClick={() => show(number)}>
-          show {formatSeconds(anchor.atMs)} on the time axis
-        </button>
+      {atMs === undefined ? null : (
+        <p class="dim">
+          {capitalize(describeWhen(finding) ?? `at ${formatSeconds(atMs)}`)}
+          {scenarios === undefined ? '' : `, in the scenario ${scenarios}`}.{' '}
+          <button type="button" class="jump" onClick={() => show(index)}>
+            Show it on the timeline
+          </button>
+        </p>
       )}
       {typeof finding.note === 'string' ? <p class="message">{readable(finding.note)}</p> : null}
       {story === undefined || story.sentences.length === 0 ? (
@@ -93,10 +133,11 @@ function FindingPanel({ run, found, number, isOpen, show }: FindingPanelProps): 
       ) : null}
       <Calls run={run} finding={finding} />
       {transactions === undefined ? (
-        <Evidence run={run} found={found} story={story} show={() => show(number)} />
+        <Evidence run={run} found={found} story={story} show={() => show(index)} />
       ) : (
         <Transactions evidence={transactions} place={place} />
       )}
+      {children}
     </details>
   );
 }
@@ -118,8 +159,10 @@ function Evidence({ run, found: { finding }, story, show }: EvidenceProps): VNod
   return (
     <>
       <Operations run={run} finding={finding} order={order} proof={proof} steps={steps} show={show} />
-      <TraceExcerpt run={run} finding={finding} />
-      <Logs finding={finding} />
+      <div class={logsOf(finding) === undefined ? '' : 'logs-and-traces'}>
+        <Logs finding={finding} />
+        <TraceExcerpt run={run} finding={finding} />
+      </div>
       <Contradiction run={run} finding={finding} order={order} proof={proof} show={show} />
       {steps.length === 0 ? null : (
         <details>
@@ -139,7 +182,7 @@ function Evidence({ run, found: { finding }, story, show }: EvidenceProps): VNod
   );
 }
 
-const LINES_AROUND = 4;
+const LINES_AROUND = 3;
 
 /** The trace events that contradict each other, side by side, each with the events around it on its node. */
 function TraceExcerpt({ run, finding }: { readonly run: Run; readonly finding: Finding }): VNode | null {
@@ -159,7 +202,7 @@ function TraceExcerpt({ run, finding }: { readonly run: Run; readonly finding: F
                   {formatSeconds(line.atMs, 3)}
                 </span>
                 <span class="said">
-                  <b>{readable(line.event)}</b> {fieldsOf(line)}
+                  <b>{readable(line.event)}</b> {describeTraceFields(line.fields)}
                 </span>
               </li>
             ))}
@@ -174,23 +217,4 @@ function linesAround(run: Run, node: string, named: ReadonlySet<TraceLine>): Tra
   const lines = run.data.traceLines.filter((line) => line.node === node);
   const marked = lines.flatMap((line, i) => (named.has(line) ? [i] : []));
   return lines.filter((_, i) => marked.some((mark) => Math.abs(mark - i) <= LINES_AROUND));
-}
-
-function fieldsOf({ fields }: TraceLine): string {
-  return Object.entries(fields)
-    .filter(([, value]) => value !== null)
-    .map(([name, value]) => `${readable(name)}=${textOf(value)}`)
-    .join(' ');
-}
-
-const LIST_SHOWN_MAX = 3;
-
-/** For a long list its beginning and its length: the single hashes of an entry are of no use to a reader. */
-function textOf(value: Json): string {
-  if (Array.isArray(value) && value.length > LIST_SHOWN_MAX) {
-    const more = /^… (\d+) more$/.exec(String(value.at(-1)))?.[1];
-    const count = more === undefined ? value.length : value.length - 1 + Number(more);
-    return `[${textOf((value as readonly Json[])[0] ?? null)}, … ${count} in all]`;
-  }
-  return typeof value === 'string' ? readable(value) : readableJson(value);
 }

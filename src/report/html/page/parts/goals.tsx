@@ -2,6 +2,7 @@ import type { VNode } from 'preact';
 import { describeUntested, type Goal, isLinkPlace } from '../../../../core/index.ts';
 import { readable } from '../../../words/index.ts';
 import { Panel } from './frame.tsx';
+import { Prose } from './prose.tsx';
 
 interface GoalsProps {
   readonly goals: readonly Goal[] | undefined;
@@ -18,7 +19,11 @@ export function Goals({ goals = [], extent }: GoalsProps): VNode | null {
   return (
     <Panel id="goals" title="What was tested" isWide>
       {extent === undefined ? null : <p>Tested with {extent}.</p>}
-      {untested === undefined ? null : <p>Not tested: {readable(untested)}.</p>}
+      {untested === undefined ? null : (
+        <p>
+          Not tested: <Prose text={untested} />.
+        </p>
+      )}
       <table class="goals">
         <tbody>
           {places.map((place) => (
@@ -32,13 +37,30 @@ export function Goals({ goals = [], extent }: GoalsProps): VNode | null {
         </tbody>
       </table>
       {ofRun.length === 0 ? null : (
-        <ul class="goals">
-          {ofRun.map((goal) => (
-            <li key={goal.what}>
-              <Sign goal={goal} /> {readable(goal.what)} <span class="dim">{readable(detailOf(goal))}</span>
-            </li>
-          ))}
-        </ul>
+        <table class="goals of-run">
+          <thead>
+            <tr>
+              <th scope="col">goal</th>
+              <th scope="col">state</th>
+              <th scope="col">details</th>
+            </tr>
+          </thead>
+          <tbody>
+            {ofRun.map((goal) => (
+              <tr key={goal.what}>
+                <td>
+                  <Prose text={goal.what} />
+                </td>
+                <td>
+                  <Sign goal={goal} />
+                </td>
+                <td class="dim">
+                  <Prose text={detailOf(goal)} />
+                </td>
+              </tr>
+            ))}
+          </tbody>
+        </table>
       )}
     </Panel>
   );
@@ -49,13 +71,16 @@ function PlacedGoal({ goal }: { readonly goal: Goal }): VNode {
   return (
     <li title={readable(`${goal.what}: ${detailOf(goal)}`)}>
       {readable(goal.test)}: <Sign goal={goal} />
-      <div class="reason">{readable(isRuledOut ? goal.advice : detailOf(goal))}</div>
+      <div class="reason">
+        <Prose text={isRuledOut ? goal.advice : detailOf(goal)} />
+      </div>
     </li>
   );
 }
 
+/** A goal that is met says that something was tried, and not that the system passed. So it is not green. */
 function Sign({ goal: { evidence, required } }: { readonly goal: Goal }): VNode {
-  if (evidence !== undefined) return <span class="state valid">met</span>;
+  if (evidence !== undefined) return <span class="state">tested</span>;
   return required ? <span class="state unknown">open</span> : <span class="state dim">not tested</span>;
 }
 

@@ -6,9 +6,8 @@ export function Navigation({ run: { data, findings } }: { readonly run: Run }): 
   const { goals = [], scenarios = [], results } = data.verdict;
   const sections = [
     { id: 'report', title: 'Outcome', exists: true },
-    { id: 'findings-0', title: 'What happened', exists: findings.length > 0 },
+    { id: 'findings', title: 'What happened', exists: findings.length > 0 },
     { id: 'run', title: 'Timeline', exists: true },
-    { id: 'findings-1', title: 'More findings', exists: findings.length > 1 },
     { id: 'scenarios', title: 'Scenarios', exists: scenarios.length > 0 },
     { id: 'goals', title: 'What was tested', exists: goals.length > 0 },
     { id: 'faults', title: 'Faults', exists: true },

@@ -1,6 +1,7 @@
 /** The overview at the top of each page. */
 import type { VNode } from 'preact';
 import { capitalize, type OverviewRow, readable } from '../../../words/index.ts';
+import { Prose } from './prose.tsx';
 
 export function OverviewList({ rows }: { readonly rows: readonly OverviewRow[] }): VNode | null {
   if (rows.length === 0) return null;
@@ -9,11 +10,21 @@ export function OverviewList({ rows }: { readonly rows: readonly OverviewRow[] }
       {rows.map(({ label, lines }) => (
         <div key={label}>
           <dt>{capitalize(label)}</dt>
-          <dd>{label === 'to accept' ? <Entries lines={lines} /> : lines.map((line) => <div key={line}>{readable(line)}</div>)}</dd>
+          <dd>
+            {label === 'to accept' ? (
+              <Entries lines={lines} />
+            ) : (
+              lines.map((line) => <div key={line}>{isAdvice(label) ? <Prose text={line} /> : readable(line)}</div>)
+            )}
+          </dd>
         </div>
       ))}
     </dl>
   );
+}
+
+function isAdvice(label: string): boolean {
+  return label === 'try' || label === 'not tested';
 }
 
 function Entries({ lines }: Pick<OverviewRow, 'lines'>): VNode {

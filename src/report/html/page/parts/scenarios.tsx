@@ -5,6 +5,7 @@ import { formatSeconds, groupBy, nameScenarioState, plural, readable } from '../
 import type { View } from '../timeline/layout.ts';
 import { showSpan } from './faults.tsx';
 import { Panel } from './frame.tsx';
+import { Prose } from './prose.tsx';
 
 /** The results of a scenario with more places are folded, unless one has failed. */
 const UNFOLDED_MAX = 2;
@@ -35,7 +36,9 @@ export function Scenarios({ run, setView, timeline }: ScenariosProps): VNode | n
               <tr key={name}>
                 <th scope="row">
                   {readable(name)}
-                  <div class="reason">{readable(results[0]?.description ?? '')}</div>
+                  <div class="reason">
+                    <Prose text={results[0]?.description ?? ''} />
+                  </div>
                 </th>
                 <td>
                   <Results results={results} jump={jump} />
@@ -47,7 +50,8 @@ export function Scenarios({ run, setView, timeline }: ScenariosProps): VNode | n
       )}
       {leftOut.length === 0 ? null : (
         <p class="dim">
-          Not selected: {readable(leftOut.map(([name]) => name).join(', '))}. {advice.size === 1 ? readable([...advice].join()) : ''}
+          Not selected: {readable(leftOut.map(([name]) => name).join(', '))}.{' '}
+          {advice.size === 1 ? <Prose text={[...advice].join()} /> : null}
         </p>
       )}
     </Panel>
@@ -88,8 +92,12 @@ function Result({ result, jump }: { readonly result: ScenarioResult; readonly ju
       <div>
         {place === undefined ? null : <b>{readable(place)}: </b>}
         {didNotRecover === true ? 'the system did not recover; ' : ''}
-        {readable(detail)}
-        {advice === undefined || detail.includes(advice) ? null : <div class="reason">{readable(advice)}</div>}
+        <Prose text={detail} />
+        {advice === undefined || detail.includes(advice) ? null : (
+          <div class="reason">
+            <Prose text={advice} />
+          </div>
+        )}
         <div class="times">
           {spans.length > shown.length ? <span class="dim">{plural(spans.length - shown.length, 'earlier time')}</span> : null}
           {shown.map((span) => (

@@ -1,8 +1,7 @@
 import type { VNode } from 'preact';
 import { type CheckerResult, describeImage, type Finding, isSkipped, openGoals, type Verdict } from '../../../../core/index.ts';
-import { adviceFor, describeClientLoss, transactionsOf } from '../../../../findings/index.ts';
+import { adviceFor, describeClientLoss, describeWhen, nameScenarios, transactionsOf } from '../../../../findings/index.ts';
 import type { Run } from '../../../story/run.ts';
-import { storyOf } from '../../../story/story.ts';
 import {
   countRules,
   describeDuration,
@@ -34,6 +33,7 @@ import { describeFaultCount, messagesAffected, remainingFigures, ruleFigures } f
 import { Banner, Chips, Panel } from './frame.tsx';
 import { readLanes } from './lanes.tsx';
 import { OverviewList } from './overview.tsx';
+import { Prose } from './prose.tsx';
 import { Command, Tree } from './tree.tsx';
 
 export function Header({ run: { data }, openHelp }: { readonly run: Run; readonly openHelp: () => void }): VNode {
@@ -43,7 +43,7 @@ export function Header({ run: { data }, openHelp }: { readonly run: Run; readonl
       <b>faultline</b>
       <span>
         {readable(plan.name)} / {readable(plan.system.name)} / {plural(plan.system.nodes.length, 'node')} /{' '}
-        {plural(plan.load.concurrency, 'client')} / {describeLoad(plan.load)}
+        {plural(plan.load.concurrency, 'client')} / {plural(verdict.ops.ok + verdict.ops.fail + verdict.ops.info, 'operation')}
       </span>
       <span>seed {plan.seed}</span>
       <span>{describeDuration(verdict)}</span>
@@ -60,18 +60,18 @@ export function Outcome({ run }: { readonly run: Run }): VNode {
   const { verdict } = run.data;
   const { headline, lede } = explainOutcome(verdict);
   const [first] = run.findings;
-  const log = failedNodeLines(verdict);
   const isViolation = verdict.outcome === 'violation' && first !== undefined;
+  // The card of a crash has its log.
+  const log = isViolation ? [] : failedNodeLines(verdict);
   const isExpected = verdict.outcome === 'violation' && verdict.expected === true;
   const state = isSkipped(verdict) ? 'skipped' : verdict.outcome;
   const word = isExpected ? 'violation, expected by the suite' : state;
-  const story = isViolation ? storyOf(run, first.finding) : undefined;
-  const own = { tone: isExpected ? 'expected' : state, word, headline: story?.headline ?? readable(headline) } as const;
+  const own = { tone: isExpected ? 'expected' : state, word, headline: readable(headline) } as const;
   const advice = verdict.outcome === 'inconclusive' ? [...new Set(openGoals(verdict.goals).map((goal) => goal.advice))] : [];
   // The findings that fail the run follow in full.
   const rows = [
     ...overviewRows(overviewOfRun(verdict), () => true).filter(({ label }) => label !== 'expected'),
-    { label: 'scenario', lines: describeFailedScenarios(verdict) },
+    { label: isViolation ? 'recovery' : 'scenario', lines: describeFailedScenarios(verdict) },
     { label: 'gate', lines: (verdict.missedLimits ?? []).map(describeLimit) },
     { label: 'try', lines: advice },
   ];
@@ -113,15 +113,43 @@ function Answers({ run, finding }: { readonly run: Run; readonly finding: Findin
   ] as const;
   return (
     <dl class="answers">
+      <Circumstances finding={finding} />
       {rows.map(([question, answer]) =>
         answer === undefined ? null : (
           <div key={question}>
             <dt>{question}</dt>
-            <dd>{readable(answer)}</dd>
+            <dd>{ownTexts.includes(question) ? <Prose text={answer} /> : readable(answer)}</dd>
           </div>
         ),
       )}
     </dl>
+  );
+}
+
+/** Other answers quote the values of clients, in which a backtick means nothing. */
+const ownTexts: readonly string[] = ['Planted bug', 'Usual cause', 'Usual fix'];
+
+/** Runs of earlier releases have no dates. */
+function Circumstances({ finding }: { readonly finding: Finding }): VNode | null {
+  const when = describeWhen(finding);
+  if (when === undefined) return null;
+  const { scenarios = [] } = finding;
+  return (
+    <>
+      <div>
+        <dt>When</dt>
+        <dd>{when}</dd>
+      </div>
+      {scenarios.map((scenario, i) => (
+        <div key={scenario.name}>
+          <dt>{i === 0 ? 'Scenario' : 'or'}</dt>
+          <dd>
+            <b>{nameScenarios({ scenarios: [scenario] })}</b>
+            {scenario.description === undefined ? null : <Prose text={`: ${scenario.description}`} />}
+          </dd>
+        </div>
+      ))}
+    </>
   );
 }
 
@@ -146,7 +174,7 @@ function coverage(run: Run): string[] {
     operations.keys.length === 0 ? '' : plural(operations.keys.length, 'key'),
     ...describeFigures(verdict.results),
     operations.omitted === 0 ? '' : `${formatCount(operations.omitted)} operations are not drawn`,
-    lags.length === 0 ? '' : `the harness was late ${lags.length === 1 ? 'once' : plural(lags.length, 'time')}`,
+    lags.length === 0 ? '' : `Faultline stalled ${lags.length === 1 ? 'once' : plural(lags.length, 'time')}`,
   ].filter((chip) => chip !== '');
 }
 
@@ -158,7 +186,7 @@ const COUNTS_SHOWN_MAX = 20;
 export function Checkers({ run }: { readonly run: Run }): VNode {
   const results = Object.entries(run.data.verdict.results).filter(([name, result]) => !onlyMeasures(name, result));
   return (
-    <Panel id="checkers" title="Verdict by checker">
+    <Panel id="checkers" title="Verdict by checker" isWide>
       {results.length === 0 ? <p class="none">No checker has a result.</p> : null}
       <table>
         <tbody>
@@ -191,7 +219,11 @@ function findingsOf({ data }: Run, checker: string, count: number): string {
 }
 
 function Reason({ text }: { readonly text: string | undefined }): VNode | null {
-  return text === undefined ? null : <div class="reason">{readable(text)}</div>;
+  return text === undefined ? null : (
+    <div class="reason">
+      <Prose text={text} />
+    </div>
+  );
 }
 
 function RulesNotEvaluated({ result }: { readonly result: CheckerResult }): VNode | null {
@@ -263,7 +295,7 @@ export function WhatWasRun({ run }: { readonly run: Run }): VNode {
     ...(system.args.length === 0 ? [] : [['node arguments', system.args.join(' ')] as const]),
     ['workload', `${workload.name}, ${plural(workload.keyCount, 'key')} at a time`],
     ...(workload.consistency === undefined ? [] : [['promised level', workload.consistency] as const]),
-    ['load', `${plural(load.concurrency, 'client')}, ${describeLoad(load)}`],
+    ['planned load', `${plural(load.concurrency, 'client')}, ${describeLoad(load)}`],
     ['time-outs', `${formatMs(load.attemptTimeoutMs)} an attempt, ${formatMs(load.operationTimeoutMs)} an operation`],
     ['seed', String(plan.seed)],
     [

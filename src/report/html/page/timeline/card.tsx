@@ -1,13 +1,14 @@
 import type { VNode } from 'preact';
 import { absent } from '../../../data/index.ts';
-import { describeAttempts, epochText, type Run, valueAt } from '../../../story/run.ts';
+import { describeAttempts, epochText, type Run } from '../../../story/run.ts';
 import { faultClause, faultsDuring, leadersAt } from '../../../story/story.ts';
-import { brief, describeStruck, formatMs, formatSeconds, nameFaultState, readable } from '../../../words/index.ts';
+import { brief, describeStruck, formatMs, formatSeconds, nameFaultState, nameScenarioState, readable } from '../../../words/index.ts';
+import { Prose } from '../parts/prose.tsx';
 import { Facts } from '../parts/tree.tsx';
 import { messageEnds, outcomeSentence, sentMs } from './draw-messages.ts';
 import { offsetAt } from './draw-nodes.ts';
-import { conditionOf } from './hit.ts';
 import type { Hit } from './layout.ts';
+import { describeCondition, describeProgress } from './moment.ts';
 
 const MESSAGE_CHARS_MAX = 300;
 
@@ -37,6 +38,8 @@ function content(run: Run, hit: Hit): VNode {
       return <Operation run={run} row={hit.row} />;
     case 'fault':
       return <Fault run={run} fault={hit.fault} />;
+    case 'scenario':
+      return <Scenario hit={hit} />;
     case 'node':
       return <Node run={run} node={hit.node} atMs={hit.atMs} />;
     case 'finding':
@@ -102,11 +105,27 @@ function Fault({ run, fault }: { readonly run: Run; readonly fault: number }): V
   );
 }
 
+function Scenario({ hit: { result, span } }: { readonly hit: Extract<Hit, { kind: 'scenario' }> }): VNode {
+  return (
+    <>
+      <b>{readable(result.scenario)}</b>
+      <p>
+        <Prose text={result.description ?? ''} />
+      </p>
+      <Facts
+        rows={[
+          ['place', readable(result.place ?? '')],
+          ['ran', `${formatSeconds(span.fromMs)} to ${formatSeconds(span.toMs)}, with the checks after it`],
+          ['result', nameScenarioState(result)],
+        ]}
+      />
+    </>
+  );
+}
+
 function Node({ run, node, atMs }: { readonly run: Run; readonly node: number; readonly atMs: number }): VNode {
   const timeline = run.data.nodes[node];
   if (timeline === undefined) return <b>node</b>;
-  const committed = valueAt(timeline.committed, atMs);
-  const applied = valueAt(timeline.applied, atMs);
   const offset = offsetAt(timeline.clock, atMs);
   return (
     <>
@@ -115,9 +134,9 @@ function Node({ run, node, atMs }: { readonly run: Run; readonly node: number; r
       </b>
       <Facts
         rows={[
-          ['', conditionOf(run, node, atMs)],
-          ['committed', committed === undefined ? '' : `up to ${committed}`],
-          ['applied', applied === undefined ? '' : `up to ${applied}`],
+          ['', describeCondition(run, timeline, atMs)],
+          ['committed', describeProgress(run, timeline, 'committed', atMs)],
+          ['applied', describeProgress(run, timeline, 'applied', atMs)],
           ['clock', offset === undefined || offset === 0 ? '' : `${offset > 0 ? '+' : '-'}${formatMs(Math.abs(offset))} off`],
         ]}
       />

@@ -13,7 +13,7 @@ const NAMED_MAX = 70;
 const NAME_WIDTH_MIN = 26;
 const MARK_HEIGHT = 7;
 
-/** One line per node, with time to the right. Each message goes from the sender's line to the receiver's; a lost message ends halfway. */
+/** One line per node, with time to the right. Each message goes from the sender's line to the receiver's; a lost one ends in a cross. */
 export function drawMessages(stage: Stage): void {
   const { context, layout, run, theme, view } = stage;
   const { top, height, lane } = layout.panels.messages;
@@ -81,8 +81,6 @@ interface Segment {
 
 function drawMessage({ context, run, theme, pinned }: Stage, message: number, outcome: MessageOutcome, { x1, x2, y1, y2 }: Segment): void {
   const isPinned = pinned?.kind === 'message' && pinned.message === message;
-  const share = outcome === 'lost' ? 0.5 : 1;
-  const [endX, endY] = [x1 + (x2 - x1) * share, y1 + (y2 - y1) * share];
   context.strokeStyle = outcome === 'lost' ? theme.red : colorOf(run, message, theme);
   const isPlain = outcome === 'arrived' || outcome === 'sent';
   context.lineWidth = isPinned ? 3 : isPlain ? 1 : 1.6;
@@ -90,20 +88,20 @@ function drawMessage({ context, run, theme, pinned }: Stage, message: number, ou
   if (outcome === 'lost' || outcome === 'maybe') context.setLineDash([3, 3]);
   context.beginPath();
   context.moveTo(x1, y1);
-  context.lineTo(endX, endY);
+  context.lineTo(x2, y2);
   if (outcome === 'doubled') {
     context.moveTo(x1, y1);
-    context.lineTo(endX + 5, endY);
+    context.lineTo(x2 + 5, y2);
   }
   context.stroke();
   context.setLineDash([]);
   context.globalAlpha = 1;
   context.lineWidth = 1;
-  if (outcome === 'lost') cross(context, endX, endY, theme.red);
+  if (outcome === 'lost') cross(context, x2, y2, theme.red);
   else {
     context.fillStyle = context.strokeStyle;
     context.beginPath();
-    context.arc(endX, endY, isPlain ? 1.6 : 2.4, 0, 7);
+    context.arc(x2, y2, isPlain ? 1.6 : 2.4, 0, 7);
     context.fill();
   }
 }

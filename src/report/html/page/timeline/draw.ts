@@ -1,15 +1,21 @@
-import { anchorOf, linesOf, storyOf } from '../../../story/story.ts';
+import type { Run } from '../../../story/run.ts';
+import { linesOf, storyOf } from '../../../story/story.ts';
 import { describeStruck, formatSeconds, readable } from '../../../words/index.ts';
 import type { Filter } from '../filter.ts';
+import { harmOf, timeOfFinding } from '../finding/focus.ts';
+import { kindsOf, labelOfFinding } from '../finding/kinds.ts';
+import { namePhase } from '../parts/phases.ts';
 import { drawMessages } from './draw-messages.ts';
 import { drawApplied, drawClocks, drawNodes, drawService, visibleRows } from './draw-nodes.ts';
 import { drawLatency, drawOperations, drawRate } from './draw-operations.ts';
+import { drawScenarios } from './draw-scenarios.ts';
 import { drawInfluence } from './influence.ts';
 import { hatch, label, labelWithin, type Stage, smallFont, spanOf, ticksOf, xOf } from './layout.ts';
 import { placeLabels } from './place-labels.ts';
 
 const TICK_WIDTH = 90;
-const FLAG_WIDTH = 17;
+const FLAG_WIDTH = 20;
+const CAUSE_WIDTH_MIN = 4;
 
 /** Draws all panels: first the shading behind them, then each panel, then the marks on top. */
 export function draw(base: Omit<Stage, 'rows'>, filter: Filter | undefined, current: number): void {
@@ -21,7 +27,8 @@ export function draw(base: Omit<Stage, 'rows'>, filter: Filter | undefined, curr
   drawGrid(stage);
   drawBands(stage);
   drawPhases(stage);
-  drawFaults(stage);
+  drawScenarios(stage, current);
+  drawFaults(stage, current);
   drawNodes(stage);
   drawInfluence(stage);
   drawMessages(stage);
@@ -31,7 +38,7 @@ export function draw(base: Omit<Stage, 'rows'>, filter: Filter | undefined, curr
   drawRate(stage);
   drawApplied(stage);
   drawClocks(stage);
-  drawFindings(stage);
+  drawFindings(stage, current);
   drawFindingMarks(stage, current);
 }
 
@@ -83,34 +90,46 @@ function drawPhases(stage: Stage): void {
     if (seen === undefined || toMs <= fromMs) continue;
     context.fillStyle = theme.line;
     context.fillRect(seen.x, top + 1, Math.max(1, seen.width - 1), height - 2);
-    labelWithin(stage, name, seen.x + 5, top + height / 2 + 0.5, seen.width - 8, theme.ink);
+    labelWithin(stage, namePhase(name), seen.x + 5, top + height / 2 + 0.5, seen.width - 8, theme.ink);
   }
 }
 
-function drawFindings(stage: Stage): void {
+/** By index, the time of each finding that has a flag: the first of each kind, and the current one. */
+export function flagTimes(run: Run, current: number): (number | undefined)[] {
+  const flagged = new Set([current, ...kindsOf(run).map(({ findings }) => findings[0])]);
+  return run.findings.map(({ finding }, i) => (flagged.has(i) ? timeOfFinding(run, finding) : undefined));
+}
+
+function drawFindings(stage: Stage, current: number): void {
   const { context, layout, theme, run } = stage;
   const { axis } = layout.panels;
   context.textAlign = 'center';
   const flags: number[] = [];
-  for (const [i, { finding }] of run.findings.entries()) {
-    const anchor = anchorOf(run, finding);
-    const seen = anchor === undefined ? undefined : spanOf(stage, anchor.atMs, anchor.atMs);
+  const times = flagTimes(run, current);
+  for (const i of new Set([current, ...kindsOf(run).map(({ findings }) => findings[0])])) {
+    const atMs = times[i];
+    const seen = atMs === undefined ? undefined : spanOf(stage, atMs, atMs);
     if (seen === undefined) continue;
     context.fillStyle = theme.red;
+    context.globalAlpha = i === current ? 1 : 0.45;
     context.fillRect(Math.round(seen.x) - 0.5, axis.top + 10, 1.2, layout.height - axis.top - 10);
-    // A flag that would cover that of an earlier finding is left out; its line is still drawn.
+    context.globalAlpha = 1;
+    // A flag that would cover that of the current or an earlier finding is left out; its line is still drawn.
     if (flags.some((x) => Math.abs(x - seen.x) < FLAG_WIDTH)) continue;
     flags.push(seen.x);
     context.beginPath();
     context.roundRect(seen.x - FLAG_WIDTH / 2, axis.top, FLAG_WIDTH, 13, 3);
     context.fill();
-    label(stage, String(i + 1), seen.x, axis.top + 7, theme.panel, smallFont);
+    label(stage, labelOfFinding(run, i), seen.x, axis.top + 7, theme.panel, smallFont);
   }
   context.textAlign = 'left';
 }
 
-/** One bar per fault, in lanes, with its kind and target. A hollow bar is a fault without effect, or one merged into another. */
-function drawFaults(stage: Stage): void {
+/**
+ * One bar per fault, in lanes, with its kind and target. A hollow bar is a fault without effect, or one merged into another. A cause of the
+ * current finding has a red frame.
+ */
+function drawFaults(stage: Stage, current: number): void {
   const { context, layout, theme, run } = stage;
   const { top, height, lane } = layout.panels.faults;
   if (height === 0) return;
@@ -129,6 +148,12 @@ function drawFaults(stage: Stage): void {
     if (hollow) context.stroke();
     else context.fill();
     context.globalAlpha = 1;
+    if (run.findings[current]?.finding.cause?.faults.includes(fault.id) === true) {
+      context.strokeStyle = theme.red;
+      context.lineWidth = 2;
+      context.strokeRect(seen.x, y, Math.max(CAUSE_WIDTH_MIN, seen.width), lane - 3);
+      context.lineWidth = 1;
+    }
     drawLabel(stage, i, row, seen, y + lane / 2 - 1);
   }
 }
@@ -162,14 +187,15 @@ function nextInLane(stage: Stage, fault: number, lane: number): number {
 
 const MARK_RADIUS = 4;
 
-/** Marks the evidence of the current finding: its operations with a frame and a label, its trace events at their nodes. */
+/** Marks the evidence of the current finding and its harm: operations with a frame and a label, trace events at their nodes. */
 function drawFindingMarks(stage: Stage, current: number): void {
   const finding = stage.run.findings[current]?.finding;
   if (finding === undefined) return;
   const { context, layout, run, theme } = stage;
   const { top, lane } = layout.panels.clients;
   context.font = smallFont;
-  const marks = [...(storyOf(run, finding)?.parts ?? [])].flatMap(([row, role]) => {
+  const parts = [finding, harmOf(run, current) ?? []].flat().flatMap((each) => [...(storyOf(run, each)?.parts ?? [])]);
+  const marks = [...new Map(parts)].flatMap(([row, role]) => {
     const seen = spanOf(stage, run.startMs(row), run.endMs(row));
     if (seen === undefined) return [];
     const frame = { x: seen.x - 1.5, y: top + run.lane(row) * lane - 0.5, width: seen.width + 3, height: lane };

@@ -1,7 +1,6 @@
 import type { RefObject } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
-import { epochText, hasRoles, type Run, readyMs, restartsOf, roleAt, stateAt } from '../../../story/run.ts';
-import { readable } from '../../../words/index.ts';
+import type { Run } from '../../../story/run.ts';
 import type { Filter } from '../filter.ts';
 import { arrivalMs, MESSAGES_DRAWN_MAX, sentMs, visibleMessages, yOfNode } from './draw-messages.ts';
 import { visibleRows } from './draw-nodes.ts';
@@ -39,6 +38,10 @@ function hitInPanel(
     case 'axis': {
       const finding = findingTimes.findIndex((ms) => ms !== undefined && Math.abs(ms - atMs) <= reachMs * 2);
       return finding < 0 ? undefined : { kind: 'finding', finding, atMs };
+    }
+    case 'scenarios': {
+      const bar = layout.scenarioBars.findLast(({ lane: row, span }) => row === index && span.fromMs <= atMs && atMs <= span.toMs);
+      return bar && { kind: 'scenario', result: bar.result, span: bar.span, atMs };
     }
     case 'faults': {
       const fault = run.data.faults.findIndex(
@@ -126,19 +129,6 @@ function nearestMessage(context: HitContext, x: number, y: number): number | und
     bestDistance = distance;
   }
   return best;
-}
-
-/** The state of a node at a time, in a few words. */
-export function conditionOf(run: Run, node: number, atMs: number): string {
-  const timeline = run.data.nodes[node];
-  if (timeline === undefined) return '';
-  const role = roleAt(timeline, atMs);
-  const state = stateAt(timeline, atMs);
-  if (state === 'down') return 'down';
-  if (restartsOf(run, timeline.node).some(({ fromMs, toMs }) => fromMs <= atMs && atMs < toMs)) return 'restarting gracefully';
-  if (!hasRoles(run)) return state ?? (atMs >= (readyMs(run) ?? Number.POSITIVE_INFINITY) ? 'up' : 'not known to be up yet');
-  const acting = role === undefined ? 'nothing known of its role' : `${readable(role.role)}${epochText(run, role.epoch, ' in ')}`;
-  return state === undefined ? acting : `${state}, ${acting}`;
 }
 
 const DRAG_MIN = 4;

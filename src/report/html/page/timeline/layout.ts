@@ -1,4 +1,4 @@
-import type { FaultInterval } from '../../../data/index.ts';
+import type { ScenarioResult, Span } from '../../../../core/index.ts';
 import type { Run } from '../../../story/run.ts';
 
 const GUTTER = 92;
@@ -7,6 +7,8 @@ const AXIS_HEIGHT = 26;
 /** Height of the findings' flags above the times, if there are findings. */
 const FLAGS_HEIGHT = 14;
 const PHASE_HEIGHT = 16;
+const SCENARIO_LANE_HEIGHT = 18;
+const SCENARIO_LANES_MAX = 4;
 const FAULT_LANE_HEIGHT = 18;
 const FAULT_LANES_MAX = 8;
 const NODE_HEIGHT = 19;
@@ -21,6 +23,7 @@ const CLOCKS_HEIGHT = 44;
 const MESSAGES_HEIGHT_MAX = 150;
 const MESSAGE_LANE_HEIGHT = 26;
 const GAP = 12;
+const closeToNext: readonly PanelName[] = ['axis', 'phases', 'scenarios', 'service'];
 
 /** Position of each panel from the top, in CSS pixels. All panels share one time axis. */
 export interface Layout {
@@ -31,11 +34,20 @@ export interface Layout {
   readonly panels: Readonly<Record<PanelName, Panel>>;
   /** The lane of each fault of the run, by index; undefined for a fault that never began. */
   readonly faultLanes: readonly (number | undefined)[];
+  readonly scenarioBars: readonly ScenarioBar[];
+}
+
+/** One of the times that a scenario ran. */
+interface ScenarioBar {
+  readonly result: ScenarioResult;
+  readonly span: Span;
+  readonly lane: number;
 }
 
 export type PanelName =
   | 'axis'
   | 'phases'
+  | 'scenarios'
   | 'faults'
   | 'nodes'
   | 'messages'
@@ -57,6 +69,7 @@ interface Panel {
 export type Hit =
   | { readonly kind: 'operation'; readonly row: number; readonly atMs: number }
   | { readonly kind: 'fault'; readonly fault: number; readonly atMs: number }
+  | { readonly kind: 'scenario'; readonly result: ScenarioResult; readonly span: Span; readonly atMs: number }
   | { readonly kind: 'node'; readonly node: number; readonly atMs: number }
   | { readonly kind: 'message'; readonly message: number; readonly atMs: number }
   | { readonly kind: 'finding'; readonly finding: number; readonly atMs: number }
@@ -64,7 +77,9 @@ export type Hit =
 
 export function layoutFor(run: Run, width: number): Layout {
   const { data, laneCount } = run;
-  const { lanes: faultLanes, count: faultLaneCount } = packFaults(data.faults);
+  const { lanes: faultLanes, count: faultLaneCount } = packSpans(data.faults, FAULT_LANES_MAX);
+  const attempts = (data.verdict.scenarios ?? []).flatMap((result) => result.spans.map((span) => ({ result, span })));
+  const scenarios = packSpans(attempts, SCENARIO_LANES_MAX);
   const clientLane = Math.min(Math.max(CLIENTS_HEIGHT / Math.max(1, laneCount), CLIENT_HEIGHT_MIN), CLIENT_HEIGHT_MAX);
   const client = clientLane > 4 ? Math.floor(clientLane) : clientLane;
   const axis = AXIS_HEIGHT + (run.findings.length > 0 ? FLAGS_HEIGHT : 0);
@@ -78,6 +93,7 @@ export function layoutFor(run: Run, width: number): Layout {
   const heights: readonly (readonly [PanelName, number, number])[] = [
     ['axis', axis, axis],
     ['phases', data.phases.length > 0 ? PHASE_HEIGHT : 0, PHASE_HEIGHT],
+    ['scenarios', scenarios.count * SCENARIO_LANE_HEIGHT, SCENARIO_LANE_HEIGHT],
     ['faults', faultLaneCount * FAULT_LANE_HEIGHT, FAULT_LANE_HEIGHT],
     ['nodes', data.nodes.length * NODE_HEIGHT, NODE_HEIGHT],
     ['messages', messageLane * messageLaneCount, messageLane],
@@ -92,7 +108,7 @@ export function layoutFor(run: Run, width: number): Layout {
   const panels: Partial<Record<PanelName, Panel>> = {};
   for (const [name, height, lane] of heights) {
     panels[name] = { top, height, lane };
-    top += height === 0 ? 0 : height + (name === 'axis' || name === 'phases' || name === 'service' ? 4 : GAP);
+    top += height === 0 ? 0 : height + (closeToNext.includes(name) ? 4 : GAP);
   }
   return {
     width,
@@ -101,17 +117,21 @@ export function layoutFor(run: Run, width: number): Layout {
     plotWidth: Math.max(50, width - GUTTER - RIGHT_PAD),
     panels: panels as Record<PanelName, Panel>,
     faultLanes,
+    scenarioBars: attempts.map((attempt, i) => ({ ...attempt, lane: scenarios.lanes[i] ?? 0 })),
   };
 }
 
-/** Faults that overlap in time get separate lanes; when no lane is left, the last is shared. */
-function packFaults(faults: readonly FaultInterval[]): { readonly lanes: readonly (number | undefined)[]; readonly count: number } {
+/** Items that overlap in time get separate lanes; when no lane is left, the last is shared. */
+function packSpans(
+  items: readonly { readonly span?: Span }[],
+  lanesMax: number,
+): { readonly lanes: readonly (number | undefined)[]; readonly count: number } {
   const freeFrom: number[] = [];
-  const lanes: (number | undefined)[] = faults.map(() => undefined);
-  const order = faults.flatMap(({ span }, i) => (span === undefined ? [] : [{ i, span }])).sort((a, b) => a.span.fromMs - b.span.fromMs);
+  const lanes: (number | undefined)[] = items.map(() => undefined);
+  const order = items.flatMap(({ span }, i) => (span === undefined ? [] : [{ i, span }])).sort((a, b) => a.span.fromMs - b.span.fromMs);
   for (const { i, span } of order) {
     const free = freeFrom.findIndex((ms) => ms <= span.fromMs);
-    const lane = free >= 0 ? free : Math.min(freeFrom.length, FAULT_LANES_MAX - 1);
+    const lane = free >= 0 ? free : Math.min(freeFrom.length, lanesMax - 1);
     freeFrom[lane] = Math.max(freeFrom[lane] ?? 0, span.toMs);
     lanes[i] = lane;
   }

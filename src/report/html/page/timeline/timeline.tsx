@@ -2,16 +2,18 @@ import type { RefObject, VNode } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { RoleChange } from '../../../data/index.ts';
 import { hasRoles, type Run } from '../../../story/run.ts';
-import { anchorOf } from '../../../story/story.ts';
 import { formatCount, formatSeconds, plural, readable } from '../../../words/index.ts';
 import type { Filter } from '../filter.ts';
+import { findingAfter, kindsOf, labelOfFinding } from '../finding/kinds.ts';
+import { useWidth } from '../parts/use-width.ts';
 import { Card } from './card.tsx';
-import { draw } from './draw.ts';
+import { draw, flagTimes } from './draw.ts';
 import { hitAt, usePointer } from './hit.ts';
 import type { Hit } from './layout.ts';
 import { isWhole, type Layout, layoutFor, readTheme, type View, wholeRun, xOf } from './layout.ts';
+import { MomentPanel } from './moment-panel.tsx';
 
-const WIDTH_MIN = 360;
+const WIDTH_MIN = 240;
 const CARD_WIDTH = 320;
 
 interface TimelineProps {
@@ -20,6 +22,9 @@ interface TimelineProps {
   readonly setView: (view: View) => void;
   readonly pinned: Hit | undefined;
   readonly setPinned: (hit: Hit | undefined) => void;
+  readonly momentMs: number | undefined;
+  readonly selectMoment: (atMs: number | undefined) => void;
+  readonly stepMoment: (direction: 1 | -1) => void;
   /** Index of the current finding; -1 for none. */
   readonly current: number;
   readonly show: (finding: number) => void;
@@ -32,12 +37,12 @@ interface TimelineProps {
 
 /** The whole run on one time axis. */
 export function Timeline(props: TimelineProps): VNode {
-  const { run, view, setView, pinned, setPinned, current, show, filter, element } = props;
+  const { run, view, setView, pinned, setPinned, momentMs, selectMoment, current, show, filter, element } = props;
   const plot = useRef<HTMLDivElement | null>(null);
   const canvas = useRef<HTMLCanvasElement | null>(null);
-  const width = useWidth(plot);
+  const width = Math.max(WIDTH_MIN, useWidth(plot));
   const layout = useMemo(() => layoutFor(run, width), [run, width]);
-  const findingTimes = useMemo(() => run.findings.map(({ finding }) => anchorOf(run, finding)?.atMs), [run]);
+  const findingTimes = useMemo(() => flagTimes(run, current), [run, current]);
   const [hover, setHover] = useState<{ readonly hit: Hit; readonly x: number; readonly y: number } | undefined>(undefined);
   const [dragged, setDragged] = useState<{ readonly fromX: number; readonly toX: number } | undefined>(undefined);
 
@@ -52,8 +57,9 @@ export function Timeline(props: TimelineProps): VNode {
     },
     onClick: (x, y) => {
       const hit = hitAt({ run, view, layout, filter }, x, y, findingTimes);
-      if (hit?.kind === 'finding') show(hit.finding);
-      else setPinned(hit?.kind === 'time' ? undefined : hit);
+      if (hit?.kind === 'finding') return show(hit.finding);
+      setPinned(hit?.kind === 'time' ? undefined : hit);
+      selectMoment(hit?.atMs);
     },
   });
 
@@ -70,7 +76,7 @@ export function Timeline(props: TimelineProps): VNode {
           total={run.data.operations.count}
           input={props.filterInput}
         />
-        {run.findings.length === 0 ? null : <Steps count={run.findings.length} current={current} show={show} />}
+        {run.findings.length === 0 ? null : <Steps run={run} current={current} show={show} />}
         <span class="window">
           {formatSeconds(view.fromMs, 3)} to {formatSeconds(view.toMs, 3)} of {formatSeconds(endMs, 3)}
         </span>
@@ -90,6 +96,9 @@ export function Timeline(props: TimelineProps): VNode {
           aria-describedby="run-keys"
         >
           <canvas ref={canvas} />
+          {momentMs === undefined || momentMs < view.fromMs || momentMs > view.toMs ? null : (
+            <div class="cursor selected" style={{ left: `${Math.round(xOf({ view, layout }, momentMs))}px` }} />
+          )}
           {hover === undefined ? null : <div class="cursor" style={{ left: `${Math.round(xOf({ view, layout }, hover.hit.atMs))}px` }} />}
           {dragged === undefined ? null : (
             <div class="drag" style={{ left: `${dragged.fromX}px`, width: `${dragged.toX - dragged.fromX}px` }} />
@@ -100,35 +109,32 @@ export function Timeline(props: TimelineProps): VNode {
             </div>
           )}
         </div>
+        {momentMs === undefined ? null : (
+          <MomentPanel run={run} atMs={momentMs} current={current} select={selectMoment} step={props.stepMoment} />
+        )}
         {pinned === undefined ? null : <Card run={run} hit={pinned} onClose={() => setPinned(undefined)} />}
         <Legend run={run} lag={lag} />
       </div>
       <p class="keys" id="run-keys">
         wheel or drag to zoom, shift-drag moves, <kbd>W</kbd> <kbd>A</kbd> <kbd>S</kbd> <kbd>D</kbd> zoom and move, <kbd>0</kbd> shows all,{' '}
-        <kbd>.</kbd> <kbd>,</kbd> next and previous finding, click pins, <kbd>Esc</kbd> unpins, <kbd>/</kbd> filters, <kbd>?</kbd> lists all
-        keys
+        <kbd>.</kbd> <kbd>,</kbd> next and previous finding, click selects a moment, <kbd>E</kbd> <kbd>Q</kbd> next and previous moment,{' '}
+        <kbd>Esc</kbd> clears, <kbd>/</kbd> filters, <kbd>?</kbd> lists all keys
       </p>
     </section>
   );
 }
 
-/** Buttons for the previous and the next finding, for use without a keyboard. */
-function Steps({
-  count,
-  current,
-  show,
-}: {
-  readonly count: number;
-  readonly current: number;
-  readonly show: (finding: number) => void;
-}): VNode {
+/** Buttons for the previous and the next kind of finding, for use without a keyboard. */
+function Steps({ run, current, show }: Pick<TimelineProps, 'run' | 'current' | 'show'>): VNode {
+  const { length: count } = kindsOf(run);
+  const step = (direction: 1 | -1): void => show(findingAfter(run, current, direction) ?? 0);
   return (
     <span class="steps">
-      <button type="button" onClick={() => show((Math.max(current, 0) - 1 + count) % count)} aria-label="Previous finding">
+      <button type="button" onClick={() => step(-1)} aria-label="Previous finding">
         ‹
       </button>
-      {current < 0 ? plural(count, 'finding') : `finding ${current + 1} of ${count}`}
-      <button type="button" onClick={() => show((current + 1) % count)} aria-label="Next finding">
+      {current < 0 ? plural(count, 'finding') : `finding ${labelOfFinding(run, current)} of ${count}`}
+      <button type="button" onClick={() => step(1)} aria-label="Next finding">
         ›
       </button>
     </span>
@@ -143,21 +149,6 @@ function summaryOf({ data, laneCount, findings }: Run): { readonly lag: boolean;
 function cardPlace(x: number, y: number, layout: Layout): { left: string; top: string } {
   const left = x + 16 + CARD_WIDTH > layout.width ? Math.max(0, x - CARD_WIDTH - 12) : x + 16;
   return { left: `${left}px`, top: `${y + 14}px` };
-}
-
-/** The width of the element, updated when it changes. */
-function useWidth(element: RefObject<HTMLElement | null>): number {
-  const [width, setWidth] = useState(WIDTH_MIN);
-  useLayoutEffect(() => {
-    const target = element.current;
-    if (target === null) return;
-    const measure = () => setWidth(Math.max(WIDTH_MIN, Math.floor(target.clientWidth)));
-    measure();
-    const observer = new ResizeObserver(measure);
-    observer.observe(target);
-    return () => observer.disconnect();
-  }, [element]);
-  return width;
 }
 
 /** Redraws after a change, at most once per frame, and when the system switches between light and dark. */
@@ -250,7 +241,7 @@ const OUTCOMES = 4;
 
 const items: readonly (readonly [string, string])[] = [
   ['ok', 'ok'],
-  ['no', 'answered no'],
+  ['no', 'rejected'],
   ['fail', 'failed for certain'],
   ['info', 'unknown'],
   ['down', 'down'],
@@ -303,7 +294,7 @@ function Legend({ run, lag }: { readonly run: Run; readonly lag: boolean }): VNo
       {lag ? (
         <li>
           <i class="swatch lag" />
-          the harness was late
+          Faultline stalled
         </li>
       ) : null}
     </ul>

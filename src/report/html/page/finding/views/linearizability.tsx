@@ -2,7 +2,7 @@ import type { VNode } from 'preact';
 import type { Finding } from '../../../../../core/index.ts';
 import { PROOF_ROWS_MAX, readExplanation, type Scene, type SmallestProof } from '../../../../story/explanation.ts';
 import type { OperationRows, Run } from '../../../../story/run.ts';
-import { anchorOf, list } from '../../../../story/story.ts';
+import { anchorOf } from '../../../../story/story.ts';
 import { Diagram, OperationsTable } from '../diagram.tsx';
 import { factsOf, whyNotSentences } from '../facts.ts';
 
@@ -67,12 +67,11 @@ export function Contradiction({ run, finding, order, proof, show }: Contradictio
 }
 
 /** How many of the key's operations are enough to contradict each other. */
-function describeProof({ rows, of, complete, forgotten }: SmallestProof): string {
-  const without = forgotten.length === 0 ? '' : `, even without ${list(forgotten)}`;
-  if (rows.length === 1) return `One answer alone is impossible${without}, whatever the others were.`;
+function describeProof({ rows, of, complete }: SmallestProof): string {
+  if (rows.length === 1) return 'One answer alone is impossible, whatever the others were.';
   const enough = rows.length === of ? 'These answers' : `The answers of ${rows.length} of the key's ${of} operations`;
   const size = rows.length > PROOF_ROWS_MAX ? ' They are too many to draw.' : complete ? '' : ' Fewer may be enough.';
-  return `${enough} contradict each other${without}.${size}`;
+  return `${enough} contradict each other.${size}`;
 }
 
 function Sentences({ sentences }: { readonly sentences: readonly string[] }): VNode | null {

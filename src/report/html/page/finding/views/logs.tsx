@@ -47,7 +47,9 @@ function titleOfLogs(logs: readonly Log[], indexes: readonly number[]): string {
   const names = list(logs.map(({ name }) => readable(name)));
   if (logs.length === 1) return `The log of ${names}`;
   const first = indexes.find((index) => differsAt(logs, index));
-  return first === undefined ? `The logs of ${names}, which agree here` : `The logs of ${names}, which differ from index ${first} on`;
+  if (first === undefined) return `The logs of ${names}, which agree here`;
+  const agreeBefore = logs.every(({ entries }) => entries?.has(first - 1) !== false);
+  return `The logs of ${names}, which differ ${agreeBefore ? `from index ${first} on` : `at index ${first}`}`;
 }
 
 /** Entries that the evidence leaves out are no difference. A log that ends before is one. */
@@ -61,12 +63,14 @@ function differsAt(logs: readonly Log[], index: number): boolean {
 }
 
 function rowClass(logs: readonly Log[], index: number, about: number | undefined): string {
-  return `${differsAt(logs, index) ? 'differs' : ''} ${index === about ? 'about' : ''}`.trim();
+  const isAfterGap = logs.every(({ entries }) => entries?.has(index - 1) !== true);
+  return [differsAt(logs, index) ? 'differs' : [], index === about ? 'about' : [], isAfterGap ? 'after-gap' : []].flat().join(' ');
 }
 
 function cellOf({ entries, lastIndex }: Log, index: number): string {
   const entry = entries?.get(index);
-  if (entry === undefined) return entries === undefined ? 'not known' : lastIndex !== undefined && index > lastIndex ? 'ends before' : '';
+  if (entries === undefined) return 'not known';
+  if (entry === undefined) return lastIndex !== undefined && index > lastIndex ? `ends at ${lastIndex}` : '…';
   return Object.entries(entry)
     .filter(([name]) => name !== 'index')
     .map(([name, value]) =>

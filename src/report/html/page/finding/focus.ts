@@ -1,0 +1,84 @@
+/** What the timeline shows of a finding: its time range, its moments, and the operation to pin. */
+import { defined, type Finding, type FindingState } from '../../../../core/index.ts';
+import { wrongAnswerOf } from '../../../../findings/index.ts';
+import { rowOf } from '../../../story/explanation.ts';
+import type { Run } from '../../../story/run.ts';
+import { anchorOf, linesOf, storyOf } from '../../../story/story.ts';
+import { centerOn, type Hit, type View } from '../timeline/layout.ts';
+import { kindsOf } from './kinds.ts';
+
+const WINDOW_MIN_MS = 600;
+/** Share of a finding's time that is free on either side of it. */
+const ROOM = 0.15;
+/** The view of the first finding includes its harm, unless that makes it longer than this. */
+const WITH_HARM_MAX_MS = 8000;
+
+export interface Focus {
+  readonly view?: View;
+  readonly pinned?: Hit;
+  readonly momentMs?: number;
+}
+
+/** Empty if nothing dates the finding. */
+export function focusOf(run: Run, index: number): Focus {
+  const finding = run.findings[index]?.finding;
+  const momentMs = finding && timeOfFinding(run, finding);
+  if (finding === undefined || momentMs === undefined) return {};
+  const own = [momentMs, ...timesOf(run, finding)];
+  const harm = harmOf(run, index);
+  const both = harm === undefined ? own : [...own, ...timesOf(run, harm)];
+  const times = Math.max(...both) - Math.min(...both) <= WITH_HARM_MAX_MS ? both : own;
+  const fromMs = Math.min(...times);
+  const toMs = Math.max(...times);
+  const roomMs = Math.max((toMs - fromMs) * ROOM, WINDOW_MIN_MS / 4);
+  const view = centerOn((fromMs + toMs) / 2, Math.max(toMs - fromMs + 2 * roomMs, WINDOW_MIN_MS), run.data.endMs);
+  const row = anchorOf(run, finding)?.row;
+  const pinned = row === undefined ? undefined : ({ kind: 'operation', row, atMs: momentMs } as const);
+  return { view, momentMs, ...defined({ pinned }) };
+}
+
+/** Where the finding's flag stands: at the wrong answer, at the broken rule, or where an outage began. */
+export function timeOfFinding(run: Run, finding: Finding): number | undefined {
+  const anchor = anchorOf(run, finding);
+  const atMs = finding.states?.at(-1)?.atMs ?? (anchor === undefined ? finding.when?.fromMs : anchor.atMs + anchor.spanMs / 2);
+  return atMs === undefined ? undefined : Math.min(Math.max(atMs, 0), run.data.endMs);
+}
+
+/** For the first finding of a violation: the wrong answer that is told with it. */
+export function harmOf(run: Run, index: number): Finding | undefined {
+  const harm = index === 0 ? kindsOf(run).find(({ part }) => part === 'harm') : undefined;
+  return harm && run.findings[harm.findings[0]]?.finding;
+}
+
+/** A missed write reaches from its call to the first answer that misses it. A later read that proves the loss may come much later. */
+function timesOf(run: Run, finding: Finding): number[] {
+  const { missed, answer, stuck } = wrongAnswerOf(finding)?.events ?? {};
+  const cited = [...(storyOf(run, finding)?.parts.keys() ?? []), anchorOf(run, finding)?.row];
+  const rows = missed === undefined ? cited : [rowOf(run, missed), rowOf(run, answer ?? stuck)];
+  const causes = run.data.faults.filter(({ id }) => finding.cause?.faults.includes(id) === true);
+  const { when } = finding;
+  return [
+    ...rows.flatMap((row) => (row === undefined ? [] : [run.startMs(row), run.endMs(row)])),
+    ...linesOf(run, finding).map(({ atMs }) => atMs),
+    ...causes.flatMap(({ span }) => span?.fromMs ?? []),
+    ...(when === undefined ? [] : [when.fromMs, when.toMs]),
+  ];
+}
+
+export const momentNames: Readonly<Record<FindingState['moment'], string>> = {
+  write: 'the write',
+  answer: 'the wrong answer',
+  finding: 'the finding',
+};
+
+export interface NamedMoment {
+  readonly name: string;
+  readonly atMs: number;
+}
+
+/** The moments of the finding and of its harm, in order. */
+export function momentsOf(run: Run, index: number): NamedMoment[] {
+  const findings = [run.findings[index]?.finding ?? [], harmOf(run, index) ?? []].flat();
+  const states = findings.flatMap(({ states = [] }) => states);
+  return states.map(({ moment, atMs }) => ({ name: momentNames[moment], atMs })).sort((a, b) => a.atMs - b.atMs);
+}
