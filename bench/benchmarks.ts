@@ -30,6 +30,7 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     measures: 'the planted bugs of Raft that a default run, the suite of init and all scenarios find',
   },
   detectors: { runner: 'zx', file: 'detectors.mjs', measures: 'failure detectors with several settings' },
+  diagnosis: { runner: 'tsx', file: 'diagnosis.ts', measures: 'the stories, scenarios and shrunk plans of the planted bugs of Raft' },
   disk: { runner: 'zx', file: 'disk.mjs', measures: 'the verdicts on databases that run on the FUSE disk' },
   gate: { runner: 'zx', file: 'gate.mjs', measures: 'how often the gate has the wrong outcome' },
   harness: { runner: 'zx', file: 'main.mjs', measures: 'the cost of the harness, and the speed of its Raft node' },

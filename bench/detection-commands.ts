@@ -41,8 +41,15 @@ async function defaultRunArgs(build: Build, world: string): Promise<string[]> {
   return world === 'simulated' ? ['--explore', 'random'] : [join(build.checkout, 'workloads/suites/smoke.yaml')];
 }
 
+/** The planted bugs of `raft`. */
+export async function listBugs(build: Build): Promise<string[]> {
+  const stdout = await requireOutput(build, ['bugs', '--system', 'raft', '--reporter', 'json']);
+  const { raft }: { raft: { name: string }[] } = JSON.parse(stdout);
+  return raft.map(({ name }) => name);
+}
+
 /** The standard output of a command. Ends the benchmark if the command fails. */
-export async function requireOutput(build: Build, args: readonly string[]): Promise<string> {
+async function requireOutput(build: Build, args: readonly string[]): Promise<string> {
   const { exitCode, stdout, all } = await faultline(build, args);
   if (interrupted()) process.exit(130);
   if (exitCode !== 0) refuse(`${build.program} ${args.join(' ')} failed:\n${all}`);

@@ -35,7 +35,7 @@ import {
   refuse,
   runAll,
 } from './builds.ts';
-import { type Command, prepareCommands, type RowName, requireOutput, rowNames } from './detection-commands.ts';
+import { type Command, listBugs, prepareCommands, type RowName, rowNames } from './detection-commands.ts';
 import { type FirstFindings, missedOnlyLimits, readFirstFindings } from './detection-findings.ts';
 import { interrupted } from './interrupts.mjs';
 
@@ -116,19 +116,13 @@ for (const failure of failures) console.log(`FAILED  ${failure}`);
 finish(folder, failures.length === 0);
 
 async function commonBugs(): Promise<string[]> {
-  const lists = await Promise.all(builds.map(bugsOf));
+  const lists = await Promise.all(builds.map(listBugs));
   const common: string[] = [];
   for (const bug of new Set(lists.flat())) {
     if (lists.every((list) => list.includes(bug))) common.push(bug);
     else console.error(`${bug} is left out, because only one build has it`);
   }
   return common;
-}
-
-async function bugsOf(build: Build): Promise<string[]> {
-  const stdout = await requireOutput(build, ['bugs', '--system', 'raft', '--reporter', 'json']);
-  const { raft }: { raft: { name: string }[] } = JSON.parse(stdout);
-  return raft.map(({ name }) => name);
 }
 
 /** The builds take turns, so that a change in the machine's load affects both alike. */

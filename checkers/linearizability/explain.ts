@@ -40,7 +40,7 @@ export function explainKey(explained: Explained): { message: string; cited: Oper
   const origin =
     register === undefined
       ? differenceOf(model, operation, viewsOf(source, key, model), moment)
-      : (originOf(contradiction, register, moment) ?? failedPart(anomaly, moment));
+      : (otherKeyPart(anomaly, moment) ?? originOf(contradiction, register, key, moment) ?? failedPart(anomaly, moment));
   const sentences = [
     `${where} is not linearizable.`,
     `${answer(operation, moment, model.name)}.`,
@@ -114,6 +114,15 @@ function openOperations({ open, openOmitted }: Contradiction): string {
   return `, wherever ${what} open or of unknown outcome at that moment ${count === 1 ? 'is' : 'are'} put`;
 }
 
+function otherKeyPart({ elsewhere }: Anomaly, moment: Moment): { sentence: string; cited: OperationView[] } | undefined {
+  if (elsewhere === undefined) return undefined;
+  const { key, write } = elsewhere;
+  return {
+    sentence: `Nobody wrote that value to this key, but it was written to key ${shown(key)}, by ${named(write, moment)}.`,
+    cited: [write],
+  };
+}
+
 /** The failed write whose text is in the value that was read. */
 function failedPart({ kind, wrote }: Anomaly, moment: Moment): { sentence: string; cited: OperationView[] } | undefined {
   if (kind !== 'failed-write-seen' || wrote === null) return undefined;
@@ -153,6 +162,7 @@ function explainAnomaly(anomaly: Anomaly, hasStates: boolean, moment: Moment): s
 function originOf(
   { statesComplete }: Contradiction,
   { operations, origins, answer: answered }: Register,
+  key: string,
   moment: Moment,
 ): { sentence: string; cited: OperationView[] } | undefined {
   if (!operations.sees(answered)) return undefined;
@@ -185,5 +195,5 @@ function originOf(
     return originIn(failed, 'not written by then: % proposed it, but failed');
   if (failed !== undefined) return originIn(failed, 'only written by %, which was told that it failed');
   if (later !== undefined) return originIn(later, 'written only later, by %');
-  return { sentence: `Nobody ever wrote ${shown(value)}.`, cited: [] };
+  return { sentence: `Nobody ever wrote ${shown(value)}${key === '' ? '' : ' to this key'}.`, cited: [] };
 }

@@ -28,6 +28,7 @@ import { explainKey } from './explain.ts';
 import { isRegister, KeyOperations, NumberMap, never, positionsOfKeys } from './key-operations.ts';
 import { findLostWrite, type LostWrite, missedBy, TEXT_OPERATIONS_MAX, ValueOrigins } from './lost-write.ts';
 import { viewOf } from './operation-view.ts';
+import { writeToOtherKey } from './other-key.ts';
 import { completeProof } from './proof.ts';
 
 /** Maximum number of findings of one check; the reason says how many more keys are invalid. */
@@ -78,15 +79,21 @@ export function worstKeys(model: Model, { partitions }: CheckResult, source: Eve
     // Only the worst keys are kept, because each needs as much memory as its operations.
     worst.sort((a, b) => a.severity - b.severity);
     if (keepsAll || worst.length <= findingsLimit) continue;
-    // Each kind of anomaly keeps a place.
-    const lastRepeat = worst.findLastIndex(({ severity }, i) => severity === worst[i - 1]?.severity);
-    worst.splice(lastRepeat, 1);
+    // Each kind of anomaly keeps a place, and its earliest key, which is the nearest to the cause.
+    const repeated = worst.findLast(({ severity }, i) => severity === worst[i - 1]?.severity);
+    const sameKind = worst.filter(({ severity }) => severity === repeated?.severity);
+    const latest = sameKind.reduce((a, b) => (firstWrongAnswer(a) > firstWrongAnswer(b) ? a : b));
+    worst.splice(worst.indexOf(latest), 1);
   }
   let operations = 0;
   return worst.filter(({ part }, i) => {
     operations += part.operations;
     return keepsAll || i === 0 || operations <= EXPLAINED_OPERATIONS_MAX;
   });
+}
+
+function firstWrongAnswer({ part }: ExaminedKey): number {
+  return part.evidence?.operation.complete ?? never;
 }
 
 function examine(model: Model, part: PartitionResult, operations: KeyOperations, nodes: ReadonlySet<string>): ExaminedKey {
@@ -225,12 +232,15 @@ export function asFinding(
   const { part, register } = examined;
   const { key } = part;
   const contradiction = contradictionOf(evidence, source);
-  const anomaly: Anomaly =
+  const ofKey: Anomaly =
     register === undefined
       ? { kind: 'unexplained', missed: null, wrote: null, witness: null }
       : anomalyOf(evidence, register.operations, register.origins, register.lost, (named) =>
           completeProof(model, source, register.operations, named),
         );
+  const answeredAt = evidence.operation.complete ?? evidence.operation.invoke;
+  const elsewhere = ofKey.kind === 'out-of-nowhere' ? writeToOtherKey(contradiction.operation, answeredAt, key, source) : undefined;
+  const anomaly = { ...ofKey, ...defined({ elsewhere }) };
   const { whyNot, failedCas } = examineOperations(model, { examined, evidence, leftOut }, source);
   const { message, cited } = explainKey({
     model,

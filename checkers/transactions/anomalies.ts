@@ -54,7 +54,7 @@ export const anomalyKinds: Readonly<Record<Rule, AnomalyKind>> = {
     name: 'unwritten-value',
     commonName: 'garbage read',
     holds: 'Every value that is read was written to that key.',
-    title: 'a transaction read a value that nobody wrote',
+    title: 'a transaction read a value that nobody wrote to that key',
     forbiddenBy: everyLevel,
   },
   'duplicate-elements': {

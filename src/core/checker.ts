@@ -164,6 +164,8 @@ export interface FindingState {
   readonly atMs: Ms;
   /** The node that acknowledged, answered or broke the rule. */
   readonly node?: NodeId;
+  /** For an answer: the commit index of its node when the operation was called, if that was lower. */
+  readonly committedAtCall?: number;
   /** Without the nodes that were down. */
   readonly nodes: readonly NodeState[];
 }

@@ -214,6 +214,8 @@ export type Anomaly = {
    * none. Null if they do, and no few were found.
    */
   readonly further?: readonly OperationView[] | null;
+  /** For a value that nobody wrote to its key: the last write of it to another key. */
+  readonly elsewhere?: { readonly key: string; readonly write: OperationView };
 };
 
 /**

@@ -42,25 +42,22 @@ describe('of several power cuts', () => {
     withCircumstances({ checker: { verdict: 'invalid', findings: [finding] } }, { plan, faults, history })['checker']?.findings[0]?.cause
       ?.faults;
 
-  it.each(['lost-write', 'missed-write'] as const)('a %s is explained by the one that removed something', (kind) => {
+  it.each(['lost-write', 'missed-write'] as const)('a %s is explained by the first one if that removed something', (kind) => {
     for (const loss of [{ lostBytes: 9 }, { undone: ['create log'] }])
-      expect(blamed(missed(kind, 'k1', 'n2'), [cut('f1', 110, {}), cut('f2', 130, loss), cut('f3', 150, {})])).toEqual(['f2']);
+      expect(blamed(missed(kind, 'k1', 'n2'), [cut('f1', 110, loss), cut('f2', 130, {})])).toEqual(['f1']);
+  });
+
+  it.each(['lost-write', 'missed-write'] as const)('none is blamed for a %s if an earlier one may have done it', (kind) => {
+    expect(blamed(missed(kind, 'k1', 'n2'), [cut('f1', 110, {}), cut('f2', 130, { lostBytes: 9 })])).toBeUndefined();
   });
 
   it('none is blamed that the write has survived', () => {
     const anomaly = { kind: 'lost-write', missed: { ...operation('n2', 100), f: 'write', input: 7 }, wrote: null, witness: null };
     const finding = { ...missed('lost-write'), evidence: { anomaly, operation: operation('n2', 200) } };
-    const read = { index: 0, process: 0, time: 120e6, type: 'ok', f: 'read', key: 'k1', node: 'n2', value: 7 } as const;
+    const call = { index: 0, process: 0, time: 119e6, type: 'invoke', f: 'read', key: 'k1', node: 'n2', value: null } as const;
+    const read = [call, { ...call, index: 1, time: 120e6, type: 'ok', value: 7 }] as const;
     const cuts = [cut('f1', 110, { lostBytes: 1 }), cut('f2', 130, { lostBytes: 1 })];
-    expect([blamed(finding, cuts), blamed(finding, cuts, [read])]).toEqual([['f1'], ['f2']]);
-
-    // The first cut has lost a write of another key.
-    const other = { ...finding, key: 'k2', evidence: { anomaly, operation: operation('n2', 116) } };
-    const results = withCircumstances(
-      { checker: { verdict: 'invalid', findings: [finding, other] } },
-      { plan, faults: cuts, history: [read] },
-    );
-    expect(results['checker']?.findings.map(({ cause }) => cause?.faults)).toEqual([['f2'], ['f1']]);
+    expect([blamed(finding, cuts), blamed(finding, cuts, read)]).toEqual([['f1'], ['f2']]);
   });
 });
 
@@ -99,18 +96,6 @@ describe('an answer that misses a write', () => {
   it('is reported with the node that gave it, and without a fault if there was none', () => {
     expect(headlines([missed('stale-read')])).toEqual([plain]);
     expect(headlines([missed('missed-write')])).toEqual(['Stale read or lost write: a read of k1 from n5 missed an acknowledged write']);
-  });
-
-  it('is explained by an earlier mistake that damaged its key, and by no other', () => {
-    const damage = (key: string, at: number): Finding => ({
-      ...{ rule: 'damage', message: 'Damaged.', title: `the key ${key} was overwritten`, harm: 'key', key },
-      trace: [{ node: 'n5', boot: 1, seq: 1, at }],
-    });
-    expect(headlines([missed('stale-read'), damage('k1', 150)])).toEqual([
-      `${plain}, after the key k1 was overwritten`,
-      'The key k1 was overwritten',
-    ]);
-    expect(headlines([missed('stale-read'), damage('k2', 150), damage('k1', 300)])[0]).toBe(plain);
   });
 
   it('is reported without faults that affected only other nodes, or had ended before the write', () => {
@@ -154,12 +139,12 @@ describe('an answer that misses a write', () => {
 });
 
 describe('a lost write', () => {
-  it('is not blamed on a restart that came after the loss of another write had shown', () => {
-    const early = missed('lost-write');
-    const late = { ...early, key: 'k2', evidence: { ...early.evidence, operation: operation('n5', 900) } };
-    const faults = [isolating('n2', [150, 180]), { ...fault('kill', ['n2'], [500, 600]), id: 'f2' }];
-    expect(headlines([late], faults)[0]).toContain('before n2 was killed');
-    expect(headlines([late, early], faults)[0]).toBe('Lost write: key k2 lost a write that n2 had acknowledged');
+  it('is not blamed on a restart if a partition came first, which may have lost it', () => {
+    const plain = 'Lost write: key k1 lost a write that n2 had acknowledged';
+    const kill = { ...fault('kill', ['n2'], [180, 190]), id: 'f2' };
+    expect(headlines([missed('lost-write')], [kill])).toEqual([`${plain} before n2 was killed`]);
+    expect(headlines([missed('lost-write')], [isolating('n4', [120, 150]), kill])).toEqual([plain]);
+    expect(headlines([missed('lost-write')], [isolating('n4', [20, 50]), kill])).toEqual([`${plain} before n2 was killed`]);
   });
 
   it('is reported with the node that had acknowledged it, and the fault that affected this node', () => {
@@ -171,7 +156,7 @@ describe('a lost write', () => {
   });
 });
 
-describe('findings that share a cause', () => {
+describe('a mistake that a trace shows', () => {
   const traceEvent = (node: string, boot: number, at: number) => ({ node, boot, seq: 1, at: 5000 + at });
   const setUp: HistoryEvent = {
     index: 0,
@@ -181,57 +166,34 @@ describe('findings that share a cause', () => {
     f: 'phase',
     value: { name: 'set-up', monotonicMs: 5000 },
   };
-  const votes: Finding = {
-    rule: 'election-safety',
-    message: 'n3 voted twice.',
-    trace: [traceEvent('n3', 1, 40), traceEvent('n3', 2, 80)],
-    title: 'n3 voted twice in term 4',
-    topic: 'term 4',
-  };
-  const leaders: Finding = {
-    rule: 'election-safety',
-    message: 'Two leaders.',
-    trace: [traceEvent('n1', 1, 50), traceEvent('n2', 1, 90)],
-    title: 'term 4 had two leaders, n1 and n2',
-    harm: 'split',
-    topic: 'term 4',
-  };
-  const lacking: Finding = {
+  const lost = 'Lost write: key k1 lost a write that n2 had acknowledged';
+  const lacking = (atMs: number): Finding => ({
     rule: 'leader-completeness',
     message: 'Lacks.',
-    about: { title: 'a leader lacked an entry that was committed', isConsequence: true },
-    trace: [traceEvent('n2', 1, 105), traceEvent('n1', 1, 150)],
-  };
-
-  it('name the earliest cause: two leaders, then a lost entry, then an answer without it', () => {
-    expect(
-      headlines([missed('lost-write'), missed('stale-read'), lacking, leaders, votes], [fault('kill', ['n3'], [50, 70])], [setUp]),
-    ).toEqual([
-      'Lost write: key k1 lost a write that n2 had acknowledged, after term 4 had two leaders, n1 and n2',
-      'Stale read: n5 answered a read of k1 with an old value, after term 4 had two leaders, n1 and n2',
-      'A leader lacked an entry that was committed, after term 4 had two leaders, n1 and n2',
-      'Split brain: term 4 had two leaders, n1 and n2, after n3 voted twice in term 4 and was killed in between',
-      'n3 voted twice in term 4, after it was killed',
-    ]);
+    about: { title: 'a leader lacked an entry', isConsequence: true },
+    trace: [traceEvent('n2', 1, 100), traceEvent('n1', 1, atMs)],
   });
 
-  it('do not name a mistake that happened later', () => {
-    const late: Finding = { ...leaders, trace: [traceEvent('n1', 1, 250), traceEvent('n2', 1, 290)] };
-    expect(headlines([missed('lost-write'), late], [], [setUp])[0]).toBe('Lost write: key k1 lost a write that n2 had acknowledged');
+  it('clears each fault that began after it', () => {
+    const cut = fault('power-cut', plan.system.nodes, [150, 180]);
+    expect(headlines([missed('lost-write'), lacking(140)], [cut], [setUp])[0]).toBe(lost);
+    expect(headlines([missed('lost-write'), lacking(190)], [cut], [setUp])[0]).toBe(`${lost} before all 5 nodes lost power`);
   });
 
-  it('name the node that lost data, and the fault that stopped it', () => {
-    const forgot: Finding = {
-      rule: 'recovery',
-      message: 'Forgot.',
-      trace: [traceEvent('n3', 1, 102), traceEvent('n3', 2, 160)],
-      title: 'n3 lost entries that it had acknowledged',
-      harm: 'lost',
+  it('clears no fault if it has damaged no data', () => {
+    const unsynced = { ...lacking(102), about: { title: 'an entry was acknowledged before it was on disk' } };
+    const cut = fault('power-cut', ['n2'], [150, 180]);
+    expect(headlines([missed('lost-write'), unsynced], [cut], [setUp])[0]).toBe(`${lost} before n2 lost power`);
+  });
+
+  it('is explained by the restart between its events', () => {
+    const votes: Finding = {
+      rule: 'election-safety',
+      message: 'n3 voted twice.',
+      trace: [traceEvent('n3', 1, 40), traceEvent('n3', 2, 80)],
+      title: 'n3 voted twice in term 4',
     };
-    const killed = fault('kill', ['n3'], [120, 150]);
-    expect(headlines([missed('lost-write'), forgot], [killed], [setUp])).toEqual([
-      'Lost write: key k1 lost a write that n2 had acknowledged, after n3 lost entries that it had acknowledged',
-      'n3 lost entries that it had acknowledged, after it was killed',
-    ]);
+    expect(headlines([votes], [fault('kill', ['n3'], [50, 70])], [setUp])).toEqual(['n3 voted twice in term 4, after it was killed']);
+    expect(headlines([votes], [fault('kill', ['n3'], [90, 99])], [setUp])).toEqual(['n3 voted twice in term 4']);
   });
 });

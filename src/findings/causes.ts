@@ -110,7 +110,7 @@ export class Causes {
     return stopped && { clause: `after it ${describeEffect(stopped.kind, 'one')}`, faults: [stopped.id] };
   }
 
-  #causeOfMiss({ isLost, isCertain, write, read }: MissedWrite, { when }: Finding): FindingCause | undefined {
+  #causeOfMiss({ isLost, isCertain, write, read, value }: MissedWrite, { when }: Finding): FindingCause | undefined {
     const { node } = isLost ? write : read;
     if (node === undefined || !isCertain || this.#missedWithoutFault.some((other) => other.isLost === isLost)) return undefined;
     if (isLost) {
@@ -119,7 +119,9 @@ export class Causes {
       );
       if (partition !== undefined) return this.#causeBy('while', partition, node);
       const restart = this.#soleRestart(node, { fromMs: when?.fromMs ?? write.toMs, toMs: read.toMs });
-      return restart && this.#causeBy('before', restart, node);
+      // Only the final reads show that an element is gone, so its loss is not dated well enough to suspect any restart.
+      if (restart === undefined || (value === undefined && !hasRemoved(restart, node))) return undefined;
+      return this.#causeBy('before', restart, node);
     }
     const acknowledged = { fromMs: write.toMs, toMs: write.toMs };
     const [barrier] = this.#faults

@@ -5,6 +5,7 @@ import {
   type FaultReport,
   type Finding,
   type FindingState,
+  formatDuration,
   formatSeconds,
   type HistoryEvent,
   type Ms,
@@ -13,6 +14,7 @@ import {
   readable,
   type ScenarioResult,
 } from '../core/index.ts';
+import { withFittingAdvice } from './advice.ts';
 import { Causes } from './causes.ts';
 import { scenariosOf, spanOf } from './dating.ts';
 import { wrongAnswerOf } from './kinds/linearizability.ts';
@@ -28,6 +30,8 @@ export interface RecordOfRun {
   readonly faults: readonly FaultReport[];
   readonly scenarios?: readonly ScenarioResult[] | undefined;
   readonly statuses?: StatusLog | undefined;
+  /** The system's word for an epoch. Default: `epoch`. */
+  readonly epochName?: string | undefined;
 }
 
 export function withCircumstances(results: Results, record: RecordOfRun): Results {
@@ -39,7 +43,7 @@ export function withCircumstances(results: Results, record: RecordOfRun): Result
   );
   return mapFindings(dated, (finding) => {
     const explained = { ...finding, ...defined({ cause: causes.of(finding) }) };
-    return withAdviceOnZeros(explained, record.plan, record.history, record.faults);
+    return withAdviceOnZeros(withFittingAdvice(explained, record.faults), record.plan, record.history, record.faults);
   });
 }
 
@@ -56,7 +60,22 @@ function withDate(finding: Finding, checker: string, record: RecordOfRun): Findi
   if (when === undefined) return finding;
   const scenarios = scenariosOf(when, checker, record.scenarios ?? [], record.faults);
   const states = statesOf(finding, when.toMs, checker, record).filter(({ nodes }) => nodes.length > 0);
-  return { ...finding, when, ...(scenarios.length > 0 && { scenarios }), ...(states.length > 0 && { states }) };
+  const title = checker === 'liveness' ? describeLackOfLeader(finding, when.toMs, record) : undefined;
+  return { ...finding, ...defined({ title }), when, ...(scenarios.length > 0 && { scenarios }), ...(states.length > 0 && { states }) };
+}
+
+/** Nodes without a leader take no writes and do not converge, so that is the plainer headline. */
+function describeLackOfLeader(
+  { node }: Finding,
+  untilMs: Ms,
+  { plan, faults, statuses, epochName = 'epoch' }: RecordOfRun,
+): string | undefined {
+  // The statuses of several services do not tell whether one of them has a leader.
+  const lack = node === undefined && plan.system.services === undefined ? statuses?.withoutLeader(untilMs, faults) : undefined;
+  if (lack === undefined) return undefined;
+  const { durationMs, firstEpoch, lastEpoch } = lack;
+  const rise = firstEpoch === lastEpoch ? '' : `, while the ${epochName} rose from ${firstEpoch} to ${lastEpoch}`;
+  return `the cluster had no leader for ${formatDuration(durationMs)}${rise}`;
 }
 
 function statesOf(finding: Finding, endMs: Ms, checker: string, { history, faults, statuses }: RecordOfRun): FindingState[] {
@@ -71,7 +90,11 @@ function statesOf(finding: Finding, endMs: Ms, checker: string, { history, fault
   const missed = missedWriteOf(finding, history);
   if (missed !== undefined) {
     const { write, read } = missed;
-    return [stateAt('write', write.toMs, write.node), stateAt('answer', read.toMs, read.node)];
+    const answer = stateAt('answer', read.toMs, read.node);
+    const committedOf = ({ nodes }: FindingState): number | undefined => nodes.find(({ node }) => node === read.node)?.committed;
+    const atCall = committedOf(stateAt('answer', read.fromMs, read.node));
+    const committedAtCall = atCall !== undefined && atCall < (committedOf(answer) ?? 0) ? atCall : undefined;
+    return [stateAt('write', write.toMs, write.node), { ...answer, ...defined({ committedAtCall }) }];
   }
   const answer = wrongAnswerOf(finding)?.answer;
   return [answer === undefined ? stateAt('finding', endMs, finding.node) : stateAt('answer', endMs, answer.node)];

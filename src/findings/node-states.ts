@@ -25,6 +25,15 @@ interface Status {
   readonly committed: number | undefined;
 }
 
+interface LackOfLeader {
+  readonly durationMs: Ms;
+  readonly firstEpoch: number | undefined;
+  readonly lastEpoch: number | undefined;
+}
+
+/** A shorter time without a leader may be an ordinary election. */
+const LEADERLESS_MS_MIN: Ms = 3000;
+
 export class StatusLog {
   readonly #byNode = new Map<NodeId, Status[]>();
 
@@ -51,10 +60,7 @@ export class StatusLog {
   /** Leaves out each node that is down, or whose process has not reported a role. */
   at(atMs: Ms, faults: readonly FaultReport[]): NodeState[] {
     const states = [...this.#byNode].flatMap(([node, statuses]): NodeState[] => {
-      const stopsMs = faults.flatMap(({ kind, target, state, beganAtMs }) =>
-        stateUnder(kind) === 'down' && state === 'in-force' && target.includes(node) ? (beganAtMs ?? []) : [],
-      );
-      const status = statusNear(statuses, atMs, stopsMs);
+      const status = statusNear(statuses, atMs, stopsOf(node, faults));
       if (status?.role === undefined) return [];
       const { role, leads, epoch, committed, isPolled } = status;
       const polledAfterMs = isPolled ? Math.round(status.atMs - atMs) : undefined;
@@ -62,6 +68,30 @@ export class StatusLog {
     });
     return states.sort((a, b) => a.node.localeCompare(b.node, 'en', { numeric: true }));
   }
+
+  /** The time in which nodes have reported roles but none has led, up to `untilMs`. Undefined if it is short, or if none ever led. */
+  withoutLeader(untilMs: Ms, faults: readonly FaultReport[]): LackOfLeader | undefined {
+    const byNode = [...this.#byNode].map(([node, all]) => ({ node, statuses: all.filter(({ atMs }) => atMs <= untilMs) }));
+    const endsOfLeadMs = byNode.flatMap(({ node, statuses }) => {
+      const last = statuses.findLastIndex(({ leads }) => leads);
+      if (last === -1) return [];
+      const stopMs = stopsOf(node, faults).find((each) => each > (statuses[last]?.atMs ?? 0));
+      return Math.min(statuses[last + 1]?.atMs ?? Infinity, stopMs ?? Infinity);
+    });
+    const sinceMs = Math.max(...endsOfLeadMs);
+    const later = byNode.flatMap(({ statuses }) => statuses.filter(({ atMs, role }) => atMs >= sinceMs && role !== undefined));
+    later.sort((a, b) => a.atMs - b.atMs);
+    const durationMs = (later.at(-1)?.atMs ?? sinceMs) - sinceMs;
+    if (endsOfLeadMs.length === 0 || !(durationMs >= LEADERLESS_MS_MIN)) return undefined;
+    const epochs = later.flatMap(({ epoch }) => epoch ?? []);
+    return { durationMs, firstEpoch: epochs[0], lastEpoch: epochs.length === 0 ? undefined : epochs.reduce((a, b) => Math.max(a, b)) };
+  }
+}
+
+function stopsOf(node: NodeId, faults: readonly FaultReport[]): Ms[] {
+  return faults.flatMap(({ kind, target, state, beganAtMs }) =>
+    stateUnder(kind) === 'down' && state === 'in-force' && target.includes(node) ? (beganAtMs ?? []) : [],
+  );
 }
 
 /** A node may have been elected since its last poll, so the next poll is taken if it is nearer. */
@@ -78,16 +108,17 @@ function statusNear(statuses: readonly Status[], atMs: Ms, stopsMs: readonly Ms[
 }
 
 /**
- * `n5 led term 7 with commit index 211`, for each node that considered itself the leader, and for the node that acknowledged or answered.
+ * `n5 was the leader of term 7 with commit index 211`, for each node that considered itself the leader, and for the node that acknowledged or answered.
  * `epochName`: the system's word, like `term`.
  */
-export function describeState({ node: involved, nodes }: FindingState, epochName: string): string {
+export function describeState({ node: involved, nodes, committedAtCall }: FindingState, epochName: string): string {
   const leaders = nodes.filter(({ leads }) => leads).sort((a, b) => (a.epoch ?? 0) - (b.epoch ?? 0));
   const follower = nodes.filter(({ node, leads }) => node === involved && !leads);
   const latest = leaders.at(-1);
   const clauses = [...follower, ...leaders].map((state) => describeNode(state, state.leads && state !== latest, epochName));
   if (latest === undefined) clauses.push('no node reported that it led');
-  return readable(clauses.join(', and '));
+  const atCall = committedAtCall === undefined ? '' : `; at the call, the commit index of ${involved} had been ${committedAtCall}`;
+  return readable(`${clauses.join(', and ')}${atCall}`);
 }
 
 function describeNode({ node, role, leads, epoch, committed, polledAfterMs }: NodeState, isReplaced: boolean, epochName: string): string {

@@ -34,7 +34,7 @@ export function withAdviceOnZeros(finding: Finding, plan: Plan, history: readonl
   const blamed = faults.filter(({ id }) => finding.cause?.faults.includes(id));
   if (blamed.some(({ kind }) => stateUnder(kind) !== 'down')) return finding;
 
-  const cuts = faults.filter(({ kind }) => kind === 'power-cut');
+  const cuts = faults.filter(({ kind, beganAtMs = 0 }) => kind === 'power-cut' && beganAtMs <= (finding.when?.toMs ?? Infinity));
   const places = cuts.length === 0 ? [] : placesOfZeros(finding, plan, history, cuts);
   if (places.length === 0) return finding;
   const named = places.slice(0, PLACES_NAMED_MAX);

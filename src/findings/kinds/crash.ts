@@ -26,8 +26,9 @@ export const crash: EvidenceKind<FailedNode> = {
 /** `n1 exited with code 1: Error: Cannot find module './store.js'`. If the log names no error, one of its last lines is quoted. */
 export function describeFailedNode({ node, what, why, lastLines }: FailedNode): string {
   if (why !== undefined) return `${node} ${what}: ${why}`;
-  // The last line may be a hint how to get help, so a line that looks like an error is preferred.
-  const quoted = lastLines.slice(-QUOTED_FROM_LAST).findLast((line) => errorPattern.test(line)) ?? lastLines.at(-1);
+  // An indented line belongs to a longer report, whose end is often a hint how to get help.
+  const candidates = lastLines.slice(-QUOTED_FROM_LAST).filter((line) => !/^\s/.test(line));
+  const quoted = candidates.findLast((line) => errorPattern.test(line)) ?? candidates.at(-1);
   return quoted === undefined ? `${node} ${what}` : `${node} ${what}; its log ends with "${brief(quoted.trim(), LAST_LINE_CHARS_MAX)}"`;
 }
 

@@ -72,7 +72,8 @@ function describeAnomaly(kind: AnomalyKind, wrong: WrongAnswer, key: string | un
     case 'applied-twice':
       return `${wrote?.f === 'append' ? describeWrittenValue(wrote) : 'a write'}${to} was applied twice`;
     case 'out-of-nowhere':
-      return `${read} saw a value that nobody wrote`;
+      if (wrong.otherKey !== undefined) return `${read} saw a value that was written to key ${brief(wrong.otherKey, KEY_CHARS_MAX)}`;
+      return `${read} saw a value that nobody wrote${key === undefined ? '' : ' to that key'}`;
     case 'from-the-future':
       return `${read} saw a value before it was written`;
     case 'failed-write-seen': {
@@ -131,7 +132,11 @@ export function nodeOf({ kind, isOlder, missed, answer }: WrongAnswer): string |
   return (kind === 'lost-write' ? missed : answer)?.node;
 }
 
-const rolesOfOrigin: Partial<Record<AnomalyKind, string>> = { 'applied-twice': 'applied twice', 'failed-write-seen': 'reported as failed' };
+const rolesOfOrigin: Partial<Record<AnomalyKind, string>> = {
+  'applied-twice': 'applied twice',
+  'out-of-nowhere': 'written to another key',
+  'failed-write-seen': 'reported as failed',
+};
 
 function citedOperations({ kind, events, further = [] }: WrongAnswer): CitedOperation[] {
   if (kind === undefined) return [];
@@ -146,7 +151,7 @@ function citedOperations({ kind, events, further = [] }: WrongAnswer): CitedOper
   ];
 }
 
-function describeWrongAnswer({ kind, missed, answer }: WrongAnswer): string {
+function describeWrongAnswer({ kind, missed, answer, otherKey }: WrongAnswer): string {
   switch (kind) {
     case 'lost-write':
       return `An acknowledged write is gone${missed === undefined ? '' : `: ${describeWrittenValue(missed)}`}.`;
@@ -161,7 +166,7 @@ function describeWrongAnswer({ kind, missed, answer }: WrongAnswer): string {
     case 'applied-twice':
       return 'A write that a client sent once took effect twice.';
     case 'out-of-nowhere':
-      return 'A client read a value that nobody wrote.';
+      return `A client read ${otherKey === undefined ? 'a value that nobody wrote there' : 'the value of another key'}.`;
     case 'from-the-future':
       return 'A client read a value before it was written.';
     case 'failed-write-seen':

@@ -14,6 +14,8 @@ export interface WrongAnswer {
   readonly answer: Call | undefined;
   readonly missed: Call | undefined;
   readonly wrote: Call | undefined;
+  /** The key to which the answered value was written, if nobody wrote it to the key of the answer. */
+  readonly otherKey: string | undefined;
   /** Whether the value that was read had been written before the missed write was called, or is the initial value. */
   readonly isOlder: boolean;
   /** Undefined if the evidence has no order. */
@@ -61,17 +63,25 @@ export function parseWrongAnswer(fields: JsonObject, rule: string | undefined): 
   const { operation, anomaly, order, smallest } = fields;
   const isOwnRule = rule === 'not-linearizable';
   if (!isOwnRule && [operation, anomaly, order, smallest].every((field) => field === undefined)) return undefined;
-  const { kind, answer, missed, wrote, witness, further } = objectOf(anomaly);
+  const { kind, answer, missed, wrote, witness, further, elsewhere } = objectOf(anomaly);
+  const { key: otherKey, write: writeElsewhere } = objectOf(elsewhere);
   const stuck = eventOf(fields['stuck'] ?? operation ?? fields['event']);
   const [writtenAt, missedAt] = [numberOf(objectOf(wrote)['complete']), numberOf(objectOf(missed)['invoke'])];
   return {
     isOwnRule,
     kind: anomalyKinds.find((each) => each === kind),
-    events: { stuck, answer: eventOf(answer) ?? stuck, missed: eventOf(missed), wrote: eventOf(wrote), witness: eventOf(witness) },
+    events: {
+      stuck,
+      answer: eventOf(answer) ?? stuck,
+      missed: eventOf(missed),
+      wrote: eventOf(wrote ?? writeElsewhere),
+      witness: eventOf(witness),
+    },
     further: further === null ? undefined : eventsOf(further),
     answer: callOf(answer ?? operation),
     missed: callOf(missed),
     wrote: callOf(wrote),
+    otherKey: typeof otherKey === 'string' ? otherKey : undefined,
     isOlder: wrote === null || wrote === undefined || (writtenAt !== undefined && missedAt !== undefined && writtenAt < missedAt),
     search: Array.isArray(order) ? searchOf(fields) : undefined,
     smallest: smallest === undefined ? undefined : proofOf(objectOf(smallest)),

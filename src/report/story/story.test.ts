@@ -43,13 +43,13 @@ describe('the headline of a finding', () => {
 
   it('does not name a fault that is not a known cause', () => {
     for (const kind of ['kill', 'disk-loss', 'pause'] as const)
-      expect(headlineUnder({ id: 'f', kind, target: 'leader', when })).toBe('A request took effect twice, at 0.15 s');
+      expect(headlineUnder({ id: 'f', kind, target: 'leader', when })).toBe('A request took effect twice, called at 0.15 s');
   });
 
   it('names the known cause', () => {
     const cause = { clause: 'after n2 was killed', faults: ['f'] };
     expect(headlineUnder({ id: 'f', kind: 'kill', target: 'leader', when }, { cause })).toBe(
-      'A request took effect twice, at 0.15 s, after n2 was killed',
+      'A request took effect twice, called at 0.15 s, after n2 was killed',
     );
   });
 });
@@ -95,7 +95,7 @@ describe('an answer that misses a write', () => {
 
   it('is not explained by a pause that had ended', () => {
     expect(missedWriteAfter('pause')?.headline).not.toContain('paused');
-    expect(missedWriteAfter('pause')?.sentences).toContain('No fault was active at that moment.');
+    expect(missedWriteAfter('pause')?.sentences.join(' ')).not.toContain('paused');
   });
 });
 
@@ -156,10 +156,20 @@ it('a failed write that was seen comes first, then the answer with its value', (
   ]);
 });
 
-it('a lost write without a known cause names a power cut in between as possible, and no other fault', () => {
+it('a lost write without a known cause names no fault', () => {
   const evidence = { order: [], stuck: 5, anomaly: { kind: 'lost-write', missed: { invoke: 1 }, wrote: null, witness: { invoke: 5 } } };
-  expect(missedWriteAfter('power-cut', { evidence })?.sentences[1]).toBe(
-    'Possible cause: all 5 nodes lost power, from 0.11 s to 0.12 s (f).',
-  );
-  expect(missedWriteAfter('pause', { evidence })?.sentences.join(' ')).not.toContain('(f)');
+  const told = missedWriteAfter('power-cut', { evidence })?.sentences.join(' ');
+  expect(told).toContain('The acknowledged write is gone.');
+  expect(told).not.toMatch(/power|\(f\)/);
+});
+
+it('the write and the answer are told with the leaders of their moments', () => {
+  const leader = (node: string, epoch: number, committed: number) => ({ node, role: 'leader', leads: true, epoch, committed });
+  const states = [
+    { moment: 'write', atMs: 101, node: 'n1', nodes: [leader('n1', 3, 50)] },
+    { moment: 'answer', atMs: 131, node: 'n2', nodes: [leader('n2', 4, 48)] },
+  ] as const;
+  const [write, answer] = missedWriteAfter('pause', { states })?.sentences ?? [];
+  expect(write).toMatch(/acknowledged at 0\.101 s\. At that moment n1 was the leader of \w+ 3 with commit index 50\.$/);
+  expect(answer).toMatch(/At that moment n2 was the leader of \w+ 4 with commit index 48\.$/);
 });

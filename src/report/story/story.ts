@@ -1,5 +1,13 @@
-import { type AnomalyKind, type Finding, type Json, nameKey, type TransactionView } from '../../core/index.ts';
-import { anomalyKindOf, describeFinding, nodeToBlame, operationsOf, transactionsOf, wrongAnswerOf } from '../../findings/index.ts';
+import { type AnomalyKind, type Finding, type FindingState, type Json, nameKey, type TransactionView } from '../../core/index.ts';
+import {
+  anomalyKindOf,
+  describeFinding,
+  describeState,
+  describeWhen,
+  operationsOf,
+  transactionsOf,
+  wrongAnswerOf,
+} from '../../findings/index.ts';
 import type { FaultInterval, ReportData, TraceLine } from '../data/index.ts';
 import {
   brief,
@@ -8,16 +16,15 @@ import {
   formatCount,
   formatMs,
   formatSeconds,
-  plural,
   readable,
   type Step,
   stepsOfTransactions,
 } from '../words/index.ts';
 import { readExplanation, rowOf } from './explanation.ts';
-import { epochText, type OperationRows, openRun, type Run, roleAgeMs, roleAt, stateAt, type TitledFinding } from './run.ts';
+import { epochText, type OperationRows, openRun, type Run, roleAgeMs, roleAt, stateAt } from './run.ts';
 
 const HEADLINE_CHARS_MAX = 260;
-const FAULTS_DESCRIBED_MAX = 3;
+const NO_FAULT = 'No fault was active in that time.';
 const REMOVALS_DESCRIBED_MAX = 4;
 
 /** The explanation of a finding: what happened, when, and under which faults, for readers who do not know the tool. */
@@ -27,8 +34,6 @@ export interface Story {
   readonly sentences: readonly string[];
   /** The role of each operation in the story, by row. */
   readonly parts: ReadonlyMap<number, string>;
-  /** The mistake of the nodes that certainly led to what the client saw. */
-  readonly mistake?: TitledFinding;
 }
 
 /** Undefined if the finding names no operation and no trace event; the report then shows only the checker's message. */
@@ -40,7 +45,7 @@ export function storyOf(run: Run, finding: Finding): Story | undefined {
   return story;
 }
 
-/** The numbered steps that the page shows for each finding, the worst finding first. A finding about nodes has no steps. */
+/** The numbered steps that the page shows for each finding, in the order of the findings. A finding about nodes has no steps. */
 export function stepsOfFindings(data: ReportData): (readonly Step[])[] {
   const run = openRun(data);
   return run.findings.map(({ finding }) => {
@@ -67,7 +72,7 @@ function buildStory(run: Run, finding: Finding): Story | undefined {
 }
 
 function clientStory(run: Run, finding: Finding, kind: AnomalyKind, stuck: number): Story {
-  const { events, further } = wrongAnswerOf(finding) ?? {};
+  const { events, further, otherKey } = wrongAnswerOf(finding) ?? {};
   const { answer, missed, wrote, witness } = events ?? {};
   const faults = finding.cause?.faults ?? [];
   const rows = {
@@ -78,24 +83,19 @@ function clientStory(run: Run, finding: Finding, kind: AnomalyKind, stuck: numbe
     witness: rowOf(run, witness),
     further: further?.flatMap((event) => rowOf(run, event) ?? []),
     faults,
+    otherKey,
+    states: finding.states ?? [],
   };
-  const mistake = mistakeBehind(run, rows);
   return {
     headline: brief(readable(describeFinding(finding, whenOf(run, rows))), HEADLINE_CHARS_MAX),
     sentences: sentencesOf(run, rows),
     parts: partsOf(run, finding),
-    ...(mistake === undefined || !isCertain(rows) ? {} : { mistake }),
   };
 }
 
 /** The time that the page adds to the sentence shared by all outputs. For a lost write it is the time of its acknowledgement. */
 function whenOf(run: Run, { kind, stuck, missed }: FindingRows): string {
   return ` at ${formatSeconds(run.endMs(kind === 'lost-write' && missed !== undefined ? missed : stuck))}`;
-}
-
-/** Estimated time of the inexplicable answer: the middle between call and answer. */
-function momentOf(run: Run, { stuck }: FindingRows): number {
-  return (run.startMs(stuck) + run.endMs(stuck)) / 2;
 }
 
 /** The answer that misses the write may itself prove the loss: a read by its value, a change because it succeeded on the older value. */
@@ -105,25 +105,36 @@ function lossShownBy(run: Run, stuck: number): string {
   return isRead ? 'The acknowledged write is gone.' : `The ${f} succeeded on the older value: one of the two writes is lost.`;
 }
 
-/** Sentences in the order of events: the write, the faults, the later answer. */
+/** Sentences in the order of events: the write, the faults, the later answer. The nodes' states stand with the write and the answer. */
 function sentencesOf(run: Run, rows: FindingRows): string[] {
-  const { kind, stuck, missed, wrote } = rows;
+  const { kind, missed, wrote } = rows;
   const origin = wrote === undefined ? [] : originSentences(run, rows, wrote);
-  const acknowledged = missed === undefined ? [] : [acknowledgedSentence(run, missed)];
-  const [written, older] = kind === 'failed-write-seen' ? [origin, []] : [acknowledged, origin];
-  const seen = seenSentence(run, rows);
+  const acknowledged = missed === undefined ? [] : [`${acknowledgedSentence(run, missed)}${stateSentence(run, rows, 'write')}`];
+  const written = kind === 'failed-write-seen' ? origin : acknowledged;
+  const older = kind === 'failed-write-seen' ? [] : origin;
+  const seen = `${seenSentence(run, rows)}${stateSentence(run, rows, 'answer')}`;
   const causes = faultSentences(run, rows);
-  const { node } = run.describe(stuck);
-  const atNode = node === '' || kind === 'lost-write' ? undefined : nodeSentence(run, node, momentOf(run, rows));
   return [
     ...(kind === 'lost-write' ? [...written, ...causes, seen] : [...written, seen]),
     ...older,
     ...furtherSentences(run, rows),
     ...witnessSentences(run, rows),
     ...(kind === 'lost-write' ? [] : causes),
-    ...(atNode === undefined ? [] : [atNode]),
-    ...ruleSentences(run, rows),
+    ...sentencesWithoutStates(run, rows),
   ];
+}
+
+/** Begins with a blank. Empty if the nodes reported no roles. */
+function stateSentence({ data }: Run, { states }: FindingRows, moment: FindingState['moment']): string {
+  const state = states.find((each) => each.moment === moment);
+  return state === undefined ? '' : ` At that moment ${describeState(state, data.epochName)}.`;
+}
+
+/** Findings of earlier releases have no states, but their runs show the role of the node that answered. */
+function sentencesWithoutStates(run: Run, { kind, stuck, states }: FindingRows): string[] {
+  if (states.length > 0 || kind === 'lost-write') return [];
+  const sentence = nodeSentence(run, run.describe(stuck).node, run.endMs(stuck));
+  return sentence === undefined ? [] : [sentence];
 }
 
 function acknowledgedSentence(run: Run, write: number): string {
@@ -133,8 +144,7 @@ function acknowledgedSentence(run: Run, write: number): string {
 /** Tells what shows that the write was lost, late or repeated. */
 function witnessSentences(run: Run, rows: FindingRows): string[] {
   const { kind, stuck, witness } = rows;
-  if (kind === 'missed-write' && mistakeBehind(run, rows) === undefined)
-    return ['The history does not show whether the write was lost or the answer was only out of date.'];
+  if (kind === 'missed-write') return ['The history does not show whether the write was lost or the answer was only out of date.'];
   if (witness === undefined) return [];
   const seen = lower(describeOperation(run, witness));
   if (kind === 'stale-read') return [`The write was not lost: ${seen}. Only the answer before was out of date.`];
@@ -158,7 +168,7 @@ function originSentences(run: Run, { kind, missed }: FindingRows, wrote: number)
   const at = formatSeconds(run.startMs(wrote), 3);
   if (kind === 'applied-twice') return [`${call} once, at ${at}; the answer contains it twice.`];
   if (kind === 'failed-write-seen') return [`${call} at ${at}, and was told that it failed.`];
-  if (kind === 'value-returned') return [`${call} at ${at}.`];
+  if (kind === 'value-returned' || kind === 'out-of-nowhere') return [`${call} at ${at}.`];
   const isAcknowledged = run.describe(wrote).outcome === 'ok';
   const isOlder = missed === undefined || (isAcknowledged && run.endMs(wrote) <= run.startMs(missed));
   const ended = isAcknowledged ? `acknowledged at ${formatSeconds(run.endMs(wrote), 3)}` : 'without an acknowledgement';
@@ -177,37 +187,32 @@ function furtherSentences(run: Run, { further }: FindingRows): string[] {
   );
 }
 
-function seenSentence(run: Run, { kind, stuck, missed }: FindingRows): string {
+function seenSentence(run: Run, { kind, stuck, missed, otherKey }: FindingRows): string {
   const [calledMs, endedMs] = [run.startMs(stuck), run.endMs(stuck)];
   const ended = run.describe(stuck).outcome === 'open' ? '' : ` at ${formatSeconds(endedMs, 3)}`;
   if (missed === undefined)
-    return `${describeCall(run, stuck)} at ${formatSeconds(calledMs, 3)} and ${describeAnswer(run, stuck)}${ended}.${explainAnswer(kind)}`;
+    return `${describeCall(run, stuck)} at ${formatSeconds(calledMs, 3)} and ${describeAnswer(run, stuck)}${ended}.${explainAnswer(kind, otherKey)}`;
   const laterMs = calledMs - run.endMs(missed);
   const later = laterMs < 0 ? '' : `, ${formatMs(laterMs)} after that write was done`;
   return `${describeCall(run, stuck)}, called at ${formatSeconds(calledMs, 3)}${later}, and ${describeAnswer(run, stuck)}${ended}${kind === 'value-returned' ? '' : '. It saw neither that write nor one that replaced it'}.`;
 }
 
-function explainAnswer(kind: AnomalyKind): string {
-  if (kind === 'out-of-nowhere') return ' No client ever wrote that value.';
+function explainAnswer(kind: AnomalyKind, otherKey: string | undefined): string {
+  if (otherKey !== undefined) return ' That value was written only to another key.';
+  if (kind === 'out-of-nowhere') return ' No client ever wrote that value there.';
   if (kind === 'from-the-future') return ' That value was written only later.';
   return kind === 'failed-write-seen' ? ' Only a call that was reported as failed wrote that value.' : '';
 }
 
+/** Only the faults that `findings/causes.ts` has shown to take part are told. */
 function faultSentences(run: Run, rows: FindingRows): string[] {
-  const known = causingFaults(run, rows);
-  const during = faultsDuring(run, ...affectedSpan(run, rows));
-  if (known.length + during.length === 0) return ['No fault was active at that moment.'];
-  // The node that acknowledged a lost write may have passed it on, so the power cut of any node may have removed it.
-  const faults = known.length > 0 ? known : during.filter(({ kind }) => kind === 'power-cut' && rows.kind === 'lost-write');
-  const opening = known.length > 0 ? '' : 'possible cause: ';
-  const sentences = faults.slice(0, FAULTS_DESCRIBED_MAX).map((fault) => {
+  const known = run.data.faults.filter(({ id, span }) => span !== undefined && rows.faults.includes(id));
+  if (known.length === 0) return faultsDuring(run, ...affectedSpan(run, rows)).length === 0 ? [NO_FAULT] : [];
+  return known.map((fault) => {
     const { span, forGood, id } = fault;
     const when = span === undefined ? '' : `, from ${formatSeconds(span.fromMs)} ${forGood ? 'on' : `to ${formatSeconds(span.toMs)}`}`;
-    return `${capitalize(opening + faultClause(run, fault, momentOf(run, rows))).replace(/,$/, '')}${when} (${readable(id)}).${removedBy(fault)}`;
+    return `${capitalize(faultClause(run, fault, run.endMs(rows.stuck))).replace(/,$/, '')}${when} (${readable(id)}).${removedBy(fault)}`;
   });
-  return faults.length <= FAULTS_DESCRIBED_MAX
-    ? sentences
-    : [...sentences, `${plural(faults.length - FAULTS_DESCRIBED_MAX, 'more fault was', 'more faults were')} active.`];
 }
 
 function removedBy({ removed }: FaultInterval): string {
@@ -227,16 +232,14 @@ export function partsOf(run: OperationRows, finding: Finding): ReadonlyMap<numbe
 function nodeStory(run: Run, finding: Finding): Story | undefined {
   const anchor = anchorOf(run, finding);
   if (anchor === undefined) return undefined;
+  // An operation lasts from its call to its answer, and nothing says when it took effect.
+  const when = anchor.row === undefined ? `at ${formatSeconds(anchor.atMs)}` : `called at ${formatSeconds(run.startMs(anchor.row))}`;
   return {
-    headline: brief(readable(describeFinding(finding, `, at ${formatSeconds(anchor.atMs)}`)), HEADLINE_CHARS_MAX),
+    headline: brief(readable(describeFinding(finding, `, ${describeWhen(finding) ?? when}`)), HEADLINE_CHARS_MAX),
     sentences: [],
     parts: partsOf(run, finding),
   };
 }
-
-const RULE_CHARS_MAX = 300;
-/** A node's trace and a client's history may record the same step with times this far apart. */
-const SAME_MOMENT_MS = 3;
 
 /** The operations of a finding, as rows of the run. */
 interface FindingRows {
@@ -249,71 +252,14 @@ interface FindingRows {
   readonly further: readonly number[] | undefined;
   /** Ids of the faults that are known to have caused the finding. */
   readonly faults: readonly string[];
+  /** The key to which the answered value was written instead. */
+  readonly otherKey: string | undefined;
+  readonly states: readonly FindingState[];
 }
 
-/**
- * A lost write is lost between its acknowledgement and the reads that miss it; any other wrong answer is wrong while its operation runs.
- */
-function affectedSpan(run: Run, { kind, stuck, missed }: FindingRows): [fromMs: number, toMs: number] {
-  return [kind === 'lost-write' && missed !== undefined ? run.endMs(missed) : run.startMs(stuck), run.endMs(stuck)];
-}
-
-/** The faults that are known to have caused the finding, as determined by `findings/causes.ts`. */
-function causingFaults({ data }: Run, { faults }: FindingRows): FaultInterval[] {
-  return data.faults.filter(({ id, span }) => span !== undefined && faults.includes(id));
-}
-
-/** Whether the missed write may have been lost together with a node that a fault stopped. */
-function mayBeLostWithNode(run: Run, rows: FindingRows): boolean {
-  return rows.kind === 'missed-write' && rows.missed !== undefined && causingFaults(run, rows).some(({ stops }) => stops === 'down');
-}
-
-/** The findings about nodes that can explain this kind of answer. */
-function explainingFindings(run: Run, { kind }: FindingRows): TitledFinding[] {
-  const explained: AnomalyKind = kind === 'lost-write' ? 'lost-write' : 'stale-read';
-  return run.findings.filter(({ finding }) => finding.about?.explains === explained && linesOf(run, finding).length > 0);
-}
-
-/** A finding about a rule that nodes broke at the same time and node explains the answer. At another node or time it may be unrelated. */
-function mistakeBehind(run: Run, rows: FindingRows): TitledFinding | undefined {
-  const [fromMs, toMs] = affectedSpan(run, rows);
-  const { node } = run.describe(rows.stuck);
-  const found = explainingFindings(run, rows).filter(({ finding }) =>
-    linesOf(run, finding).some(
-      (line) =>
-        line.atMs >= fromMs - SAME_MOMENT_MS && line.atMs <= toMs + SAME_MOMENT_MS && (rows.kind === 'lost-write' || line.node === node),
-    ),
-  );
-  // Of several, one that names a single node says more.
-  return found.find(({ finding }) => nodeToBlame(finding) !== undefined) ?? found[0];
-}
-
-/** Whether a mistake at that time explains the answer. Otherwise another write than this one may have taken effect twice. */
-function isCertain({ kind }: FindingRows): boolean {
-  return kind !== 'applied-twice' && kind !== 'value-returned';
-}
-
-function ruleSentences(run: Run, rows: FindingRows): string[] {
-  const mistake = mistakeBehind(run, rows);
-  if (mistake !== undefined) return [explainBy(run, isCertain(rows) ? 'How' : 'Possible explanation', mistake)];
-  const loss = mayBeLostWithNode(run, rows) ? lossInBetween(run, rows) : undefined;
-  if (loss !== undefined) return [explainBy(run, 'Possible explanation', loss)];
-  const { node } = run.describe(rows.stuck);
-  const near = explainingFindings(run, rows).find(({ finding }) => linesOf(run, finding).some((line) => line.node === node));
-  return near === undefined ? [] : [explainBy(run, 'Seen at the same node at another time', near)];
-}
-
-function explainBy({ findings }: Run, how: string, found: TitledFinding): string {
-  return `${how}: ${brief(readable(found.finding.message), RULE_CHARS_MAX)} (finding ${findings.indexOf(found) + 1})`;
-}
-
-/** A finding about data that nodes lost between the write and the answer that misses it. */
-function lossInBetween(run: Run, { stuck, missed }: FindingRows): TitledFinding | undefined {
-  if (missed === undefined) return undefined;
-  const [fromMs, toMs] = [run.endMs(missed), run.endMs(stuck) + SAME_MOMENT_MS];
-  return run.findings.find(
-    ({ finding }) => finding.about?.explains === 'lost-write' && linesOf(run, finding).some(({ atMs }) => atMs >= fromMs && atMs <= toMs),
-  );
+/** From the acknowledgement of the missed write, or else from the call of the wrong answer, to that answer. */
+function affectedSpan(run: Run, { stuck, missed }: FindingRows): [fromMs: number, toMs: number] {
+  return [missed === undefined ? run.startMs(stuck) : Math.min(run.endMs(missed), run.startMs(stuck)), run.endMs(stuck)];
 }
 
 /** Limit for values and keys in a sentence. */

@@ -288,7 +288,7 @@ export function whyNoCore({ nodes, lost }: Losses, core: CorePlan, whoServes: Wh
   const gone = describeLost(members, lost);
   const cut = core.cuts.length === 0 ? '' : ' that keeps every link among its own';
   const left = whoServes === majority ? `holds no majority of ${nodes.length}${cut}` : 'need not serve without the others';
-  return `${UNAVAILABLE} in the majority phase: ${gone === '' ? 'no node is lost' : gone}; what is left of the core (${fit.join(', ') || 'nothing'}) ${left}`;
+  return `${UNAVAILABLE} in the majority phase: ${gone === '' ? 'no node is lost' : gone}; what is left of the majority (${fit.join(', ') || 'nothing'}) ${left}`;
 }
 
 /** All nodes except those that the plan stops for the core phase. */

@@ -141,7 +141,7 @@ export function livenessRemarks(evidence: LivenessEvidence): string[] {
   if (evidence.statusException !== undefined && exceptionIn(evidence) === undefined) remarks.push(evidence.statusException);
   if (bypassed.length > 0)
     remarks.push(`${describeBypass(evidence)}. Findings name a node only if results say which one answered: ok(value, { node })`);
-  if (core?.state === 'slow') remarks.push(`slow: the core served only after ${formatDuration(Math.max(core.afterMs, core.againMs))}`);
+  if (core?.state === 'slow') remarks.push(`slow: the majority served only after ${formatDuration(Math.max(core.afterMs, core.againMs))}`);
   if (core?.state === 'unavailable') remarks.push(core.why);
   if (convergence?.state === 'unavailable') remarks.push(convergence.why);
   if (convergence?.state === 'slow')
@@ -193,7 +193,7 @@ function coreFindings(evidence: LivenessEvidence, plan: Plan, system: ResolvedSy
   const states: Readonly<Record<string, string>> = { dead: 'dead', 'cut-off': 'cut off' };
   const away = plan.core.stops.map(({ node, how }) => `${node} ${states[how] ?? `lying (${how})`}`);
   const cuts = plan.core.cuts.map(({ from, to }) => `${from} -> ${to} cut`);
-  const who = `The core (${[coreNodes(plan.system.nodes, plan.core).join(', '), [...away, ...cuts].join(', ') || 'nobody away'].join('; ')})`;
+  const who = `The majority (${[coreNodes(plan.system.nodes, plan.core).join(', '), [...away, ...cuts].join(', ') || 'nobody away'].join('; ')})`;
   if (core.state === 'restless') {
     const message = `${who} elected ${core.elections} leaders within ${formatDuration(core.waitedMs)}, though nothing changed around it.`;
     const title = `a healthy majority elected ${core.elections} leaders, though nothing changed around it`;
@@ -301,7 +301,7 @@ function answerFindings(evidence: LivenessEvidence, plan: Plan): Finding[] {
     return [];
   if (neverAnswered(evidence, plan) || didNotComeBack(evidence.late)) return [];
   const isServed = [...answers.values()].some(({ okCount }) => okCount > 0);
-  return [...answers].flatMap(([node, { okCount, errors, unanswered }]): Finding[] => {
+  const findings = [...answers].flatMap(([node, { okCount, errors, unanswered }]): Finding[] => {
     if (okCount > 0 || errors.length < FAILED_READS_MIN || unanswered.length === 0) return [];
     // The user's node may not be meant to serve.
     if (plan.system.from !== undefined && evidence.hasAnswered?.(node) === false) return [];
@@ -323,6 +323,22 @@ function answerFindings(evidence: LivenessEvidence, plan: Plan): Finding[] {
       },
     ];
   });
+  // Entries of `known` name the service of a finding's node, so only a cluster gets one finding for all.
+  const isWholeCluster = !isServed && answers.size > 1 && findings.length > 0 && plan.system.services === undefined;
+  return isWholeCluster ? [silentClusterFinding(answers, plan)] : findings;
+}
+
+function silentClusterFinding(answers: ReadonlyMap<NodeId, NodeAnswers>, plan: Plan): Finding {
+  const errors = [...answers.values()].flatMap((each) => each.errors);
+  const kinds = [...new Set(errors)];
+  const reads = `none of ${errors.length} final reads was answered within ${formatDuration(plan.phases.finalReadsMs)} (\`finalReads\`)`;
+  return {
+    rule: 'no-answer',
+    title: 'the nodes ran, and none answered a client',
+    message: `${[...answers.keys()].join(', ')} were up and held the same data after every fault had ended, but ${reads}: ${kinds.join(', ')}.`,
+    about: { title: 'a running node answered no client' },
+    evidence: { nodes: [...answers.keys()], reads: errors.length, errors: kinds },
+  };
 }
 
 /** Describes the plan's bound and, if the wait was extended with real processes, how long the harness waited. */

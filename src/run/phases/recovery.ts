@@ -237,7 +237,7 @@ export function recoveryFindings(probed: readonly Probed[], plan: Plan): { findi
         rule: 'no-recovery',
         ...(!isAnyNode && { node }),
         title: isApplication ? `${node} did not serve again after the faults` : ofWrite,
-        message: `With every fault ended and ${state}, ${describe(each, plan)}. The suite's \`convergence\` sets this bound${backoff}.${unasked(node)}`,
+        message: `After the faults, with ${state}, ${describe(each, plan)}. The bound is \`convergence\`${backoff}.${unasked(node)}`,
         about: {
           title: about,
           advice: {

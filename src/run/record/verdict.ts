@@ -25,6 +25,7 @@ import {
   worstOutcome,
 } from '../../core/index.ts';
 import {
+  adviceFor,
   anomalyKindOf,
   collectFailedNodes,
   describeClientLoss,
@@ -39,6 +40,7 @@ import {
 } from '../../findings/index.ts';
 import { checkerFigures, explainOutcome } from '../../report/index.ts';
 import { describeStarvation, excuseStarvation } from '../checks/starvation.ts';
+import { epochNameOf } from '../plan/systems.ts';
 import { type IsReadOnly, measureRun } from './figures.ts';
 
 interface VerdictInput {
@@ -81,7 +83,7 @@ export function buildVerdict(measured: VerdictInput): RunVerdict {
   const input = excuseStarvation(measured);
   const { plan, broken, interrupted, starvation } = input;
   const { counted, isExcused } = excuse({ ...input, results: markKnown(input.results, plan) });
-  const results = orderFindings(withCircumstances(counted, input));
+  const results = orderFindings(withCircumstances(counted, { ...input, epochName: epochNameOf(plan) }));
   const reason = broken === undefined ? interrupted : `${broken.message}`;
   const notStarted = broken instanceof FaultlineError && broken.failedNode !== undefined ? [broken.failedNode] : [];
   const failedNodes = collectFailedNodes(results, notStarted);
@@ -196,7 +198,8 @@ function leadOf({ outcome, results }: RunVerdict): Pick<RunSummary, 'leading'> {
   if (lead === undefined) return {};
   const { checker, finding } = lead;
   const kind = anomalyKindOf(finding);
-  const { title, rank, advice } = finding.about ?? {};
+  const { title, rank } = finding.about ?? {};
+  const advice = adviceFor(finding);
   return {
     leading: {
       checker,

@@ -125,9 +125,9 @@ function findingView(run: Run, finding: number): { readonly view?: View; readonl
 
 /** All that explains the finding, with some room around it: the story's operations, the trace events, and the faults that caused it. */
 function storyView(run: Run, finding: Finding, { atMs, spanMs }: Anchor): View {
-  const { parts, mistake } = storyOf(run, finding) ?? {};
+  const { parts } = storyOf(run, finding) ?? {};
   const rows = [...(parts?.keys() ?? [])];
-  const lines = [finding, ...(mistake === undefined ? [] : [mistake.finding])].flatMap((each) => linesOf(run, each));
+  const lines = linesOf(run, finding);
   const faults = run.data.faults.filter(({ id }) => finding.cause?.faults.includes(id) === true);
   const moments = [
     ...[atMs - spanMs / 2, atMs + spanMs / 2],

@@ -2,7 +2,7 @@ import type { Finding } from '../../../../core/index.ts';
 import { anomalyKindOf, nodeToBlame, titleOfFinding, wrongAnswerOf } from '../../../../findings/index.ts';
 import { rowOf } from '../../../story/explanation.ts';
 import type { Run } from '../../../story/run.ts';
-import { anchorOf, faultsDuring, isCutOff, list, storyOf } from '../../../story/story.ts';
+import { anchorOf, faultsDuring, isCutOff, list } from '../../../story/story.ts';
 import { capitalize, readable } from '../../../words/index.ts';
 
 /** A cause may itself have a cause: a lost write, two leaders, and the node that voted for both. */
@@ -59,9 +59,7 @@ function mistakeBehind(run: Run, finding: Finding, causes = 0): Finding | undefi
   const first = earlier === undefined || causes === CAUSES_MAX ? undefined : mistakeBehind(run, earlier.finding, causes + 1);
   // What a node did wrong with a key explains wrong answers about it.
   const ofKey = run.findings.find(({ finding: other }) => other.key !== undefined && other.key === finding.key && other.node !== undefined);
-  return [first, storyOf(run, finding)?.mistake?.finding, finding, ofKey?.finding].find(
-    (each) => each !== undefined && nodeToBlame(each) !== undefined,
-  );
+  return [first, finding, ofKey?.finding].find((each) => each !== undefined && nodeToBlame(each) !== undefined);
 }
 
 /** A node that acknowledged the missing write while a fault kept it from a majority: no majority can have had the write then. */

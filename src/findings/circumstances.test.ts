@@ -1,0 +1,208 @@
+import { describe, expect, it } from 'vitest';
+import type { CheckerResult, FaultReport, Finding, HistoryEvent, NodeObservation, ScenarioResult } from '../core/index.ts';
+import { raftSmokePlan } from '../run/plan/test-plan.ts';
+import {
+  adviceFor,
+  describeFinding,
+  describeState,
+  describeViolation,
+  describeWhen,
+  findingsInOrder,
+  nameScenarios,
+  outlineOf,
+  StatusLog,
+  withCircumstances,
+} from './index.ts';
+
+const plan = { ...raftSmokePlan, system: { ...raftSmokePlan.system, nodes: ['n1', 'n2', 'n3'] } };
+
+function historyOf(...events: readonly [atMs: number, fields: object][]): HistoryEvent[] {
+  const start: [number, object] = [0, { process: 'nemesis', type: 'info', f: 'phase', value: { name: 'set-up', monotonicMs: 0 } }];
+  return [start, ...events].map(([atMs, fields], index) => ({ index, time: atMs * 1e6, ...fields }) as HistoryEvent);
+}
+
+/** n1 acknowledges the value 7, and n2 answers without it. Each call takes 10 ms. */
+function missed(kind: string, writtenMs: number, answeredMs: number, key = 'k1'): Finding {
+  const call = (node: string, toMs: number) => ({ node, fromNs: (toMs - 10) * 1e6, toNs: toMs * 1e6 });
+  const anomaly = { kind, missed: { ...call('n1', writtenMs), f: 'put', input: 7 }, wrote: null, witness: null };
+  return { rule: 'not-linearizable', message: 'Wrong.', key, evidence: { anomaly, operation: call('n2', answeredMs) } };
+}
+
+function mistake(atMs: number, about: Finding['about'] = { anomaly: 'rule broken', isConsequence: true }): Finding {
+  return { rule: 'rule', message: 'Broken.', title: 'n2 led without an entry', about, trace: [{ node: 'n2', boot: 1, seq: 1, at: atMs }] };
+}
+
+function fault(kind: string, beganAtMs: number, endedAtMs: number, scenario = 'any', target = ['n3']): FaultReport {
+  return { id: `f${beganAtMs}`, kind, target, state: 'in-force', beganAtMs, endedAtMs, scenario } as FaultReport;
+}
+
+function ran(scenario: string, fromMs: number, toMs: number): ScenarioResult {
+  return { scenario, description: `About ${scenario}.`, state: 'tested', detail: '', spans: [{ fromMs, toMs }] };
+}
+
+function polls(...statuses: readonly [atMs: number, node: string, role: string, epoch: number, committed?: number][]): StatusLog {
+  const log = new StatusLog();
+  for (const [atMs, node, role, epoch, committed = 0] of statuses)
+    log.add({ node, atMs, role, leads: role === 'leader', epoch, progress: { committed }, polled: { askedAtMs: atMs } });
+  return log;
+}
+
+function resultsOf(findings: readonly Finding[], record: object = {}, checker = 'answers'): Record<string, CheckerResult> {
+  const ofClients: CheckerResult = { verdict: 'invalid', findings: findings.filter(({ trace }) => trace === undefined) };
+  const ofNodes: CheckerResult = { verdict: 'invalid', findings: findings.filter(({ trace }) => trace !== undefined) };
+  return withCircumstances({ [checker]: ofClients, rules: ofNodes }, { plan, history: historyOf(), faults: [], ...record });
+}
+
+function dated(finding: Finding, record: object = {}, checker = 'answers'): Finding {
+  return findingsInOrder(resultsOf([finding], record, checker))[0]?.finding as Finding;
+}
+
+describe('the date of a finding', () => {
+  it('is the last trace event of a mistake, and the call of a stale read', () => {
+    expect(describeWhen(dated(mistake(1500)))).toBe('at 1.50 s');
+    expect(describeWhen(dated(missed('stale-read', 1000, 5000)))).toBe('between 4.99 s and 5.00 s');
+  });
+
+  it('is for a lost write the time from the last read that showed it to the first that missed it', () => {
+    const read = (key: string, value: number, atMs: number): [number, object][] => [
+      [atMs, { process: 0, type: 'invoke', f: 'get', key, value: null }],
+      [atMs + 10, { process: 0, type: 'ok', f: 'get', key, value }],
+    ];
+    const lost = missed('lost-write', 1000, 5000);
+    expect(dated(lost).when).toEqual({ fromMs: 1000, toMs: 5000 });
+    const history = historyOf(...read('k1', 7, 2000), ...read('k1', 7, 3000), ...read('k2', 7, 4000));
+    expect(dated(lost, { history }).when).toEqual({ fromMs: 3000, toMs: 5000 });
+  });
+
+  it('is absent if the finding cites nothing', () => {
+    expect(dated({ rule: 'own', message: 'Wrong.' })).toEqual({ rule: 'own', message: 'Wrong.' });
+  });
+});
+
+describe('the scenario of a finding', () => {
+  const scenarios = [ran('first', 1000, 2000), ran('second', 2000, 3000), ran('third', 3000, 4000)];
+  const faults = [fault('pause', 1000, 1500, 'first'), fault('pause', 2000, 2500, 'second'), fault('pause', 3000, 3500, 'third')];
+  const scenarioOf = (finding: Finding) => nameScenarios(dated(finding, { scenarios, faults }));
+
+  it('is the one that ran at its time, with its description', () => {
+    expect(dated(mistake(2200), { scenarios, faults }).scenarios).toEqual([{ name: 'second', description: 'About second.' }]);
+    expect(scenarioOf(mistake(2800))).toBe('second');
+    expect(scenarioOf(mistake(500))).toBeUndefined();
+  });
+
+  it('is not the one whose faults the write had survived', () => {
+    expect(scenarioOf(missed('lost-write', 1800, 2700))).toBe('second');
+  });
+
+  it('is each one that may have lost the write', () => {
+    expect(scenarioOf(missed('lost-write', 2200, 3700))).toBe('second or third');
+  });
+
+  it('is for a hang the one from which the system did not recover', () => {
+    const history = historyOf([1200, { process: 0, type: 'ok', f: 'put', value: 1 }], [9000, { process: 0, type: 'info', f: 'put' }]);
+    const stuck = [ran('first', 1000, 2000), { ...ran('second', 2000, 3000), didNotRecover: true }];
+    expect(nameScenarios(dated({ rule: 'no-recovery', message: '' }, { history, scenarios: stuck, faults }, 'liveness'))).toBe('second');
+  });
+});
+
+describe('the order of findings', () => {
+  const titles = (...findings: Finding[]) => findingsInOrder(resultsOf(findings)).map(({ finding }) => finding.key ?? finding.rule);
+
+  it('is that of their times, whatever is worse', () => {
+    expect(titles(missed('lost-write', 3000, 4000, 'late'), missed('stale-read', 1000, 2000, 'early'), mistake(3500))).toEqual([
+      'early',
+      'rule',
+      'late',
+    ]);
+  });
+
+  it('has the worse answer first if either may have come first', () => {
+    expect(titles(missed('stale-read', 1000, 2000, 'stale'), missed('lost-write', 1500, 4000, 'lost'))).toEqual(['lost', 'stale']);
+  });
+});
+
+describe('the headline of a violation', () => {
+  const headline = (...findings: Finding[]) => {
+    const outline = outlineOf(resultsOf(findings));
+    return outline && describeViolation(outline);
+  };
+
+  it('has the first mistake, and the harm that clients saw', () => {
+    expect(headline(missed('lost-write', 1000, 5000), mistake(2000))).toBe('Lost write: n2 led without an entry');
+    expect(headline(mistake(2000))).toBe('Rule broken: n2 led without an entry');
+  });
+
+  it('does not join a mistake with a harm that it cannot do', () => {
+    const unconfirmedRead = mistake(2000, { explains: 'stale-read' });
+    expect(headline(missed('lost-write', 1000, 5000), unconfirmedRead)).toBe('n2 led without an entry');
+    expect(headline(missed('stale-read', 1000, 5000), unconfirmedRead)).toBe('Stale read: n2 led without an entry');
+  });
+});
+
+describe('the states of the nodes', () => {
+  const told = (statuses: StatusLog, faults: FaultReport[] = []) =>
+    dated(missed('stale-read', 1000, 2000), { statuses, faults }).states?.map((state) => describeState(state, 'term'));
+
+  it('come from the nearest poll, whose distance is told', () => {
+    const statuses = polls([990, 'n1', 'leader', 3, 50], [1800, 'n2', 'follower', 3, 48], [2010, 'n2', 'leader', 4, 48]);
+    expect(told(statuses)).toEqual([
+      'n1 was the leader of term 3 with commit index 50 (polled 10 ms earlier)',
+      'n1 still considered itself the leader of term 3 with commit index 50 (polled 1,010 ms earlier), and n2 was the leader of term 4 with commit index 48 (polled 10 ms later)',
+    ]);
+  });
+
+  it('leave out a node that has been killed since its report', () => {
+    const statuses = polls([990, 'n1', 'leader', 3, 50], [1990, 'n2', 'follower', 3, 48]);
+    expect(told(statuses, [fault('kill', 1500, 3000, 'any', ['n1'])])?.[1]).toBe(
+      'n2 was a follower in term 3 with commit index 48 (polled 10 ms earlier), and no node reported that it led',
+    );
+  });
+
+  it('are exact with a trace, and have the commit index at the call', () => {
+    const statuses = new StatusLog();
+    const reports: Partial<NodeObservation>[] = [
+      { atMs: 1500, role: 'leader', leads: true, epoch: 4 },
+      { atMs: 1600, progress: { committed: 48 } },
+      { atMs: 1995, progress: { committed: 51 } },
+      { atMs: 2001, role: 'follower', epoch: 5 },
+    ];
+    for (const report of reports) statuses.add({ node: 'n2', boot: 1, atMs: 0, ...report });
+    expect(told(statuses)).toEqual(['n2 was the leader of term 4 with commit index 51; at the call, the commit index of n2 had been 48']);
+  });
+
+  it('give a hang the headline that there was no leader, but only if there was none', () => {
+    const history = historyOf([40_000, { process: 0, type: 'info', f: 'put' }]);
+    const hang = { rule: 'no-convergence', title: 'the nodes did not converge', message: '' };
+    const headline = (statuses: StatusLog) => describeFinding(dated(hang, { history, statuses, epochName: 'term' }, 'liveness'));
+    expect(headline(polls([900, 'n1', 'leader', 42], [1000, 'n1', 'candidate', 43], [31_000, 'n1', 'candidate', 164]))).toMatch(
+      /^The cluster had no leader for 30(\.0)? s, while the term rose from 43 to 164$/,
+    );
+    expect(headline(polls([900, 'n1', 'leader', 42], [1000, 'n2', 'follower', 42], [31_000, 'n2', 'follower', 42]))).toBe(
+      'The nodes did not converge',
+    );
+  });
+});
+
+describe('advice', () => {
+  const causeOf = (finding: Finding, record: object) => adviceFor(dated(finding, record))?.cause;
+
+  it('suspects the disk only if a node was restarted', () => {
+    const lost = missed('lost-write', 1000, 2000);
+    expect(causeOf(lost, { faults: [fault('kill', 1500, 1600)] })).toContain('on disk');
+    expect(causeOf(lost, { faults: [fault('kill', 2500, 2600)] })).not.toContain('disk');
+  });
+
+  it('fits the role of the node that answered', () => {
+    const stale = missed('stale-read', 1000, 2000);
+    const under = (role: string, epoch: number) => causeOf(stale, { statuses: polls([999, 'n1', 'leader', 3], [1999, 'n2', role, epoch]) });
+    expect(under('leader', 4)).toMatch(/^A new leader/);
+    expect(under('leader', 2)).toMatch(/^A leader that had been replaced/);
+    expect(under('follower', 3)).toMatch(/^A node answered from its own copy/);
+  });
+
+  it('does not recommend the level of isolation that was checked', () => {
+    const evidence = { type: 'transactions', kind: 'G2-item', commonName: 'write skew', level: 'serializable' };
+    const finding = { rule: 'G2-item', evidence: { ...evidence, conclusion: '', transactions: [], edges: [] } };
+    expect(adviceFor(finding)?.fix).toMatch(/^The level serializable forbids this/);
+  });
+});
