@@ -13,7 +13,7 @@ import {
   type RunSummary,
 } from '../core/index.ts';
 import { type CampaignDocument, collectCampaign, renderCampaign } from '../report/index.ts';
-import { buildId } from '../run/index.ts';
+import { buildId, stepsOf } from '../run/index.ts';
 import {
   campaignPageOf,
   replaceCampaign,
@@ -147,7 +147,8 @@ function withError(summary: CampaignSummary, error: FaultlineError): CampaignSum
 /** Renders the page of a campaign for the path `file`. It links to the page of each run that is on this disk. */
 export function renderCampaignPage(document: CampaignDocument, file: string): string {
   const from = dirname(resolve(file));
-  return renderCampaign(collectCampaign(document, { linkOf: ({ dir }) => (dir === undefined ? undefined : linkTo(from, dir)) }));
+  const linkOf = ({ dir }: RunSummary): string | undefined => (dir === undefined ? undefined : linkTo(from, dir));
+  return renderCampaign(collectCampaign(document, { linkOf, stepsOf }));
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { RunSummary } from '../../core/index.ts';
-import { defined, isKnown } from '../../core/index.ts';
+import { defined, keyOfClass } from '../../core/index.ts';
 import {
   brief,
   type CampaignCoverage,
@@ -10,7 +10,6 @@ import {
   describeRepeats,
   explainBriefly,
   explainRun,
-  failedNodeLines,
   formatCount,
   groupBy,
   nameRun,
@@ -20,29 +19,33 @@ import {
   overviewRows,
   plural,
   runStates,
+  type Step,
   scheduledFaults,
   stateOfRun,
   sumOfCounts,
   whySkipped,
 } from '../words/index.ts';
 import { CoverageCounts, gridsOf } from './coverage.ts';
-import { groupRuns, type RunGroup, textAfterTitle } from './group-runs.ts';
-import type { CampaignPage, ControlRow, EntryRow, FindingGroup, RunRow, ScenarioRow } from './page-data.ts';
+import { classesOf, describeGroup } from './describe-group.ts';
+import { groupRuns, type RunGroup } from './group-runs.ts';
+import type { CampaignPage, ControlRow, EntryRow, RunRow, ScenarioRow } from './page-data.ts';
 import { RUNS_LISTED_MAX } from './run-list.ts';
 
 const GROUPS_MAX = 200;
 const REASONS_MAX = 200;
 const TEXT_CHARS_MAX = 600;
-/** Limit for the example of a group, of which there is only one per group. */
-const EXAMPLE_CHARS_MAX = 4000;
+/** For its steps, the whole folder of a run is read. */
+const GROUPS_WITH_STEPS_MAX = 5;
 
 export interface CollectOptions {
   /** Path of a run's own page, relative to this page; undefined if there is none. */
   readonly linkOf: (run: RunSummary) => string | undefined;
+  /** The numbered steps of each finding of a run. Default: none. */
+  readonly stepsOf?: (run: RunSummary) => readonly (readonly Step[])[];
 }
 
 /** Builds the data of a campaign's page from the results of the campaign. */
-export function collectCampaign(document: CampaignDocument, { linkOf }: CollectOptions): CampaignPage {
+export function collectCampaign(document: CampaignDocument, { linkOf, stepsOf = () => [] }: CollectOptions): CampaignPage {
   const { summary, suite, startedAt, reasons } = document;
   const { outcome, runs, gate = [], shard, part } = summary;
   const counts = countRuns(document);
@@ -53,6 +56,10 @@ export function collectCampaign(document: CampaignDocument, { linkOf }: CollectO
   const rowOf = (run: RunSummary): RunRow => rowOfRun(run, repeatOf(run), groupOf.get(run) ?? -1, linkOf(run));
   const listed = [...runs].sort((a, b) => rank(a) - rank(b)).slice(0, RUNS_LISTED_MAX);
   const entries = entriesOf(document);
+  const shown = groups.slice(0, GROUPS_MAX);
+  const shownClasses = new Set(shown.flatMap(classesOf));
+  const stepsOfGroup = ({ runs: [first] }: RunGroup, i: number) =>
+    first === undefined || i >= GROUPS_WITH_STEPS_MAX ? [] : stepsOf(first);
   return {
     format: 1,
     suite,
@@ -67,7 +74,7 @@ export function collectCampaign(document: CampaignDocument, { linkOf }: CollectO
       ...missingOf(reasons, entries, groups.length),
       ...(document.rerun ?? []).map((command) => `To run what is missing: ${command}`),
     ],
-    overview: overviewRows(summary),
+    overview: overviewRows(summary, (finding) => shownClasses.has(keyOfClass(finding))),
     counts,
     runCount,
     gate,
@@ -75,7 +82,7 @@ export function collectCampaign(document: CampaignDocument, { linkOf }: CollectO
     entries,
     scenarios: scenarioRows(runs, rowOf),
     grids: gridsOf(document.entries ?? [], entries),
-    groups: groups.slice(0, GROUPS_MAX).map((group) => groupDataOf(group, rowOf)),
+    groups: shown.map((group, i) => describeGroup(group, rowOf, stepsOfGroup(group, i))),
     coverage: document.beyond?.coverage ?? coverageOf(runs),
     ...defined({ sometimes: summary.sometimes, goals: summary.goals }),
     rows: listed.map(rowOf),
@@ -133,23 +140,6 @@ function scenarioRows(runs: readonly RunSummary[], rowOf: (run: RunSummary) => R
       runCount: same.length,
     };
   });
-}
-
-function groupDataOf({ state, title, runs, count }: RunGroup, rowOf: (run: RunSummary) => RunRow): FindingGroup {
-  const [first] = runs;
-  if (first === undefined) throw new RangeError('a group has at least one run');
-  return {
-    state,
-    title,
-    // The title of a group with a single run is the run's headline, so only the explanation is added.
-    example: [
-      textAfterTitle(title, brief((count === 1 ? first.explanation : undefined) ?? explainRun(first), EXAMPLE_CHARS_MAX)),
-      ...failedNodeLines(first),
-    ].join('\n'),
-    count,
-    first: rowOf(first),
-    entries: [...new Set(runs.map(({ plan }) => plan ?? ''))],
-  };
 }
 
 /** The planned entries, and entries that ran without being planned. */
@@ -224,18 +214,13 @@ function headlineOf(document: CampaignDocument, groups: readonly RunGroup[]): Pi
   const violations = groups.filter(({ state }) => state === 'violation');
   const counts = countRuns(document);
   const count = counts.violation;
-  const failing = summary.findings?.filter((finding) => !isKnown(finding) && finding.expected !== true) ?? [];
-  const kindCount = Math.max(violations.length, failing.length);
-  const kinds = kindCount === 1 ? 'all of them the same' : `${kindCount} different kinds of findings`;
+  const kinds = violations.length === 1 ? 'each with the same kind of first finding' : `with ${violations.length} kinds of first findings`;
   return {
     headline: brief(
       `${oneLine(first.headline ?? explainRun(first))}, in ${nameRun(first)}${describeRepeats(summary.runs)(first)}${others(worst)}`,
       HEADLINE_CHARS_MAX,
     ),
-    lede: [
-      `${formatCount(count)} of ${plural(sumOfCounts(counts), 'run')} found a violation${count === 1 ? '' : `, ${kinds}`}.`,
-      ...(first.explanation === undefined ? [] : [brief(first.explanation, LEDE_CHARS_MAX)]),
-    ],
+    lede: [`${formatCount(count)} of ${plural(sumOfCounts(counts), 'run')} found a violation${count === 1 ? '' : `, ${kinds}`}.`],
   };
 }
 

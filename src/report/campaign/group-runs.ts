@@ -1,5 +1,4 @@
 import type { RunSummary } from '../../core/index.ts';
-import { describeFinding, leadAsFinding } from '../../findings/index.ts';
 import {
   brief,
   type CampaignDocument,
@@ -37,7 +36,7 @@ export function groupRuns({ summary, beyond }: Pick<CampaignDocument, 'summary' 
     const [first] = runs;
     if (first === undefined) return [];
     const count = runs.length + (beyond?.results.get(key) ?? 0);
-    return [{ state: stateOfRun(first), title: titleOfGroup(first, count), runs, count, weight: weightOfRun(first) }];
+    return [{ state: stateOfRun(first), title: titleOfGroup(first), runs, count, weight: weightOfRun(first) }];
   });
   const rank = ({ state }: RunGroup): number => runStates.indexOf(state);
   return (
@@ -71,13 +70,12 @@ function nameOfLead({ findings: [lead] = [] }: RunSummary): string | undefined {
   return lead?.invariant ?? lead?.service;
 }
 
-function titleOfGroup(run: RunSummary, count: number): string {
-  const { headline, leading, vacuous } = run;
+function titleOfGroup(run: RunSummary): string {
+  const { headline, vacuous } = run;
   switch (stateOfRun(run)) {
     case 'violation':
     case 'expected':
-      if (count === 1 || leading === undefined || nameOfLead(run) !== undefined) return titleOf(oneLine(headline ?? explainRun(run)));
-      return describeFinding(leadAsFinding(leading));
+      return titleOf(oneLine(headline ?? explainRun(run)));
     case 'inconclusive':
       if (vacuous === true) return 'Too little happened to prove anything';
       return undecidedCheckers(run).length === 0

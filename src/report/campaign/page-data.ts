@@ -1,5 +1,5 @@
 import type { GateResult, GateState, Goal, Outcome, SometimesCount } from '../../core/index.ts';
-import type { CampaignCoverage, OverviewRow, RunState, StateCounts } from '../words/index.ts';
+import type { CampaignCoverage, OverviewRow, RunState, StateCounts, Step } from '../words/index.ts';
 
 /**
  * Everything that the page of a campaign shows, as plain data. Texts may come from untrusted sources, so the page must pass them through
@@ -89,8 +89,18 @@ export interface MatrixGrid {
 export interface FindingGroup {
   readonly state: RunState;
   readonly title: string;
-  /** The explanation of the first run. */
+  /** When the first run's finding happened: `at 5.58 s`. */
+  readonly when?: string;
+  /** The scenarios of that time. */
+  readonly scenarios: readonly { readonly name: string; readonly description: string }[];
+  /** The explanation of the first run. Empty if `steps` replace it. */
   readonly example: string;
+  /** What clients saw in the first run, as its own page tells it. */
+  readonly steps: readonly Step[];
+  /** The last lines of the nodes that failed in the first run. */
+  readonly log: string;
+  /** The other kinds of findings in these runs, each with the number of the runs that have it. */
+  readonly later: readonly string[];
   readonly count: number;
   readonly first: RunRow;
   readonly entries: readonly string[];

@@ -1,10 +1,10 @@
 import type { ComponentChildren, VNode } from 'preact';
 import type { Json } from '../../core/index.ts';
-import { Panel, State } from '../../report/html/page/index.ts';
+import { nameOf, Panel, State } from '../../report/html/page/index.ts';
 import { brief, formatCount, formatDuration, formatMs, groupBy, plural, readableJson, titleOfChecker } from '../../report/index.ts';
 import type { Comparison } from '../compare-runs.ts';
 import type { ShownFinding, ShownVerdict } from '../runs/read-run.ts';
-import { type ListedRun, statusOf } from '../runs/run-index.ts';
+import { type ListedRun, type RunStatus, statusOf } from '../runs/run-index.ts';
 import { diffAddress, formatStart, Layout, runAddress } from './layout.tsx';
 import { type Column, More, quantiles, Table, verdictOf } from './table.tsx';
 
@@ -20,6 +20,7 @@ export function diffPage(comparison: Comparison): VNode {
   return (
     <Layout title={`${before.name} and ${after.name}`} name="compare two runs">
       <h1>{headlineOf(comparison)}</h1>
+      <p class="lede">{describeDifferences(comparison)}</p>
       <a href={diffAddress(after, before)}>Swap the runs</a>
       <Panel id="figures" title="Results" isWide>
         {figures(comparison)}
@@ -43,15 +44,27 @@ export function diffPage(comparison: Comparison): VNode {
   );
 }
 
-function headlineOf({ before, after, plan, findings }: Comparison): string {
-  const outcome = statusOf(before) === statusOf(after) ? `Both: ${statusOf(after)}` : `From ${statusOf(before)} to ${statusOf(after)}`;
-  return `${outcome}; ${describePlans(plan)}; ${plural(findings.after.length, 'new finding')}, ${formatCount(findings.before.length)} gone`;
+const sameOutcomes: Readonly<Record<RunStatus, string>> = {
+  pass: 'Both runs passed',
+  expected: 'Both runs found the expected bug',
+  violation: 'Both runs found a violation',
+  inconclusive: 'Both runs were inconclusive',
+  broken: 'Both runs broke',
+  skipped: 'Both runs were skipped',
+  running: 'Both runs are in progress',
+  unfinished: 'Neither run has a verdict',
+};
+
+function headlineOf({ before, after }: Comparison): string {
+  if (statusOf(before) === statusOf(after)) return sameOutcomes[statusOf(after)];
+  return `The outcome changed from “${nameOf(statusOf(before))}” to “${nameOf(statusOf(after))}”`;
 }
 
-function describePlans(plan: Comparison['plan']): string {
-  if (plan === undefined) return 'a plan cannot be read';
+function describeDifferences({ plan, findings }: Comparison): string {
+  const found = `The second run has ${plural(findings.after.length, 'new finding')}, and lacks ${formatCount(findings.before.length)} of the first.`;
+  if (plan === undefined) return `${found} One of the plans cannot be read.`;
   const count = plan.changes.length + plan.omitted;
-  return count === 0 ? 'the plans are the same' : `${plural(count, 'difference')} between the plans`;
+  return `${found} ${count === 0 ? 'Their plans are the same' : `Their plans differ in ${plural(count, 'value')}`}.`;
 }
 
 function figures({ before, after, verdicts: [a, b] }: Comparison): VNode {

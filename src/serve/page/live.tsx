@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { Panel } from '../../report/html/page/index.ts';
+import { namePhase, Panel } from '../../report/html/page/index.ts';
 import { type LiveItem, type LiveView, RATE_SECONDS } from '../live/live-state.ts';
 
 export interface LiveProps {
@@ -35,7 +35,7 @@ export function Live({ title, address, first }: LiveProps): VNode {
       <ol class="chips" aria-label="Phases">
         {phases.map((each) => (
           <li key={each} aria-current={each === phase && 'step'}>
-            {each}
+            {namePhase(each)}
           </li>
         ))}
       </ol>

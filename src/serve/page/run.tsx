@@ -100,7 +100,7 @@ const faultColumns: readonly Column<ShownVerdict['faults'][number]>[] = [
   { title: 'fault', kind: 'entry', cell: ({ id }) => id },
   { title: 'kind', cell: ({ kind }) => kind },
   { title: 'target', cell: ({ target }) => describeTarget(target) },
-  { title: 'state', cell: ({ state }) => <span class={faultColours.get(state)}>{state}</span> },
+  { title: 'state', cell: ({ state }) => <span class={faultColours.get(state)}>{state === 'in-force' ? 'active' : state}</span> },
 ];
 
 function results({ findings, checkers, faults, latency }: ShownVerdict): VNode {
@@ -127,9 +127,9 @@ function results({ findings, checkers, faults, latency }: ShownVerdict): VNode {
   );
 }
 
-function findingPanel({ title, checker, message }: ShownFinding): VNode {
+function findingPanel({ title, checker, message }: ShownFinding, position: number): VNode {
   return (
-    <details class="finding panel" open>
+    <details class="finding panel" open={position === 0}>
       <summary>
         <h3>{title}</h3>
         <span class="dim">{checker}</span>

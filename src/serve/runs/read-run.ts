@@ -13,7 +13,7 @@ import {
   orUndefined,
   type RunVerdict,
 } from '../../core/index.ts';
-import { describeFinding } from '../../findings/index.ts';
+import { describeFinding, findingsInOrder } from '../../findings/index.ts';
 import { brief, type CampaignDocument, describeCampaign, explainOutcome, oneLine } from '../../report/index.ts';
 import { runFiles } from '../../store/index.ts';
 
@@ -130,15 +130,16 @@ function checkersOf(results: JsonObject): ShownVerdict['checkers'] {
     });
 }
 
+/** In the order of the report, unless the findings are too malformed to be sorted. */
 function findingsOf(results: JsonObject): ShownFinding[] {
-  const found: ShownFinding[] = [];
-  for (const [checker, result] of Object.entries(results)) {
-    for (const finding of isJsonObject(result) ? listAt(result, 'findings') : []) {
-      if (found.length === FINDINGS_MAX) return found;
-      if (isJsonObject(finding)) found.push(shownFinding(checker, finding as unknown as Finding));
-    }
-  }
-  return found;
+  const stored = Object.entries(results).flatMap(([checker, result]) =>
+    (isJsonObject(result) ? listAt(result, 'findings') : []).map((finding) => ({ checker, finding })),
+  );
+  const sorted = orUndefined(() => findingsInOrder(results as unknown as RunVerdict['results'])) ?? stored;
+  return sorted
+    .filter(({ finding }) => isJsonObject(finding as Json))
+    .slice(0, FINDINGS_MAX)
+    .map(({ checker, finding }) => shownFinding(checker, finding as unknown as Finding));
 }
 
 /** The parts of a finding that are shown, both for stored findings and in live views. */

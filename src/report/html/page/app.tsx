@@ -51,6 +51,8 @@ export function App({ run }: { readonly run: Run }): VNode {
   };
   const stepMoment = (direction: 1 | -1): void => {
     const namedMs = momentsOf(run, current).map(({ atMs }) => atMs);
+    // The moment stays in view while the focus is in the timeline's panel.
+    if (document.activeElement?.closest('.moment') == null) timeline.current?.querySelector<HTMLElement>('.plot')?.focus();
     const edgeMs = direction === 1 ? view.fromMs : view.toMs;
     selectMoment(momentAfter(run, namedMs, momentMs ?? edgeMs, direction) ?? momentMs ?? edgeMs);
   };

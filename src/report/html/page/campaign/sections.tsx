@@ -5,6 +5,7 @@ import type { CampaignPage, ControlRow, EntryRow, FindingGroup, MatrixGrid } fro
 import { formatCount, nameLimit, plural, readable, runStates, spaced } from '../../../words/index.ts';
 import { Banner, Panel } from '../parts/frame.tsx';
 import { OverviewList } from '../parts/overview.tsx';
+import { Prose } from '../parts/prose.tsx';
 import { Command } from '../parts/tree.tsx';
 import type { RunSelection } from './selection.ts';
 import { nameOf, RunLink, State, signOf } from './state-sign.tsx';
@@ -49,7 +50,9 @@ export function Outcome({ page, selectRuns }: { readonly page: CampaignPage; rea
           <h2>Not run, or not checked</h2>
           <ul class="missing">
             {missing.map((sentence) => (
-              <li key={sentence}>{readable(sentence)}</li>
+              <li key={sentence}>
+                <Prose text={sentence} />
+              </li>
             ))}
           </ul>
         </>
@@ -112,7 +115,7 @@ interface GroupProps {
 }
 
 function Group({ group, runCount, number, selectRuns }: GroupProps): VNode {
-  const { state, title, example, count, first, entries } = group;
+  const { state, title, when, scenarios, example, steps, log, later, count, first, entries } = group;
   const names = entries.filter((name) => name !== '').map((name) => readable(name));
   const among =
     names.length === 0 ? '' : names.length > 3 ? `, of ${plural(names.length, 'entry', 'entries')}` : `, of ${names.join(', ')}`;
@@ -132,9 +135,46 @@ function Group({ group, runCount, number, selectRuns }: GroupProps): VNode {
           </button>
         )}
       </p>
+      {when === undefined ? null : <p>In that run it happened {when}.</p>}
+      {scenarios.map(({ name, description }, i) => (
+        <p key={name}>
+          {i === 0 ? 'Scenario' : 'or'} <b>{readable(name)}</b>
+          {description === '' ? null : <Prose text={`: ${description}`} />}
+        </p>
+      ))}
       <FoldableText text={example} />
+      <Steps steps={steps} />
+      {log === '' ? null : (
+        <details open={state === 'broken'}>
+          <summary>The last lines of the nodes that failed</summary>
+          <pre class="log">{readable(log, { lines: true })}</pre>
+        </details>
+      )}
+      {later.length === 0 ? null : (
+        <details>
+          <summary>Possible consequences: {plural(later.length, 'kind')} of later findings</summary>
+          <ul class="missing">
+            {later.map((text) => (
+              <li key={text}>{readable(text)}</li>
+            ))}
+          </ul>
+        </details>
+      )}
       <Command text={readable(first.reproduce)} />
     </>
+  );
+}
+
+function Steps({ steps }: Pick<FindingGroup, 'steps'>): VNode | null {
+  if (steps.length === 0) return null;
+  return (
+    <ol class="facts" aria-label="What clients saw">
+      {steps.map((step, i) => (
+        <li key={i} class={typeof step === 'string' ? '' : 'unnumbered'}>
+          {readable(typeof step === 'string' ? step : step.unnumbered)}
+        </li>
+      ))}
+    </ol>
   );
 }
 

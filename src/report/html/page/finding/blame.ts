@@ -4,6 +4,7 @@ import { rowOf } from '../../../story/explanation.ts';
 import type { Run } from '../../../story/run.ts';
 import { anchorOf, faultsDuring, isCutOff, list } from '../../../story/story.ts';
 import { capitalize, readable } from '../../../words/index.ts';
+import { labelOfFinding } from './kinds.ts';
 
 /** A cause may itself have a cause: a lost write, two leaders, and the node that voted for both. */
 const CAUSES_MAX = 3;
@@ -12,8 +13,8 @@ const CAUSES_MAX = 3;
 export function describeBlame(run: Run, finding: Finding): string | undefined {
   const mistake = mistakeBehind(run, finding);
   if (mistake !== undefined && mistake !== finding) {
-    const number = run.findings.findIndex((found) => found.finding === mistake) + 1;
-    return `${readable(capitalize(titleOfFinding(mistake)))} (finding ${number})`;
+    const index = run.findings.findIndex((found) => found.finding === mistake);
+    return `${readable(capitalize(titleOfFinding(mistake)))} (finding ${labelOfFinding(run, index)})`;
   }
   const [only = '', ...others] = run.data.plan.system.nodes;
   const node = others.length === 0 ? only : nodeToBlame(finding);
@@ -25,9 +26,11 @@ export function describeBlame(run: Run, finding: Finding): string | undefined {
   if (alone !== undefined) return `${alone} acknowledged the write while it was cut off from a majority`;
   const refusing = nodesThatRefused(run, finding);
   if (refusing.length > 0) return `${refusing.length === 1 ? '' : 'One of '}${list(refusing)}, which reported the write as failed`;
-  const suspect = run.findings.find(({ checker, finding: other }) => checker !== 'linearizability' && isMistake(other));
+  const suspect = run.findings.find(
+    ({ checker, finding: other }) => checker !== 'linearizability' && isMistake(other) && !isLater(other, finding),
+  );
   if (anomalyKindOf(finding) === undefined && finding.rule === 'not-linearizable' && suspect !== undefined)
-    return `Probably: ${readable(titleOfFinding(suspect.finding))} (finding ${run.findings.indexOf(suspect) + 1})`;
+    return `Probably: ${readable(titleOfFinding(suspect.finding))} (finding ${labelOfFinding(run, run.findings.indexOf(suspect))})`;
   return undefined;
 }
 
@@ -42,8 +45,13 @@ function liarsBefore(run: Run, finding: Finding): string | undefined {
   const proof = run.findings.findIndex(
     ({ finding: other }) => other !== finding && other.trace !== undefined && liars.includes(`${other.node}`),
   );
-  const where = proof < 0 ? '' : `; see finding ${proof + 1} about ${run.findings[proof]?.finding.node}`;
+  const where = proof < 0 ? '' : `; see finding ${labelOfFinding(run, proof)} about ${run.findings[proof]?.finding.node}`;
   return `${list(liars.map((liar) => `${liar} lied (${[...kindsOf(liar)].join(', ')})`))}${where}`;
+}
+
+/** What happened after the finding may be its consequence, and cannot be its cause. */
+function isLater({ when }: Finding, finding: Finding): boolean {
+  return when !== undefined && finding.when !== undefined && when.fromMs > finding.when.toMs;
 }
 
 /** Whether a node broke a rule, and not only because other nodes had. */
@@ -58,7 +66,9 @@ function mistakeBehind(run: Run, finding: Finding, causes = 0): Finding | undefi
   const earlier = run.findings.find((other) => other.finding !== finding && clause.startsWith(`after ${titleOfFinding(other.finding)}`));
   const first = earlier === undefined || causes === CAUSES_MAX ? undefined : mistakeBehind(run, earlier.finding, causes + 1);
   // What a node did wrong with a key explains wrong answers about it.
-  const ofKey = run.findings.find(({ finding: other }) => other.key !== undefined && other.key === finding.key && other.node !== undefined);
+  const ofKey = run.findings.find(
+    ({ finding: other }) => other.key !== undefined && other.key === finding.key && other.node !== undefined && !isLater(other, finding),
+  );
   return [first, finding, ofKey?.finding].find((each) => each !== undefined && nodeToBlame(each) !== undefined);
 }
 

@@ -1,3 +1,5 @@
+import type { FindingState } from '../../../../core/index.ts';
+import { describeState } from '../../../../findings/index.ts';
 import type { Explanation, Scene } from '../../../story/explanation.ts';
 import { epochText, type OperationRows, type Run, stateAt } from '../../../story/run.ts';
 import { ageText, describeCall, leadersAt } from '../../../story/story.ts';
@@ -7,10 +9,10 @@ const TEXT_CHARS_MAX = 70;
 const STATES_SHOWN_MAX = 4;
 
 /** Facts about this moment, as sentences that follow from the record alone. */
-export function factsOf(run: Run, atMs: number, scene: Scene | undefined): string[] {
+export function factsOf(run: Run, atMs: number, scene: Scene | undefined, state?: FindingState): string[] {
   return [
     ...(scene === undefined ? [] : sceneFacts(run, scene)),
-    ...leaderFacts(run, atMs),
+    ...(state === undefined ? leaderFacts(run, atMs) : [`At that moment ${describeState(state, run.data.epochName)}.`]),
     ...faultFacts(run, atMs),
     ...nodeFacts(run, atMs),
   ];

@@ -19,6 +19,7 @@ interface Props {
 export function Operations({ run, finding, order, proof, steps, show }: Props & { readonly steps: readonly string[] }): VNode {
   const main = proof ?? order;
   const anchor = anchorOf(run, finding);
+  const state = finding.states?.at(-1);
   const smallest = proof === undefined ? undefined : readExplanation(run, finding)?.smallest;
   return (
     <>
@@ -29,7 +30,7 @@ export function Operations({ run, finding, order, proof, steps, show }: Props & 
             {smallest === undefined ? null : <p class="caption">{describeProof(smallest)}</p>}
           </div>
         )}
-        <Sentences sentences={steps.length > 0 || anchor === undefined ? steps : factsOf(run, anchor.atMs, order)} />
+        <Sentences sentences={steps.length > 0 || anchor === undefined ? steps : factsOf(run, state?.atMs ?? anchor.atMs, order, state)} />
       </div>
       {main === undefined ? null : (
         <div class="scroll">

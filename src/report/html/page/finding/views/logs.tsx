@@ -10,7 +10,7 @@ export function Logs({ finding }: { readonly finding: Finding }): VNode | null {
   const indexes = [...new Set(logs.flatMap(({ entries }) => [...(entries?.keys() ?? [])]))].sort((a, b) => a - b);
   return (
     <div class="scroll">
-      <h4>{titleOfLogs(logs, indexes)}</h4>
+      <h4>{titleOfLogs(logs, indexes, about)}</h4>
       <table class="logs">
         <thead>
           <tr>
@@ -43,13 +43,14 @@ export function Logs({ finding }: { readonly finding: Finding }): VNode | null {
   );
 }
 
-function titleOfLogs(logs: readonly Log[], indexes: readonly number[]): string {
+function titleOfLogs(logs: readonly Log[], indexes: readonly number[], about: number | undefined): string {
   const names = list(logs.map(({ name }) => readable(name)));
   if (logs.length === 1) return `The log of ${names}`;
   const first = indexes.find((index) => differsAt(logs, index));
   if (first === undefined) return `The logs of ${names}, which agree here`;
   const agreeBefore = logs.every(({ entries }) => entries?.has(first - 1) !== false);
-  return `The logs of ${names}, which differ ${agreeBefore ? `from index ${first} on` : `at index ${first}`}`;
+  if (agreeBefore) return `The logs of ${names}, which differ from index ${first} on`;
+  return `The logs of ${names}, which differ at index ${about !== undefined && differsAt(logs, about) ? about : first}`;
 }
 
 /** Entries that the evidence leaves out are no difference. A log that ends before is one. */

@@ -1,0 +1,62 @@
+/** Tells a group of runs by its first one, in the sentences of that run's own page. */
+import { type DistinctFinding, defined, isKnown, keyOfClass, type RunSummary } from '../../core/index.ts';
+import { describeWhen, nameScenarios } from '../../findings/index.ts';
+import { brief, explainRun, failedNodeLines, formatCount, groupBy, plural, type Step } from '../words/index.ts';
+import { type RunGroup, textAfterTitle } from './group-runs.ts';
+import type { FindingGroup, RunRow } from './page-data.ts';
+
+const EXAMPLE_CHARS_MAX = 4000;
+const TEXT_CHARS_MAX = 600;
+const STEPS_MAX = 20;
+const LATER_KINDS_MAX = 20;
+
+/** `steps`: those of each finding of the first run, in the order of the findings. */
+export function describeGroup(group: RunGroup, rowOf: (run: RunSummary) => RunRow, steps: readonly (readonly Step[])[]): FindingGroup {
+  const { state, title, runs, count } = group;
+  const [first] = runs;
+  if (first === undefined) throw new RangeError('a group has at least one run');
+  const { leading } = first;
+  const explanation = (leading === undefined && count > 1 ? undefined : first.explanation) ?? explainRun(first);
+  const hasOwnSteps = (steps[0]?.length ?? 0) > 0;
+  return {
+    state,
+    title,
+    ...defined({ when: leading && describeWhen(defined({ when: leading.when })) }),
+    scenarios: (leading?.scenarios ?? []).map((scenario) => ({
+      name: nameScenarios({ scenarios: [scenario] }) ?? '',
+      description: brief(scenario.description ?? '', TEXT_CHARS_MAX),
+    })),
+    example: hasOwnSteps ? '' : textAfterTitle(title, brief(explanation, EXAMPLE_CHARS_MAX)),
+    steps: steps.find(({ length }) => length > 0)?.slice(0, STEPS_MAX) ?? [],
+    log: failedNodeLines(first).join('\n'),
+    later: describeLater(group),
+    count,
+    first: rowOf(first),
+    entries: [...new Set(runs.map(({ plan }) => plan ?? ''))],
+  };
+}
+
+/** The classes of findings that the group shows. */
+export function classesOf(group: RunGroup): string[] {
+  const leading = group.runs.flatMap((run) => failingFindings(run).slice(0, 1));
+  return [...leading.map(keyOfClass), ...laterKinds(group).keys()];
+}
+
+function describeLater(group: RunGroup): string[] {
+  const { runs, count } = group;
+  return [...laterKinds(group).values()].map((same) => {
+    const headline = brief(same[0]?.headline ?? '', TEXT_CHARS_MAX);
+    if (count === 1) return headline;
+    const least = runs.length < count ? 'at least ' : '';
+    return `${headline} (this kind in ${least}${formatCount(same.length)} of these ${plural(count, 'run')})`;
+  });
+}
+
+function laterKinds({ runs }: RunGroup): Map<string, DistinctFinding[]> {
+  const later = runs.flatMap((run) => failingFindings(run).slice(1));
+  return new Map([...groupBy(later, keyOfClass)].slice(0, LATER_KINDS_MAX));
+}
+
+function failingFindings({ findings = [] }: RunSummary): DistinctFinding[] {
+  return findings.filter((finding) => !isKnown(finding));
+}
