@@ -18,6 +18,8 @@ export function describeGroup(group: RunGroup, rowOf: (run: RunSummary) => RunRo
   const { leading } = first;
   const explanation = (leading === undefined && count > 1 ? undefined : first.explanation) ?? explainRun(first);
   const hasOwnSteps = (steps[0]?.length ?? 0) > 0;
+  const isWrongAnswer = leading?.kind !== undefined;
+  const text = textAfterTitle(title, brief(explanation, EXAMPLE_CHARS_MAX));
   return {
     state,
     title,
@@ -26,7 +28,8 @@ export function describeGroup(group: RunGroup, rowOf: (run: RunSummary) => RunRo
       name: nameScenarios({ scenarios: [scenario] }) ?? '',
       description: brief(scenario.description ?? '', TEXT_CHARS_MAX),
     })),
-    example: hasOwnSteps ? '' : textAfterTitle(title, brief(explanation, EXAMPLE_CHARS_MAX)),
+    example: hasOwnSteps || isWrongAnswer ? '' : text,
+    ...(isWrongAnswer && !hasOwnSteps && { checkerMessage: text }),
     steps: steps.find(({ length }) => length > 0)?.slice(0, STEPS_MAX) ?? [],
     log: failedNodeLines(first).join('\n'),
     later: describeLater(group),

@@ -93,8 +93,10 @@ export interface FindingGroup {
   readonly when?: string;
   /** The scenarios of that time. */
   readonly scenarios: readonly { readonly name: string; readonly description: string }[];
-  /** The explanation of the first run. Empty if `steps` replace it. */
+  /** The explanation of the first run. Empty for a wrong answer, which `steps` tell. */
   readonly example: string;
+  /** In place of the steps of a wrong answer, if the run's folder was not read. It names processes, and not clients. */
+  readonly checkerMessage?: string;
   /** What clients saw in the first run, as its own page tells it. */
   readonly steps: readonly Step[];
   /** The last lines of the nodes that failed in the first run. */

@@ -115,7 +115,7 @@ interface GroupProps {
 }
 
 function Group({ group, runCount, number, selectRuns }: GroupProps): VNode {
-  const { state, title, when, scenarios, example, steps, log, later, count, first, entries } = group;
+  const { state, title, when, scenarios, example, checkerMessage, steps, log, later, count, first, entries } = group;
   const names = entries.filter((name) => name !== '').map((name) => readable(name));
   const among =
     names.length === 0 ? '' : names.length > 3 ? `, of ${plural(names.length, 'entry', 'entries')}` : `, of ${names.join(', ')}`;
@@ -144,6 +144,12 @@ function Group({ group, runCount, number, selectRuns }: GroupProps): VNode {
       ))}
       <FoldableText text={example} />
       <Steps steps={steps} />
+      {checkerMessage === undefined ? null : (
+        <details>
+          <summary>The checker's message</summary>
+          <p class="reason">{readable(checkerMessage, { lines: true })}</p>
+        </details>
+      )}
       {log === '' ? null : (
         <details open={state === 'broken'}>
           <summary>The last lines of the nodes that failed</summary>

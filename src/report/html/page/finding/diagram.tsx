@@ -5,14 +5,16 @@ import { describeAttempts, type OperationRows } from '../../../story/run.ts';
 import { brief, formatCount, plural } from '../../../words/index.ts';
 import { useWidth } from '../parts/use-width.ts';
 
-const WIDTH = 760;
-/** A narrower diagram is not scaled down. It has the texts of each operation above and below its bar. */
-const SCALED_WIDTH_MIN = 600;
+/** The width of a diagram that is folded away, and so cannot be measured. */
+const USUAL_WIDTH = 760;
+const WIDTH_MAX = 900;
+/** A narrower diagram has the texts of each operation above and below its bar. */
+const WIDE_MIN = 560;
 const LEFT_STACKED = 40;
 const ROW_HEIGHT_STACKED = 58;
 const LEFT_PLAIN = 112;
 /** Left margin if each operation has a note below its client's name. */
-const LEFT_NOTED = 138;
+const LEFT_NOTED = 156;
 const RIGHT = 20;
 const TOP = 12;
 const ROW_HEIGHT_PLAIN = 27;
@@ -71,12 +73,10 @@ interface Frame {
 }
 
 function frameOf({ rows }: Scene, availableWidth: number): Frame {
-  if (availableWidth > 0 && availableWidth < SCALED_WIDTH_MIN) {
-    return { width: availableWidth, left: LEFT_STACKED, rowHeight: ROW_HEIGHT_STACKED, isStacked: true };
-  }
-  if (rows.every(({ note }) => note === undefined))
-    return { width: WIDTH, left: LEFT_PLAIN, rowHeight: ROW_HEIGHT_PLAIN, isStacked: false };
-  return { width: WIDTH, left: LEFT_NOTED, rowHeight: ROW_HEIGHT_NOTED, isStacked: false };
+  const width = availableWidth === 0 ? USUAL_WIDTH : Math.min(availableWidth, WIDTH_MAX);
+  if (width < WIDE_MIN) return { width, left: LEFT_STACKED, rowHeight: ROW_HEIGHT_STACKED, isStacked: true };
+  if (rows.every(({ note }) => note === undefined)) return { width, left: LEFT_PLAIN, rowHeight: ROW_HEIGHT_PLAIN, isStacked: false };
+  return { width, left: LEFT_NOTED, rowHeight: ROW_HEIGHT_NOTED, isStacked: false };
 }
 
 function Bar({
@@ -104,7 +104,7 @@ function Bar({
   const label = brief(`${operation.call}${answer}`, CALL_CHARS_MAX);
   const labelWidth = label.length * CHARACTER_WIDTH;
   const inside = labelWidth + 10 < width;
-  const onTheRight = from + width + labelWidth + 8 < WIDTH;
+  const onTheRight = from + width + labelWidth + 8 < frame.width;
   const labelX = inside ? from + 6 : onTheRight ? from + width + 5 : from - 5;
   const { isStacked } = frame;
   const barY = isStacked ? y + BAR_HEIGHT : y;

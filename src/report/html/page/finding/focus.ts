@@ -56,13 +56,13 @@ function timesOf(run: Run, finding: Finding): number[] {
   const cited = [...(storyOf(run, finding)?.parts.keys() ?? []), anchorOf(run, finding)?.row];
   const rows = missed === undefined ? cited : [rowOf(run, missed), rowOf(run, answer ?? stuck)];
   const causes = run.data.faults.filter(({ id }) => finding.cause?.faults.includes(id) === true);
-  const { when } = finding;
-  return [
+  const times = [
     ...rows.flatMap((row) => (row === undefined ? [] : [run.startMs(row), run.endMs(row)])),
     ...linesOf(run, finding).map(({ atMs }) => atMs),
     ...causes.flatMap(({ span }) => span?.fromMs ?? []),
-    ...(when === undefined ? [] : [when.fromMs, when.toMs]),
   ];
+  const { when } = finding;
+  return times.length > 0 || when === undefined ? times : [when.fromMs, when.toMs];
 }
 
 export const momentNames: Readonly<Record<FindingState['moment'], string>> = {

@@ -79,8 +79,8 @@ function PlacedGoal({ goal }: { readonly goal: Goal }): VNode {
 }
 
 /** A goal that is met says that something was tried, and not that the system passed. So it is not green. */
-function Sign({ goal: { evidence, required } }: { readonly goal: Goal }): VNode {
-  if (evidence !== undefined) return <span class="state">tested</span>;
+function Sign({ goal: { evidence, required, place } }: { readonly goal: Goal }): VNode {
+  if (evidence !== undefined) return <span class="state">{place === undefined ? 'met' : 'tested'}</span>;
   return required ? <span class="state unknown">open</span> : <span class="state dim">not tested</span>;
 }
 

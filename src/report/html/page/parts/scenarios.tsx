@@ -17,14 +17,17 @@ interface ScenariosProps {
   readonly timeline: RefObject<HTMLElement | null>;
 }
 
-/** A row for each scenario, with its result at each place. Failed ones come first. Earlier releases stored none. */
+/** A row for each scenario, with its result at each place. Those that failed, or had the first finding, come first. Earlier releases stored none. */
 export function Scenarios({ run, setView, timeline }: ScenariosProps): VNode | null {
   const { scenarios = [] } = run.data.verdict;
   if (scenarios.length === 0) return null;
   const groups = [...groupBy(scenarios, ({ scenario }) => scenario)];
   const leftOut = groups.filter(([, results]) => results.every(({ state }) => state === 'not-selected'));
   const rows = groups.filter((group) => !leftOut.includes(group));
-  rows.sort(([, a], [, b]) => Number(hasFailed(b)) - Number(hasFailed(a)));
+  const named = run.findings[0]?.finding.scenarios ?? [];
+  const hasFinding = ({ scenario, place }: ScenarioResult): boolean => named.some((each) => each.name === scenario && each.place === place);
+  const isMarked = (results: readonly ScenarioResult[]): boolean => hasFailed(results) || results.some(hasFinding);
+  rows.sort(([, a], [, b]) => Number(isMarked(b)) - Number(isMarked(a)));
   const advice = new Set(leftOut.flatMap(([, [first]]) => first?.advice ?? []));
   const jump = (span: Span): void => showSpan({ run, setView, timeline }, span);
   return (
@@ -41,7 +44,7 @@ export function Scenarios({ run, setView, timeline }: ScenariosProps): VNode | n
                   </div>
                 </th>
                 <td>
-                  <Results results={results} jump={jump} />
+                  <Results results={results} hasFinding={hasFinding} jump={jump} />
                 </td>
               </tr>
             ))}
@@ -62,18 +65,24 @@ function hasFailed(results: readonly ScenarioResult[]): boolean {
   return results.some(({ didNotRecover }) => didNotRecover === true);
 }
 
-function Results({ results, jump }: { readonly results: readonly ScenarioResult[]; readonly jump: (span: Span) => void }): VNode {
+interface ResultsProps {
+  readonly results: readonly ScenarioResult[];
+  readonly hasFinding: (result: ScenarioResult) => boolean;
+  readonly jump: (span: Span) => void;
+}
+
+function Results({ results, hasFinding, jump }: ResultsProps): VNode {
   const list = (
     <ul>
       {results.map((result) => (
-        <Result key={result.place} result={result} jump={jump} />
+        <Result key={result.place} result={result} hasFinding={hasFinding} jump={jump} />
       ))}
     </ul>
   );
   if (results.length <= UNFOLDED_MAX) return list;
   const counts = [...groupBy(results, nameScenarioState)].map(([state, same]) => `${same.length} ${state}`);
   return (
-    <details open={hasFailed(results)}>
+    <details open={hasFailed(results) || results.some(hasFinding)}>
       <summary>
         {plural(results.length, 'place')}: {counts.join(', ')}
       </summary>
@@ -82,15 +91,16 @@ function Results({ results, jump }: { readonly results: readonly ScenarioResult[
   );
 }
 
-function Result({ result, jump }: { readonly result: ScenarioResult; readonly jump: (span: Span) => void }): VNode {
+function Result({ result, hasFinding, jump }: Omit<ResultsProps, 'results'> & { readonly result: ScenarioResult }): VNode {
   const { place, detail, advice, spans, didNotRecover } = result;
   // The system fails in the last repetition.
   const shown = spans.slice(-TIMES_SHOWN_MAX);
   return (
     <li>
-      <span class={`state ${toneOf(result)}`}>{nameScenarioState(result)}</span>
+      <span class={`state ${hasFinding(result) ? 'invalid' : toneOf(result)}`}>{nameScenarioState(result)}</span>
       <div>
         {place === undefined ? null : <b>{readable(place)}: </b>}
+        {hasFinding(result) ? 'it ran at the time of finding 1; ' : ''}
         {didNotRecover === true ? 'the system did not recover; ' : ''}
         <Prose text={detail} />
         {advice === undefined || detail.includes(advice) ? null : (

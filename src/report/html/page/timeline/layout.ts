@@ -22,6 +22,8 @@ const SERVICE_HEIGHT = 14;
 const CLOCKS_HEIGHT = 44;
 const MESSAGES_HEIGHT_MAX = 150;
 const MESSAGE_LANE_HEIGHT = 26;
+/** Spans that follow each other may overlap this much, because their times are rounded. */
+const TOUCHING_MS = 1;
 const GAP = 12;
 const closeToNext: readonly PanelName[] = ['axis', 'phases', 'scenarios', 'service'];
 
@@ -130,7 +132,7 @@ function packSpans(
   const lanes: (number | undefined)[] = items.map(() => undefined);
   const order = items.flatMap(({ span }, i) => (span === undefined ? [] : [{ i, span }])).sort((a, b) => a.span.fromMs - b.span.fromMs);
   for (const { i, span } of order) {
-    const free = freeFrom.findIndex((ms) => ms <= span.fromMs);
+    const free = freeFrom.findIndex((ms) => ms <= span.fromMs + TOUCHING_MS);
     const lane = free >= 0 ? free : Math.min(freeFrom.length, lanesMax - 1);
     freeFrom[lane] = Math.max(freeFrom[lane] ?? 0, span.toMs);
     lanes[i] = lane;

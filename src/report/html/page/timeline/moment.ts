@@ -36,7 +36,7 @@ export function describeProgress(run: Run, node: NodeTimeline, name: 'committed'
   const reportedMs = series.atMs[last];
   if (value === undefined || reportedMs === undefined) return '';
   if (stateAt(node, atMs) === 'down' || hasStoppedBetween(run, node, reportedMs, atMs)) return '';
-  return series.isSampled === true ? `${value} (${formatMs(Math.max(0, atMs - reportedMs))} earlier)` : `${value}`;
+  return series.isSampled === true ? `${value} (${formatMs(Math.round(Math.max(0, atMs - reportedMs)))} earlier)` : `${value}`;
 }
 
 function hasStoppedBetween(run: Run, node: NodeTimeline, fromMs: Ms, toMs: Ms): boolean {

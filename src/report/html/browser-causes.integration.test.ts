@@ -1,0 +1,131 @@
+import type { Page } from 'playwright-core';
+import { describe, expect, it } from 'vitest';
+import type { Finding } from '../../core/index.ts';
+import { hasBrowser } from '../../test-browser.ts';
+import { collectReport, type ReportSource } from '../data/index.ts';
+import { makeRun } from '../test-runs/index.ts';
+import { explainOutcome } from '../words/index.ts';
+import { renderReport } from './render.ts';
+import { shown, usePages } from './test-browser.ts';
+
+const scenario = { name: 'lagging-follower', description: 'It needs `timing`, and <b>votes</b>.' };
+const stack = ['Error: the log is too short', '    at truncate (log.js:1:1)'];
+
+/** A broken rule at 5.7 s, the stale read of the made-up run after it, and then three crashes. */
+function datedRun(): ReportSource {
+  const source = makeRun({ operationCount: 2000, outcome: 'violation' });
+  const { linearizability } = source.verdict.results;
+  const at = (atMs: number) => ({ fromMs: atMs, toMs: atMs });
+  const logs = { n1: { entries: [{ index: 9, term: 2 }], lastIndex: 9 }, n2: { entries: [{ index: 4, term: 1 }], lastIndex: 4 } };
+  const rule: Finding = {
+    rule: 'leader-completeness',
+    title: 'n2 led without an entry',
+    message: 'Its log is short.',
+    node: 'n2',
+    harm: 'lost',
+    evidence: { type: 'logs', logs, index: 9 },
+    when: at(5700),
+    scenarios: [scenario],
+  };
+  const failedNodes = ['n1', 'n3', 'n4'].map((node) => ({ node, what: 'exited', why: 'too short', lastLines: stack }));
+  const crashes = failedNodes.map((failed, i) => ({
+    rule: 'node-died',
+    message: 'It died.',
+    evidence: { type: 'crash', ...failed },
+    when: at(8000 + i),
+  }));
+  const answers = (linearizability?.findings ?? []).map((finding) => ({ ...finding, when: at(5900) }));
+  const results = {
+    crashes: { verdict: 'invalid', findings: crashes },
+    linearizability: { verdict: 'invalid', findings: answers },
+    rules: { verdict: 'invalid', findings: [rule] },
+  } as const;
+  const spans = [{ fromMs: 5000, toMs: 7000 }];
+  const scenarios = [{ scenario: scenario.name, description: scenario.description, state: 'tested', detail: 'f3', spans }] as const;
+  const goals = [{ what: 'n1 works again', test: 'recovery', place: 'n1', required: true, evidence: 'after f1', advice: '' }];
+  const logLines = [5600, 5690, 5800].map((atMs, i) => ({ node: 'n2', line: i + 1, atMs, text: `<i>line ${i + 1}</i>` }));
+  return { ...source, logLines, verdict: { ...source.verdict, results, failedNodes, scenarios, goals } };
+}
+
+describe.skipIf(!hasBrowser())('the page of a violation', () => {
+  const openPage = usePages('run');
+  const source = datedRun();
+  const data = collectReport(source);
+  const open = (hash = '') => openPage('dated.html', (template) => renderReport(data, { template }), { hash });
+  const momentOf = (page: Page) => page.locator('.moment h3').textContent();
+
+  it('leads with the first finding and its scenario, then the harm, and folds the rest by kind', async () => {
+    const { page, complaints } = await open();
+    expect(await page.locator('h1').textContent()).toBe(explainOutcome(source.verdict).headline);
+    expect(await page.locator('h1').textContent()).toBe('Stale read: n2 led without an entry');
+    const outcome = await page.locator('.outcome').innerText();
+    expect(outcome).toMatch(/When\s+at 5.70 s\s+Scenario\s+lagging-follower: It needs timing, and <b>votes<\/b>\./);
+    expect(outcome).toMatch(/Which node did it\s+n2\n/);
+    expect(outcome).not.toContain('at truncate');
+    expect(await page.locator('.finding[open] > summary .flag').allTextContents()).toEqual(['1', '2']);
+    expect(await page.locator('#finding-1 h4').textContent()).toBe('The logs of n1 and n2, which differ at index 9');
+    expect(await page.locator('#finding-2 .facts li').first().textContent()).toContain('was acknowledged');
+    expect(await page.locator('section > .findings > summary').textContent()).toBe(
+      'Possible consequences of finding 1: 3 findings of 1 kind',
+    );
+    expect(await page.locator('#finding-3').isVisible()).toBe(false);
+    expect(await page.locator('.flag').allTextContents()).toEqual(['1', '2', '3', '3.2', '3.3']);
+    expect(await page.locator('.goals .valid, .scenarios .valid').count()).toBe(0);
+    expect(await page.locator('header').textContent()).toContain('2,000 operations');
+    expect(complaints).toEqual([]);
+  });
+
+  it('opens a repeated finding by its address', async () => {
+    const { page, complaints } = await open('#finding=3.2');
+    expect(await page.locator('[id="finding-3.2"] .log').innerText()).toContain('at truncate');
+    expect(await momentOf(page)).toBe('The nodes at 8.001 s');
+    expect(complaints).toEqual([]);
+  });
+
+  it('names the scenario on the timeline, and selects a moment by click, key and address', async () => {
+    const { page, complaints } = await open();
+    const rowOfN2 = page.locator('.moment-nodes > li').nth(1);
+    expect(await rowOfN2.innerText()).toMatch(/^n2 leader in term \d+\s.*<i>line 1<\/i>\s+5.690 s <i>line 2<\/i>/s);
+    expect(await rowOfN2.innerText()).not.toContain('line 3');
+
+    await page.locator('.plot').click({ position: { x: 1100, y: 72 } });
+    expect(await page.locator('.card.pinned b').textContent()).toBe('lagging-follower');
+    const clicked = await momentOf(page);
+    expect(clicked).not.toBe('The nodes at 5.700 s');
+    await page.keyboard.press('e');
+    await expect.poll(() => momentOf(page)).not.toBe(clicked);
+    const stepped = await momentOf(page);
+    await page.keyboard.press('e');
+    await expect.poll(() => momentOf(page)).not.toBe(stepped);
+    await page.keyboard.press('q');
+    await expect.poll(() => momentOf(page)).toBe(stepped);
+    await page.keyboard.press('Escape');
+    await page.locator('.moment').waitFor({ state: 'detached' });
+
+    await page.evaluate(() => window.location.assign('#t=5000,6000&at=5801'));
+    await expect.poll(() => rowOfN2.innerText()).toContain('line 3');
+    expect(await shown(page)).toContain('5.000 s to 6.000 s');
+    await page.keyboard.press('d');
+    await expect.poll(() => page.evaluate(() => window.location.hash)).toBe('#t=5200,6200&at=5801');
+    expect(complaints).toEqual([]);
+  });
+
+  it('fits 400 pixels with everything unfolded, and does not shrink its diagrams', async () => {
+    const { page, complaints } = await open();
+    await page.setViewportSize({ width: 400, height: 800 });
+    await page.evaluate(() => {
+      for (const details of document.querySelectorAll('details')) details.open = true;
+    });
+    await expect.poll(() => page.evaluate(() => document.documentElement.scrollWidth)).toBe(400);
+    const diagram = page.locator('svg.diagram').first();
+    await expect
+      .poll(() => diagram.evaluate((svg: SVGSVGElement) => Math.round((svg.clientWidth / svg.viewBox.baseVal.width) * 10)))
+      .toBe(10);
+    const call = await page
+      .locator('.operations code')
+      .first()
+      .evaluate((code) => code.getClientRects().length);
+    expect(call).toBe(1);
+    expect(complaints).toEqual([]);
+  });
+});
