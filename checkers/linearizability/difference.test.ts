@@ -282,7 +282,7 @@ const cases: readonly (readonly [model: string, what: string, rows: readonly Row
       [0, 'write', 'a'],
       [1, 'read', null, [1, 'z']],
     ],
-    'Nobody ever wrote "z".',
+    'Nobody ever wrote "z" to this key.',
   ],
   [
     'kv',
@@ -319,5 +319,5 @@ test('a list in a register that no operation wrote is reported as never written'
       [0, 'write', [1]],
       [1, 'read', null, [1, 2]],
     ]),
-  ).toContain('Nobody ever wrote [1,2].');
+  ).toContain('Nobody ever wrote [1,2] to this key.');
 });

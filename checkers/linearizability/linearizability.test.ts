@@ -197,7 +197,7 @@ const explainedAnswers: readonly (readonly [string, readonly Row[], string])[] =
       [1, 'invoke', 'get', null],
       [1, 'ok', 'get', 9],
     ],
-    'When it was answered the value can only have been null, as at the start. Nobody ever wrote 9. No order of the operations explains this answer.',
+    'When it was answered the value can only have been null, as at the start. Nobody ever wrote 9 to this key. No order of the operations explains this answer.',
   ],
   [
     'a value that is written only later',

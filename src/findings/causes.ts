@@ -15,9 +15,11 @@ import {
   addTo,
   commonNameIn,
   type FaultKind,
+  type FaultReport,
   type Finding,
   type FindingCause,
   faultKindOf,
+  type HistoryEvent,
   type Json,
   type Link,
   linksCutBy,
@@ -25,16 +27,22 @@ import {
   majorityOf,
   monotonicStartOf,
   type NodeId,
+  type Plan,
   pairOperations,
   placeAmong,
   type Span,
   stateUnder,
   withAllNeeded,
 } from '../core/index.ts';
-import type { RecordOfRun } from './circumstances.ts';
 import { overlap } from './dating.ts';
 import { type MissedWrite, missedWriteOf } from './missed-write.ts';
 import { lossOf } from './power-cuts.ts';
+
+export interface RecordOfFaults {
+  readonly plan: Plan;
+  readonly history: readonly HistoryEvent[];
+  readonly faults: readonly FaultReport[];
+}
 
 interface ActiveFault extends Span {
   readonly id: string;
@@ -45,7 +53,7 @@ interface ActiveFault extends Span {
 }
 
 export class Causes {
-  readonly #record: RecordOfRun;
+  readonly #record: RecordOfFaults;
   readonly #nodes: readonly NodeId[];
   /** In the order in which they began. */
   readonly #faults: readonly ActiveFault[];
@@ -55,7 +63,7 @@ export class Causes {
   readonly #missedWithoutFault: readonly MissedWrite[];
 
   /** The findings must be dated. */
-  constructor(findings: readonly Finding[], record: RecordOfRun) {
+  constructor(findings: readonly Finding[], record: RecordOfFaults) {
     const { plan, history, faults } = record;
     this.#record = record;
     this.#nodes = plan.system.nodes;

@@ -98,6 +98,12 @@ describe('the scenario of a finding', () => {
     expect(scenarioOf(missed('lost-write', 2200, 3700))).toBe('second or third');
   });
 
+  it('is for an invariant that of the faults that its checker names', () => {
+    const history = historyOf([1200, { process: 0, type: 'invoke', f: 'pay' }], [3900, { process: 1, type: 'ok', f: 'query' }]);
+    const finding = { rule: 'effect-missing', invariant: 'paid', message: 'pay ended 800 ms before a pause (f2000).', events: [1, 2] };
+    expect(nameScenarios(dated(finding, { history, scenarios, faults }))).toBe('second');
+  });
+
   it('is for a hang the one from which the system did not recover', () => {
     const history = historyOf([1200, { process: 0, type: 'ok', f: 'put', value: 1 }], [9000, { process: 0, type: 'info', f: 'put' }]);
     const stuck = [ran('first', 1000, 2000), { ...ran('second', 2000, 3000), didNotRecover: true }];

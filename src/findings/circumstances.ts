@@ -2,20 +2,17 @@
 import {
   type CheckerResult,
   defined,
-  type FaultReport,
   type Finding,
   type FindingState,
   formatDuration,
   formatSeconds,
-  type HistoryEvent,
   type Ms,
   type NodeId,
-  type Plan,
   readable,
   type ScenarioResult,
 } from '../core/index.ts';
 import { withFittingAdvice } from './advice.ts';
-import { Causes } from './causes.ts';
+import { Causes, type RecordOfFaults } from './causes.ts';
 import { scenariosOf, spanOf } from './dating.ts';
 import { wrongAnswerOf } from './kinds/linearizability.ts';
 import { missedWriteOf } from './missed-write.ts';
@@ -24,10 +21,7 @@ import { withAdviceOnZeros } from './power-cuts.ts';
 
 type Results = Readonly<Record<string, CheckerResult>>;
 
-export interface RecordOfRun {
-  readonly plan: Plan;
-  readonly history: readonly HistoryEvent[];
-  readonly faults: readonly FaultReport[];
+interface RecordOfRun extends RecordOfFaults {
   readonly scenarios?: readonly ScenarioResult[] | undefined;
   readonly statuses?: StatusLog | undefined;
   /** The system's word for an epoch. Default: `epoch`. */
@@ -58,7 +52,7 @@ function mapFindings(results: Results, change: (finding: Finding, checker: strin
 function withDate(finding: Finding, checker: string, record: RecordOfRun): Finding {
   const when = spanOf(finding, checker, record.history);
   if (when === undefined) return finding;
-  const scenarios = scenariosOf(when, checker, record.scenarios ?? [], record.faults);
+  const scenarios = scenariosOf({ checker, finding }, when, record.scenarios ?? [], record.faults);
   const states = statesOf(finding, when.toMs, checker, record).filter(({ nodes }) => nodes.length > 0);
   const title = checker === 'liveness' ? describeLackOfLeader(finding, when.toMs, record) : undefined;
   return { ...finding, ...defined({ title }), when, ...(scenarios.length > 0 && { scenarios }), ...(states.length > 0 && { states }) };

@@ -83,8 +83,8 @@ function outageSpan({ rule, node }: Finding, history: readonly HistoryEvent[]): 
  * checks after a scenario. For an outage, the runner has recorded which scenario the system did not recover from.
  */
 export function scenariosOf(
+  { checker, finding }: { readonly checker: string; readonly finding: Finding },
   span: Span,
-  checker: string,
   results: readonly ScenarioResult[],
   faults: readonly FaultReport[],
 ): FindingScenario[] {
@@ -92,9 +92,7 @@ export function scenariosOf(
     .flatMap((result) => result.spans.map((ran) => ({ result, ran })))
     .filter(({ ran }) => overlap(ran, span))
     .sort((a, b) => a.ran.fromMs - b.ran.fromMs);
-  const active = faults.filter(({ beganAtMs, endedAtMs = Infinity }) => {
-    return beganAtMs !== undefined && overlap({ fromMs: beganAtMs, toMs: endedAtMs }, span);
-  });
+  const active = suspectsOf(finding, span, faults);
   const withFault = attempts.filter(({ result, ran }) =>
     active.some(({ scenario, beganAtMs = 0 }) => scenario === result.scenario && overlap(ran, { fromMs: beganAtMs, toMs: beganAtMs })),
   );
@@ -105,6 +103,20 @@ export function scenariosOf(
     .filter(({ scenario }, i) => named.findIndex((other) => other.scenario === scenario) === i)
     .slice(0, SCENARIOS_NAMED_MAX)
     .map(({ scenario, description, place }) => ({ name: scenario, ...defined({ description, place }) }));
+}
+
+/**
+ * The faults of that time. An application's query may come long after its calls, so its checker has named the faults on their path.
+ * Then only those count.
+ */
+function suspectsOf(finding: Finding, span: Span, faults: readonly FaultReport[]): FaultReport[] {
+  const active = faults.filter(({ beganAtMs, endedAtMs = Infinity }) => {
+    return beganAtMs !== undefined && overlap({ fromMs: beganAtMs, toMs: endedAtMs }, span);
+  });
+  if (finding.invariant === undefined) return active;
+  const words = new Set(finding.message.split(/[\s(),]+/));
+  const named = active.filter(({ id }) => words.has(id) && (finding.cause?.faults.includes(id) ?? true));
+  return named.length > 0 ? named : active;
 }
 
 export function overlap(a: Span, b: Span): boolean {

@@ -17,3 +17,4 @@ export { describeState, StatusLog } from './node-states.ts';
 export { describeViolation, type Outline, outlineOf } from './outline.ts';
 export { unseenSyncRemarks } from './power-cuts.ts';
 export { findingsInOrder, leadingFinding, orderFindings, type ReportedFinding, weightOf } from './rank.ts';
+export { withWitnessedResets } from './witnessed-resets.ts';

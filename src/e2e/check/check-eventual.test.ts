@@ -38,7 +38,7 @@ it('names the key of a finding, and counts its repetitions', async () => {
   const keys = ['a', 'b', 'c', 'd', 'e'];
   saved('registers.jsonl', keys.flatMap((key) => [...call('write', key, 1), ...call('read', key, null, 2)]).join('\n'));
   expect((await cli('check registers.jsonl --model cas-register')).stdout).toContain(
-    'Garbage read: a read of a saw a value that nobody wrote (and 4 more of this kind)',
+    'Garbage read: a read of a saw a value that nobody wrote to that key (and 4 more of this kind)',
   );
 });
 

@@ -105,7 +105,12 @@ describe('a node that crashes during a run', () => {
   it('is a finding with the error and its location in every report', async () => {
     const { code, stdout, summary, junit, markdown, annotations } = await run('crash', 'name: load');
     expect([code, summary.outcome]).toEqual([1, 'violation']);
-    expect(summary.runs[0]?.leading).toEqual({ checker: 'crashes', rule: 'node-died', title: 'a node crashed' });
+    expect(summary.runs[0]?.leading).toEqual({
+      checker: 'crashes',
+      rule: 'node-died',
+      title: 'a node crashed',
+      when: { fromMs: expect.any(Number), toMs: expect.any(Number) },
+    });
 
     const headline = 'A node crashed: n1 exited with code 1: TypeError: the twentieth write is too much';
     const location = /at count \(.*server\.mjs:13:9\)/;

@@ -154,7 +154,7 @@ describe('a core that does not serve', () => {
     expect([outcome, liveness]).toEqual(['violation', 'invalid']);
     expect(finding).toMatchObject({ rule: 'core-stuck', evidence: { waitedFor: 'agreement' } });
     expect(finding?.message).toMatch(
-      /^The core \(n1, n2; n3 dead\) did not serve within 1\.0 s of virtual time \(`core`\): there is no leader\. n1 follows nobody in term \d+, applied \d+ of \d+; n2 follows/,
+      /^The majority \(n1, n2; n3 dead\) did not serve within 1\.0 s of virtual time \(`core`\): there is no leader\. n1 follows nobody in term \d+, applied \d+ of \d+; n2 follows/,
     );
     expect(finding?.message).not.toMatch(/[{}"]/);
     expect(finding?.evidence?.['states']).toEqual([expect.stringMatching(/^n1: \{"node"/), expect.stringMatching(/^n2: \{"node"/)]);

@@ -119,16 +119,15 @@ describe('a node that answers no client once every fault has ended', () => {
         node: 'n2',
         message: `n2 was up and held the same data as the others after every fault had ended, but none of its ${tried} final reads was answered within 5.0 s: timeout (${tried}). If it needs longer to recover, raise \`finalReads\` in the suite.`,
         evidence: { node: 'n2', reads: tried, errors: ['timeout'] },
+        when: { fromMs: expect.any(Number), toMs: expect.any(Number) },
       },
     ]);
   });
 
-  it('is found even if every node is like that', () => {
+  it('is one finding about the cluster if every node is like that', () => {
     const { findings } = livenessOfRun(killed('all'), silentOnceRestarted);
-    expect(findings.map(({ rule, evidence }) => [rule, evidence?.['node']])).toEqual([
-      ['no-answer', 'n1'],
-      ['no-answer', 'n2'],
-      ['no-answer', 'n3'],
+    expect(findings.map(({ rule, title, node, evidence }) => [rule, title, node, evidence?.['nodes']])).toEqual([
+      ['no-answer', 'the nodes ran, and none answered a client', undefined, ['n1', 'n2', 'n3']],
     ]);
   });
 

@@ -119,7 +119,7 @@ describe('the liveness result', () => {
       expect([verdict, findings.map(({ rule }) => rule)]).toEqual(['invalid', ['core-stuck']]);
       expect(findings[0]?.title).toBe('a healthy majority did not serve: the applied index differs (n1: 0, n2: 82)');
       expect(findings[0]?.message).toBe(
-        'The core (n1, n2; n3 cut off) did not serve within 1.0 s of virtual time (`core`): the applied index differs (n1: 0, n2: 82). ' +
+        'The majority (n1, n2; n3 cut off) did not serve within 1.0 s of virtual time (`core`): the applied index differs (n1: 0, n2: 82). ' +
           'n1 follows n2 in term 3, applied 0 of 82; n2 leads term 3, applied 82 of 82.',
       );
     }
@@ -128,7 +128,7 @@ describe('the liveness result', () => {
   it('names the failed probe, and how long the core was held', () => {
     const core = { ...stuck, waitedFor: 'write', heldMs: 900, trouble: 'the last, at n1, ended with no-leader' } as const;
     expect(livenessOf({ core }, plan, resolved(raft)).findings[0]?.message).toContain(
-      'The core (n1, n2; n3 cut off) served at first, but 0.9 s later it did not serve again within 1.0 s of virtual time (`core`): ' +
+      'The majority (n1, n2; n3 cut off) served at first, but 0.9 s later it did not serve again within 1.0 s of virtual time (`core`): ' +
         'no write was answered ok (the last, at n1, ended with no-leader). n1 follows',
     );
   });

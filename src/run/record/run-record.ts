@@ -22,7 +22,7 @@ import {
   toError,
   type Workload,
 } from '../../core/index.ts';
-import { knownReasonOf, StatusLog } from '../../findings/index.ts';
+import { knownReasonOf, StatusLog, withWitnessedResets } from '../../findings/index.ts';
 import type { DecisionLog } from '../../nemesis/index.ts';
 import { noteShape, observationShape, type Secrets, type Shape, verdictShape } from '../../secrets/index.ts';
 import { openRun, type RunReader, type RunWriter } from '../../store/index.ts';
@@ -254,10 +254,10 @@ export class RunRecord {
       if (plan.aims !== undefined) writer.plan(plan);
       writer.verdict(verdict);
       const reader = openRun(writer.dir, () => plan);
-      this.#storeCalls(verdict, reader, logTimeOf);
+      const explained = this.#withCalls(verdict, reader, logTimeOf);
       const history = secrets === undefined || secrets.isEmpty ? this.history : reader.history();
-      writer.report(buildReport({ plan, verdict, history, reader }));
-      return verdict;
+      writer.report(buildReport({ plan, verdict: explained, history, reader }));
+      return explained;
     } catch (error) {
       const unreported: RunVerdict = { ...verdictWith(outcome.broken ?? toError(error)), noReport: true };
       // If only the report failed, the stored verdict must not remain a pass.
@@ -266,13 +266,18 @@ export class RunRecord {
     }
   }
 
-  #storeCalls({ results }: RunVerdict, reader: RunReader, logTimeOf: LogTimes | undefined): void {
-    if (this.#calls === undefined) return;
+  /** Stores the traffic of the calls that findings cite, and the verdict with what that traffic shows. */
+  #withCalls(verdict: RunVerdict, reader: RunReader, logTimeOf: LogTimes | undefined): RunVerdict {
     const { plan, writer, secrets } = this.#options;
-    const calls = citedCalls(results, this.history, plan.load.concurrency);
-    if (calls.length === 0) return;
+    if (this.#calls === undefined) return verdict;
+    const calls = citedCalls(verdict.results, this.history, plan.load.concurrency);
+    if (calls.length === 0) return verdict;
     const logLines = timedLogLines(reader.logs(), logTimeOf);
-    writer?.calls(this.#calls.stories({ calls, ids: idsOfCalls(this.history), logLines, secrets }));
+    const stories = this.#calls.stories({ calls, ids: idsOfCalls(this.history), logLines, secrets });
+    writer?.calls(stories);
+    const explained = { ...verdict, results: withWitnessedResets(verdict.results, stories, verdict.faults) };
+    writer?.verdict(explained);
+    return explained;
   }
 
   #executedPlan(): Plan {
