@@ -81,9 +81,9 @@ describe.skipIf(!hasBrowser())('the results in a browser', () => {
     expect(await compare.textContent()).toBe('Compare: 1 of 2 selected');
     await page.locator('tr.pass input').first().check();
     await compare.click();
-    expect(await page.locator('h1').textContent()).toContain('2 differences between the plans');
+    expect(await page.locator('.lede').textContent()).toContain('Their plans differ in 2 values');
     await page.locator('a', { hasText: 'Swap the runs' }).click();
-    expect(await page.locator('h1').textContent()).toContain('2 differences between the plans');
+    expect(await page.locator('.lede').textContent()).toContain('Their plans differ in 2 values');
     expect(complaints).toEqual([]);
   });
 
@@ -134,7 +134,7 @@ describe.skipIf(!hasBrowser())('the results in a browser', () => {
     );
     await expect.poll(() => page.locator('[data-live=fail]').textContent()).toBe('1');
     expect(await page.locator('[data-live=info]').textContent()).toBe('0');
-    expect(await page.locator('[aria-current=step]').textContent()).toBe('safety');
+    expect(await page.locator('[aria-current=step]').textContent()).toBe('load');
     await expect.poll(() => page.locator('svg.rates rect.fail').count()).toBe(1);
     expect(await page.locator('[data-live=top]').textContent()).toBe('1');
     expect(await page.locator('[data-live=faults]').textContent()).toContain('</script>');
@@ -157,7 +157,7 @@ describe.skipIf(!hasBrowser())('the results in a browser', () => {
     await page.locator('tr', { hasText: 'nightly' }).locator('input').check();
     await page.locator('tr.pass input').first().check();
     await page.locator('button.compare').click();
-    expect(await page.locator('h1').textContent()).toContain('differences between the plans');
+    expect(await page.locator('h1').textContent()).toBe('The outcome changed from “violation” to “pass”');
     expect(complaints).toEqual([]);
   });
 

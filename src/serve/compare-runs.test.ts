@@ -39,6 +39,6 @@ it('treats findings with the same rule and key as equal, even if their kinds dif
   expect(comparison.findings.before.map(({ key }) => key)).toEqual(['k2', 'k3']);
   expect(comparison.findings.after.map(({ key }) => key)).toEqual(['k4']);
   const page = renderPage(diffPage(comparison));
-  expect(page).toContain('Stale read or lost write: a read of k1 missed an acknowledged write</b> × 2');
+  expect(page).toContain('Stale read: a read of k1 saw an old value</b> × 2');
   expect(page).toContain('Stale read: a read of k4 saw an old value');
 });

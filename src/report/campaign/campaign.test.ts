@@ -28,7 +28,7 @@ describe('the headline and the groups of a campaign', () => {
   it('begin with the headline of the run with the worst finding', () => {
     const page = pageOf(makeCampaign('violation', [{}, twoLeaders(2), twoLeaders(3), stale(4, 'k9'), stale(5, 'k1')]));
     expect(page.headline).toBe('Stale read: a read of k9 saw an old value, in nightly-kv seed 4, and the same in 1 more run');
-    expect(page.lede).toEqual(['4 of 5 runs found a violation, 2 different kinds of findings.', 'Client 7 read k9.']);
+    expect(page.lede).toEqual(['4 of 5 runs found a violation, with 2 kinds of first findings.']);
   });
 
   it('begin with the same run in the terminal and on the page', () => {
@@ -49,6 +49,29 @@ describe('the headline and the groups of a campaign', () => {
     expect(pageOf(makeCampaign('inconclusive', [{}], { reasons })).headline).toContain('3 runs were not carried out');
   });
 
+  it('tell a wrong answer by the steps of its run, and fold the message of the checker if there are none', () => {
+    const leading = { checker: 'linearizability', rule: 'not-linearizable', kind: 'stale-read' };
+    const dated = { ...leading, when: { fromMs: 1000, toMs: 1500 }, scenarios: [{ name: 'deposed-leader', description: 'It returns.' }] };
+    const document = makeCampaign('violation', [stale(4, 'k9', { leading: dated, explanation: 'process 53 read k9.' })]);
+    const told = collectCampaign(document, { linkOf, stepsOf: () => [['Client 23 read k9.']] });
+    expect(told.groups[0]).toMatchObject({ when: 'between 1.00 s and 1.50 s', scenarios: dated.scenarios, steps: ['Client 23 read k9.'] });
+    expect(JSON.stringify([told.lede, { ...told.groups[0], first: null }])).not.toContain('process 53');
+    expect(pageOf(document).groups[0]).toMatchObject({ example: '', steps: [], checkerMessage: 'process 53 read k9.' });
+  });
+
+  it('count later findings under the first one, and not as findings of their own', () => {
+    const first = { checker: 'raft-safety', rule: 'election-safety', headline: 'Two leaders' };
+    const later = { checker: 'linearizability', rule: 'not-linearizable', anomaly: 'stale read', headline: 'Stale read' };
+    const runs = [[first, later], [first], [first, later]].map((findings, i) => ({ ...twoLeaders(i + 1), findings }));
+    const firstRun = { seed: 1, reproduce: '' };
+    const findings = [first, later].map((finding) => ({ ...finding, runCount: 3, firstRun }));
+    const document = makeCampaign('violation', runs);
+    const page = pageOf({ ...document, summary: { ...document.summary, findings } });
+    expect(page.groups.map((group) => group.later)).toEqual([['Stale read (this kind in 2 of these 3 runs)']]);
+    expect(page.lede).toEqual(['3 of 3 runs found a violation, each with the same kind of first finding.']);
+    expect(page.overview.map(({ label }) => label)).toEqual(['to accept']);
+  });
+
   it('have one group for all runs that found the same bug', () => {
     const runs = [
       ...Array.from({ length: 40 }, (_, i) => stale(i + 3, `k${i}`)),
@@ -57,7 +80,7 @@ describe('the headline and the groups of a campaign', () => {
     const { groups, rows } = pageOf(makeCampaign('violation', runs));
     expect(groups).toHaveLength(1);
     expect(groups[0]).toMatchObject({
-      title: 'Stale read: a read saw an old value',
+      title: 'Stale read: a read of k0 saw an old value',
       count: 40,
       first: { seed: 3 },
       entries: ['nightly-kv'],
@@ -215,7 +238,7 @@ describe('the page of a campaign', () => {
     expect(page.groups.map(({ count }) => count)).toEqual([1000]);
     expect(page.entries.find(({ name }) => name === 'other')?.ran).toBe(1);
     expect(page.coverage).toMatchObject({ rules: [{ name: 'monotonic', runs: 20_000 }], measuredRuns: 20_000 });
-    expect(page.lede[0]).toBe('1,000 of 21,001 runs found a violation, all of them the same.');
+    expect(page.lede[0]).toBe('1,000 of 21,001 runs found a violation, each with the same kind of first finding.');
     expect(formatRuns(document, { color: false })).toMatch(
       /in 1,000 of 21,001 runs[\s\S]*and the same in 999 more runs[\s\S]*21,001: 1,000 with a violation, 20,001 pass/,
     );

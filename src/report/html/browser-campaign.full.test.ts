@@ -19,8 +19,8 @@ describe.skipIf(!hasBrowser())('the page of a campaign in a browser', () => {
     );
     expect(await page.locator('.missing li').allTextContents()).toContain('nightly: shard 3/5 is missing: its runs are not checked');
     expect(await page.locator('.group h3').allTextContents()).toEqual([
-      'Stale read: a read saw an old value',
-      'Two nodes led in one term, or one that was not elected',
+      'Stale read: a read of k1 saw an old value',
+      'Term 3 has two leaders, n2 and n4',
       'Could not be checked by linearizability',
       'Stale read: a read of k0 saw an old value',
     ]);
@@ -57,7 +57,7 @@ describe.skipIf(!hasBrowser())('the page of a campaign in a browser', () => {
     await page.reload();
     await expect.poll(() => foundText(page)).toBe('2 of 60 runs');
     await page.getByRole('button', { name: 'Show these 2 runs' }).first().click();
-    await expect.poll(() => foundText(page)).toBe('2 of 60 runs: Two nodes led in one term, or one that was not elected');
+    await expect.poll(() => foundText(page)).toBe('2 of 60 runs: Term 3 has two leaders, n2 and n4');
     await page.getByRole('button', { name: /^kv-nodes-3: violation/ }).click();
     await expect.poll(() => foundText(page)).toBe('15 of 60 runs');
     expect(await page.locator('.search input').inputValue()).toBe('entry:"kv-nodes-3"');

@@ -31,7 +31,7 @@ describe.skipIf(!hasBrowser())('the page of a history file', () => {
       [7, 'write', 'y', 'other'],
       [12, 'read', 'x', null],
     ]);
-    expect(await page.locator('.finding > .diagram title').allTextContents()).toEqual([
+    expect(await page.locator('.finding > div > .diagram title').allTextContents()).toEqual([
       'process 7: write x "<img src=x>", ok, line 1 to line 2',
       'process 12: read x, null, line 5 to line 6',
     ]);

@@ -32,7 +32,7 @@ describe.skipIf(!hasBrowser())('the page of a long run', () => {
       await button.click();
       reached.push(await page.evaluate(() => document.activeElement?.id));
     }
-    expect(reached).toEqual(expect.arrayContaining(['findings-0', 'run', 'goals', 'faults', 'logs']));
+    expect(reached).toEqual(expect.arrayContaining(['findings', 'run', 'goals', 'faults', 'logs']));
     expect(reached).not.toContain('');
     expect((await page.locator('nav').boundingBox())?.y).toBe(0);
     expect(await shown(page)).toBe(view);

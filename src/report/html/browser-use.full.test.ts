@@ -1,6 +1,11 @@
 import type { Page } from 'playwright-core';
 import { describe, expect, it } from 'vitest';
 import { hasBrowser } from '../../test-browser.ts';
+import { collectReport } from '../data/index.ts';
+import { openRun } from '../story/run.ts';
+import { makeRun } from '../test-runs/index.ts';
+import { yOfNode } from './page/timeline/draw-messages.ts';
+import { layoutFor } from './page/timeline/layout.ts';
 import { shown, useBrowser } from './test-browser.ts';
 
 describe.skipIf(!hasBrowser())('the time axis in a browser', () => {
@@ -84,6 +89,23 @@ describe.skipIf(!hasBrowser())('the time axis in a browser', () => {
     }
     expect(found[0]).toContain('append, n2 to');
     expect(found[0]).toContain('partition, isolate leader (f3)');
+    expect(complaints).toEqual([]);
+  });
+
+  it('draws the cross of a lost message on the line of its receiver', async () => {
+    const { page, complaints } = await open(run, { hash: '#t=5655,5665' });
+    const data = collectReport(makeRun(run));
+    const layout = layoutFor(openRun(data), 1000);
+    const widths = await page.locator('.plot canvas').evaluate(
+      (canvas: HTMLCanvasElement, ys) =>
+        ys.map((y) => {
+          const row = canvas.getContext('2d')?.getImageData(0, Math.round(y) + 2, canvas.width, 1).data ?? [];
+          return row.filter((red, i) => i % 4 === 0 && red > 150 && (row[i + 1] ?? 0) < 90 && (row[i + 3] ?? 0) > 100).length;
+        }),
+      [0, 4].map((node) => yOfNode({ layout }, node)),
+    );
+    // n2 sends to all others. No message passes the outermost lines, so only one that ends there can mark them.
+    for (const width of widths) expect(width).toBeGreaterThan(0);
     expect(complaints).toEqual([]);
   });
 

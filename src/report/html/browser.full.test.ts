@@ -7,9 +7,9 @@ const hostile = `</script><img src=x onerror="document.title='stolen'">\u0001\u2
 describe.skipIf(!hasBrowser())('the report in a browser', () => {
   const open = useBrowser();
 
-  it('begins with the violation, its time and its effect on clients, and shows that moment', async () => {
+  it('begins with the violation and its effect on clients, and shows that moment', async () => {
     const { page, complaints } = await open({ operationCount: 2000, outcome: 'violation' });
-    expect(await page.locator('h1').textContent()).toMatch(/^Stale read: n2 answered a read of k3 with an old value at \d\.\d\d s$/);
+    expect(await page.locator('h1').textContent()).toBe('Stale read: n2 answered a read of k3 with an old value');
     expect(await page.locator('.answers dt').allTextContents()).toEqual([
       'What clients lost',
       'Which node did it',
@@ -26,8 +26,8 @@ describe.skipIf(!hasBrowser())('the report in a browser', () => {
     ]);
     expect(await page.locator('.facts li').first().textContent()).toMatch(/^Client \d wrote .*; this was acknowledged at [^.]*\.\d+ s\.$/);
     expect(await page.locator('.finding h3').allTextContents()).toEqual([
-      'The evidence',
-      expect.stringMatching(/^Log matching violated: n2 and n4 had two different entries of term 6 at index 2, at /),
+      'Stale read: n2 answered a read of k3 with an old value',
+      'Log matching violated: n2 and n4 had two different entries of term 6 at index 2',
     ]);
     expect(await page.locator('.command code').textContent()).toContain('--seed 7 --bug stale-read@n2');
     expect(await page.locator('.finding').first().locator('.diagram').first().locator('text.note.stuck').textContent()).toBe('old value');
@@ -44,7 +44,7 @@ describe.skipIf(!hasBrowser())('the report in a browser', () => {
     expect(await finding.getAttribute('open')).not.toBeNull();
     expect(await finding.locator('.excerpts li.wanted').count()).toBe(2);
     expect(await finding.locator('.logs tr.differs').count()).toBe(1);
-    expect(await finding.locator('p').first().textContent()).toContain('If two logs have an entry in common');
+    expect(await finding.locator('p').nth(1).textContent()).toContain('If two logs have an entry in common');
     expect(await page.locator('.log').textContent()).toBe('listening\nleads term 1');
     expect(complaints).toEqual([]);
   });

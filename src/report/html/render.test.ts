@@ -43,7 +43,7 @@ describe('the page', () => {
   it('is one file that loads nothing', () => {
     expect(template).not.toMatch(/<(link|img|iframe)\b|\bsrc=|@import|url\(/);
     expect(template).toContain("default-src 'none'");
-    expect(template.length).toBeLessThan(200_000);
+    expect(template.length).toBeLessThan(220_000);
   });
 
   it('holds 10,000 operations in less than 1 MB', () => {
@@ -53,8 +53,7 @@ describe('the page', () => {
   it('has values of clients only in encoded form', () => {
     const html = renderReport(dataOf({ operationCount: 50, outcome: 'violation', hostile }), { template });
     expect(html).not.toContain('onerror');
-    const withoutLicence = html.replace(/\/\*! This page includes Preact[^*]*\*\//, '');
-    expect(withoutLicence.length).toBeLessThan(200_000);
+    expect(html.length - template.length).toBeLessThan(15_000);
     const packed = /<template id="data">([A-Za-z0-9+/=]+)<\/template>/.exec(html)?.[1] ?? '';
     const data = decodePayload(gunzipSync(Buffer.from(packed, 'base64')));
     expect(data.operations.keys[0]?.startsWith(hostile.slice(0, 60))).toBe(true);

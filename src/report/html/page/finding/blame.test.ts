@@ -61,6 +61,13 @@ describe('the node to blame', () => {
     expect(describeBlame(run, split)).toBe('n1 lied (says-nonsense) and n2 lied (says-nonsense)');
   });
 
+  it('is never the node of a later finding', () => {
+    const wrong: Finding = { rule: 'not-linearizable', message: 'Wrong.', key: 'k', when: { fromMs: 1, toMs: 2 } };
+    const ofKey = { ...voted, key: 'k', node: 'n3' };
+    expect(blame(wrong, [{ ...ofKey, when: { fromMs: 2, toMs: 2 } }])).toMatch(/^n3 voted twice/);
+    expect(blame(wrong, [{ ...ofKey, when: { fromMs: 3, toMs: 3 } }])).toBeUndefined();
+  });
+
   it('is not claimed if the record does not prove it', () => {
     expect(blame(split)).toBeUndefined();
     expect(blame({ ...voted, about: { isConsequence: true } })).toBeUndefined();

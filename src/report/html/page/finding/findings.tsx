@@ -1,11 +1,11 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { type Finding, isKnown, type TransactionView } from '../../../../core/index.ts';
-import { describeWhen, logsOf, nameScenarios, otherFieldsOf, transactionsOf } from '../../../../findings/index.ts';
+import { collectFailedNodes, describeWhen, logsOf, nameScenarios, otherFieldsOf, transactionsOf } from '../../../../findings/index.ts';
 import { describeTraceFields, type TraceLine } from '../../../data/index.ts';
 import { proofOf, sceneOf } from '../../../story/explanation.ts';
 import type { Run, TitledFinding } from '../../../story/run.ts';
 import { describeClient, linesOf, type Story, storyOf } from '../../../story/story.ts';
-import { capitalize, formatSeconds, plural, readable, withoutHeadline } from '../../../words/index.ts';
+import { capitalize, failedNodeLines, formatSeconds, plural, readable, withoutHeadline } from '../../../words/index.ts';
 import { Tree } from '../parts/tree.tsx';
 import { timeOfFinding } from './focus.ts';
 import { type FindingKind, kindsOf, labelOfFinding } from './kinds.ts';
@@ -159,6 +159,7 @@ function Evidence({ run, found: { finding }, story, show }: EvidenceProps): VNod
   return (
     <>
       <Operations run={run} finding={finding} order={order} proof={proof} steps={steps} show={show} />
+      <LastLines finding={finding} />
       <div class={logsOf(finding) === undefined ? '' : 'logs-and-traces'}>
         <Logs finding={finding} />
         <TraceExcerpt run={run} finding={finding} />
@@ -180,6 +181,12 @@ function Evidence({ run, found: { finding }, story, show }: EvidenceProps): VNod
       )}
     </>
   );
+}
+
+/** How the log of a node that crashed ends. */
+function LastLines({ finding }: { readonly finding: Finding }): VNode | null {
+  const lines = failedNodeLines({ failedNodes: collectFailedNodes({ crashes: { verdict: 'invalid', findings: [finding] } }) });
+  return lines.length === 0 ? null : <pre class="log">{readable(lines.join('\n'), { lines: true })}</pre>;
 }
 
 const LINES_AROUND = 3;
