@@ -158,7 +158,9 @@ function Group({ group, runCount, number, selectRuns }: GroupProps): VNode {
       )}
       {later.length === 0 ? null : (
         <details>
-          <summary>Possible consequences: {plural(later.length, 'kind')} of later findings</summary>
+          <summary>
+            {when === undefined ? 'More findings' : 'Possible consequences'}: {plural(later.length, 'kind')}
+          </summary>
           <ul class="missing">
             {later.map((text) => (
               <li key={text}>{readable(text)}</li>

@@ -8,7 +8,7 @@ import { describeClient, linesOf, type Story, storyOf } from '../../../story/sto
 import { capitalize, failedNodeLines, formatSeconds, plural, readable, withoutHeadline } from '../../../words/index.ts';
 import { Tree } from '../parts/tree.tsx';
 import { timeOfFinding } from './focus.ts';
-import { type FindingKind, kindsOf, labelOfFinding } from './kinds.ts';
+import { type FindingKind, kindOfFinding, kindsOf, labelOfFinding } from './kinds.ts';
 import { Calls } from './views/calls.tsx';
 import { Contradiction, Operations } from './views/linearizability.tsx';
 import { Logs } from './views/logs.tsx';
@@ -26,6 +26,8 @@ interface FindingsProps {
 export function Findings(props: FindingsProps): VNode | null {
   const kinds = kindsOf(props.run);
   if (kinds.length === 0) return null;
+  // Findings without dates, as in runs of earlier releases, are in the order of their severity.
+  const isDated = props.run.findings[0]?.finding.when !== undefined;
   const open = kinds.filter(isOpenAtFirst);
   const folded = (part: FindingKind['part']): FindingKind[] => kinds.filter((kind) => kind.part === part && !open.includes(kind));
   return (
@@ -34,7 +36,7 @@ export function Findings(props: FindingsProps): VNode | null {
       {open.map((kind) => (
         <KindPanel key={kind.number} {...props} kind={kind} />
       ))}
-      <FoldedKinds {...props} kinds={folded('later')} title="Possible consequences of finding 1" />
+      <FoldedKinds {...props} kinds={folded('later')} title={isDated ? 'Possible consequences of finding 1' : 'More findings'} />
       <FoldedKinds {...props} kinds={folded('other')} title="Findings that are known or prove no violation" />
     </section>
   );
@@ -99,7 +101,8 @@ function FindingPanel({ run, index, isOpen, repeatCount = 0, show, children }: F
   const atMs = timeOfFinding(run, finding);
   const story = storyOf(run, finding);
   const transactions = transactionsOf(finding);
-  const scenarios = nameScenarios(finding);
+  // The top of the page has the scenarios of the first finding.
+  const scenarios = kindOfFinding(run, index)?.part === 'first' && index === 0 ? undefined : nameScenarios(finding);
   const remarks = [checker, isKnown(finding) ? 'known' : [], repeatCount === 0 ? [] : `${repeatCount + 1} times`].flat();
   const place = (transaction: TransactionView): Placement | undefined => {
     const row = run.rowOfEvent(transaction.invoke);
