@@ -96,16 +96,18 @@ describe.skipIf(!hasBrowser())('the time axis in a browser', () => {
     const { page, complaints } = await open(run, { hash: '#t=5655,5665' });
     const data = collectReport(makeRun(run));
     const layout = layoutFor(openRun(data), 1000);
-    const widths = await page.locator('.plot canvas').evaluate(
-      (canvas: HTMLCanvasElement, ys) =>
-        ys.map((y) => {
-          const row = canvas.getContext('2d')?.getImageData(0, Math.round(y) + 2, canvas.width, 1).data ?? [];
-          return row.filter((red, i) => i % 4 === 0 && red > 150 && (row[i + 1] ?? 0) < 90 && (row[i + 3] ?? 0) > 100).length;
-        }),
-      [0, 4].map((node) => yOfNode({ layout }, node)),
+    const areMarked = await page.locator('.plot canvas').evaluate(
+      (canvas: HTMLCanvasElement, ys) => {
+        const pixels = canvas.getContext('2d')?.getImageData(0, 0, canvas.width, canvas.height).data ?? new Uint8ClampedArray();
+        return ys.map((y) => {
+          const row = pixels.subarray(4 * canvas.width * y, 4 * canvas.width * (y + 1));
+          return row.some((red, i) => i % 4 === 0 && red > 150 && (row[i + 1] ?? 0) < 90 && (row[i + 3] ?? 0) > 100);
+        });
+      },
+      [0, 4].map((node) => Math.round(yOfNode({ layout }, node))),
     );
     // n2 sends to all others. No message passes the outermost lines, so only one that ends there can mark them.
-    for (const width of widths) expect(width).toBeGreaterThan(0);
+    expect(areMarked).toEqual([true, true]);
     expect(complaints).toEqual([]);
   });
 

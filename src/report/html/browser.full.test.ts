@@ -31,10 +31,13 @@ describe.skipIf(!hasBrowser())('the report in a browser', () => {
     ]);
     expect(await page.locator('.command code').textContent()).toContain('--seed 7 --bug stale-read@n2');
     expect(await page.locator('.finding').first().locator('.diagram').first().locator('text.note.stuck').textContent()).toBe('old value');
-    expect(await page.locator('.caption').textContent()).toMatch(/^The answers of 3 of the key's \d+ operations contradict each other/);
+    expect(await page.locator('.finding .caption').textContent()).toMatch(
+      /^The answers of 3 of the key's \d+ operations contradict each other/,
+    );
     expect(await page.locator('.operations tr.stuck').first().textContent()).toContain('old value');
     expect(await shown(page)).not.toContain('0.000 s to');
     await page.locator('.card.pinned').waitFor();
+    expect(await page.locator('.moment .caption').textContent()).toContain('stored no times for its log lines');
     expect(complaints).toEqual([]);
   });
 
