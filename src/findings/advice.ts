@@ -2,11 +2,12 @@
  * What usually causes each common kind of finding, and what fixes it. The run proves neither, so every output calls them usual. Where the
  * record rules a usual cause out, the advice leaves it out too.
  */
-import { type Advice, type FaultReport, type Finding, type NodeState, stateUnder } from '../core/index.ts';
+import { type Advice, type FaultReport, type Finding, stateUnder } from '../core/index.ts';
 import { overlap } from './dating.ts';
 import { nameOfAnomaly } from './headline.ts';
 import { wrongAnswerOf } from './kinds/linearizability.ts';
 import { transactionsOf } from './kinds/transactions.ts';
+import { latestLeader } from './node-states.ts';
 
 /** The advice of the finding itself, or else that of its anomaly. Undefined for a kind whose causes have too little in common. */
 export function adviceFor(finding: Pick<Finding, 'rule' | 'evidence' | 'about' | 'harm'>): Advice | undefined {
@@ -48,13 +49,6 @@ function fittingAdvice(finding: Finding, faults: readonly FaultReport[]): Advice
   if (reader.epoch === undefined || writer.epoch === undefined) return undefined;
   if (reader.epoch < writer.epoch) return readAtOldLeader;
   return kind === 'stale-read' || !hasRestart ? readAtNewLeader : undefined;
-}
-
-function latestLeader(nodes: readonly NodeState[]): NodeState | undefined {
-  return nodes
-    .filter(({ leads }) => leads)
-    .sort((a, b) => (a.epoch ?? 0) - (b.epoch ?? 0))
-    .at(-1);
 }
 
 const lostInFailover: Advice = {

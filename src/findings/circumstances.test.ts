@@ -66,12 +66,18 @@ describe('the date of a finding', () => {
   it('is for a lost write the time from the last read that showed it to the first that missed it', () => {
     const read = (key: string, value: number, atMs: number): [number, object][] => [
       [atMs, { process: 0, type: 'invoke', f: 'get', key, value: null }],
-      [atMs + 10, { process: 0, type: 'ok', f: 'get', key, value }],
+      [atMs + 10, { process: 0, type: 'ok', f: 'get', key, value, node: 'n1' }],
     ];
     const lost = missed('lost-write', 1000, 5000);
     expect(dated(lost).when).toEqual({ fromMs: 1000, toMs: 5000 });
     const history = historyOf(...read('k1', 7, 2000), ...read('k1', 7, 3000), ...read('k2', 7, 4000));
     expect(dated(lost, { history }).when).toEqual({ fromMs: 3000, toMs: 5000 });
+
+    // n1 has answered these reads. After it was replaced, its memory says nothing about the log of its successor.
+    const replaced = polls([900, 'n1', 'leader', 1], [2500, 'n2', 'leader', 2]);
+    expect(dated(lost, { history, statuses: replaced }).when).toEqual({ fromMs: 2000, toMs: 5000 });
+    const elected = polls([900, 'n2', 'leader', 1], [2500, 'n1', 'leader', 2]);
+    expect(dated(lost, { history, statuses: elected }).when).toEqual({ fromMs: 3000, toMs: 5000 });
   });
 
   it('is absent if the finding cites nothing', () => {

@@ -16,7 +16,7 @@ import { Causes, type RecordOfFaults } from './causes.ts';
 import { scenariosOf, spanOf } from './dating.ts';
 import { wrongAnswerOf } from './kinds/linearizability.ts';
 import { missedWriteOf } from './missed-write.ts';
-import type { StatusLog } from './node-states.ts';
+import { latestLeader, type StatusLog } from './node-states.ts';
 import { withAdviceOnZeros } from './power-cuts.ts';
 
 type Results = Readonly<Record<string, CheckerResult>>;
@@ -50,9 +50,11 @@ function mapFindings(results: Results, change: (finding: Finding, checker: strin
 }
 
 function withDate(finding: Finding, checker: string, record: RecordOfRun): Finding {
-  const when = spanOf(finding, checker, record.history);
+  const { history, statuses, faults } = record;
+  const leaderAt = (atMs: Ms): NodeId | undefined => latestLeader(statuses?.at(atMs, faults) ?? [])?.node;
+  const when = spanOf(finding, checker, { history, leaderAt });
   if (when === undefined) return finding;
-  const scenarios = scenariosOf({ checker, finding }, when, record.scenarios ?? [], record.faults);
+  const scenarios = scenariosOf({ checker, finding }, when, record.scenarios ?? [], faults);
   const states = statesOf(finding, when.toMs, checker, record).filter(({ nodes }) => nodes.length > 0);
   const title = checker === 'liveness' ? describeLackOfLeader(finding, when.toMs, record) : undefined;
   return { ...finding, ...defined({ title }), when, ...(scenarios.length > 0 && { scenarios }), ...(states.length > 0 && { states }) };

@@ -12,6 +12,7 @@ import {
   isJsonObject,
   type Ms,
   monotonicStartOf,
+  type NodeId,
   type ScenarioResult,
   type Span,
 } from '../core/index.ts';
@@ -20,10 +21,17 @@ import { type MissedWrite, missedWriteOf } from './missed-write.ts';
 
 const SCENARIOS_NAMED_MAX = 3;
 
+interface DatedRecord {
+  readonly history: readonly HistoryEvent[];
+  /** Undefined if no node is known to lead. */
+  readonly leaderAt: (atMs: Ms) => NodeId | undefined;
+}
+
 /** Undefined if the finding cites nothing that has a time. */
-export function spanOf(finding: Finding, checker: string, history: readonly HistoryEvent[]): Span | undefined {
+export function spanOf(finding: Finding, checker: string, record: DatedRecord): Span | undefined {
+  const { history } = record;
   const missed = missedWriteOf(finding, history);
-  if (missed?.mayBeLost === true) return { fromMs: lastShownMs(missed, history), toMs: missed.read.toMs };
+  if (missed?.mayBeLost === true) return { fromMs: lastShownMs(missed, record), toMs: missed.read.toMs };
   const { fromNs, toNs } = wrongAnswerOf(finding)?.answer ?? {};
   if (fromNs !== undefined && toNs !== undefined) return { fromMs: fromNs / 1e6, toMs: toNs / 1e6 };
   const atMs = mistakeMs(finding, history) ?? timeOf(finding.evidence?.['event'], history);
@@ -44,20 +52,27 @@ function timeOf(index: unknown, history: readonly HistoryEvent[]): Ms | undefine
   return event === undefined ? undefined : event.time / 1e6;
 }
 
-/** The write still existed when it was acknowledged, and at the call of each later read that returned it. */
-function lastShownMs({ write, read, key, value }: MissedWrite, history: readonly HistoryEvent[]): Ms {
-  let shownMs = write.toMs;
-  if (value === undefined) return shownMs;
+/**
+ * The write still existed when it was acknowledged, and at the call of each later read that returned it. After a change of the leader,
+ * only the new leader's answers show that: a follower may keep a value in memory whose entry it has removed from its log.
+ */
+function lastShownMs({ write, read, key, value }: MissedWrite, { history, leaderAt }: DatedRecord): Ms {
   const calledMs = new Map<number, Ms>();
-  for (const event of history) {
+  const shown: { readonly node: NodeId | undefined; readonly calledMs: Ms }[] = [];
+  for (const event of value === undefined ? [] : history) {
     const atMs = event.time / 1e6;
     if (atMs > read.fromMs) break;
     if (!isClientEvent(event) || event.key !== key) continue;
     if (event.type === 'invoke') calledMs.set(event.process, atMs);
     const seen = event.type === 'ok' ? event.value : event.seen;
-    if (seen === value) shownMs = Math.max(shownMs, calledMs.get(event.process) ?? 0);
+    if (seen === value) shown.push({ node: event.node, calledMs: calledMs.get(event.process) ?? 0 });
   }
-  return shownMs;
+  const leaderAtWrite = leaderAt(write.toMs);
+  const last = shown.findLast((each) => {
+    const leader = leaderAt(each.calledMs);
+    return leader === undefined || leader === leaderAtWrite || leader === each.node;
+  });
+  return Math.max(write.toMs, last?.calledMs ?? 0);
 }
 
 /** A finding of the majority phase lasts as long as that phase. Any other outage lasts from the last success to the end of the run. */

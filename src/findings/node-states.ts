@@ -107,6 +107,14 @@ function statusNear(statuses: readonly Status[], atMs: Ms, stopsMs: readonly Ms[
   return after.atMs - atMs < atMs - before.atMs ? after : before;
 }
 
+/** Of the nodes that consider themselves the leader, the one with the highest epoch. */
+export function latestLeader(nodes: readonly NodeState[]): NodeState | undefined {
+  return nodes
+    .filter(({ leads }) => leads)
+    .sort((a, b) => (a.epoch ?? 0) - (b.epoch ?? 0))
+    .at(-1);
+}
+
 /**
  * `n5 was the leader of term 7 with commit index 211`, for each node that considered itself the leader, and for the node that acknowledged or answered.
  * `epochName`: the system's word, like `term`.
