@@ -47,7 +47,17 @@ describe('a run of a correct system', () => {
 
   it('leaves only its files: no process and no working folder', () => {
     const dir = latestRun(folder.path);
-    const files = ['history.jsonl', 'logs', 'notes.jsonl', 'observations.jsonl', 'plan.json', 'report.html', 'trace', 'verdict.json'];
+    const files = [
+      'history.jsonl',
+      'log-times.jsonl',
+      'logs',
+      'notes.jsonl',
+      'observations.jsonl',
+      'plan.json',
+      'report.html',
+      'trace',
+      'verdict.json',
+    ];
     expect(readdirSync(dir).sort()).toEqual(files);
     expect(processesOf(folder.path)).toEqual([]);
     expect(readFileSync(join(dir, 'report.html'), 'utf8').length).toBeGreaterThan(50_000);

@@ -129,7 +129,8 @@ describe('the pages of the server', () => {
     await untilServed(site.server, '/runs/smoke/20261121T070000.000Z-8');
     const [a, b] = ['20261121T063725.123Z-7', '20261121T070000.000Z-8'].map((name) => `run=smoke%2F${name}`);
     const { body } = await get(site.server.port, `/diff?${a}&${b}`);
-    expect(body).toContain('From pass to violation; 2 differences between the plans; 1 new finding, 0 gone');
+    expect(body).toContain('The outcome changed from “pass” to “violation”');
+    expect(body).toContain('The second run has 1 new finding, and lacks 0 of the first. Their plans differ in 2 values.');
     expect(body).toContain('<code>faults[0]</code>');
     // A form sends the upper row first, which is the newer one.
     expect((await get(site.server.port, `/diff?${b}&${a}`)).head).toContain(`Location: /diff?${a}&${b}`);

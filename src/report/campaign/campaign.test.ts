@@ -29,6 +29,7 @@ describe('the headline and the groups of a campaign', () => {
     const page = pageOf(makeCampaign('violation', [{}, twoLeaders(2), twoLeaders(3), stale(4, 'k9'), stale(5, 'k1')]));
     expect(page.headline).toBe('Stale read: a read of k9 saw an old value, in nightly-kv seed 4, and the same in 1 more run');
     expect(page.lede).toEqual(['4 of 5 runs found a violation, with 2 kinds of first findings.']);
+    expect(page.overview[0]?.lines).toEqual(page.groups.map(({ title, count }) => `${title} (in ${count} runs)`));
   });
 
   it('begin with the same run in the terminal and on the page', () => {
@@ -62,7 +63,8 @@ describe('the headline and the groups of a campaign', () => {
   it('count later findings under the first one, and not as findings of their own', () => {
     const first = { checker: 'raft-safety', rule: 'election-safety', headline: 'Two leaders' };
     const later = { checker: 'linearizability', rule: 'not-linearizable', anomaly: 'stale read', headline: 'Stale read' };
-    const runs = [[first, later], [first], [first, later]].map((findings, i) => ({ ...twoLeaders(i + 1), findings }));
+    const leading = { checker: first.checker, rule: first.rule, when: { fromMs: 5, toMs: 5 } };
+    const runs = [[first, later], [first], [first, later]].map((findings, i) => ({ ...twoLeaders(i + 1), leading, findings }));
     const firstRun = { seed: 1, reproduce: '' };
     const findings = [first, later].map((finding) => ({ ...finding, runCount: 3, firstRun }));
     const document = makeCampaign('violation', runs);

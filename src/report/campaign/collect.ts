@@ -14,6 +14,7 @@ import {
   groupBy,
   nameRun,
   nameScenarioEntry,
+  type OverviewRow,
   oneLine,
   outcomeTitle,
   overviewRows,
@@ -57,7 +58,6 @@ export function collectCampaign(document: CampaignDocument, { linkOf, stepsOf = 
   const listed = [...runs].sort((a, b) => rank(a) - rank(b)).slice(0, RUNS_LISTED_MAX);
   const entries = entriesOf(document);
   const shown = groups.slice(0, GROUPS_MAX);
-  const shownClasses = new Set(shown.flatMap(classesOf));
   const stepsOfGroup = ({ runs: [first] }: RunGroup, i: number) =>
     first === undefined || i >= GROUPS_WITH_STEPS_MAX ? [] : stepsOf(first);
   return {
@@ -74,7 +74,7 @@ export function collectCampaign(document: CampaignDocument, { linkOf, stepsOf = 
       ...missingOf(reasons, entries, groups.length),
       ...(document.rerun ?? []).map((command) => `To run what is missing: ${command}`),
     ],
-    overview: overviewRows(summary, (finding) => shownClasses.has(keyOfClass(finding))),
+    overview: overviewOf(document, shown),
     counts,
     runCount,
     gate,
@@ -88,6 +88,16 @@ export function collectCampaign(document: CampaignDocument, { linkOf, stepsOf = 
     rows: listed.map(rowOf),
     unlisted: runCount - listed.length,
   };
+}
+
+/** Lists the groups with the counts that they have below, and then the findings that no group shows. */
+function overviewOf({ summary }: CampaignDocument, groups: readonly RunGroup[]): OverviewRow[] {
+  const shownClasses = new Set(groups.flatMap(classesOf));
+  const rows = overviewRows(summary, (finding) => shownClasses.has(keyOfClass(finding)));
+  const violations = groups.filter(({ state }) => state === 'violation');
+  if (violations.length < 2) return rows;
+  const lines = violations.map(({ title, count }) => `${title} (in ${plural(count, 'run')})`);
+  return [{ label: 'first findings', lines }, ...rows];
 }
 
 function coverageOf(runs: readonly RunSummary[]): CampaignCoverage {

@@ -55,8 +55,9 @@ function describeLater(group: RunGroup): string[] {
   });
 }
 
+/** Without dates, as in runs of earlier releases, no finding is known to be later than another. */
 function laterKinds({ runs }: RunGroup): Map<string, DistinctFinding[]> {
-  const later = runs.flatMap((run) => failingFindings(run).slice(1));
+  const later = runs.flatMap((run) => (run.leading?.when === undefined ? [] : failingFindings(run).slice(1)));
   return new Map([...groupBy(later, keyOfClass)].slice(0, LATER_KINDS_MAX));
 }
 

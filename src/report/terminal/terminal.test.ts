@@ -312,7 +312,7 @@ describe('the summary over several runs', () => {
     const text = formatRuns(makeCampaign('violation', [{}, stale('k1'), stale('k2'), { outcome: 'violation', expected: true }]), plain);
     expect(text).toMatch(/^VIOLATION {2}Your service gave wrong answers in 2 of 4 runs\n/);
     expect(text).toContain(
-      '\n  Stale read: a read saw an old value\n    first seen  nightly-kv seed 2, and the same in 1 more run\n    Key k1 is wrong.\n    run again   npx faultline run nightly.yaml --seed 2\n',
+      '\n  Stale read: a read of k1 saw an old value\n    first seen  nightly-kv seed 2, and the same in 1 more run\n    Key k1 is wrong.\n    run again   npx faultline run nightly.yaml --seed 2\n',
     );
     expect(text).not.toContain('Key k2');
     expect(text).toContain('runs        4: 2 with a violation, 1 that found the expected bug, 1 pass\n');

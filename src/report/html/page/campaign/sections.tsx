@@ -158,9 +158,7 @@ function Group({ group, runCount, number, selectRuns }: GroupProps): VNode {
       )}
       {later.length === 0 ? null : (
         <details>
-          <summary>
-            {when === undefined ? 'More findings' : 'Possible consequences'}: {plural(later.length, 'kind')}
-          </summary>
+          <summary>Possible consequences: {plural(later.length, 'kind')}</summary>
           <ul class="missing">
             {later.map((text) => (
               <li key={text}>{readable(text)}</li>
